@@ -1,4 +1,4 @@
-# What scripts/capacity, scripts/overload, scripts/crowd and scripts/pages share; they source it.
+# What scripts/capacity, scripts/overload, scripts/crowd, scripts/soak and scripts/pages share; they source it.
 
 # measure NAME COMMAND ARGUMENT...: builds, runs a command of test/capacity with a folder of its own, and removes the folder.
 measure() {

@@ -153,6 +153,10 @@ func TestCommands(t *testing.T) {
 		t.Parallel()
 		requirePages(t, of(t))
 	})
+	t.Run("soak", func(t *testing.T) {
+		t.Parallel()
+		requireSoaked(t, of(t))
+	})
 	t.Run("overload", func(t *testing.T) {
 		t.Parallel()
 		requireOverloaded(t, of(t))
@@ -165,17 +169,18 @@ func report(t *testing.T, c common, into any) {
 	require.NoError(t, readReportFile(c.JSON, into))
 }
 
-// requireSized loads a catalogue, and then more in a second run.
+// requireSized loads a catalogue, and then more in a second run with more nodes.
 func requireSized(t *testing.T, c common) {
 	t.Helper()
-	load := &sizeCmd{common: c, Files: 2 * datasetFiles, First: 2 * datasetFiles, Nodes: 3, Clients: 2, Probe: true, Read: 200 * time.Millisecond}
+	load := &sizeCmd{common: c, Files: 2 * datasetFiles, First: 2 * datasetFiles, Nodes: 1, Clients: 2, Probe: true, Read: 200 * time.Millisecond}
 	require.NoError(t, load.Run(t.Context()))
-	load.Files = 5 * datasetFiles
+	load.Files, load.Nodes = 5*datasetFiles, 3
 	require.NoError(t, load.Run(t.Context()))
 	var sized sizeReport
 	report(t, c, &sized)
 	require.Len(t, sized.Steps, 5)
 	require.Len(t, sized.Milestones, 2)
+	require.Len(t, sized.Milestones[1].Nodes, 3)
 	for _, row := range rows() {
 		if row.name != "longest snapshot" && row.unit != "µs per replica" { // these take more data
 			require.Positive(t, sized.values(row)[1], row.name)

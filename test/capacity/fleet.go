@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -29,6 +30,7 @@ const (
 type process struct {
 	name, dir, http, cluster string
 	join                     []string
+	release                  string // the program of an earlier release that it runs, if any
 	fleet                    *fleet
 	cmd                      *exec.Cmd
 	exited                   chan error
@@ -70,7 +72,7 @@ func startFleet(ctx context.Context, c common, count int) (*fleet, error) {
 
 // add makes a node that is not started yet.
 func (f *fleet) add() (*process, error) {
-	p := &process{name: fmt.Sprintf("n%d", len(f.nodes)+1), fleet: f}
+	p := &process{name: fmt.Sprintf("n%d", len(f.nodes)+1), release: f.release, fleet: f}
 	p.dir = filepath.Join(f.Dir, p.name)
 	for _, address := range []*string{&p.http, &p.cluster} {
 		reserved, err := ports.Reserve()
@@ -84,6 +86,20 @@ func (f *fleet) add() (*process, error) {
 	return p, os.MkdirAll(f.Dir, 0o755)
 }
 
+// join starts a further node with an empty folder, and returns how long it took until that was ready.
+func (f *fleet) join(ctx context.Context) (*process, time.Duration, error) {
+	p, err := f.add()
+	if err != nil {
+		return nil, 0, err
+	}
+	p.join = f.nodes[0].join
+	if err := errors.Join(os.RemoveAll(p.dir), p.start()); err != nil {
+		return nil, 0, err
+	}
+	took, err := p.awaitReady(ctx)
+	return p, took, err
+}
+
 func (f *fleet) urls() (urls []string) {
 	for _, p := range f.nodes {
 		urls = append(urls, p.url())
@@ -93,17 +109,14 @@ func (f *fleet) urls() (urls []string) {
 
 // stop stops all nodes that run and gives their ports back.
 func (f *fleet) stop() error {
-	for _, p := range f.nodes {
+	errs := make([]error, len(f.nodes))
+	var ending sync.WaitGroup
+	for i, p := range f.nodes {
 		if p.exited != nil {
-			_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may be gone
+			ending.Go(func() { errs[i] = p.end(syscall.SIGTERM) })
 		}
 	}
-	var errs []error
-	for _, p := range f.nodes {
-		if p.exited != nil {
-			errs = append(errs, p.end(syscall.SIGTERM))
-		}
-	}
+	ending.Wait()
 	for _, r := range f.reserved {
 		errs = append(errs, r.Release())
 	}
@@ -116,15 +129,19 @@ func (p *process) url() string { return "http://" + p.http }
 func (p *process) logFile() string { return p.dir + ".log" }
 
 func (p *process) start() error {
-	args := append([]string{
+	args := []string{
 		"serve", "--node-id", p.name, "--data-dir", p.dir, "--http-addr", p.http, "--http-advertise", p.url(),
 		"--cluster-addr", p.cluster, "--cluster-advertise", p.cluster, "--join", strings.Join(p.join, ","), "--log-format", "json",
-	}, p.fleet.Serve...)
+	}
+	program := p.release // it may not know the further arguments
+	if program == "" {
+		program, args = p.fleet.Binary, append(args, p.fleet.Serve...)
+	}
 	log, err := os.OpenFile(p.logFile(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
 	}
-	p.cmd = exec.Command(p.fleet.Binary, args...)
+	p.cmd = exec.Command(program, args...)
 	p.cmd.Env = environ.Dapple("DAPPLE_ROOT_USER="+user, "DAPPLE_ROOT_PASSWORD="+password)
 	p.cmd.Stdout, p.cmd.Stderr = log, log
 	if err := p.cmd.Start(); err != nil {
@@ -140,15 +157,16 @@ func (p *process) start() error {
 	return err
 }
 
-// end sends a signal and waits for the end of the process.
+// end sends a signal and waits for the end of the process. It is an error if that has ended by itself.
 func (p *process) end(signal os.Signal) error {
+	ended := len(p.exited) > 0
 	_ = p.cmd.Process.Signal(signal) // it may be gone
 	err := <-p.exited
 	p.exited = nil
-	if signal == syscall.SIGKILL {
-		return nil
+	if ended {
+		return errors.Join(fmt.Errorf("%s has ended by itself; its log is %s", p.name, p.logFile()), err)
 	}
-	if err != nil {
+	if err != nil && signal != syscall.SIGKILL {
 		return fmt.Errorf("%s: %w; its log is %s", p.name, err, p.logFile())
 	}
 	return nil

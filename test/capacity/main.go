@@ -1,6 +1,6 @@
 // Command capacity measures clusters of processes on this machine: at size, under more load than they can take, with many clients,
-// and the pages of the console. scripts/capacity, scripts/overload, scripts/crowd and scripts/pages run it;
-// docs/capacity.md and docs/performance.md say what its figures mean.
+// for hours under faults, and the pages of the console. scripts/capacity, scripts/overload, scripts/crowd, scripts/soak and scripts/pages
+// run it; docs/capacity.md, docs/performance.md and docs/reliability.md say what its figures mean.
 package main
 
 import (
@@ -19,6 +19,7 @@ type cli struct {
 	Pages    pagesCmd    `cmd:"" help:"Fill a catalogue as a large collaboration has it, and ask for each page of the console: time, processor time, memory."`
 	Overload overloadCmd `cmd:"" help:"Offer twice the requests that the cluster can take, and watch what it accepts, refuses and holds in memory."`
 	Crowd    crowdCmd    `cmd:"" help:"Measure one node with many TLS connections, and with many followers of the change feed."`
+	Soak     soakCmd     `cmd:"" help:"Keep a cluster and a mover at work while faults come and go. Nothing may be lost, and nothing may grow."`
 }
 
 func main() {
@@ -40,4 +41,7 @@ type common struct {
 	JSON   string   `name:"json" required:"" help:"File for the report." placeholder:"FILE"`
 	Serve  []string `name:"serve" sep:"none" help:"A further argument of dapple serve, as --serve=--cache-bytes=1000000." placeholder:"ARG"`
 	Memory int64    `help:"Most memory of each node in MiB, including the page cache. It takes root and cgroups." placeholder:"MIB"`
+
+	// release is the program of an earlier release that the nodes begin with, instead of Binary.
+	release string
 }

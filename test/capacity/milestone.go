@@ -99,7 +99,7 @@ func (m *milestone) write(ctx context.Context, c *client.Client, datasets int) e
 		}
 		err := errors.Join(
 			observed(attach, func() error { return c.Attach(ctx, chosen, files) }),
-			observed(rule, func() error { return protect(ctx, c, chosen, rse) }),
+			observed(rule, func() error { _, err := protect(ctx, c, chosen, rse); return err }),
 			observed(counters, func() error { return countFiles(ctx, c, rse) }),
 		)
 		if err != nil {
@@ -110,13 +110,13 @@ func (m *milestone) write(ctx context.Context, c *client.Client, datasets int) e
 	return nil
 }
 
-// protect makes a rule for a dataset at an RSE that has its files, and waits until it is satisfied.
-func protect(ctx context.Context, c *client.Client, dataset client.DIDName, rse string) error {
-	ids, err := c.AddRules(ctx, []client.DIDName{dataset}, client.NewRule{Copies: 1, RSEExpression: rse})
+// protect makes a rule for a dataset at an RSE, and returns its id once it is satisfied. Its replicas go when it ends.
+func protect(ctx context.Context, c *client.Client, dataset client.DIDName, rse string) (string, error) {
+	ids, err := c.AddRules(ctx, []client.DIDName{dataset}, client.NewRule{Copies: 1, RSEExpression: rse, PurgeReplicas: true})
 	if err != nil {
-		return err
+		return "", err
 	}
-	return poll(ctx, func() (bool, error) {
+	return ids[0], poll(ctx, func() (bool, error) {
 		rule, err := c.GetRule(ctx, ids[0])
 		return rule.State == "OK", err
 	})

@@ -105,15 +105,7 @@ func (f *fleet) digest(ctx context.Context) error {
 
 // joinAndLeave returns the seconds until a node with an empty folder is ready, and removes that node again.
 func (f *fleet) joinAndLeave(ctx context.Context, c *client.Client) (seconds float64, err error) {
-	p, err := f.add()
-	if err != nil {
-		return 0, err
-	}
-	p.join = f.nodes[0].join
-	if err := errors.Join(os.RemoveAll(p.dir), p.start()); err != nil {
-		return 0, err
-	}
-	took, err := p.awaitReady(ctx)
+	p, took, err := f.join(ctx)
 	if err != nil {
 		return 0, err
 	}

@@ -76,7 +76,8 @@ type sizeRun struct {
 	load   []*client.Client
 }
 
-// Run loads and measures. In a folder that an earlier run has left, it goes on behind that run's last step.
+// Run loads and measures. In a folder that an earlier run has left, it goes on behind that run's last step, and
+// further nodes join.
 func (c *sizeCmd) Run(ctx context.Context) (err error) {
 	datasets := c.Files / datasetFiles
 	if datasets < 1 || datasets > runs || c.First < datasetFiles {
@@ -86,14 +87,17 @@ func (c *sizeCmd) Run(ctx context.Context) (err error) {
 	if err := readReportFile(r.progress(), &r.report); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if was := &r.report; was.Nodes != c.Nodes || was.MemoryMiB != c.Memory || was.loaded() > datasets {
-		return fmt.Errorf("%s has %d files on %d nodes with --memory %d: ask for at least as many files, on the same nodes",
+	if was := &r.report; was.Nodes > c.Nodes || was.MemoryMiB != c.Memory || was.loaded() > datasets {
+		return fmt.Errorf("%s has %d files on %d nodes with --memory %d: ask for at least as many files and nodes, and the same memory",
 			c.Dir, was.loaded()*datasetFiles, was.Nodes, was.MemoryMiB)
 	}
-	if r.fleet, err = startFleet(ctx, c.common, c.Nodes); err != nil {
+	if r.fleet, err = startFleet(ctx, c.common, r.report.Nodes); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, r.publish(), r.fleet.stop()) }()
+	if err := r.grow(ctx); err != nil {
+		return err
+	}
 	if r.load, err = r.fleet.connectAll(c.Clients); err != nil {
 		return err
 	}
@@ -108,6 +112,28 @@ func (c *sizeCmd) Run(ctx context.Context) (err error) {
 		}
 	}
 	return nil
+}
+
+// grow has new nodes join until there are as many as the command asks for, and waits until all vote.
+func (r *sizeRun) grow(ctx context.Context) error {
+	for r.report.Nodes < r.cmd.Nodes {
+		if _, _, err := r.fleet.join(ctx); err != nil {
+			return err
+		}
+		r.report.Nodes++
+		if err := writeReport(r.progress(), r.report); err != nil {
+			return err
+		}
+	}
+	c, err := r.fleet.connect(0)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return poll(ctx, func() (bool, error) {
+		status, err := c.ClusterStatus(ctx)
+		return status.Voters.Total == r.cmd.Nodes, err
+	})
 }
 
 // progress is the file that has the report so far.

@@ -25,6 +25,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          fetch-depth: 0 # checks build earlier commits
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod

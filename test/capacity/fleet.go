@@ -24,6 +24,8 @@ const (
 	// readyTime bounds the wait for a node; a node that has to catch up with a large catalogue gets all of it.
 	readyTime = 30 * time.Minute
 	readyPoll = 20 * time.Millisecond
+	// patience bounds the wait for anything else that must happen. It is much longer than that takes, also on a busy machine.
+	patience = 3 * time.Minute
 )
 
 // process is one `dapple serve` with its folder.
@@ -160,7 +162,9 @@ func (p *process) start() error {
 // end sends a signal and waits for the end of the process. It is an error if that has ended by itself.
 func (p *process) end(signal os.Signal) error {
 	ended := len(p.exited) > 0
-	_ = p.cmd.Process.Signal(signal) // it may be gone
+	_ = p.cmd.Process.Signal(signal)                                                       // it may be gone
+	late := time.AfterFunc(patience, func() { _ = p.cmd.Process.Signal(syscall.SIGQUIT) }) // its log then shows where it hangs
+	defer late.Stop()
 	err := <-p.exited
 	p.exited = nil
 	if ended {

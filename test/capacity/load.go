@@ -75,7 +75,7 @@ func loadDatasets(ctx context.Context, clients []*client.Client, from, to int) (
 	for _, c := range clients {
 		group.Go(func() error {
 			for d := range next {
-				if err := loadDataset(ctx, c, d); err != nil {
+				if err := loadDataset(ctx, c, d, client.ErrConflict); err != nil {
 					return err
 				}
 			}
@@ -86,19 +86,20 @@ func loadDatasets(ctx context.Context, clients []*client.Client, from, to int) (
 	return time.Since(start), err
 }
 
-// loadDataset makes a dataset of new files at one RSE, and registers them at a second one. It may be repeated.
-func loadDataset(ctx context.Context, c *client.Client, d int) error {
+// loadDataset makes a dataset of new files at one RSE, and registers them at a second one. If an earlier run
+// may have made some of it, excused is ErrConflict.
+func loadDataset(ctx context.Context, c *client.Client, d int, excused error) error {
 	files := datasetOf(d)
 	first, second := places(d)
 	dataset := client.DIDName{Scope: scope, Name: datasetName(d)}
-	if err := c.AddDID(ctx, dataset, "DATASET"); err != nil && !errors.Is(err, client.ErrConflict) {
+	if err := c.AddDID(ctx, dataset, "DATASET"); err != nil && !errors.Is(err, excused) {
 		return fmt.Errorf("add dataset %d: %w", d, err)
 	}
 	attached := make([]client.AttachedFile, len(files))
 	for i := range files {
 		attached[i] = client.AttachedFile{Scope: scope, Name: files[i].Name, Bytes: &files[i].Bytes, Adler32: files[i].Adler32}
 	}
-	if err := c.AttachAt(ctx, dataset, rseName(first), attached); err != nil && !errors.Is(err, client.ErrConflict) {
+	if err := c.AttachAt(ctx, dataset, rseName(first), attached); err != nil && !errors.Is(err, excused) {
 		return fmt.Errorf("attach files to dataset %d: %w", d, err)
 	}
 	if err := c.AddReplicas(ctx, rseName(second), files); err != nil {

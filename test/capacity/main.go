@@ -19,7 +19,7 @@ type cli struct {
 	Pages    pagesCmd    `cmd:"" help:"Fill a catalogue as a large collaboration has it, and ask for each page of the console: time, processor time, memory."`
 	Overload overloadCmd `cmd:"" help:"Offer twice the requests that the cluster can take, and watch what it accepts, refuses and holds in memory."`
 	Crowd    crowdCmd    `cmd:"" help:"Measure one node with many TLS connections, and with many followers of the change feed."`
-	Soak     soakCmd     `cmd:"" help:"Keep a cluster and a mover at work while faults come and go. Nothing may be lost, and nothing may grow."`
+	Soak     soakCmd     `cmd:"" help:"Keep a cluster and a mover at work while faults come and go. Nothing may be lost, and latency, memory and disk must stay level."`
 }
 
 func main() {

@@ -99,7 +99,10 @@ func (m *milestone) write(ctx context.Context, c *client.Client, datasets int) e
 		}
 		err := errors.Join(
 			observed(attach, func() error { return c.Attach(ctx, chosen, files) }),
-			observed(rule, func() error { _, err := protect(ctx, c, chosen, rse); return err }),
+			observed(rule, func() error {
+				_, err := protect(ctx, c, chosen, client.NewRule{Copies: 1, RSEExpression: rse})
+				return err
+			}),
 			observed(counters, func() error { return countFiles(ctx, c, rse) }),
 		)
 		if err != nil {
@@ -110,15 +113,15 @@ func (m *milestone) write(ctx context.Context, c *client.Client, datasets int) e
 	return nil
 }
 
-// protect makes a rule for a dataset at an RSE, and returns its id once it is satisfied. Its replicas go when it ends.
-func protect(ctx context.Context, c *client.Client, dataset client.DIDName, rse string) (string, error) {
-	ids, err := c.AddRules(ctx, []client.DIDName{dataset}, client.NewRule{Copies: 1, RSEExpression: rse, PurgeReplicas: true})
+// protect makes a rule for a dataset, and returns its id once it is satisfied.
+func protect(ctx context.Context, c *client.Client, dataset client.DIDName, rule client.NewRule) (string, error) {
+	ids, err := c.AddRules(ctx, []client.DIDName{dataset}, rule)
 	if err != nil {
 		return "", err
 	}
 	return ids[0], poll(ctx, func() (bool, error) {
-		rule, err := c.GetRule(ctx, ids[0])
-		return rule.State == "OK", err
+		made, err := c.GetRule(ctx, ids[0])
+		return made.State == "OK", err
 	})
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,7 +26,7 @@ type sizeCmd struct {
 	common
 	Files   int           `default:"10000000" help:"Files to load, at two RSEs each, in datasets of 1000."`
 	First   int           `default:"5000000" help:"Files at the first milestone. Each further one has ten times as many, and the last has all."`
-	Nodes   int           `default:"3" help:"Nodes of the cluster."`
+	Nodes   int           `help:"Nodes of the cluster: by default 3, or as many as the folder has. Further ones join."`
 	Clients int           `default:"6" help:"Clients that load."`
 	Probe   bool          `default:"true" negatable:"" help:"Register a file every 10 ms during the load and tell how long that takes."`
 	Read    time.Duration `default:"5s" help:"How long to measure lookups, and lists, each time."`
@@ -83,10 +84,11 @@ func (c *sizeCmd) Run(ctx context.Context) (err error) {
 	if datasets < 1 || datasets > runs || c.First < datasetFiles {
 		return fmt.Errorf("--files and --first must be %d to %d", datasetFiles, runs*datasetFiles)
 	}
-	r := &sizeRun{cmd: c, report: sizeReport{Nodes: c.Nodes, MemoryMiB: c.Memory, Clients: c.Clients, Serve: c.Serve}}
+	r := &sizeRun{cmd: c, report: sizeReport{Nodes: cmp.Or(c.Nodes, 3), MemoryMiB: c.Memory, Clients: c.Clients, Serve: c.Serve}}
 	if err := readReportFile(r.progress(), &r.report); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	c.Nodes = cmp.Or(c.Nodes, r.report.Nodes)
 	if was := &r.report; was.Nodes > c.Nodes || was.MemoryMiB != c.Memory || was.loaded() > datasets {
 		return fmt.Errorf("%s has %d files on %d nodes with --memory %d: ask for at least as many files and nodes, and the same memory",
 			c.Dir, was.loaded()*datasetFiles, was.Nodes, was.MemoryMiB)

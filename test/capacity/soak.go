@@ -9,19 +9,15 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/test/compat"
 )
 
-const (
-	soakNodes = 3
-	// patience bounds the wait for what must happen. It is much longer than that takes, also on a busy machine.
-	patience = 3 * time.Minute
-)
+const soakNodes = 3
 
 // soakServe and soakSettings make all that a cluster keeps for a while reach its bound within minutes. What grows after
 // that is a leak.
@@ -45,7 +41,8 @@ type soakCmd struct {
 type soakRun struct {
 	cmd     *soakCmd
 	fleet   *fleet
-	clients []*client.Client // each asks another node first
+	clients soakClients
+	churned atomic.Int64 // datasets in this round
 	rand    *rand.Rand
 	report  soakReport
 	user    soakUser
@@ -70,10 +67,16 @@ func (c *soakCmd) Run(ctx context.Context) (err error) {
 	}
 	err = errors.Join(r.work(ctx), r.fleet.stop())
 	if err == nil {
-		err = errors.Join(r.checkFolders(ctx), writeReport(r.progress(), r.report))
+		err = r.checkFolders(ctx)
+	}
+	if err == nil {
+		err = writeReport(r.progress(), r.report)
+	}
+	if err = errors.Join(err, r.report.checkLevel()); err != nil {
+		r.report.Failure = err.Error()
 	}
 	fmt.Printf("\n%s\nreport: %s\n", r.report.table(), c.JSON)
-	return errors.Join(err, r.report.checkLevel(), writeReport(c.JSON, r.report))
+	return errors.Join(err, writeReport(c.JSON, r.report))
 }
 
 // progress is the file that has the report of the slices so far. It exists only between them.
@@ -83,7 +86,7 @@ func (r *soakRun) progress() string { return filepath.Join(r.cmd.Dir, "progress.
 func (r *soakRun) resume() error {
 	err := readReportFile(r.progress(), &r.report)
 	if !errors.Is(err, fs.ErrNotExist) {
-		return errors.Join(err, os.Remove(r.progress()))
+		return err
 	}
 	if left, _ := os.ReadDir(r.cmd.Dir); len(left) > 0 {
 		return fmt.Errorf("the last slice in %s has failed or was interrupted: take another folder", r.cmd.Dir)
@@ -100,17 +103,15 @@ func (r *soakRun) start(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if r.fleet, err = startFleet(ctx, c, soakNodes); err != nil {
-		return err
-	}
-	if r.clients, err = r.fleet.connectAll(soakNodes); err != nil {
-		return errors.Join(err, r.fleet.stop())
-	}
-	return nil
+	r.fleet, err = startFleet(ctx, c, soakNodes)
+	return err
 }
 
 // work fills the catalogue, keeps it changing while faults come and go, and checks what is left.
 func (r *soakRun) work(ctx context.Context) error {
+	if err := errors.Join(os.RemoveAll(r.progress()), r.clients.renew(r.fleet)); err != nil {
+		return err
+	}
 	if err := r.fill(ctx); err != nil {
 		return fmt.Errorf("filling the catalogue: %w", err)
 	}
@@ -119,7 +120,7 @@ func (r *soakRun) work(ctx context.Context) error {
 	repeat := func(what string, pace time.Duration, do func(context.Context) error) {
 		group.Go(func() error { return during(what, every(working, pace, stop, do)) })
 	}
-	r.user.begin(r.clients)
+	r.user.begin(&r.clients)
 	repeat("churn", time.Second, r.churn)
 	repeat("single requests", 20*time.Millisecond, r.user.step)
 	group.Go(func() (err error) {
@@ -127,7 +128,7 @@ func (r *soakRun) work(ctx context.Context) error {
 		if err := r.upgrade(working); err != nil {
 			return during("upgrade", err)
 		}
-		if r.mover, err = startMover(working, r.fleet, r.clients[0]); err != nil {
+		if r.mover, err = startMover(working, r.fleet, r.clients.at(0)); err != nil {
 			return during("starting the mover", err)
 		}
 		repeat("moving files", time.Second, r.mover.step)

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
+	"sync/atomic"
 	"time"
-
-	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
@@ -15,23 +13,45 @@ import (
 // The Go client repeats a write with its key until it has an answer. So in a soak every error is a finding, and the
 // outcome of every write is known.
 
+// soakClients has a client for each node. A client stays with the node that has answered last, so they are renewed
+// after each fault.
+type soakClients struct {
+	all atomic.Pointer[[]*client.Client]
+}
+
+func (s *soakClients) renew(f *fleet) error {
+	all, err := f.connectAll(soakNodes)
+	if err != nil {
+		return err
+	}
+	if old := s.all.Swap(&all); old != nil {
+		for _, c := range *old {
+			c.Close() // requests in flight go on
+		}
+	}
+	return nil
+}
+
+// at returns the client of one node after the other.
+func (s *soakClients) at(turn int) *client.Client { return (*s.all.Load())[turn%soakNodes] }
+
 // fill loads the catalogue, unless an earlier slice has.
 func (r *soakRun) fill(ctx context.Context) error {
 	if r.report.Next > 0 {
 		return r.checkAll(ctx)
 	}
-	if err := addPlaces(ctx, r.clients[0]); err != nil {
+	if err := addPlaces(ctx, r.clients.at(0)); err != nil {
 		return err
 	}
 	r.report.Next = r.cmd.Files / datasetFiles
-	_, err := loadDatasets(ctx, r.clients, 0, r.report.Next)
+	_, err := loadDatasets(ctx, *r.clients.all.Load(), 0, r.report.Next)
 	return err
 }
 
 // churn adds a dataset, and deletes the oldest one after it has seen that nothing of it is lost.
 func (r *soakRun) churn(ctx context.Context) error {
-	c, oldest := r.clients[r.report.Next%soakNodes], r.report.Oldest
-	if err := errors.Join(loadDataset(ctx, c, r.report.Next), checkDataset(ctx, c, oldest)); err != nil {
+	c, oldest := r.clients.at(r.report.Next), r.report.Oldest
+	if err := errors.Join(loadDataset(ctx, c, r.report.Next, nil), checkDataset(ctx, c, oldest)); err != nil {
 		return err
 	}
 	names := make([]client.DIDName, datasetFiles)
@@ -41,6 +61,7 @@ func (r *soakRun) churn(ctx context.Context) error {
 	first, second := places(oldest)
 	r.report.Oldest++
 	r.report.Next++
+	r.churned.Add(1)
 	return errors.Join(
 		c.SetLifetime(ctx, client.DIDName{Scope: scope, Name: datasetName(oldest)}, new(time.Duration)),
 		c.DeleteReplicas(ctx, rseName(first), names), c.DeleteReplicas(ctx, rseName(second), names),
@@ -73,103 +94,63 @@ func checkDataset(ctx context.Context, c *client.Client, d int) error {
 	return nil
 }
 
-// listAll returns a whole list with every acknowledged write. A list breaks off if its node ends, so it tries each node.
+// listAll returns a whole list with every acknowledged write. A list breaks off if its node ends: then it asks again.
 func listAll(ctx context.Context, c *client.Client, query client.ReplicaQuery) (all []client.Replicas, err error) {
 	for range soakNodes {
 		all, err = nil, nil
 		for f, broken := range c.Reading(client.Reads{Level: client.Linearizable}).ListReplicas(ctx, query) {
 			all, err = append(all, f), broken
 		}
-		if err == nil || errors.Is(err, client.ErrNotFound) {
+		if _, answered := errors.AsType[*client.Error](err); err == nil || answered {
 			break
 		}
 	}
 	return all, err
 }
 
-// checkAll checks every dataset, and that the RSEs count no other replicas.
+// checkAll checks every dataset, that the RSEs count no other replicas, and that the older datasets are gone.
 func (r *soakRun) checkAll(ctx context.Context) error {
 	for d := r.report.Oldest; d < r.report.Next; d++ {
-		if err := checkDataset(ctx, r.clients[d%soakNodes], d); err != nil {
+		if err := checkDataset(ctx, r.clients.at(d), d); err != nil {
 			return err
 		}
 	}
-	counted := 0
+	c, counted := r.clients.at(0), 0
 	for i := range rseCount {
-		for usage, err := range r.clients[0].Reading(client.Reads{Level: client.Linearizable}).RSEUsage(ctx, rseName(i)) {
-			if err != nil {
-				return err
-			}
-			if usage.Source == "rucio" && usage.Files != nil {
-				counted += int(*usage.Files)
-			}
+		n, err := replicasAt(ctx, c, rseName(i))
+		if err != nil {
+			return err
 		}
+		counted += n
 	}
 	if want := (r.report.Next - r.report.Oldest) * datasetReplicas; counted != want {
 		return fmt.Errorf("the RSEs count %d replicas, and clients have left %d", counted, want)
 	}
+	for d := range r.report.Oldest {
+		if err := insist(ctx, func(ctx context.Context) error { return checkExpired(ctx, c, d) }); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
-// keptFiles is how many files the user has at a time: more than it registers from before a fault until after it.
-const keptFiles = 1000
-
-// soakUser registers single files, looks each up at another node, and deletes it later. Its latencies are the soak's.
-type soakUser struct {
-	clients []*client.Client
-	files   []client.DIDName
-	written int
-
-	mu              sync.Mutex
-	writes, lookups *hdrhistogram.Histogram
-}
-
-func (u *soakUser) begin(clients []*client.Client) {
-	u.clients, u.writes, u.lookups = clients, newHistogram(), newHistogram()
-}
-
-func (u *soakUser) step(ctx context.Context) error {
-	u.written++
-	writer, reader := u.clients[u.written%soakNodes], u.clients[(u.written+1)%soakNodes]
-	file := client.DIDName{Scope: scope, Name: fmt.Sprintf("single.%d", time.Now().UnixNano())}
-	began := time.Now()
-	if err := writer.AddReplicas(ctx, rseName(0), []client.NewFile{{Scope: scope, Name: file.Name, Bytes: 1, Adler32: "00000001"}}); err != nil {
-		return err
-	}
-	registered := time.Now()
-	found, err := listAll(ctx, reader, client.ReplicaQuery{DIDs: []client.DIDName{file}})
-	if err != nil {
-		return fmt.Errorf("look up %s: %w", file.Name, err)
-	}
-	if len(found) != 1 {
-		return fmt.Errorf("%s was acknowledged, and a lookup finds %d files", file.Name, len(found))
-	}
-	u.mu.Lock()
-	observe(u.writes, registered.Sub(began))
-	observe(u.lookups, time.Since(registered))
-	u.mu.Unlock()
-	if u.files = append(u.files, file); len(u.files) <= keptFiles {
+func checkExpired(ctx context.Context, c *client.Client, d int) error {
+	_, err := c.GetDID(ctx, client.DIDName{Scope: scope, Name: datasetName(d)})
+	if errors.Is(err, client.ErrNotFound) {
 		return nil
 	}
-	oldest := u.files[:1]
-	u.files = u.files[1:]
-	return writer.DeleteReplicas(ctx, rseName(0), oldest) // it is refused if the file is lost
+	return errors.Join(fmt.Errorf("%s has outlived its lifetime", datasetName(d)), err)
 }
 
-// take returns the latencies since it was last called.
-func (u *soakUser) take() (writes, lookups latencies) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	writes, lookups = latenciesOf(u.writes), latenciesOf(u.lookups)
-	u.writes.Reset()
-	u.lookups.Reset()
-	return writes, lookups
-}
-
-// end deletes the files that are left.
-func (u *soakUser) end(ctx context.Context) error {
-	if len(u.files) == 0 {
-		return errors.New("no single write was acknowledged")
+// replicasAt returns the catalogue's count of the replicas at an RSE.
+func replicasAt(ctx context.Context, c *client.Client, rse string) (int, error) {
+	for usage, err := range c.Reading(client.Reads{Level: client.Linearizable}).RSEUsage(ctx, rse) {
+		if err != nil {
+			return 0, err
+		}
+		if usage.Source == "rucio" && usage.Files != nil {
+			return int(*usage.Files), nil
+		}
 	}
-	return u.clients[0].DeleteReplicas(ctx, rseName(0), u.files)
+	return 0, nil
 }

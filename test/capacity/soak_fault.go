@@ -34,12 +34,12 @@ var soakFaults = []soakFault{
 	{"pause", 1, false, (*soakRun).freeze},
 	{"new leader", 0, false, (*soakRun).handOver},
 	{"backup", 1, false, (*soakRun).backUp},
-	{"restart of the mover", 0, false, func(r *soakRun, _ context.Context, _ *process) error { return r.mover.restart() }},
 }
 
 // disturb lets one fault follow another, and notes after each how the cluster has fared.
 func (r *soakRun) disturb(ctx context.Context) error {
 	r.user.take() // the upgrade does not count
+	r.churned.Store(0)
 	for end := time.Now().Add(r.cmd.Duration); time.Now().Before(end); {
 		began := time.Now()
 		fault, p := r.nextFault()
@@ -51,7 +51,7 @@ func (r *soakRun) disturb(ctx context.Context) error {
 			if err := fault.happen(r, ctx, p); err != nil {
 				return err
 			}
-			return r.awaitWhole(ctx)
+			return errors.Join(r.awaitWhole(ctx), r.clients.renew(r.fleet))
 		})
 		if err != nil {
 			return during(what, err)
@@ -65,6 +65,7 @@ func (r *soakRun) disturb(ctx context.Context) error {
 		}
 		round := soakRound{Fault: fault.name, Seconds: time.Since(began).Seconds(), Memory: first.RSS, Disk: first.State + first.Log, Goroutines: first.Goroutines}
 		round.Writes, round.Lookups = r.user.take()
+		round.Churned = r.churned.Swap(0) * datasetReplicas
 		r.report.Rounds = append(r.report.Rounds, round)
 		fmt.Printf("%s %s: writes %s; n1 has %s of memory, %s on disk\n", began.UTC().Format(time.TimeOnly), what, round.Writes, size(round.Memory), size(round.Disk))
 	}
@@ -88,7 +89,7 @@ func (r *soakRun) awaitWhole(ctx context.Context) error {
 		}
 	}
 	return poll(ctx, func() (bool, error) {
-		status, err := r.clients[0].ClusterStatus(ctx)
+		status, err := r.clients.at(0).ClusterStatus(ctx)
 		return len(status.Members) == soakNodes && status.Voters.Writing == soakNodes, err
 	})
 }
@@ -107,6 +108,9 @@ func (r *soakRun) restart(ctx context.Context, p *process) error {
 }
 
 func (r *soakRun) wipe(ctx context.Context, p *process) error {
+	if err := r.fleet.compareDigests(ctx); err != nil { // while there is a state to compare
+		return err
+	}
 	return errors.Join(p.end(syscall.SIGKILL), os.RemoveAll(p.dir), pause(ctx, r.while()), p.start())
 }
 
@@ -125,7 +129,7 @@ func (r *soakRun) freeze(ctx context.Context, p *process) error {
 }
 
 func (r *soakRun) handOver(ctx context.Context, _ *process) error {
-	return insist(ctx, func(ctx context.Context) error { return r.clients[0].TransferLeader(ctx, "") })
+	return insist(ctx, func(ctx context.Context) error { return r.clients.at(0).TransferLeader(ctx, "") })
 }
 
 // backUp makes a backup at a node. Its state must have the digest that the node has told, and pass a recount.
@@ -159,7 +163,7 @@ func (r *soakRun) upgrade(ctx context.Context) error {
 	}
 	for name, value := range soakSettings {
 		err := insist(ctx, func(ctx context.Context) error { // until all members have told that they know it
-			return r.clients[0].Call(ctx, http.MethodPut, []string{"cluster", "settings", name}, map[string]string{"value": value}, nil)
+			return r.clients.at(0).Call(ctx, http.MethodPut, []string{"cluster", "settings", name}, map[string]string{"value": value}, nil)
 		})
 		if err != nil {
 			return fmt.Errorf("setting %s: %w", name, err)

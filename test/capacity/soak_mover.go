@@ -54,7 +54,10 @@ func startMover(ctx context.Context, f *fleet, c *client.Client) (*soakMover, er
 		}
 	}
 	m := &soakMover{fleet: f, c: c, dir: dir}
-	return m, m.start()
+	if err := m.start(); err != nil {
+		return nil, err
+	}
+	return m, nil
 }
 
 func (m *soakMover) start() error {
@@ -63,33 +66,20 @@ func (m *soakMover) start() error {
 		return err
 	}
 	defer log.Close()
-	cmd := exec.Command(m.fleet.Binary, "mover", "--url", strings.Join(m.fleet.urls(), ","), "--user", user,
+	m.cmd = exec.Command(m.fleet.Binary, "mover", "--url", strings.Join(m.fleet.urls(), ","), "--user", user,
 		"--rses", sourceRSE+"|"+targetRSE, "--folder", m.dir, "--storage-hosts", "localhost")
-	cmd.Env, cmd.Stdout, cmd.Stderr = environ.Dapple("DAPPLE_PASSWORD="+password), log, log
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	m.cmd = cmd
-	return nil
+	m.cmd.Env, m.cmd.Stdout, m.cmd.Stderr = environ.Dapple("DAPPLE_PASSWORD="+password), log, log
+	return m.cmd.Start()
 }
 
-// stop stops the process in order. The leases of one that is killed would last longer than a short soak.
 func (m *soakMover) stop() error {
-	cmd := m.cmd
-	if m.cmd = nil; cmd == nil {
-		return nil
-	}
-	late := time.AfterFunc(patience, func() { _ = cmd.Process.Kill() })
+	late := time.AfterFunc(patience, func() { _ = m.cmd.Process.Signal(syscall.SIGQUIT) })
 	defer late.Stop()
-	err := errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Wait())
-	status, _ := cmd.ProcessState.Sys().(syscall.WaitStatus)
-	if err != nil && status.Signal() != syscall.SIGTERM { // as it does to a process that has only just started
+	if err := errors.Join(m.cmd.Process.Signal(syscall.SIGTERM), m.cmd.Wait()); err != nil {
 		return fmt.Errorf("the mover: %w; its log is in %s", err, m.fleet.Dir)
 	}
 	return nil
 }
-
-func (m *soakMover) restart() error { return errors.Join(m.stop(), m.start()) }
 
 // step takes a dataset through its life: it is uploaded and copied, and deleted at one RSE after the other.
 func (m *soakMover) step(ctx context.Context) error {
@@ -100,7 +90,7 @@ func (m *soakMover) step(ctx context.Context) error {
 	}
 	rules := map[string]string{}
 	for _, rse := range []string{sourceRSE, targetRSE} {
-		if rules[rse], err = protect(ctx, m.c, dataset, rse); err != nil {
+		if rules[rse], err = protect(ctx, m.c, dataset, client.NewRule{Copies: 1, RSEExpression: rse, PurgeReplicas: true}); err != nil {
 			return fmt.Errorf("rule for %s at %s: %w", dataset.Name, rse, err)
 		}
 	}
@@ -143,6 +133,7 @@ func (m *soakMover) checkWhole(rse string, files []client.AttachedFile) error {
 	return nil
 }
 
+// awaitGone waits until neither the storage nor the catalogue has the files.
 func (m *soakMover) awaitGone(ctx context.Context, rse string, files []client.AttachedFile) error {
 	return poll(ctx, func() (bool, error) {
 		for _, f := range files {
@@ -150,6 +141,7 @@ func (m *soakMover) awaitGone(ctx context.Context, rse string, files []client.At
 				return false, err
 			}
 		}
-		return true, nil
+		left, err := replicasAt(ctx, m.c, rse)
+		return left == 0, err
 	})
 }

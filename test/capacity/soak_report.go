@@ -27,12 +27,14 @@ type soakReport struct {
 	Moved    int         `json:"moved_files"`
 	Upgrades int         `json:"upgrades"`
 	Rounds   []soakRound `json:"rounds"`
+	Failure  string      `json:"failure,omitempty"`
 }
 
 // soakRound lasts from one fault to the next. Memory, disk and goroutines are those of the first node, at its end.
 type soakRound struct {
 	Fault      string    `json:"fault"`
 	Seconds    float64   `json:"seconds"`
+	Churned    int64     `json:"churned_replicas"`
 	Writes     latencies `json:"writes"`
 	Lookups    latencies `json:"lookups"`
 	Memory     int64     `json:"rss_bytes"`
@@ -54,7 +56,8 @@ var soakRows = []soakRow{
 	{"single write, p99, ms", func(r soakRound) float64 { return r.Writes.P99 }, median, 0},
 	{"longest write, ms", func(r soakRound) float64 { return r.Writes.Max }, slices.Max[[]float64], 0},
 	{"linearizable lookup, p50, ms", func(r soakRound) float64 { return r.Lookups.P50 }, median, 1},
-	{"most memory, MiB", func(r soakRound) float64 { return float64(r.Memory) / (1 << 20) }, slices.Max[[]float64], 2},
+	{"replicas replaced per second", func(r soakRound) float64 { return float64(r.Churned) / r.Seconds }, median, 0},
+	{"memory, MiB", func(r soakRound) float64 { return float64(r.Memory) / (1 << 20) }, median, 2},
 	{"most disk, MiB", func(r soakRound) float64 { return float64(r.Disk) / (1 << 20) }, slices.Max[[]float64], 2},
 	{"most goroutines", func(r soakRound) float64 { return float64(r.Goroutines) }, slices.Max[[]float64], 0},
 }

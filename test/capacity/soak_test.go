@@ -32,7 +32,7 @@ func requireSoaked(t *testing.T, c common) {
 func TestSoakMustStayLevel(t *testing.T) {
 	for want, change := range map[string]func(hour int, r *soakRound){
 		"": func(hour int, r *soakRound) { r.Memory = min(int64(hour+1), 2) << 20 },
-		"most memory, MiB: 8.00 in the last part, 2.00 in part 2":      func(hour int, r *soakRound) { r.Memory = int64(hour+1) << 20 },
+		"memory, MiB: 8.00 in the last part, 2.00 in part 2":           func(hour int, r *soakRound) { r.Memory = int64(hour+1) << 20 },
 		"most disk, MiB: 8.00 in the last part, 2.00 in part 2":        func(hour int, r *soakRound) { r.Disk = int64(hour+1) << 20 },
 		"single write, p50, ms: 11.4 in the last part, 10.0 in part 1": func(hour int, r *soakRound) { r.Writes.P50 = 10 + 0.2*float64(hour) },
 	} {

@@ -12,9 +12,13 @@ const maxLine = 4 << 20
 
 // EachLine visits the lines of a text that are not empty, with their numbers from 1. A line is valid until visit
 // returns. An error begins with the name of the text and the number of the line.
+// If reading fails within a line, EachLine does not visit that line.
 func EachLine(name string, from io.Reader, visit func(number int, line []byte) error) error {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(make([]byte, 64<<10), maxLine)
+	lines.Split(func(data []byte, ended bool) (int, []byte, error) {
+		return bufio.ScanLines(data, ended && lines.Err() == nil)
+	})
 	number := 1
 	for ; lines.Scan(); number++ {
 		if len(lines.Bytes()) == 0 {

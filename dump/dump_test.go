@@ -146,15 +146,17 @@ func TestBzip2(t *testing.T) {
 	require.Error(t, err)
 }
 
-// An empty text has a frame; a file without any content was cut off.
+// An empty text has a frame; a file without one was cut off.
 func TestEmptyFiles(t *testing.T) {
 	for _, ending := range []string{endingGzip, endingZstd} {
 		name := filepath.Join(t.TempDir(), "a"+ending)
 		require.NoError(t, Save(strings.NewReader(""), name))
 		require.Empty(t, readFile(t, name))
-		require.NoError(t, os.Truncate(name, 0))
-		_, err := Open(name)
-		require.ErrorContains(t, err, name+": cannot unpack")
+		for _, size := range []int64{3, 1, 0} {
+			require.NoError(t, os.Truncate(name, size))
+			_, err := Open(name)
+			require.ErrorContains(t, err, name+": cannot unpack", "%d bytes", size)
+		}
 	}
 }
 

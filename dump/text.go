@@ -79,7 +79,7 @@ func (t *text) unpackGzip() error {
 }
 
 func (t *text) unpackZstd() error {
-	if _, err := t.source.Peek(1); err != nil { // the decoder would take a file without any content for an empty text
+	if _, err := t.source.Peek(len(beginZstd)); err != nil { // the decoder would take a shorter file for an empty text
 		return fmt.Errorf("cannot unpack zstd: %w", err)
 	}
 	r, err := zstd.NewReader(t.source, zstd.WithDecoderConcurrency(1))

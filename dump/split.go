@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 )
 
@@ -27,6 +28,9 @@ func Split(from io.Reader, name string, rses []string) (err error) {
 		}
 	}()
 	create := func(rse string) error {
+		if !filepath.IsLocal(rse) {
+			return fmt.Errorf("replica dump: the RSE %.100q cannot be part of a file name", rse)
+		}
 		f, err := Create(strings.ReplaceAll(name, Placeholder, rse))
 		if err == nil {
 			files[rse] = f

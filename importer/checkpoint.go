@@ -87,6 +87,9 @@ func openCheckpoint(cfg Config, sources []Source, refused func() int64) (*checkp
 	if err := json.Unmarshal(text, &c.saved); err != nil {
 		return nil, fmt.Errorf("%w: %s is no checkpoint of an import: %w", ErrConfig, file, err)
 	}
+	if n := c.saved.Source; n < 0 || n >= len(c.saved.Sources) {
+		return nil, fmt.Errorf("%w: %s is no checkpoint of an import: its position is in none of its sources", ErrConfig, file)
+	}
 	c.resumed = true
 	return c, c.matches(now, cfg.Dataset)
 }

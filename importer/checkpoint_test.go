@@ -180,3 +180,14 @@ func (s site) dump(t *testing.T) string {
 	require.NoError(t, err)
 	return string(text)
 }
+
+// A position outside of the sources is refused: the import would crash, or skip everything.
+func TestCheckpointOutsideOfTheSources(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "checkpoint")
+	for _, source := range []string{"-1", "1"} {
+		require.NoError(t, os.WriteFile(file, []byte(`{"sources":[{"name":"a","version":"1"}],"source":`+source+`}`), 0o600))
+		_, err := openCheckpoint(Config{Checkpoint: file}, []Source{{Name: "a", Version: "1"}}, nil)
+		require.ErrorIs(t, err, ErrConfig)
+	}
+}

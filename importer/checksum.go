@@ -33,13 +33,13 @@ func checksums(text string) (adler32, md5 string) {
 // number.
 func parseChecksum(text string) (adler32, md5 string, err error) {
 	kind, digits, named := strings.Cut(text, ":")
-	switch strings.ToLower(kind) {
-	case "adler32", "ad", "md5":
-	default:
-		if named {
-			return "", "", fmt.Errorf("%q is neither adler32 nor md5", text)
-		}
+	switch kind = strings.ToLower(kind); {
+	case !named:
 		digits = text
+	case kind != "adler32" && kind != "ad" && kind != "md5":
+		return "", "", fmt.Errorf("%q is neither adler32 nor md5", text)
+	case (kind == "md5") != (len(digits) == md5Digits):
+		return "", "", fmt.Errorf("%q has the wrong number of digits: an MD5 has %d, an Adler-32 up to %d", text, md5Digits, adler32Digits)
 	}
 	if !checksum.MatchString(digits) {
 		return "", "", fmt.Errorf("%q is no Adler-32 or MD5 in hexadecimal digits; in a spreadsheet, format the column as text", text)

@@ -235,7 +235,13 @@ func (f *file) bucket(id uint64, value []byte) error {
 	if len(inline) < headerBytes || order.Uint16(inline[8:]) != leafPage {
 		return damaged("a bucket in page %d is no page", id)
 	}
-	return f.elements(id, inline, leafPage, int(order.Uint16(inline[10:])), nil, nil)
+	count := int(order.Uint16(inline[10:]))
+	for i := range count { // bbolt nests no bucket here, and nested ones could double the work at each level
+		if at := headerBytes + i*elementBytes; at+elementBytes > len(inline) || order.Uint32(inline[at:])&bucketEntry != 0 {
+			return damaged("element %d of a bucket in page %d is no value", i, id)
+		}
+	}
+	return f.elements(id, inline, leafPage, count, nil, nil)
 }
 
 // freelist verifies the list of free pages. A count that does not fit comes before the list.

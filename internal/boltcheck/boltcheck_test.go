@@ -109,3 +109,18 @@ func readAll(t *testing.T, path string) {
 		})
 	}))
 }
+
+// bbolt never puts a bucket into an inline one. If each level named the next one twice, the work would
+// double with every level.
+func TestNestedInlineBuckets(t *testing.T) {
+	empty := make([]byte, bucketBytes+headerBytes)
+	order.PutUint16(empty[bucketBytes+8:], leafPage)
+	require.NoError(t, new(file).bucket(2, empty))
+	nested := bytes.Clone(empty)
+	order.PutUint16(nested[bucketBytes+10:], 1)
+	for _, field := range []int{bucketEntry, elementBytes, len("k"), len(empty)} {
+		nested = order.AppendUint32(nested, uint32(field))
+	}
+	nested = append(append(nested, 'k'), empty...)
+	require.ErrorIs(t, new(file).bucket(2, nested), ErrDamaged)
+}

@@ -180,7 +180,7 @@ type bench struct {
 }
 
 // try runs a command aside: what it has written is in the overlay alone.
-func (b *bench) try(t *testing.T, row *row, issuer string, message proto.Message) (*overlay, error) {
+func (b *bench) try(t testing.TB, row *row, issuer string, message proto.Message) (*overlay, error) {
 	t.Helper()
 	payload, err := proto.Marshal(message)
 	require.NoError(t, err)
@@ -192,7 +192,7 @@ func (b *bench) try(t *testing.T, row *row, issuer string, message proto.Message
 }
 
 // do runs a command for good.
-func (b *bench) do(t *testing.T, row *row, issuer string, message proto.Message) {
+func (b *bench) do(t testing.TB, row *row, issuer string, message proto.Message) {
 	t.Helper()
 	o, err := b.try(t, row, issuer, message)
 	require.NoError(t, err, row.number.String())
@@ -245,7 +245,7 @@ func TestHostileNames(t *testing.T) {
 }
 
 // moreCommands are those that everyCommand does not have, being silent or due to time.
-func moreCommands(t *testing.T) []command.Command {
+func moreCommands(t testing.TB) []command.Command {
 	t.Helper()
 	return []command.Command{
 		as(t, command.TypeAddAccount, &command.AddAccount{Name: "bo", Type: "USER", Email: "b@o.example"}),

@@ -193,7 +193,7 @@ var forTests = map[string]bool{
 	"catalogue/txtest": true, "catalogue/replaytest": true, "httpapi/internal/apitest": true, "transport/transporttest": true,
 	"internal/environ": true, "internal/ports": true, "internal/testcert": true, "internal/testcluster": true, "internal/testdns": true,
 	"internal/testissuer": true, "internal/testlog": true, "internal/testotlp": true, "internal/testpostgres": true, "internal/testrucio": true, "internal/testrun": true,
-	"internal/teststorage": true,
+	"internal/teststorage": true, "internal/testmemory": true,
 }
 
 // foreign lists what packages of others must not be imported, by the package or by one below it.

@@ -140,7 +140,7 @@ func parse(b []byte, header int) (h Header, entries []Entry, err error) {
 		e, content, err = cut(content)
 		entries = append(entries, e)
 	}
-	if err == nil && uint64(len(entries)) != h.Last-h.First+1 {
+	if err == nil && (len(entries) == 0 || h.First > h.Last || uint64(len(entries)) != h.Last-h.First+1) {
 		err = fmt.Errorf("it has %d entries from index %d to %d", len(entries), h.First, h.Last)
 	}
 	return h, entries, err

@@ -115,6 +115,9 @@ func readHeader(r io.Reader) (h Header, err error) {
 	if err := json.Unmarshal(b[len(magic)+8:sum], &h); err != nil {
 		return h, fmt.Errorf("%w: header: %w", ErrDamaged, err)
 	}
+	if h.StateBytes < 0 {
+		return h, fmt.Errorf("%w: the state has a length of %d bytes", ErrDamaged, h.StateBytes)
+	}
 	return h, nil
 }
 

@@ -63,6 +63,8 @@ func (l *webListing) folder(ctx context.Context, name string) error {
 		case !entry.isFolder():
 			err = l.file(&entry)
 		case strings.Trim(entry.Href, "/") == strings.Trim(name, "/"): // the folder itself
+		case depthOf(entry.Href) <= depthOf(name): // following it could go in circles
+			err = fmt.Errorf("the server lists the folder %q as part of %s", entry.Href, name)
 		case l.group.TryGo(func() error { return l.folder(ctx, entry.Href) }):
 		default: // all others are busy
 			err = l.folder(ctx, entry.Href)
@@ -72,6 +74,11 @@ func (l *webListing) folder(ctx context.Context, name string) error {
 		}
 	}
 	return nil
+}
+
+// depthOf returns how many folders deep a path is.
+func depthOf(name string) int {
+	return strings.Count(strings.TrimSuffix(path.Clean(name), "/"), "/")
 }
 
 // deleted returns an error unless a missing folder was deleted since its parent was read. Some servers also call a

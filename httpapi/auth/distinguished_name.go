@@ -161,6 +161,9 @@ func parseName(name string) (all []namePart, ok bool) {
 	var texts []string
 	if strings.HasPrefix(name, "/") {
 		starts := partStart.FindAllStringIndex(name, -1)
+		if len(starts) > 0 && starts[0][0] > 0 { // without its beginning, it would be another name
+			return nil, false
+		}
 		for i, at := range starts {
 			end := len(name)
 			if i+1 < len(starts) {

@@ -119,11 +119,11 @@ var signs = strings.NewReplacer(`,`, `\,`, `+`, `\+`, `"`, `\"`, `\`, `\\`, `<`,
 
 func escapeSigns(value string) string {
 	value = signs.Replace(value)
+	if strings.HasSuffix(value, " ") {
+		value = value[:len(value)-1] + `\ `
+	}
 	if strings.HasPrefix(value, "#") || strings.HasPrefix(value, " ") {
 		value = `\` + value
-	}
-	if len(value) > 1 && strings.HasSuffix(value, " ") {
-		value = value[:len(value)-1] + `\ `
 	}
 	return value
 }

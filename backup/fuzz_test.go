@@ -28,6 +28,7 @@ const (
 
 // takeApart returns the header of a file and its uncompressed content, which begins gap bytes after it.
 func takeApart(f *testing.F, file []byte, gap int) (header, content []byte) {
+	f.Helper()
 	end := headerAt + int(binary.BigEndian.Uint32(file[lengthAt:]))
 	decoder, err := zstd.NewReader(nil)
 	require.NoError(f, err)
@@ -43,6 +44,7 @@ func withHeader(like, header []byte) []byte {
 }
 
 func newEncoder(f *testing.F) *zstd.Encoder {
+	f.Helper()
 	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
 	require.NoError(f, err)
 	return encoder

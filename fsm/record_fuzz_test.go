@@ -55,6 +55,7 @@ func (s *sampleRecord) checkWith(key, value []byte) error {
 
 // sampleRecords runs every command. It returns the latest record of each table, and the final catalogue.
 func sampleRecords(f *testing.F) (samples map[byte]*sampleRecord, last *kv.MemStore) {
+	f.Helper()
 	b, rows := &bench{tx: txtest.New()}, registered(nil)
 	samples, last = map[byte]*sampleRecord{}, kv.NewMemStore()
 	for _, c := range append(everyCommand(f), moreCommands(f)...) {

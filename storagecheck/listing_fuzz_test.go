@@ -59,12 +59,12 @@ func FuzzPaths(f *testing.F) {
 	for _, path := range []string{"data/a", "//store/rse//a", "/store/rse/../b", "./a", "-rf", "\"a\nb", "\x85"} {
 		f.Add(path)
 	}
-	folders := newFolders([]string{"/store/rse", "/store"})
+	roots := newFolders([]string{"/store/rse", "/store"})
 	f.Fuzz(func(t *testing.T, path string) {
 		line := pathLine(path)
 		require.False(t, strings.ContainsAny(line, "\r\n\x00"), line)
 		require.Equal(t, path, pathOfLine(line))
-		if relative, own, found := folders.relative(path); found {
+		if relative, own, found := roots.relative(path); found {
 			require.NotContains(t, strings.Split(relative, "/"), "..")
 			require.Equal(t, relative, cleanPath(own))
 		}

@@ -36,6 +36,7 @@ func openSmall(path string) (*Store, error) {
 
 // smallStore returns the file of a store with a branch, leaves, an overflow page and an inline bucket.
 func smallStore(f *testing.F, path string) (file []byte, entries []*raft.Log) {
+	f.Helper()
 	s, err := openSmall(path)
 	require.NoError(f, err)
 	for i, size := range []int{0, 10, 300, 300, 10, smallPage, 10, 10} {

@@ -178,6 +178,9 @@ type Limits struct {
 	// Reserve holds space on the disk of DataDir for when it is full; nil holds none.
 	Reserve *health.Reserve `kong:"-"`
 
+	// KeptEntries, in tests, is how many entries stay behind a snapshot; 0 derives that from LogBytes.
+	KeptEntries uint64 `kong:"-"`
+
 	QueueCommands    int `kong:"-" default:"8192"`     // commands proposed and not answered yet
 	QueueBytes       int `kong:"-" default:"67108864"` // bytes of them
 	GroupCommands    int `kong:"-" default:"512"`      // commands in one log entry, or in one call to the leader

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/hashicorp/raft"
@@ -15,7 +16,7 @@ func (c *Core) tuneLog() {
 	}
 	defer c.tuning.Unlock()
 	r := c.Raft()
-	want := raftlog.EntriesFor(c.Config.LogBytes, c.Store.MeanEntry())
+	want := cmp.Or(c.Config.KeptEntries, raftlog.EntriesFor(c.Config.LogBytes, c.Store.MeanEntry()))
 	if d := float64(want) / float64(r.ReloadableConfig().TrailingLogs); d > 0.9 && d < 1.1 {
 		return
 	}

@@ -33,6 +33,9 @@ func (c Config) withDefaults() (Config, error) {
 	if c.FeatureLevel == nil {
 		c.FeatureLevel = new(uint64(kv.NewestFeatureLevel))
 	}
+	if c.Now == nil {
+		c.Now = time.Now
+	}
 	c.DrainTime = cmp.Or(c.DrainTime, 5*time.Second)
 	settings.SetDefaults(&c.Limits, &c.Logins, &c.LeaderWork, &c.Backups)
 	if c.Logger == nil {

@@ -98,7 +98,7 @@ const slowMember = 300 * time.Millisecond
 func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) error {
 	before := uint64(0) // index of the last command in the log
 	for ctx.Err() == nil && n.cluster.IsLeader() {
-		next, err := readState(n, func(v kv.View) (due, error) { return find(v, time.Now().UnixMicro(), size) })
+		next, err := readState(n, func(v kv.View) (due, error) { return find(v, n.now().UnixMicro(), size) })
 		if err != nil || next.message == nil {
 			return err
 		}

@@ -36,6 +36,7 @@ var ErrMachineFailed = errors.New("the state machine has failed")
 type Node struct {
 	logger  *slog.Logger
 	newest  uint64 // feature level that the node says it knows
+	now     func() time.Time
 	machine *fsm.Machine
 	cluster *cluster.Node
 	server  *server.Server
@@ -68,7 +69,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{logger: cfg.Logger, newest: *cfg.FeatureLevel, stopDelay: cfg.StopDelay, drainTime: cfg.DrainTime, done: make(chan struct{})}
+	n := &Node{logger: cfg.Logger, newest: *cfg.FeatureLevel, now: cfg.Now, stopDelay: cfg.StopDelay, drainTime: cfg.DrainTime, done: make(chan struct{})}
 	if err := n.open(ctx, cfg); err != nil {
 		closeErr := n.Close(context.WithoutCancel(ctx))
 		return nil, fmt.Errorf("node %s: %w", cfg.NodeID, errors.Join(err, closeErr))
@@ -169,7 +170,7 @@ func (n *Node) clusterConfig(cfg Config) (cluster.Config, error) {
 	c := cluster.Config{
 		NodeID: cfg.NodeID, DataDir: cfg.DataDir, HTTPAdvertise: cfg.HTTPAdvertise, Version: cfg.Version, Features: *cfg.FeatureLevel, Learner: cfg.Learner,
 		Machine: machine{n.machine}, Check: n.machine.Check, Digests: n.machine, Rules: n.memberRules, Replaced: n.replaced,
-		Logger: cfg.Logger, Tracer: n.tracer(),
+		Logger: cfg.Logger, Tracer: n.tracer(), Now: cfg.Now,
 		Port: cluster.Port{
 			ClusterAddr: cfg.ClusterAddr, Listener: cfg.ClusterListener, ClusterAdvertise: cfg.ClusterAdvertise, Resolver: cfg.Resolver, Hook: cfg.Hook,
 		},

@@ -92,6 +92,8 @@ type Config struct {
 	StateDisk vfs.FS `kong:"-"`
 	// RefuseAppend makes appends to the log wait or fail in tests; nil lets them pass.
 	RefuseAppend func() error `kong:"-"`
+	// Now is, in tests, the clock that dates entries and ends lifetimes; nil is time.Now.
+	Now func() time.Time `kong:"-"`
 
 	Logger  *slog.Logger `kong:"-"`
 	Version string       `kong:"-"`

@@ -90,6 +90,8 @@ type Config struct {
 	Logger   *slog.Logger
 	// Tracer records what the commands of traced requests wait for; nil records nothing.
 	Tracer trace.Tracer
+	// Now is the clock that dates entries and that members compare; nil is time.Now. Timeouts do not use it.
+	Now func() time.Time
 	Port
 	Joining
 	Timing
@@ -202,6 +204,9 @@ func (c *Config) setDefaults() {
 	}
 	if dir := c.DataDir; c.FreeDisk == nil {
 		c.FreeDisk = func() (health.Space, error) { return health.FreeSpace(dir) }
+	}
+	if c.Now == nil {
+		c.Now = time.Now
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

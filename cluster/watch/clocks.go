@@ -14,17 +14,16 @@ import (
 // lifetimes, so a wrong one does harm as soon as its node leads. A lower value finds clocks that only drift.
 const clockLimit = 10 * time.Second
 
-// ReadClock records what the clock of a member showed, in microseconds since 1970, during a call that began
-// at start and has just ended. 0 is that of a member that does not tell.
-func (r *Reach) ReadClock(id string, showed int64, start time.Time) {
+// ReadClock records what the clock of a member showed, in microseconds since 1970, when this node's showed
+// own. 0 is that of a member that does not tell.
+func (r *Reach) ReadClock(id string, showed int64, own time.Time) {
 	if showed == 0 {
 		return
 	}
-	middle := start.Add(time.Since(start) / 2)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := r.of(id)
-	p.clock, p.ahead = true, time.UnixMicro(showed).Sub(middle)
+	p.clock, p.ahead = true, time.UnixMicro(showed).Sub(own)
 }
 
 // wrongClocks returns the members, this node among them, whose clocks do not agree with those of a majority of

@@ -63,7 +63,7 @@ func (w *Watcher) callPoll(ctx context.Context, s raft.Server, q any, limit time
 			w.Repeats.Forget(" " + string(s.ID))
 		}
 		w.Note(string(s.ID), ok, a.Applied, a.Disk, start)
-		w.ReadClock(string(s.ID), a.Clock, start)
+		w.ReadClock(string(s.ID), a.Clock, w.Config.Now().Add(-time.Since(start)/2)) // in the middle of the call
 		w.weighHeartbeats()
 	}
 	return a, ok
@@ -86,7 +86,7 @@ func (w *Watcher) HandlePoll(ctx context.Context, body []byte) (command.Code, []
 	report.Leaving = w.Stopping.Load()
 	return core.Answer(PollMessage{
 		ServerID: w.ServerID(), Run: w.Run, Applied: w.Config.Machine.AppliedIndex(), Features: w.Config.Features, Digest: w.answerDigest(q),
-		Disk: report, Stays: w.staysLearner(), Clock: time.Now().UnixMicro(),
+		Disk: report, Stays: w.staysLearner(), Clock: w.Config.Now().UnixMicro(),
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 // Clock stamps log entries with times that always increase. The zero value is ready to use. It is
 // safe for concurrent use.
 type Clock struct {
+	now  func() time.Time // nil is time.Now
 	mu   sync.Mutex
 	last int64
 }
@@ -19,7 +20,10 @@ type Clock struct {
 func (c *Clock) stamp() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.last = max(time.Now().UnixMicro(), c.last+1)
+	if c.now == nil {
+		c.now = time.Now
+	}
+	c.last = max(c.now().UnixMicro(), c.last+1)
 	return c.last
 }
 

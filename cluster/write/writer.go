@@ -21,7 +21,10 @@ type Writer struct {
 
 // New returns a Writer that Start starts.
 func New(c *core.Core, w *watch.Watcher) *Writer {
-	return &Writer{Core: c, watch: w, Queue: newQueue(c.Config.QueueCommands, c.Config.QueueBytes), Metrics: newMetrics()}
+	return &Writer{
+		Core: c, watch: w, clock: Clock{now: c.Config.Now},
+		Queue: newQueue(c.Config.QueueCommands, c.Config.QueueBytes), Metrics: newMetrics(),
+	}
 }
 
 // Start begins to send what is proposed.

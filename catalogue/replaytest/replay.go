@@ -63,12 +63,12 @@ func (m *State) apply(t require.TestingT, e *changes.Event) {
 	edge := [2]string{did.String(), child}
 	switch e.Kind {
 	case changes.DIDAdded:
-		require.NotContains(t, m.DIDs, did)
+		require.False(t, has(m.DIDs, did), "%v is there already", did)
 		m.DIDs[did] = DID{Type: e.DID, Bytes: e.Bytes, Adler32: e.Adler32, MD5: e.MD5, Owner: e.Owner, Monotonic: e.Monotonic, Open: e.DID != command.TypeFile}
 	case changes.DIDChanged:
 		m.changeDID(t, did, e)
 	case changes.DIDDeleted:
-		require.Contains(t, m.DIDs, did)
+		require.True(t, has(m.DIDs, did), "%v is not there", did)
 		delete(m.DIDs, did)
 		for key := range m.Metadata {
 			if key[0] == did.String() {
@@ -76,8 +76,8 @@ func (m *State) apply(t require.TestingT, e *changes.Event) {
 			}
 		}
 	case changes.ReplicaAdded:
-		require.Contains(t, m.DIDs, did)
-		require.NotContains(t, m.Replicas, at)
+		require.True(t, has(m.DIDs, did), "%v is not there", did)
+		require.False(t, has(m.Replicas, at), "%v is there already", at)
 		m.Replicas[at] = Replica{State: e.New, Path: e.Path, Tombstone: e.Tombstone, Version: e.Revision}
 	case changes.ReplicaChanged:
 		r := m.Replicas[at]
@@ -94,16 +94,16 @@ func (m *State) apply(t require.TestingT, e *changes.Event) {
 		require.Equal(t, m.Replicas[at].State, e.Old)
 		delete(m.Replicas, at)
 	case changes.AttachmentAdded:
-		require.NotContains(t, m.Attached, edge)
+		require.False(t, has(m.Attached, edge), "%v is there already", edge)
 		m.Attached[edge] = e.DID
 	case changes.AttachmentRemoved:
-		require.Contains(t, m.Attached, edge)
+		require.True(t, has(m.Attached, edge), "%v is not there", edge)
 		delete(m.Attached, edge)
 	case changes.ConstituentAdded:
-		require.NotContains(t, m.Packed, edge)
+		require.False(t, has(m.Packed, edge), "%v is there already", edge)
 		m.Packed[edge] = true
 	case changes.ConstituentRemoved:
-		require.Contains(t, m.Packed, edge)
+		require.True(t, has(m.Packed, edge), "%v is not there", edge)
 		delete(m.Packed, edge)
 	case changes.BadAdded, changes.BadChanged, changes.BadDeleted:
 		states := m.Bad[at] + e.New
@@ -136,6 +136,12 @@ func (m *State) changeDID(t require.TestingT, did did.FullName, e *changes.Event
 	if m.Metadata[key] = e.Value; e.Value == "" {
 		delete(m.Metadata, key)
 	}
+}
+
+// has looks a key up. require.Contains would compare it with every key.
+func has[K comparable, V any](m map[K]V, key K) bool {
+	_, found := m[key]
+	return found
 }
 
 func sortedText(text string) string {

@@ -109,6 +109,7 @@ func (w *world) spoil(f fault) func() {
 func (w *world) disturb() {
 	operator := newSession(w, w.network.start("disturber", netip.AddrFrom4([4]byte{127, 0, 2, 2})))
 	operator.token = w.users[0].token
+	w.rush()
 	if w.rand.IntN(2) == 0 { // while all nodes are voters
 		w.blackout()
 	} else {
@@ -116,7 +117,8 @@ func (w *world) disturb() {
 	}
 	ends, wiped := map[*member]func(){}, false
 	for end := time.Now().Add(faultTime); time.Now().Before(end); {
-		time.Sleep(time.Duration(w.rand.Int64N(int64(3 * time.Second))))
+		time.Sleep(upTo(w.rand, 3*time.Second-2*calmPause))
+		w.rush()
 		w.restartFailed()
 		if len(ends) == 0 && w.rand.IntN(5) == 0 {
 			w.blackout()

@@ -110,7 +110,7 @@ func (m *member) config(b *boot) node.Config {
 	}
 	cfg.CacheBytes = 1 << 20
 	cfg.ClusterLimits.FreeDisk = b.disk.space
-	cfg.ClusterLimits.LogBytes, cfg.Timing.SnapshotInterval = 1, 2*time.Second // so that members that were away need a snapshot
+	cfg.ClusterLimits.KeptEntries, cfg.Timing.SnapshotInterval = 256, 2*time.Second // so that members that were away need a snapshot
 	cfg.Logins.LoginFailures = 1 << 20
 	return cfg
 }

@@ -21,11 +21,11 @@ type user struct {
 
 // run works until stop is closed.
 func (u *user) run(stop <-chan struct{}) {
-	for i := 0; ; i++ {
+	for {
 		select {
 		case <-stop:
 			return
-		case <-time.After(time.Duration(u.rand.Int64N(int64(40 * time.Millisecond)))):
+		case <-time.After(u.pause()):
 		}
 		switch u.rand.IntN(8) {
 		case 0:
@@ -36,6 +36,29 @@ func (u *user) run(stop <-chan struct{}) {
 			u.write(u.pick(), stop)
 		}
 	}
+}
+
+// Users pause for up to calmPause between requests, and for up to rushPause just before a fault. So a
+// fault finds requests in flight, and the time between faults costs little.
+const calmPause, rushPause = 160 * time.Millisecond, 10 * time.Millisecond
+
+func (u *user) pause() time.Duration {
+	if u.world.rushing.Load() {
+		return upTo(u.rand, rushPause)
+	}
+	return upTo(u.rand, calmPause)
+}
+
+// rush makes the users hurry, and returns when they all do.
+func (w *world) rush() {
+	w.rushing.Store(true)
+	time.Sleep(calmPause)
+	w.rushing.Store(false)
+}
+
+// upTo returns a random time below most.
+func upTo(r *rand.Rand, most time.Duration) time.Duration {
+	return time.Duration(r.Int64N(int64(most)))
 }
 
 // pick returns a file whose content is known, and often a new one.

@@ -2,7 +2,6 @@ package world
 
 import (
 	"context"
-	"encoding/base64"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -31,6 +30,7 @@ type world struct {
 	movers    []*mover
 	// newest is the highest index in an answer that a client has read.
 	newest   atomic.Uint64
+	rushing  atomic.Bool // a fault is about to begin
 	storages *storages
 	history  history
 
@@ -43,8 +43,6 @@ const (
 	userCount   = 4
 	moverCount  = 2
 	faultTime   = 25 * time.Second // in which faults begin
-	// So many large writes fill the log that a node without one gets a snapshot, and does not replay it.
-	logWrites, logWriteBytes = 100, 45_000
 	// recoveryTime is how long the cluster may take after the last fault until it accepts writes at each node.
 	recoveryTime = 10 * time.Second
 )
@@ -159,9 +157,6 @@ func (w *world) form() bool {
 		u.token = first.token
 		steps = append(steps, request{method: http.MethodPost, path: "/dids/" + scope + "/" + u.name + ".set", body: map[string]any{"type": "DATASET"}})
 	}
-	for range logWrites {
-		steps = append(steps, request{method: http.MethodPost, path: "/dids/" + scope + "/" + first.name + ".set/meta", body: map[string]any{"meta": map[string]any{"note": w.noise(logWriteBytes)}}})
-	}
 	for _, step := range steps {
 		if a, err := first.send(w.members[0], step); outcomeOf(a, err) != done {
 			w.fail("forming", "%s %s: %v %v", step.method, step.path, a, err)
@@ -180,15 +175,6 @@ func (w *world) form() bool {
 		return false
 	}
 	return true
-}
-
-// noise returns a text of so many random bytes, which can't be compressed.
-func (w *world) noise(size int) string {
-	b := make([]byte, size)
-	for i := range b {
-		b[i] = byte(w.rand.Uint32())
-	}
-	return base64.URLEncoding.EncodeToString(b)
 }
 
 // employ makes the keeper and the movers.

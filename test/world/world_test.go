@@ -3,7 +3,6 @@ package world
 import (
 	"flag"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -69,11 +68,11 @@ func TestLife(t *testing.T) {
 		t.Skip("TestWorld runs it")
 	}
 	synctest.Test(t, func(*testing.T) {
-		out := io.Discard
+		log := slog.DiscardHandler
 		if *logFlag {
-			out = os.Stdout
+			log = slog.NewTextHandler(os.Stdout, nil)
 		}
-		found := run(*seedFlag, *childFlag, slog.New(slog.NewTextHandler(out, nil)))
+		found := run(*seedFlag, *childFlag, slog.New(log))
 		if len(found) > 0 {
 			fmt.Printf("FAILED\n%s\n", strings.Join(found, "\n"))
 			os.Exit(1)

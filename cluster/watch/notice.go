@@ -60,7 +60,9 @@ func (w *Watcher) lastAlarm() (reason, message string) {
 // follower calls no other member, and would otherwise believe that this one is still away.
 func (w *Watcher) notifyStart() {
 	for end := time.Now().Add(startGrace); !w.Stopping.Load() && !w.Notify(w.Ctx, false) && time.Now().Before(end); {
-		w.Sleep(time.Second, nil)
+		if !w.Sleep(time.Second, nil) {
+			return
+		}
 	}
 }
 

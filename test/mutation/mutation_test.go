@@ -1,7 +1,6 @@
 package mutation
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"flag"
@@ -51,7 +50,9 @@ type run struct {
 // TestMutatedRequests sends requests that are broken in many ways to a cluster of three nodes: none may be answered by a failure of
 // the server, none may hang, an error must have the form that clients read, and at the end all nodes must have one sound state.
 func TestMutatedRequests(t *testing.T) {
-	x := &run{t: t, seed: *seedFlag, operations: readOperations(t), statuses: map[int]int{}}
+	operations, err := readOperations()
+	require.NoError(t, err)
+	x := &run{t: t, seed: *seedFlag, operations: operations, statuses: map[int]int{}}
 	if x.seed == 0 {
 		x.seed = uint64(time.Now().UnixNano())
 	}
@@ -212,51 +213,6 @@ func (x *run) send(w *wire, n int) {
 	if err != nil && len(x.faults) < 50 {
 		x.faults = append(x.faults, fmt.Sprintf("request %d, %s %.120q (%s): %v", n, m.operation.method, m.target, strings.Join(m.what, ", "), err))
 	}
-}
-
-// check returns what is wrong with an answer.
-func (m *mutated) check(got *reply) error {
-	switch {
-	case got.ofServer():
-		return nil
-	case got.status >= 500 && !m.mayFail(got):
-		return fmt.Errorf("a failure of the server: %d %.300s", got.status, got.body)
-	case got.status >= 400:
-		return checkError(got)
-	case strings.HasPrefix(got.header.Get("Content-Type"), "application/json") && !json.Valid(got.body):
-		return fmt.Errorf("no JSON: %.300q", got.body)
-	case strings.HasPrefix(got.header.Get("Content-Type"), "application/x-json-stream"):
-		for line := range bytes.Lines(got.body) {
-			if !json.Valid(line) {
-				return fmt.Errorf("a line is no JSON: %.300q", line)
-			}
-		}
-	}
-	return nil
-}
-
-// mayFail reports whether a status of 500 and above is one that is part of the API.
-func (m *mutated) mayFail(got *reply) bool {
-	switch got.status {
-	case http.StatusServiceUnavailable, http.StatusInsufficientStorage:
-		return true
-	case http.StatusInternalServerError: // Rucio's answer to changes of replicas that are not allowed
-		return strings.HasPrefix(m.operation.path, "/replicas") && bytes.Contains(got.body, []byte(`"UnsupportedOperation"`))
-	}
-	return false
-}
-
-// checkError returns what keeps a client from making its exception of an error.
-func checkError(got *reply) error {
-	var body struct{ ExceptionClass, ExceptionMessage string }
-	if err := json.Unmarshal(got.body, &body); err != nil {
-		return fmt.Errorf("an error that is no JSON: %d %.300q", got.status, got.body)
-	}
-	class := got.header.Get("ExceptionClass")
-	if body.ExceptionClass == "" || body.ExceptionMessage == "" || class != body.ExceptionClass {
-		return fmt.Errorf("an error without class or message: %d, header %q, body %.300s", got.status, class, got.body)
-	}
-	return nil
 }
 
 // compareDigests requires that all nodes have the same state.

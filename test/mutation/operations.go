@@ -5,10 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"testing"
 
 	"github.com/getkin/kin-openapi/openapi3"
-	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi"
 )
@@ -22,12 +20,15 @@ type operation struct {
 }
 
 // readOperations returns the operations of the document, in order.
-func readOperations(t *testing.T) []operation {
-	t.Helper()
+func readOperations() ([]operation, error) {
 	text, err := httpapi.OpenAPI()
-	require.NoError(t, err)
+	if err != nil {
+		return nil, err
+	}
 	document, err := openapi3.NewLoader().LoadFromData(text)
-	require.NoError(t, err)
+	if err != nil {
+		return nil, err
+	}
 	var all []operation
 	paths := document.Paths.Map()
 	for _, path := range slices.Sorted(maps.Keys(paths)) {
@@ -46,7 +47,7 @@ func readOperations(t *testing.T) []operation {
 			all = append(all, o)
 		}
 	}
-	return all
+	return all, nil
 }
 
 // known are values that the catalogue has, or could have, by the name of the field or parameter.

@@ -22,82 +22,100 @@ func (w *world) check() {
 	if !w.history.linearizable() {
 		w.fail("registers", "no order of the reads and writes of the registers explains what the users were told")
 	}
+	w.follower.catchUp()
+	if w.archivist != nil {
+		w.archivist.catchUp()
+	}
+	w.compareMembers()
 	w.compareDigests()
-	for _, m := range w.members {
-		m.stop()
+	m := w.anyMember()
+	for m.damaged.Load() { // it has the digest of the others, but may yet find its damage
+		m = w.anyMember()
 	}
-	m := w.members[w.rand.IntN(len(w.members))] // the others have the same digest
-	if err := w.checkState(m); err != nil {
-		w.fail("state", "%s: %v", m.name, err)
+	for _, other := range w.members {
+		other.stop()
 	}
-}
-
-// compareDigests checks that all nodes have the same state at one index.
-func (w *world) compareDigests() {
-	u, first, index := w.users[0], "", uint64(0)
-	for _, m := range w.members {
-		path := "/cluster/digest"
-		if index > 0 {
-			path = fmt.Sprintf("%s?index=%d", path, index)
-		}
-		var digest struct {
-			Index  uint64
-			Digest string
-		}
-		var last string
-		if !w.within(time.Minute, func() bool {
-			if err := u.logIn(m); err != nil {
-				last = err.Error()
-				return false
-			}
-			a, err := u.send(m, request{method: http.MethodGet, path: path})
-			last = fmt.Sprint(a, err)
-			return outcomeOf(a, err) == done && json.Unmarshal(a.body, &digest) == nil
-		}) {
-			w.fail("digest", "%s has no digest: %s", m.name, last)
-			return
-		}
-		if first == "" {
-			first, index = digest.Digest, digest.Index
-		}
-		if digest.Digest != first || digest.Index != index {
-			w.fail("digest", "%s has %s at index %d, and %s has %s at %d", w.members[0].name, first, index, m.name, digest.Digest, digest.Index)
-		}
-	}
-}
-
-// checkState opens the state of a node that is stopped.
-func (w *world) checkState(m *member) error {
-	machine, err := fsm.Open(fsm.Config{Dir: filepath.Join(m.dir, "state"), CacheBytes: 1 << 20}.On(m.state))
+	state, feed, err := w.inspect(m.name, fsm.Config{Dir: filepath.Join(m.dir, "state")}.On(m.state))
 	if err != nil {
-		return err
+		w.abort("state", "%s: %v", m.name, err)
+	}
+	w.compareFiles(state)
+	w.compareSites(state)
+	if err := compareFeed(feed, w.follower.seen, w.follower.through); err != nil {
+		w.fail("follower", "%v", err)
+	}
+	if w.archivist != nil {
+		if err := w.archivist.restore(feed); err != nil {
+			w.fail("backup", "%v", err)
+		}
+	}
+}
+
+// digest is the answer of /cluster/digest.
+type digest struct {
+	Index  uint64
+	Digest string
+}
+
+// compareDigests checks that all members have the same state at one index.
+func (w *world) compareDigests() {
+	var digests []digest
+	var err error
+	if !w.supervise(time.Minute, func() bool { digests, err = w.digests(); return err == nil }) {
+		w.fail("digest", "%v", err)
+		return
+	}
+	for i, d := range digests {
+		if d != digests[0] {
+			w.fail("digest", "%s has %+v, and %s has %+v", w.members[0].name, digests[0], w.members[i].name, d)
+		}
+	}
+}
+
+// digests asks the first member for a digest, and the others for theirs at the same index.
+func (w *world) digests() ([]digest, error) {
+	u, path, digests := w.users[0], "/cluster/digest", make([]digest, len(w.members))
+	for i, m := range w.members {
+		if err := u.logIn(m); err != nil {
+			return nil, fmt.Errorf("%s refuses a login: %w", m.name, err)
+		}
+		a, err := u.send(m, request{method: http.MethodGet, path: path})
+		if outcomeOf(a, err) != done || json.Unmarshal(a.body, &digests[i]) != nil {
+			return nil, fmt.Errorf("%s has no digest: %s", m.name, fmt.Sprint(a, err))
+		}
+		path = fmt.Sprint("/cluster/digest?index=", digests[0].Index)
+	}
+	return digests, nil
+}
+
+// inspect opens a state that no node uses, checks that it agrees with itself, and returns what it has.
+func (w *world) inspect(name string, cfg fsm.Config) (state *replaytest.State, feed []event, err error) {
+	cfg.CacheBytes = 1 << 20
+	machine, err := fsm.Open(cfg)
+	if err != nil {
+		return nil, nil, err
 	}
 	v, err := machine.View()
 	if err != nil {
-		return errors.Join(err, machine.Close())
+		return nil, nil, errors.Join(err, machine.Close())
 	}
 	if err := invariants.Check(v); err != nil {
-		w.fail("invariants", "%s: %v", m.name, err)
-	}
-	if text := attempt(func(t *testResult) { replaytest.Require(t, v) }); text != "" {
-		w.fail("feed", "%s: the replay of the feed is not the catalogue: %s", m.name, text)
-		return nil // it has left a scan open, and the store can't be closed
+		w.fail("invariants", "%s: %v", name, err)
 	}
 	if text := attempt(func(t *testResult) {
-		state := replaytest.Scan(t, v)
-		w.compareFiles(state)
-		w.compareSites(state)
+		replaytest.Require(t, v)
+		state = replaytest.Scan(t, v)
 	}); text != "" {
-		w.fail("state", "%s: %s", m.name, text)
-		return nil
+		w.abort("feed", "%s: the replay of the feed is not the catalogue: %s", name, text) // a scan is still open
 	}
-	return errors.Join(v.Close(), machine.Close())
+	feed, err = storedFeed(v)
+	return state, feed, errors.Join(err, v.Close(), machine.Close())
 }
 
 // compareFiles checks that the catalogue has what the users have written, and nothing else.
 func (w *world) compareFiles(state *replaytest.State) {
 	known := map[string]bool{}
-	for i := range registerCount {
+	for i := range settingRegister {
 		known[fmt.Sprint("register", i)] = true
 	}
 	for _, u := range w.users {
@@ -133,9 +151,12 @@ var stateNames = map[string]string{"A": "AVAILABLE", "U": "UNAVAILABLE"}
 // in returns what a catalogue has of the file.
 func (f *file) in(state *replaytest.State) (found content) {
 	name := did.FullName{Scope: scope, Name: f.name}
+	for i, rse := range rses {
+		found.suspicions[i] = strings.Count(state.Bad[[2]string{name.String(), rse}], "S")
+	}
 	d, exists := state.DIDs[name]
 	if !exists {
-		return content{}
+		return found
 	}
 	for i, rse := range rses {
 		switch r, there := state.Replicas[[2]string{name.String(), rse}]; {

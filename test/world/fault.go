@@ -1,9 +1,6 @@
 package world
 
 import (
-	"encoding/json"
-	"net/http"
-	"net/netip"
 	"slices"
 	"time"
 )
@@ -50,7 +47,7 @@ func (*world) fillDisk(m *member) func() {
 // cutOff cuts a node off from the others, but not from the users.
 func (w *world) cutOff(m *member, sends, receives bool) func() {
 	set := func(cut bool) {
-		for _, other := range w.members {
+		for _, other := range w.machines {
 			if other != m && sends {
 				w.network.set(m.name, other.name, fault{cut: cut})
 			}
@@ -78,8 +75,8 @@ func (w *world) freeze(m *member) func() {
 
 // cutLink cuts a node off from one other.
 func (w *world) cutLink(m *member) func() {
-	at := slices.Index(w.members, m)
-	return w.cutBetween(m, w.members[(at+1+w.rand.IntN(len(w.members)-1))%len(w.members)])
+	others := w.without(m)
+	return w.cutBetween(m, others[w.rand.IntN(len(others))])
 }
 
 func (w *world) cutBetween(a, b *member) func() {
@@ -94,83 +91,14 @@ func (w *world) cutBetween(a, b *member) func() {
 // spoil puts a fault on all links.
 func (w *world) spoil(f fault) func() {
 	set := func(f fault) {
-		for _, a := range w.members {
-			for _, b := range w.members {
+		for _, a := range w.machines {
+			for _, b := range w.machines {
 				w.network.set(a.name, b.name, f)
 			}
 		}
 	}
 	set(f)
 	return func() { set(fault{}) }
-}
-
-// disturb begins and ends faults. Up to two last at a time, each at a node of its own. One node may lose its disk: with a
-// second one, a write could be lost that only these two have.
-func (w *world) disturb() {
-	operator := newSession(w, w.network.start("disturber", netip.AddrFrom4([4]byte{127, 0, 2, 2})))
-	operator.token = w.users[0].token
-	w.rush()
-	if w.rand.IntN(2) == 0 { // while all nodes are voters
-		w.blackout()
-	} else {
-		w.endure(operator)
-	}
-	ends, wiped := map[*member]func(){}, false
-	for end := time.Now().Add(faultTime); time.Now().Before(end); {
-		time.Sleep(upTo(w.rand, 3*time.Second-2*calmPause))
-		w.rush()
-		w.restartFailed()
-		if len(ends) == 0 && w.rand.IntN(5) == 0 {
-			w.blackout()
-			continue
-		}
-		m := w.members[w.rand.IntN(len(w.members))]
-		if w.rand.IntN(2) == 0 {
-			m = operator.leaderKnownTo(m)
-		}
-		if len(ends) == 0 && !wiped && w.rand.IntN(2) == 0 {
-			w.log.Info("FAULT", "what", "new disk", "at", m.name)
-			wiped = true
-			m.wipe()
-			continue
-		}
-		if finish := ends[m]; finish != nil {
-			w.log.Info("FAULT ENDS", "at", m.name)
-			finish()
-			delete(ends, m)
-			continue
-		}
-		if len(ends) < 2 {
-			t := troubles[w.rand.IntN(len(troubles))]
-			w.log.Info("FAULT", "what", t.name, "at", m.name)
-			ends[m] = t.begin(w, m)
-		}
-	}
-	for _, m := range w.members {
-		if finish := ends[m]; finish != nil {
-			finish()
-		}
-	}
-}
-
-// leaderKnownTo returns the node that leads as far as another one knows, or that one.
-func (s *session) leaderKnownTo(m *member) *member {
-	if m.boot == nil {
-		return m
-	}
-	ctx, cancel := deadline(time.Second)
-	defer cancel()
-	a, err := s.sendWithin(ctx, m, request{method: http.MethodGet, path: "/cluster/status"})
-	var status struct{ Leader struct{ HTTP string } }
-	if outcomeOf(a, err) != done || json.Unmarshal(a.body, &status) != nil {
-		return m
-	}
-	for _, leader := range s.world.members {
-		if status.Leader.HTTP == "http://"+leader.httpAddress() {
-			return leader
-		}
-	}
-	return m
 }
 
 // blackout cuts the power of all nodes at a time. Often the first two that come back can't reach each other: then both ask
@@ -180,8 +108,9 @@ func (w *world) blackout() {
 	for _, m := range w.members {
 		m.crash(unplugged, 0)
 	}
-	at := w.rand.IntN(memberCount)
-	first, second, last := w.members[at], w.members[(at+1)%memberCount], w.members[(at+2)%memberCount]
+	order := slices.Clone(w.members)
+	w.rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+	first, second := order[0], order[1]
 	if w.rand.IntN(3) > 0 {
 		w.spoil(fault{delay: 50 * time.Millisecond})
 		w.cutBetween(first, second)
@@ -189,30 +118,9 @@ func (w *world) blackout() {
 	}
 	first.start()
 	second.start()
-	time.Sleep(time.Duration(w.rand.Int64N(int64(3 * time.Second))))
-	last.start()
+	time.Sleep(upTo(w.rand, 3*time.Second))
+	for _, m := range order[2:] {
+		m.start()
+	}
 	time.Sleep(4 * time.Second)
-}
-
-// repair ends every fault that is left.
-func (w *world) repair() {
-	w.log.Info("ALL FAULTS END")
-	w.network.heal()
-	w.restartFailed()
-	for _, m := range w.members {
-		if m.boot == nil {
-			m.start()
-		}
-		m.disk.recover()
-	}
-}
-
-// restartFailed starts nodes again that have stopped by themselves, as a service manager does.
-func (w *world) restartFailed() {
-	for _, m := range w.members {
-		if m.boot != nil && m.node.Err() != nil {
-			m.crash(killed, 100)
-			m.start()
-		}
-	}
 }

@@ -28,6 +28,7 @@ type keptDataset struct {
 	rule  string // "" if it has none, or if that is not known
 	// subscribed is set if the subscription is to make its rule, and expires if it has a lifetime.
 	subscribed, expires bool
+	hit                 bool // a copy of one of its files may have been declared bad
 }
 
 const (
@@ -58,13 +59,10 @@ func (k *keeper) prepare(ctx context.Context) error {
 
 // run works until stop is closed.
 func (k *keeper) run(stop <-chan struct{}) {
-	for {
-		select {
-		case <-stop:
-			return
-		case <-time.After(time.Duration(k.rand.Int64N(int64(time.Second)))):
-		}
-		switch chance := k.rand.IntN(15); {
+	for pass(stop, upTo(k.rand, time.Second)) {
+		switch chance := k.rand.IntN(19); {
+		case chance > 14 && len(k.datasets) > 0:
+			k.loseCopy(k.datasets[k.rand.IntN(len(k.datasets))])
 		case chance > 11:
 			k.publish()
 		case len(k.datasets) == 0 || chance > 5:
@@ -121,6 +119,27 @@ func (k *keeper) endRule(d *keptDataset) {
 	_ = k.UpdateRule(ctx, rule, client.RuleUpdate{Lifetime: new(time.Duration(0))})
 }
 
+// loseCopy takes one copy of a file from its storage and declares it bad, so that the rule has to
+// copy it again. It does so once per dataset, while the rule has all copies. If clocks jump, the
+// deletion of the bad copy could outlast its lease and hit the new one.
+func (k *keeper) loseCopy(d *keptDataset) {
+	at := place{sites[k.rand.IntN(len(sites))], d.files[0].Name}
+	if d.rule == "" || d.hit || k.world.plan.clocks || !k.world.storages.has(at) {
+		return
+	}
+	ctx, cancel := deadline(30 * time.Second)
+	defer cancel()
+	if rule, err := k.GetRule(ctx, d.rule); err != nil || rule.State != "OK" {
+		return
+	}
+	d.hit = true
+	k.world.log.Info("FAULT", "what", "lost copy", "at", at.rse, "file", at.name)
+	k.world.storages.set(at, false)
+	if not, err := k.DeclareBadAt(ctx, at.rse, d.files[:1], "lost"); err != nil || len(not) > 0 {
+		k.world.storages.set(at, true) // the catalogue may not know of the loss
+	}
+}
+
 // checkUnmounted compares a site with the listing of a storage that is not mounted: it proves no file lost.
 func (k *keeper) checkUnmounted(site string) {
 	ctx, cancel := deadline(30 * time.Second)
@@ -141,36 +160,40 @@ func (k *keeper) explainAtLength(site string) {
 	}
 }
 
-// await waits until every rule has its copies, and checks that the sites have them.
+// await waits until every rule is satisfied, and the sites have its copies.
 func (k *keeper) await() {
 	for _, d := range k.datasets {
 		if d.subscribed || d.expires {
 			k.awaitPublished(d)
 		}
-		if d.rule == "" {
-			continue
-		}
-		var last string
-		if !k.world.within(2*time.Minute, func() bool {
-			ctx, cancel := deadline(10 * time.Second)
-			defer cancel()
-			rule, err := k.GetRule(ctx, d.rule)
-			last = fmt.Sprint(rule.State, " ", err)
-			return err == nil && rule.State == "OK"
-		}) {
-			k.world.fail("rules", "the rule of %s is not satisfied after two minutes: %s", d.name, last)
-			continue
-		}
-		for _, f := range d.files {
-			copies := 0
-			for _, site := range sites {
-				if k.world.storages.has(place{site, f.Name}) {
-					copies++
-				}
-			}
-			if copies < keptCopies {
-				k.world.fail("copies", "a rule wants %d copies of %s, and the sites have %d", keptCopies, f.Name, copies)
-			}
+		var err error
+		if d.rule != "" && !k.world.supervise(2*time.Minute, func() bool { err = k.satisfied(d); return err == nil }) {
+			k.world.abort("rules", "the rule of %s after two minutes: %v", d.name, err)
 		}
 	}
+}
+
+// satisfied returns what the rule of a dataset lacks.
+func (k *keeper) satisfied(d *keptDataset) error {
+	ctx, cancel := deadline(10 * time.Second)
+	defer cancel()
+	rule, err := k.GetRule(ctx, d.rule)
+	if err != nil {
+		return err
+	}
+	if rule.State != "OK" {
+		return fmt.Errorf("it is %s", rule.State)
+	}
+	for _, f := range d.files {
+		copies := 0
+		for _, site := range sites {
+			if k.world.storages.has(place{site, f.Name}) {
+				copies++
+			}
+		}
+		if copies < keptCopies {
+			return fmt.Errorf("it wants %d copies of %s, and the sites have %d", keptCopies, f.Name, copies)
+		}
+	}
+	return nil
 }

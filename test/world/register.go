@@ -11,8 +11,14 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// registerCount is how many registers there are: datasets whose metadata all users write.
-const registerCount = 3
+// Registers are values that all users write. The last one is a setting of the cluster, and the others
+// are metadata of datasets.
+const (
+	registerCount   = 4
+	settingRegister = registerCount - 1
+	// settingName is a setting that the leader reads all the time. Its values are too long to matter in a run.
+	settingName = "remove-dead-after"
+)
 
 // access is a write of a value to a register, or a read, whose value is "".
 type access struct {
@@ -55,20 +61,35 @@ func (h *history) linearizable() bool { return porcupine.CheckOperations(registe
 
 func registerPath(register int) string { return fmt.Sprintf("/dids/%s/register%d", scope, register) }
 
+func readRequest(register int) request {
+	path := registerPath(register) + "/meta"
+	if register == settingRegister {
+		path = "/cluster/settings/" + settingName
+	}
+	return request{method: http.MethodGet, path: path, header: http.Header{"X-Dapple-Consistency": {"linearizable"}}}
+}
+
+func writeRequest(register int, value string) request {
+	if register == settingRegister {
+		return request{method: http.MethodPut, path: "/cluster/settings/" + settingName, body: map[string]any{"value": value}}
+	}
+	return post(registerPath(register)+"/meta", map[string]any{"meta": map[string]any{"project": value}})
+}
+
 // access writes or reads a register.
 func (u *user) access() {
 	register, from := u.rand.IntN(registerCount), time.Now().UnixNano()
 	if u.rand.IntN(2) == 0 {
 		u.writes++
-		value := fmt.Sprintf("%s-%d", u.name, u.writes)
-		a, err := u.send(u.node(), request{method: http.MethodPost, path: registerPath(register) + "/meta", body: map[string]any{"meta": map[string]any{"project": value}}})
+		value := fmt.Sprintf("%dh%ds", u.number+1, u.writes)
+		a, err := u.send(u.node(), writeRequest(register, value))
 		switch outcomeOf(a, err) {
 		case done:
 			u.world.history.add(u.number, access{register, value}, "", from, time.Now().UnixNano())
 		case unknown:
 			u.world.history.add(u.number, access{register, value}, "", from, math.MaxInt64)
 		case refused:
-			u.world.fail("answer", "metadata of register %d are refused with %d %s", register, a.status, a.body)
+			u.world.fail("answer", "a write of register %d is refused with %d %s", register, a.status, a.body)
 		}
 		return
 	}
@@ -78,29 +99,27 @@ func (u *user) access() {
 // readRegister reads a register at a node. A linearizable read shows at least what any client had seen before.
 func (u *user) readRegister(m *member, register int) {
 	from, least := time.Now().UnixNano(), u.world.newest.Load()
-	a, err := u.send(m, request{method: http.MethodGet, path: registerPath(register) + "/meta", header: http.Header{"X-Dapple-Consistency": {"linearizable"}}})
+	a, err := u.send(m, readRequest(register))
 	if outcomeOf(a, err) != done {
 		return
 	}
 	if a.index() < least {
 		u.world.fail("stale read", "a linearizable read at %s shows index %d after an answer with %d", m.name, a.index(), least)
 	}
-	var meta struct{ Project string }
-	if err := json.Unmarshal(a.body, &meta); err != nil {
-		u.world.fail("answer", "metadata of register %d: %v", register, err)
+	var found struct {
+		Project string
+		Setting string `json:"remove-dead-after"`
 	}
-	u.world.history.add(u.number, access{register, ""}, meta.Project, from, time.Now().UnixNano())
+	if err := json.Unmarshal(a.body, &found); err != nil {
+		u.world.fail("answer", "a read of register %d: %v", register, err)
+	}
+	u.world.history.add(u.number, access{register, ""}, found.Project+found.Setting, from, time.Now().UnixNano())
 }
 
 // witness reads registers at one node until stop is closed. Users who go from node to node are soon all held up by a leader
 // that is cut off, and no user is left to notice that it answers.
 func (u *user) witness(m *member, stop <-chan struct{}) {
-	for {
-		select {
-		case <-stop:
-			return
-		case <-time.After(time.Duration(u.rand.Int64N(int64(400 * time.Millisecond)))):
-		}
+	for pass(stop, upTo(u.rand, 400*time.Millisecond)) {
 		u.readRegister(m, u.rand.IntN(registerCount))
 	}
 }

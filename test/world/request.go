@@ -16,6 +16,7 @@ import (
 // session sends requests to the nodes, as one program of a user does.
 type session struct {
 	world *world
+	host  *host
 	http  *http.Client
 	token string
 	index uint64 // the highest one that it has seen
@@ -31,6 +32,10 @@ type request struct {
 	header       http.Header
 }
 
+func post(path string, body any) request {
+	return request{method: http.MethodPost, path: path, body: body}
+}
+
 // answer is a complete answer.
 type answer struct {
 	status int
@@ -43,17 +48,13 @@ func (a *answer) String() string {
 	if a == nil {
 		return "none"
 	}
-	return fmt.Sprintf("%d at %d: %s", a.status, a.index(), a.body)
+	return fmt.Sprintf("%d at %d: %.1000s", a.status, a.index(), a.body)
 }
 
 // index returns the log index of the state that the answer shows.
 func (a *answer) index() uint64 {
 	index, _ := strconv.ParseUint(a.header.Get("X-Dapple-Index"), 10, 64)
 	return index
-}
-
-func newSession(w *world, h *host) *session {
-	return &session{world: w, http: &http.Client{Transport: h.web()}}
 }
 
 // web returns what sends HTTP requests from a host.
@@ -72,7 +73,8 @@ func (s *session) send(m *member, r request) (*answer, error) {
 	return s.sendWithin(ctx, m, r)
 }
 
-func (s *session) sendWithin(ctx context.Context, m *member, r request) (a *answer, err error) {
+// open sends a request, and returns the answer unread.
+func (s *session) open(ctx context.Context, m *member, r request) (*http.Response, error) {
 	var body io.Reader
 	if r.body != nil {
 		text, err := json.Marshal(r.body)
@@ -89,11 +91,15 @@ func (s *session) sendWithin(ctx context.Context, m *member, r request) (a *answ
 		q.Header[key] = values
 	}
 	q.Header.Set("X-Rucio-Auth-Token", s.token)
+	return s.http.Do(q)
+}
+
+func (s *session) sendWithin(ctx context.Context, m *member, r request) (a *answer, err error) {
 	sent := time.Now()
 	defer func() {
 		s.world.log.Info("request", "method", r.method, "path", r.path, "body", r.body, "header", r.header, "to", m.name, "sent", sent, "answer", a, "error", err)
 	}()
-	response, err := s.http.Do(q)
+	response, err := s.open(ctx, m, r)
 	if err != nil {
 		return nil, err
 	}
@@ -132,10 +138,12 @@ func outcomeOf(a *answer, err error) outcome {
 	return refused
 }
 
-// logIn gets a token from a node.
-func (s *session) logIn(m *member) error {
+// logIn gets a token for root from a node.
+func (s *session) logIn(m *member) error { return s.logInAs(m, "root", rootUser, rootPassword) }
+
+func (s *session) logInAs(m *member, account, user, password string) error {
 	a, err := s.send(m, request{method: http.MethodGet, path: "/auth/userpass", header: http.Header{
-		"X-Rucio-Account": {"root"}, "X-Rucio-Username": {rootUser}, "X-Rucio-Password": {rootPassword},
+		"X-Rucio-Account": {account}, "X-Rucio-Username": {user}, "X-Rucio-Password": {password},
 	}})
 	if err != nil {
 		return err

@@ -82,12 +82,7 @@ type mover struct {
 
 // run works until stop is closed.
 func (m *mover) run(stop <-chan struct{}) {
-	for {
-		select {
-		case <-stop:
-			return
-		case <-time.After(500 * time.Millisecond):
-		}
+	for pass(stop, 500*time.Millisecond) {
 		m.copy()
 		m.delete()
 	}
@@ -145,10 +140,10 @@ func (m *mover) begin(ctx context.Context, j job, until time.Time) bool {
 	if ctx.Err() != nil {
 		return false
 	}
-	if !m.world.storages.lease(j, until) {
+	if !m.world.storages.lease(j, until) && !m.world.plan.clocks { // a jump of log time ends leases early
 		m.world.fail("leases", "two movers have the same %s of %s at %s", j.work, j.name, j.rse)
 	}
-	return sleep(ctx, time.Duration(m.rand.Int64N(int64(workTime)))) == nil
+	return sleep(ctx, upTo(m.rand, workTime)) == nil
 }
 
 // report says what became of jobs, which others may have from then on.

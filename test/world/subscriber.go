@@ -40,7 +40,7 @@ func (k *keeper) publish() {
 // awaitPublished waits until a dataset with a lifetime is gone, or one without has exactly one rule, which it notes.
 func (k *keeper) awaitPublished(d *keptDataset) {
 	dataset, last := client.DIDName{Scope: keptScope, Name: d.name}, ""
-	if !k.world.within(2*time.Minute, func() bool {
+	if !k.world.supervise(2*time.Minute, func() bool {
 		ctx, cancel := deadline(10 * time.Second)
 		defer cancel()
 		if d.expires {

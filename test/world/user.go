@@ -19,21 +19,36 @@ type user struct {
 	writes int // of registers
 }
 
+// usersSetup is what root does for the users.
+func usersSetup(users []*user) []request {
+	dataset := map[string]any{"type": "DATASET"}
+	requests := []request{post("/accounts/root/scopes/"+scope, nil)}
+	for _, rse := range rses {
+		requests = append(requests, post("/rses/"+rse, map[string]any{"deterministic": true}))
+	}
+	for i := range settingRegister {
+		requests = append(requests, post(registerPath(i), dataset))
+	}
+	for _, u := range users {
+		requests = append(requests, post("/dids/"+scope+"/"+u.name+".set", dataset))
+	}
+	return requests
+}
+
 // run works until stop is closed.
 func (u *user) run(stop <-chan struct{}) {
-	for {
-		select {
-		case <-stop:
-			return
-		case <-time.After(u.pause()):
-		}
-		switch u.rand.IntN(8) {
-		case 0:
+	for pass(stop, u.pause()) {
+		switch f := u.pick(); u.rand.IntN(16) {
+		case 0, 1, 2:
 			u.access()
-		case 1, 2:
-			u.read(u.pick())
+		case 3, 4, 5:
+			u.read(f)
+		case 6, 7:
+			if versions := u.read(f); len(versions) > 0 {
+				u.write(f, f.changeIf(u.rand, versions), stop)
+			}
 		default:
-			u.write(u.pick(), stop)
+			u.write(f, f.next(u.rand), stop)
 		}
 	}
 }
@@ -56,11 +71,6 @@ func (w *world) rush() {
 	w.rushing.Store(false)
 }
 
-// upTo returns a random time below most.
-func upTo(r *rand.Rand, most time.Duration) time.Duration {
-	return time.Duration(r.Int64N(int64(most)))
-}
-
 // pick returns a file whose content is known, and often a new one.
 func (u *user) pick() *file {
 	if len(u.files) > 0 && u.rand.IntN(5) > 0 {
@@ -73,11 +83,10 @@ func (u *user) pick() *file {
 	return f
 }
 
-func (u *user) node() *member { return u.world.members[u.rand.IntN(len(u.world.members))] }
+func (u *user) node() *member { return u.world.anyMachine(u.rand) }
 
 // write changes a file. With a key, it repeats the request until it has an answer.
-func (u *user) write(f *file, stop <-chan struct{}) {
-	q := f.next(u.rand)
+func (u *user) write(f *file, q write, stop <-chan struct{}) {
 	keyed := u.rand.IntN(2) == 0
 	if keyed {
 		q.header = http.Header{"Idempotency-Key": {fmt.Sprintf("%s-%d", u.name, u.rand.Uint64())}}
@@ -85,15 +94,13 @@ func (u *user) write(f *file, stop <-chan struct{}) {
 	for {
 		a, err := u.send(u.node(), q.request)
 		switch outcomeOf(a, err) {
-		case done:
+		case done, refused:
 			if a.status != q.status {
-				u.world.fail("answer", "%s %s: %d instead of %d: %s", q.method, q.path, a.status, q.status, a.body)
+				u.world.fail("answer", "%s %s %v gets %d %s instead of %d, and %s is %+v", q.method, q.path, q.body, a.status, a.body, q.status, f.name, f.is)
+				f.maybe = &q.then
+				return
 			}
 			f.is = q.then
-			return
-		case refused:
-			u.world.fail("answer", "%s %s %v is refused with %d %s, and %s is %+v", q.method, q.path, q.body, a.status, a.body, f.name, f.is)
-			f.maybe = &q.then
 			return
 		case undone:
 			if !keyed {
@@ -105,20 +112,16 @@ func (u *user) write(f *file, stop <-chan struct{}) {
 				return
 			}
 		}
-		select {
-		case <-stop:
+		if !pass(stop, 200*time.Millisecond) {
 			f.maybe = &q.then
 			return
-		case <-time.After(200 * time.Millisecond):
 		}
 	}
 }
 
-// read reads a file at any node, and finds what the user has written there.
-func (u *user) read(f *file) {
-	if f.maybe != nil {
-		return
-	}
+// read reads a file at any node, and finds what the user has written there. It returns the versions of
+// its replicas by RSE, or none without an answer.
+func (u *user) read(f *file) map[string]uint64 {
 	level := [...]string{"session", "linearizable"}[u.rand.IntN(2)]
 	header := http.Header{"X-Dapple-Consistency": {level}}
 	least := u.world.newest.Load()
@@ -126,27 +129,34 @@ func (u *user) read(f *file) {
 		least = u.index
 		header.Set("X-Dapple-Min-Index", fmt.Sprint(least))
 	}
-	a, err := u.send(u.node(), request{http.MethodPost, "/replicas/list", map[string]any{"dids": []any{f.did()}, "all_states": true}, header})
+	a, err := u.send(u.node(), request{http.MethodPost, "/replicas/list", map[string]any{"dids": []any{f.did()}, "all_states": true, "versions": true}, header})
 	if outcomeOf(a, err) != done {
-		return
+		return nil
 	}
 	if a.index() < least {
 		u.world.fail("stale read", "a %s read shows index %d after an answer with %d", level, a.index(), least)
 	}
-	if found := statesIn(a.body); found != f.is.states {
+	found, versions := replicasIn(a.body)
+	if found != f.is.states {
 		u.world.fail("own writes", "a %s read of %s shows %q, and the user has written %q", level, f.name, found, f.is.states)
+		return nil
 	}
+	return versions
 }
 
-// statesIn returns the states of the file in a list of replicas.
-func statesIn(list []byte) (states [len(rses)]string) {
+// replicasIn returns the states and versions of the file in a list of replicas.
+func replicasIn(list []byte) (states [len(rses)]string, versions map[string]uint64) {
 	for line := range strings.Lines(string(list)) {
-		var row struct{ States map[string]string }
+		var row struct {
+			States   map[string]string
+			Versions map[string]uint64
+		}
 		if json.Unmarshal([]byte(line), &row) == nil {
 			for i, rse := range rses {
 				states[i] = row.States[rse]
 			}
+			versions = row.Versions
 		}
 	}
-	return states
+	return states, versions
 }

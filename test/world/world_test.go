@@ -10,10 +10,14 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
+const defaultRuns = 8
+
 var (
-	runsFlag  = flag.Int("runs", 8, "number of runs")
+	runsFlag  = flag.Int("runs", defaultRuns, "number of runs")
 	seedFlag  = flag.Uint64("seed", 1, "seed of the first run; the next ones follow. 0 takes the time")
 	childFlag = flag.String("life", "", "live through one seed in this folder, as the tests do in processes of their own")
 	logFlag   = flag.Bool("log", false, "show the log of the nodes")
@@ -38,6 +42,22 @@ func TestWorld(t *testing.T) {
 			t.Log(out)
 		})
 	}
+}
+
+// The default runs have each kind of loss and each optional part.
+func TestDefaultRunsHaveEveryPart(t *testing.T) {
+	var lost []loss
+	var parts plan
+	for seed := range uint64(defaultRuns) {
+		p := planOf(seed + 1)
+		lost = append(lost, p.loss)
+		parts = plan{
+			backups: parts.backups || p.backups, newcomer: parts.newcomer || p.newcomer, clocks: parts.clocks || p.clocks,
+			hostile: parts.hostile || p.hostile, upgrade: parts.upgrade || p.upgrade,
+		}
+	}
+	require.Subset(t, lost, losses)
+	require.Equal(t, plan{backups: true, newcomer: true, clocks: true, hostile: true, upgrade: true}, parts)
 }
 
 // live runs one seed in a process of its own, of a program with the tests of this package.

@@ -1,0 +1,47 @@
+package world
+
+import (
+	"slices"
+	"time"
+)
+
+// A clock jumps up to mostAhead forward, and up to mostBehind back. Log time never goes back, so the
+// final checks must wait for what a leader has dated too late.
+const mostAhead, mostBehind = 40 * time.Second, 24 * time.Hour
+
+// setClock makes the clock of a machine wrong by so much. Timers are monotonic and do not notice.
+func (m *member) setClock(ahead time.Duration) {
+	m.world.log.Info("FAULT", "what", "clock", "at", m.name, "ahead", ahead)
+	m.clockError.Store(int64(ahead))
+}
+
+// clockSteps let clocks jump, and set them right in the end.
+func (w *world) clockSteps() []step {
+	jump := step{"let a clock jump", func() bool {
+		jumps := []time.Duration{upTo(w.rand, mostAhead), -upTo(w.rand, mostAhead), -upTo(w.rand, mostBehind)}
+		w.target().setClock(jumps[w.rand.IntN(len(jumps))])
+		return true
+	}}
+	return append(slices.Repeat([]step{jump}, 5), step{"set the clocks right", func() bool {
+		for _, m := range w.machines {
+			m.setClock(0)
+		}
+		return true
+	}})
+}
+
+// misleadLeader checks that a leader hands over if only its clock is wrong.
+func (w *world) misleadLeader() {
+	m := w.operator.leaderKnownTo(w.anyMember())
+	if m == nil {
+		w.abort("progress", "a cluster without faults has no leader")
+	}
+	m.setClock([]time.Duration{mostAhead / 2, -mostBehind}[w.rand.IntN(2)])
+	defer m.setClock(0)
+	if !w.within(recoveryTime, func() bool {
+		leader := w.operator.leaderKnownTo(m)
+		return leader != nil && leader != m
+	}) {
+		w.fail("clocks", "%s still leads %s after its clock has jumped", m.name, recoveryTime)
+	}
+}

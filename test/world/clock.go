@@ -32,10 +32,7 @@ func (w *world) clockSteps() []step {
 
 // misleadLeader checks that a leader hands over if only its clock is wrong.
 func (w *world) misleadLeader() {
-	m := w.operator.leaderKnownTo(w.anyMember())
-	if m == nil {
-		w.abort("progress", "a cluster without faults has no leader")
-	}
+	m := w.leader()
 	m.setClock([]time.Duration{mostAhead / 2, -mostBehind}[w.rand.IntN(2)])
 	defer m.setClock(0)
 	if !w.within(recoveryTime, func() bool {

@@ -12,6 +12,9 @@ func (w *world) disturb() {
 	if w.plan.clocks {
 		w.misleadLeader()
 	}
+	if w.rand.IntN(3) == 0 {
+		w.outliveLeader()
+	}
 	w.rush()
 	if w.rand.IntN(2) == 0 { // while all nodes are voters
 		w.blackout()

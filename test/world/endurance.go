@@ -25,6 +25,26 @@ func (w *world) endure() {
 	}
 }
 
+// outliveLeader freezes the leader until the others have gone on without it. It believes that it
+// still leads, and must not answer reads from its old state.
+func (w *world) outliveLeader() {
+	m := w.leader()
+	w.log.Info("FAULT", "what", "freeze", "at", m.name, "lasting", true)
+	thaw := w.freeze(m)
+	w.acceptWrites(w.without(m), "the fault 'freeze' of "+m.name+" has begun")
+	time.Sleep(time.Second)
+	thaw()
+	w.awaitCaughtUp("after the fault 'freeze' of " + m.name)
+}
+
+// leader returns the leader of a cluster without faults.
+func (w *world) leader() (m *member) {
+	if !w.within(recoveryTime, func() bool { m = w.operator.leaderKnownTo(w.anyMember()); return m != nil }) {
+		w.abort("progress", "a cluster without faults has no leader")
+	}
+	return m
+}
+
 // noticeTime is how long the leader may take to notice that a member does not work.
 const noticeTime = 3 * time.Second
 

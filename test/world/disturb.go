@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// disturb begins and ends faults, and takes the steps of the plan between them.
+// disturb begins and ends faults, and takes the steps of the plan between them. Then it ends
+// all faults, checks that writes are accepted again, and takes the steps that are left.
 func (w *world) disturb() {
 	a := w.agenda()
 	if w.plan.clocks {
@@ -29,6 +30,8 @@ func (w *world) disturb() {
 		w.changeFaults()
 	}
 	w.repair()
+	staying := slices.DeleteFunc(slices.Clone(w.members), func(m *member) bool { return m.leaving.Load() })
+	w.acceptWrites(staying, "the last fault has ended")
 	w.finish(a)
 }
 

@@ -68,7 +68,7 @@ func (w *world) live() {
 	w.form()
 	stopClients, stopMovers := w.startClients(), w.startMovers()
 	w.disturb()
-	w.acceptWrites(w.members, "the last fault has ended")
+	w.acceptWrites(w.members, "the last step")
 	stopClients()
 	w.keeper.await()
 	stopMovers()

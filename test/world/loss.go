@@ -81,7 +81,7 @@ func (w *world) lose(m *member, old folder) {
 // startAsNew starts a node that may join as a new server. It gets the newest program, because the
 // feature level may rise while it is no member.
 func (m *member) startAsNew() {
-	m.level = kv.NewestFeatureLevel
+	m.level, m.joining = kv.NewestFeatureLevel, true
 	m.start()
 }
 

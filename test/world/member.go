@@ -33,6 +33,7 @@ type member struct {
 	mend        func() // ends its fault; nil if it has none
 	level       uint64 // the newest feature level that its program knows
 	readReplica bool
+	joining     bool // it may not have joined yet
 
 	clockError atomic.Int64 // how far its clock is ahead, in nanoseconds
 	damaged    atomic.Bool  // its folder was tampered with

@@ -42,6 +42,10 @@ func (w *world) promote(m *member) bool {
 // remove reports whether the cluster has removed a member. It first gives a vote to a node that has
 // joined again after a loss: as a fourth voter, that one would wait for a minute.
 func (w *world) remove(m *member) bool {
+	if m.joining && !w.operator.caughtUp(m) {
+		return false // a node with an empty folder would join after its removal
+	}
+	m.joining = false
 	m.leaving.Store(true)
 	status, _ := w.operator.status(w.anyMember())
 	for _, other := range w.without(m) {

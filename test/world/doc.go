@@ -10,7 +10,7 @@
 //	go test ./test/world -args -runs 1000 -seed 7         the runs from seed 7 to 1006
 //	go test ./test/world -v -args -runs 1 -seed 7 -log    one of them, with the log of its nodes
 //	scripts/mutants                                       bugs that are planted, and what catches them
-//	scripts/soak 8                                        eight hours of runs, with a report
+//	scripts/seeds simulated 10000                         many runs, with a report
 //
 // In the log, search for PLAN, FAULT, STEP, DAMAGE and CHECK FAILED.
 //

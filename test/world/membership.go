@@ -47,7 +47,7 @@ func (w *world) remove(m *member) bool {
 	}
 	m.joining = false
 	m.leaving.Store(true)
-	status, _ := w.operator.status(w.anyMember())
+	status := w.operator.status(w.anyMember())
 	for _, other := range w.without(m) {
 		if slices.ContainsFunc(status.Members, func(s client.Member) bool { return s.Name == other.name && s.Role != "voter" }) {
 			w.promote(other)
@@ -73,7 +73,7 @@ func (w *world) compareMembers() {
 		want = append(want, m.name+" voter")
 	}
 	if !w.supervise(time.Minute, func() bool {
-		status, _ := w.operator.status(w.anyMember())
+		status := w.operator.status(w.anyMember())
 		got = nil
 		for _, m := range status.Members {
 			got = append(got, fmt.Sprint(m.Name, " ", m.Role))

@@ -18,11 +18,13 @@ func (o operator) ask(m *member, r request) (*answer, error) {
 	return o.sendWithin(ctx, m, r)
 }
 
-// status returns what a node knows of its cluster.
-func (o operator) status(m *member) (status client.ClusterStatus, ok bool) {
+// status returns what a node knows of its cluster, or nothing if it does not answer.
+func (o operator) status(m *member) (status client.ClusterStatus) {
 	a, err := o.ask(m, request{method: http.MethodGet, path: "/cluster/status"})
-	ok = outcomeOf(a, err) == done && json.Unmarshal(a.body, &status) == nil
-	return status, ok
+	if outcomeOf(a, err) != done || json.Unmarshal(a.body, &status) != nil {
+		return client.ClusterStatus{}
+	}
+	return status
 }
 
 // leaderKnownTo returns the member that leads as far as a node knows, or nil.
@@ -30,7 +32,7 @@ func (o operator) leaderKnownTo(m *member) *member {
 	if m.boot == nil {
 		return nil
 	}
-	status, _ := o.status(m)
+	status := o.status(m)
 	for _, leader := range o.world.members {
 		if status.Leader != nil && status.Leader.HTTP == "http://"+leader.httpAddress() {
 			return leader

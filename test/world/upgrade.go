@@ -16,7 +16,7 @@ func (w *world) upgradeSteps() (steps []step) {
 		steps = append(steps, step{"upgrade " + m.name, func() bool { return w.upgrade(m) }})
 	}
 	return append(steps, step{"see the feature level rise", func() bool {
-		status, _ := w.operator.status(w.anyMember())
+		status := w.operator.status(w.anyMember())
 		return status.FeatureLevel == kv.NewestFeatureLevel
 	}})
 }
@@ -29,7 +29,7 @@ func (w *world) upgrade(m *member) bool {
 	if m.mend != nil {
 		return false
 	}
-	if status, _ := w.operator.status(m); status.FeatureLevel > m.level && !m.leaving.Load() {
+	if status := w.operator.status(m); status.FeatureLevel > m.level && !m.leaving.Load() {
 		w.fail("feature level", "%s knows level %d, and its cluster has %d", m.name, m.level, status.FeatureLevel)
 	}
 	m.stop()

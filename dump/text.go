@@ -156,8 +156,8 @@ func endsInReturns(text *bufio.Reader) bool {
 		if bytes.IndexByte(start, '\n') >= 0 {
 			return false
 		}
-		if _, err := text.Peek(len(start) + 1); err != nil {
-			return bytes.IndexByte(start, '\r') >= 0
+		if all, err := text.Peek(len(start) + 1); err != nil { // it moves the bytes, so start is stale
+			return bytes.IndexByte(all, '\r') >= 0
 		}
 	}
 }

@@ -126,10 +126,8 @@ func protect(ctx context.Context, c *client.Client, dataset client.DIDName, rule
 }
 
 func countFiles(ctx context.Context, c *client.Client, rse string) error {
-	for usage, err := range c.RSEUsage(ctx, rse) {
-		if err != nil || usage.Files != nil && *usage.Files >= datasetFiles {
-			return err
-		}
+	if n, err := replicasAt(ctx, c, rse); err != nil || n >= datasetFiles {
+		return err
 	}
 	return fmt.Errorf("the counters of %s lack files", rse)
 }

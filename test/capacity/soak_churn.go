@@ -115,7 +115,7 @@ func (r *soakRun) checkAll(ctx context.Context) error {
 			return err
 		}
 	}
-	c, counted := r.clients.at(0), 0
+	c, counted := r.clients.at(0).Reading(client.Reads{Level: client.Linearizable}), 0
 	for i := range rseCount {
 		n, err := replicasAt(ctx, c, rseName(i))
 		if err != nil {
@@ -144,7 +144,7 @@ func checkExpired(ctx context.Context, c *client.Client, d int) error {
 
 // replicasAt returns the catalogue's count of the replicas at an RSE.
 func replicasAt(ctx context.Context, c *client.Client, rse string) (int, error) {
-	for usage, err := range c.Reading(client.Reads{Level: client.Linearizable}).RSEUsage(ctx, rse) {
+	for usage, err := range c.RSEUsage(ctx, rse) {
 		if err != nil {
 			return 0, err
 		}
@@ -152,5 +152,5 @@ func replicasAt(ctx context.Context, c *client.Client, rse string) (int, error) 
 			return int(*usage.Files), nil
 		}
 	}
-	return 0, nil
+	return 0, fmt.Errorf("the usage of %s has no count of replicas", rse)
 }

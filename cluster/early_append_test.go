@@ -49,25 +49,24 @@ func TestAllDisksWriteAtOnce(t *testing.T) {
 func TestEntryThatOnlyFollowersWrote(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
-	disks := map[string]fullDisk{}
-	for _, name := range f.names {
-		disks[name] = fullDisk{make(chan func(error))}
+	disks := map[string]*fullDisk{"a": {}, "b": {}, "c": {}}
+	f.tweak = func(c *Config) {
+		patientElections(c)
+		c.RefuseAppend = disks[c.NodeID].check
 	}
-	f.tweak = func(c *Config) { c.RefuseAppend = disks[c.NodeID].check }
 	f.startAll()
 	f.voters(3)
 	leader, followers := f.leader(), f.followers()
 	f.add(leader, "x")
 	f.counted(followers[0], "x", 1)
 	before := f.nodes[followers[0]].core.Raft().LastIndex()
-	held := make(chan func(error), 1)
-	go func() { held <- <-disks[leader].appends }()
+	held := disks[leader].hold()
 	done := make(chan error, 1)
 	go func() {
 		_, err := proposeFor(f.nodes[leader], patience, "once")
 		done <- err
 	}()
-	refuse := <-held
+	refuse := receive(t, held, "the leader does not write")
 	eventually(t, func() bool { return f.nodes[followers[0]].core.Raft().LastIndex() > before }, "the follower waits for the leader's disk")
 	refuse(errors.New("the disk is broken"))
 	require.NoError(t, <-done)

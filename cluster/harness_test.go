@@ -160,6 +160,17 @@ func eventually(t testing.TB, is func() bool, format string, args ...any) {
 	require.Eventually(t, is, patience, 10*time.Millisecond, fmt.Sprintf(format, args...))
 }
 
+// receive waits for an event that must come.
+func receive[T any](t testing.TB, from <-chan T, otherwise string) (event T) {
+	t.Helper()
+	select {
+	case event = <-from:
+	case <-time.After(patience):
+		t.Fatal(otherwise)
+	}
+	return event
+}
+
 func (f *fleet) ready(name string) {
 	f.t.Helper()
 	var err error

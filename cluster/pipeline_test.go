@@ -15,17 +15,31 @@ import (
 )
 
 // fullDisk makes appends to a log fail with an error from the test, after a delay.
-type fullDisk struct{ appends chan func(error) }
+type fullDisk struct {
+	next atomic.Pointer[chan func(error)]
+}
 
 var errFull = errors.New("no space left")
 
-// check is called with each append: it is held while a test has it in hand.
-func (d fullDisk) check() error {
+// hold makes the next append wait. The channel then has the function that ends it with an error.
+func (d *fullDisk) hold() <-chan func(error) {
+	held := make(chan func(error), 1)
+	d.next.Store(&held)
+	return held
+}
+
+// check is called with each append.
+func (d *fullDisk) check() error {
+	held := d.next.Swap(nil)
+	if held == nil {
+		return nil
+	}
 	verdict := make(chan error, 1)
+	*held <- func(err error) { verdict <- err }
 	select {
-	case d.appends <- func(err error) { verdict <- err }:
-		return <-verdict
-	default:
+	case err := <-verdict:
+		return err
+	case <-time.After(patience): // the test has failed
 		return nil
 	}
 }
@@ -36,10 +50,7 @@ func (d fullDisk) check() error {
 func TestReplicationResumesAfterRefusals(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
-	disks := map[string]fullDisk{}
-	for _, name := range f.names {
-		disks[name] = fullDisk{make(chan func(error))}
-	}
+	disks := map[string]*fullDisk{"a": {}, "b": {}, "c": {}}
 	f.tweak = func(c *Config) {
 		patientElections(c)
 		c.RefuseAppend = disks[c.NodeID].check
@@ -54,16 +65,9 @@ func TestReplicationResumesAfterRefusals(t *testing.T) {
 		count++
 	}
 	for range 8 {
-		held := make(chan func(error), 1)
-		go func() { held <- <-disks[follower].appends }()
-		var refuse func(error)
-		for refuse == nil {
-			write()
-			select {
-			case refuse = <-held:
-			default:
-			}
-		}
+		held := disks[follower].hold()
+		write()
+		refuse := receive(t, held, "the follower does not write")
 		for range 5 {
 			write()
 		}
@@ -161,7 +165,7 @@ func TestStopBesideAStalledReplication(t *testing.T) {
 	stick.Store(&id)
 	f.nodes[leader].core.Progress.Cut(id) // the next pipeline sticks
 	f.add(leader, "x")
-	<-waiting
+	receive(t, waiting, "no sender waits in the pipeline")
 	f.stop(leader)
 }
 
@@ -176,6 +180,7 @@ func TestStalledReplicationMovesLeadership(t *testing.T) {
 	var made atomic.Bool
 	var leader string
 	f.tweak = func(c *Config) {
+		patientElections(c)
 		c.ReplicationStall = time.Second
 		c.WrapPipeline = func(id raft.ServerID, inner raft.AppendPipeline) raft.AppendPipeline {
 			if stuck := stick.Load(); stuck == nil || *stuck != id || c.NodeID != leader {

@@ -251,7 +251,7 @@ func TestShutdownAnswersWaiting(t *testing.T) {
 	}()
 	eventually(t, func() bool { return at.Queue.Admission.Pending().Commands == 1 }, "it is not queued")
 	f.close(at)
-	require.Equal(t, command.CodeNotReady, command.CodeOf(<-done))
+	require.Equal(t, command.CodeNotReady, command.CodeOf(receive(t, done, "the proposal has no answer")))
 	_, err := proposeFor(at, time.Second, "x")
 	require.Equal(t, command.CodeNotReady, command.CodeOf(err))
 }

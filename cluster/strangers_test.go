@@ -117,7 +117,7 @@ func (f *fleet) joinAs(tr *transport.Transport, at string, q join.Request) (comm
 	for ctx := deadline(f.t); ; f.pause(at, ctx.Done()) {
 		code, answer, err := tr.Call(ctx, f.addrs[at], core.MethodJoin, body)
 		require.NoError(f.t, err)
-		if code != command.CodeNoLeader { // on a busy machine a node may have no leader for a moment
+		if code != command.CodeNoLeader && code != command.CodeNotLeader { // on a busy machine the leader may change
 			return code, string(answer)
 		}
 	}

@@ -50,9 +50,12 @@ func verifyBolt(path string) error {
 		if err != nil {
 			return err
 		}
-		return errors.Join(boltcheck.Verify(path), lock.Close())
+		return errors.Join(verifyPages(path), lock.Close())
 	}))
 }
+
+// verifyPages verifies a file that has the two buckets of raft-boltdb.
+func verifyPages(path string) error { return boltcheck.Verify(path, "conf", "logs") }
 
 // openStoppedBolt opens the file of a stopped node read-only, and verifies its pages.
 func openStoppedBolt(path string) (bolt *raftboltdb.BoltStore, err error) {
@@ -65,7 +68,7 @@ func openStoppedBolt(path string) (bolt *raftboltdb.BoltStore, err error) {
 		if err != nil {
 			return err
 		}
-		if err := boltcheck.Verify(path); err != nil {
+		if err := verifyPages(path); err != nil {
 			return errors.Join(err, bolt.Close())
 		}
 		return nil

@@ -75,7 +75,7 @@ func FuzzStoreFile(f *testing.F) {
 		require.NoError(t, os.WriteFile(path, file, 0o600))
 		defer os.Remove(path)
 		testmemory.AtMost(t, 32<<20, func() {
-			if err := boltcheck.Verify(path); err != nil {
+			if err := verifyPages(path); err != nil {
 				require.ErrorIs(t, err, boltcheck.ErrDamaged)
 				require.NotEqual(t, sound, file)
 				return

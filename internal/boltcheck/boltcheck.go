@@ -14,6 +14,7 @@ import (
 	"hash/fnv"
 	"io"
 	"os"
+	"slices"
 )
 
 // ErrDamaged is in the chain of what Verify returns for a file that is torn or corrupt.
@@ -43,8 +44,9 @@ const (
 var order = binary.NativeEndian
 
 // Verify reads every page that the database refers to and checks its place, type, bounds and the order of
-// its keys. The file must not be written to.
-func Verify(path string) error {
+// its keys. The file must not be written to. It may have no other buckets than those named: with a damaged name, a
+// bucket would seem to be missing, and be made anew.
+func Verify(path string, buckets ...string) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
@@ -54,7 +56,7 @@ func Verify(path string) error {
 	if err != nil {
 		return err
 	}
-	if err := verify(f, info.Size()); err != nil {
+	if err := verify(f, info.Size(), buckets...); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	return nil
@@ -69,6 +71,7 @@ type file struct {
 	pageSize int64
 	pages    uint64 // all pages in use are below this one
 	seen     []bool // by page
+	buckets  []string
 }
 
 // meta is what the newer one of the two meta pages says.
@@ -77,7 +80,7 @@ type meta struct {
 	root, freelist, pages, version uint64 // version is the number of the transaction
 }
 
-func verify(r io.ReaderAt, size int64) error {
+func verify(r io.ReaderAt, size int64, buckets ...string) error {
 	first, err := readMeta(r, 0, 0, size)
 	if err != nil {
 		return err
@@ -90,7 +93,7 @@ func verify(r io.ReaderAt, size int64) error {
 	if second.version > first.version {
 		newest = second
 	}
-	f := &file{r: r, pageSize: int64(first.pageSize), pages: newest.pages}
+	f := &file{r: r, pageSize: int64(first.pageSize), pages: newest.pages, buckets: buckets}
 	if second.pageSize != first.pageSize || newest.pages > uint64(size/f.pageSize) {
 		return damaged("%d pages of %d bytes are in use, the file has %d bytes", newest.pages, f.pageSize, size)
 	}
@@ -172,6 +175,9 @@ func (f *file) elements(id uint64, content []byte, kind uint16, count int, low, 
 	if kind == branchPage && count == 0 {
 		return damaged("page %d has no branches", id)
 	}
+	if !hasElements(content, kind, count) {
+		return damaged("page %d does not have %d elements", id, count)
+	}
 	keys, values := make([][]byte, count), make([][]byte, count)
 	for i := range count {
 		var ok bool
@@ -195,13 +201,25 @@ func (f *file) elements(id uint64, content []byte, kind uint16, count int, low, 
 			}
 			err = f.tree(order.Uint64(content[at+8:]), keys[i], next)
 		} else if order.Uint32(content[at:])&bucketEntry != 0 {
-			err = f.bucket(id, values[i])
+			err = f.bucket(id, keys[i], values[i])
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// hasElements reports whether the number of elements fits their layout: the first key follows the last element.
+func hasElements(content []byte, kind uint16, count int) bool {
+	if len(content) < headerBytes+elementBytes {
+		return count == 0
+	}
+	at := headerBytes
+	if kind == leafPage {
+		at += 4 // flags
+	}
+	return uint64(order.Uint32(content[at:])) == uint64(count)*elementBytes
 }
 
 // element returns the key and the value of an element, or false if they are not within the page.
@@ -224,7 +242,10 @@ func element(content []byte, kind uint16, i int) (key, value []byte, ok bool) {
 }
 
 // bucket verifies a bucket within another one. A small one is a page in the value.
-func (f *file) bucket(id uint64, value []byte) error {
+func (f *file) bucket(id uint64, name, value []byte) error {
+	if !slices.Contains(f.buckets, string(name)) {
+		return damaged("page %d has a bucket named %.20q", id, name)
+	}
 	if len(value) < bucketBytes {
 		return damaged("a bucket in page %d is cut off", id)
 	}

@@ -12,6 +12,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
+var buckets = []string{"conf", "logs"}
+
 // database makes a file as Raft's store does, with overflow pages, an inline bucket and freed
 // pages, and returns its content.
 func database(t *testing.T, noFreelist bool) []byte {
@@ -19,7 +21,7 @@ func database(t *testing.T, noFreelist bool) []byte {
 	path := filepath.Join(t.TempDir(), "db")
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{NoFreelistSync: noFreelist, NoSync: true, FreelistType: bbolt.FreelistMapType})
 	require.NoError(t, err)
-	require.NoError(t, Verify(path), "an empty one")
+	require.NoError(t, Verify(path, buckets...), "an empty one")
 	key := func(i int) []byte { return binary.BigEndian.AppendUint64(nil, uint64(i)) }
 	for round := range 20 {
 		require.NoError(t, db.Update(func(tx *bbolt.Tx) error {
@@ -38,7 +40,7 @@ func database(t *testing.T, noFreelist bool) []byte {
 		}))
 	}
 	require.NoError(t, db.Close())
-	require.NoError(t, Verify(path))
+	require.NoError(t, Verify(path, buckets...))
 	b, err := os.ReadFile(path)
 	require.NoError(t, err)
 	newest, err := readMeta(bytes.NewReader(b), 0, 0, int64(len(b)))
@@ -55,7 +57,7 @@ func TestVerify(t *testing.T) {
 			whole := database(t, noFreelist)
 			requireDamaged := func(b []byte, what string, args ...any) {
 				t.Helper()
-				require.ErrorIs(t, verify(bytes.NewReader(b), int64(len(b))), ErrDamaged, what, args)
+				require.ErrorIs(t, verify(bytes.NewReader(b), int64(len(b)), buckets...), ErrDamaged, what, args)
 			}
 			for _, size := range []int{0, 1, 79, 4096, 4097, 8192, len(whole) / 2, len(whole) - 4096} {
 				requireDamaged(whole[:size], "cut off at %d", size)
@@ -64,6 +66,16 @@ func TestVerify(t *testing.T) {
 				b := bytes.Clone(whole)
 				b[at] ^= 0x40
 				requireDamaged(b, "a bit of a meta page at %d", at)
+			}
+			requireDamaged(bytes.ReplaceAll(whole, []byte("conf"), []byte("bonf")), "the name of a bucket")
+			for _, lost := range []uint16{1, 2} {
+				b := bytes.Clone(whole)
+				for page := b[2*4096:]; len(page) > 0; page = page[4096:] {
+					if count := order.Uint16(page[10:]); order.Uint16(page[8:]) == leafPage && count >= lost {
+						order.PutUint16(page[10:], count-lost)
+					}
+				}
+				requireDamaged(b, "%d elements less in each leaf", lost)
 			}
 			zeroed := bytes.Clone(whole)
 			clear(zeroed[8192:])
@@ -115,12 +127,13 @@ func readAll(t *testing.T, path string) {
 func TestNestedInlineBuckets(t *testing.T) {
 	empty := make([]byte, bucketBytes+headerBytes)
 	order.PutUint16(empty[bucketBytes+8:], leafPage)
-	require.NoError(t, new(file).bucket(2, empty))
+	f, name := &file{buckets: buckets}, []byte(buckets[0])
+	require.NoError(t, f.bucket(2, name, empty))
 	nested := bytes.Clone(empty)
 	order.PutUint16(nested[bucketBytes+10:], 1)
 	for _, field := range []int{bucketEntry, elementBytes, len("k"), len(empty)} {
 		nested = order.AppendUint32(nested, uint32(field))
 	}
 	nested = append(append(nested, 'k'), empty...)
-	require.ErrorIs(t, new(file).bucket(2, nested), ErrDamaged)
+	require.ErrorIs(t, f.bucket(2, name, nested), ErrDamaged)
 }

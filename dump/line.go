@@ -2,6 +2,7 @@ package dump
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -12,12 +13,24 @@ const maxLine = 4 << 20
 
 // EachLine visits the lines of a text that are not empty, with their numbers from 1. A line is valid until visit
 // returns. An error begins with the name of the text and the number of the line.
-// If reading fails within a line, EachLine does not visit that line.
+// If reading fails within a line, EachLine does not visit that line. Nor does it visit the end of a replica dump that
+// breaks off before a state, which would pass for a line of the older format.
 func EachLine(name string, from io.Reader, visit func(number int, line []byte) error) error {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(make([]byte, 64<<10), maxLine)
+	hadState := false // the line before
 	lines.Split(func(data []byte, ended bool) (int, []byte, error) {
-		return bufio.ScanLines(data, ended && lines.Err() == nil)
+		advance, line, err := bufio.ScanLines(data, ended && lines.Err() == nil)
+		if len(line) == 0 {
+			return advance, line, err
+		}
+		count := bytes.Count(line, []byte{'\t'}) + 1
+		hasState := count == columns && line[len(line)-1] != '\t'
+		if data[advance-1] != '\n' && hadState && !hasState && count >= oldColumns {
+			return 0, nil, errors.New("the dump breaks off in this line: copy it again")
+		}
+		hadState = hasState
+		return advance, line, err
 	})
 	number := 1
 	for ; lines.Scan(); number++ {

@@ -25,9 +25,10 @@ const (
 	magic         = "DAPPLELG"
 	formatVersion = 1
 	headBytes     = len(magic) + 8
-	// maxFile and maxContent bound what Read holds in memory, so that a damaged file exhausts nothing.
+	// These bound what Read holds in memory, so that a damaged file exhausts nothing.
 	// A writer stays below half of that.
 	maxFile, maxContent = 64 << 20, 64 << 20
+	maxEntries          = 1 << 20
 )
 
 // Errors of Read. Each is in the chain of the error that says more.
@@ -136,6 +137,9 @@ func parse(b []byte, header int) (h Header, entries []Entry, err error) {
 	defer decoder.Close()
 	content, err := decoder.DecodeAll(b[header:], nil)
 	for err == nil && len(content) > 0 {
+		if len(entries) == maxEntries {
+			return h, nil, fmt.Errorf("it has more than %d entries", maxEntries)
+		}
 		var e Entry
 		e, content, err = cut(content)
 		entries = append(entries, e)

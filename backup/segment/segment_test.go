@@ -59,6 +59,14 @@ func TestDamage(t *testing.T) {
 	require.NotErrorIs(t, err, ErrDamaged)
 }
 
+// Empty entries compress to almost nothing, and each takes memory when it is read.
+func TestTooManyEntries(t *testing.T) {
+	var file bytes.Buffer
+	require.NoError(t, Write(&file, Header{First: 1, Last: maxEntries + 1}, make([]Entry, maxEntries+1)))
+	_, _, err := Read(&file)
+	require.ErrorIs(t, err, ErrDamaged)
+}
+
 func TestNames(t *testing.T) {
 	name := func(first, last uint64) string {
 		return Name(&Header{Cluster: "0123456789abcdef", First: first, Last: last})

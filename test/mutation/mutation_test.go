@@ -68,7 +68,7 @@ func TestMutatedRequests(t *testing.T) {
 	if *onlyFlag >= 0 {
 		x.only(*onlyFlag)
 	} else {
-		x.sendAll(count)
+		x.sendInParts(count)
 	}
 	t.Logf("seed %d: %d requests in %s, answers by status: %v", x.seed, count, time.Since(began).Round(time.Second), x.statuses)
 	require.Empty(t, strings.Join(x.faults, "\n"), "%d faults; one of them again: go test ./test/mutation -seed %d -only NUMBER -v", len(x.faults), x.seed)
@@ -159,14 +159,16 @@ func (x *run) relogin() {
 	}
 }
 
-func (x *run) sendAll(count int) {
+// sendAll sends the requests with the numbers from first to before end.
+func (x *run) sendAll(first, end int) {
 	var next atomic.Int64
+	next.Store(int64(first))
 	var group sync.WaitGroup
 	for i := range workers {
 		group.Go(func() {
 			w := &wire{address: strings.TrimPrefix(x.urls[i%len(x.urls)], "http://")}
 			defer w.close()
-			for n := int(next.Add(1)) - 1; n < count; n = int(next.Add(1)) - 1 {
+			for n := int(next.Add(1)) - 1; n < end; n = int(next.Add(1)) - 1 {
 				x.send(w, n)
 			}
 		})

@@ -132,7 +132,7 @@ func (s *setting) UnmarshalText(text []byte) error {
 	decoder := json.NewDecoder(strings.NewReader(value))
 	decoder.UseNumber()
 	var parsed any
-	if decoder.Decode(&parsed) != nil || decoder.More() {
+	if !json.Valid([]byte(value)) || decoder.Decode(&parsed) != nil {
 		return nil
 	}
 	switch parsed.(type) {

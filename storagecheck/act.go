@@ -33,7 +33,7 @@ func (l *Limit) UnmarshalText(text []byte) (err error) {
 	} else {
 		l.files, err = strconv.ParseInt(number, 10, 64)
 	}
-	if err != nil || l.files < 0 || l.share < 0 || l.share > 100 {
+	if err != nil || l.files < 0 || l.share < 0 || l.share > 100 || math.IsNaN(l.share) {
 		return fmt.Errorf("%q is neither a number of files nor a share such as 1%%", text)
 	}
 	return nil

@@ -189,7 +189,7 @@ func TestLimit(t *testing.T) {
 		require.NoError(t, l.Check(allowed, 250), text)
 		require.ErrorIs(t, l.Check(allowed+1, 250), ErrTooMany, text)
 	}
-	for _, text := range []string{"", "%", "-1", "101%", "some", "1.5"} {
+	for _, text := range []string{"", "%", "-1", "101%", "NaN%", "some", "1.5"} {
 		var l Limit
 		require.Error(t, l.UnmarshalText([]byte(text)), text)
 	}

@@ -57,3 +57,19 @@ func TestVerifyRefusesWhatItCannotBound(t *testing.T) {
 		require.False(t, ok, name)
 	}
 }
+
+// FuzzHash checks that an accepted hash has parameters that argon2 takes, within the bounds, and can be written again.
+func FuzzHash(f *testing.F) {
+	f.Add("$argon2id$v=19$m=8,t=1,p=1$dGVzdCBjbHVzdGVy$PgH9J47TWlaxNTacyq+NHvphSNZLBdLuB+FWphTZb6A")
+	f.Fuzz(func(t *testing.T, text string) {
+		h, err := parse(text)
+		if err != nil {
+			require.ErrorIs(t, err, ErrHash)
+			return
+		}
+		require.True(t, h.threads >= 1 && h.passes >= 1 && h.passes <= maxPasses && h.memory <= maxMemoryKiB, "%+v", h)
+		again, err := parse(h.String())
+		require.NoError(t, err)
+		require.Equal(t, h, again)
+	})
+}

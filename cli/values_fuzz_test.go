@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// FuzzArguments checks that no part of an accepted argument is dropped, and that no duration overflows.
+func FuzzArguments(f *testing.F) {
+	for _, seed := range []string{"s:f:1", "1.5w3d", "15251w", "k=1", "k=1]", "k=true", `k="x"`, "MinFreeSpace=20GB"} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if name := new(didName); name.UnmarshalText(text) == nil {
+			require.Equal(t, string(text), name.String())
+		}
+		if d := new(Duration); d.UnmarshalText(text) == nil {
+			require.GreaterOrEqual(t, time.Duration(*d), time.Duration(0))
+		}
+		if limit := new(sizeLimit); limit.UnmarshalText(text) == nil {
+			require.True(t, strings.HasPrefix(string(text), limit.name+"="))
+		}
+		if s := new(setting); s.UnmarshalText(text) == nil {
+			given := strings.TrimPrefix(string(text), s.key+"=")
+			if s.value != given {
+				sent, err := json.Marshal(s.value)
+				require.NoError(t, err)
+				require.Equal(t, strings.TrimSpace(given), string(sent))
+			}
+		}
+	})
+}

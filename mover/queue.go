@@ -89,14 +89,19 @@ const (
 	lastPause    = 200 * time.Millisecond
 	// largestLease is how many jobs the catalogue leases at once.
 	largestLease = 1000
+	// lastLease is how long a mover that stops waits for jobs that it has asked for, to give them back. Otherwise no mover gets
+	// them until their lease ends.
+	lastLease = 3 * time.Second
 )
 
 // feed leases jobs and begins them until the context ends, or, with Once, until there is nothing to lease.
 func (q *queue) feed(ctx context.Context) error {
+	asking, cancel := outlast(ctx, lastLease)
+	defer cancel()
 	searches := 0
 	for ahead := jobsAhead; ctx.Err() == nil; {
 		began, crowded, running := time.Now(), q.crowded(), q.isRunning()
-		leased, more, err := q.lease(ctx, ahead*q.cfg.Parallel, crowded)
+		leased, more, err := q.lease(asking, ahead*q.cfg.Parallel, crowded)
 		if err = q.judge(ctx, err, len(crowded) > 0); err != nil {
 			return err
 		}
@@ -129,6 +134,13 @@ func (q *queue) feed(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// outlast returns a context that ends some time after ctx.
+func outlast(ctx context.Context, by time.Duration) (context.Context, context.CancelFunc) {
+	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(by, cancel) })
+	return longer, func() { stop(); cancel() }
 }
 
 // judge returns the error of a lease if the mover has to end because of it.
@@ -315,9 +327,8 @@ const (
 // sendReports sends reports in batches: those that arrive during a request wait for the next one. It retries while the
 // mover runs, because the copies are there.
 func (q *queue) sendReports(ctx context.Context, reports <-chan client.JobReport) {
-	last, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	last, cancel := outlast(ctx, lastReports)
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(lastReports, cancel) })()
 	for first := range reports {
 		batch := []client.JobReport{first}
 		for more := true; more && len(batch) < reportsAtOnce; {

@@ -72,6 +72,28 @@ func TestOnceWaitsForItsOwnJobs(t *testing.T) {
 	require.Equal(t, 20, done)
 }
 
+// A mover that is stopped while the catalogue leases jobs to it gives them back.
+func TestStopDuringALease(t *testing.T) {
+	t.Parallel()
+	ctx, stop := context.WithCancel(t.Context())
+	job := client.Job{Name: "f", Lease: 1}
+	lease := func(ctx context.Context, _ int, _ []string) ([]task, bool, error) {
+		stop()
+		if ctx.Err() != nil {
+			return nil, false, ctx.Err()
+		}
+		return []task{{job, func(context.Context) (string, error) { return "", nil }}}, false, nil
+	}
+	var reported []client.JobReport
+	report := func(_ context.Context, reports []client.JobReport) error {
+		reported = append(reported, reports...)
+		return nil
+	}
+	m := &Mover{cfg: Config{Parallel: 1, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}}
+	require.NoError(t, m.newQueue(lease, nil, report).run(ctx))
+	require.Equal(t, []client.JobReport{{Job: job, Outcome: client.JobReturned}}, reported)
+}
+
 // While a limit is reached, idle movers ask less and less often.
 func TestPauseGrows(t *testing.T) {
 	t.Parallel()

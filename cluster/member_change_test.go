@@ -71,6 +71,35 @@ func TestRemoveLeader(t *testing.T) {
 	f.add(f.leader(), "x")
 }
 
+// A leader that is deposed before a removal is committed does not tell a second request that the member is gone.
+func TestRemovalThatIsNotCommitted(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t, "a", "b", "c", "d")
+	disks := map[string]*slowDisk{"a": {}, "b": {}, "c": {}, "d": {}}
+	f.tweak = func(c *Config) {
+		patientElections(c)
+		c.SilentAfter, c.StallLimit, c.RefuseAppend = patience, patience, disks[c.NodeID].write
+	}
+	f.startAll()
+	f.voters(4)
+	name, followers := f.leader(), f.followers()
+	for _, follower := range followers {
+		defer disks[follower].hang()()
+	}
+	leader, codes := f.nodes[name], make(chan command.Code, 2)
+	remove := func() {
+		code, _ := leader.HandleChange(deadline(t), []byte(`{"action": "remove", "force": true, "member": "`+followers[0]+`"}`))
+		codes <- code
+	}
+	go remove()
+	eventually(t, func() bool { return len(leader.core.Servers()) == 3 }, "the removal does not begin")
+	go remove()
+	f.net.Isolate(name)
+	for range 2 {
+		require.Contains(t, []command.Code{command.CodeUnknownOutcome, command.CodeNotLeader}, receive(t, codes, "a removal has no answer"))
+	}
+}
+
 func TestChangesThatAreRefused(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")

@@ -80,6 +80,11 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 			if err := m.consentAgain(q); err != nil {
 				return join.Answer{}, err
 			}
+			if !q.HasState { // the change that took it in may not be committed
+				if _, err := m.read.Confirm(ctx); err != nil {
+					return join.Answer{}, err
+				}
+			}
 			m.join.Moved.Back(q.ServerID)
 			return m.welcome(q), nil
 		case s.ID == id:

@@ -113,18 +113,18 @@ func (m *Members) changeMember(ctx context.Context, v core.View, c Change) *comm
 	all := m.watch.Members()
 	s, found := voters.Find(all, c.Member)
 	if c.Membership != "" && c.Membership != m.MembershipVersion() {
-		return repeated(c, s, found)
+		return m.confirmed(ctx, repeated(c, s, found))
 	}
 	if c.Action == Lead && (found || c.Member == "") {
 		return m.MoveLeadership(ctx, s)
 	}
 	if !found {
-		return command.Errorf(command.CodeKeyNotFound, "the cluster has no member %s", c.Member)
+		return m.confirmed(ctx, command.Errorf(command.CodeKeyNotFound, "the cluster has no member %s", c.Member))
 	}
 	if c.Action == voters.Promote {
 		switch {
 		case s.Voter && s.Stays == "":
-			return nil
+			return m.confirmed(ctx, nil)
 		case s.Stays == watch.StaysByFlag:
 			return refuseByFlag(s)
 		case s.Answers() && !s.CaughtUp: // or this leader does not know yet
@@ -135,6 +135,15 @@ func (m *Members) changeMember(ctx context.Context, v core.View, c Change) *comm
 		return command.Errorf(command.CodeUnsupportedOperation, "%v", err)
 	}
 	return m.changeChecked(ctx, c, s)
+}
+
+// confirmed returns an answer that rests on the membership alone, if this node still leads. The membership of a deposed
+// leader may have a change that is never committed. m.membership is held.
+func (m *Members) confirmed(ctx context.Context, answer *command.Error) *command.Error {
+	if _, err := m.read.Confirm(ctx); err != nil {
+		return err
+	}
+	return answer
 }
 
 // repeated answers a change that names an earlier membership. It succeeds if this very change made

@@ -21,7 +21,7 @@ func TestLineThatBreaksOff(t *testing.T) {
 	require.ErrorContains(t, err, "in:2:")
 }
 
-// Wherever a dump breaks off, no replica loses its state: a bad one would be taken for available.
+// If a dump breaks off after its first line, no replica loses its state: a bad one would be taken for available.
 func TestDumpThatBreaksOff(t *testing.T) {
 	const old = "DISK\ts\tf\t00000001\t1\t2026-01-01 00:00:00\tp\t2026-01-01 00:00:00"
 	read := func(text string) (states string, err error) {

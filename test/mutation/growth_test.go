@@ -28,6 +28,7 @@ func (x *run) sendInParts(count int) {
 		all = append(all, part{liveHeap(), runtime.NumGoroutine(), x.accepted() - before})
 		x.t.Logf("part %d: %+v", i+1, all[i])
 	}
+	assert.Greater(x.t, x.accepted(), count/20, "requests that were carried out")
 	if count >= longRun {
 		assertLevel(x.t, all[0], all[parts/2-1], all[parts-1])
 	}

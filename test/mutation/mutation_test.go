@@ -21,6 +21,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/fsm"
 	"github.com/dapple-catalogue/dapple/internal/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testlog"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -61,6 +62,7 @@ func TestMutatedRequests(t *testing.T) {
 	cluster := testcluster.Start(t, 3, func(c *node.Config) {
 		folders = append(folders, c.DataDir)
 		c.Logins.LoginFailures = 1 << 20
+		c.Logger = testlog.OnPanic(c.Logger, func(text string) { t.Error(text) })
 	})
 	x.urls = cluster.URLs()
 	x.fill()
@@ -118,7 +120,14 @@ func (x *run) fill() {
 	} {
 		x.must(step[0], step[1], step[2], 201)
 	}
-	x.user.Store(x.token("joe", "joe", "long enough"))
+	x.reloginUser()
+}
+
+// reloginUser gets the ordinary account a token, if it can still log in.
+func (x *run) reloginUser() {
+	if token := x.token("joe", "joe", "long enough"); token != nil && *token != "" {
+		x.user.Store(token)
+	}
 }
 
 // must sends a proper request as root.
@@ -202,8 +211,11 @@ func (x *run) send(w *wire, n int) {
 	m := newRequest(x.seed, n, x.operations)
 	got, err := w.send(m, x.tokenFor(m))
 	if err == nil {
-		if m.asRoot && got.status == http.StatusUnauthorized {
+		switch loggedOut := got.header.Get("ExceptionClass") == "CannotAuthenticate"; {
+		case loggedOut && m.asRoot:
 			x.relogin()
+		case loggedOut && m.asUser:
+			x.reloginUser()
 		}
 		err = m.check(got)
 	}

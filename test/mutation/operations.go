@@ -16,7 +16,6 @@ type operation struct {
 	method, path string
 	parameters   openapi3.Parameters
 	body         *openapi3.Schema
-	statuses     map[string]bool
 }
 
 // readOperations returns the operations of the document, in order.
@@ -35,10 +34,7 @@ func readOperations() ([]operation, error) {
 		operations := paths[path].Operations()
 		for _, method := range slices.Sorted(maps.Keys(operations)) {
 			described := operations[method]
-			o := operation{method: method, path: path, parameters: described.Parameters, statuses: map[string]bool{}}
-			for status := range described.Responses.Map() {
-				o.statuses[status] = true
-			}
+			o := operation{method: method, path: path, parameters: described.Parameters}
 			if described.RequestBody != nil {
 				if content := described.RequestBody.Value.Content.Get("application/json"); content != nil {
 					o.body = content.Schema.Value

@@ -3,10 +3,12 @@ package mutation
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"strings"
 	"time"
 )
@@ -48,7 +50,7 @@ func (w *wire) send(m *mutated, token string) (*reply, error) {
 			w.conn, w.reader = conn, bufio.NewReader(conn)
 		}
 		got, err := w.exchange(m, token)
-		if err == nil || try == 4 {
+		if err == nil || errors.Is(err, os.ErrDeadlineExceeded) || try == 4 {
 			return got, err
 		}
 	}

@@ -13,7 +13,6 @@ type logDisk struct {
 	slow    atomic.Int64                  // time that each append takes longer, in nanoseconds
 	full    atomic.Bool                   // there is no room
 	hanging atomic.Pointer[chan struct{}] // where set, appends wait for its end
-	hung    atomic.Bool                   // it has been hanging
 }
 
 // syncTime is how long a write to the log takes.
@@ -32,7 +31,6 @@ func (d *logDisk) append() error {
 }
 
 func (d *logDisk) hang() {
-	d.hung.Store(true)
 	d.hanging.CompareAndSwap(nil, new(make(chan struct{})))
 }
 

@@ -46,18 +46,16 @@ func (*world) fillDisk(m *member) func() {
 
 // cutOff cuts a node off from the others, but not from the users.
 func (w *world) cutOff(m *member, sends, receives bool) func() {
-	set := func(cut bool) {
-		for _, other := range w.machines {
-			if other != m && sends {
-				w.network.set(m.name, other.name, fault{cut: cut})
-			}
-			if other != m && receives {
-				w.network.set(other.name, m.name, fault{cut: cut})
-			}
+	var links []link
+	for _, other := range w.machines {
+		if other != m && sends {
+			links = append(links, link{m.name, other.name})
+		}
+		if other != m && receives {
+			links = append(links, link{other.name, m.name})
 		}
 	}
-	set(true)
-	return func() { set(false) }
+	return w.network.disturb(fault{cut: true}, links...)
 }
 
 // freeze hangs the disk of a node, and then cuts it off from the others. Raft waits for the disk, so a leader goes on
@@ -80,25 +78,18 @@ func (w *world) cutLink(m *member) func() {
 }
 
 func (w *world) cutBetween(a, b *member) func() {
-	set := func(f fault) {
-		w.network.set(a.name, b.name, f)
-		w.network.set(b.name, a.name, f)
-	}
-	set(fault{cut: true})
-	return func() { set(fault{}) }
+	return w.network.disturb(fault{cut: true}, link{a.name, b.name}, link{b.name, a.name})
 }
 
 // spoil puts a fault on all links.
 func (w *world) spoil(f fault) func() {
-	set := func(f fault) {
-		for _, a := range w.machines {
-			for _, b := range w.machines {
-				w.network.set(a.name, b.name, f)
-			}
+	var links []link
+	for _, a := range w.machines {
+		for _, b := range w.machines {
+			links = append(links, link{a.name, b.name})
 		}
 	}
-	set(f)
-	return func() { set(fault{}) }
+	return w.network.disturb(f, links...)
 }
 
 // blackout cuts the power of all nodes at a time. Often the first two that come back can't reach each other: then both ask

@@ -2,9 +2,11 @@ package world
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"net/http"
 	"strings"
 	"time"
 
@@ -28,6 +30,7 @@ type keptDataset struct {
 	rule  string // "" if it has none, or if that is not known
 	// subscribed is set if the subscription is to make its rule, and expires if it has a lifetime.
 	subscribed, expires bool
+	ended               bool // its rule was ended
 	hit                 bool // a copy of one of its files may have been declared bad
 }
 
@@ -83,12 +86,30 @@ func (k *keeper) upload() {
 	defer cancel()
 	d, err := k.addFiles(ctx)
 	dataset := client.DIDName{Scope: keptScope, Name: d.name}
-	if err != nil || k.AddDID(ctx, dataset, "DATASET") != nil || k.Attach(ctx, dataset, d.files) != nil {
+	if !k.done(err) || !k.done(k.AddDID(ctx, dataset, "DATASET")) || !k.done(k.Attach(ctx, dataset, d.files)) {
 		return
 	}
 	rule := client.NewRule{Copies: keptCopies, RSEExpression: "SITE1|SITE2|SITE3", Grouping: "NONE", PurgeReplicas: true}
-	if ids, err := k.AddRules(ctx, []client.DIDName{dataset}, rule); err == nil {
+	if ids, err := k.AddRules(ctx, []client.DIDName{dataset}, rule); k.done(err) {
 		d.rule = ids[0]
+		k.world.storages.need(d.files, true)
+	}
+}
+
+// done reports whether a request has succeeded. Faults may keep it from that, but the catalogue must not refuse it.
+func (k *keeper) done(err error) bool {
+	k.world.expectNoRefusal(err)
+	return err == nil
+}
+
+// expectNoRefusal checks the error of a valid request of the Go client. The request may be the one that finds damage.
+func (w *world) expectNoRefusal(err error) {
+	e, answered := errors.AsType[*client.Error](err)
+	if !answered || outcomeOf(&answer{status: e.Status}, nil) != refused {
+		return
+	}
+	if e.Status != http.StatusInternalServerError || w.plan.loss != flippedBit && w.plan.loss != tornFile {
+		w.fail("answer", "a valid request is refused with %d: %v", e.Status, err)
 	}
 }
 
@@ -116,7 +137,8 @@ func (k *keeper) endRule(d *keptDataset) {
 	defer cancel()
 	rule := d.rule
 	d.rule = ""
-	_ = k.UpdateRule(ctx, rule, client.RuleUpdate{Lifetime: new(time.Duration(0))})
+	k.world.storages.need(d.files, false)
+	d.ended = k.done(k.UpdateRule(ctx, rule, client.RuleUpdate{Lifetime: new(time.Duration(0))}))
 }
 
 // loseCopy takes one copy of a file from its storage and declares it bad, so that the rule has to
@@ -160,17 +182,35 @@ func (k *keeper) explainAtLength(site string) {
 	}
 }
 
-// await waits until every rule is satisfied, and the sites have its copies.
+// await waits until every rule is satisfied and the sites have its copies, and until ended rules have left none.
 func (k *keeper) await() {
 	for _, d := range k.datasets {
 		if d.subscribed || d.expires {
 			k.awaitPublished(d)
 		}
 		var err error
+		if d.ended && !k.world.supervise(2*time.Minute, func() bool { err = k.purged(d); return err == nil }) {
+			k.world.abort("rules", "%s, two minutes after the end of its rule: %v", d.name, err)
+		}
 		if d.rule != "" && !k.world.supervise(2*time.Minute, func() bool { err = k.satisfied(d); return err == nil }) {
 			k.world.abort("rules", "the rule of %s after two minutes: %v", d.name, err)
 		}
 	}
+}
+
+// purged returns an error unless the files of a dataset have no available replica.
+func (k *keeper) purged(d *keptDataset) error {
+	ctx, cancel := deadline(10 * time.Second)
+	defer cancel()
+	for f, err := range k.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{{Scope: keptScope, Name: d.name}}}) {
+		if err != nil && !errors.Is(err, client.ErrNotFound) {
+			return err
+		}
+		if len(f.States) > 0 {
+			return fmt.Errorf("%s has the replicas %v", f.Name, f.States)
+		}
+	}
+	return nil
 }
 
 // satisfied returns what the rule of a dataset lacks.

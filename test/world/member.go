@@ -3,12 +3,16 @@ package world
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"os"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/testlog"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -63,8 +67,9 @@ func (m *member) config(b *boot) node.Config {
 		BootstrapExpect: len(join), Join: join, Learner: m.readReplica, FeatureLevel: new(m.level),
 		Now:      func() time.Time { return time.Now().Add(time.Duration(m.clockError.Load())) },
 		RootUser: rootUser, RootPassword: rootPassword, RootPasswordHash: passwordHash,
-		Version: "test", Logger: m.world.log.With("node", m.name, "start", m.starts),
+		Version: "test",
 	}
+	cfg.Logger = testlog.OnPanic(m.world.log.With("node", m.name, "start", m.starts), func(text string) { m.world.fail("panic", "%s: %s", m.name, text) })
 	cfg.CacheBytes = 1 << 20
 	cfg.ClusterLimits.FreeDisk = b.disk.space
 	cfg.ClusterLimits.KeptEntries, cfg.Timing.SnapshotInterval = 128, 2*time.Second // so that members that were away need a snapshot
@@ -79,7 +84,9 @@ func (m *member) start() {
 	b := &boot{host: m.world.network.start(m.name, m.address), disk: &logDisk{}}
 	n, err := node.Start(context.Background(), m.config(b))
 	if m.knowsDamage(err) {
-		m.rejoin(err)
+		if slices.Contains(m.world.members, m) {
+			m.rejoin(err)
+		}
 		return
 	}
 	if err != nil {
@@ -90,7 +97,8 @@ func (m *member) start() {
 	go func() {
 		<-n.Done()
 		removed := m.leaving.Load() && errors.Is(n.Err(), halt.ErrRemoved)
-		if !b.down.Load() && !b.disk.hung.Load() && !removed && !m.knowsDamage(n.Err()) {
+		stuck := b.disk.hanging.Load() != nil && strings.Contains(fmt.Sprint(n.Err()), "has been stuck")
+		if !b.down.Load() && !stuck && !removed && !m.knowsDamage(n.Err()) {
 			m.world.fail("node stops", "%s stopped by itself: %v", m.name, n.Err())
 		}
 	}()

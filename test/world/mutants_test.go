@@ -18,8 +18,8 @@ var mutantsFlag = flag.Bool("mutants", false, "plant the bugs of testdata/mutant
 // mutantRuns is how many runs a mutant may survive.
 const mutantRuns = 20
 
-// TestMutants builds the nodes with one planted bug after the other. Each must be caught by a check,
-// whose name the log has. A cluster that does not even form, or a run without an end, proves nothing.
+// TestMutants builds the nodes with one planted bug after the other. Each must be caught by one of the checks
+// that its patch names: any other failure proves nothing.
 func TestMutants(t *testing.T) {
 	if !*mutantsFlag {
 		t.Skip("with -mutants alone: it compiles the nodes once for each mutant")
@@ -32,23 +32,29 @@ func TestMutants(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			text, err := os.ReadFile(patch)
 			require.NoError(t, err)
+			checks := namedChecks.FindSubmatch(text)
+			require.NotNil(t, checks, "the patch has no line that begins with 'checks: '")
+			caught := regexp.MustCompile("(?m)^(" + strings.ReplaceAll(string(checks[1]), ", ", "|") + "): .*")
 			program := buildMutant(t, patch, string(text))
 			for seed := range uint64(mutantRuns) {
 				out, err := live(t, program, seed+1)
-				if err == nil {
-					continue
+				if found := caught.FindString(out); found != "" {
+					t.Logf("caught at seed %d of at most %d: %.300s", seed+1, mutantRuns, found)
+					return
 				}
-				_, check, found := strings.Cut(out, "FAILED\n")
-				require.True(t, found && !strings.HasPrefix(check, "forming: "), "seed %d: %.2000s", seed+1, out)
-				t.Logf("caught at seed %d of at most %d: %.600s", seed+1, mutantRuns, check)
-				return
+				if err != nil {
+					t.Logf("seed %d fails otherwise: %.300s", seed+1, out)
+				}
 			}
 			t.Errorf("%d runs have not caught it", mutantRuns)
 		})
 	}
 }
 
-var patched = regexp.MustCompile(`(?m)^\+\+\+ b/(\S+)`)
+var (
+	patched     = regexp.MustCompile(`(?m)^\+\+\+ b/(\S+)`)
+	namedChecks = regexp.MustCompile(`(?m)^checks: (.+)`)
+)
 
 // buildMutant builds the tests of this package with a patch. The files of the project stay as they are.
 func buildMutant(t *testing.T, patch, text string) (program string) {

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -20,11 +21,14 @@ type network struct {
 	mu    sync.Mutex
 	rand  *rand.Rand
 	at    map[netip.Addr]*host // who has an address
-	links map[[2]string]fault  // by sender and receiver
+	links map[link][]*fault
 	conns map[*conn]struct{}
 	// healed is closed and replaced when a fault ends, or a host comes up.
 	healed chan struct{}
 }
+
+// link is the direction from one host to another, by their names.
+type link struct{ from, to string }
 
 // fault is what happens to one direction of a link.
 type fault struct {
@@ -40,7 +44,7 @@ const latency = 200 * time.Microsecond
 const retransmission = 200 * time.Millisecond
 
 func newNetwork(r *rand.Rand) *network {
-	return &network{rand: r, at: map[netip.Addr]*host{}, links: map[[2]string]fault{}, conns: map[*conn]struct{}{}, healed: make(chan struct{})}
+	return &network{rand: r, at: map[netip.Addr]*host{}, links: map[link][]*fault{}, conns: map[*conn]struct{}{}, healed: make(chan struct{})}
 }
 
 // host is one start of a machine, from its start to its end. It is the transport.Hook of a node.
@@ -98,12 +102,30 @@ func (h *host) stop(how hostState) {
 	n.changed()
 }
 
-// set changes what happens to what one host sends to another.
-func (n *network) set(from, to string, f fault) {
-	n.mu.Lock()
-	n.links[[2]string{from, to}] = f
-	n.mu.Unlock()
-	n.changed()
+// disturb puts a fault on links, in addition to those that they have.
+func (n *network) disturb(f fault, links ...link) (end func()) {
+	change := func(to func([]*fault) []*fault) {
+		n.mu.Lock()
+		for _, l := range links {
+			n.links[l] = to(n.links[l])
+		}
+		n.mu.Unlock()
+		n.changed()
+	}
+	change(func(all []*fault) []*fault { return append(all, &f) })
+	return func() {
+		change(func(all []*fault) []*fault {
+			return slices.DeleteFunc(all, func(other *fault) bool { return other == &f })
+		})
+	}
+}
+
+// faultLocked returns the sum of the faults between two hosts.
+func (n *network) faultLocked(from, to *host) (sum fault) {
+	for _, f := range n.links[link{from.name, to.name}] {
+		sum = fault{sum.cut || f.cut, sum.delay + f.delay, sum.lossy || f.lossy}
+	}
+	return sum
 }
 
 // heal ends the faults of all links.
@@ -150,7 +172,7 @@ func (n *network) fateLocked(from, to *host) fate {
 	switch {
 	case from.state == killed || to.state == killed:
 		return reset
-	case from.state == unplugged || to.state == unplugged || n.links[[2]string{from.name, to.name}].cut:
+	case from.state == unplugged || to.state == unplugged || n.faultLocked(from, to).cut:
 		return waits
 	}
 	return arrives
@@ -160,7 +182,7 @@ func (n *network) fateLocked(from, to *host) fate {
 func (n *network) travel(from, to *host) time.Duration {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	f := n.links[[2]string{from.name, to.name}]
+	f := n.faultLocked(from, to)
 	took := latency + time.Duration(n.rand.Int64N(int64(2*latency))) + f.delay
 	if f.lossy && n.rand.IntN(10) == 0 {
 		took += retransmission

@@ -100,7 +100,10 @@ func (u *user) access() {
 func (u *user) readRegister(m *member, register int) {
 	from, least := time.Now().UnixNano(), u.world.newest.Load()
 	a, err := u.send(m, readRequest(register))
-	if outcomeOf(a, err) != done {
+	if outcome := outcomeOf(a, err); outcome != done {
+		if outcome == refused {
+			u.world.fail("answer", "a read of register %d at %s is refused with %d %s", register, m.name, a.status, a.body)
+		}
 		return
 	}
 	if a.index() < least {

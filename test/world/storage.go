@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -22,6 +23,8 @@ type place struct{ rse, name string }
 type storages struct {
 	mu    sync.Mutex
 	files map[place]bool
+	// needed are the names of files that a rule surely keeps.
+	needed map[string]bool
 	// leased says until when a mover has a job to itself, by its own reckoning.
 	leased map[job]time.Time
 }
@@ -33,7 +36,7 @@ type job struct {
 }
 
 func newStorages() *storages {
-	return &storages{files: map[place]bool{}, leased: map[job]time.Time{}}
+	return &storages{files: map[place]bool{}, needed: map[string]bool{}, leased: map[job]time.Time{}}
 }
 
 func (s *storages) has(at place) bool {
@@ -48,6 +51,21 @@ func (s *storages) set(at place, there bool) {
 	if s.files[at] = there; !there {
 		delete(s.files, at)
 	}
+}
+
+func (s *storages) need(files []client.DIDName, needed bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, f := range files {
+		s.needed[f.Name] = needed
+	}
+}
+
+// lost reports whether no site has a file that a rule keeps.
+func (s *storages) lost(name string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.needed[name] && !slices.ContainsFunc(sites[:], func(site string) bool { return s.files[place{site, name}] })
 }
 
 // lease notes that a mover has a job, and returns false if another one has it still.
@@ -94,6 +112,7 @@ func (m *mover) copy() {
 	until := time.Now().Add(leaseSeconds * time.Second)
 	jobs, err := m.LeaseCopies(ctx, client.Lease{Limit: 5, Seconds: leaseSeconds})
 	if err != nil {
+		m.world.expectNoRefusal(err)
 		return
 	}
 	var reports []client.JobReport
@@ -121,6 +140,7 @@ func (m *mover) delete() {
 	until := time.Now().Add(leaseSeconds * time.Second)
 	jobs, err := m.LeaseDeletions(ctx, client.Lease{Limit: 5, Seconds: leaseSeconds})
 	if err != nil {
+		m.world.expectNoRefusal(err)
 		return
 	}
 	var reports []client.JobReport
@@ -129,7 +149,9 @@ func (m *mover) delete() {
 		if !m.begin(ctx, job{"deletion", at}, until) {
 			break
 		}
-		m.world.storages.set(at, false)
+		if m.world.storages.set(at, false); m.world.storages.lost(j.Name) {
+			m.world.fail("copies", "the last copy of %s, which a rule keeps, is deleted at %s", j.Name, j.RSE)
+		}
 		reports = append(reports, client.JobReport{Job: j.Job, Outcome: client.JobDone})
 	}
 	m.report("deletion", reports, m.ReportDeletions)
@@ -156,7 +178,7 @@ func (m *mover) report(work string, reports []client.JobReport, send func(contex
 	}
 	ctx, cancel := deadline(20 * time.Second)
 	defer cancel()
-	_ = send(ctx, reports) // a lost report is made good when the lease ends
+	m.world.expectNoRefusal(send(ctx, reports)) // a lost report is made good when the lease ends
 }
 
 func deadline(d time.Duration) (context.Context, context.CancelFunc) {

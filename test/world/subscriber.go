@@ -25,14 +25,14 @@ func (k *keeper) publish() {
 	ctx, cancel := deadline(30 * time.Second)
 	defer cancel()
 	d, err := k.addFiles(ctx)
-	if err != nil {
+	if !k.done(err) {
 		return
 	}
 	dataset := client.NewDID{Scope: keptScope, Name: d.name, Type: "DATASET", Meta: map[string]any{"project": subscribedProject}, Children: d.files}
 	if k.rand.IntN(2) == 0 {
 		dataset.Lifetime = time.Duration(1+k.rand.IntN(10)) * time.Second
 	}
-	if k.AddDIDs(ctx, []client.NewDID{dataset}) == nil {
+	if k.done(k.AddDIDs(ctx, []client.NewDID{dataset})) {
 		d.subscribed, d.expires = dataset.Lifetime == 0, dataset.Lifetime > 0
 	}
 }

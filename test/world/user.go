@@ -130,10 +130,13 @@ func (u *user) read(f *file) map[string]uint64 {
 		header.Set("X-Dapple-Min-Index", fmt.Sprint(least))
 	}
 	a, err := u.send(u.node(), request{http.MethodPost, "/replicas/list", map[string]any{"dids": []any{f.did()}, "all_states": true, "versions": true}, header})
-	if outcomeOf(a, err) != done {
+	switch outcome := outcomeOf(a, err); {
+	case outcome == undone || outcome == unknown:
 		return nil
-	}
-	if a.index() < least {
+	case outcome == refused && a.status != http.StatusNotFound: // which shows no replicas
+		u.world.fail("answer", "a %s read of %s is refused with %d %s", level, f.name, a.status, a.body)
+		return nil
+	case outcome == done && a.index() < least:
 		u.world.fail("stale read", "a %s read shows index %d after an answer with %d", level, a.index(), least)
 	}
 	found, versions := replicasIn(a.body)

@@ -75,6 +75,8 @@ func TestMutatedRequests(t *testing.T) {
 	t.Logf("seed %d: %d requests in %s, answers by status: %v", x.seed, count, time.Since(began).Round(time.Second), x.statuses)
 	require.Empty(t, strings.Join(x.faults, "\n"), "%d faults; one of them again: go test ./test/mutation -seed %d -only NUMBER -v", len(x.faults), x.seed)
 	cluster.WaitReady()
+	x.relogin()
+	require.True(t, x.works(x.user.Load()), "the ordinary account is locked out, so its requests have tested nothing")
 	x.compareDigests()
 	for i := range folders {
 		cluster.StopNode(i)
@@ -116,56 +118,11 @@ func (x *run) fill() {
 		{"POST", "/replicas", `{"rse": "DISK", "files": [{"scope": "s", "name": "f1", "bytes": 1}, {"scope": "s", "name": "f2", "bytes": 1}, {"scope": "s", "name": "dir/f3", "bytes": 1}]}`},
 		{"POST", "/dids/s/set", `{"type": "DATASET", "dids": [{"scope": "s", "name": "f1"}]}`},
 		{"POST", "/dids/s/box", `{"type": "CONTAINER", "dids": [{"scope": "s", "name": "set"}]}`},
-		{"POST", "/accounts/joe/identities", `{"identity": "joe", "authtype": "USERPASS", "email": "", "password": "long enough"}`},
 	} {
-		x.must(step[0], step[1], step[2], 201)
+		require.Equal(x.t, 201, x.status(x.root.Load(), step[0], step[1], step[2]), step)
 	}
-	x.reloginUser()
-}
-
-// reloginUser gets the ordinary account a token, if it can still log in.
-func (x *run) reloginUser() {
-	if token := x.token("joe", "joe", "long enough"); token != nil && *token != "" {
-		x.user.Store(token)
-	}
-}
-
-// must sends a proper request as root.
-func (x *run) must(method, path, body string, status int) *http.Response {
-	x.t.Helper()
-	request, err := http.NewRequestWithContext(x.t.Context(), method, x.urls[0]+path, strings.NewReader(body))
-	require.NoError(x.t, err)
-	request.Header.Set("X-Rucio-Auth-Token", *x.root.Load())
-	response, err := http.DefaultClient.Do(request)
-	require.NoError(x.t, err)
-	require.Equal(x.t, status, response.StatusCode, "%s %s", method, path)
-	x.t.Cleanup(func() { _ = response.Body.Close() })
-	return response
-}
-
-// token logs in, nil where that is refused.
-func (x *run) token(account, user, password string) *string {
-	request, err := http.NewRequestWithContext(x.t.Context(), http.MethodGet, x.urls[0]+"/auth/userpass", nil)
-	if err != nil {
-		return nil
-	}
-	request.Header = http.Header{"X-Rucio-Account": {account}, "X-Rucio-Username": {user}, "X-Rucio-Password": {password}}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return nil
-	}
-	defer response.Body.Close()
-	text := response.Header.Get("X-Rucio-Auth-Token")
-	return &text
-}
-
-// relogin gets root a token: a request may have revoked its tokens.
-func (x *run) relogin() {
-	x.login.Lock()
-	defer x.login.Unlock()
-	if token := x.token("root", testcluster.User, testcluster.Password); token != nil && *token != "" {
-		x.root.Store(token)
-	}
+	x.relogin()
+	require.True(x.t, x.works(x.user.Load()), "the ordinary account cannot log in")
 }
 
 // sendAll sends the requests with the numbers from first to before end.
@@ -197,11 +154,11 @@ func (x *run) only(n int) {
 }
 
 func (x *run) tokenFor(m *mutated) string {
-	switch token := x.user.Load(); {
+	switch {
 	case m.asRoot:
 		return *x.root.Load()
-	case m.asUser && token != nil:
-		return *token
+	case m.asUser:
+		return *x.user.Load()
 	}
 	return ""
 }
@@ -211,11 +168,8 @@ func (x *run) send(w *wire, n int) {
 	m := newRequest(x.seed, n, x.operations)
 	got, err := w.send(m, x.tokenFor(m))
 	if err == nil {
-		switch loggedOut := got.header.Get("ExceptionClass") == "CannotAuthenticate"; {
-		case loggedOut && m.asRoot:
+		if got.header.Get("ExceptionClass") == "CannotAuthenticate" && (m.asRoot || m.asUser) {
 			x.relogin()
-		case loggedOut && m.asUser:
-			x.reloginUser()
 		}
 		err = m.check(got)
 	}
@@ -231,7 +185,6 @@ func (x *run) send(w *wire, n int) {
 
 // compareDigests requires that all nodes have the same state.
 func (x *run) compareDigests() {
-	x.relogin()
 	type answer struct {
 		Index  uint64
 		Digest string

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
@@ -68,6 +69,9 @@ func seal(logs []*raft.Log) error {
 // chain.
 func (s *Store) GetLog(index uint64, l *raft.Log) error {
 	return s.guard(func() error {
+		if _, garbled := slices.BinarySearch(s.garbled, index); garbled {
+			return fmt.Errorf("%w: entry %d cannot be decoded", halt.ErrLogDamaged, index)
+		}
 		err := s.bolt.GetLog(index, l)
 		switch {
 		case err == nil && l.Index != index:

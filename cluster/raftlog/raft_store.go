@@ -23,9 +23,6 @@ const lockTimeout = 2 * time.Second
 // openBolt opens the file of Raft's store after it has verified its pages. It returns
 // halt.ErrLogDamaged for a torn or corrupt file, halt.ErrInUse if another process has it open.
 func openBolt(path string) (*raftboltdb.BoltStore, error) {
-	if err := verifyBolt(path); err != nil {
-		return nil, err
-	}
 	var bolt *raftboltdb.BoltStore
 	err := guarded(func() (err error) {
 		bolt, err = raftboltdb.New(raftboltdb.Options{
@@ -39,39 +36,44 @@ func openBolt(path string) (*raftboltdb.BoltStore, error) {
 	return bolt, openError(err)
 }
 
-// verifyBolt verifies the pages of an existing file. It locks the file, because concurrent writes
-// would look like damage.
-func verifyBolt(path string) error {
-	if info, err := os.Stat(path); errors.Is(err, os.ErrNotExist) || err == nil && info.Size() == 0 {
-		return nil // it is new, or what a crash has left of a new one
+// verifyBolt verifies the pages of an existing file, and returns its garbled entries. It locks the file, because
+// concurrent writes would look like damage.
+func verifyBolt(path string) (garbled []uint64, err error) {
+	if isMissing(path) {
+		return nil, nil
 	}
-	return openError(guarded(func() error {
-		lock, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout})
+	err = guarded(func() error {
+		db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout})
 		if err != nil {
 			return err
 		}
-		return errors.Join(verifyPages(path), lock.Close())
-	}))
+		defer db.Close()
+		if err := boltcheck.Verify(path, numberBucket, entryBucket); err != nil {
+			return err
+		}
+		garbled, err = garbledEntries(db)
+		return err
+	})
+	return garbled, openError(err)
 }
 
-// verifyPages verifies a file that has the two buckets of raft-boltdb.
-func verifyPages(path string) error { return boltcheck.Verify(path, "conf", "logs") }
+// The buckets of raft-boltdb.
+const numberBucket, entryBucket = "conf", "logs"
 
-// openStoppedBolt opens the file of a stopped node read-only, and verifies its pages.
+// isMissing reports whether there is no file, or what a crash leaves of a new one.
+func isMissing(path string) bool {
+	info, err := os.Stat(path)
+	return errors.Is(err, os.ErrNotExist) || err == nil && info.Size() == 0
+}
+
+// openStoppedBolt opens the file of a stopped node read-only.
 func openStoppedBolt(path string) (bolt *raftboltdb.BoltStore, err error) {
-	// An empty file is what a crash leaves of a new one: the next start makes it.
-	if info, err := os.Stat(path); errors.Is(err, os.ErrNotExist) || err == nil && info.Size() == 0 {
+	if isMissing(path) {
 		return nil, fmt.Errorf("%w: it is missing or empty", halt.ErrFolderIncomplete)
 	}
 	err = guarded(func() error {
 		bolt, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{ReadOnly: true, Timeout: lockTimeout}})
-		if err != nil {
-			return err
-		}
-		if err := verifyPages(path); err != nil {
-			return errors.Join(err, bolt.Close())
-		}
-		return nil
+		return err
 	})
 	return bolt, openError(err)
 }

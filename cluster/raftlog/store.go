@@ -26,6 +26,7 @@ const FileName = "raft.db"
 type Store struct {
 	bolt    *raftboltdb.BoltStore // only for use within guard
 	path    string
+	garbled []uint64 // entries that could not be decoded when it was opened, in order
 	seconds prometheus.Observer
 	// RefuseAppend makes appends fail or wait in tests; nil otherwise.
 	RefuseAppend func() error
@@ -52,11 +53,12 @@ type Store struct {
 // is the cause.
 func Open(dir string, seconds prometheus.Observer) (*Store, error) {
 	path := filepath.Join(dir, FileName)
-	bolt, err := openBolt(path)
+	s, err := open(path, openBolt)
 	if err != nil {
 		return nil, fmt.Errorf("raft store %s: %w", path, err)
 	}
-	return &Store{bolt: bolt, path: path, seconds: seconds}, nil
+	s.seconds = seconds
+	return s, nil
 }
 
 // OpenStopped opens the store of a node that does not run, for reading alone, after it has verified its
@@ -64,11 +66,21 @@ func Open(dir string, seconds prometheus.Observer) (*Store, error) {
 // is no store.
 func OpenStopped(dir string) (*Store, error) {
 	path := filepath.Join(dir, FileName)
-	bolt, err := openStoppedBolt(path)
+	s, err := open(path, openStoppedBolt)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return &Store{bolt: bolt, path: path}, nil
+	return s, nil
+}
+
+// open verifies a file, and opens it in the given way.
+func open(path string, way func(path string) (*raftboltdb.BoltStore, error)) (*Store, error) {
+	garbled, err := verifyBolt(path)
+	if err != nil {
+		return nil, err
+	}
+	bolt, err := way(path)
+	return &Store{bolt: bolt, path: path, garbled: garbled}, err
 }
 
 // guard does some work on the file.

@@ -16,7 +16,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.etcd.io/bbolt"
 
-	"github.com/dapple-catalogue/dapple/internal/boltcheck"
 	"github.com/dapple-catalogue/dapple/internal/halt"
 	"github.com/dapple-catalogue/dapple/internal/testmemory"
 )
@@ -26,12 +25,18 @@ const smallPage = 1024
 // openSmall opens a store that has small pages, never waits for the disk, and lays out its file the
 // same way in every run.
 func openSmall(path string) (*Store, error) {
-	s := &Store{path: path, seconds: prometheus.ObserverFunc(func(float64) {})}
-	return s, openError(guarded(func() (err error) {
-		options := &bbolt.Options{PageSize: smallPage, NoFreelistSync: true, NoGrowSync: true, NoSync: true}
-		s.bolt, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: options, NoSync: true})
-		return err
-	}))
+	s, err := open(path, func(path string) (bolt *raftboltdb.BoltStore, err error) {
+		err = guarded(func() error {
+			options := &bbolt.Options{PageSize: smallPage, NoFreelistSync: true, NoGrowSync: true, NoSync: true}
+			bolt, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: options, NoSync: true})
+			return err
+		})
+		return bolt, openError(err)
+	})
+	if err == nil {
+		s.seconds = prometheus.ObserverFunc(func(float64) {})
+	}
+	return s, err
 }
 
 // smallStore returns the file of a store with a branch, leaves, an overflow page and an inline bucket.
@@ -58,7 +63,7 @@ func sealMetaPages(file []byte) {
 	}
 }
 
-// FuzzStoreFile overwrites a part of a store's file. If boltcheck accepts the file, bbolt must not crash
+// FuzzStoreFile overwrites a part of a store's file. If the store opens, bbolt must not crash
 // the process, and each entry is as it was written, missing, or reported as damaged.
 func FuzzStoreFile(f *testing.F) {
 	path := filepath.Join(f.TempDir(), FileName)
@@ -75,14 +80,10 @@ func FuzzStoreFile(f *testing.F) {
 		require.NoError(t, os.WriteFile(path, file, 0o600))
 		defer os.Remove(path)
 		testmemory.AtMost(t, 32<<20, func() {
-			if err := verifyPages(path); err != nil {
-				require.ErrorIs(t, err, boltcheck.ErrDamaged)
-				require.NotEqual(t, sound, file)
-				return
-			}
 			s, err := openSmall(path)
 			if err != nil {
 				require.ErrorIs(t, err, halt.ErrLogDamaged)
+				require.NotEqual(t, sound, file)
 				return
 			}
 			defer s.Close()

@@ -1,0 +1,28 @@
+package raftlog
+
+import (
+	"encoding/binary"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+	"go.etcd.io/bbolt"
+)
+
+// garbledEntries returns the indexes of the entries that are no MessagePack. raft-boltdb must not be asked for those:
+// it allocates what a damaged length says, up to 4 GiB.
+func garbledEntries(db *bbolt.DB) (garbled []uint64, err error) {
+	decoder := codec.NewDecoderBytes(nil, &codec.MsgpackHandle{})
+	err = db.View(func(tx *bbolt.Tx) error {
+		entries := tx.Bucket([]byte(entryBucket))
+		if entries == nil {
+			return nil // a crash came before it was made
+		}
+		return entries.ForEach(func(key, value []byte) error {
+			decoder.ResetBytes(value)
+			if len(key) == 8 && (len(value) == 0 || decoder.Decode(&struct{}{}) != nil) {
+				garbled = append(garbled, binary.BigEndian.Uint64(key))
+			}
+			return nil
+		})
+	})
+	return garbled, err
+}

@@ -13,6 +13,9 @@ func (w *world) disturb() {
 	if w.plan.clocks {
 		w.misleadLeader()
 	}
+	if w.plan.upgrade {
+		w.leadOldNodes()
+	}
 	if w.rand.IntN(3) == 0 {
 		w.outliveLeader()
 	}

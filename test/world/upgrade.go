@@ -2,6 +2,7 @@ package world
 
 import (
 	"slices"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
@@ -20,6 +21,26 @@ func (w *world) upgradeSteps() (steps []step) {
 		return status.FeatureLevel == kv.NewestFeatureLevel
 	}})
 }
+
+// leadOldNodes upgrades one node and lets it lead for a while. It must not raise the level yet.
+func (w *world) leadOldNodes() {
+	m, operator := w.anyMember(), w.newClient("upgrader")
+	w.upgrade(m)
+	if !w.within(recoveryTime, func() bool {
+		ctx, cancel := deadline(time.Second)
+		defer cancel()
+		return operator.TransferLeader(ctx, m.name) == nil
+	}) {
+		w.fail("progress", "%s cannot lead %s after its upgrade", m.name, recoveryTime)
+	}
+	time.Sleep(levelTime)
+	if level := w.operator.status(m).FeatureLevel; level > formerLevel {
+		w.fail("feature level", "only %s is upgraded, and its cluster has level %d", m.name, level)
+	}
+}
+
+// levelTime is how long a new leader takes to raise the level.
+const levelTime = 6 * time.Second
 
 // upgrade reports whether a node needs no upgrade any more. It waits for the end of the node's fault.
 func (w *world) upgrade(m *member) bool {

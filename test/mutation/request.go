@@ -222,7 +222,7 @@ func (m *mutated) breakValue(r *rand.Rand, body any) any {
 		}
 		i := r.IntN(len(v))
 		v[i] = m.breakValue(r, v[i])
-		if r.IntN(6) == 0 {
+		if r.IntN(6) == 0 && !slices.Contains(m.what, "items repeated") { // within each other, they would make gigabytes
 			m.note("items repeated")
 			for range r.IntN(300) {
 				v = append(v, v[i])

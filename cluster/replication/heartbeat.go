@@ -44,8 +44,13 @@ func (q *requests) pass(arriving <-chan raft.RPC) {
 
 // hand waits until Raft takes a request. After close it gets no answer: its connection ends.
 func (q *requests) hand(rpc raft.RPC) {
-	if asked, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+	switch asked := rpc.Command.(type) {
+	case *raft.AppendEntriesRequest:
 		boundCommit(asked)
+	case *raft.RequestPreVoteRequest:
+		q.takeForVoter(&asked.RPCHeader)
+	case *raft.RequestVoteRequest:
+		q.takeForVoter(&asked.RPCHeader)
 	}
 	select {
 	case q.toRaft <- rpc:
@@ -59,6 +64,24 @@ func (q *requests) hand(rpc raft.RPC) {
 // the Raft paper: the index of the last new entry is the bound.
 func boundCommit(q *raft.AppendEntriesRequest) {
 	q.LeaderCommitIndex = min(q.LeaderCommitIndex, q.PrevLogEntry+uint64(len(q.Entries)))
+}
+
+// takeForVoter lets Raft judge a candidate by its term and its log alone, as section 4.1 of the Raft thesis demands.
+// Raft v1.7.3 also refuses one that has no vote in this server's membership. But this server may have missed the
+// promotion, and the candidate may be the only one with the whole log: then a majority never elects a leader.
+//
+// Raft uses the id for that check only, and records a vote by the candidate's address.
+func (q *requests) takeForVoter(candidate *raft.RPCHeader) {
+	r := q.owner.Load()
+	if r == nil {
+		return
+	}
+	for _, s := range r.GetConfiguration().Configuration().Servers {
+		if s.Suffrage == raft.Voter {
+			candidate.ID = []byte(s.ID)
+			return
+		}
+	}
 }
 
 // heartbeat takes a heartbeat, on the goroutine of its connection.

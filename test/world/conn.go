@@ -53,6 +53,7 @@ type flow struct {
 	bytes           int  // of the parts
 	ended           bool // the sender has closed it
 	deaf            bool // the receiver has closed it
+	broken          bool // by the network
 	readBy, writeBy time.Time
 }
 
@@ -115,7 +116,7 @@ func (f *flow) take(b []byte) (n int, wait time.Duration, changed <-chan struct{
 		return 0, 0, nil, net.ErrClosed
 	case !f.readBy.IsZero() && !now.Before(f.readBy):
 		return 0, 0, nil, os.ErrDeadlineExceeded
-	case what == reset:
+	case f.broken || what == reset:
 		return 0, 0, nil, syscall.ECONNRESET
 	case what == waits:
 	case len(f.parts) > 0 && !now.Before(f.parts[0].at):
@@ -170,7 +171,7 @@ func (f *flow) put(b []byte, took time.Duration) (wait time.Duration, changed <-
 		return 0, nil, net.ErrClosed
 	case !f.writeBy.IsZero() && !now.Before(f.writeBy):
 		return 0, nil, os.ErrDeadlineExceeded
-	case f.deaf || what == reset:
+	case f.deaf || f.broken || what == reset:
 		return 0, nil, syscall.EPIPE
 	case f.bytes >= window:
 		if !f.writeBy.IsZero() {

@@ -19,6 +19,9 @@ func (w *world) disturb() {
 	if w.rand.IntN(3) == 0 {
 		w.outliveLeader()
 	}
+	for _, m := range w.members {
+		w.breakConnections(m)
+	}
 	w.rush()
 	if w.rand.IntN(2) == 0 { // while all nodes are voters
 		w.blackout()

@@ -21,6 +21,7 @@ var troubles = []trouble{
 	{"cut what it sends", func(w *world, m *member) func() { return w.cutOff(m, true, false) }},
 	{"cut what it receives", func(w *world, m *member) func() { return w.cutOff(m, false, true) }},
 	{"cut one link", (*world).cutLink},
+	{"broken connections", (*world).breakConnections},
 	{"slow network", func(w *world, m *member) func() { return w.spoil(fault{delay: 30 * time.Millisecond, lossy: true}) }},
 	{"hanging disk", func(_ *world, m *member) func() { m.disk.hang(); return m.disk.recover }},
 	{"freeze", (*world).freeze},
@@ -79,6 +80,20 @@ func (w *world) cutLink(m *member) func() {
 
 func (w *world) cutBetween(a, b *member) func() {
 	return w.network.disturb(fault{cut: true}, link{a.name, b.name}, link{b.name, a.name})
+}
+
+// breakConnections holds back what a node receives from the others, too briefly for an election, and then resets its
+// connections. Then it does the same to what the node sends. So answers get lost to requests that were carried out.
+func (w *world) breakConnections(m *member) func() {
+	w.rushing.Store(true)
+	defer w.rushing.Store(false)
+	for _, sends := range []bool{false, true} {
+		heal := w.cutOff(m, sends, !sends)
+		time.Sleep(250 * time.Millisecond)
+		w.network.reset(m.name, clusterPort)
+		heal()
+	}
+	return func() {}
 }
 
 // spoil puts a fault on all links.

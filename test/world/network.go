@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"net/netip"
@@ -126,6 +127,19 @@ func (n *network) faultLocked(from, to *host) (sum fault) {
 		sum = fault{sum.cut || f.cut, sum.delay + f.delay, sum.lossy || f.lossy}
 	}
 	return sum
+}
+
+// reset breaks the connections from and to a host that were made to a port. What is on its way is lost.
+func (n *network) reset(name string, port int) {
+	n.mu.Lock()
+	conns := slices.Collect(maps.Keys(n.conns))
+	n.mu.Unlock()
+	for _, c := range conns {
+		if (c.in.from.name == name || c.in.to.name == name) && (c.local.Port == port || c.remote.Port == port) {
+			c.in.alter(func(f *flow) { f.broken = true })
+			c.out.alter(func(f *flow) { f.broken = true })
+		}
+	}
 }
 
 // heal ends the faults of all links.

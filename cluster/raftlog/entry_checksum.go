@@ -70,6 +70,9 @@ func seal(logs []*raft.Log) error {
 func (s *Store) GetLog(index uint64, l *raft.Log) error {
 	return s.guard(func() error {
 		if _, garbled := slices.BinarySearch(s.garbled, index); garbled {
+			if first, err := s.bolt.FirstIndex(); err == nil && (first == 0 || index < first) {
+				return raft.ErrLogNotFound // it was cut off since
+			}
 			return fmt.Errorf("%w: entry %d cannot be decoded", halt.ErrLogDamaged, index)
 		}
 		err := s.bolt.GetLog(index, l)

@@ -50,7 +50,9 @@ func (q *requests) hand(rpc raft.RPC) {
 	case *raft.RequestPreVoteRequest:
 		q.takeForVoter(&asked.RPCHeader)
 	case *raft.RequestVoteRequest:
-		q.takeForVoter(&asked.RPCHeader)
+		if !asked.LeadershipTransfer { // a late hand-over makes a server stand even if it has lost its vote since
+			q.takeForVoter(&asked.RPCHeader)
+		}
 	}
 	select {
 	case q.toRaft <- rpc:

@@ -168,3 +168,19 @@ func TestHeartbeatsArePacedWhileLeading(t *testing.T) {
 		require.Equal(t, usual, r.ReloadableConfig())
 	}
 }
+
+// A candidate that is no voter here gets the vote if its log is complete, but not by a hand-over.
+func TestVoteForAnUnknownCandidate(t *testing.T) {
+	r := startLone(t, nil)
+	granted := func(term, lastIndex uint64, handedOver bool) bool {
+		var answer raft.RequestVoteResponse
+		require.NoError(t, r.peer.RequestVote("a", r.address, &raft.RequestVoteRequest{
+			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("new"), Addr: []byte("127.0.0.1:1")},
+			Term:      term, LastLogTerm: 1, LastLogIndex: lastIndex, LeadershipTransfer: handedOver,
+		}, &answer))
+		return answer.Granted
+	}
+	require.False(t, granted(2, 0, false))
+	require.False(t, granted(3, 2, true))
+	require.True(t, granted(4, 2, false))
+}

@@ -47,13 +47,7 @@ func (r *soakRun) disturb(ctx context.Context) error {
 		if fault.hits == 1 {
 			what += " at " + p.name
 		}
-		err := patiently(ctx, func(ctx context.Context) error {
-			if err := fault.happen(r, ctx, p); err != nil {
-				return err
-			}
-			return errors.Join(r.awaitWhole(ctx), r.clients.renew(r.fleet))
-		})
-		if err != nil {
+		if err := r.undergo(ctx, fault, p); err != nil {
 			return during(what, err)
 		}
 		if err := pause(ctx, time.Until(began.Add(r.cmd.Every))); err != nil {
@@ -70,6 +64,16 @@ func (r *soakRun) disturb(ctx context.Context) error {
 		fmt.Printf("%s %s: writes %s; n1 has %s of memory, %s on disk\n", began.UTC().Format(time.TimeOnly), what, round.Writes, size(round.Memory), size(round.Disk))
 	}
 	return nil
+}
+
+// undergo lets a fault happen, and waits until the cluster is whole again.
+func (r *soakRun) undergo(ctx context.Context, fault soakFault, p *process) error {
+	lasting, cancel := context.WithTimeout(ctx, 10*patience) // the recount of a backup takes minutes on a busy machine
+	defer cancel()
+	if err := fault.happen(r, lasting, p); err != nil {
+		return err
+	}
+	return errors.Join(patiently(ctx, r.awaitWhole), r.clients.renew(r.fleet))
 }
 
 func (r *soakRun) nextFault() (soakFault, *process) {

@@ -89,12 +89,14 @@ func (w *world) see(index uint64) {
 	}
 }
 
+const checkFailed = "CHECK FAILED"
+
 // fail notes that a check has failed.
 func (w *world) fail(check, format string, args ...any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	text := check + ": " + fmt.Sprintf(format, args...)
-	w.log.Error("CHECK FAILED", "what", text)
+	w.log.Error(checkFailed, "what", text)
 	if len(w.found) < 20 {
 		w.found = append(w.found, text)
 	}

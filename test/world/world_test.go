@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -21,6 +22,7 @@ var (
 	seedFlag  = flag.Uint64("seed", 1, "seed of the first run; the next ones follow. 0 takes the time")
 	childFlag = flag.String("life", "", "live through one seed in this folder, as the tests do in processes of their own")
 	logFlag   = flag.Bool("log", false, "show the log of the nodes")
+	keepFlag  = flag.String("keep", "", "folder, as an absolute path, for the log and the goroutines of each run that fails")
 )
 
 // TestWorld runs one seed after the other, each in a process of its own: a run leaves goroutines behind.
@@ -72,7 +74,7 @@ func live(t *testing.T, program string, seed uint64) (string, error) {
 		return "", err
 	}
 	defer os.RemoveAll(dir)
-	args := []string{"-test.run=^TestLife$", "-test.timeout=10m", "-life", dir, "-seed", fmt.Sprint(seed)}
+	args := []string{"-test.run=^TestLife$", "-test.timeout=10m", "-life", dir, "-seed", fmt.Sprint(seed), "-keep", *keepFlag}
 	if *logFlag {
 		args = append(args, "-log")
 	}
@@ -88,13 +90,17 @@ func TestLife(t *testing.T) {
 		t.Skip("TestWorld runs it")
 	}
 	synctest.Test(t, func(*testing.T) {
-		log := slog.DiscardHandler
+		recorded := &recording{}
+		var log slog.Handler = recorder{recording: recorded}
 		if *logFlag {
-			log = slog.NewTextHandler(os.Stdout, nil)
+			log = slog.NewMultiHandler(log, slog.NewTextHandler(os.Stdout, nil))
 		}
 		found := run(*seedFlag, *childFlag, slog.New(log))
 		if len(found) > 0 {
 			fmt.Printf("FAILED\n%s\n", strings.Join(found, "\n"))
+			if *keepFlag != "" {
+				require.NoError(t, recorded.save(filepath.Join(*keepFlag, fmt.Sprint(*seedFlag, ".log"))))
+			}
 			os.Exit(1)
 		}
 		fmt.Println("passed")

@@ -34,6 +34,8 @@ func (m *mutated) mayFail(got *reply) bool {
 	switch got.status {
 	case http.StatusServiceUnavailable, http.StatusInsufficientStorage:
 		return true
+	case http.StatusGatewayTimeout: // the leader may change during a write
+		return bytes.Contains(got.body, []byte("outcome unknown"))
 	case http.StatusInternalServerError: // Rucio's answer to changes of replicas that are not allowed
 		return strings.HasPrefix(m.operation.path, "/replicas") && bytes.Contains(got.body, []byte(`"UnsupportedOperation"`))
 	}

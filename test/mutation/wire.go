@@ -3,6 +3,7 @@ package mutation
 import (
 	"bufio"
 	"bytes"
+	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
@@ -88,7 +89,7 @@ func (w *wire) read(method string) (got *reply, closing bool, err error) {
 	if err != nil {
 		return nil, true, fmt.Errorf("read: %w", err)
 	}
-	body, err := io.ReadAll(response.Body)
+	body, err := readBody(response)
 	if closeErr := response.Body.Close(); err == nil {
 		err = closeErr
 	}
@@ -96,6 +97,19 @@ func (w *wire) read(method string) (got *reply, closing bool, err error) {
 		return nil, true, fmt.Errorf("read body: %w", err)
 	}
 	return &reply{response.StatusCode, response.Header, body}, response.Close, nil
+}
+
+// readBody returns the body of an answer, uncompressed.
+func readBody(response *http.Response) ([]byte, error) {
+	body, err := io.ReadAll(response.Body)
+	if err != nil || len(body) == 0 || response.Header.Get("Content-Encoding") != "gzip" {
+		return body, err
+	}
+	plain, err := gzip.NewReader(bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(plain)
 }
 
 // bytes is the request as it is written.

@@ -77,16 +77,7 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 		case s.ID == id && !q.HasState && m.join.Remembered()[q.ServerID].Index > 0:
 			return join.Answer{Renew: true}, nil // without the cluster's id: there was no consent yet
 		case s.ID == id && s.Address == address:
-			if err := m.consentAgain(q); err != nil {
-				return join.Answer{}, err
-			}
-			if !q.HasState { // the change that took it in may not be committed
-				if _, err := m.read.Confirm(ctx); err != nil {
-					return join.Answer{}, err
-				}
-			}
-			m.join.Moved.Back(q.ServerID)
-			return m.welcome(q), nil
+			return m.welcomeAgain(ctx, q)
 		case s.ID == id:
 			return m.readdress(ctx, q, s)
 		case core.NameOf(string(s.ID)) == q.Name:
@@ -121,6 +112,20 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 	if err := m.change(m.Raft().AddServer(id, address, raft.Nonvoter)); err != nil {
 		return join.Answer{}, err
 	}
+	return m.welcome(q), nil
+}
+
+// welcomeAgain answers a server that the membership has at that address already.
+func (m *Members) welcomeAgain(ctx context.Context, q join.Request) (join.Answer, error) {
+	if err := m.consentAgain(q); err != nil {
+		return join.Answer{}, err
+	}
+	if !q.HasState { // the change that took it in may not be committed
+		if _, err := m.read.Confirm(ctx); err != nil {
+			return join.Answer{}, err
+		}
+	}
+	m.join.Moved.Back(q.ServerID)
 	return m.welcome(q), nil
 }
 

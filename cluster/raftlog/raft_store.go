@@ -47,12 +47,10 @@ func verifyBolt(path string) (garbled []uint64, err error) {
 		if err != nil {
 			return err
 		}
-		defer db.Close()
-		if err := boltcheck.Verify(path, numberBucket, entryBucket); err != nil {
-			return err
+		if err = boltcheck.Verify(path, numberBucket, entryBucket); err == nil {
+			garbled, err = garbledEntries(db)
 		}
-		garbled, err = garbledEntries(db)
-		return err
+		return errors.Join(err, db.Close())
 	})
 	return garbled, openError(err)
 }

@@ -48,10 +48,13 @@ func (q *requests) hand(rpc raft.RPC) {
 	case *raft.AppendEntriesRequest:
 		boundCommit(asked)
 	case *raft.RequestPreVoteRequest:
-		q.takeForVoter(&asked.RPCHeader)
+		own := *asked // a transport in memory gives all voters the same request
+		q.takeForVoter(&own.RPCHeader)
+		rpc.Command = &own
 	case *raft.RequestVoteRequest:
-		if !asked.LeadershipTransfer { // a late hand-over makes a server stand even if it has lost its vote since
-			q.takeForVoter(&asked.RPCHeader)
+		if own := *asked; !own.LeadershipTransfer { // a late hand-over makes a server stand even if it has lost its vote since
+			q.takeForVoter(&own.RPCHeader)
+			rpc.Command = &own
 		}
 	}
 	select {

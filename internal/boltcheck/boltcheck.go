@@ -45,7 +45,7 @@ var order = binary.NativeEndian
 
 // Verify reads every page that the database refers to and checks its place, type, bounds and the order of
 // its keys. The file must not be written to. It may have no other buckets than those named: with a damaged name, a
-// bucket would seem to be missing, and be made anew.
+// bucket would seem to be missing, and an empty one would take its place.
 func Verify(path string, buckets ...string) error {
 	f, err := os.Open(path)
 	if err != nil {

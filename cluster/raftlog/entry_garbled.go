@@ -7,7 +7,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// garbledEntries returns the indexes of the entries that are no MessagePack. raft-boltdb must not be asked for those:
+// garbledEntries returns the indexes of the entries that are not valid MessagePack. raft-boltdb must not be asked for those:
 // it allocates what a damaged length says, up to 4 GiB.
 func garbledEntries(db *bbolt.DB) (garbled []uint64, err error) {
 	decoder := codec.NewDecoderBytes(nil, &codec.MsgpackHandle{})

@@ -20,7 +20,7 @@ import (
 // lockTimeout is how long a start waits for another process to leave the store.
 const lockTimeout = 2 * time.Second
 
-// openBolt opens the file of Raft's store after it has verified its pages. It returns
+// openBolt opens the file of Raft's store, or makes it. It returns
 // halt.ErrLogDamaged for a torn or corrupt file, halt.ErrInUse if another process has it open.
 func openBolt(path string) (*raftboltdb.BoltStore, error) {
 	var bolt *raftboltdb.BoltStore

@@ -124,11 +124,11 @@ func (c *folderChecker) checkState(ctx context.Context, state *fsm.Stopped) erro
 		return err
 	}
 	c.Index, c.Term, c.Written = state.Index, state.Term, time.UnixMicro(written).UTC()
-	v := &watchedView{View: state.View(), ctx: ctx, keys: state.Keys, reference: map[string][]byte{}, progress: c.stage("digest")}
+	v := &watchedView{View: state.View(), ctx: ctx, keys: state.Keys, progress: c.stage("digest")}
 	if c.Digest, err = fsm.Digest(ctx, v); err != nil || !c.Invariants {
 		return err
 	}
-	v = &watchedView{View: state.View(), ctx: ctx, keys: state.Keys, reference: map[string][]byte{}, progress: c.stage("invariants")}
+	v = &watchedView{View: state.View(), ctx: ctx, keys: state.Keys, progress: c.stage("invariants")}
 	if err := invariants.Check(v); err != nil {
 		c.damaged(fmt.Errorf("the catalogue contradicts itself: %w", err))
 	}
@@ -182,26 +182,6 @@ type watchedView struct {
 	keys     uint64 // of the whole state
 	visited  uint64
 	depth    int // of scans within visits
-	// reference is what was read of reference data: the invariants look up the same again and again.
-	reference map[string][]byte
-}
-
-func (v *watchedView) Get(key []byte) ([]byte, bool, error) {
-	if !kv.IsReference(key) {
-		return v.View.Get(key)
-	}
-	value, known := v.reference[string(key)]
-	if !known {
-		read, found, err := v.View.Get(key)
-		if err != nil {
-			return nil, false, err
-		}
-		if found {
-			value = append([]byte{}, read...)
-		}
-		v.reference[string(key)] = value
-	}
-	return value, value != nil, nil
 }
 
 // watchedKeys is how many keys are read between two looks at the context.

@@ -21,7 +21,7 @@ const maxViolations = 20
 // damaged store.
 func Check(v kv.View) error {
 	c := &invariants{
-		v: v, tallies: map[uint32]*rse.Counters{}, locks: map[uint64]*lockTally{}, used: map[[2]uint32]rse.Tally{},
+		v: newView(v), tallies: map[uint32]*rse.Counters{}, locks: map[uint64]*lockTally{}, used: map[[2]uint32]rse.Tally{},
 		transfers: map[string]*transfer.Counts{}, running: map[string]uint64{}, turns: map[string]bool{},
 	}
 	var err error

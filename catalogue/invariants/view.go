@@ -1,0 +1,85 @@
+package invariants
+
+import (
+	"bytes"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// keptBytes bounds the records that a view keeps. When it is reached, the view starts over.
+const keptBytes = 1 << 20
+
+// view spares the store the reads that a check repeats for every file: those of its scope, RSEs and
+// dataset, and those of tables that have nothing about it.
+type view struct {
+	store     kv.View
+	gaps      [256]gap          // by table, the last one that a read has fallen into
+	recent    map[string][]byte // records that were found
+	bytes     int               // in recent
+	reference kv.ReferenceCache
+}
+
+// gap is a range [low, high) without keys.
+type gap struct{ low, high []byte }
+
+func newView(store kv.View) *view { return &view{store: store, recent: map[string][]byte{}} }
+
+// ReferenceCache is what kv.CacheOf asks for. The check trusts none that others have filled.
+func (v *view) ReferenceCache() *kv.ReferenceCache { return &v.reference }
+
+// Get implements kv.View.
+func (v *view) Get(key []byte) ([]byte, bool, error) {
+	if value, known := v.recent[string(key)]; known {
+		return value, true, nil
+	}
+	if g := v.gaps[key[0]]; bytes.Compare(g.low, key) <= 0 && bytes.Compare(key, g.high) < 0 {
+		return nil, false, nil
+	}
+	value, found, err := v.store.Get(key)
+	if err != nil {
+		return nil, false, err
+	}
+	if !found {
+		return nil, false, v.findGap(key)
+	}
+	if v.bytes > keptBytes {
+		clear(v.recent)
+		v.bytes = 0
+	}
+	value = bytes.Clone(value)
+	v.recent[string(key)] = value
+	v.bytes += len(key) + len(value)
+	return value, true, nil
+}
+
+// Scan implements kv.View.
+func (v *view) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
+	if len(low) == 0 || high == nil {
+		return v.store.Scan(low, high, visit)
+	}
+	if g := v.gaps[low[0]]; bytes.Compare(g.low, low) <= 0 && bytes.Compare(high, g.high) <= 0 {
+		return nil
+	}
+	found := false
+	err := v.store.Scan(low, high, func(key, value []byte) (bool, error) {
+		found = true
+		return visit(key, value)
+	})
+	if found || err != nil {
+		return err
+	}
+	return v.findGap(low)
+}
+
+// findGap notes how far a table has no key from low on.
+func (v *view) findGap(low []byte) error {
+	g := gap{bytes.Clone(low), kv.PrefixEnd(low[:1])}
+	err := v.store.Scan(g.low, g.high, func(key, _ []byte) (bool, error) {
+		g.high = bytes.Clone(key)
+		return false, nil
+	})
+	if err == nil {
+		v.gaps[low[0]] = g
+	}
+	return err
+}

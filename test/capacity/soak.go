@@ -31,7 +31,8 @@ type soakCmd struct {
 	common
 	Duration time.Duration `default:"10m" help:"How long faults come and go."`
 	Seed     uint64        `help:"Seed of the faults. 0 takes the time."`
-	Files    int           `default:"500000" help:"Files in the catalogue, at two RSEs each. Every second, the oldest 1000 make way for new ones."`
+	Files    int           `default:"500000" help:"Files in the catalogue, at two RSEs each."`
+	Churn    time.Duration `default:"1s" help:"Time after which the oldest 1000 files make way for new ones."`
 	Every    time.Duration `default:"30s" help:"Time from one fault to the next."`
 	Upgrade  string        `help:"Commit of a release that the cluster begins with." placeholder:"COMMIT"`
 	Spare    bool          `default:"true" negatable:"" help:"Never end the first node, so that a leak shows in its memory."`
@@ -53,6 +54,9 @@ type soakRun struct {
 func (c *soakCmd) Run(ctx context.Context) (err error) {
 	if c.Files < datasetFiles {
 		return fmt.Errorf("--files must be at least %d", datasetFiles)
+	}
+	if c.Churn <= 0 {
+		return errors.New("--churn must be positive")
 	}
 	if c.Seed == 0 {
 		c.Seed = uint64(time.Now().Unix())
@@ -121,7 +125,7 @@ func (r *soakRun) work(ctx context.Context) error {
 		group.Go(func() error { return during(what, every(working, pace, stop, do)) })
 	}
 	r.user.begin(&r.clients)
-	repeat("churn", time.Second, r.churn)
+	repeat("churn", r.cmd.Churn, r.churn)
 	repeat("single requests", 20*time.Millisecond, r.user.step)
 	group.Go(func() (err error) {
 		defer close(stop)

@@ -19,6 +19,10 @@ func (w *world) disturb() {
 	if w.rand.IntN(3) == 0 {
 		w.outliveLeader()
 	}
+	if w.rand.IntN(2) == 0 {
+		w.rush()
+		w.tie()
+	}
 	for _, m := range w.members {
 		w.breakConnections(m)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/netip"
 	"os"
 	"slices"
@@ -69,7 +70,8 @@ func (m *member) config(b *boot) node.Config {
 		RootUser: rootUser, RootPassword: rootPassword, RootPasswordHash: passwordHash,
 		Version: "test",
 	}
-	cfg.Logger = testlog.OnPanic(m.world.log.With("node", m.name, "start", m.starts), func(text string) { m.world.fail("panic", "%s: %s", m.name, text) })
+	log := slog.New(slog.NewMultiHandler(m.world.log.With("node", m.name, "start", m.starts).Handler(), elections{m}))
+	cfg.Logger = testlog.OnPanic(log, func(text string) { m.world.fail("panic", "%s: %s", m.name, text) })
 	cfg.CacheBytes = 1 << 20
 	cfg.ClusterLimits.FreeDisk = b.disk.space
 	cfg.ClusterLimits.KeptEntries, cfg.Timing.SnapshotInterval = 128, 2*time.Second // so that members that were away need a snapshot

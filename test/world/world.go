@@ -34,6 +34,7 @@ type world struct {
 	rushing  atomic.Bool // a fault is about to begin
 	storages *storages
 	history  history
+	leaders  sync.Map // names by term
 
 	mu    sync.Mutex
 	found []string // what checks have found

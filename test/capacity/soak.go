@@ -32,7 +32,7 @@ type soakCmd struct {
 	Duration time.Duration `default:"10m" help:"How long faults come and go."`
 	Seed     uint64        `help:"Seed of the faults. 0 takes the time."`
 	Files    int           `default:"500000" help:"Files in the catalogue, at two RSEs each."`
-	Churn    time.Duration `default:"1s" help:"Time after which the oldest 1000 files make way for new ones."`
+	Pace     time.Duration `default:"1s" help:"Time in which the oldest 1000 files make way for new ones, and a user registers 50 single files."`
 	Every    time.Duration `default:"30s" help:"Time from one fault to the next."`
 	Upgrade  string        `help:"Commit of a release that the cluster begins with." placeholder:"COMMIT"`
 	Spare    bool          `default:"true" negatable:"" help:"Never end the first node, so that a leak shows in its memory."`
@@ -55,8 +55,8 @@ func (c *soakCmd) Run(ctx context.Context) (err error) {
 	if c.Files < datasetFiles {
 		return fmt.Errorf("--files must be at least %d", datasetFiles)
 	}
-	if c.Churn <= 0 {
-		return errors.New("--churn must be positive")
+	if c.Pace < time.Millisecond {
+		return errors.New("--pace must be at least 1ms")
 	}
 	if c.Seed == 0 {
 		c.Seed = uint64(time.Now().Unix())
@@ -125,8 +125,8 @@ func (r *soakRun) work(ctx context.Context) error {
 		group.Go(func() error { return during(what, every(working, pace, stop, do)) })
 	}
 	r.user.begin(&r.clients)
-	repeat("churn", r.cmd.Churn, r.churn)
-	repeat("single requests", 20*time.Millisecond, r.user.step)
+	repeat("churn", r.cmd.Pace, r.churn)
+	repeat("single requests", r.cmd.Pace/50, r.user.step)
 	group.Go(func() (err error) {
 		defer close(stop)
 		if err := r.upgrade(working); err != nil {
@@ -135,7 +135,7 @@ func (r *soakRun) work(ctx context.Context) error {
 		if r.mover, err = startMover(working, r.fleet, r.clients.at(0)); err != nil {
 			return during("starting the mover", err)
 		}
-		repeat("moving files", time.Second, r.mover.step)
+		repeat("moving files", r.cmd.Pace, r.mover.step)
 		return r.disturb(working)
 	})
 	err := group.Wait()

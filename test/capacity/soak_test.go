@@ -11,7 +11,7 @@ import (
 // requireSoaked soaks a cluster in two slices. A third one is told of a dataset that was never written, and must miss it.
 func requireSoaked(t *testing.T, c common) {
 	t.Helper()
-	soak := &soakCmd{common: c, Duration: 8 * time.Second, Seed: 1, Files: 3 * datasetFiles, Churn: time.Second, Every: time.Second}
+	soak := &soakCmd{common: c, Duration: 8 * time.Second, Seed: 1, Files: 3 * datasetFiles, Pace: time.Second, Every: time.Second}
 	require.NoError(t, soak.Run(t.Context()))
 	soak.Seed, soak.Duration = 2, time.Second
 	require.NoError(t, soak.Run(t.Context()))

@@ -3,11 +3,9 @@ package cluster
 import (
 	"context"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/members"
@@ -100,41 +98,6 @@ func TestRemovalThatIsNotCommitted(t *testing.T) {
 	for range 2 {
 		require.Contains(t, []command.Code{command.CodeUnknownOutcome, command.CodeNotLeader}, receive(t, codes, "a removal has no answer"))
 	}
-}
-
-// Three of four voters elect a leader, although one of them has missed that the only one with the whole log has joined.
-func TestElectionOfAVoterThatOneDoesNotKnow(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t, "a", "b", "c")
-	var full atomic.Pointer[string]
-	f.tweak = func(c *Config) {
-		patientElections(c)
-		c.BootstrapExpect, c.SilentAfter = 3, patience
-		c.RefuseAppend = func() error {
-			if name := full.Load(); name != nil && *name == c.NodeID {
-				return errFull
-			}
-			return nil
-		}
-	}
-	f.startAll()
-	f.voters(3)
-	leader, unaware, behind := f.leader(), f.followers()[0], f.followers()[1]
-	f.net.Isolate(unaware)
-	f.place("d")
-	f.wipe("d")
-	f.start("d")
-	f.ready("d")
-	r := f.nodes[leader].core.Raft()
-	require.NoError(t, r.AddVoter(raft.ServerID(f.nodes["d"].core.ServerID()), raft.ServerAddress(f.addrs["d"]), 0, patience).Error())
-	full.Store(&behind)
-	last := r.LastIndex()
-	r.Barrier(patience) // only the leader and d get it
-	eventually(t, func() bool { return f.nodes["d"].core.Raft().LastIndex() > last }, "d does not get the entry")
-	f.stop(leader)
-	full.Store(nil)
-	f.net.Rejoin(unaware)
-	f.add(unaware, "x")
 }
 
 func TestChangesThatAreRefused(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/discovery"
@@ -21,6 +22,7 @@ type Joiner struct {
 
 	book    *discovery.AddressBook
 	repeats logging.Repeats
+	later   atomic.Pointer[LaterMembership]
 
 	mu     sync.Mutex
 	hosts  []string // addresses of the members, as the leader told them when this node joined

@@ -21,6 +21,11 @@ type EntryMark struct {
 	Seal  []byte `json:"seal"`
 }
 
+// before reports whether a log that ends with m loses an election to one that ends with other. An empty log has nil.
+func (m *EntryMark) before(other *EntryMark) bool {
+	return other != nil && (m == nil || m.Term < other.Term || m.Term == other.Term && m.Index < other.Index)
+}
+
 // lastEntry returns the last entry of the log, nil if that is empty.
 func (j *Joiner) lastEntry() (*EntryMark, error) {
 	last, err := j.Store.LastIndex()

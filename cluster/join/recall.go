@@ -101,7 +101,10 @@ func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 	}
 	var grace <-chan time.Time
 	members := map[string][]string{} // that have answered, with their addresses
-	defer func() { j.Moved.Found(members, j.AddressOf) }()
+	defer func() {
+		j.Moved.Found(members, j.AddressOf)
+		j.keepLater(all)
+	}()
 	for range addresses {
 		select {
 		case a := <-answers:
@@ -197,6 +200,9 @@ func (j *Joiner) HandleRecall(ctx context.Context, body []byte) (command.Code, [
 		a.Contradicts = j.contradicts(q.Last)
 		a.Last, _ = j.lastEntry()
 	}
+	if last, _ := j.lastEntry(); j.Raft() != nil && q.Last.before(last) {
+		a.Later = &LaterMembership{last, j.Servers()}
+	}
 	if a.Elsewhere == "" && !q.Running && nodefile.IsLost(q.Held, a.Had, a.Voters) {
 		j.Alarms.Raise(alarm.RolledBack, q.ServerID, fmt.Sprintf("%s had acknowledged %s and has %s: its folder is an older copy; it may not vote, and rejoins as a new member",
 			core.NameOf(q.ServerID), a.Had, q.Held))
@@ -291,6 +297,8 @@ type RecallAnswer struct {
 	Address string `json:"address,omitempty"`
 	// Last is the end of the log of a member that has a leader.
 	Last *EntryMark `json:"last,omitempty"`
+	// Later is the membership, if the member that asks may not know it yet.
+	Later *LaterMembership `json:"later,omitempty"`
 	// Contradicts says that this log has another entry with the index and term of the question's last.
 	Contradicts bool `json:"contradicts,omitempty"`
 	// Elsewhere is the address at which another process answers with its server id.

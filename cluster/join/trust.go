@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/dapple-catalogue/dapple/cluster/admission"
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/transport"
@@ -15,18 +17,50 @@ func (j *Joiner) isProtected() bool { return j.Config.TLS != nil || j.Config.Key
 // IsMember reports whether a peer that names this node's cluster may act as a member. It must be in
 // the membership, with a certificate for its address. A node that lags behind may not know a new
 // member yet, or the new address of one, and must not keep it from being elected: without a
-// membership or a leader it takes any peer that is listed or has moved.
+// membership or a leader it takes any peer that is listed, has moved, or is vouched for.
 func (j *Joiner) IsMember(p transport.Peer) bool {
 	servers, v := j.KnownServers(), j.Leadership.Get()
-	for _, s := range servers {
-		if p.Is(string(s.ID)) && p.Covers(string(s.Address), core.NameOf(string(s.ID))) {
-			return true
-		}
+	if isAmong(p, servers) {
+		return true
 	}
 	if len(servers) == 0 || v.LeaderID == "" {
-		return j.isListed(p) || j.hasMoved(p)
+		return j.isListed(p) || j.hasMoved(p) || j.isVouchedFor(p)
 	}
-	return p.Name == v.LeaderID && j.hasMoved(p) && p.Covers(v.LeaderAddr, core.NameOf(p.Name))
+	known := j.hasMoved(p) || j.isListed(p) || j.isVouchedFor(p)
+	return p.Name == v.LeaderID && known && p.Covers(v.LeaderAddr, core.NameOf(p.Name))
+}
+
+// isAmong reports whether a peer is one of some servers, with a certificate for its address.
+func isAmong(p transport.Peer, servers []raft.Server) bool {
+	return slices.ContainsFunc(servers, func(s raft.Server) bool {
+		return p.Is(string(s.ID)) && p.Covers(string(s.Address), core.NameOf(string(s.ID)))
+	})
+}
+
+// LaterMembership is the membership of a member whose log ends later than that of the one that it tells.
+type LaterMembership struct {
+	Last    *EntryMark    `json:"last"`
+	Servers []raft.Server `json:"servers"`
+}
+
+// keepLater notes the latest membership in some answers. Only those count that came from a member's own address, for
+// which it had a certificate.
+func (j *Joiner) keepLater(answers []RecallAnswer) {
+	for _, a := range answers {
+		if kept := j.later.Load(); a.Later != nil && a.at == j.AddressOf(a.ServerID) && (kept == nil || kept.Last.before(a.Later.Last)) {
+			j.later.Store(a.Later)
+		}
+	}
+}
+
+// isVouchedFor reports whether a peer is in the membership of a member that is still ahead of this one.
+func (j *Joiner) isVouchedFor(p transport.Peer) bool {
+	later := j.later.Load()
+	if later == nil || !isAmong(p, later.Servers) {
+		return false
+	}
+	own, err := j.lastEntry()
+	return err == nil && own.before(later.Last)
 }
 
 // hasMoved reports whether a peer is a member by the name in its certificate, though not by its host.

@@ -111,30 +111,39 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, a raft.ServerAddress
 	if t.early != nil {
 		inner = t.early.over(inner)
 	}
-	inner = silenced{&idlePipeline{AppendPipeline: inner, peer: id, news: t.news}, t.stuck}
+	inner = guarded{&idlePipeline{AppendPipeline: inner, peer: id, news: t.news}, t, id}
 	if t.wrap != nil {
 		inner = t.wrap(id, inner)
 	}
 	return t.progress.Pipelined(id, inner), nil
 }
 
-// silenced is a pipeline of a leader that may be stuck.
-type silenced struct {
-	raft.AppendPipeline
-	stuck func() bool
+// maySend returns nil once a request may go to a peer, or why it must not.
+func (t *Transport) maySend(peer raft.ServerID, q *raft.AppendEntriesRequest) error {
+	if t.stuck() {
+		return errStuck
+	}
+	return t.awaitLostVote(peer, q)
 }
 
-func (p silenced) AppendEntries(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	if p.stuck() {
-		return nil, errStuck
+// guarded is a pipeline that sends only what maySend allows.
+type guarded struct {
+	raft.AppendPipeline
+	transport *Transport
+	peer      raft.ServerID
+}
+
+func (p guarded) AppendEntries(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	if err := p.transport.maySend(p.peer, q); err != nil {
+		return nil, err
 	}
 	return p.AppendPipeline.AppendEntries(q, r)
 }
 
 // AppendEntries implements raft.Transport.
 func (t *Transport) AppendEntries(id raft.ServerID, a raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
-	if t.stuck() {
-		return errStuck
+	if err := t.maySend(id, q); err != nil {
+		return err
 	}
 	err := t.NetworkTransport.AppendEntries(id, t.target(id, a), q, r)
 	t.progress.Appended(id, q, err == nil && r.Success)

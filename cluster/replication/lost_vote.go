@@ -1,0 +1,48 @@
+package replication
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// A voter must not be the only one to learn that it loses its vote. If the leader died then, that voter would not stand
+// for election, and would refuse its vote to the others, whose logs are shorter and who still count on it. So it gets
+// the entry only once that is committed, for which it is not needed.
+
+const (
+	// commitWait is how long a request waits for that commit, and commitPoll how often it looks.
+	commitWait = time.Second
+	commitPoll = 5 * time.Millisecond
+)
+
+var errNotCommitted = errors.New("a change of the members that leaves this one without a vote is not committed yet")
+
+// awaitLostVote returns once a request leaves its peer without a vote by committed entries alone.
+func (t *Transport) awaitLostVote(peer raft.ServerID, q *raft.AppendEntriesRequest) error {
+	r, index := t.requests.owner.Load(), lostVoteAt(peer, q)
+	if index == 0 || r == nil {
+		return nil
+	}
+	for began := time.Now(); r.CommitIndex() < index; time.Sleep(commitPoll) {
+		if r.State() != raft.Leader || time.Since(began) > commitWait {
+			return errNotCommitted
+		}
+	}
+	return nil
+}
+
+// lostVoteAt returns the index of a membership in which the peer has no vote, if the request does not commit it, or 0.
+// Memberships of earlier terms do not count: the leader may not know yet that they are committed, and may need the peer.
+func lostVoteAt(peer raft.ServerID, q *raft.AppendEntriesRequest) uint64 {
+	votes := func(s raft.Server) bool { return s.ID == peer && s.Suffrage == raft.Voter }
+	for _, e := range slices.Backward(q.Entries) {
+		open := e.Type == raft.LogConfiguration && e.Term == q.Term && e.Index > q.LeaderCommitIndex
+		if open && !slices.ContainsFunc(raft.DecodeConfiguration(e.Data).Servers, votes) {
+			return e.Index
+		}
+	}
+	return 0
+}

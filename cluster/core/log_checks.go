@@ -1,9 +1,9 @@
 package core
 
 import (
+	"errors"
 	"fmt"
 	"io"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -71,20 +71,19 @@ func (c *Core) guardLog(low, last uint64) error {
 	return err
 }
 
-// Raft v1.7.3 sends snapshot after snapshot, without a pause, if the log here has a tail that does not fit behind
-// them.
+// Raft v1.7.3 sends snapshot after snapshot, without a pause, to a node that refuses what follows them.
 const (
 	freeInstalls = 2                      // installed at once
 	mostInstalls = 8                      // after these the node stops
 	installPause = 200 * time.Millisecond // before the next one, doubled for each that follows
 )
 
-// installs is the state machine as Raft sees it: it counts the snapshots in a row that end within
-// the log.
+// installs is the state machine as Raft sees it: it fits the log to each snapshot, and counts the snapshots in a row
+// that end within the log.
 type installs struct {
 	StateMachine
 	core  *Core
-	inRow *atomic.Int32 // reset when the log goes on
+	cache raft.LogStore // of the latest entries
 	trans *replication.Transport
 }
 
@@ -108,7 +107,8 @@ func (m installs) ApplyBatch(entries []*raft.Log) []any {
 }
 
 func (m installs) Restore(stream io.ReadCloser) error {
-	k := m.inRow.Load()
+	inRow := &m.core.Store.SnapshotsInRow
+	k := inRow.Load()
 	if k >= mostInstalls {
 		err := fmt.Errorf("%w: %d snapshots in a row were installed and the log did not go on from any", halt.ErrDiverged, mostInstalls)
 		m.core.Fail(err)
@@ -121,15 +121,20 @@ func (m installs) Restore(stream io.ReadCloser) error {
 	if err := m.StateMachine.Restore(stream); err != nil {
 		return err
 	}
+	// Raft's cache forgets all entries at any deletion, also of none.
+	if err := errors.Join(m.core.dropReplaced(), m.cache.DeleteRange(1, 0)); err != nil {
+		m.core.Fail(err)
+		return err
+	}
 	last, err := m.core.Store.LastIndex()
 	if err != nil {
 		return err
 	}
 	if last < m.AppliedIndex() {
 		// The log continues from here. If another snapshot follows, the leader has cut its log while this one was installed.
-		m.inRow.Store(0)
+		inRow.Store(0)
 		return nil
 	}
-	m.inRow.Add(1)
+	inRow.Add(1)
 	return nil
 }

@@ -68,20 +68,24 @@ func (restoring) Restore(io.ReadCloser) error { return nil }
 
 func (r restoring) AppliedIndex() uint64 { return r.index }
 
+func (r restoring) Position() (index, term uint64) { return r.index, 0 }
+
 // The number of snapshots in a row from which the log cannot continue is bounded. A slow member may
 // need any number of others, since the leader may cut its log during each install.
 func TestInstallsInARowAreBounded(t *testing.T) {
 	c := &Core{Store: openStore(t)}
 	c.begin(slog.New(slog.DiscardHandler))
 	defer c.End()
-	for i := uint64(1); i <= 10; i++ {
-		require.NoError(t, c.Store.StoreLog(&raft.Log{Index: i, Type: raft.LogNoop}))
-	}
-	slow := installs{restoring{nil, 11}, c, &c.Store.SnapshotsInRow, nil}
+	c.Config.Machine = restoring{nil, 11}
+	slow := installs{c.Config.Machine, c, c.Store, nil}
 	for range 3 * mostInstalls {
 		require.NoError(t, slow.Restore(nil))
 	}
-	m := installs{restoring{nil, 5}, c, &c.Store.SnapshotsInRow, nil}
+	for i := uint64(1); i <= 10; i++ {
+		require.NoError(t, c.Store.StoreLog(&raft.Log{Index: i, Type: raft.LogNoop}))
+	}
+	c.Config.Machine = restoring{nil, 5}
+	m := installs{c.Config.Machine, c, c.Store, nil}
 	for range freeInstalls {
 		require.NoError(t, m.Restore(nil))
 	}

@@ -62,6 +62,9 @@ func (c *Core) StartRaft(hooks Hooks) error {
 	if err := c.checkLog(); err != nil {
 		return err
 	}
+	if err := c.dropReplaced(); err != nil { // a crash may have come between a snapshot and this
+		return err
+	}
 	c.Store.RefuseAppend, c.Store.MayTruncate = c.Config.RefuseAppend, c.guardLog
 	id := raft.ServerID(c.ServerID())
 	conf := c.Config.raftConfig(id, logging.NewRaftLogger(c.Log, hooks.Level))
@@ -71,7 +74,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 		MaxPool: 3,
 		Timeout: c.Config.RPCTimeout,
 		Logger:  conf.Logger,
-	}), c.Progress, c.IsStuck, hooks.Find, c.Config.WrapPipeline)
+	}), c.Progress, replication.Hooks{Stuck: c.IsStuck, Find: hooks.Find, Skip: c.skipHeld, Wrap: c.Config.WrapPipeline})
 	if !c.Config.WriteLogFirst {
 		c.Store.Writing = trans.SendEarly()
 	}
@@ -81,7 +84,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 		_ = trans.Close()
 		return err
 	}
-	machine := installs{c.Config.Machine, c, &c.Store.SnapshotsInRow, trans}
+	machine := installs{c.Config.Machine, c, cache, trans}
 	r, err := raft.NewRaft(conf, machine, trans.Notifying(cache, hooks.Appended), store, machine.Snapshots(), trans)
 	if err != nil {
 		_ = trans.Close()
@@ -112,6 +115,9 @@ func (c *Core) bootstrap(hooks Hooks) error {
 	last, err := c.Store.LastIndex()
 	if err != nil || last > 0 {
 		return err
+	}
+	if c.Config.Machine.AppliedIndex() > 0 {
+		return nil // a snapshot has replaced the log
 	}
 	if term, err := c.Store.Term(); err != nil {
 		return err

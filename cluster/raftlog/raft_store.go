@@ -115,10 +115,10 @@ var (
 	_ raft.StableStore = RaftStore{}
 )
 
-// check ends the caller's goroutine if the store is damaged, and at any error that Raft would panic
-// at.
-func (s RaftStore) check(panics bool, err error) error {
-	if err == nil || isAnswer(err) || !panics && !errors.Is(err, halt.ErrLogDamaged) {
+// check ends the caller's goroutine if the store is damaged, and at any error that is fatal: Raft would panic
+// at it, or not get over it.
+func (s RaftStore) check(fatal bool, err error) error {
+	if err == nil || isAnswer(err) || !fatal && !errors.Is(err, halt.ErrLogDamaged) {
 		return err
 	}
 	s.fail(err)
@@ -146,9 +146,10 @@ func (s RaftStore) GetLog(index uint64, l *raft.Log) error {
 // StoreLog implements raft.LogStore.
 func (s RaftStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs implements raft.LogStore. Raft can recover from a full disk, so that is an ordinary error.
+// StoreLogs implements raft.LogStore. Raft can recover from a full disk, so that is an ordinary error, but not from ErrCutShort.
 func (s RaftStore) StoreLogs(logs []*raft.Log) error {
-	return s.check(false, s.Store.StoreLogs(logs))
+	err := s.Store.StoreLogs(logs)
+	return s.check(errors.Is(err, ErrCutShort), err)
 }
 
 // DeleteRange implements raft.LogStore.

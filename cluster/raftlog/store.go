@@ -20,6 +20,10 @@ import (
 // FileName is the name of the store's file in a data folder.
 const FileName = "raft.db"
 
+// ErrCutShort is returned for entries that could not be stored in place of others, which are gone. Raft v1.7.3 believes that
+// the log still has these, and refuses all further entries until it is started again.
+var ErrCutShort = errors.New("the end of the log could not be replaced")
+
 // Store is Raft's log and stable store in one file. It times each append and knows the mean size of
 // an entry. The errors of its methods name the file, and have halt.ErrLogDamaged in their chain
 // where bbolt panics at a damaged page.
@@ -41,6 +45,7 @@ type Store struct {
 	SnapshotsInRow atomic.Int32
 
 	held atomic.Uint64 // Hold
+	cut  atomic.Bool   // the end of the log was dropped, and nothing has been appended since
 
 	mu     sync.Mutex
 	looked time.Time     // when Stuck last looked at the append in work, or its start; zero where there is none
@@ -144,6 +149,9 @@ func (s *Store) StoreLogs(logs []*raft.Log) error {
 	err := s.append(logs)
 	if err == nil {
 		s.SnapshotsInRow.Store(0)
+	}
+	if s.cut.Swap(false) && err != nil {
+		err = fmt.Errorf("%w: %w", ErrCutShort, err)
 	}
 	s.mu.Lock()
 	s.looked = time.Time{}
@@ -291,7 +299,7 @@ func (s *Store) unheld(high, last uint64) uint64 {
 // that.
 func (s *Store) DeleteRange(low, high uint64) error {
 	last, err := s.LastIndex()
-	if err != nil {
+	if err != nil || last == 0 {
 		return err
 	}
 	if high < last {
@@ -304,5 +312,14 @@ func (s *Store) DeleteRange(low, high uint64) error {
 			return err
 		}
 	}
-	return s.guard(func() error { return s.bolt.DeleteRange(low, high) })
+	err = s.guard(func() error { return s.bolt.DeleteRange(low, high) })
+	if err == nil && high >= last {
+		s.cut.Store(true)
+	}
+	return err
+}
+
+// DropThrough removes all entries up to an index, because a snapshot has replaced them.
+func (s *Store) DropThrough(index uint64) error {
+	return s.guard(func() error { return s.bolt.DeleteRange(0, index) })
 }

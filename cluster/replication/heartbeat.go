@@ -20,12 +20,14 @@ type requests struct {
 	// a later one says the same.
 	beat  chan raft.RPC
 	owner atomic.Pointer[raft.Raft]
+	heard atomic.Bool // set by each sign of life of the leader
+	skip  func(*raft.AppendEntriesRequest)
 	done  chan struct{}
 	once  sync.Once
 }
 
-func newRequests() *requests {
-	return &requests{toRaft: make(chan raft.RPC), beat: make(chan raft.RPC, 1), done: make(chan struct{})}
+func newRequests(skip func(*raft.AppendEntriesRequest)) *requests {
+	return &requests{skip: skip, toRaft: make(chan raft.RPC), beat: make(chan raft.RPC, 1), done: make(chan struct{})}
 }
 
 // pass hands on what arrives, until close.
@@ -47,6 +49,11 @@ func (q *requests) hand(rpc raft.RPC) {
 	switch asked := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
 		boundCommit(asked)
+		if q.skip != nil {
+			q.skip(asked)
+		}
+	case *raft.InstallSnapshotRequest:
+		q.watchSnapshot(&rpc)
 	case *raft.RequestPreVoteRequest:
 		own := *asked // a transport in memory gives all voters the same request
 		q.takeForVoter(&own.RPCHeader)
@@ -96,6 +103,7 @@ func (q *requests) heartbeat(rpc raft.RPC) {
 		q.hand(rpc)
 		return
 	}
+	q.heard.Store(true)
 	rpc.Respond(&raft.AppendEntriesResponse{Term: asked.Term, LastLog: r.LastIndex(), Success: true}, nil)
 	select {
 	case q.beat <- raft.RPC{Command: asked, RespChan: make(chan raft.RPCResponse, 1)}:

@@ -56,7 +56,7 @@ func startLone(t *testing.T, turns chan struct{}) loneRaft {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	own, peer := NewTransport(raft.NewNetworkTransport(loopback{listener}, 1, time.Minute, io.Discard), NewProgress(), func() bool { return false }, listed, nil), tcpTransport(t)
+	own, peer := NewTransport(raft.NewNetworkTransport(loopback{listener}, 1, time.Minute, io.Discard), NewProgress(), Hooks{Stuck: func() bool { return false }, Find: listed}), tcpTransport(t)
 	answerAll(t, peer, agree)
 	conf := raft.DefaultConfig()
 	conf.LocalID, conf.Logger = "a", hclog.NewNullLogger()

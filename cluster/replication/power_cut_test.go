@@ -141,7 +141,7 @@ type simCluster struct {
 
 func (c *simCluster) start(name string, disk *simDisk) {
 	address, inner := raft.NewInmemTransport(raft.ServerAddress(name))
-	network := simNetwork{InmemTransport: inner, requests: newRequests()}
+	network := simNetwork{InmemTransport: inner, requests: newRequests(nil)}
 	network.early = newEarlyAppends(&network.requests.owner, func() bool { return false })
 	go network.requests.pass(inner.Consumer())
 	n := &simNode{name: name, network: network, disk: disk}

@@ -14,10 +14,8 @@ import (
 type Transport struct {
 	*raft.NetworkTransport
 	progress *Progress
-	wrap     func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline
+	hooks    Hooks
 	requests *requests
-	stuck    func() bool
-	find     func(serverID, address string) string
 	news     *notifier
 	early    *earlyAppends // nil sends nothing early
 }
@@ -30,15 +28,22 @@ var (
 	_ raft.WithClose   = (*Transport)(nil)
 )
 
-// NewTransport returns a transport over inner, which Close closes. While stuck returns true, a
-// leader's followers hear nothing from it, and elect another one: Raft's own heartbeats continue
-// even if the disk hangs. find returns where a server is that the membership has at an address. wrap
-// may replace a pipeline in tests and is else nil.
-func NewTransport(
-	inner *raft.NetworkTransport, progress *Progress, stuck func() bool, find func(serverID, address string) string,
-	wrap func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline,
-) *Transport {
-	t := &Transport{NetworkTransport: inner, progress: progress, wrap: wrap, requests: newRequests(), stuck: stuck, find: find, news: &notifier{}}
+// Hooks are what a Transport asks of its node.
+type Hooks struct {
+	// While Stuck returns true, a leader's followers hear nothing from it, and elect another one: Raft's own
+	// heartbeats continue even if the disk hangs.
+	Stuck func() bool
+	// Find returns where a server is that the membership has at an address.
+	Find func(serverID, address string) string
+	// Skip, if set, may take from a leader's request what this server has.
+	Skip func(*raft.AppendEntriesRequest)
+	// Wrap may replace a pipeline in tests and is else nil.
+	Wrap func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline
+}
+
+// NewTransport returns a transport over inner, which Close closes.
+func NewTransport(inner *raft.NetworkTransport, progress *Progress, hooks Hooks) *Transport {
+	t := &Transport{NetworkTransport: inner, progress: progress, hooks: hooks, requests: newRequests(hooks.Skip), news: &notifier{}}
 	inner.SetHeartbeatHandler(t.requests.heartbeat)
 	go t.requests.pass(inner.Consumer())
 	return t
@@ -51,7 +56,7 @@ func (t *Transport) Serve(r *raft.Raft) { t.requests.owner.Store(r) }
 // SendEarly makes a leader send new entries while it writes them to its own log. Call it before Raft runs, and
 // call writing on Raft's main goroutine when the log is about to write entries.
 func (t *Transport) SendEarly() (writing func(entries []*raft.Log)) {
-	t.early = newEarlyAppends(&t.requests.owner, t.stuck)
+	t.early = newEarlyAppends(&t.requests.owner, t.hooks.Stuck)
 	return t.early.writing
 }
 
@@ -86,7 +91,7 @@ func (t *Transport) Hurry() (slow func()) { return t.news.hurry() }
 
 // target returns the address to dial for a server, which may have moved.
 func (t *Transport) target(id raft.ServerID, a raft.ServerAddress) raft.ServerAddress {
-	return transport.RaftTarget(id, raft.ServerAddress(t.find(string(id), string(a))))
+	return transport.RaftTarget(id, raft.ServerAddress(t.hooks.Find(string(id), string(a))))
 }
 
 // Consumer implements raft.Transport.
@@ -112,15 +117,15 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, a raft.ServerAddress
 		inner = t.early.over(inner)
 	}
 	inner = guarded{&idlePipeline{AppendPipeline: inner, peer: id, news: t.news}, t, id}
-	if t.wrap != nil {
-		inner = t.wrap(id, inner)
+	if t.hooks.Wrap != nil {
+		inner = t.hooks.Wrap(id, inner)
 	}
 	return t.progress.Pipelined(id, inner), nil
 }
 
 // maySend returns nil once a request may go to a peer, or why it must not.
 func (t *Transport) maySend(peer raft.ServerID, q *raft.AppendEntriesRequest) error {
-	if t.stuck() {
+	if t.hooks.Stuck() {
 		return errStuck
 	}
 	return t.awaitLostVote(peer, q)

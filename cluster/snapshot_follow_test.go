@@ -1,0 +1,161 @@
+package cluster
+
+import (
+	"io"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/cluster/raftlog"
+	"github.com/dapple-catalogue/dapple/transport"
+)
+
+// installing is a memMachine that takes the position of each snapshot.
+type installing struct {
+	*memMachine
+	store *raft.InmemSnapshotStore
+}
+
+func (m installing) Snapshots() raft.SnapshotStore { return m.store }
+
+func (m installing) Restore(io.ReadCloser) error {
+	list, err := m.store.List()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.applied, m.terms[list[0].Index] = list[0].Index, list[0].Term
+	return err
+}
+
+// led is a follower whose leader is the test.
+type led struct {
+	*member
+	t       *testing.T
+	full    atomic.Bool // its log takes no entries
+	trans   *raft.NetworkTransport
+	header  raft.RPCHeader
+	address raft.ServerAddress
+	// The log has ended with this entry when the test took over.
+	last, term uint64
+}
+
+func newLed(t *testing.T) *led {
+	t.Helper()
+	f, l := newFleet(t, "a", "b"), &led{t: t}
+	f.startAll()
+	f.voters(2)
+	leader := f.nodes["b"].core.ServerID()
+	f.stop("b")
+	f.stop("a")
+	cfg, machine := f.config("a"), installing{newMemMachine(), raft.NewInmemSnapshotStore()}
+	cfg.Machine, cfg.RecallTime = machine, time.Millisecond
+	cfg.RefuseAppend = func() error { return map[bool]error{true: errFull}[l.full.Load()] }
+	n, err := Start(t.Context(), cfg)
+	require.NoError(t, err)
+	l.member = &member{Node: n, machine: machine.memMachine}
+	f.nodes["a"] = l.member
+	eventually(t, func() bool { return n.core.Raft() != nil }, "Raft does not run")
+
+	layer := outsider(t, transport.Config{Listen: "127.0.0.1:0", Name: leader}, n.core.Identity().ClusterID()).OpenRaft(leader, f.addrs["b"], func(string) {})
+	l.trans = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{Stream: layer, MaxPool: 1, Timeout: patience})
+	t.Cleanup(func() { require.NoError(t, l.trans.Close()) })
+	l.header = raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader), Addr: []byte(f.addrs["b"])}
+	l.address = transport.RaftTarget(n.core.Raft().ID, raft.ServerAddress(f.addrs["a"]))
+	l.last = n.core.Raft().LastIndex()
+	l.term = l.entry(l.last).Term
+	return l
+}
+
+// entry returns an entry of the log, or an empty one.
+func (l *led) entry(index uint64) (e raft.Log) {
+	if err := l.core.Store.GetLog(index, &e); err != nil {
+		require.ErrorIs(l.t, err, raft.ErrLogNotFound)
+	}
+	return e
+}
+
+// append sends some entries of a term behind another entry, and commits none. It reports whether they were taken.
+func (l *led) append(after, afterTerm, count, term uint64) bool {
+	q := &raft.AppendEntriesRequest{RPCHeader: l.header, Term: term, PrevLogEntry: after, PrevLogTerm: afterTerm}
+	for i := range count {
+		q.Entries = append(q.Entries, &raft.Log{Index: after + 1 + i, Term: term, Type: raft.LogNoop})
+	}
+	var answer raft.AppendEntriesResponse
+	require.NoError(l.t, l.trans.AppendEntries("", l.address, q, &answer))
+	return answer.Success
+}
+
+// install sends a snapshot that ends with an entry.
+func (l *led) install(index, term uint64) {
+	q := &raft.InstallSnapshotRequest{
+		RPCHeader: l.header, SnapshotVersion: raft.SnapshotVersionMax, Term: term, LastLogIndex: index, LastLogTerm: term, Size: 1,
+		Configuration: raft.EncodeConfiguration(raft.Configuration{Servers: l.core.Servers()}), ConfigurationIndex: l.last,
+	}
+	var answer raft.InstallSnapshotResponse
+	require.NoError(l.t, l.trans.InstallSnapshot("", l.address, q, &answer, strings.NewReader("x")))
+	require.True(l.t, answer.Success)
+}
+
+// The answer to the first entries behind a snapshot may get lost. A follower that refused them the second time would get
+// the same snapshot again and again.
+func TestEntriesBehindASnapshotAreTakenTwice(t *testing.T) {
+	t.Parallel()
+	l := newLed(t)
+	const index, term = 1000, 50
+	l.install(index, term)
+	require.True(t, l.append(index, term, 3, term))
+	require.True(t, l.append(index, term, 4, term), "sent again")
+	require.True(t, l.append(index-2, term, 7, term), "from within the snapshot")
+	require.EqualValues(t, index+5, l.core.Raft().LastIndex())
+	require.Zero(t, l.entry(index))
+
+	require.False(t, l.append(index, term+1, 9, term+1), "behind an entry that the state contradicts")
+	require.False(t, l.append(index-2, term, 9, term+1), "with an entry that the state contradicts")
+	require.EqualValues(t, index+5, l.core.Raft().LastIndex())
+}
+
+// Entries that were never committed must not stay below a snapshot: as a leader, the node would send them as committed ones.
+func TestSnapshotReplacesEntriesThatWereNotCommitted(t *testing.T) {
+	t.Parallel()
+	const tail, lost, term = 40, 50, 51
+	for name, length := range map[string]uint64{"beyond them": 2 * tail, "at their end": tail, "among them": tail / 2} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l := newLed(t)
+			require.True(t, l.append(l.last, l.term, tail, lost))
+			index := l.last + length
+			l.install(index, term)
+			require.True(t, l.append(index, term, 2, term))
+			for i := range 3 * uint64(tail) {
+				require.NotEqualValues(t, lost, l.entry(l.last+i).Term, "entry %d", l.last+i)
+			}
+			require.Equal(t, index+2, l.core.Raft().LastIndex())
+		})
+	}
+}
+
+// Entries that a snapshot confirms stay, because the node may have acknowledged those behind it.
+func TestSnapshotKeepsALogThatFits(t *testing.T) {
+	t.Parallel()
+	l := newLed(t)
+	const term = 50
+	require.True(t, l.append(l.last, l.term, 10, term))
+	l.install(l.last+5, term)
+	require.Equal(t, l.term, l.entry(l.last).Term)
+	require.EqualValues(t, term, l.entry(l.last+10).Term)
+}
+
+// Raft would believe that the entries are still there, and refuse all that follow.
+func TestFollowerStopsIfItCannotReplaceEntries(t *testing.T) {
+	t.Parallel()
+	l := newLed(t)
+	require.True(t, l.append(l.last, l.term, 3, 50))
+	l.full.Store(true)
+	require.False(t, l.append(l.last+3, 50, 1, 50))
+	require.Empty(t, l.core.Failed(), "a full disk alone is no reason to stop")
+	require.False(t, l.append(l.last, l.term, 1, 51))
+	require.ErrorIs(t, failure(t, l.member), raftlog.ErrCutShort)
+}

@@ -28,6 +28,7 @@ func (w *world) check() {
 	}
 	w.compareMembers()
 	w.compareDigests()
+	w.awaitIdle()
 	m := w.anyMember()
 	for m.damaged.Load() { // it has the digest of the others, but may yet find its damage
 		m = w.anyMember()
@@ -35,6 +36,8 @@ func (w *world) check() {
 	for _, other := range w.members {
 		other.stop()
 	}
+	w.compareLogs()
+	w.checkMemory()
 	state, feed, err := w.inspect(m.name, fsm.Config{Dir: filepath.Join(m.dir, "state")}.On(m.state))
 	if err != nil {
 		w.abort("state", "%s: %v", m.name, err)
@@ -48,6 +51,19 @@ func (w *world) check() {
 		if err := w.archivist.restore(feed); err != nil {
 			w.fail("backup", "%v", err)
 		}
+	}
+}
+
+// mostMemory is what the process of a run may take from the system, for all nodes and clients.
+const mostMemory = 1 << 30
+
+// checkMemory checks the most memory that the run has had at any time.
+func (w *world) checkMemory() {
+	var taken runtime.MemStats
+	runtime.ReadMemStats(&taken)
+	w.log.Info("MEMORY", "bytes", taken.Sys)
+	if taken.Sys > mostMemory {
+		w.fail("bounds", "the run has taken %d MiB of memory", taken.Sys>>20)
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 type logDisk struct {
 	slow    atomic.Int64                  // time that each append takes longer, in nanoseconds
 	full    atomic.Bool                   // there is no room
+	failure atomic.Uintptr                // the error number of each append, or 0
+	waits   atomic.Bool                   // an append waits, because it hangs
 	hanging atomic.Pointer[chan struct{}] // where set, appends wait for its end
 }
 
@@ -21,11 +23,16 @@ const syncTime = 2 * time.Millisecond
 // append is called before each append to the log.
 func (d *logDisk) append() error {
 	if until := d.hanging.Load(); until != nil {
+		d.waits.Store(true)
 		<-*until
+		d.waits.Store(false)
 	}
 	time.Sleep(syncTime + time.Duration(d.slow.Load()))
 	if d.full.Load() {
 		return syscall.ENOSPC
+	}
+	if number := d.failure.Load(); number != 0 {
+		return syscall.Errno(number)
 	}
 	return nil
 }
@@ -38,6 +45,7 @@ func (d *logDisk) hang() {
 func (d *logDisk) recover() {
 	d.slow.Store(0)
 	d.full.Store(false)
+	d.failure.Store(0)
 	if until := d.hanging.Swap(nil); until != nil {
 		close(*until)
 	}

@@ -54,4 +54,5 @@ var lasting = []trouble{
 	{"isolate", (*world).isolate},
 	{"full disk", (*world).fillDisk},
 	{"full disk", (*world).fillDisk},
+	{"failing disk", (*world).failDisk},
 }

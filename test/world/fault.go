@@ -2,6 +2,7 @@ package world
 
 import (
 	"slices"
+	"syscall"
 	"time"
 )
 
@@ -31,6 +32,7 @@ var troubles = []trouble{
 		return m.disk.recover
 	}},
 	{"full disk", (*world).fillDisk},
+	{"failing disk", (*world).failDisk},
 }
 
 func (*world) kill(m *member) func() {
@@ -42,6 +44,12 @@ func (w *world) isolate(m *member) func() { return w.cutOff(m, true, true) }
 
 func (*world) fillDisk(m *member) func() {
 	m.disk.full.Store(true)
+	return m.disk.recover
+}
+
+// failDisk makes a disk that has room fail, or turn read-only.
+func (w *world) failDisk(m *member) func() {
+	m.disk.failure.Store(uintptr([]syscall.Errno{syscall.EIO, syscall.EROFS}[w.rand.IntN(2)]))
 	return m.disk.recover
 }
 

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/internal/halt"
 	"github.com/dapple-catalogue/dapple/internal/testlog"
 	"github.com/dapple-catalogue/dapple/node"
@@ -20,6 +21,10 @@ import (
 const (
 	clusterPort = 7080
 	httpPort    = 8080
+
+	// Logs are short, so that members that were away need a snapshot.
+	keptEntries      = 128
+	snapshotInterval = 2 * time.Second
 
 	rootUser     = "ddmlab"
 	rootPassword = "secret"
@@ -74,7 +79,7 @@ func (m *member) config(b *boot) node.Config {
 	cfg.Logger = testlog.OnPanic(log, func(text string) { m.world.fail("panic", "%s: %s", m.name, text) })
 	cfg.CacheBytes = 1 << 20
 	cfg.ClusterLimits.FreeDisk = b.disk.space
-	cfg.ClusterLimits.KeptEntries, cfg.Timing.SnapshotInterval = 128, 2*time.Second // so that members that were away need a snapshot
+	cfg.ClusterLimits.KeptEntries, cfg.Timing.SnapshotInterval = keptEntries, snapshotInterval
 	cfg.Logins.LoginFailures = 1 << 20
 	return cfg
 }
@@ -100,7 +105,8 @@ func (m *member) start() {
 		<-n.Done()
 		removed := m.leaving.Load() && errors.Is(n.Err(), halt.ErrRemoved)
 		stuck := b.disk.hanging.Load() != nil && strings.Contains(fmt.Sprint(n.Err()), "has been stuck")
-		if !b.down.Load() && !stuck && !removed && !m.knowsDamage(n.Err()) {
+		cutShort := errors.Is(n.Err(), raftlog.ErrCutShort) // only a disk with a fault refuses entries
+		if !b.down.Load() && !stuck && !cutShort && !removed && !m.knowsDamage(n.Err()) {
 			m.world.fail("node stops", "%s stopped by itself: %v", m.name, n.Err())
 		}
 	}()

@@ -7,8 +7,8 @@ import (
 
 // plan says which optional parts a run has. With all of them, each run would cost several times as much.
 type plan struct {
-	loss                                        loss
-	backups, newcomer, clocks, hostile, upgrade bool
+	loss                                               loss
+	backups, newcomer, clocks, hostile, upgrade, quiet bool
 }
 
 // planOf returns the plan of a seed.
@@ -17,7 +17,7 @@ func planOf(seed uint64) plan {
 	oneIn := func(n int) bool { return r.IntN(n) == 0 }
 	return plan{
 		loss:    losses[seed%uint64(len(losses))],
-		backups: oneIn(3), newcomer: oneIn(3), clocks: oneIn(4), upgrade: oneIn(4), hostile: oneIn(6),
+		backups: oneIn(3), newcomer: oneIn(3), clocks: oneIn(4), upgrade: oneIn(4), hostile: oneIn(6), quiet: oneIn(5),
 	}
 }
 

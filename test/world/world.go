@@ -73,6 +73,9 @@ func (w *world) live() {
 	stopClients()
 	w.keeper.await()
 	stopMovers()
+	if w.plan.quiet {
+		w.returnQuietly()
+	}
 	w.check()
 }
 

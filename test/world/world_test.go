@@ -55,11 +55,11 @@ func TestDefaultRunsHaveEveryPart(t *testing.T) {
 		lost = append(lost, p.loss)
 		parts = plan{
 			backups: parts.backups || p.backups, newcomer: parts.newcomer || p.newcomer, clocks: parts.clocks || p.clocks,
-			hostile: parts.hostile || p.hostile, upgrade: parts.upgrade || p.upgrade,
+			hostile: parts.hostile || p.hostile, upgrade: parts.upgrade || p.upgrade, quiet: parts.quiet || p.quiet,
 		}
 	}
 	require.Subset(t, lost, losses)
-	require.Equal(t, plan{backups: true, newcomer: true, clocks: true, hostile: true, upgrade: true}, parts)
+	require.Equal(t, plan{backups: true, newcomer: true, clocks: true, hostile: true, upgrade: true, quiet: true}, parts)
 }
 
 // live runs one seed in a process of its own, of a program with the tests of this package.

@@ -8,6 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 )
 
 // refusingLogs makes the logs of those nodes refuse entries whose names are in the map. No leader changes by itself.
@@ -107,4 +109,35 @@ func TestElectionAfterAChangeThatIsNotCommitted(t *testing.T) {
 			f.add(followers[1], "x")
 		})
 	}
+}
+
+// Raft would go on with a membership that no log has, and count other majorities than the rest.
+func TestLeaderStopsIfItCannotStoreAChange(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t, "a", "b", "c")
+	refusing := f.refusingLogs()
+	f.startAll()
+	f.voters(3)
+	leader, other := f.leader(), f.followers()[0]
+	f.add(leader, "x")
+	refusing.Store(leader, true)
+	require.Error(t, f.nodes[leader].core.Raft().RemoveServer(f.nodes[other].core.Raft().ID, 0, patience).Error())
+	require.ErrorIs(t, failure(t, f.nodes[leader]), raftlog.ErrMustRestart)
+}
+
+// The leadership is not offered to a voter whose log stands still: Raft would refuse writes meanwhile, and perhaps for good.
+func TestNoHandOverToAVoterThatIsBehind(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t, "a", "b", "c")
+	refusing := f.refusingLogs()
+	f.startAll()
+	f.voters(3)
+	leader, behind := f.leader(), f.followers()[0]
+	refusing.Store(behind, true)
+	f.add(leader, "x")
+	require.ErrorContains(t, f.nodes[leader].core.TransferTo(deadline(t), f.nodes[behind].core.ServerID()), "does not catch up")
+	refusing.Clear()
+	eventually(t, func() bool {
+		return f.nodes[leader].core.TransferTo(deadline(t), f.nodes[behind].core.ServerID()) == nil || f.leader() == behind
+	}, "it does not lead when it has caught up")
 }

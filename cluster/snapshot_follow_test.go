@@ -137,15 +137,28 @@ func TestSnapshotReplacesEntriesThatWereNotCommitted(t *testing.T) {
 	}
 }
 
-// Entries that a snapshot confirms stay, because the node may have acknowledged those behind it.
-func TestSnapshotKeepsALogThatFits(t *testing.T) {
+// A snapshot that comes late must not set a follower back: it has entries behind it, which may change the membership.
+func TestSnapshotOfEntriesThatTheLogHas(t *testing.T) {
 	t.Parallel()
 	l := newLed(t)
 	const term = 50
 	require.True(t, l.append(l.last, l.term, 10, term))
 	l.install(l.last+5, term)
+	require.Zero(t, l.machine.AppliedIndex(), "it is not installed")
 	require.Equal(t, l.term, l.entry(l.last).Term)
 	require.EqualValues(t, term, l.entry(l.last+10).Term)
+}
+
+// A candidate that remembered the sender of a snapshot as its leader would refuse all votes when that one is gone.
+func TestSnapshotMakesAFollowerOfACandidate(t *testing.T) {
+	t.Parallel()
+	l := newLed(t)
+	const term = 50
+	require.True(t, l.append(l.last, l.term, 1, term))
+	r := l.core.Raft()
+	eventually(t, func() bool { return r.State() == raft.Candidate }, "it does not stand for election")
+	l.install(1000, term)
+	eventually(t, func() bool { _, leader := r.LeaderWithID(); return leader == "" }, "it never misses its leader")
 }
 
 // Raft would believe that the entries are still there, and refuse all that follow.
@@ -157,5 +170,5 @@ func TestFollowerStopsIfItCannotReplaceEntries(t *testing.T) {
 	require.False(t, l.append(l.last+3, 50, 1, 50))
 	require.Empty(t, l.core.Failed(), "a full disk alone is no reason to stop")
 	require.False(t, l.append(l.last, l.term, 1, 51))
-	require.ErrorIs(t, failure(t, l.member), raftlog.ErrCutShort)
+	require.ErrorIs(t, failure(t, l.member), raftlog.ErrMustRestart)
 }

@@ -126,6 +126,24 @@ type raftDialled struct {
 	net.Conn
 	closed atomic.Bool
 	lost   func()
+	long   atomic.Bool // its deadline is more than sendStall away
+}
+
+// sendStall is how long a peer may take nothing of a snapshot. Raft's own deadline grows with the size, to hours.
+const sendStall = 30 * time.Second
+
+func (c *raftDialled) SetDeadline(t time.Time) error {
+	c.long.Store(time.Until(t) > sendStall)
+	return c.Conn.SetDeadline(t)
+}
+
+func (c *raftDialled) Write(b []byte) (int, error) {
+	if c.long.Load() {
+		if err := c.SetWriteDeadline(time.Now().Add(sendStall)); err != nil {
+			return 0, err
+		}
+	}
+	return c.Conn.Write(b)
 }
 
 func (c *raftDialled) Read(b []byte) (int, error) {

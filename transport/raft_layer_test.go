@@ -4,7 +4,9 @@ import (
 	"errors"
 	"io"
 	"net"
+	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -157,4 +159,30 @@ func TestLostRaftConnectionIsReported(t *testing.T) {
 	_, err = c.Read(make([]byte, 1))
 	require.Error(t, err)
 	require.Equal(t, "b@1", <-lost)
+}
+
+// A snapshot may take hours, but its sender gives up on a peer that takes nothing of it.
+func TestSnapshotThatStandsStill(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		near, far := net.Pipe()
+		c, began := &raftDialled{Conn: near}, time.Now()
+		go func() {
+			for range 3 {
+				time.Sleep(sendStall - time.Second)
+				_, _ = far.Read(make([]byte, 1))
+			}
+		}()
+		require.NoError(t, c.SetDeadline(began.Add(time.Hour)))
+		for range 3 {
+			_, err := c.Write([]byte("x"))
+			require.NoError(t, err)
+		}
+		for _, test := range []struct{ deadline, want time.Duration }{{time.Hour, sendStall}, {time.Second, time.Second}} {
+			began = time.Now()
+			require.NoError(t, c.SetDeadline(began.Add(test.deadline)))
+			_, err := c.Write([]byte("x"))
+			require.ErrorIs(t, err, os.ErrDeadlineExceeded)
+			require.Equal(t, test.want, time.Since(began))
+		}
+	})
 }

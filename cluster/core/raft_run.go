@@ -66,6 +66,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 		return err
 	}
 	c.Store.RefuseAppend, c.Store.MayTruncate = c.Config.RefuseAppend, c.guardLog
+	c.Store.Leads = func() bool { return c.Raft() != nil && c.Raft().State() == raft.Leader }
 	id := raft.ServerID(c.ServerID())
 	conf := c.Config.raftConfig(id, logging.NewRaftLogger(c.Log, hooks.Level))
 	layer := c.Transport.OpenRaft(string(id), c.Config.ClusterAdvertise, hooks.Lost)

@@ -146,10 +146,10 @@ func (s RaftStore) GetLog(index uint64, l *raft.Log) error {
 // StoreLog implements raft.LogStore.
 func (s RaftStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs implements raft.LogStore. Raft can recover from a full disk, so that is an ordinary error, but not from ErrCutShort.
+// StoreLogs implements raft.LogStore. Raft can recover from a full disk, so that is an ordinary error, but not from ErrMustRestart.
 func (s RaftStore) StoreLogs(logs []*raft.Log) error {
 	err := s.Store.StoreLogs(logs)
-	return s.check(errors.Is(err, ErrCutShort), err)
+	return s.check(errors.Is(err, ErrMustRestart), err)
 }
 
 // DeleteRange implements raft.LogStore.
@@ -166,8 +166,12 @@ func (s RaftStore) Get(key []byte) ([]byte, error) {
 	return value, s.check(false, err)
 }
 
-// SetUint64 implements raft.StableStore.
+// SetUint64 implements raft.StableStore. Raft stores the term of a vote first, and then the candidate. After a crash in
+// between, the candidate of an earlier term must not have that vote.
 func (s RaftStore) SetUint64(key []byte, value uint64) error {
+	if string(key) == "LastVoteTerm" {
+		_ = s.Set([]byte("LastVoteCand"), []byte("nobody")) // an error ends this goroutine
+	}
 	return s.check(true, s.Store.SetUint64(key, value))
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,9 +21,10 @@ import (
 // FileName is the name of the store's file in a data folder.
 const FileName = "raft.db"
 
-// ErrCutShort is returned for entries that could not be stored in place of others, which are gone. Raft v1.7.3 believes that
-// the log still has these, and refuses all further entries until it is started again.
-var ErrCutShort = errors.New("the end of the log could not be replaced")
+// ErrMustRestart is returned for two failed writes after which Raft v1.7.3 believes in entries that the log does not have.
+// One is that of entries in place of others, which are gone: Raft would refuse all further ones. The other is that of
+// a new membership at the leader: Raft would go by it all the same.
+var ErrMustRestart = errors.New("the node cannot go on after this write of its log has failed")
 
 // Store is Raft's log and stable store in one file. It times each append and knows the mean size of
 // an entry. The errors of its methods name the file, and have halt.ErrLogDamaged in their chain
@@ -41,6 +43,8 @@ type Store struct {
 	// MayTruncate may refuse to drop the end of the log, from low to last. It is nil before Raft
 	// runs.
 	MayTruncate func(low, last uint64) error
+	// Leads, if set, reports whether this node leads.
+	Leads func() bool
 	// SnapshotsInRow counts the snapshots since the last append that ended within the log.
 	SnapshotsInRow atomic.Int32
 
@@ -150,8 +154,8 @@ func (s *Store) StoreLogs(logs []*raft.Log) error {
 	if err == nil {
 		s.SnapshotsInRow.Store(0)
 	}
-	if s.cut.Swap(false) && err != nil {
-		err = fmt.Errorf("%w: %w", ErrCutShort, err)
+	if cut := s.cut.Swap(false); err != nil && (cut || s.isOwnChange(logs)) {
+		err = fmt.Errorf("%w: %w", ErrMustRestart, err)
 	}
 	s.mu.Lock()
 	s.looked = time.Time{}
@@ -163,6 +167,11 @@ func (s *Store) StoreLogs(logs []*raft.Log) error {
 	s.mu.Unlock()
 	s.seconds.Observe(time.Since(start).Seconds())
 	return err
+}
+
+// isOwnChange reports whether entries have a change of the membership that this node makes.
+func (s *Store) isOwnChange(logs []*raft.Log) bool {
+	return s.Leads != nil && s.Leads() && slices.ContainsFunc(logs, func(l *raft.Log) bool { return l.Type == raft.LogConfiguration })
 }
 
 // append writes entries, unless a test makes that fail.

@@ -323,3 +323,15 @@ func readWhole(t *testing.T, dir string, entries int) error {
 	}
 	return nil
 }
+
+// A crash between the two writes of a vote must not give it to the candidate of the vote before.
+func TestHalfAVoteIsForNobody(t *testing.T) {
+	s := testStore(t, t.TempDir())
+	defer func() { require.NoError(t, s.Close()) }()
+	votes := ForRaft(s, func(err error) { t.Error(err) })
+	require.NoError(t, votes.Set([]byte("LastVoteCand"), []byte("a:1")))
+	require.NoError(t, votes.SetUint64([]byte("LastVoteTerm"), 7))
+	candidate, err := votes.Get([]byte("LastVoteCand"))
+	require.NoError(t, err)
+	require.Equal(t, "nobody", string(candidate))
+}

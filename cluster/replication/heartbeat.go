@@ -53,6 +53,9 @@ func (q *requests) hand(rpc raft.RPC) {
 			q.skip(asked)
 		}
 	case *raft.InstallSnapshotRequest:
+		if q.declineSnapshot(rpc, asked) {
+			return
+		}
 		q.watchSnapshot(&rpc)
 	case *raft.RequestPreVoteRequest:
 		own := *asked // a transport in memory gives all voters the same request

@@ -47,6 +47,7 @@ type loneRaft struct {
 	t       *testing.T
 	logs    *slowLog
 	address raft.ServerAddress
+	own     *Transport
 	peer    *raft.NetworkTransport // of the test
 }
 
@@ -72,7 +73,7 @@ func startLone(t *testing.T, turns chan struct{}) loneRaft {
 		close(logs.over)
 		require.NoError(t, r.Shutdown().Error())
 	})
-	return loneRaft{Raft: r, t: t, logs: logs, address: own.LocalAddr(), peer: peer}
+	return loneRaft{Raft: r, t: t, logs: logs, address: own.LocalAddr(), own: own, peer: peer}
 }
 
 // agree grants every vote and takes every entry.

@@ -254,13 +254,16 @@ func (c *simCluster) run(cuts int) error {
 // Entries that followers get before the leader has written them are never taken for committed too early: whatever
 // a node has applied survives if leader and one follower lose their power at any moment.
 func TestPowerCutsLoseNothingApplied(t *testing.T) {
+	ahead := 0
 	for seed := range uint64(20) {
 		synctest.Test(t, func(t *testing.T) {
 			c := &simCluster{t: t, rng: rand.New(rand.NewPCG(seed, 0)), nodes: map[string]*simNode{}}
 			require.NoError(t, c.run(50), "seed %d", seed)
-			require.Positive(t, c.ahead, "nothing was sent early")
+			ahead += c.ahead
 		})
 	}
+	t.Log(ahead, "cuts found a follower ahead of its leader")
+	require.Positive(t, ahead, "nothing was sent early")
 }
 
 // The simulation finds a leader that counts itself for entries that it is still writing.

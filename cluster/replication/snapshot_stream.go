@@ -8,8 +8,30 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft reads a snapshot on its main goroutine, without a deadline. If the leader froze or lost its network in the middle,
-// this server would neither vote nor follow the next one.
+// declineSnapshot answers the request itself, and returns true, if this server has the last entry of the snapshot. Such a
+// snapshot has come late, and Raft would take its older membership and index.
+//
+// It finds that out with an empty append, which also makes a follower of a candidate. Raft v1.7.3 leaves a candidate that
+// installs a snapshot as it is, but with a leader, for whose sake it then refuses all votes.
+func (q *requests) declineSnapshot(rpc raft.RPC, asked *raft.InstallSnapshotRequest) bool {
+	answers := make(chan raft.RPCResponse, 1)
+	q.hand(raft.RPC{RespChan: answers, Command: &raft.AppendEntriesRequest{
+		RPCHeader: asked.RPCHeader, Term: asked.Term, Leader: asked.Leader, PrevLogEntry: asked.LastLogIndex, PrevLogTerm: asked.LastLogTerm,
+	}})
+	select {
+	case a := <-answers:
+		taken, _ := a.Response.(*raft.AppendEntriesResponse)
+		if taken == nil || !taken.Success {
+			return false
+		}
+		go func() { // it ends with the connection
+			_, err := io.Copy(io.Discard, rpc.Reader)
+			rpc.Respond(&raft.InstallSnapshotResponse{RPCHeader: taken.RPCHeader, Term: taken.Term, Success: true}, err)
+		}()
+	case <-q.done:
+	}
+	return true
+}
 
 // silentLooks is how many looks in a row, a second apart, may find neither bytes nor heartbeats. They are counted, so
 // that a pause of this process does not count.
@@ -17,7 +39,8 @@ const silentLooks = 5
 
 var errSilent = errors.New("the leader has fallen silent while it sent a snapshot")
 
-// watchSnapshot makes the stream of a request end with errSilent if its leader falls silent.
+// watchSnapshot makes the stream of a request end with errSilent if its leader falls silent. Raft reads it on its main
+// goroutine, without a deadline: this server would neither vote nor follow the next leader.
 func (q *requests) watchSnapshot(rpc *raft.RPC) {
 	stream, respond := rpc.Reader, rpc.RespChan
 	reader, writer := io.Pipe()

@@ -3,6 +3,9 @@ package replication
 import (
 	"errors"
 	"io"
+	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -17,7 +20,9 @@ type Transport struct {
 	hooks    Hooks
 	requests *requests
 	news     *notifier
-	early    *earlyAppends // nil sends nothing early
+	early    *earlyAppends             // nil sends nothing early
+	refused  atomic.Pointer[time.Time] // when the last write of the log has failed, or nil
+	absent   sync.Map                  // peers whose last heartbeat has failed, with its term
 }
 
 // errStuck ends what a leader would send whose log is stuck.
@@ -66,21 +71,25 @@ func (t *Transport) Notify() { t.news.notify() }
 // Notifying returns a log that notifies the transport of new entries. stored is called with the outcome of
 // each append.
 func (t *Transport) Notifying(log *raft.LogCache, stored func(error)) raft.LogStore {
-	return notifyingLog{log, t.news, stored}
+	return notifyingLog{log, t, stored}
 }
 
 // notifyingLog is a log that notifies of new entries.
 type notifyingLog struct {
 	*raft.LogCache
-	news   *notifier
-	stored func(error)
+	transport *Transport
+	stored    func(error)
 }
 
 func (l notifyingLog) StoreLogs(entries []*raft.Log) error {
 	err := l.LogCache.StoreLogs(entries)
 	l.stored(err)
-	if err == nil && len(entries) > 0 {
-		l.news.stored(entries[len(entries)-1].Index)
+	switch {
+	case err != nil:
+		l.transport.refused.Store(new(time.Now()))
+	case len(entries) > 0:
+		l.transport.refused.Store(nil)
+		l.transport.news.stored(entries[len(entries)-1].Index)
 	}
 	return err
 }
@@ -147,6 +156,9 @@ func (p guarded) AppendEntries(q *raft.AppendEntriesRequest, r *raft.AppendEntri
 
 // AppendEntries implements raft.Transport.
 func (t *Transport) AppendEntries(id raft.ServerID, a raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
+	if !isHeartbeat(q) {
+		t.awaitReturn(id, q.Term)
+	}
 	if err := t.maySend(id, q); err != nil {
 		return err
 	}
@@ -154,6 +166,11 @@ func (t *Transport) AppendEntries(id raft.ServerID, a raft.ServerAddress, q *raf
 	t.progress.Appended(id, q, err == nil && r.Success)
 	if err != nil {
 		t.news.failed(id)
+	}
+	if isHeartbeat(q) {
+		t.noteHeartbeat(id, q.Term, err == nil)
+	} else if err == nil {
+		paceRefusal(q, r)
 	}
 	return err
 }
@@ -163,8 +180,16 @@ func (t *Transport) RequestVote(id raft.ServerID, a raft.ServerAddress, q *raft.
 	return t.NetworkTransport.RequestVote(id, t.target(id, a), q, r)
 }
 
+// standBack is how long a server lets others stand for election after its log has refused entries. A leader whose write
+// fails is the first to miss a leader, and would win again and again.
+const standBack = 3 * time.Second
+
 // RequestPreVote implements raft.Transport.
 func (t *Transport) RequestPreVote(id raft.ServerID, a raft.ServerAddress, q *raft.RequestPreVoteRequest, r *raft.RequestPreVoteResponse) error {
+	if at := t.refused.Load(); at != nil && time.Since(*at) < standBack {
+		r.Term, r.Granted = q.Term, false
+		return nil
+	}
 	return t.NetworkTransport.RequestPreVote(id, t.target(id, a), q, r)
 }
 

@@ -105,8 +105,8 @@ func (m *member) start() {
 		<-n.Done()
 		removed := m.leaving.Load() && errors.Is(n.Err(), halt.ErrRemoved)
 		stuck := b.disk.hanging.Load() != nil && strings.Contains(fmt.Sprint(n.Err()), "has been stuck")
-		cutShort := errors.Is(n.Err(), raftlog.ErrCutShort) // only a disk with a fault refuses entries
-		if !b.down.Load() && !stuck && !cutShort && !removed && !m.knowsDamage(n.Err()) {
+		mustRestart := errors.Is(n.Err(), raftlog.ErrMustRestart) // only a disk with a fault refuses entries
+		if !b.down.Load() && !stuck && !mustRestart && !removed && !m.knowsDamage(n.Err()) {
 			m.world.fail("node stops", "%s stopped by itself: %v", m.name, n.Err())
 		}
 	}()

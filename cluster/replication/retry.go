@@ -1,0 +1,47 @@
+package replication
+
+import (
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// After each failed request, Raft doubles its pause before the next one, up to ten seconds, and heartbeats do not end it.
+// A voter that is back would stay behind for that long, and writes that need it would wait. So failures must not add up.
+
+const (
+	// absencePoll is how often a request for an absent peer looks whether it is back.
+	absencePoll = 50 * time.Millisecond
+	// refusalPause follows a request that a peer could not store.
+	refusalPause = 250 * time.Millisecond
+)
+
+// noteHeartbeat records whether a peer has answered a heartbeat.
+func (t *Transport) noteHeartbeat(peer raft.ServerID, term uint64, answered bool) {
+	if answered {
+		t.absent.Delete(peer)
+	} else {
+		t.absent.Store(peer, term)
+	}
+}
+
+// awaitReturn waits while the heartbeats of a term fail at a peer, as long as this server leads in it and the peer is a member.
+func (t *Transport) awaitReturn(peer raft.ServerID, term uint64) {
+	for r := t.requests.owner.Load(); r != nil && r.State() == raft.Leader && r.CurrentTerm() == term; time.Sleep(absencePoll) {
+		if in, _ := t.absent.Load(peer); in != term {
+			return
+		}
+		if !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == peer }) {
+			return
+		}
+	}
+}
+
+// paceRefusal puts a fixed pause in place of Raft's, if a peer could not store what it was sent.
+func paceRefusal(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) {
+	if !r.Success && !r.NoRetryBackoff && r.Term <= q.Term {
+		time.Sleep(refusalPause)
+		r.NoRetryBackoff = true
+	}
+}

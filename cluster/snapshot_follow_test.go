@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
+	"github.com/dapple-catalogue/dapple/internal/halt"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -111,10 +112,28 @@ func TestEntriesBehindASnapshotAreTakenTwice(t *testing.T) {
 	require.True(t, l.append(index-2, term, 7, term), "from within the snapshot")
 	require.EqualValues(t, index+5, l.core.Raft().LastIndex())
 	require.Zero(t, l.entry(index))
+}
 
-	require.False(t, l.append(index, term+1, 9, term+1), "behind an entry that the state contradicts")
-	require.False(t, l.append(index-2, term, 9, term+1), "with an entry that the state contradicts")
-	require.EqualValues(t, index+5, l.core.Raft().LastIndex())
+// A leader whose log contradicts the state has lost entries, unless it is deposed.
+func TestEntriesThatASnapshotContradicts(t *testing.T) {
+	t.Parallel()
+	l := newLed(t)
+	const index, term = 1000, 50
+	l.install(index, term)
+	require.False(t, l.append(index-2, term-1, 9, term-1))
+	require.Empty(t, l.core.Failed())
+	require.False(t, l.append(index-2, term, 9, term+1))
+	require.ErrorIs(t, failure(t, l.member), halt.ErrDiverged)
+	require.Zero(t, l.entry(index+1))
+}
+
+// Raft would take its index for the last one applied, and look for the entries behind it in vain.
+func TestSnapshotThatAnotherHasOvertaken(t *testing.T) {
+	t.Parallel()
+	l := newLed(t)
+	l.install(1000, 50)
+	l.install(900, 50)
+	require.EqualValues(t, 1000, l.core.Raft().AppliedIndex())
 }
 
 // Entries that were never committed must not stay below a snapshot: as a leader, the node would send them as committed ones.

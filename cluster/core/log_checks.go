@@ -122,7 +122,7 @@ func (m installs) Restore(stream io.ReadCloser) error {
 		return err
 	}
 	// Raft's cache forgets all entries at any deletion, also of none.
-	if err := errors.Join(m.core.dropReplaced(), m.cache.DeleteRange(1, 0)); err != nil {
+	if err := errors.Join(m.core.Store.DropReplaced(m.Position()), m.cache.DeleteRange(1, 0)); err != nil {
 		m.core.Fail(err)
 		return err
 	}

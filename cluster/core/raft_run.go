@@ -62,7 +62,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 	if err := c.checkLog(); err != nil {
 		return err
 	}
-	if err := c.dropReplaced(); err != nil { // a crash may have come between a snapshot and this
+	if err := c.Store.DropForeign(c.Config.Machine.Position()); err != nil {
 		return err
 	}
 	c.Store.RefuseAppend, c.Store.MayTruncate = c.Config.RefuseAppend, c.guardLog

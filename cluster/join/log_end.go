@@ -21,9 +21,19 @@ type EntryMark struct {
 	Seal  []byte `json:"seal"`
 }
 
-// before reports whether a log that ends with m loses an election to one that ends with other. An empty log has nil.
+// before reports whether a log that ends with m loses an election to one that ends with other. Nothing at all is nil.
 func (m *EntryMark) before(other *EntryMark) bool {
 	return other != nil && (m == nil || m.Term < other.Term || m.Term == other.Term && m.Index < other.Index)
+}
+
+// logEnd is lastEntry, but with the end of the state, and without a seal, if the log has nothing later.
+func (j *Joiner) logEnd() *EntryMark {
+	index, term := j.Config.Machine.Position()
+	end := &EntryMark{Index: index, Term: term}
+	if last, _ := j.lastEntry(); end.before(last) { // a damaged log fails the node by itself
+		return last
+	}
+	return end
 }
 
 // lastEntry returns the last entry of the log, nil if that is empty.

@@ -162,7 +162,7 @@ func (j *Joiner) Displaced(answers []RecallAnswer) error {
 			return fmt.Errorf("%w: %s answers at %s; of two processes with copies of one data folder only the first may run",
 				halt.ErrDuplicate, j.ServerID(), a.Elsewhere)
 		}
-		replacedBy, led = cmp.Or(a.replacedBy, replacedBy), led || a.Last != nil
+		replacedBy, led = cmp.Or(a.replacedBy, replacedBy), led || a.Led || a.Last != nil
 	}
 	if replacedBy == "" || led {
 		return nil
@@ -197,10 +197,10 @@ func (j *Joiner) HandleRecall(ctx context.Context, body []byte) (command.Code, [
 	}
 	// Without a leader, it is not known whose history is the cluster's.
 	if j.Leadership.Get().LeaderID != "" {
-		a.Contradicts = j.contradicts(q.Last)
+		a.Led, a.Contradicts = true, j.contradicts(q.Last)
 		a.Last, _ = j.lastEntry()
 	}
-	if last, _ := j.lastEntry(); j.Raft() != nil && q.Last.before(last) {
+	if last := j.logEnd(); j.Raft() != nil && q.Last.before(last) {
 		a.Later = &LaterMembership{last, j.Servers()}
 	}
 	if a.Elsewhere == "" && !q.Running && nodefile.IsLost(q.Held, a.Had, a.Voters) {
@@ -295,7 +295,8 @@ type RecallAnswer struct {
 	Voters int `json:"voters,omitempty"`
 	// Address is where the membership has the member, empty if that is not known.
 	Address string `json:"address,omitempty"`
-	// Last is the end of the log of a member that has a leader.
+	// Led says that the member has a leader, and Last is the end of its log then. Earlier versions send only Last.
+	Led  bool       `json:"led,omitempty"`
 	Last *EntryMark `json:"last,omitempty"`
 	// Later is the membership, if the member that asks may not know it yet.
 	Later *LaterMembership `json:"later,omitempty"`

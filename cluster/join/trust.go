@@ -56,11 +56,7 @@ func (j *Joiner) keepLater(answers []RecallAnswer) {
 // isVouchedFor reports whether a peer is in the membership of a member that is still ahead of this one.
 func (j *Joiner) isVouchedFor(p transport.Peer) bool {
 	later := j.later.Load()
-	if later == nil || !isAmong(p, later.Servers) {
-		return false
-	}
-	own, err := j.lastEntry()
-	return err == nil && own.before(later.Last)
+	return later != nil && isAmong(p, later.Servers) && j.logEnd().before(later.Last)
 }
 
 // hasMoved reports whether a peer is a member by the name in its certificate, though not by its host.
@@ -92,6 +88,7 @@ func (j *Joiner) meet(addresses []string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.hosts = addresses
+	j.later.Store(nil) // the leader knows better
 }
 
 // ProofOf is what a connection proves of the node that asks to join.

@@ -140,6 +140,14 @@ func (s *Store) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l})
 
 // StoreLogs appends entries durably.
 func (s *Store) StoreLogs(logs []*raft.Log) error {
+	err := s.store(logs)
+	if cut := s.cut.Swap(false); err != nil && (cut || s.isOwnChange(logs)) {
+		return fmt.Errorf("%w: %w", ErrMustRestart, err)
+	}
+	return err
+}
+
+func (s *Store) store(logs []*raft.Log) error {
 	if err := seal(logs); err != nil {
 		return err
 	}
@@ -153,9 +161,6 @@ func (s *Store) StoreLogs(logs []*raft.Log) error {
 	err := s.append(logs)
 	if err == nil {
 		s.SnapshotsInRow.Store(0)
-	}
-	if cut := s.cut.Swap(false); err != nil && (cut || s.isOwnChange(logs)) {
-		err = fmt.Errorf("%w: %w", ErrMustRestart, err)
 	}
 	s.mu.Lock()
 	s.looked = time.Time{}
@@ -326,9 +331,4 @@ func (s *Store) DeleteRange(low, high uint64) error {
 		s.cut.Store(true)
 	}
 	return err
-}
-
-// DropThrough removes all entries up to an index, because a snapshot has replaced them.
-func (s *Store) DropThrough(index uint64) error {
-	return s.guard(func() error { return s.bolt.DeleteRange(0, index) })
 }

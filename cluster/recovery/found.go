@@ -69,6 +69,9 @@ func found(ctx context.Context, dir string, store *raftlog.Store, m StateMachine
 	if _, err := rand.Read(id[:]); err != nil {
 		return "", err
 	}
+	if err := store.DropForeign(m.Position()); err != nil && !errors.Is(err, halt.ErrLogDamaged) { // in an entry that the state has
+		return "", err
+	}
 	if err := recoverRaft(store, m, next.ServerID()); err != nil {
 		return "", err
 	}

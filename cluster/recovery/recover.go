@@ -129,7 +129,9 @@ func last(store *raftlog.Store, m StateMachine) (replication.Mark, error) {
 		return replication.Mark{Term: term, Index: index}, err
 	}
 	var l raft.Log
-	err = store.GetLog(end, &l)
+	if err = store.GetLog(end, &l); err == nil && l.Term < term { // a snapshot has replaced what comes before
+		return replication.Mark{Term: term, Index: index}, nil
+	}
 	return replication.Mark{Term: l.Term, Index: end}, err
 }
 

@@ -8,29 +8,34 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// declineSnapshot answers the request itself, and returns true, if this server has the last entry of the snapshot. Such a
-// snapshot has come late, and Raft would take its older membership and index.
-//
-// It finds that out with an empty append, which also makes a follower of a candidate. Raft v1.7.3 leaves a candidate that
-// installs a snapshot as it is, but with a leader, for whose sake it then refuses all votes.
+// declineSnapshot answers the request itself, and returns true, if this server has the last entry of the snapshot, or a
+// later leader. Such a snapshot has come late. Raft would go back to its membership and index, or wait for its end.
 func (q *requests) declineSnapshot(rpc raft.RPC, asked *raft.InstallSnapshotRequest) bool {
+	q.probe(asked) // skip sees an earlier snapshot only once Raft has finished with it
+	answer := q.probe(asked)
+	if answer == nil || !answer.Success && answer.Term <= asked.Term {
+		return false
+	}
+	go func() { // it ends with the connection
+		_, err := io.Copy(io.Discard, rpc.Reader)
+		rpc.Respond(&raft.InstallSnapshotResponse{RPCHeader: answer.RPCHeader, Term: answer.Term, Success: answer.Success}, err)
+	}()
+	return true
+}
+
+// probe returns Raft's answer to an empty append behind a snapshot, or nil. The append also makes a follower of a candidate.
+// Raft v1.7.3 leaves one that installs a snapshot as it is, but with a leader, for whose sake it then refuses all votes.
+func (q *requests) probe(asked *raft.InstallSnapshotRequest) (answer *raft.AppendEntriesResponse) {
 	answers := make(chan raft.RPCResponse, 1)
 	q.hand(raft.RPC{RespChan: answers, Command: &raft.AppendEntriesRequest{
 		RPCHeader: asked.RPCHeader, Term: asked.Term, Leader: asked.Leader, PrevLogEntry: asked.LastLogIndex, PrevLogTerm: asked.LastLogTerm,
 	}})
 	select {
 	case a := <-answers:
-		taken, _ := a.Response.(*raft.AppendEntriesResponse)
-		if taken == nil || !taken.Success {
-			return false
-		}
-		go func() { // it ends with the connection
-			_, err := io.Copy(io.Discard, rpc.Reader)
-			rpc.Respond(&raft.InstallSnapshotResponse{RPCHeader: taken.RPCHeader, Term: taken.Term, Success: true}, err)
-		}()
+		answer, _ = a.Response.(*raft.AppendEntriesResponse)
 	case <-q.done:
 	}
-	return true
+	return answer
 }
 
 // silentLooks is how many looks in a row, a second apart, may find neither bytes nor heartbeats. They are counted, so

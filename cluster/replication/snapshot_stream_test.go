@@ -18,8 +18,10 @@ func TestSnapshotOfASilentLeader(t *testing.T) {
 		stream, leader := io.Pipe()
 		answers := make(chan raft.RPCResponse, 1)
 		go q.hand(raft.RPC{Command: &raft.InstallSnapshotRequest{}, Reader: stream, RespChan: answers})
-		probe := <-q.toRaft
-		probe.Respond(&raft.AppendEntriesResponse{}, nil)
+		for range 2 {
+			probe := <-q.toRaft
+			probe.Respond(&raft.AppendEntriesResponse{}, nil)
+		}
 		rpc, began := <-q.toRaft, time.Now()
 		go func() {
 			for range 10 {

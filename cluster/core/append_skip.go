@@ -1,0 +1,37 @@
+package core
+
+import (
+	"fmt"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dapple-catalogue/dapple/internal/halt"
+)
+
+// skipHeld takes from a request what the state holds and the log does not. Raft v1.7.3 would look for that in the log and
+// refuse the request, and the leader would send the same snapshot again and again.
+func (c *Core) skipHeld(q *raft.AppendEntriesRequest) {
+	held := c.Config.Machine.AppliedIndex()
+	if q.PrevLogEntry == 0 || q.PrevLogEntry > held {
+		return
+	}
+	first, err := c.Store.FirstIndex()
+	if first > 0 {
+		held = min(held, first-1)
+	}
+	if err != nil || q.PrevLogEntry > held {
+		return
+	}
+	count := min(held-q.PrevLogEntry, uint64(len(q.Entries)))
+	last := &raft.Log{Index: q.PrevLogEntry, Term: q.PrevLogTerm}
+	if count > 0 {
+		last = q.Entries[count-1]
+	}
+	if !c.Config.Machine.Contradicts(last.Index, last.Term) { // then the state has all entries before it too
+		q.PrevLogEntry, q.PrevLogTerm, q.Entries = 0, 0, q.Entries[count:]
+		return
+	}
+	if r := c.Raft(); r != nil && q.Term >= r.CurrentTerm() { // a deposed leader may well have other entries
+		c.Fail(fmt.Errorf("%w: the leader has an entry of term %d at index %d, and this node has applied another", halt.ErrDiverged, last.Term, last.Index))
+	}
+}

@@ -1,0 +1,51 @@
+package raftlog
+
+import (
+	"errors"
+	"math"
+
+	"github.com/hashicorp/raft"
+)
+
+// A log that lacks the last entry of an installed snapshot must go (figure 13 of the Raft paper), and Raft v1.7.3 keeps
+// it. Some of its entries may never have been committed. The node would archive them, and as a leader send them as
+// committed ones.
+
+// DropReplaced removes the entries up to the last one of a state, unless the log has that very entry. It leaves those
+// behind it, which a running Raft counts on, and replaces itself.
+func (s *Store) DropReplaced(index, term uint64) error {
+	replaced, err := s.isReplaced(index, term)
+	if err != nil || !replaced {
+		return err
+	}
+	return s.guard(func() error { return s.bolt.DeleteRange(0, index) })
+}
+
+// DropForeign empties a log that does not continue a state, or what DropReplaced has left of one. Raft must not run.
+func (s *Store) DropForeign(index, term uint64) error {
+	replaced, errReplaced := s.isReplaced(index, term)
+	next, errNext := s.termAt(index + 1)
+	if err := errors.Join(errReplaced, errNext); err != nil || !replaced && (next == 0 || next >= term) {
+		return err
+	}
+	return s.guard(func() error { return s.bolt.DeleteRange(0, math.MaxUint64) })
+}
+
+// isReplaced reports whether the log begins before the end of a state, and does not have its last entry.
+func (s *Store) isReplaced(index, term uint64) (bool, error) {
+	first, err := s.FirstIndex()
+	if err != nil || first == 0 || first > index {
+		return false, err
+	}
+	own, err := s.termAt(index)
+	return own != term, err
+}
+
+// termAt returns the term of an entry, or 0 if the log does not have it.
+func (s *Store) termAt(index uint64) (uint64, error) {
+	var l raft.Log
+	if err := s.GetLog(index, &l); !errors.Is(err, raft.ErrLogNotFound) {
+		return l.Term, err
+	}
+	return 0, nil
+}

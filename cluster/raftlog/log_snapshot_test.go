@@ -1,0 +1,44 @@
+package raftlog
+
+import (
+	"testing"
+
+	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/require"
+)
+
+func TestLogIsFittedToAState(t *testing.T) {
+	type ends struct{ first, last uint64 }
+	for name, test := range map[string]struct {
+		index, term      uint64
+		running, stopped ends
+	}{
+		"no state":                        {0, 0, ends{11, 20}, ends{11, 20}},
+		"the log has its last entry":      {15, 3, ends{11, 20}, ends{11, 20}},
+		"the log follows it":              {10, 3, ends{11, 20}, ends{11, 20}},
+		"the log has another entry":       {15, 4, ends{16, 20}, ends{}},
+		"the log ends before it":          {25, 3, ends{}, ends{}},
+		"an earlier term would follow it": {10, 4, ends{11, 20}, ends{}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			after := func(drops ...func(*Store, uint64, uint64) error) ends {
+				s := testStore(t, t.TempDir())
+				defer func() { require.NoError(t, s.Close()) }()
+				var entries []*raft.Log
+				for i := range uint64(10) {
+					entries = append(entries, &raft.Log{Index: 11 + i, Term: 3})
+				}
+				require.NoError(t, s.StoreLogs(entries))
+				for _, drop := range drops {
+					require.NoError(t, drop(s, test.index, test.term))
+				}
+				first, last, err := s.ends()
+				require.NoError(t, err)
+				return ends{first, last}
+			}
+			require.Equal(t, test.running, after((*Store).DropReplaced))
+			require.Equal(t, test.stopped, after((*Store).DropForeign))
+			require.Equal(t, test.stopped, after((*Store).DropReplaced, (*Store).DropForeign))
+		})
+	}
+}

@@ -170,7 +170,7 @@ func (s RaftStore) Get(key []byte) ([]byte, error) {
 // between, the candidate of an earlier term must not have that vote.
 func (s RaftStore) SetUint64(key []byte, value uint64) error {
 	if string(key) == "LastVoteTerm" {
-		_ = s.Set([]byte("LastVoteCand"), []byte("nobody")) // an error ends this goroutine
+		_ = s.Set([]byte("LastVoteCand"), []byte("none")) // an error ends this goroutine
 	}
 	return s.check(true, s.Store.SetUint64(key, value))
 }

@@ -325,7 +325,7 @@ func readWhole(t *testing.T, dir string, entries int) error {
 }
 
 // A crash between the two writes of a vote must not give it to the candidate of the vote before.
-func TestHalfAVoteIsForNobody(t *testing.T) {
+func TestHalfAVoteIsForNoCandidate(t *testing.T) {
 	s := testStore(t, t.TempDir())
 	defer func() { require.NoError(t, s.Close()) }()
 	votes := ForRaft(s, func(err error) { t.Error(err) })
@@ -333,5 +333,5 @@ func TestHalfAVoteIsForNobody(t *testing.T) {
 	require.NoError(t, votes.SetUint64([]byte("LastVoteTerm"), 7))
 	candidate, err := votes.Get([]byte("LastVoteCand"))
 	require.NoError(t, err)
-	require.Equal(t, "nobody", string(candidate))
+	require.Equal(t, "none", string(candidate))
 }

@@ -36,7 +36,7 @@ func (c *Core) checkLog() error {
 		return err
 	}
 	c.Tasks.Go(func() {
-		if err := c.Store.Verify(c.Ctx, 0, durable); err != nil && c.Ctx.Err() == nil {
+		if err := c.Store.Tidy(c.Ctx, durable); err != nil && c.Ctx.Err() == nil && !errors.Is(err, halt.ErrDiskFull) {
 			c.Fail(err)
 		}
 	})

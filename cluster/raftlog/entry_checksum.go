@@ -92,18 +92,24 @@ func (s *Store) GetLog(index uint64, l *raft.Log) error {
 
 // Verify reads the entries from one index to another, those of them that are there.
 func (s *Store) Verify(ctx context.Context, low, high uint64) error {
+	_, err := s.verify(ctx, low, high)
+	return err
+}
+
+// verify is Verify, and returns the last index that it has missed, or 0.
+func (s *Store) verify(ctx context.Context, low, high uint64) (missing uint64, err error) {
 	first, last, err := s.ends()
 	if err != nil || first == 0 {
-		return err
+		return 0, err
 	}
-	var l raft.Log
 	for index := max(low, first); index <= min(high, last) && ctx.Err() == nil; index++ {
-		l = raft.Log{}
-		if err := s.GetLog(index, &l); err != nil && !errors.Is(err, raft.ErrLogNotFound) {
-			return err
+		if err := s.GetLog(index, &raft.Log{}); errors.Is(err, raft.ErrLogNotFound) {
+			missing = index
+		} else if err != nil {
+			return 0, err
 		}
 	}
-	return nil
+	return missing, nil
 }
 
 // SetUint64 stores a number, the current term or that of the last vote, with a checksum behind it.

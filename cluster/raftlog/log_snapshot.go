@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"context"
 	"errors"
 	"math"
 
@@ -21,14 +22,26 @@ func (s *Store) DropReplaced(index, term uint64) error {
 	return s.guard(func() error { return s.bolt.DeleteRange(0, index) })
 }
 
-// DropForeign empties a log that does not continue a state, or what DropReplaced has left of one. Raft must not run.
+// DropForeign is DropReplaced, and also removes the entries behind a state if they cannot follow it. Raft must not run.
 func (s *Store) DropForeign(index, term uint64) error {
-	replaced, errReplaced := s.isReplaced(index, term)
-	next, errNext := s.termAt(index + 1)
-	if err := errors.Join(errReplaced, errNext); err != nil || !replaced && (next == 0 || next >= term) {
+	next, err := s.termAt(index + 1)
+	if err != nil {
 		return err
 	}
+	if next == 0 || next >= term {
+		return s.DropReplaced(index, term)
+	}
 	return s.guard(func() error { return s.bolt.DeleteRange(0, math.MaxUint64) })
+}
+
+// Tidy is Verify for the entries up to the last one of a state. It also removes those before a hole: earlier versions
+// kept what a snapshot had replaced.
+func (s *Store) Tidy(ctx context.Context, index uint64) error {
+	missing, err := s.verify(ctx, 0, index)
+	if err != nil || missing == 0 {
+		return err
+	}
+	return s.guard(func() error { return s.bolt.DeleteRange(0, missing) })
 }
 
 // isReplaced reports whether the log begins before the end of a state, and does not have its last entry.

@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -40,5 +41,20 @@ func TestLogIsFittedToAState(t *testing.T) {
 			require.Equal(t, test.stopped, after((*Store).DropForeign))
 			require.Equal(t, test.stopped, after((*Store).DropReplaced, (*Store).DropForeign))
 		})
+	}
+}
+
+// Earlier versions left a hole where a snapshot was installed. The entries behind it were acknowledged.
+func TestLogWithAHole(t *testing.T) {
+	for name, drop := range map[string]func(*Store) error{
+		"the state is the snapshot": func(s *Store) error { return s.DropForeign(10, 3) },
+		"the state has gone on":     func(s *Store) error { return errors.Join(s.DropForeign(12, 3), s.Tidy(t.Context(), 12)) },
+	} {
+		s := testStore(t, t.TempDir())
+		require.NoError(t, s.StoreLogs([]*raft.Log{{Index: 4, Term: 2}, {Index: 5, Term: 2}, {Index: 11, Term: 3}, {Index: 12, Term: 3}, {Index: 13, Term: 3}}))
+		require.NoError(t, drop(s), name)
+		first, last, err := s.ends()
+		require.NoError(t, errors.Join(err, s.Close()))
+		require.Equal(t, []uint64{11, 13}, []uint64{first, last}, name)
 	}
 }

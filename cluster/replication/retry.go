@@ -35,6 +35,7 @@ func (t *Transport) awaitReturn(peer raft.ServerID, term uint64) {
 		if !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == peer }) {
 			return
 		}
+		t.progress.Ended(peer, Mark{}, false) // the peer is at fault, and another leader would change nothing
 	}
 }
 

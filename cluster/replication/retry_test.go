@@ -30,6 +30,7 @@ func TestEntriesWaitForAnAbsentPeer(t *testing.T) {
 			sent <- r.own.AppendEntries("b", r.peer.LocalAddr(), q, &raft.AppendEntriesResponse{})
 		}()
 		require.Never(t, func() bool { return len(sent) > 0 }, 4*absencePoll, absencePoll)
+		require.Eventually(t, func() bool { return r.own.progress.Get("b").refusing }, time.Minute, absencePoll)
 		end()
 		require.NoError(t, <-sent)
 	}

@@ -164,15 +164,16 @@ func (w *Watcher) serverAt(address raft.ServerAddress) string {
 }
 
 // RaftLevelOnce is RaftLevel, except that a warning or error about a member that is away, or that
-// this node tells nothing because its disk hangs, keeps its level once per interval: Raft repeats
-// them several times per second.
+// this node tells nothing because its disk hangs, or whose log takes no entries, keeps its level once
+// per interval: Raft repeats them several times per second.
 func (w *Watcher) RaftLevelOnce(level slog.Level, message string, args []any) slog.Level {
 	at := w.RaftLevel(level, message, args)
 	if at < slog.LevelWarn {
 		return at
 	}
 	id := w.serverOf(args)
-	if id == "" || (w.Peer(id).Failures == 0 && !w.IsStuck()) {
+	refused := message == "failed to append to logs" || message == "appendEntries rejected, sending older logs"
+	if !refused && (id == "" || w.Peer(id).Failures == 0 && !w.IsStuck()) {
 		return at
 	}
 	return w.Repeats.Level(at, message+" "+id)

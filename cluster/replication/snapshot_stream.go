@@ -28,7 +28,7 @@ func (q *requests) declineSnapshot(rpc raft.RPC, asked *raft.InstallSnapshotRequ
 func (q *requests) probe(asked *raft.InstallSnapshotRequest) (answer *raft.AppendEntriesResponse) {
 	answers := make(chan raft.RPCResponse, 1)
 	q.hand(raft.RPC{RespChan: answers, Command: &raft.AppendEntriesRequest{
-		RPCHeader: asked.RPCHeader, Term: asked.Term, Leader: asked.Leader, PrevLogEntry: asked.LastLogIndex, PrevLogTerm: asked.LastLogTerm,
+		RPCHeader: asked.RPCHeader, Term: asked.Term, PrevLogEntry: asked.LastLogIndex, PrevLogTerm: asked.LastLogTerm,
 	}})
 	select {
 	case a := <-answers:

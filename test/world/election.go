@@ -13,7 +13,7 @@ func (w *world) tie() {
 	heal := w.spoil(fault{cut: true})
 	time.Sleep(1500 * time.Millisecond)
 	for _, m := range w.members {
-		w.network.reset(m.name, clusterPort) // the last heartbeats would make followers of them again
+		w.network.reset(m.name) // the last heartbeats would make followers of them again
 	}
 	time.Sleep(time.Second + upTo(w.rand, time.Second))
 	heal()

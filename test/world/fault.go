@@ -98,7 +98,7 @@ func (w *world) breakConnections(m *member) func() {
 	for _, sends := range []bool{false, true} {
 		heal := w.cutOff(m, sends, !sends)
 		time.Sleep(250 * time.Millisecond)
-		w.network.reset(m.name, clusterPort)
+		w.network.reset(m.name)
 		heal()
 	}
 	return func() {}

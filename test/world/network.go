@@ -129,13 +129,13 @@ func (n *network) faultLocked(from, to *host) (sum fault) {
 	return sum
 }
 
-// reset breaks the connections from and to a host that were made to a port. What is on its way is lost.
-func (n *network) reset(name string, port int) {
+// reset breaks the connections between a host and the other nodes. What is on its way is lost.
+func (n *network) reset(name string) {
 	n.mu.Lock()
 	conns := slices.Collect(maps.Keys(n.conns))
 	n.mu.Unlock()
 	for _, c := range conns {
-		if (c.in.from.name == name || c.in.to.name == name) && (c.local.Port == port || c.remote.Port == port) {
+		if (c.in.from.name == name || c.in.to.name == name) && (c.local.Port == clusterPort || c.remote.Port == clusterPort) {
 			c.in.alter(func(f *flow) { f.broken = true })
 			c.out.alter(func(f *flow) { f.broken = true })
 		}

@@ -24,10 +24,10 @@ func (w *world) returnQuietly() {
 	w.restartFailed()
 	disk := m.disk
 	disk.hang()
-	w.network.reset(m.name, clusterPort)
+	w.network.reset(m.name)
 	heal()
 	w.within(catchUpTime, disk.waits.Load)
-	w.network.reset(m.name, clusterPort)
+	w.network.reset(m.name)
 	disk.recover()
 	w.awaitCaughtUp("after the quiet return of " + m.name)
 }

@@ -61,11 +61,11 @@ func TestStalledBucket(t *testing.T) {
 	t.Cleanup(server.Close)
 	t.Cleanup(func() { close(gone) })
 	s := newSite(t)
-	s.cfg.Stall = time.Second
+	s.cfg.Stall = 3 * time.Second // a busy machine may read nothing for one
 	one := s.folder("ONE")
 	s.addRSE("BUCKET", strings.Replace(server.URL, "http", "s3", 1)+"/disk/rse/")
 	file := s.put("ONE", one, "f", strings.Repeat("content", 3<<20))
 	s.want(file, "BUCKET")
 	require.EqualValues(t, 1, s.run().Failed)
-	require.Contains(t, s.failure(file, "BUCKET"), "no progress for 1s")
+	require.Contains(t, s.failure(file, "BUCKET"), "no progress for 3s")
 }

@@ -90,26 +90,25 @@ func (s *Store) GetLog(index uint64, l *raft.Log) error {
 	})
 }
 
-// Verify reads the entries from one index to another, those of them that are there.
+// Verify reads the entries from one index to another, as far as the log reaches. One that is missing in between counts as
+// damage: Raft would panic at it.
 func (s *Store) Verify(ctx context.Context, low, high uint64) error {
-	_, err := s.verify(ctx, low, high)
-	return err
+	return s.verify(ctx, low, high, s.errMissing)
 }
 
-// verify is Verify, and returns the last index that it has missed, or 0.
-func (s *Store) verify(ctx context.Context, low, high uint64) (missing uint64, err error) {
+func (s *Store) errMissing(index uint64) error {
+	return fmt.Errorf("%s: %w: entry %d is missing", s.path, halt.ErrLogDamaged, index)
+}
+
+// verify is Verify, but lets missing decide on each entry that is not there.
+func (s *Store) verify(ctx context.Context, low, high uint64, missing func(index uint64) error) error {
 	first, last, err := s.ends()
-	if err != nil || first == 0 {
-		return 0, err
-	}
-	for index := max(low, first); index <= min(high, last) && ctx.Err() == nil; index++ {
-		if err := s.GetLog(index, &raft.Log{}); errors.Is(err, raft.ErrLogNotFound) {
-			missing = index
-		} else if err != nil {
-			return 0, err
+	for index := max(low, first); err == nil && first > 0 && index <= min(high, last) && ctx.Err() == nil; index++ {
+		if err = s.GetLog(index, &raft.Log{}); errors.Is(err, raft.ErrLogNotFound) {
+			err = missing(index)
 		}
 	}
-	return missing, nil
+	return err
 }
 
 // SetUint64 stores a number, the current term or that of the last vote, with a checksum behind it.

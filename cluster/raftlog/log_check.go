@@ -52,7 +52,7 @@ func (s *Store) checkEntry(index, held uint64) error {
 	case errors.Is(err, raft.ErrLogNotFound) && index <= held:
 		return nil // a snapshot took the place of the entries
 	case errors.Is(err, raft.ErrLogNotFound):
-		return fmt.Errorf("%s: %w: entry %d is missing", s.path, halt.ErrLogDamaged, index)
+		return s.errMissing(index)
 	case err != nil || l.Type != raft.LogCommand:
 		return err
 	}

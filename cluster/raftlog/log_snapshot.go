@@ -37,7 +37,11 @@ func (s *Store) DropForeign(index, term uint64) error {
 // Tidy is Verify for the entries up to the last one of a state. It also removes those before a hole: earlier versions
 // kept what a snapshot had replaced.
 func (s *Store) Tidy(ctx context.Context, index uint64) error {
-	missing, err := s.verify(ctx, 0, index)
+	var missing uint64
+	err := s.verify(ctx, 0, index, func(at uint64) error {
+		missing = at
+		return nil
+	})
 	if err != nil || missing == 0 {
 		return err
 	}

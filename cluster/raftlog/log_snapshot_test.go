@@ -6,6 +6,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
 func TestLogIsFittedToAState(t *testing.T) {
@@ -52,6 +54,8 @@ func TestLogWithAHole(t *testing.T) {
 	} {
 		s := testStore(t, t.TempDir())
 		require.NoError(t, s.StoreLogs([]*raft.Log{{Index: 4, Term: 2}, {Index: 5, Term: 2}, {Index: 11, Term: 3}, {Index: 12, Term: 3}, {Index: 13, Term: 3}}))
+		require.ErrorIs(t, s.Verify(t.Context(), 5, 20), halt.ErrLogDamaged, "no snapshot explains a hole behind the state")
+		require.NoError(t, s.Verify(t.Context(), 11, 20))
 		require.NoError(t, drop(s), name)
 		first, last, err := s.ends()
 		require.NoError(t, errors.Join(err, s.Close()))

@@ -30,6 +30,10 @@ func (w *world) returnQuietly() {
 	w.network.reset(m.name)
 	disk.recover()
 	w.awaitCaughtUp("after the quiet return of " + m.name)
+	m.stop() // before it cuts its log
+	w.checkLog(m, map[uint64]string{})
+	m.start()
+	w.awaitCaughtUp("after the restart of " + m.name)
 }
 
 // held are gauges of what requests hold, with their values while only the metrics are read.

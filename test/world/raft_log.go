@@ -13,12 +13,13 @@ import (
 func (w *world) compareLogs() {
 	checksums := map[uint64]string{}
 	for _, m := range w.members {
-		if m.damaged.Load() {
-			continue
-		}
-		if err := compareLog(m.dir, w.newest.Load(), checksums); err != nil {
-			w.fail("logs", "%s: %v", m.name, err)
-		}
+		w.checkLog(m, checksums)
+	}
+}
+
+func (w *world) checkLog(m *member, checksums map[uint64]string) {
+	if err := compareLog(m.dir, w.newest.Load(), checksums); err != nil && !m.damaged.Load() {
+		w.fail("logs", "%s: %v", m.name, err)
 	}
 }
 

@@ -103,7 +103,7 @@ func (s *Store) errMissing(index uint64) error {
 // verify is Verify, but lets missing decide on each entry that is not there.
 func (s *Store) verify(ctx context.Context, low, high uint64, missing func(index uint64) error) error {
 	first, last, err := s.ends()
-	for index := max(low, first); err == nil && first > 0 && index <= min(high, last) && ctx.Err() == nil; index++ {
+	for index := max(low, first); err == nil && last > 0 && index <= min(high, last) && ctx.Err() == nil; index++ {
 		if err = s.GetLog(index, &raft.Log{}); errors.Is(err, raft.ErrLogNotFound) {
 			err = missing(index)
 		}

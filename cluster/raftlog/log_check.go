@@ -33,7 +33,7 @@ func (s *Store) Check(ctx context.Context, held uint64, progress func(part float
 		return err
 	}
 	first, last, err := s.ends()
-	if err != nil || first == 0 {
+	if err != nil || last == 0 {
 		return err
 	}
 	for index := first; index <= last; index++ {

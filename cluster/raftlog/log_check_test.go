@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"errors"
 	"os"
 	"testing"
 
@@ -53,4 +54,16 @@ func TestCheckOfAStoppedLog(t *testing.T) {
 	_, err = check(8)
 	require.ErrorIs(t, err, ErrUndecodable)
 	require.ErrorContains(t, err, "entry 9 of term 2")
+}
+
+// A flipped bit can turn the first key into 0, which is also the first index of an empty log.
+func TestCheckFindsADamagedFirstKey(t *testing.T) {
+	s := testStore(t, t.TempDir())
+	defer s.Close()
+	require.NoError(t, s.StoreLogs([]*raft.Log{{Index: 1, Term: 1, Type: raft.LogNoop}, {Index: 2, Term: 1, Type: raft.LogNoop}}))
+	var first raft.Log
+	require.NoError(t, s.bolt.GetLog(1, &first))
+	first.Index = 0
+	require.NoError(t, errors.Join(s.bolt.StoreLog(&first), s.bolt.DeleteRange(1, 1)))
+	require.ErrorIs(t, s.Check(t.Context(), 0, func(float64) {}), halt.ErrLogDamaged)
 }

@@ -70,5 +70,6 @@ func TestPipelineEndsWithARefusal(t *testing.T) {
 	}
 	require.NoError(t, p.Close())
 	require.Empty(t, seen.Get("b").pipelines)
-	require.True(t, seen.Get("b").refusing)
+	require.NotZero(t, seen.Get("b").Answered)
+	require.Zero(t, seen.Get("b").Match)
 }

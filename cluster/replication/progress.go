@@ -40,7 +40,6 @@ type Peer struct {
 	Match Mark
 	// Answered is when a request for replication last succeeded or failed, heartbeats aside.
 	Answered time.Time
-	refusing bool // that one was no success
 	// Sending is how many snapshots are on their way to the member.
 	Sending   int
 	pipelines map[*pipeline]struct{}
@@ -102,7 +101,7 @@ func (p *Progress) Ended(id raft.ServerID, m Mark, succeeded bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	known := p.of(id)
-	known.Answered, known.refusing = time.Now(), !succeeded
+	known.Answered = time.Now()
 	if succeeded && known.Match.Before(m) {
 		known.Match = m
 	}

@@ -24,13 +24,13 @@ func TestEntriesWaitForAnAbsentPeer(t *testing.T) {
 		func() { require.NoError(t, r.RemoveServer("b", 0, time.Minute).Error()) },
 	} {
 		require.Error(t, heartbeat(gone.LocalAddr()))
-		sent := make(chan error, 1)
+		sent, began := make(chan error, 1), time.Now()
 		go func() {
 			q := &raft.AppendEntriesRequest{Term: r.CurrentTerm(), PrevLogEntry: 1}
 			sent <- r.own.AppendEntries("b", r.peer.LocalAddr(), q, &raft.AppendEntriesResponse{})
 		}()
 		require.Never(t, func() bool { return len(sent) > 0 }, 4*absencePoll, absencePoll)
-		require.Eventually(t, func() bool { return r.own.progress.Get("b").refusing }, time.Minute, absencePoll)
+		require.Eventually(t, func() bool { return r.own.progress.Get("b").Answered.After(began) }, time.Minute, absencePoll)
 		end()
 		require.NoError(t, <-sent)
 	}

@@ -185,6 +185,21 @@ func TestRepeatsWithKey(t *testing.T) {
 	}
 }
 
+// The answer to the login shows that the server keeps keys, so even the first write is repeated.
+func TestRepeatsTheFirstWrite(t *testing.T) {
+	var writes atomic.Int64
+	url, _ := newNode(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("X-Dapple-Node", "n1")
+		w.Header().Set(headerToken, "t")
+		if r.Method == http.MethodPost && writes.Add(1) < 3 { // net/http itself repeats the first one, on a new connection
+			cut(w, r)
+		}
+	})
+	client := newClient(t, Config{URLs: []string{url}, Account: "root", User: "u", Password: "p"})
+	require.NoError(t, client.AddScope(t.Context(), "root", "s"))
+	require.EqualValues(t, 3, writes.Load())
+}
+
 // Nodes answer with the flags of a new node; earlier versions with a text.
 func TestFlagsOfANewNode(t *testing.T) {
 	for answer, want := range map[string][]string{`{"flags": ["--http2"]}`: {"--http2"}, `"Created"`: nil} {

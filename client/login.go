@@ -122,7 +122,7 @@ func (c *Client) logIn(ctx context.Context, node string) (token string, ends tim
 		out.Header.Set("X-Rucio-Username", c.cfg.User)
 		out.Header.Set("X-Rucio-Password", c.cfg.Password)
 	}
-	response, err := c.http.Do(out)
+	response, err := c.do(out)
 	if err != nil {
 		return "", ends, err
 	}

@@ -185,14 +185,11 @@ func (c *Client) attempt(ctx context.Context, node, id string, r *request, body 
 			out.Header.Set(headerAccount, c.cfg.Account) // the token of an OpenID Connect issuer names none
 		}
 	}
-	response, err := c.http.Do(out)
+	response, err := c.do(out)
 	if err != nil {
 		return nil, err
 	}
 	c.keepSession(response)
-	if response.Header.Get("X-Dapple-Node") != "" {
-		c.keepsKeys.Store(true)
-	}
 	switch {
 	case response.StatusCode >= http.StatusMultipleChoices, response.StatusCode == http.StatusPartialContent:
 		return nil, errorOf(response)
@@ -200,6 +197,15 @@ func (c *Client) attempt(ctx context.Context, node, id string, r *request, body 
 		return readWhole(response)
 	}
 	return response, nil
+}
+
+// do sends an HTTP request, and notes whether a Dapple server has answered.
+func (c *Client) do(out *http.Request) (*http.Response, error) {
+	response, err := c.http.Do(out)
+	if err == nil && response.Header.Get("X-Dapple-Node") != "" {
+		c.keepsKeys.Store(true)
+	}
+	return response, err
 }
 
 // readWhole reads an answer into memory, and closes it.

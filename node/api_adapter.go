@@ -1,6 +1,8 @@
 package node
 
 import (
+	"fmt"
+
 	"github.com/dapple-catalogue/dapple/fsm"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
@@ -11,7 +13,7 @@ type reader struct{ *fsm.Machine }
 func (r reader) View() (state.View, error) {
 	v, err := r.Machine.View()
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", state.ErrStopped, err)
 	}
 	return view{v}, nil
 }

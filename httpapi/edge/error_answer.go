@@ -15,6 +15,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
 // detailed is an error whose answer has more fields than class and message.
@@ -38,6 +39,9 @@ type answering interface {
 // moment first, so that its client does not retry at once.
 func (req *Request) Fail(err error) {
 	row, message := req.answerOf(CodeOf(err)), err.Error()
+	if errors.Is(err, state.ErrStopped) && !req.committed { // 503 says that nothing was done
+		row = rowOf(command.CodeFailed)
+	}
 	over := (*LimitError)(nil)
 	if errors.As(err, &over) && over.tooOften {
 		row.status = http.StatusTooManyRequests

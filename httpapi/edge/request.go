@@ -46,6 +46,8 @@ type Request struct {
 	room [8]string
 	// proposals counts the commands of the request: each has an idempotency key of its own.
 	proposals int
+	// committed is set once a command of the request is in the log.
+	committed bool
 }
 
 // Context is canceled when the client disconnects.

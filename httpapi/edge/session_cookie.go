@@ -13,6 +13,7 @@ const SessionCookie = "dapple-session"
 
 // setSession tells the client's session to see the entry at index on every node.
 func (req *Request) setSession(index uint64) {
+	req.committed = true
 	req.SetIndex(index)
 	id, formed := req.Node.clusterID()
 	if !formed {

@@ -18,6 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
 const ourCookie = edge.SessionCookie + "=c1010000000000000000000000000000:"
@@ -36,6 +37,11 @@ func writer(t *testing.T, refusal error, configure ...func(*edge.Config)) *route
 		edge.Post("/w", func(req *edge.Request) {
 			if result, ok := req.Propose(command.TypeAddScope, &command.AddScope{Name: req.Query("name")}); ok {
 				req.WriteText(201, string(result.Payload))
+			}
+		}),
+		edge.Post("/w-then-stop", func(req *edge.Request) {
+			if _, ok := req.Propose(command.TypeAddScope, &command.AddScope{}); ok {
+				req.Fail(state.ErrStopped)
 			}
 		}),
 		edge.Get("/r", func(req *edge.Request) {
@@ -79,6 +85,15 @@ func TestAWriteThatDoesNotReachTheLog(t *testing.T) {
 	ts.Do("GET", "/r", "").Want(t, 503, "ResourceTemporaryUnavailable")
 	ts.Store.Fault = errors.New("no code")
 	ts.Do("POST", "/w", "").Want(t, 500, "RucioException")
+}
+
+// A node whose state has stopped sends clients to another one, unless their write has taken effect.
+func TestAStoppedState(t *testing.T) {
+	ts := writer(t, nil)
+	ts.Store.Fault = state.ErrStopped
+	ts.Do("GET", "/r", "").Want(t, 503, "ResourceTemporaryUnavailable")
+	ts.Do("POST", "/w", "").Want(t, 503, "ResourceTemporaryUnavailable")
+	writer(t, nil).Do("POST", "/w-then-stop", "").Want(t, 500, "RucioException")
 }
 
 func TestAWriteWithTextThatCannotBeEncoded(t *testing.T) {

@@ -2,6 +2,7 @@ package state
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -33,10 +34,12 @@ type View interface {
 	Close()
 }
 
+// ErrStopped is in the chain of an error of View if the state has failed or is closed. Another node can answer.
+var ErrStopped = errors.New("the state of this node has stopped")
+
 // Reader opens views of this node's own copy of the catalogue.
 type Reader interface {
-	// View opens a view of the current state. An error without a command.Error in its chain means
-	// that the node is broken.
+	// View opens a view of the current state.
 	View() (View, error)
 	// AppliedIndex is the index of the last entry that this node has applied. It never falls.
 	AppliedIndex() uint64

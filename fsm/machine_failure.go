@@ -1,10 +1,12 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/fsm/disk"
 	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
@@ -51,16 +53,14 @@ func (m *Machine) fail(err error) {
 	}
 }
 
-// backgroundError latches the machine failed. Pebble retries at once and forever, so later errors are slowed down.
+// backgroundError latches the machine failed. Later errors are slowed down, unless the fence has done that: it
+// waits without Pebble's lock, which is held here.
 func (m *Machine) backgroundError(err error) {
-	if m.Err() != nil {
-		time.Sleep(retryPause) //nolint:forbidigo // slows Pebble down; nothing of the state comes from it
+	if m.Err() != nil && !errors.Is(err, disk.ErrFenced) {
+		time.Sleep(disk.RetryPause) //nolint:forbidigo // slows Pebble down; nothing of the state comes from it
 	}
 	m.fail(halt.Classify(err))
 }
-
-// retryPause slows down Pebble's retries after the first background error.
-const retryPause = 10 * time.Millisecond
 
 // corrupt latches the machine failed because a file is damaged: a node that cannot read all of its state
 // must not answer.

@@ -4,12 +4,16 @@ import (
 	"errors"
 	"os"
 	"sync/atomic"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// errFenced is the error of every write once the fence is up.
-var errFenced = errors.New("the store has failed: nothing more is written")
+// ErrFenced is the error of every write once the fence is up.
+var ErrFenced = errors.New("the store has failed: nothing more is written")
+
+// RetryPause slows Pebble down, which repeats a failed flush or compaction at once and forever.
+const RetryPause = 10 * time.Millisecond
 
 // Fence is a file system that refuses all writes once the fence is raised. If Pebble cannot tell whether
 // its manifest reached the disk, it expects the process to end at once. Until the node has shut down, the
@@ -34,7 +38,7 @@ func (f *Fence) Raise() { f.raised.Store(true) }
 
 func (f *Fence) err() error {
 	if f.raised.Load() {
-		return errFenced
+		return ErrFenced
 	}
 	return nil
 }
@@ -49,9 +53,10 @@ func (f *Fence) file(file vfs.File, err error) (vfs.File, error) {
 // Unwrap implements vfs.FS.
 func (f *Fence) Unwrap() vfs.FS { return f.FS }
 
-// Create implements vfs.FS.
+// Create implements vfs.FS. A refusal takes RetryPause: each of Pebble's retries begins with a new file.
 func (f *Fence) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	if err := f.err(); err != nil {
+		time.Sleep(RetryPause) //nolint:forbidigo // nothing of the state comes from it
 		return nil, err
 	}
 	return f.file(f.FS.Create(name, category))

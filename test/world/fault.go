@@ -33,6 +33,8 @@ var troubles = []trouble{
 	}},
 	{"full disk", (*world).fillDisk},
 	{"failing disk", (*world).failDisk},
+	{"error of the state's disk", (*world).failState},
+	{"error of the state's disk", (*world).failState},
 }
 
 func (*world) kill(m *member) func() {

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/internal/halt"
 	"github.com/dapple-catalogue/dapple/internal/testlog"
@@ -45,17 +47,19 @@ type member struct {
 	readReplica bool
 	joining     bool // it may not have joined yet
 
-	clockError atomic.Int64 // how far its clock is ahead, in nanoseconds
-	damaged    atomic.Bool  // its folder was tampered with
-	leaving    atomic.Bool  // the operator has asked for its removal
+	clockError  atomic.Int64 // how far its clock is ahead, in nanoseconds
+	stateErrors atomic.Int64 // how many operations on its state have failed
+	damaged     atomic.Bool  // its folder was tampered with
+	leaving     atomic.Bool  // the operator has asked for its removal
 }
 
 // boot is what lives from a start of a machine to its end.
 type boot struct {
-	host *host
-	node *node.Node
-	disk *logDisk
-	down atomic.Bool // it ends on purpose
+	host      *host
+	node      *node.Node
+	disk      *logDisk
+	stateDisk *stateDisk
+	down      atomic.Bool // it ends on purpose
 }
 
 func (m *member) clusterAddress() string { return netip.AddrPortFrom(m.address, clusterPort).String() }
@@ -67,7 +71,7 @@ func (m *member) config(b *boot) node.Config {
 		join = append(join, other.clusterAddress())
 	}
 	cfg := node.Config{
-		NodeID: m.name, DataDir: m.dir, StateDisk: m.state, RefuseAppend: b.disk.append,
+		NodeID: m.name, DataDir: m.dir, StateDisk: errorfs.Wrap(m.state, errorfs.InjectorFunc(b.stateDisk.inject)), RefuseAppend: b.disk.append,
 		HTTPAddr: m.httpAddress(), HTTPAdvertise: "http://" + m.httpAddress(), HTTPListener: b.host.listen(httpPort),
 		ClusterAddr: m.clusterAddress(), ClusterAdvertise: m.clusterAddress(), ClusterListener: b.host.listen(clusterPort), Hook: b.host,
 		BootstrapExpect: len(join), Join: join, Learner: m.readReplica, FeatureLevel: new(m.level),
@@ -88,7 +92,7 @@ func (m *member) config(b *boot) node.Config {
 // gets an empty one.
 func (m *member) start() {
 	m.starts++
-	b := &boot{host: m.world.network.start(m.name, m.address), disk: &logDisk{}}
+	b := &boot{host: m.world.network.start(m.name, m.address), disk: &logDisk{}, stateDisk: &stateDisk{member: m}}
 	n, err := node.Start(context.Background(), m.config(b))
 	if m.knowsDamage(err) {
 		if slices.Contains(m.world.members, m) {
@@ -106,7 +110,7 @@ func (m *member) start() {
 		removed := m.leaving.Load() && errors.Is(n.Err(), halt.ErrRemoved)
 		stuck := b.disk.hanging.Load() != nil && strings.Contains(fmt.Sprint(n.Err()), "has been stuck")
 		mustRestart := errors.Is(n.Err(), raftlog.ErrMustRestart) // only a disk with a fault refuses entries
-		if !b.down.Load() && !stuck && !mustRestart && !removed && !m.knowsDamage(n.Err()) {
+		if !b.down.Load() && !stuck && !mustRestart && !removed && !m.knowsDamage(n.Err()) && !b.stateDisk.explains(n.Err()) {
 			m.world.fail("node stops", "%s stopped by itself: %v", m.name, n.Err())
 		}
 	}()
@@ -148,7 +152,7 @@ func (m *member) stop() {
 	b := m.boot
 	b.down.Store(true)
 	b.disk.recover()
-	if err := b.close(); err != nil && !m.knowsDamage(err) {
+	if err := b.close(); err != nil && !m.knowsDamage(err) && !b.stateDisk.explains(err) {
 		m.world.fail("stop", "%s does not stop in order: %v", m.name, err)
 	}
 	m.end(killed)

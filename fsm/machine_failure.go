@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -53,10 +52,10 @@ func (m *Machine) fail(err error) {
 	}
 }
 
-// backgroundError latches the machine failed. Later errors are slowed down, unless the fence has done that: it
+// backgroundError latches the machine failed. It slows later errors down, unless the fence does: that one
 // waits without Pebble's lock, which is held here.
 func (m *Machine) backgroundError(err error) {
-	if m.Err() != nil && !errors.Is(err, disk.ErrFenced) {
+	if m.Err() != nil && !m.disk.Raised() {
 		time.Sleep(disk.RetryPause) //nolint:forbidigo // slows Pebble down; nothing of the state comes from it
 	}
 	m.fail(halt.Classify(err))

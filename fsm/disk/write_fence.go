@@ -9,8 +9,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// ErrFenced is the error of every write once the fence is up.
-var ErrFenced = errors.New("the store has failed: nothing more is written")
+// errFenced is the error of every write once the fence is up.
+var errFenced = errors.New("the store has failed: nothing more is written")
 
 // RetryPause slows Pebble down, which repeats a failed flush or compaction at once and forever.
 const RetryPause = 10 * time.Millisecond
@@ -36,9 +36,12 @@ func (f *Fence) ForPebble(syncFailed func(error)) *Fence {
 // Raise stops all writes for good.
 func (f *Fence) Raise() { f.raised.Store(true) }
 
+// Raised reports whether writes are stopped.
+func (f *Fence) Raised() bool { return f.raised.Load() }
+
 func (f *Fence) err() error {
-	if f.raised.Load() {
-		return ErrFenced
+	if f.Raised() {
+		return errFenced
 	}
 	return nil
 }
@@ -53,10 +56,18 @@ func (f *Fence) file(file vfs.File, err error) (vfs.File, error) {
 // Unwrap implements vfs.FS.
 func (f *Fence) Unwrap() vfs.FS { return f.FS }
 
-// Create implements vfs.FS. A refusal takes RetryPause: each of Pebble's retries begins with a new file.
+// GetDiskUsage implements vfs.FS. Once the fence is up, it takes RetryPause: Pebble calls it after each flush and
+// compaction, without its lock.
+func (f *Fence) GetDiskUsage(path string) (vfs.DiskUsage, error) {
+	if f.Raised() {
+		time.Sleep(RetryPause) //nolint:forbidigo // nothing of the state comes from it
+	}
+	return f.FS.GetDiskUsage(path)
+}
+
+// Create implements vfs.FS.
 func (f *Fence) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	if err := f.err(); err != nil {
-		time.Sleep(RetryPause) //nolint:forbidigo // nothing of the state comes from it
 		return nil, err
 	}
 	return f.file(f.FS.Create(name, category))

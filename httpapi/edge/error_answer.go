@@ -39,8 +39,11 @@ type answering interface {
 // moment first, so that its client does not retry at once.
 func (req *Request) Fail(err error) {
 	row, message := req.answerOf(CodeOf(err)), err.Error()
-	if errors.Is(err, state.ErrStopped) && !req.committed { // 503 says that nothing was done
+	if errors.Is(err, state.ErrStopped) {
 		row = rowOf(command.CodeFailed)
+		if req.committed { // 503 would say that nothing was done
+			row, message = rowOf(command.CodeUnknownOutcome), state.ErrStopped.Error()
+		}
 	}
 	over := (*LimitError)(nil)
 	if errors.As(err, &over) && over.tooOften {

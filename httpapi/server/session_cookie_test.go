@@ -87,13 +87,13 @@ func TestAWriteThatDoesNotReachTheLog(t *testing.T) {
 	ts.Do("POST", "/w", "").Want(t, 500, "RucioException")
 }
 
-// A node whose state has stopped sends clients to another one, unless their write has taken effect.
+// A node whose state has stopped sends clients to another one. It does not say that a committed write did nothing.
 func TestAStoppedState(t *testing.T) {
 	ts := writer(t, nil)
 	ts.Store.Fault = state.ErrStopped
 	ts.Do("GET", "/r", "").Want(t, 503, "ResourceTemporaryUnavailable")
 	ts.Do("POST", "/w", "").Want(t, 503, "ResourceTemporaryUnavailable")
-	writer(t, nil).Do("POST", "/w-then-stop", "").Want(t, 500, "RucioException")
+	writer(t, nil).Do("POST", "/w-then-stop", "").Want(t, 504, "ServiceUnavailable")
 }
 
 func TestAWriteWithTextThatCannotBeEncoded(t *testing.T) {

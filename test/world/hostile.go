@@ -61,11 +61,11 @@ func (h *hostile) try(m *member, n int) {
 	if err != nil {
 		return
 	}
-	damaged := m.damaged.Load()
+	faulty := m.watchDisk()
 	status, fault := h.source.Send(conn, n, h.token)
 	h.world.log.Info("hostile request", "number", n, "to", m.name, "status", status)
 	// Under faults, an outcome may be unknown, and a request may be the one that finds damage.
-	excused := status == http.StatusGatewayTimeout || damaged && status == http.StatusInternalServerError
+	excused := status == http.StatusGatewayTimeout || faulty() && status == http.StatusInternalServerError
 	if fault != nil && !excused {
 		h.world.fail("hostile", "%s: %v", m.name, fault)
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -108,7 +109,9 @@ func (w *world) expectNoRefusal(err error) {
 	if !answered || outcomeOf(&answer{status: e.Status}, nil) != refused {
 		return
 	}
-	if e.Status != http.StatusInternalServerError || w.plan.loss != flippedBit && w.plan.loss != tornFile {
+	faulty := w.plan.loss == flippedBit || w.plan.loss == tornFile ||
+		slices.ContainsFunc(w.machines, func(m *member) bool { return m.name == e.Node && m.stateErrors.Load() > 0 })
+	if e.Status != http.StatusInternalServerError || !faulty {
 		w.fail("answer", "a valid request is refused with %d: %v", e.Status, err)
 	}
 }

@@ -88,6 +88,12 @@ func (m *member) config(b *boot) node.Config {
 	return cfg
 }
 
+// watchDisk returns a function that reports whether a request that begins now may have met damage or a failed operation.
+func (m *member) watchDisk() (faulty func() bool) {
+	damaged, stateErrors := m.damaged.Load(), m.stateErrors.Load()
+	return func() bool { return damaged || m.stateErrors.Load() > stateErrors }
+}
+
 // start starts the machine on what its disk has. If the node refuses a folder that was damaged, it
 // gets an empty one.
 func (m *member) start() {
@@ -110,7 +116,7 @@ func (m *member) start() {
 		removed := m.leaving.Load() && errors.Is(n.Err(), halt.ErrRemoved)
 		stuck := b.disk.hanging.Load() != nil && strings.Contains(fmt.Sprint(n.Err()), "has been stuck")
 		mustRestart := errors.Is(n.Err(), raftlog.ErrMustRestart) // only a disk with a fault refuses entries
-		if !b.down.Load() && !stuck && !mustRestart && !removed && !m.knowsDamage(n.Err()) && !b.stateDisk.explains(n.Err()) {
+		if !b.down.Load() && !stuck && !mustRestart && !removed && !m.knowsDamage(n.Err()) && !isStateError(n.Err()) {
 			m.world.fail("node stops", "%s stopped by itself: %v", m.name, n.Err())
 		}
 	}()
@@ -152,7 +158,7 @@ func (m *member) stop() {
 	b := m.boot
 	b.down.Store(true)
 	b.disk.recover()
-	if err := b.close(); err != nil && !m.knowsDamage(err) && !b.stateDisk.explains(err) {
+	if err := b.close(); err != nil && !m.knowsDamage(err) && !isStateError(err) {
 		m.world.fail("stop", "%s does not stop in order: %v", m.name, err)
 	}
 	m.end(killed)

@@ -95,7 +95,7 @@ func (s *session) open(ctx context.Context, m *member, r request) (*http.Respons
 }
 
 func (s *session) sendWithin(ctx context.Context, m *member, r request) (a *answer, err error) {
-	sent, damaged, stateErrors := time.Now(), m.damaged.Load(), m.stateErrors.Load()
+	sent, faulty := time.Now(), m.watchDisk()
 	defer func() {
 		s.world.log.Info("request", "method", r.method, "path", r.path, "body", r.body, "header", r.header, "to", m.name, "sent", sent, "answer", a, "error", err)
 	}()
@@ -108,7 +108,7 @@ func (s *session) sendWithin(ctx context.Context, m *member, r request) (a *answ
 	if err != nil {
 		return nil, err
 	}
-	if (damaged || m.stateErrors.Load() > stateErrors) && response.StatusCode == http.StatusInternalServerError {
+	if faulty() && response.StatusCode == http.StatusInternalServerError {
 		return nil, fmt.Errorf("the request may have found the damage: %s", text)
 	}
 	a = &answer{response.StatusCode, response.Header, text}

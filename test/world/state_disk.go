@@ -1,6 +1,7 @@
 package world
 
 import (
+	"fmt"
 	"io/fs"
 	"slices"
 	"strings"
@@ -18,7 +19,6 @@ type stateDisk struct {
 	mu     sync.Mutex
 	kinds  []errorfs.OpKind // of which one will fail; nil if none will
 	spared int              // how many of them succeed before
-	failed bool
 }
 
 // operations are the groups of which an operation fails. Without groups, it would nearly always be a write to a table.
@@ -54,15 +54,14 @@ func (d *stateDisk) inject(op errorfs.Op) error {
 	if d.spared--; d.spared >= 0 {
 		return nil
 	}
-	d.kinds, d.failed = nil, true
+	d.kinds = nil
 	d.member.stateErrors.Add(1)
 	d.member.world.log.Info("STATE DISK FAILS", "at", d.member.name, "kind", op.Kind, "path", op.Path)
-	return &fs.PathError{Op: "use", Path: op.Path, Err: syscall.EIO}
+	return &fs.PathError{Op: failedOperation, Path: op.Path, Err: syscall.EIO}
 }
 
-// explains reports whether an error of the node comes from the failed operation.
-func (d *stateDisk) explains(err error) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.failed && err != nil && strings.Contains(err.Error(), syscall.EIO.Error())
-}
+// failedOperation is in the text of each such error. Pebble passes some of them on as text only.
+const failedOperation = "failed operation on"
+
+// isStateError reports whether an error of a node comes from a failed operation on its state.
+func isStateError(err error) bool { return strings.Contains(fmt.Sprint(err), failedOperation) }

@@ -47,6 +47,7 @@ type Config struct {
 type Client struct {
 	*connection
 	reads Reads
+	key   string // of its writes; "" gives each a new one
 }
 
 // connection is what the Clients of one New share.
@@ -94,6 +95,10 @@ const dialTimeout = 5 * time.Second
 
 // Close ends idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
+
+// WithKey returns a Client for one write, which it sends with an Idempotency-Key. If that write has failed, repeat it
+// unchanged with the same Client: it takes effect once. The Client shares everything else with this one.
+func (c *Client) WithKey(key string) *Client { return &Client{c.connection, c.reads, key} }
 
 // URLs returns the base URLs of the nodes.
 func (c *Client) URLs() []string { return slices.Clone(c.nodes) }

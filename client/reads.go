@@ -35,7 +35,7 @@ type Reads struct {
 
 // Reading returns a Client that reads in another way. It shares all else with c: nodes, token,
 // session.
-func (c *Client) Reading(r Reads) *Client { return &Client{c.connection, r} }
+func (c *Client) Reading(r Reads) *Client { return &Client{c.connection, r, c.key} }
 
 // Index returns the index of the log at which this Client wrote last, 0 before it has written.
 func (c *Client) Index() uint64 {

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -79,7 +80,7 @@ func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
 		return nil, err
 	}
 	// The same key on every attempt: a Dapple server does not do the request twice.
-	id := uuid.NewString()
+	id := cmp.Or(c.key, uuid.NewString())
 	first, renewed := c.next.Load(), false
 	var last error
 	for attempt := range c.cfg.Attempts {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -33,7 +32,7 @@ func (m *Mover) leaseCopies(ctx context.Context, limit int, except []string) (ta
 		More bool             `json:"more"`
 	}
 	silent := m.silentCopies.rses()
-	err = m.cfg.Client.Call(ctx, http.MethodPost, []string{"transfers", "lease"}, m.lease(ctx, limit, slices.Concat(except, silent)), &leased)
+	err = m.askForJobs(ctx, "transfers", m.lease(ctx, limit, slices.Concat(except, silent)), &leased)
 	if len(silent) > 0 && errors.Is(err, client.ErrNoRSE) { // there are no others
 		err = nil
 	}

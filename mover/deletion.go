@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -42,7 +41,7 @@ func (m *Mover) leaseDeletions(ctx context.Context, limit int, except []string) 
 		Jobs []deletionJob `json:"jobs"`
 		More bool          `json:"more"`
 	}
-	err = m.cfg.Client.Call(ctx, http.MethodPost, []string{"deletions", "lease"}, m.lease(ctx, limit, except), &leased)
+	err = m.askForJobs(ctx, "deletions", m.lease(ctx, limit, except), &leased)
 	tasks = make([]task, len(leased.Jobs))
 	for i := range leased.Jobs {
 		job := &leased.Jobs[i]

@@ -151,7 +151,7 @@ func (q *queue) judge(ctx context.Context, err error, crowded bool) error {
 	case q.cfg.Once || refused(err):
 		return err
 	default:
-		q.cfg.Logger.Warn("no jobs from the catalogue; the mover keeps asking", "error", err)
+		q.cfg.Logger.Warn(noJobs, "error", err)
 	}
 	return nil
 }

@@ -163,9 +163,3 @@ func (m *Mover) Run(ctx context.Context) error {
 	}
 	return m.missing.error()
 }
-
-func (m *Mover) lease(ctx context.Context, limit int, except []string) client.Lease {
-	return client.Lease{
-		RSEExpression: without(m.cfg.RSEExpression, except), Limit: limit, Seconds: int(m.cfg.Lease.Seconds()), Greedy: m.cfg.Greedy, Mover: m.abilities(ctx),
-	}
-}

@@ -170,7 +170,8 @@ func (p *process) end(signal os.Signal) error {
 	if ended {
 		return errors.Join(fmt.Errorf("%s has ended by itself; its log is %s", p.name, p.logFile()), err)
 	}
-	if err != nil && signal != syscall.SIGKILL {
+	// The release 2344e2c may fail to stop in order.
+	if err != nil && signal != syscall.SIGKILL && p.cmd.Args[0] == p.fleet.Binary {
 		return fmt.Errorf("%s: %w; its log is %s", p.name, err, p.logFile())
 	}
 	return nil

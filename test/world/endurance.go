@@ -20,8 +20,13 @@ func (w *world) endure() {
 	time.Sleep(noticeTime)
 	demoted := others[w.rand.IntN(len(others))]
 	change := request{method: http.MethodPut, path: "/cluster/members/" + demoted.name, body: map[string]any{"role": "learner", "force": true}}
-	if a, err := w.operator.send(others[0], change); outcomeOf(a, err) != refused {
-		w.acceptWrites(others, demoted.name+" was to become a learner beside the fault '"+t.name+"' of "+m.name)
+	result := outcomeOf(w.operator.send(others[0], change))
+	if result == refused || !w.acceptWrites(others, demoted.name+" was to become a learner beside the fault '"+t.name+"' of "+m.name) {
+		return
+	}
+	// A restart may have ended the fault, so that the demotion was right. A later loss needs three voters.
+	if result != undone && !w.supervise(recoveryTime, func() bool { return w.promote(demoted) }) {
+		w.fail("progress", "%s does not get its vote back", demoted.name)
 	}
 }
 

@@ -40,16 +40,19 @@ func TestSkipEntry(t *testing.T) {
 		for _, i := range []int{1, 2} {
 			c3.StartNode(i)
 		}
-		for _, i := range []int{1, 2} {
-			select {
-			case <-c3.Node(i).Done():
-			case <-time.After(2 * time.Minute):
-				t.Fatal("a node does not stop")
-			}
-			require.ErrorIs(t, c3.Node(i).Err(), node.ErrMachineFailed)
-			require.ErrorContains(t, c3.Node(i).Err(), "command(999)")
-			c3.StopNode(i)
+		// Once one has stopped, the other has no majority, and may never learn that the entry is committed.
+		stopped := c3.Node(1)
+		select {
+		case <-stopped.Done():
+		case <-c3.Node(2).Done():
+			stopped = c3.Node(2)
+		case <-time.After(2 * time.Minute):
+			t.Fatal("no node stops")
 		}
+		require.ErrorIs(t, stopped.Err(), node.ErrMachineFailed)
+		require.ErrorContains(t, stopped.Err(), "command(999)")
+		c3.StopNode(1)
+		c3.StopNode(2)
 	}
 
 	first, err := node.ReadEntry(dirs[1], index)

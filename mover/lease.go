@@ -19,19 +19,19 @@ func (m *Mover) lease(ctx context.Context, limit int, except []string) client.Le
 // askForJobs leases jobs of a kind, "transfers" or "deletions". A lease may be granted although its answer is lost, and no
 // mover would get its jobs until it ends. So the same request is repeated, while most of that lease would be left.
 func (m *Mover) askForJobs(ctx context.Context, kind string, lease client.Lease, into any) error {
-	same, began := m.cfg.Client.WithKey(uuid.NewString()), time.Now()
-	for {
-		err := same.Call(ctx, http.MethodPost, []string{kind, "lease"}, lease, into)
-		if err == nil || refused(err) || m.cfg.Once || ctx.Err() != nil || time.Since(began)+m.cfg.Idle > m.cfg.Lease/3 {
-			return err
-		}
+	repeating, cancel := context.WithTimeout(ctx, m.cfg.Lease/3)
+	defer cancel()
+	same, path := m.cfg.Client.WithKey(uuid.NewString()), []string{kind, "lease"}
+	err := same.Call(ctx, http.MethodPost, path, lease, into)
+	for err != nil && !refused(err) && !m.cfg.Once && repeating.Err() == nil {
 		m.cfg.Logger.Warn(noJobs, "error", err)
 		select {
-		case <-ctx.Done():
-			return ctx.Err()
+		case <-repeating.Done():
 		case <-time.After(m.cfg.Idle):
+			err = same.Call(repeating, http.MethodPost, path, lease, into)
 		}
 	}
+	return err
 }
 
 const noJobs = "no jobs from the catalogue; the mover keeps asking"

@@ -38,6 +38,6 @@ func TestLostLeaseIsAskedForAgain(t *testing.T) {
 		require.True(t, answer.More)
 	}
 	require.Len(t, asked, 2, "each lease has one key")
-	m.cfg.Lease = time.Millisecond
+	m.cfg.Lease = 0
 	require.ErrorIs(t, m.askForJobs(t.Context(), "transfers", client.Lease{}, nil), client.ErrUnknownOutcome, "that lease would have ended")
 }

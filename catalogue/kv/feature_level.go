@@ -14,7 +14,7 @@ const (
 	//   - a bound on the work of one command (did.WorkLimit);
 	//   - rules, account limits, requests for copies, deletions and subscriptions.
 	Level8 = 8
-	// Level9 is the level of the next release. Every text has a limit, and so have the bytes that a
+	// Level9 is the level of release 0.2.0. Every text has a limit, and so have the bytes that a
 	// command writes. Rules take turns in what the leader does in steps. A file whose last copy was
 	// declared bad keeps its place for a grace time. Subscriptions see metadata that changes later.
 	Level9 = 9

@@ -16,7 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/backup"
 	"github.com/dapple-catalogue/dapple/backup/segment"
-	"github.com/dapple-catalogue/dapple/internal/testmemory"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testmemory"
 )
 
 // Backups and segments begin alike: a magic word, a version, and the length of a header in JSON.

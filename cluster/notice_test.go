@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
 )
 
 // A node repeats the notice of its start while a member is away. If it fails meanwhile, it gives

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
 
 // cutReader calls cut when so many bytes have been read.

@@ -12,8 +12,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testrun"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestMain(m *testing.M) {

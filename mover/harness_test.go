@@ -18,9 +18,9 @@ import (
 	"golang.org/x/net/webdav"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testrun"
-	"github.com/dapple-catalogue/dapple/internal/teststorage"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
 func TestMain(m *testing.M) {

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/teststorage"
+	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
 // linkTo returns another path of a folder, which the mover may use.

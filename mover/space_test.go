@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/teststorage"
+	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testcert"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 )
 
 func TestCertificateExpiryOfEachUse(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/backup"
 	"github.com/dapple-catalogue/dapple/backup/segment"
-	"github.com/dapple-catalogue/dapple/internal/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/storage"
 )

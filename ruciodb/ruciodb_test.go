@@ -19,7 +19,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testpostgres"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testpostgres"
 )
 
 //go:embed testdata/schema.sql

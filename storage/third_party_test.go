@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/teststorage"
+	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
 // direct copies /d/f from one server to another.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/teststorage"
+	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
 func at(t *testing.T, server, name string) *url.URL {

@@ -17,7 +17,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/dapple-catalogue/dapple/internal/halt"
-	"github.com/dapple-catalogue/dapple/internal/testmemory"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testmemory"
 )
 
 const smallPage = 1024

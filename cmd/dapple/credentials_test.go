@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
-	"github.com/dapple-catalogue/dapple/internal/testcert"
-	"github.com/dapple-catalogue/dapple/internal/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
 
 // The password of a client comes from a file or the variable. On the command line it is warned

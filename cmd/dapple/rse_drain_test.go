@@ -16,7 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
 
 // newSites returns a user of a cluster with the RSEs ONE, TWO and THREE, where root and joe may keep anything.

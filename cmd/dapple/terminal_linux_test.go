@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"github.com/dapple-catalogue/dapple/internal/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
 
 // openTerminal returns a terminal, and what reads the lines on its screen.

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
-	"github.com/dapple-catalogue/dapple/internal/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
 
 // addRule registers s:f with 1 GB at an RSE, and returns the id of a rule that keeps it there.

@@ -23,7 +23,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/internal/testissuer"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testissuer"
 )
 
 // site is where the browsers of these tests reach the API.

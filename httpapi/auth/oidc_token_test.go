@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/internal/testissuer"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testissuer"
 )
 
 // oidcServer is an issuer with one key.

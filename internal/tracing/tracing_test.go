@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/dapple-catalogue/dapple/internal/testlog"
-	"github.com/dapple-catalogue/dapple/internal/testotlp"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testotlp"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -13,9 +13,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/environ"
-	"github.com/dapple-catalogue/dapple/internal/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testrun"
+	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // patience bounds the wait for what must happen.

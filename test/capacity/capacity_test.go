@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testrun"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // Names are those of the experiment: 60 characters, all different, at two RSEs that are not the same.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testrun"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestCrowd(t *testing.T) {

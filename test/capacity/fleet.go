@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/environ"
-	"github.com/dapple-catalogue/dapple/internal/ports"
+	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
 )
 
 const (

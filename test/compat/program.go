@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/internal/environ"
+	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 )
 
 //go:embed testdata/*/offers.txt

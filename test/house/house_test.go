@@ -188,12 +188,9 @@ var imports = map[string][]string{
 	"internal/version":   {},
 }
 
-// forTests are the packages that only tests import. They may import anything.
+// forTests are the packages outside internal/testkit that only tests import. They may import anything.
 var forTests = map[string]bool{
 	"catalogue/txtest": true, "catalogue/replaytest": true, "httpapi/internal/apitest": true, "transport/transporttest": true,
-	"internal/environ": true, "internal/ports": true, "internal/testcert": true, "internal/testcluster": true, "internal/testdns": true,
-	"internal/testissuer": true, "internal/testlog": true, "internal/testotlp": true, "internal/testpostgres": true, "internal/testrucio": true, "internal/testrun": true,
-	"internal/teststorage": true, "internal/testmemory": true,
 }
 
 // foreign lists what packages of others must not be imported, by the package or by one below it.
@@ -214,7 +211,7 @@ func TestImportDirections(t *testing.T) {
 	seen := map[string]bool{}
 	for path, all := range importsOf(t) {
 		pkg := strings.TrimPrefix(path, module)
-		if forTests[pkg] || strings.HasPrefix(pkg, "test/") {
+		if forTests[pkg] || within(pkg, "test") || within(pkg, "internal/testkit") {
 			continue
 		}
 		seen[pkg] = true

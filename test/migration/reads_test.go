@@ -13,7 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/jsondiff"
-	"github.com/dapple-catalogue/dapple/internal/testrucio"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrucio"
 	"github.com/dapple-catalogue/dapple/ruciodb"
 )
 

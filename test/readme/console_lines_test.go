@@ -18,9 +18,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/environ"
-	"github.com/dapple-catalogue/dapple/internal/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testrun"
+	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // offered finds the lines that a page of the console offers for a shell.

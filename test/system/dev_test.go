@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/environ"
+	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 )
 
 const (

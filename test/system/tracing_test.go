@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testotlp"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testotlp"
 	"github.com/dapple-catalogue/dapple/node"
 )
 

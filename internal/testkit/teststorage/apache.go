@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/ports"
+	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
 )
 
 // StartApache serves a folder by Apache's WebDAV until the test ends, and returns its URL. It skips the test if there is

@@ -18,8 +18,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster"
-	"github.com/dapple-catalogue/dapple/internal/ports"
-	"github.com/dapple-catalogue/dapple/internal/testlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
 	"github.com/dapple-catalogue/dapple/node"
 )
 

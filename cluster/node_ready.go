@@ -39,7 +39,7 @@ func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 	case v.LeaderAddr == "" || n.watch.NoQuorum() != nil:
 		return nil, n.watch.NoLeader()
 	default:
-		code, err := n.core.Ask(ctx, v.LeaderAddr, core.MethodCommit, nil, &c)
+		code, err := n.core.AskMember(ctx, v.LeaderID, core.MethodCommit, nil, &c)
 		if err != nil {
 			n.watch.Suspect(v)
 			return nil, &command.Error{Code: command.CodeNotReady, Message: "the leader cannot be reached", Err: err}
@@ -109,7 +109,7 @@ func (n *Node) AwaitMembers(ctx context.Context, index uint64) {
 		waiting.Go(func() {
 			for {
 				var a watch.PollMessage
-				code, err := n.core.AskLong(ctx, string(s.Address), core.MethodPoll, nil, &a)
+				code, err := n.core.AskMemberLong(ctx, string(s.ID), core.MethodPoll, nil, &a)
 				if err != nil || code != command.CodeOK || a.Applied >= index {
 					return
 				}

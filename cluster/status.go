@@ -103,7 +103,7 @@ func (n *Node) Status(ctx context.Context) Status {
 		return s
 	}
 	var leaders Status
-	code, err := n.core.Ask(ctx, v.LeaderAddr, core.MethodStatus, nil, &leaders)
+	code, err := n.core.AskMember(ctx, v.LeaderID, core.MethodStatus, nil, &leaders)
 	if err != nil {
 		n.watch.Suspect(v)
 	}

@@ -30,10 +30,20 @@ const (
 	State = "state_differs"
 	// Settings is a member whose settings differ from the leader's, though they must be equal.
 	Settings = "settings_differ"
+	// ClockJump is a node whose clock has jumped, and that has no other voter to confirm the new time.
+	ClockJump = "clock_jumped"
+	// LogTime is a leader whose log has a time that is ahead of the clocks.
+	LogTime = "log_time_ahead"
+	// OtherCluster is a node that shares addresses with another cluster.
+	OtherCluster = "other_cluster"
+	// LeaderUnreachable is a member that hears the leader but cannot dial it.
+	LeaderUnreachable = "leader_unreachable"
 )
 
 // Reasons are all of them, for the metric.
-var Reasons = []string{State, Replication, Disk, Diverged, RolledBack, Clock, Backup, Archive, Settings}
+var Reasons = []string{
+	State, Replication, Disk, Diverged, RolledBack, Clock, Backup, Archive, Settings, ClockJump, LogTime, OtherCluster, LeaderUnreachable,
+}
 
 // List holds the alarms that a node raises, and logs when each begins and ends. It is safe for concurrent use.
 type List struct {

@@ -37,7 +37,7 @@ func (w *Watcher) Notify(ctx context.Context, stopping bool) bool {
 			continue
 		}
 		telling.Go(func() {
-			if _, err := w.AskLong(ctx, string(s.Address), core.MethodNotice, message, &struct{}{}); err != nil {
+			if _, err := w.AskMemberLong(ctx, string(s.ID), core.MethodNotice, message, &struct{}{}); err != nil {
 				missed.Store(true)
 				w.Log.Debug("a member was not told of this node's start or stop", "member", s.ID, "error", err)
 			}

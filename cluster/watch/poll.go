@@ -54,9 +54,9 @@ func (w *Watcher) heard(id string, a PollMessage, ok bool, commit, last uint64) 
 // nil.
 func (w *Watcher) callPoll(ctx context.Context, s raft.Server, q any, limit time.Duration) (a PollMessage, ok bool) {
 	start := time.Now()
-	call, cancel := context.WithTimeout(ctx, limit)
+	call, cancel := context.WithTimeout(ctx, w.TimeFor(string(s.ID), limit))
 	defer cancel()
-	code, err := w.AskLong(call, string(s.Address), core.MethodPoll, q, &a)
+	code, err := w.AskMemberLong(call, string(s.ID), core.MethodPoll, q, &a)
 	ok = err == nil && code == command.CodeOK && a.ServerID == string(s.ID)
 	if ok || ctx.Err() == nil { // a call that the end of its cause cut off says nothing
 		if ok && w.Peer(string(s.ID)).Failures > 0 {

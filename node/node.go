@@ -178,7 +178,7 @@ func (n *Node) clusterConfig(cfg Config) (cluster.Config, error) {
 		Timing:  cfg.Timing,
 		Limits:  cfg.ClusterLimits,
 
-		RefuseAppend: cfg.RefuseAppend,
+		RefuseAppend: cfg.RefuseAppend, BeforeSync: cfg.BeforeSync,
 	}
 	err := n.secure(&c, cfg)
 	return c, err

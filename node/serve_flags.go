@@ -92,6 +92,8 @@ type Config struct {
 	StateDisk vfs.FS `kong:"-"`
 	// RefuseAppend makes appends to the log wait or fail in tests; nil lets them pass.
 	RefuseAppend func() error `kong:"-"`
+	// BeforeSync delays each write transaction of Raft's store in tests; nil delays none.
+	BeforeSync func() `kong:"-"`
 	// Now is, in tests, the clock that dates entries and ends lifetimes; nil is time.Now.
 	Now func() time.Time `kong:"-"`
 

@@ -98,6 +98,7 @@ type Config struct {
 	Limits
 
 	RefuseAppend func() error                                                 // of tests: makes appends to the log fail
+	BeforeSync   func()                                                       // of tests: delays each write transaction of Raft's store
 	WrapPipeline func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline // of tests: may replace a pipeline
 }
 

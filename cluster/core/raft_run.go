@@ -65,7 +65,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 	if err := c.Store.DropForeign(c.Config.Machine.Position()); err != nil {
 		return err
 	}
-	c.Store.RefuseAppend, c.Store.MayTruncate = c.Config.RefuseAppend, c.guardLog
+	c.Store.RefuseAppend, c.Store.BeforeSync, c.Store.MayTruncate = c.Config.RefuseAppend, c.Config.BeforeSync, c.guardLog
 	c.Store.Leads = func() bool { return c.Raft() != nil && c.Raft().State() == raft.Leader }
 	id := raft.ServerID(c.ServerID())
 	conf := c.Config.raftConfig(id, logging.NewRaftLogger(c.Log, hooks.Level))

@@ -36,6 +36,8 @@ type Store struct {
 	seconds prometheus.Observer
 	// RefuseAppend makes appends fail or wait in tests; nil otherwise.
 	RefuseAppend func() error
+	// BeforeSync runs before each write transaction, and makes the disk slow in tests; nil otherwise.
+	BeforeSync func()
 	// Writing, if set, is called with entries that are about to be written.
 	Writing func([]*raft.Log)
 	// DiskFull, if set, is called when a write finds no room. It may make some: the write is repeated once.
@@ -52,9 +54,10 @@ type Store struct {
 	cut  atomic.Bool   // the end of the log was dropped, and nothing has been appended since
 
 	mu     sync.Mutex
-	looked time.Time     // when Stuck last looked at the append in work, or its start; zero where there is none
-	stuck  time.Duration // for how long that has taken by then
-	mean   float64       // recent mean size of an entry in bytes
+	looked time.Time        // when Stuck last looked at the append in work, or its start; zero where there is none
+	stuck  time.Duration    // for how long that has taken by then
+	mean   float64          // recent mean size of an entry in bytes
+	writes [2]time.Duration // of the last write transactions, newest first
 }
 
 // Open opens the store of a data folder, or makes it, after it has verified its pages. seconds gets
@@ -186,7 +189,7 @@ func (s *Store) append(logs []*raft.Log) error {
 			return err
 		}
 	}
-	return s.guard(func() error { return s.bolt.StoreLogs(logs) })
+	return s.write(func() error { return s.bolt.StoreLogs(logs) })
 }
 
 // FirstIndex returns the index of the first entry, 0 if there is none.
@@ -232,7 +235,7 @@ func (s *Store) Get(key []byte) (value []byte, err error) {
 
 // Set stores the value of a key durably.
 func (s *Store) Set(key, value []byte) error {
-	return s.guard(func() error { return s.bolt.Set(key, value) })
+	return s.write(func() error { return s.bolt.Set(key, value) })
 }
 
 // maxLook is the longest time between two calls of Stuck that counts. A higher value takes longer pauses of
@@ -326,7 +329,7 @@ func (s *Store) DeleteRange(low, high uint64) error {
 			return err
 		}
 	}
-	err = s.guard(func() error { return s.bolt.DeleteRange(low, high) })
+	err = s.write(func() error { return s.bolt.DeleteRange(low, high) })
 	if err == nil && high >= last {
 		s.cut.Store(true)
 	}

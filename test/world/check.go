@@ -130,7 +130,7 @@ func (w *world) inspect(name string, cfg fsm.Config) (state *replaytest.State, f
 
 // compareFiles checks that the catalogue has what the users have written, and nothing else.
 func (w *world) compareFiles(state *replaytest.State) {
-	known := map[string]bool{}
+	known := map[string]bool{canaryName: true}
 	for i := range settingRegister {
 		known[fmt.Sprint("register", i)] = true
 	}
@@ -145,7 +145,7 @@ func (w *world) compareFiles(state *replaytest.State) {
 		}
 	}
 	for name, d := range state.DIDs {
-		if name.Scope == scope && !known[name.Name] {
+		if name.Scope == scope && !known[name.Name] && !strings.HasPrefix(name.Name, bulkName) {
 			w.fail("files", "%s is in the catalogue, and no user has written it: %+v", name, d)
 		}
 	}

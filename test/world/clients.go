@@ -80,6 +80,9 @@ func (w *world) makeClients() {
 		w.setUp(hostileSetup())
 	}
 	w.setUp(usersSetup(w.users))
+	if w.plan.field != nil {
+		return
+	}
 	ctx, cancel := deadline(time.Minute)
 	defer cancel()
 	if err := w.keeper.prepare(ctx); err != nil {
@@ -98,7 +101,10 @@ func (w *world) setUp(requests []request) {
 
 // startClients starts all clients but the movers.
 func (w *world) startClients() (stop func()) {
-	work := []func(<-chan struct{}){w.keeper.run, w.follower.run}
+	work := []func(<-chan struct{}){w.follower.run}
+	if w.plan.field == nil {
+		work = append(work, w.keeper.run)
+	}
 	for _, u := range w.users {
 		work = append(work, u.run)
 	}

@@ -15,6 +15,41 @@ func (m *member) setClock(ahead time.Duration) {
 	m.clockError.Store(int64(ahead))
 }
 
+const year = 365 * 24 * time.Hour
+
+// jumpYears makes the clock of a node wrong by years: for a moment, for good, or from the next start of the node.
+func (w *world) jumpYears(m *member) func() {
+	ahead := year + upTo(w.rand, 10*year)
+	if w.rand.IntN(4) == 0 {
+		ahead = -ahead
+	}
+	switch w.rand.IntN(3) {
+	case 0:
+		m.setClock(ahead)
+		time.Sleep(upTo(w.rand, 3*time.Second))
+		m.setClock(0)
+	case 1:
+		m.setClock(ahead)
+	default:
+		m.crash(killed, 100)
+		m.setClock(ahead)
+		m.start()
+	}
+	return func() { m.setClock(0) }
+}
+
+// checkLogTime checks that an entry is not dated in the future. Only if several clocks are wrong at a time,
+// the cluster cannot know better.
+func (w *world) checkLogTime(dated time.Time, index uint64) {
+	allowed := time.Second
+	if w.plan.clocks {
+		allowed += mostAhead
+	}
+	if ahead := time.Until(dated); ahead > allowed {
+		w.fail("log time", "entry %d is dated %s ahead", index, ahead.Round(time.Second))
+	}
+}
+
 // clockSteps let clocks jump, and set them right in the end.
 func (w *world) clockSteps() []step {
 	jump := step{"let a clock jump", func() bool {

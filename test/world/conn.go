@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"net"
@@ -46,6 +47,7 @@ func (c *conn) SetWriteDeadline(t time.Time) error {
 type flow struct {
 	network  *network
 	from, to *host
+	dialled  bool // the sender has dialled the connection
 
 	mu              sync.Mutex
 	changed         chan struct{} // closed and replaced at each change
@@ -55,6 +57,9 @@ type flow struct {
 	deaf            bool // the receiver has closed it
 	broken          bool // by the network
 	readBy, writeBy time.Time
+	stalled         time.Time // nothing arrives before this time, as after a packet that was lost several times
+	busy            time.Time // until when a limited link sends what it has accepted
+	window          int       // of the last write
 }
 
 // part is what one call has written.
@@ -65,6 +70,9 @@ type part struct {
 
 // window is how many bytes may be on their way before the sender waits.
 const window = 256 << 10
+
+// A link with a limited rate has a window of one second, and carries bytes in parts of segment.
+const segment = 8 << 10
 
 func newFlow(n *network, from, to *host) *flow {
 	return &flow{network: n, from: from, to: to, changed: make(chan struct{})}
@@ -85,7 +93,7 @@ func (f *flow) look() (fate, <-chan struct{}) {
 	f.mu.Lock()
 	changed := f.changed
 	f.mu.Unlock()
-	return f.network.fate(f.from, f.to), changed
+	return f.network.fate(f.from, f.to, f.dialled), changed
 }
 
 func (f *flow) wakeLocked() {
@@ -119,6 +127,8 @@ func (f *flow) take(b []byte) (n int, wait time.Duration, changed <-chan struct{
 	case f.broken || what == reset:
 		return 0, 0, nil, syscall.ECONNRESET
 	case what == waits:
+	case now.Before(f.stalled):
+		wait = f.stalled.Sub(now)
 	case len(f.parts) > 0 && !now.Before(f.parts[0].at):
 		return f.copy(b), 0, nil, nil
 	case len(f.parts) > 0:
@@ -138,34 +148,40 @@ func (f *flow) copy(b []byte) int {
 	if f.parts[0].bytes = f.parts[0].bytes[n:]; len(f.parts[0].bytes) == 0 {
 		f.parts = f.parts[1:]
 	}
-	if f.bytes >= window {
+	if f.bytes >= f.window {
 		f.wakeLocked()
 	}
 	f.bytes -= n
 	return n
 }
 
-func (f *flow) write(b []byte) (int, error) {
-	took := f.network.travel(f.from, f.to)
-	for {
-		wait, changed, err := f.put(b, took)
-		if err != nil {
-			return 0, err
+func (f *flow) write(b []byte) (n int, err error) {
+	for n < len(b) {
+		took, rate := f.network.travel(f.from, f.to)
+		next := b[n:]
+		if rate > 0 {
+			next = next[:min(len(next), segment)]
 		}
-		if changed == nil {
-			return len(b), nil
+		wait, changed, err := f.put(next, took, rate)
+		switch {
+		case err != nil:
+			return n, err
+		case changed == nil:
+			n += len(next)
+		default:
+			pause(changed, wait)
 		}
-		pause(changed, wait)
 	}
+	return n, nil
 }
 
 // put sends bytes. If there is no room for them, it returns how long to wait at most, or until what changes.
-func (f *flow) put(b []byte, took time.Duration) (wait time.Duration, changed <-chan struct{}, err error) {
+func (f *flow) put(b []byte, took time.Duration, rate int) (wait time.Duration, changed <-chan struct{}, err error) {
 	what, changed := f.look()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := time.Now()
-	wait = time.Hour
+	wait, f.window = time.Hour, cmp.Or(rate, window)
 	switch {
 	case f.ended:
 		return 0, nil, net.ErrClosed
@@ -173,13 +189,19 @@ func (f *flow) put(b []byte, took time.Duration) (wait time.Duration, changed <-
 		return 0, nil, os.ErrDeadlineExceeded
 	case f.deaf || f.broken || what == reset:
 		return 0, nil, syscall.EPIPE
-	case f.bytes >= window:
+	case f.bytes >= f.window:
 		if !f.writeBy.IsZero() {
 			wait = f.writeBy.Sub(now)
 		}
 		return wait, changed, nil
 	}
-	at := now.Add(took)
+	if f.busy.Before(now) {
+		f.busy = now
+	}
+	if rate > 0 {
+		f.busy = f.busy.Add(time.Duration(len(b)) * time.Second / time.Duration(rate))
+	}
+	at := f.busy.Add(took)
 	if last := len(f.parts); last > 0 && f.parts[last-1].at.After(at) {
 		at = f.parts[last-1].at
 	}

@@ -27,6 +27,16 @@ func (w *world) elected(m *member, term uint64) {
 	}
 }
 
+// lastElected returns the name of the node that has won the latest election.
+func (w *world) lastElected() (name string, term uint64) {
+	for t, winner := range w.leaders.Range {
+		if t.(uint64) > term {
+			name, term = winner.(string), t.(uint64)
+		}
+	}
+	return name, term
+}
+
 // elections is a slog.Handler that tells the world of each election that a node wins. Raft's log is the only
 // witness of a leadership that ends at once.
 type elections struct{ of *member }

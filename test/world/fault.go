@@ -23,6 +23,9 @@ var troubles = []trouble{
 	{"cut what it receives", func(w *world, m *member) func() { return w.cutOff(m, false, true) }},
 	{"cut one link", (*world).cutLink},
 	{"broken connections", (*world).breakConnections},
+	{"stalled connections", (*world).stallConnections},
+	{"closed port", (*world).closePort},
+	{"blocked log", (*world).blockLog},
 	{"slow network", func(w *world, m *member) func() { return w.spoil(fault{delay: 30 * time.Millisecond, lossy: true}) }},
 	{"hanging disk", func(_ *world, m *member) func() { m.disk.hang(); return m.disk.recover }},
 	{"freeze", (*world).freeze},
@@ -67,6 +70,36 @@ func (w *world) cutOff(m *member, sends, receives bool) func() {
 		}
 	}
 	return w.network.disturb(fault{cut: true}, links...)
+}
+
+// closePort drops what other nodes send to the cluster port of a node. The connections that it dials still work.
+func (w *world) closePort(m *member) func() {
+	var links []link
+	for _, other := range w.machines {
+		links = append(links, link{other.name, m.name})
+	}
+	return w.network.disturb(fault{firewall: true}, links...)
+}
+
+// blockDials drops what a node sends to the cluster ports of the others. The connections that they dial still work.
+func (w *world) blockDials(m *member) func() {
+	var links []link
+	for _, other := range w.machines {
+		links = append(links, link{m.name, other.name})
+	}
+	return w.network.disturb(fault{firewall: true}, links...)
+}
+
+// stallConnections holds back about half of the connections between a node and the others, each for up to 3 s.
+func (w *world) stallConnections(m *member) func() {
+	for _, other := range w.without(m) {
+		for _, f := range slices.Concat(w.network.flows(m.name, other.name), w.network.flows(other.name, m.name)) {
+			if w.rand.IntN(4) == 0 {
+				f.stall(upTo(w.rand, 3*time.Second))
+			}
+		}
+	}
+	return func() {}
 }
 
 // freeze hangs the disk of a node, and then cuts it off from the others. Raft waits for the disk, so a leader goes on

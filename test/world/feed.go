@@ -63,7 +63,7 @@ type follower struct {
 
 // run follows the feed until stop is closed.
 func (f *follower) run(stop <-chan struct{}) {
-	for pass(stop, 100*time.Millisecond) {
+	for pass(stop, f.world.stretch(100*time.Millisecond)) {
 		f.read(f.world.anyMachine(f.rand), upTo(f.rand, 4*time.Second), "heartbeat=1s")
 	}
 }
@@ -95,6 +95,7 @@ func (f *follower) read(m *member, most time.Duration, query string) bool {
 		}
 		f.since = c.Revision
 		if heartbeat = c.Kind == client.KindHeartbeat; !heartbeat {
+			f.world.checkLogTime(c.Time, c.Index)
 			f.seen = append(f.seen, event{c.Revision, c.Index, c.Time.UnixMicro(), c.Kind, c.Scope, c.Name})
 		}
 	}

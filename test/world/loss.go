@@ -27,7 +27,7 @@ const (
 )
 
 // losses are all kinds, as often as they come.
-var losses = []loss{newDisk, flippedBit, tornFile, newDisk, flippedBit, oldFolder}
+var losses = []loss{flippedBit, newDisk, tornFile, newDisk, flippedBit, oldFolder}
 
 // lossSteps ends all other faults, and lets a node lose data. It waits for a removal that is under
 // way: the member that goes would join again.

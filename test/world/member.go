@@ -38,9 +38,13 @@ const (
 type member struct {
 	world   *world
 	name    string
-	address netip.Addr
-	starts  int // how often it was started
-	*boot       // nil while it is down
+	address netip.Addr // for clients; it never changes
+	// peerAddress is the address for other nodes. It changes when the node moves.
+	peerAddress netip.Addr
+	join        []string // its setting --join; nil is the nodes that have formed the cluster
+	joinToken   string
+	starts      int // how often it was started
+	*boot           // nil while it is down
 	folder
 	mend        func() // ends its fault; nil if it has none
 	level       uint64 // the newest feature level that its program knows
@@ -59,27 +63,29 @@ type boot struct {
 	node      *node.Node
 	disk      *logDisk
 	stateDisk *stateDisk
+	logReader *logReader
 	down      atomic.Bool // it ends on purpose
 }
 
-func (m *member) clusterAddress() string { return netip.AddrPortFrom(m.address, clusterPort).String() }
-func (m *member) httpAddress() string    { return netip.AddrPortFrom(m.address, httpPort).String() }
+func (m *member) httpAddress() string { return netip.AddrPortFrom(m.address, httpPort).String() }
 
 func (m *member) config(b *boot) node.Config {
-	var join []string
-	for _, other := range m.world.machines[:memberCount] {
-		join = append(join, other.clusterAddress())
+	join := m.join
+	if join == nil {
+		join = clusterAddresses(m.world.machines[:m.world.plan.voters()])
 	}
 	cfg := node.Config{
 		NodeID: m.name, DataDir: m.dir, StateDisk: errorfs.Wrap(m.state, errorfs.InjectorFunc(b.stateDisk.inject)), RefuseAppend: b.disk.append,
 		HTTPAddr: m.httpAddress(), HTTPAdvertise: "http://" + m.httpAddress(), HTTPListener: b.host.listen(httpPort),
-		ClusterAddr: m.clusterAddress(), ClusterAdvertise: m.clusterAddress(), ClusterListener: b.host.listen(clusterPort), Hook: b.host,
+		ClusterAddr: netip.AddrPortFrom(m.peerAddress, clusterPort).String(), ClusterAdvertise: m.clusterAddress(), ClusterListener: b.host.listen(clusterPort), Hook: b.host,
+		ClusterKeyFile: m.world.keyFile, JoinToken: m.joinToken,
+		BeforeSync:      func() { time.Sleep(2 * time.Duration(m.world.syncTime.Load())) },
 		BootstrapExpect: len(join), Join: join, Learner: m.readReplica, FeatureLevel: new(m.level),
 		Now:      func() time.Time { return time.Now().Add(time.Duration(m.clockError.Load())) },
 		RootUser: rootUser, RootPassword: rootPassword, RootPasswordHash: passwordHash,
 		Version: "test",
 	}
-	log := slog.New(slog.NewMultiHandler(m.world.log.With("node", m.name, "start", m.starts).Handler(), elections{m}))
+	log := slog.New(slog.NewMultiHandler(m.world.log.With("node", m.name, "start", m.starts).Handler(), elections{m}, b.logReader))
 	cfg.Logger = testlog.OnPanic(log, func(text string) { m.world.fail("panic", "%s: %s", m.name, text) })
 	cfg.CacheBytes = 1 << 20
 	cfg.ClusterLimits.FreeDisk = b.disk.space
@@ -98,7 +104,7 @@ func (m *member) watchDisk() (faulty func() bool) {
 // gets an empty one.
 func (m *member) start() {
 	m.starts++
-	b := &boot{host: m.world.network.start(m.name, m.address), disk: &logDisk{}, stateDisk: &stateDisk{member: m}}
+	b := &boot{host: m.world.network.start(m.name, m.peerAddress, m.address), disk: &logDisk{}, stateDisk: &stateDisk{member: m}, logReader: &logReader{}}
 	n, err := node.Start(context.Background(), m.config(b))
 	if m.knowsDamage(err) {
 		if slices.Contains(m.world.members, m) {
@@ -141,6 +147,7 @@ func (m *member) crashInto(how hostState, next folder) {
 	m.folder = next
 	go func() {
 		b.disk.recover()
+		b.logReader.resume()
 		_ = b.close()
 		_ = os.RemoveAll(old)
 	}()
@@ -158,6 +165,7 @@ func (m *member) stop() {
 	b := m.boot
 	b.down.Store(true)
 	b.disk.recover()
+	b.logReader.resume()
 	if err := b.close(); err != nil && !m.knowsDamage(err) && !isStateError(err) {
 		m.world.fail("stop", "%s does not stop in order: %v", m.name, err)
 	}

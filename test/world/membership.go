@@ -35,8 +35,11 @@ func (w *world) membershipSteps() []step {
 
 // promote reports whether a member has a vote now.
 func (w *world) promote(m *member) bool {
-	r := request{method: http.MethodPut, path: "/cluster/members/" + m.name, body: map[string]any{"role": "voter", "force": true}}
-	return outcomeOf(w.operator.ask(w.anyMember(), r)) == done
+	return outcomeOf(w.operator.ask(w.anyMember(), promoteRequest(m))) == done
+}
+
+func promoteRequest(m *member) request {
+	return request{method: http.MethodPut, path: "/cluster/members/" + m.name, body: map[string]any{"role": "voter", "force": true}}
 }
 
 // remove reports whether the cluster has removed a member. It first gives a vote to a node that has

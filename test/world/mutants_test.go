@@ -16,7 +16,7 @@ import (
 var mutantsFlag = flag.Bool("mutants", false, "plant the bugs of testdata/mutants, and look whether the checks catch them")
 
 // mutantRuns is how many runs a mutant may survive.
-const mutantRuns = 20
+const mutantRuns = 32
 
 // TestMutants builds the nodes with one planted bug after the other. Each must be caught by one of the checks
 // that its patch names: any other failure proves nothing.

@@ -21,9 +21,12 @@ import (
 type network struct {
 	mu    sync.Mutex
 	rand  *rand.Rand
-	at    map[netip.Addr]*host // who has an address
+	at    map[netip.Addr]*host  // who has an address
+	names map[string]netip.Addr // DNS
 	links map[link][]*fault
-	conns map[*conn]struct{}
+	// distance is the time that bytes take in one direction between sites. It is no fault, so it never heals.
+	distance map[link]time.Duration
+	conns    map[*conn]struct{}
 	// healed is closed and replaced when a fault ends, or a host comes up.
 	healed chan struct{}
 }
@@ -36,6 +39,9 @@ type fault struct {
 	cut   bool
 	delay time.Duration // added to the latency
 	lossy bool          // one write in ten takes a retransmission more
+	rate  int           // bytes per second of each connection; 0 is no limit
+	// firewall holds back both directions of the connections that the link's sender has dialled. Those of its peer pass.
+	firewall bool
 }
 
 // latency is that of a link without faults, at the least; it is up to three times as long.
@@ -45,7 +51,10 @@ const latency = 200 * time.Microsecond
 const retransmission = 200 * time.Millisecond
 
 func newNetwork(r *rand.Rand) *network {
-	return &network{rand: r, at: map[netip.Addr]*host{}, links: map[link][]*fault{}, conns: map[*conn]struct{}{}, healed: make(chan struct{})}
+	return &network{
+		rand: r, at: map[netip.Addr]*host{}, names: map[string]netip.Addr{}, links: map[link][]*fault{}, distance: map[link]time.Duration{},
+		conns: map[*conn]struct{}{}, healed: make(chan struct{}),
+	}
 }
 
 // host is one start of a machine, from its start to its end. It is the transport.Hook of a node.
@@ -73,14 +82,16 @@ var (
 	_ transport.Connector = (*host)(nil)
 )
 
-// start starts a machine with an address. One that had it before ends.
-func (n *network) start(name string, address netip.Addr) *host {
+// start starts a machine that dials from an address, and listens on further ones too. Machines that had them before end.
+func (n *network) start(name string, address netip.Addr, further ...netip.Addr) *host {
 	h := &host{network: n, name: name, address: address, listeners: map[uint16]*listener{}, port: 20000}
 	n.mu.Lock()
-	if old := n.at[address]; old != nil {
-		old.state = killed
+	for _, a := range append(further, address) {
+		if old := n.at[a]; old != nil && old != h {
+			old.state = killed
+		}
+		n.at[a] = h
 	}
-	n.at[address] = h
 	n.mu.Unlock()
 	n.changed()
 	return h
@@ -124,7 +135,7 @@ func (n *network) disturb(f fault, links ...link) (end func()) {
 // faultLocked returns the sum of the faults between two hosts.
 func (n *network) faultLocked(from, to *host) (sum fault) {
 	for _, f := range n.links[link{from.name, to.name}] {
-		sum = fault{sum.cut || f.cut, sum.delay + f.delay, sum.lossy || f.lossy}
+		sum = fault{sum.cut || f.cut, sum.delay + f.delay, sum.lossy || f.lossy, max(sum.rate, f.rate), sum.firewall || f.firewall}
 	}
 	return sum
 }
@@ -176,32 +187,35 @@ const (
 )
 
 // fate returns what becomes of bytes that are on their way; the caller holds no lock of a flow's peer.
-func (n *network) fate(from, to *host) fate {
+// dialled is set if their sender has dialled the connection.
+func (n *network) fate(from, to *host, dialled bool) fate {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.fateLocked(from, to)
+	return n.fateLocked(from, to, dialled)
 }
 
-func (n *network) fateLocked(from, to *host) fate {
+func (n *network) fateLocked(from, to *host, dialled bool) fate {
 	switch {
 	case from.state == killed || to.state == killed:
 		return reset
 	case from.state == unplugged || to.state == unplugged || n.faultLocked(from, to).cut:
 		return waits
+	case dialled && n.faultLocked(from, to).firewall, !dialled && n.faultLocked(to, from).firewall:
+		return waits
 	}
 	return arrives
 }
 
-// travel returns how long bytes take that are sent now.
-func (n *network) travel(from, to *host) time.Duration {
+// travel returns how long bytes take that are sent now, and the link's limit in bytes per second.
+func (n *network) travel(from, to *host) (took time.Duration, rate int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	f := n.faultLocked(from, to)
-	took := latency + time.Duration(n.rand.Int64N(int64(2*latency))) + f.delay
+	took = latency + time.Duration(n.rand.Int64N(int64(2*latency))) + f.delay + n.distance[link{from.name, to.name}]
 	if f.lossy && n.rand.IntN(10) == 0 {
 		took += retransmission
 	}
-	return took
+	return took, f.rate
 }
 
 // Dial implements transport.Hook.
@@ -218,7 +232,10 @@ var errNotConnected = errors.New("not connected")
 
 // dial connects to a host:port. It waits as long as ctx lets it for one that does not answer.
 func (h *host) dial(ctx context.Context, to string) (net.Conn, error) {
-	address, err := netip.ParseAddrPort(to)
+	address, err := h.network.resolve(to)
+	if err == nil {
+		err = sleep(ctx, h.handshake(address.Addr()))
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNotConnected, err)
 	}
@@ -228,7 +245,7 @@ func (h *host) dial(ctx context.Context, to string) (net.Conn, error) {
 			return nil, fmt.Errorf("%w to %s: %w", errNotConnected, to, err)
 		}
 		if c != nil {
-			return c, sleep(ctx, latency)
+			return c, nil
 		}
 		select {
 		case <-healed:
@@ -236,6 +253,20 @@ func (h *host) dial(ctx context.Context, to string) (net.Conn, error) {
 			return nil, fmt.Errorf("%w to %s: %w", errNotConnected, to, ctx.Err())
 		}
 	}
+}
+
+// handshake returns the round trip that TCP needs before a connection to an address carries bytes.
+func (h *host) handshake(to netip.Addr) time.Duration {
+	n := h.network
+	n.mu.Lock()
+	peer := n.at[to]
+	n.mu.Unlock()
+	if peer == nil {
+		return latency
+	}
+	there, _ := n.travel(h, peer)
+	back, _ := n.travel(peer, h)
+	return there + back
 }
 
 // connect connects to an address. It returns no connection if there is no answer now.
@@ -247,7 +278,7 @@ func (h *host) connect(to netip.AddrPort) (*conn, <-chan struct{}, error) {
 	if peer == nil || h.state != running {
 		return nil, nil, syscall.EHOSTUNREACH
 	}
-	switch there, back := n.fateLocked(h, peer), n.fateLocked(peer, h); {
+	switch there, back := n.fateLocked(h, peer, true), n.fateLocked(peer, h, false); {
 	case there == reset || back == reset:
 		return nil, nil, syscall.ECONNREFUSED
 	case there == waits || back == waits:
@@ -270,6 +301,7 @@ func (h *host) connect(to netip.AddrPort) (*conn, <-chan struct{}, error) {
 // join returns the two ends of a new connection; the caller holds the lock.
 func (n *network) join(from, to *host, local, remote netip.AddrPort) (near, far *conn) {
 	there, back := newFlow(n, from, to), newFlow(n, to, from)
+	there.dialled = true
 	near = &conn{in: back, out: there, local: net.TCPAddrFromAddrPort(local), remote: net.TCPAddrFromAddrPort(remote)}
 	far = &conn{in: there, out: back, local: near.remote, remote: near.local}
 	n.conns[near], n.conns[far] = struct{}{}, struct{}{}

@@ -11,9 +11,9 @@ import (
 // operator looks at the cluster and changes it. Only the goroutine that makes the faults uses it.
 type operator struct{ *session }
 
-// ask sends a request, and gives up after a second so that the faults go on.
+// ask sends a request, and gives up after a second and a few round trips and syncs, so that the faults go on.
 func (o operator) ask(m *member, r request) (*answer, error) {
-	ctx, cancel := deadline(time.Second)
+	ctx, cancel := deadline(time.Second + o.world.slack()/4)
 	defer cancel()
 	return o.sendWithin(ctx, m, r)
 }

@@ -2,6 +2,7 @@ package world
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
@@ -9,11 +10,30 @@ import (
 type plan struct {
 	loss                                               loss
 	backups, newcomer, clocks, hostile, upgrade, quiet bool
+	// field is set in a field run, which has none of the parts above.
+	field *fieldPlan
+}
+
+// defaultRuns is how many runs the tests make, from seed 1. Of so many seeds in a row, those with the remainders in
+// fieldSeeds are field runs.
+const defaultRuns = 8
+
+var fieldSeeds = []uint64{0, 3, 6}
+
+// voters returns how many nodes form the cluster.
+func (p plan) voters() int {
+	if p.field != nil {
+		return p.field.voters
+	}
+	return memberCount
 }
 
 // planOf returns the plan of a seed.
 func planOf(seed uint64) plan {
 	r := rand.New(rand.NewPCG(seed, 3))
+	if at := slices.Index(fieldSeeds, seed%defaultRuns); at >= 0 {
+		return plan{field: fieldPlanOf(seed/defaultRuns*uint64(len(fieldSeeds))+uint64(at), r)}
+	}
 	oneIn := func(n int) bool { return r.IntN(n) == 0 }
 	return plan{
 		loss:    losses[seed%uint64(len(losses))],

@@ -122,7 +122,7 @@ func (u *user) readRegister(m *member, register int) {
 // witness reads registers at one node until stop is closed. Users who go from node to node are soon all held up by a leader
 // that is cut off, and no user is left to notice that it answers.
 func (u *user) witness(m *member, stop <-chan struct{}) {
-	for pass(stop, upTo(u.rand, 400*time.Millisecond)) {
+	for pass(stop, upTo(u.rand, u.world.stretch(400*time.Millisecond))) {
 		u.readRegister(m, u.rand.IntN(registerCount))
 	}
 }

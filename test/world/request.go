@@ -22,6 +22,11 @@ type session struct {
 	index uint64 // the highest one that it has seen
 }
 
+// fork returns a session of the same program for another goroutine.
+func (s *session) fork() *session {
+	return &session{world: s.world, host: s.host, http: s.http, token: s.token}
+}
+
 // requestTime is how long a client waits for an answer.
 const requestTime = 15 * time.Second
 

@@ -38,6 +38,9 @@ func usersSetup(users []*user) []request {
 // run works until stop is closed.
 func (u *user) run(stop <-chan struct{}) {
 	for pass(stop, u.pause()) {
+		if u.world.resting.Load() {
+			continue
+		}
 		switch f := u.pick(); u.rand.IntN(16) {
 		case 0, 1, 2:
 			u.access()
@@ -61,7 +64,7 @@ func (u *user) pause() time.Duration {
 	if u.world.rushing.Load() {
 		return upTo(u.rand, rushPause)
 	}
-	return upTo(u.rand, calmPause)
+	return upTo(u.rand, u.world.stretch(calmPause))
 }
 
 // rush makes the users hurry, and returns when they all do.

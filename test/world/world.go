@@ -30,11 +30,16 @@ type world struct {
 	members []*member
 	clients
 	// newest is the highest index in an answer that a client has read.
-	newest   atomic.Uint64
-	rushing  atomic.Bool // a fault is about to begin
-	storages *storages
-	history  history
-	leaders  sync.Map // names by term
+	newest  atomic.Uint64
+	rushing atomic.Bool // a fault is about to begin
+	resting atomic.Bool // users send nothing
+	// syncTime is how long a sync of Raft's store takes on all disks, beyond that of a good disk, in nanoseconds.
+	syncTime  atomic.Int64
+	keyFile   string // "" without a cluster key
+	addresses byte   // how many the cluster ports have had
+	storages  *storages
+	history   history
+	leaders   sync.Map // names by term
 
 	mu    sync.Mutex
 	found []string // what checks have found
@@ -54,7 +59,7 @@ const (
 func run(seed uint64, dir string, log *slog.Logger) []string {
 	time.Sleep(time.Until(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))) // the clock of a bubble starts in 2000
 	w := &world{seed: seed, plan: planOf(seed), log: log, dir: dir, storages: newStorages()}
-	log.Info("PLAN", "plan", fmt.Sprintf("%+v", w.plan))
+	log.Info("PLAN", "plan", fmt.Sprintf("%+v", w.plan), "field", fmt.Sprintf("%+v", w.plan.field))
 	w.rand = w.random(0)
 	w.network = newNetwork(w.random(1))
 	var living sync.WaitGroup
@@ -67,6 +72,10 @@ func run(seed uint64, dir string, log *slog.Logger) []string {
 
 func (w *world) live() {
 	w.form()
+	if w.plan.field != nil {
+		w.liveInField()
+		return
+	}
 	stopClients, stopMovers := w.startClients(), w.startMovers()
 	w.disturb()
 	w.acceptWrites(w.members, "the last step")
@@ -121,8 +130,8 @@ func (w *world) must(err error) {
 
 // form starts the cluster and makes what the clients need.
 func (w *world) form() {
-	count, level := memberCount, uint64(kv.NewestFeatureLevel)
-	if w.plan.newcomer {
+	count, level := w.plan.voters(), uint64(kv.NewestFeatureLevel)
+	if w.plan.newcomer || w.plan.field != nil {
 		count++
 	}
 	if w.plan.upgrade {
@@ -132,13 +141,17 @@ func (w *world) form() {
 		address := netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 1)})
 		w.machines = append(w.machines, &member{world: w, name: fmt.Sprint("n", i+1), address: address, folder: w.emptyFolder(), level: level})
 	}
-	w.members = slices.Clone(w.machines[:memberCount])
+	w.place()
+	w.members = slices.Clone(w.machines[:w.plan.voters()])
 	for _, m := range w.members {
 		m.start()
 	}
 	w.operator = operator{w.newSession("operator")}
-	if !w.within(time.Minute, func() bool { return w.operator.logIn(w.members[0]) == nil }) {
-		w.abort("forming", "no node lets a user in after a minute")
+	if !w.within(time.Minute+w.slack(), func() bool { return w.operator.logIn(w.members[0]) == nil }) {
+		w.abort("forming", "no node lets a user in after %s", time.Minute+w.slack())
+	}
+	if w.plan.field != nil && !w.acceptWrites(w.members, "the first login") {
+		runtime.Goexit()
 	}
 	w.makeClients()
 	if !w.acceptWrites(w.members, "the cluster has formed") {
@@ -159,9 +172,9 @@ func (w *world) within(most time.Duration, is func() bool) bool {
 	return true
 }
 
-// acceptWrites checks that each of some nodes accepts writes within recoveryTime after an event, which has just happened.
+// acceptWrites checks that each of some nodes accepts writes within w.bound() after an event, which has just happened.
 func (w *world) acceptWrites(members []*member, event string) bool {
-	began := time.Now()
+	began, bound := time.Now(), w.bound()
 	for _, m := range members {
 		n := 0
 		accepts := func() bool {
@@ -169,8 +182,8 @@ func (w *world) acceptWrites(members []*member, event string) bool {
 			path := fmt.Sprintf("/accounts/root/attr/%s-%d-%d", m.name, began.UnixMilli(), n)
 			return outcomeOf(w.operator.ask(m, post(path, map[string]any{"value": "x"}))) == done
 		}
-		if !w.supervise(time.Until(began.Add(recoveryTime)), accepts) {
-			w.fail("progress", "%s accepts no writes %s after %s", m.name, recoveryTime, event)
+		if !w.supervise(time.Until(began.Add(bound)), accepts) {
+			w.fail("progress", "%s accepts no writes %s after %s", m.name, bound, event)
 			return false
 		}
 	}

@@ -15,8 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-const defaultRuns = 8
-
 var (
 	runsFlag  = flag.Int("runs", defaultRuns, "number of runs")
 	seedFlag  = flag.Uint64("seed", 1, "seed of the first run; the next ones follow. 0 takes the time")
@@ -46,12 +44,19 @@ func TestWorld(t *testing.T) {
 	}
 }
 
-// The default runs have each kind of loss and each optional part.
+// The default runs have each kind of loss, each optional part and each trial.
 func TestDefaultRunsHaveEveryPart(t *testing.T) {
 	var lost []loss
 	var parts plan
+	tried := map[int]bool{}
 	for seed := range uint64(defaultRuns) {
 		p := planOf(seed + 1)
+		if p.field != nil {
+			for _, trial := range p.field.trials {
+				tried[trial] = true
+			}
+			continue
+		}
 		lost = append(lost, p.loss)
 		parts = plan{
 			backups: parts.backups || p.backups, newcomer: parts.newcomer || p.newcomer, clocks: parts.clocks || p.clocks,
@@ -59,6 +64,7 @@ func TestDefaultRunsHaveEveryPart(t *testing.T) {
 		}
 	}
 	require.Subset(t, lost, losses)
+	require.Len(t, tried, len(trials))
 	require.Equal(t, plan{backups: true, newcomer: true, clocks: true, hostile: true, upgrade: true, quiet: true}, parts)
 }
 

@@ -40,7 +40,7 @@ func (m *member) talksTo(other *member) bool {
 // isCutOff reports whether a node and the other members cannot dial each other in either direction.
 func (m *member) isCutOff() bool {
 	n := m.world.network
-	return m.boot == nil || !slices.ContainsFunc(m.world.without(m), func(other *member) bool {
+	return m.boot == nil || len(m.world.members) > 1 && !slices.ContainsFunc(m.world.without(m), func(other *member) bool {
 		return other.boot != nil && (n.canDial(m.host, other.host) || n.canDial(other.host, m.host))
 	})
 }

@@ -92,9 +92,7 @@ func (w *world) transfer(faulty *member, begin func()) {
 	w.expectService("the fault of " + faulty.name)
 	m := w.anyOf(w.working())
 	w.require("operator", "the transfer of the leadership to "+m.name, func() bool {
-		accepted := outcomeOf(w.operator.send(w.anyOf(w.working()), transferRequest(m))) == done
-		leader, _ := w.lastElected()
-		return accepted && leader == m.name
+		return outcomeOf(w.operator.send(w.anyOf(w.working()), transferRequest(m))) == done && w.mayLead(m)
 	})
 }
 

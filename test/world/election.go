@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 )
 
@@ -35,6 +36,15 @@ func (w *world) lastElected() (name string, term uint64) {
 		}
 	}
 	return name, term
+}
+
+// mayLead reports whether a node has won the latest election. A node whose log is blocked may have won a later one
+// unnoticed, so meanwhile any node may lead.
+func (w *world) mayLead(m *member) bool {
+	name, _ := w.lastElected()
+	return name == m.name || slices.ContainsFunc(w.members, func(other *member) bool {
+		return other.boot != nil && other.logReader.blocked.Load() != nil
+	})
 }
 
 // elections is a slog.Handler that tells the world of each election that a node wins. Raft's log is the only

@@ -137,15 +137,17 @@ func (w *world) compareStatus(m *member, working []*member) error {
 	if len(status.Members) != len(w.members) {
 		return fmt.Errorf("it lists %d members instead of %d", len(status.Members), len(w.members))
 	}
-	leader, _ := w.lastElected()
+	if !slices.ContainsFunc(status.Members, func(listed client.Member) bool { return listed.Leader }) {
+		return errors.New("it lists no leader")
+	}
 	for _, other := range w.members {
 		at := slices.IndexFunc(status.Members, func(listed client.Member) bool { return listed.Name == other.name })
 		if at < 0 {
 			return fmt.Errorf("it does not list %s", other.name)
 		}
 		switch listed, works := status.Members[at], slices.Contains(working, other); {
-		case listed.Leader != (other.name == leader):
-			return fmt.Errorf("%s has won the last election, and it lists %+v", leader, listed)
+		case listed.Leader && !w.mayLead(other):
+			return fmt.Errorf("%s has not won the last election, and it lists %+v", other.name, listed)
 		case works && (!listed.Reachable || listed.Address != other.clusterAddress()):
 			return fmt.Errorf("%s works at %s, and it lists %+v", other.name, other.clusterAddress(), listed)
 		case other.isCutOff() && listed.Reachable:

@@ -5,10 +5,8 @@ import (
 	"errors"
 	"io"
 	"net"
-	"os"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -120,44 +118,6 @@ func (l *RaftLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.
 
 // StopWaiting ends the waits of Dial for peers that take no part in Raft yet, since this node stops.
 func (l *RaftLayer) StopWaiting() { l.stopWait() }
-
-// raftDialled is a connection of this node's Raft to a peer.
-type raftDialled struct {
-	net.Conn
-	closed atomic.Bool
-	lost   func()
-	long   atomic.Bool // its deadline is more than sendStall away
-}
-
-// sendStall is how long a peer may take nothing of a snapshot. Raft's own deadline grows with the size, to hours.
-const sendStall = 30 * time.Second
-
-func (c *raftDialled) SetDeadline(t time.Time) error {
-	c.long.Store(time.Until(t) > sendStall)
-	return c.Conn.SetDeadline(t)
-}
-
-func (c *raftDialled) Write(b []byte) (int, error) {
-	if c.long.Load() {
-		if err := c.SetWriteDeadline(time.Now().Add(sendStall)); err != nil {
-			return 0, err
-		}
-	}
-	return c.Conn.Write(b)
-}
-
-func (c *raftDialled) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
-	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) && !c.closed.Swap(true) {
-		c.lost()
-	}
-	return n, err
-}
-
-func (c *raftDialled) Close() error {
-	c.closed.Store(true)
-	return c.Conn.Close()
-}
 
 // raftConn is a connection of a peer's Raft. Its end is io.EOF however it came about: Raft logs any other
 // as an error.

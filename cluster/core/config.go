@@ -14,6 +14,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/health"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
+	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/settings"
@@ -232,7 +233,7 @@ func (c *Config) raftConfig(id raft.ServerID, logger hclog.Logger) *raft.Config 
 	r.ElectionTimeout = c.Election
 	r.LeaderLeaseTimeout = c.Lease
 	r.CommitTimeout = c.Commit
-	r.MaxAppendEntries = 16 // entries may be 2 MiB
+	r.MaxAppendEntries = replication.RaftEntries
 	r.BatchApplyCh = true
 	r.NoSnapshotRestoreOnStart = true // the state machine is on disk already
 	r.ShutdownOnRemove = false        // a removed node asks why it hears no leader, and ends with the answer

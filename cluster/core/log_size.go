@@ -25,6 +25,15 @@ func (c *Core) tuneLog() {
 	}
 }
 
+// neededByMembers returns the first entry that a member needs after a snapshot from this leader, or 0.
+func (c *Core) neededByMembers() uint64 {
+	r := c.Raft()
+	if r == nil || r.State() != raft.Leader {
+		return 0
+	}
+	return c.Progress.NeededFrom(r.CurrentTerm())
+}
+
 // CutLog takes a snapshot if the log still has everything from its beginning, so that Raft does
 // not let a new member replay it. If that fails, the member replays.
 func (c *Core) CutLog() {

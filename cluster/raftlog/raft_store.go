@@ -157,8 +157,19 @@ func (s RaftStore) DeleteRange(low, high uint64) error {
 	return s.check(false, s.Store.DeleteRange(low, high))
 }
 
-// Set implements raft.StableStore.
-func (s RaftStore) Set(key, value []byte) error { return s.check(true, s.Store.Set(key, value)) }
+// The keys of Raft's stable store.
+const keyTerm, keyVoteTerm, keyVoteCandidate = "CurrentTerm", "LastVoteTerm", "LastVoteCand"
+
+// Set implements raft.StableStore. The candidate of a vote is followed by its term.
+func (s RaftStore) Set(key, value []byte) error {
+	err := s.Store.Set(key, value)
+	if err == nil && string(key) == keyVoteCandidate {
+		if term := s.voteTerm.Swap(0); term > 0 {
+			err = s.Store.SetUint64([]byte(keyVoteTerm), term)
+		}
+	}
+	return s.check(true, err)
+}
 
 // Get implements raft.StableStore.
 func (s RaftStore) Get(key []byte) ([]byte, error) {
@@ -166,11 +177,21 @@ func (s RaftStore) Get(key []byte) ([]byte, error) {
 	return value, s.check(false, err)
 }
 
-// SetUint64 implements raft.StableStore. Raft stores the term of a vote first, and then the candidate. After a crash in
-// between, the candidate of an earlier term must not have that vote.
+// SetUint64 implements raft.StableStore.
+//
+// Raft stores the term of a vote first, and then the candidate. A crash in between would give the
+// new vote to the previous candidate, so the term waits for Set. A crash then gives the previous
+// vote to the new candidate, which does no harm: the stored current term is later than that vote.
+//
+// Raft also stores its current term again whenever a candidate becomes a follower. That write is
+// left out.
 func (s RaftStore) SetUint64(key []byte, value uint64) error {
-	if string(key) == "LastVoteTerm" {
-		_ = s.Set([]byte("LastVoteCand"), []byte("none")) // an error ends this goroutine
+	switch {
+	case string(key) == keyVoteTerm:
+		s.voteTerm.Store(value)
+		return nil
+	case string(key) == keyTerm && value > 0 && s.storedTerm.Swap(value) == value:
+		return nil
 	}
 	return s.check(true, s.Store.SetUint64(key, value))
 }

@@ -50,8 +50,13 @@ type Store struct {
 	// SnapshotsInRow counts the snapshots since the last append that ended within the log.
 	SnapshotsInRow atomic.Int32
 
-	held atomic.Uint64 // Hold
-	cut  atomic.Bool   // the end of the log was dropped, and nothing has been appended since
+	// Needed, if set, returns the first entry that a member needs to catch up, or 0. The log keeps it as for Hold.
+	Needed func() uint64
+
+	voteTerm   atomic.Uint64 // of the vote whose candidate Raft is about to store
+	storedTerm atomic.Uint64 // the current term that this process has stored last
+	held       atomic.Uint64 // Hold
+	cut        atomic.Bool   // the end of the log was dropped, and nothing has been appended since
 
 	mu     sync.Mutex
 	looked time.Time        // when Stuck last looked at the append in work, or its start; zero where there is none
@@ -298,17 +303,22 @@ func EntriesFor(limit int, mean float64) uint64 {
 // less than heldBytes; 0 keeps none.
 func (s *Store) Hold(from uint64) { s.held.Store(from) }
 
-// heldBytes bounds the log that Hold keeps. A higher value rides out longer outages of the archive, but
+// heldBytes bounds the log that Hold and Needed keep. A higher value rides out longer outages of the archive, but
 // the file grows with it and never shrinks.
 const heldBytes = 512 << 20
 
 // unheld returns the last entry up to high that Raft may remove at the beginning of the log.
 func (s *Store) unheld(high, last uint64) uint64 {
-	from := s.held.Load()
-	if from == 0 || high < from || float64(last-from)*s.MeanEntry() > heldBytes {
-		return high
+	holds := []uint64{s.held.Load()}
+	if s.Needed != nil {
+		holds = append(holds, s.Needed())
 	}
-	return from - 1
+	for _, from := range holds {
+		if from > 0 && from <= high && float64(last-from)*s.MeanEntry() <= heldBytes {
+			high = from - 1
+		}
+	}
+	return high
 }
 
 // DeleteRange removes entries. Raft cuts the log at its beginning below a snapshot, and at its end

@@ -3,6 +3,7 @@ package raftlog
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -324,14 +325,26 @@ func readWhole(t *testing.T, dir string, entries int) error {
 	return nil
 }
 
-// A crash between the two writes of a vote must not give it to the candidate of the vote before.
+// A vote takes two transactions. A crash before either must not give it to the candidate of the vote before.
 func TestHalfAVoteIsForNoCandidate(t *testing.T) {
 	s := testStore(t, t.TempDir())
 	defer func() { require.NoError(t, s.Close()) }()
 	votes := ForRaft(s, func(err error) { t.Error(err) })
-	require.NoError(t, votes.Set([]byte("LastVoteCand"), []byte("a:1")))
-	require.NoError(t, votes.SetUint64([]byte("LastVoteTerm"), 7))
-	candidate, err := votes.Get([]byte("LastVoteCand"))
-	require.NoError(t, err)
-	require.Equal(t, "none", string(candidate))
+	vote := func(term uint64, candidate string) {
+		require.NoError(t, votes.SetUint64([]byte("LastVoteTerm"), term))
+		require.NoError(t, votes.Set([]byte("LastVoteCand"), []byte(candidate)))
+	}
+	var onDisk []string
+	look := func() {
+		term, err := s.GetUint64([]byte("LastVoteTerm"))
+		require.NoError(t, err)
+		candidate, err := s.Get([]byte("LastVoteCand"))
+		require.NoError(t, err)
+		onDisk = append(onDisk, fmt.Sprint(term, " ", string(candidate)))
+	}
+	vote(6, "a")
+	s.BeforeSync = look
+	vote(7, "b")
+	look()
+	require.Equal(t, []string{"6 a", "6 b", "7 b"}, onDisk)
 }

@@ -50,7 +50,7 @@ func (e *earlyAppends) writing(entries []*raft.Log) {
 // over returns inner as a pipeline that also sends entries early.
 func (e *earlyAppends) over(inner raft.AppendPipeline) raft.AppendPipeline {
 	p := &earlyPipeline{
-		AppendPipeline: inner, offers: make(chan *raft.AppendEntriesRequest, 1), answers: make(chan raft.AppendFuture),
+		AppendPipeline: inner, raft: e.raft, offers: make(chan *raft.AppendEntriesRequest, 1), answers: make(chan raft.AppendFuture),
 		asked: make(chan struct{}, 1), done: make(chan struct{}), sending: make(chan struct{}, 1),
 	}
 	p.leave = sync.OnceFunc(func() {
@@ -70,6 +70,7 @@ func (e *earlyAppends) over(inner raft.AppendPipeline) raft.AppendPipeline {
 // earlyPipeline is a pipeline to one peer, in one term of the leader.
 type earlyPipeline struct {
 	raft.AppendPipeline
+	raft    *atomic.Pointer[raft.Raft]
 	offers  chan *raft.AppendEntriesRequest // entries to send early
 	answers chan raft.AppendFuture
 	asked   chan struct{} // holds a token when reached has grown
@@ -128,7 +129,7 @@ func (p *earlyPipeline) sendOffers() {
 func (p *earlyPipeline) sendEarly(q raft.AppendEntriesRequest) {
 	p.sending <- struct{}{}
 	defer func() { <-p.sending }()
-	if p.last == nil || p.last.Term != q.Term || lastIndex(p.last)+1 != q.Entries[0].Index {
+	if p.last == nil || p.last.Term != q.Term || lastIndex(p.last)+1 != q.Entries[0].Index || leadsIn(p.raft.Load(), q.Term) != nil {
 		return
 	}
 	q.RPCHeader, q.Leader = p.last.RPCHeader, p.last.Leader //nolint:staticcheck // Raft sets both, for old members

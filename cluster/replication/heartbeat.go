@@ -19,6 +19,7 @@ type requests struct {
 	// beat holds a heartbeat that was answered and that Raft has yet to take note of. One is enough:
 	// a later one says the same.
 	beat  chan raft.RPC
+	id    raft.ServerID // of this server; empty if it is not known
 	owner atomic.Pointer[raft.Raft]
 	heard atomic.Bool // set by each sign of life of the leader
 	skip  func(*raft.AppendEntriesRequest)
@@ -57,11 +58,20 @@ func (q *requests) hand(rpc raft.RPC) {
 			return
 		}
 		q.watchSnapshot(&rpc)
+	case *raft.TimeoutNowRequest:
+		if !q.prepareTransfer(rpc) {
+			return
+		}
 	case *raft.RequestPreVoteRequest:
+		if q.overtaken(rpc, asked) {
+			return
+		}
+		q.forgetLeader()
 		own := *asked // a transport in memory gives all voters the same request
 		q.takeForVoter(&own.RPCHeader)
 		rpc.Command = &own
 	case *raft.RequestVoteRequest:
+		q.forgetLeader()
 		if own := *asked; !own.LeadershipTransfer { // a late hand-over makes a server stand even if it has lost its vote since
 			q.takeForVoter(&own.RPCHeader)
 			rpc.Command = &own

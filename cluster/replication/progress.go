@@ -41,7 +41,12 @@ type Peer struct {
 	// Answered is when a request for replication last succeeded or failed, heartbeats aside.
 	Answered time.Time
 	// Sending is how many snapshots are on their way to the member.
-	Sending   int
+	Sending int
+	// Snapshots is how many snapshots the member has installed since it last had all committed entries.
+	Snapshots int
+	// Failure is why the last request got no response; empty if it got one, even a refusal.
+	Failure   string
+	catchUp   catchUp
 	pipelines map[*pipeline]struct{}
 }
 
@@ -93,15 +98,32 @@ func (p *Progress) Appended(id raft.ServerID, q *raft.AppendEntriesRequest, succ
 	if k := len(q.Entries); k > 0 {
 		m.Index = q.Entries[k-1].Index
 	}
-	p.Ended(id, m, succeeded)
+	p.change(id, func(known *Peer) {
+		known.ended(m, succeeded)
+		if succeeded {
+			known.accepted(q)
+		}
+	})
+}
+
+// failed notes a request that got no response.
+func (p *Progress) failed(id raft.ServerID, err error) {
+	p.change(id, func(known *Peer) { known.Answered, known.Failure = time.Now(), err.Error() })
+}
+
+func (p *Progress) change(id raft.ServerID, change func(*Peer)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	change(p.of(id))
 }
 
 // Ended notes how a request ended that would bring a peer to a mark.
 func (p *Progress) Ended(id raft.ServerID, m Mark, succeeded bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	known := p.of(id)
-	known.Answered = time.Now()
+	p.change(id, func(known *Peer) { known.ended(m, succeeded) })
+}
+
+func (known *Peer) ended(m Mark, succeeded bool) {
+	known.Answered, known.Failure = time.Now(), ""
 	if succeeded && known.Match.Before(m) {
 		known.Match = m
 	}
@@ -110,19 +132,20 @@ func (p *Progress) Ended(id raft.ServerID, m Mark, succeeded bool) {
 // Installing counts a snapshot that is on its way to a peer; the function that it returns ends
 // that.
 func (p *Progress) Installing(id raft.ServerID) (end func()) {
-	p.add(id, 1)
-	return func() { p.add(id, -1) }
-}
-
-func (p *Progress) add(id raft.ServerID, sending int) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.of(id).Sending += sending
+	p.change(id, func(known *Peer) { known.Sending++ })
+	return func() { p.change(id, func(known *Peer) { known.Sending-- }) }
 }
 
 // Pipelined wraps a pipeline to a peer so that its answers are taken down and it can be cut.
 func (p *Progress) Pipelined(id raft.ServerID, inner raft.AppendPipeline) raft.AppendPipeline {
-	w := newPipeline(inner, func(f raft.AppendFuture) { p.Appended(id, f.Request(), succeeded(f)) }, func(w *pipeline) {
+	answered := func(f raft.AppendFuture) {
+		if err := f.Error(); err != nil {
+			p.failed(id, err)
+			return
+		}
+		p.Appended(id, f.Request(), succeeded(f))
+	}
+	w := newPipeline(inner, answered, func(w *pipeline) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		delete(p.of(id).pipelines, w)

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -17,12 +18,17 @@ const (
 	refusalPause = 250 * time.Millisecond
 )
 
+var errNoHeartbeats = errors.New("it does not answer heartbeats")
+
 // noteHeartbeat records whether a peer has answered a heartbeat.
 func (t *Transport) noteHeartbeat(peer raft.ServerID, term uint64, answered bool) {
 	if answered {
 		t.absent.Delete(peer)
-	} else {
-		t.absent.Store(peer, term)
+		return
+	}
+	if before, _ := t.absent.Swap(peer, term); before != term {
+		t.progress.Cut(peer) // a large request in flight has a long deadline
+		t.progress.change(peer, func(known *Peer) { known.Snapshots = 0 })
 	}
 }
 
@@ -35,7 +41,7 @@ func (t *Transport) awaitReturn(peer raft.ServerID, term uint64) {
 		if !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == peer }) {
 			return
 		}
-		t.progress.Ended(peer, Mark{}, false) // the peer is at fault, and another leader would change nothing
+		t.progress.failed(peer, errNoHeartbeats) // the peer is at fault, and another leader would change nothing
 	}
 }
 

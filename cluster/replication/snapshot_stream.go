@@ -25,17 +25,10 @@ func (q *requests) declineSnapshot(rpc raft.RPC, asked *raft.InstallSnapshotRequ
 
 // probe returns Raft's answer to an empty append behind a snapshot, or nil. The append also makes a follower of a candidate.
 // Raft v1.7.3 leaves one that installs a snapshot as it is, but with a leader, for whose sake it then refuses all votes.
-func (q *requests) probe(asked *raft.InstallSnapshotRequest) (answer *raft.AppendEntriesResponse) {
-	answers := make(chan raft.RPCResponse, 1)
-	q.hand(raft.RPC{RespChan: answers, Command: &raft.AppendEntriesRequest{
+func (q *requests) probe(asked *raft.InstallSnapshotRequest) *raft.AppendEntriesResponse {
+	return q.call(&raft.AppendEntriesRequest{
 		RPCHeader: asked.RPCHeader, Term: asked.Term, PrevLogEntry: asked.LastLogIndex, PrevLogTerm: asked.LastLogTerm,
-	}})
-	select {
-	case a := <-answers:
-		answer, _ = a.Response.(*raft.AppendEntriesResponse)
-	case <-q.done:
-	}
-	return answer
+	})
 }
 
 // silentLooks is how many looks in a row, a second apart, may find neither bytes nor heartbeats. They are counted, so

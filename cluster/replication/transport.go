@@ -23,6 +23,8 @@ type Transport struct {
 	early    *earlyAppends             // nil sends nothing early
 	refused  atomic.Pointer[time.Time] // when the last write of the log has failed, or nil
 	absent   sync.Map                  // peers whose last heartbeat has failed, with its term
+	beats    sync.Map                  // the *beat in flight to each distant peer
+	log      raft.LogStore             // set by Notifying
 }
 
 // errStuck ends what a leader would send whose log is stuck.
@@ -35,6 +37,10 @@ var (
 
 // Hooks are what a Transport asks of its node.
 type Hooks struct {
+	// ID is this server's id. If it is set, a server without a vote refuses leadership transfers.
+	ID raft.ServerID
+	// RoundTrip, if set, returns the measured round-trip time to a server, or 0.
+	RoundTrip func(serverID string) time.Duration
 	// While Stuck returns true, a leader's followers hear nothing from it, and elect another one: Raft's own
 	// heartbeats continue even if the disk hangs.
 	Stuck func() bool
@@ -49,6 +55,7 @@ type Hooks struct {
 // NewTransport returns a transport over inner, which Close closes.
 func NewTransport(inner *raft.NetworkTransport, progress *Progress, hooks Hooks) *Transport {
 	t := &Transport{NetworkTransport: inner, progress: progress, hooks: hooks, requests: newRequests(hooks.Skip), news: &notifier{}}
+	t.requests.id = hooks.ID
 	inner.SetHeartbeatHandler(t.requests.heartbeat)
 	go t.requests.pass(inner.Consumer())
 	return t
@@ -71,6 +78,7 @@ func (t *Transport) Notify() { t.news.notify() }
 // Notifying returns a log that notifies the transport of new entries. stored is called with the outcome of
 // each append.
 func (t *Transport) Notifying(log *raft.LogCache, stored func(error)) raft.LogStore {
+	t.log = log
 	return notifyingLog{log, t, stored}
 }
 
@@ -122,6 +130,7 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, a raft.ServerAddress
 	if err != nil {
 		return nil, err
 	}
+	inner = newWindow(inner, func() time.Duration { return t.roundTrip(id) })
 	if t.early != nil {
 		inner = t.early.over(inner)
 	}
@@ -137,10 +146,24 @@ func (t *Transport) maySend(peer raft.ServerID, q *raft.AppendEntriesRequest) er
 	if t.hooks.Stuck() {
 		return errStuck
 	}
-	return t.awaitLostVote(peer, q)
+	if err := t.awaitLostVote(peer, q); err != nil {
+		return err
+	}
+	return leadsIn(t.requests.owner.Load(), q.Term)
 }
 
-// guarded is a pipeline that sends only what maySend allows.
+// leadsIn returns raft.ErrNotLeader unless a server is the leader of a term. Raft's senders outlive
+// its leadership and read the log entry by entry, so a late request may mix this server's old log
+// with that of its successor. A leader never truncates its log, so it is enough to check after the
+// request is built.
+func leadsIn(r *raft.Raft, term uint64) error {
+	if r != nil && (r.State() != raft.Leader || r.CurrentTerm() != term) {
+		return raft.ErrNotLeader
+	}
+	return nil
+}
+
+// guarded is a pipeline that resizes requests, and sends only what maySend allows.
 type guarded struct {
 	raft.AppendPipeline
 	transport *Transport
@@ -148,6 +171,7 @@ type guarded struct {
 }
 
 func (p guarded) AppendEntries(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	p.transport.resize(p.peer, q)
 	if err := p.transport.maySend(p.peer, q); err != nil {
 		return nil, err
 	}
@@ -156,28 +180,30 @@ func (p guarded) AppendEntries(q *raft.AppendEntriesRequest, r *raft.AppendEntri
 
 // AppendEntries implements raft.Transport.
 func (t *Transport) AppendEntries(id raft.ServerID, a raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
-	if !isHeartbeat(q) {
-		t.awaitReturn(id, q.Term)
+	if isHeartbeat(q) {
+		if err := t.maySend(id, q); err != nil {
+			return err
+		}
+		return t.heartbeat(id, a, q, r)
 	}
+	t.awaitReturn(id, q.Term)
+	t.resize(id, q)
 	if err := t.maySend(id, q); err != nil {
 		return err
 	}
-	err := t.NetworkTransport.AppendEntries(id, t.target(id, a), q, r)
-	t.progress.Appended(id, q, err == nil && r.Success)
-	if err != nil {
+	if err := t.NetworkTransport.AppendEntries(id, t.target(id, a), q, r); err != nil {
+		t.progress.failed(id, err)
 		t.news.failed(id)
+		return err
 	}
-	if isHeartbeat(q) {
-		t.noteHeartbeat(id, q.Term, err == nil)
-	} else if err == nil {
-		paceRefusal(q, r)
-	}
-	return err
+	t.progress.Appended(id, q, r.Success)
+	paceRefusal(q, r)
+	return nil
 }
 
 // RequestVote implements raft.Transport.
 func (t *Transport) RequestVote(id raft.ServerID, a raft.ServerAddress, q *raft.RequestVoteRequest, r *raft.RequestVoteResponse) error {
-	return t.NetworkTransport.RequestVote(id, t.target(id, a), q, r)
+	return retryVote(func() error { return t.NetworkTransport.RequestVote(id, t.target(id, a), q, r) })
 }
 
 // standBack is how long a server lets others stand for election after its log has refused entries. A leader whose write
@@ -190,18 +216,31 @@ func (t *Transport) RequestPreVote(id raft.ServerID, a raft.ServerAddress, q *ra
 		r.Term, r.Granted = q.Term, false
 		return nil
 	}
-	return t.NetworkTransport.RequestPreVote(id, t.target(id, a), q, r)
+	return retryVote(func() error { return t.NetworkTransport.RequestPreVote(id, t.target(id, a), q, r) })
 }
 
 // InstallSnapshot implements raft.Transport.
 func (t *Transport) InstallSnapshot(id raft.ServerID, a raft.ServerAddress, q *raft.InstallSnapshotRequest, r *raft.InstallSnapshotResponse, data io.Reader) error {
+	if err := leadsIn(t.requests.owner.Load(), q.Term); err != nil {
+		return err
+	}
+	end := Mark{Term: q.Term, Index: q.LastLogIndex}
+	t.progress.beginSnapshot(id, end)
 	defer t.progress.Installing(id)()
 	err := t.NetworkTransport.InstallSnapshot(id, t.target(id, a), q, r, data)
-	t.progress.Ended(id, Mark{Term: q.Term, Index: q.LastLogIndex}, err == nil && r.Success)
-	return err
+	t.progress.endSnapshot(id, err == nil && r.Success)
+	if err != nil {
+		t.progress.failed(id, err)
+		return err
+	}
+	t.progress.Ended(id, end, r.Success)
+	return nil
 }
 
 // TimeoutNow implements raft.Transport.
 func (t *Transport) TimeoutNow(id raft.ServerID, a raft.ServerAddress, q *raft.TimeoutNowRequest, r *raft.TimeoutNowResponse) error {
+	if owner := t.requests.owner.Load(); owner != nil && owner.State() != raft.Leader {
+		return raft.ErrNotLeader
+	}
 	return t.NetworkTransport.TimeoutNow(id, t.target(id, a), q, r)
 }

@@ -46,7 +46,7 @@ func NewStalls(w *Watcher, term uint64) *Stalls {
 // look is called after each poll of the members.
 //
 // A member that takes no entries raises an alarm. If it refuses requests, the fault is with the member, whose log has
-// the reason. If no request goes out or comes back, the replication of this node is stuck: it is restarted, and if
+// the reason. If requests fail, it is with the network. If no request goes out or comes back, the replication of this node is stuck: it is restarted, and if
 // that does not help, another voter has to lead.
 func (s *Stalls) look(ctx context.Context, last uint64) {
 	now := time.Now()
@@ -67,15 +67,26 @@ func (s *Stalls) LookAt(ctx context.Context, now time.Time, server raft.Server, 
 	if p.Answered.After(seen.Moved) {
 		seen.Moved, seen.Restarts = p.Answered, 0
 	}
-	if match > seen.Match || match >= last || p.Sending > 0 || !w.Polls.Get(string(server.ID)).OK {
+	name, answers := core.NameOf(string(server.ID)), w.Polls.Get(string(server.ID)).OK
+	if match > seen.Match || match >= last || p.Sending > 0 || !answers {
 		*seen = Stall{Match: match, advanced: now, Moved: now}
+		if answers && match > 0 && match < last && p.Snapshots+p.Sending > 1 {
+			w.Alarms.Raise(alarm.Replication, string(server.ID), name+
+				" needs one snapshot after another, because the log is truncated before it catches up: "+
+				"raise --log-bytes, write less, or give it a faster link")
+			return
+		}
 		w.Alarms.Clear(alarm.Replication, string(server.ID))
 		return
 	}
 	if now.Sub(seen.advanced) < limit {
 		return
 	}
-	name := core.NameOf(string(server.ID))
+	if now.Sub(seen.Moved) < limit && p.Failure != "" {
+		w.Alarms.Raise(alarm.Replication, string(server.ID), fmt.Sprintf(
+			"log entries after %d do not reach %s (the log ends at %d): check the network to it: %s", match, name, last, p.Failure))
+		return
+	}
 	if now.Sub(seen.Moved) < limit {
 		w.Alarms.Raise(alarm.Replication, string(server.ID), fmt.Sprintf(
 			"%s refuses log entries after %d and falls behind (the log ends at %d): see its log", name, match, last))

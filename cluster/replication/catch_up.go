@@ -1,0 +1,65 @@
+package replication
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// catchUpSilence is how long the log is kept for a member that has its snapshot and takes no entries.
+// A higher value rides out longer outages of that member, and lets the log grow meanwhile.
+const catchUpSilence = 2 * time.Minute
+
+// catchUp is a member's way from the start of a snapshot to the end of the log.
+type catchUp struct {
+	term  uint64
+	from  uint64    // the first entry that the member needs; 0 if it is not catching up
+	moved time.Time // when a snapshot ended, or from grew
+}
+
+// beginSnapshot notes that a peer needs the log behind a snapshot.
+func (p *Progress) beginSnapshot(id raft.ServerID, m Mark) {
+	p.change(id, func(known *Peer) {
+		if known.catchUp.term != m.Term {
+			known.Snapshots = 0
+		}
+		known.catchUp = catchUp{term: m.Term, from: m.Index, moved: time.Now()}
+	})
+}
+
+// endSnapshot notes how a snapshot ended.
+func (p *Progress) endSnapshot(id raft.ServerID, installed bool) {
+	p.change(id, func(known *Peer) {
+		if !installed {
+			known.catchUp.from = 0
+			return
+		}
+		known.Snapshots++
+		known.catchUp.moved = time.Now()
+	})
+}
+
+// accepted notes a request that the peer has accepted. The caller holds the lock.
+func (known *Peer) accepted(q *raft.AppendEntriesRequest) {
+	switch last := lastIndex(q); {
+	case last >= q.LeaderCommitIndex:
+		known.catchUp.from, known.Snapshots = 0, 0
+	case known.catchUp.from > 0 && last > known.catchUp.from:
+		known.catchUp.from, known.catchUp.moved = last, time.Now()
+	}
+}
+
+// NeededFrom returns the first entry that a member needs to catch up from a snapshot of this term,
+// or 0 for none. If the log loses that entry, the member needs another snapshot.
+func (p *Progress) NeededFrom(term uint64) (index uint64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, known := range p.peers {
+		c := known.catchUp
+		active := c.from > 0 && c.term == term && (known.Sending > 0 || time.Since(c.moved) < catchUpSilence)
+		if active && (index == 0 || c.from < index) {
+			index = c.from
+		}
+	}
+	return index
+}

@@ -1,0 +1,85 @@
+package replication
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// Raft sends the next heartbeat only after the response to the last one, and its lease cannot change
+// while it runs. At 400 ms, a round trip and the pause after it are longer than the lease, and a new
+// connection takes four times as long. So for a distant peer, the transport reports success to Raft
+// while a heartbeat is in flight and not overdue. That extends the lease by some round trips.
+//
+// No guarantee depends on the lease: reads confirm the leadership with calls of their own.
+
+const (
+	// beatRoundTrips is how many round trips a heartbeat may take, with the handshakes of a new connection.
+	beatRoundTrips = 6
+	// nearRoundTrip is the distance up to which those round trips fit into the lease.
+	nearRoundTrip = 20 * time.Millisecond
+)
+
+// beat is a heartbeat in flight.
+type beat struct {
+	term     uint64
+	sent     time.Time
+	done     chan struct{} // closed when response and err are set
+	response raft.AppendEntriesResponse
+	err      error
+}
+
+// heartbeat is AppendEntries for a heartbeat. Raft makes one call per peer at a time.
+func (t *Transport) heartbeat(id raft.ServerID, a raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
+	roundTrip := t.roundTrip(id)
+	stored, _ := t.beats.Load(id)
+	if last, _ := stored.(*beat); last != nil && last.term == q.Term {
+		if last.isPending() && time.Since(last.sent) < beatRoundTrips*roundTrip {
+			*r = raft.AppendEntriesResponse{Term: q.Term, Success: true}
+			return nil
+		}
+		<-last.done
+		t.beats.CompareAndDelete(id, last)
+		if *r = last.response; last.err != nil || !r.Success {
+			return last.err
+		}
+	}
+	if term, _ := t.absent.Load(id); roundTrip <= nearRoundTrip || term == q.Term {
+		return t.sendHeartbeat(id, a, q, r)
+	}
+	next, own := &beat{term: q.Term, sent: time.Now(), done: make(chan struct{})}, *q
+	t.beats.Store(id, next)
+	go func() {
+		defer close(next.done)
+		next.err = t.sendHeartbeat(id, a, &own, &next.response)
+	}()
+	*r = raft.AppendEntriesResponse{Term: q.Term, Success: true}
+	return nil
+}
+
+func (b *beat) isPending() bool {
+	select {
+	case <-b.done:
+		return false
+	default:
+		return true
+	}
+}
+
+// sendHeartbeat sends a heartbeat and waits for the response.
+func (t *Transport) sendHeartbeat(id raft.ServerID, a raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
+	err := t.NetworkTransport.AppendEntries(id, t.target(id, a), q, r)
+	if err != nil || r.Term > q.Term { // Raft ignores the term here, but not in the response to the next append
+		t.news.failed(id)
+	}
+	t.noteHeartbeat(id, q.Term, err == nil)
+	return err
+}
+
+// roundTrip returns the measured round-trip time to a peer, or 0.
+func (t *Transport) roundTrip(id raft.ServerID) time.Duration {
+	if t.hooks.RoundTrip == nil {
+		return 0
+	}
+	return t.hooks.RoundTrip(string(id))
+}

@@ -1,0 +1,93 @@
+package replication
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// call hands Raft an append that this server has made up, and returns the response, or nil after close.
+func (q *requests) call(request *raft.AppendEntriesRequest) (response *raft.AppendEntriesResponse) {
+	responses := make(chan raft.RPCResponse, 1)
+	q.hand(raft.RPC{RespChan: responses, Command: request})
+	select {
+	case r := <-responses:
+		response, _ = r.Response.(*raft.AppendEntriesResponse)
+	case <-q.done:
+	}
+	return response
+}
+
+// standDown makes a candidate a follower without a leader, by an empty append that names none.
+func (q *requests) standDown(r *raft.Raft) {
+	q.call(&raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: r.CurrentTerm()})
+}
+
+// forgetLeader clears the leader of a candidate. After a leadership transfer, Raft v1.7.3 lets a
+// candidate record a leader and stay a candidate. Only followers ever forget a leader, so this
+// server would refuse all votes for good, even after that leader has died.
+func (q *requests) forgetLeader() {
+	r := q.owner.Load()
+	if r == nil {
+		return
+	}
+	if leader, _ := r.LeaderWithID(); leader != "" && r.State() == raft.Candidate {
+		q.standDown(r)
+	}
+}
+
+// busyVoting is how long Raft must have been busy for a pre-vote to count as overtaken.
+const busyVoting = 50 * time.Millisecond
+
+// overtaken refuses a pre-vote, and returns true, if this server was still storing its own vote in
+// that term when the request arrived. Raft would grant it, and the two candidates would split the
+// votes. On slow disks, that window is seconds long.
+func (q *requests) overtaken(rpc raft.RPC, asked *raft.RequestPreVoteRequest) bool {
+	r := q.owner.Load()
+	if r == nil || r.State() != raft.Candidate || r.CurrentTerm() == 0 {
+		return false
+	}
+	began := time.Now()
+	own := q.call(&raft.AppendEntriesRequest{RPCHeader: asked.RPCHeader}) // of term 0: Raft refuses it as soon as it is free
+	if own == nil || time.Since(began) < busyVoting || own.Term != asked.Term || r.State() != raft.Candidate {
+		return false
+	}
+	rpc.Respond(&raft.RequestPreVoteResponse{RPCHeader: own.RPCHeader, Term: own.Term}, nil)
+	return true
+}
+
+var errNoVote = errors.New("this server has no vote, so it cannot become the leader")
+
+// prepareTransfer reports whether Raft may get a leadership transfer, and otherwise refuses it.
+// Raft v1.7.3 would let a learner stand for election, and starts no election at a candidate.
+func (q *requests) prepareTransfer(rpc raft.RPC) bool {
+	r := q.owner.Load()
+	if r == nil {
+		return true
+	}
+	votes := func(s raft.Server) bool { return s.ID == q.id && s.Suffrage == raft.Voter }
+	if q.id != "" && !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, votes) {
+		rpc.Respond(&raft.TimeoutNowResponse{}, errNoVote)
+		return false
+	}
+	if r.State() == raft.Candidate {
+		q.standDown(r)
+	}
+	return true
+}
+
+// staleConnections is how many connections to a peer Raft's transport keeps at most.
+const staleConnections = 3
+
+// retryVote repeats a request for a vote that fails within a second. A pooled connection from before
+// the peer's restart fails at once, and would cost a whole round of the election.
+func retryVote(send func() error) error {
+	began := time.Now()
+	err := send()
+	for tries := 0; err != nil && tries < staleConnections && time.Since(began) < time.Second; tries++ {
+		err = send()
+	}
+	return err
+}

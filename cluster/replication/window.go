@@ -1,0 +1,162 @@
+package replication
+
+import (
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+const (
+	// requestBytes is the size after which a request takes no further entry. A higher value lets a
+	// distant member catch up faster, and makes progress on a slow link visible later.
+	requestBytes = 1 << 20
+	// entryOverhead is about what an entry takes beside its data.
+	entryOverhead = 128
+	// RaftEntries is the value for raft.Config.MaxAppendEntries. Raft holds that many entries of up to
+	// 2 MiB in memory in several places, so it stays low, and the transport sizes requests by bytes.
+	RaftEntries = 16
+
+	// windowBytes bounds the requests in flight to a peer.
+	windowBytes = 16 << 20
+	// MostInFlight is the value for raft.NetworkTransportConfig.MaxRPCsInFlight, and bounds their number.
+	MostInFlight = 64
+	// leastInFlight is the window on a LAN: the peer stores one request while the next one waits.
+	leastInFlight = 2
+	// leastService is the lowest time that a request is assumed to take at the peer. A lower value
+	// sends more and smaller requests to distant peers.
+	leastService = 4 * time.Millisecond
+)
+
+func sizeOf(entries ...*raft.Log) (bytes int) {
+	for _, e := range entries {
+		bytes += len(e.Data) + entryOverhead
+	}
+	return bytes
+}
+
+// resize cuts a request to requestBytes, or fills it up to that size from the log. Raft v1.7.3 reads
+// the request after it was sent, and continues behind its last entry. The caller must check
+// afterwards that this server still leads.
+func (t *Transport) resize(peer raft.ServerID, q *raft.AppendEntriesRequest) {
+	bytes := 0
+	for i, e := range q.Entries {
+		if bytes += sizeOf(e); bytes >= requestBytes {
+			q.Entries = q.Entries[:i+1]
+			return
+		}
+	}
+	r := t.requests.owner.Load()
+	// Until the peer has accepted a request, Raft searches backwards for where the logs match.
+	if len(q.Entries) < RaftEntries || r == nil || t.log == nil || t.progress.Get(peer).Match.Term != q.Term {
+		return
+	}
+	for last := r.LastIndex(); bytes < requestBytes && lastIndex(q) < last; {
+		e := &raft.Log{}
+		if t.log.GetLog(lastIndex(q)+1, e) != nil {
+			return // Raft meets the same error with its next request
+		}
+		q.Entries, bytes = append(q.Entries, e), bytes+sizeOf(e)
+	}
+}
+
+// window is a pipeline that keeps as many requests in flight as the peer can store during one round
+// trip. Fewer would leave the peer idle. More would queue in front of its disk, each with a sync of
+// its own, whereas entries that wait here go out together.
+type window struct {
+	raft.AppendPipeline
+	roundTrip func() time.Duration
+	answers   chan raft.AppendFuture
+	freed     chan struct{} // holds a token when a request has left the window
+	done      chan struct{}
+	once      sync.Once
+
+	mu       sync.Mutex
+	requests int
+	bytes    int
+	answered time.Time     // of the last response
+	service  time.Duration // what a request with entries takes beyond the round trip; 0 until one is answered
+}
+
+func newWindow(inner raft.AppendPipeline, roundTrip func() time.Duration) *window {
+	w := &window{
+		AppendPipeline: inner, roundTrip: roundTrip,
+		answers: make(chan raft.AppendFuture), freed: make(chan struct{}, 1), done: make(chan struct{}),
+	}
+	go w.pass()
+	return w
+}
+
+// AppendEntries implements raft.AppendPipeline. It returns when the window has space for another
+// request, so that Raft builds that one from all entries that have arrived by then.
+func (w *window) AppendEntries(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	w.mu.Lock()
+	w.requests, w.bytes = w.requests+1, w.bytes+sizeOf(q.Entries...)
+	w.mu.Unlock()
+	f, err := w.AppendPipeline.AppendEntries(q, r)
+	for err == nil && w.isFull() {
+		select {
+		case <-w.freed:
+		case <-w.done:
+			return nil, raft.ErrPipelineShutdown
+		}
+	}
+	return f, err
+}
+
+func (w *window) isFull() bool {
+	roundTrip := w.roundTrip()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	size := leastInFlight
+	if w.service > 0 {
+		size += int(roundTrip / w.service)
+	}
+	return w.requests >= min(size, MostInFlight) || w.bytes >= windowBytes
+}
+
+// pass hands on the responses until the pipeline is closed.
+func (w *window) pass() {
+	for {
+		select {
+		case f := <-w.AppendPipeline.Consumer():
+			w.leave(f)
+			select {
+			case w.answers <- f:
+			case <-w.done:
+				return
+			}
+		case <-w.done:
+			return
+		}
+	}
+}
+
+// leave takes an answered request out of the window, and measures it.
+func (w *window) leave(f raft.AppendFuture) {
+	now, roundTrip, entries := time.Now(), w.roundTrip(), f.Request().Entries
+	w.mu.Lock()
+	w.requests, w.bytes = w.requests-1, w.bytes-sizeOf(entries...)
+	if len(entries) > 0 {
+		took := max(min(now.Sub(f.Start())-roundTrip, now.Sub(w.answered)), leastService)
+		if w.service == 0 {
+			w.service = took
+		}
+		w.service += (took - w.service) / 4
+	}
+	w.answered = now
+	w.mu.Unlock()
+	select {
+	case w.freed <- struct{}{}:
+	default:
+	}
+}
+
+// Consumer implements raft.AppendPipeline.
+func (w *window) Consumer() <-chan raft.AppendFuture { return w.answers }
+
+// Close implements raft.AppendPipeline. It may be called several times.
+func (w *window) Close() error {
+	w.once.Do(func() { close(w.done) })
+	return w.AppendPipeline.Close()
+}

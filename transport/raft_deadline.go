@@ -1,0 +1,125 @@
+package transport
+
+import (
+	"errors"
+	"net"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// sendStall is how long a peer may take nothing of a large request or a snapshot.
+	sendStall = 30 * time.Second
+	// sendChunk is how much must be written to count as progress.
+	sendChunk = 32 << 10
+	// slowestLink is the bandwidth, in bytes per second, at which a request still arrives in time once
+	// it is written. Buffers on the way may hold all of it, and its progress there cannot be seen. A
+	// lower value notices later that a connection has stalled during a large request.
+	slowestLink = 32 << 10
+	// longestDrain bounds that time, because buffers hold no more than some megabytes.
+	longestDrain = 3 * time.Minute
+)
+
+// raftDialled is a connection of this node's Raft to a peer.
+//
+// Raft gives each request the same time, whatever its size. Here that time starts again with each
+// chunk that is written, and once more for the response, and it grows with the bytes in flight.
+//
+// Raft calls SetDeadline before a single request. In a pipeline, it calls SetWriteDeadline before
+// each request and SetReadDeadline before each response.
+type raftDialled struct {
+	net.Conn
+	closed atomic.Bool
+	lost   func()
+
+	mu       sync.Mutex
+	limit    time.Duration // the time that Raft gives a request
+	requests []int         // bytes of each unanswered request, oldest first
+	awaited  bool          // the oldest request's response has its deadline
+}
+
+func (c *raftDialled) SetDeadline(t time.Time) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.limit, c.requests, c.awaited = time.Until(t), append(c.requests[:0], 0), false
+	return nil
+}
+
+func (c *raftDialled) SetWriteDeadline(t time.Time) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.limit, c.requests = time.Until(t), append(c.requests, 0)
+	return nil
+}
+
+func (c *raftDialled) SetReadDeadline(time.Time) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.awaited && len(c.requests) > 0 {
+		c.requests = c.requests[1:]
+	}
+	return c.await()
+}
+
+// await sets the deadline for the response to the oldest request. The caller holds the lock.
+func (c *raftDialled) await() error {
+	if len(c.requests) == 0 {
+		return nil
+	}
+	c.awaited = true
+	return c.Conn.SetReadDeadline(time.Now().Add(c.limit + drainTime(c.requests[0])))
+}
+
+// drainTime returns how long bytes take on the slowest link, in whole seconds.
+func drainTime(bytes int) time.Duration {
+	return min(time.Duration(bytes/slowestLink)*time.Second, longestDrain)
+}
+
+func (c *raftDialled) Write(b []byte) (written int, err error) {
+	for err == nil && written < len(b) {
+		chunk := b[written:min(written+sendChunk, len(b))]
+		if err = c.send(len(chunk)); err == nil {
+			var n int
+			n, err = c.Conn.Write(chunk)
+			written += n
+		}
+	}
+	return written, err
+}
+
+// send counts the bytes that are about to be written, and sets their deadline.
+func (c *raftDialled) send(bytes int) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.requests) == 0 {
+		return nil
+	}
+	c.requests[len(c.requests)-1] += bytes
+	inFlight := 0
+	for _, size := range c.requests {
+		inFlight += size
+	}
+	return c.Conn.SetWriteDeadline(time.Now().Add(min(c.limit+drainTime(inFlight), sendStall)))
+}
+
+func (c *raftDialled) Read(b []byte) (n int, err error) {
+	c.mu.Lock()
+	if !c.awaited {
+		err = c.await()
+	}
+	c.mu.Unlock()
+	if err == nil {
+		n, err = c.Conn.Read(b)
+	}
+	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) && !c.closed.Swap(true) {
+		c.lost()
+	}
+	return n, err
+}
+
+func (c *raftDialled) Close() error {
+	c.closed.Store(true)
+	return c.Conn.Close()
+}

@@ -37,7 +37,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	n.Reader, n.Writer = read.New(c, n.watch), write.New(c, n.watch)
 	n.Members = members.New(c, n.join, n.watch, n.Reader, n.Writer)
 	n.join.TakeIn = n.TakeIn
-	if err := n.open(); err != nil {
+	if err := n.open(ctx); err != nil {
 		n.core.End()
 		return nil, fmt.Errorf("cluster: %w", errors.Join(err, n.core.CloseParts(false)))
 	}
@@ -54,8 +54,8 @@ func (n *Node) Failed() <-chan error { return n.core.Failed() }
 // IsLeader reports whether Raft says that this node leads. Another node may lead already.
 func (n *Node) IsLeader() bool { return n.core.IsLeader() }
 
-// open opens the port and reads the folder.
-func (n *Node) open() error {
+// open opens the port, reads the folder, and applies what the node knows to be committed.
+func (n *Node) open(ctx context.Context) error {
 	if err := n.core.Listen(n.methods(), n.join.IsMember); err != nil {
 		return err
 	}
@@ -63,7 +63,13 @@ func (n *Node) open() error {
 	if err := n.join.ReadAddresses(); err != nil {
 		return err
 	}
-	return n.core.OpenFolder()
+	if err := n.core.OpenFolder(); err != nil {
+		return err
+	}
+	if err := n.core.Replay(ctx); err != nil && ctx.Err() == nil {
+		n.core.Fail(err) // like every other fault of the log
+	}
+	return ctx.Err()
 }
 
 func (n *Node) methods() map[byte]transport.Method {

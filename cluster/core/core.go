@@ -37,6 +37,7 @@ type Core struct {
 
 	running  atomic.Pointer[Raft]
 	applying atomic.Int64 // when the state machine began with its batch, in nanoseconds; 0 between batches
+	replayed uint64       // the state's index when Raft started
 	appends  prometheus.Histogram
 	tuning   sync.Mutex // of the bounds of Raft's log
 

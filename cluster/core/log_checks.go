@@ -99,7 +99,14 @@ func (m installs) ApplyBatch(entries []*raft.Log) []any {
 	begun := time.Now()
 	m.core.applying.Store(begun.UnixNano())
 	defer m.core.applying.Store(0)
-	answers := m.StateMachine.ApplyBatch(entries)
+	known := 0 // Raft starts from the durable part of the state, and passes what Replay has applied again
+	for known < len(entries) && entries[known].Index <= m.core.replayed {
+		known++
+	}
+	answers := make([]any, known, len(entries))
+	if known < len(entries) {
+		answers = append(answers, m.StateMachine.ApplyBatch(entries[known:])...)
+	}
 	for i, answer := range answers {
 		answers[i] = timedAnswer{answer, begun}
 	}

@@ -67,15 +67,19 @@ func (c *Core) StartRaft(hooks Hooks) error {
 	}
 	c.Store.RefuseAppend, c.Store.BeforeSync, c.Store.MayTruncate = c.Config.RefuseAppend, c.Config.BeforeSync, c.guardLog
 	c.Store.Leads = func() bool { return c.Raft() != nil && c.Raft().State() == raft.Leader }
+	c.Store.Needed = c.neededByMembers
 	id := raft.ServerID(c.ServerID())
-	conf := c.Config.raftConfig(id, logging.NewRaftLogger(c.Log, hooks.Level))
+	conf := c.Config.raftConfig(id, logging.NewRaftLogger(c.Log, quietWhenDeposed(hooks.Level)))
 	layer := c.Transport.OpenRaft(string(id), c.Config.ClusterAdvertise, hooks.Lost)
 	trans := replication.NewTransport(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:  layer,
-		MaxPool: 3,
-		Timeout: c.Config.RPCTimeout,
-		Logger:  conf.Logger,
-	}), c.Progress, replication.Hooks{Stuck: c.IsStuck, Find: hooks.Find, Skip: c.skipHeld, Wrap: c.Config.WrapPipeline})
+		Stream:          layer,
+		MaxPool:         3,
+		MaxRPCsInFlight: replication.MostInFlight,
+		Timeout:         c.Config.RPCTimeout,
+		Logger:          conf.Logger,
+	}), c.Progress, replication.Hooks{
+		ID: id, RoundTrip: c.RoundTrip, Stuck: c.IsStuck, Find: hooks.Find, Skip: c.skipHeld, Wrap: c.Config.WrapPipeline,
+	})
 	if !c.Config.WriteLogFirst {
 		c.Store.Writing = trans.SendEarly()
 	}
@@ -85,6 +89,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 		_ = trans.Close()
 		return err
 	}
+	c.replayed = c.Config.Machine.AppliedIndex()
 	machine := installs{c.Config.Machine, c, cache, trans}
 	r, err := raft.NewRaft(conf, machine, trans.Notifying(cache, hooks.Appended), store, machine.Snapshots(), trans)
 	if err != nil {
@@ -97,7 +102,18 @@ func (c *Core) StartRaft(hooks Hooks) error {
 	c.running.Store(&Raft{
 		Raft: r, Layer: layer, ID: id, Settings: replication.NewSettings(r), trans: trans, progress: c.Progress, down: make(chan struct{}),
 	})
+	c.Tasks.Go(c.adaptTimeouts)
 	return nil
+}
+
+// quietWhenDeposed logs no errors for the requests that the transport holds back after a leadership has ended.
+func quietWhenDeposed(level func(slog.Level, string, []any) slog.Level) func(slog.Level, string, []any) slog.Level {
+	return func(own slog.Level, message string, args []any) slog.Level {
+		if err, _ := logging.Args(args).Get("error").(error); errors.Is(err, raft.ErrNotLeader) {
+			return slog.LevelDebug
+		}
+		return level(own, message, args)
+	}
 }
 
 // Raft returns the running Raft, nil until the node is a member.

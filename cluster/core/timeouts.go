@@ -1,0 +1,98 @@
+package core
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+const (
+	// A follower also waits for a heartbeat's round trip, and for one more if a packet is lost.
+	followerRoundTrips = 2
+	// An election also takes the round trips of a new connection and of a request, and these writes,
+	// one after the other: term and vote at the candidate, then at a voter.
+	electionRoundTrips, electionWrites = 5, 6
+	// longestBackoff bounds the election timeout that failed elections lead to.
+	longestBackoff = 8 * time.Second
+	// timeoutStep is the unit in which measurements extend a timeout, so that those of a LAN add nothing.
+	timeoutStep = 100 * time.Millisecond
+)
+
+// conditions are the measurements that Raft's timeouts follow.
+type conditions struct {
+	toLeader, toFarthest time.Duration // round trips; toFarthest is of the voters
+	write                time.Duration // one transaction of Raft's store
+	hasLeader            bool
+	leaderAge            time.Duration // since this node has known the leader
+	elections            int           // that this node has seen begin since it last knew a leader
+}
+
+// timeouts returns how long a follower waits for its leader, and a candidate for its votes.
+func (t *Timing) timeouts(c conditions) (follower, election time.Duration) {
+	election = t.Election + (electionRoundTrips*c.toFarthest + electionWrites*c.write).Truncate(timeoutStep)
+	// One split vote is common. More suggest delays that this node cannot measure, such as the disks of others.
+	if c.elections > 1 {
+		election = max(election, min(election<<min(c.elections-1, 8), longestBackoff))
+	}
+	roundTrips := followerRoundTrips * c.toLeader
+	switch {
+	case !c.hasLeader: // the candidate that got this node's vote needs time to get the others
+		return t.Heartbeat + election - t.Election, election
+	case c.leaderAge < election: // a new leader has yet to open its connections
+		roundTrips = electionRoundTrips * c.toLeader
+	}
+	return t.Heartbeat + roundTrips.Truncate(timeoutStep), election
+}
+
+// adaptTimeouts keeps Raft's timeouts in line with the measurements until the node ends.
+func (c *Core) adaptTimeouts() {
+	r := c.Raft()
+	follower, election := c.Config.Heartbeat, c.Config.Election
+	term, leader, since, elections := r.CurrentTerm(), "", time.Now(), 0
+	for {
+		v := c.Leadership.Get()
+		if current := r.CurrentTerm(); current != term { // a view does not change while a candidate stands again
+			term, since, elections = current, time.Now(), elections+1
+		}
+		if v.LeaderID != leader {
+			leader, since = v.LeaderID, time.Now()
+		}
+		if leader != "" {
+			elections = 0
+		}
+		now := c.measure(leader)
+		now.leaderAge, now.elections = time.Since(since), elections
+		nextFollower, nextElection := c.Config.timeouts(now)
+		if r.State() == raft.Candidate { // a shorter timeout would restart the candidate's timer
+			nextFollower, nextElection = max(nextFollower, follower), max(nextElection, election)
+		}
+		if nextFollower != follower || nextElection != election {
+			follower, election = nextFollower, nextElection
+			if err := r.Settings.SetTimeouts(follower, election); err != nil {
+				c.Log.Error("the timeouts were not changed", "error", err)
+			}
+		}
+		pause := time.Second
+		if leader == "" {
+			pause = timeoutStep
+		}
+		if !c.Sleep(pause, v.Changed) {
+			return
+		}
+	}
+}
+
+// measure returns the round trips and the disk's speed.
+func (c *Core) measure(leader string) conditions {
+	now := conditions{write: c.Store.WriteTime(), hasLeader: leader != ""}
+	for _, s := range c.Others() {
+		roundTrip := c.RoundTrip(string(s.ID))
+		if s.Suffrage == raft.Voter {
+			now.toFarthest = max(now.toFarthest, roundTrip)
+		}
+		if string(s.ID) == leader {
+			now.toLeader = roundTrip
+		}
+	}
+	return now
+}

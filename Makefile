@@ -1,5 +1,5 @@
 # Shortcuts; .ci/run is what decides.
-.PHONY: help build test race lint prose fuzz generate bench compare conformance rucio compose compose-up compose-down docs release ci
+.PHONY: help build demo test race lint prose fuzz generate bench compare conformance rucio compose compose-up compose-down docs release ci
 
 .DEFAULT_GOAL := build
 
@@ -10,11 +10,14 @@ help: ## list the targets
 build: ## build the static binary bin/dapple
 	scripts/build bin/dapple
 
-test: ## run all tests, those of real processes too (minutes)
-	go test ./...
+demo: build ## build, and run a cluster of three nodes with example data (DEMO has more flags)
+	bin/dapple dev --demo $(DEMO)
+
+test: ## run all tests, those of real processes too (TEST has more flags)
+	. scripts/go-env && go test -timeout 30m $(TEST) ./...
 
 race: ## run all tests with the race detector (needs a C compiler)
-	go test -race ./...
+	. scripts/go-env && go test -race -timeout 60m ./...
 
 lint: ## check formatting, vet and the pinned linter
 	scripts/lint

@@ -29,11 +29,19 @@ var lans atomic.Int32
 // newLAN starts n nodes on hosts of their own. It needs root, iproute2 and nftables.
 func newLAN(t *testing.T, n int, extra ...string) *lan {
 	t.Helper()
+	l := newHosts(t, n, append([]string{"--cluster-insecure"}, extra...)...)
+	l.begin()
+	return l
+}
+
+// newHosts is newLAN, but starts no node.
+func newHosts(t *testing.T, n int, extra ...string) *lan {
+	t.Helper()
 	onlyLong(t)
 	number := int(lans.Add(1))
 	id := fmt.Sprintf("dapple-%d-%d", os.Getpid(), number)
 	prefix := fmt.Sprintf("10.%d.%d.", 200+number%50, os.Getpid()%250)
-	c := newCluster(t, n, append([]string{"--cluster-insecure"}, extra...)...)
+	c := newCluster(t, n, extra...)
 	hub := id + "-hub"
 	addHost(t, hub)
 	command(t, "ip", "-n", hub, "link", "add", "lan", "type", "bridge")
@@ -62,10 +70,15 @@ func newLAN(t *testing.T, n int, extra ...string) *lan {
 	for _, p := range c.nodes {
 		p.join = join
 	}
-	c.start()
-	l := &lan{cluster: c, root: login(t, c.nodes[0])}
-	c.waitVoters(l.root, n)
-	return l
+	return &lan{cluster: c}
+}
+
+// begin starts the nodes, and waits until all of them vote.
+func (l *lan) begin() {
+	l.t.Helper()
+	l.start()
+	l.root = login(l.t, l.nodes[0])
+	l.waitVoters(l.root, len(l.nodes))
 }
 
 // addHost makes a network namespace until the test ends.

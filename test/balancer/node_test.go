@@ -1,12 +1,12 @@
 package balancer
 
 import (
-	"net/http"
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
@@ -27,17 +28,16 @@ type program struct {
 	args []string
 	env  []string
 	log  string
-	cmd  *exec.Cmd
+	cmd  *testnode.Process
 }
 
 func (p *program) start() {
 	p.t.Helper()
-	log, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	cmd := exec.Command(p.args[0], p.args[1:]...)
+	cmd.Env = p.env
+	var err error
+	p.cmd, err = testnode.Start(cmd, p.log)
 	require.NoError(p.t, err)
-	defer log.Close() // the process has it
-	p.cmd = exec.Command(p.args[0], p.args[1:]...)
-	p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = p.env, log, log
-	require.NoError(p.t, p.cmd.Start())
 }
 
 // end sends a signal and waits until the process is gone.
@@ -45,8 +45,7 @@ func (p *program) end(signal os.Signal) {
 	if p.cmd == nil {
 		return
 	}
-	_ = p.cmd.Process.Signal(signal)
-	_ = p.cmd.Wait() // how it ends is not the question
+	_ = p.cmd.Stop(signal) // how it ends is not the question
 	p.cmd = nil
 }
 
@@ -79,13 +78,10 @@ func launchNodes(t *testing.T, binary string, n int, flags ...string) []*node {
 	}
 	for i, address := range join {
 		name := "n" + strconv.Itoa(i+1)
-		clients := testcluster.FreeAddress(t)
-		nodes = append(nodes, &node{address: clients, program: program{
-			t: t, log: filepath.Join(dir, name+".log"), env: environ.Dapple("DAPPLE_ROOT_PASSWORD=secret"),
-			args: append([]string{
-				binary, "serve", "--node-id", name, "--data-dir", filepath.Join(dir, name), "--http-addr", clients, "--cluster-addr", address,
-				"--bootstrap-expect", strconv.Itoa(n), "--join", strings.Join(join, ","), "--root-user", "ddmlab", "--trusted-proxy", "127.0.0.1",
-			}, flags...),
+		one := testnode.Node{Name: name, Dir: filepath.Join(dir, name), HTTP: testcluster.FreeAddress(t), Cluster: address, Join: join}
+		args := one.Args("--bootstrap-expect", strconv.Itoa(len(join)), "--root-user", "ddmlab", "--trusted-proxy", "127.0.0.1")
+		nodes = append(nodes, &node{address: one.HTTP, program: program{
+			t: t, log: one.Dir + ".log", env: environ.Dapple("DAPPLE_ROOT_PASSWORD=secret"), args: slices.Concat([]string{binary}, args, flags),
 		}})
 	}
 	for _, n := range nodes {
@@ -97,11 +93,7 @@ func launchNodes(t *testing.T, binary string, n int, flags ...string) []*node {
 
 func (n *node) waitReady() {
 	n.t.Helper()
-	require.Eventually(n.t, func() bool {
-		answer, err := http.Get("http://" + n.address + "/readyz")
-		if err != nil {
-			return false
-		}
-		return answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
-	}, patience, 50*time.Millisecond, "the node does not get ready")
+	ctx, cancel := context.WithTimeout(n.t.Context(), patience)
+	defer cancel()
+	require.NoError(n.t, n.cmd.AwaitReady(ctx, "http://"+n.address))
 }

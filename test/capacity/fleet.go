@@ -9,13 +9,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 )
 
 const (
@@ -34,8 +34,9 @@ type process struct {
 	join                     []string
 	release                  string // the program of an earlier release that it runs, if any
 	fleet                    *fleet
-	cmd                      *exec.Cmd
-	exited                   chan error
+	cmd                      *testnode.Process
+	running                  bool         // it has been started, and end has not been called since
+	releaseMemory            func() error // lifts its memory limit
 }
 
 // fleet are the nodes of a cluster.
@@ -114,7 +115,7 @@ func (f *fleet) stop() error {
 	errs := make([]error, len(f.nodes))
 	var ending sync.WaitGroup
 	for i, p := range f.nodes {
-		if p.exited != nil {
+		if p.running {
 			ending.Go(func() { errs[i] = p.end(syscall.SIGTERM) })
 		}
 	}
@@ -131,44 +132,29 @@ func (p *process) url() string { return "http://" + p.http }
 func (p *process) logFile() string { return p.dir + ".log" }
 
 func (p *process) start() error {
-	args := []string{
-		"serve", "--node-id", p.name, "--data-dir", p.dir, "--http-addr", p.http, "--http-advertise", p.url(),
-		"--cluster-addr", p.cluster, "--cluster-advertise", p.cluster, "--join", strings.Join(p.join, ","), "--log-format", "json",
-	}
+	args := testnode.Node{Name: p.name, Dir: p.dir, HTTP: p.http, Cluster: p.cluster, Join: p.join}.Args("--log-format", "json")
 	program := p.release // it may not know the further arguments
 	if program == "" {
 		program, args = p.fleet.Binary, append(args, p.fleet.Serve...)
 	}
-	log, err := os.OpenFile(p.logFile(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
-	if err != nil {
+	cmd := exec.Command(program, args...)
+	cmd.Env = environ.Dapple("DAPPLE_ROOT_USER="+user, "DAPPLE_ROOT_PASSWORD="+password)
+	var err error
+	if p.cmd, err = testnode.Start(cmd, p.logFile()); err != nil {
 		return err
 	}
-	p.cmd = exec.Command(program, args...)
-	p.cmd.Env = environ.Dapple("DAPPLE_ROOT_USER="+user, "DAPPLE_ROOT_PASSWORD="+password)
-	p.cmd.Stdout, p.cmd.Stderr = log, log
-	if err := p.cmd.Start(); err != nil {
-		return errors.Join(err, log.Close())
-	}
-	cmd, exited := p.cmd, make(chan error, 1)
-	p.exited = exited
-	release, err := limitMemory(cmd.Process.Pid, p.fleet.Memory)
-	go func() {
-		defer log.Close()
-		exited <- errors.Join(cmd.Wait(), release())
-	}()
+	p.running = true
+	p.releaseMemory, err = limitMemory(cmd.Process.Pid, p.fleet.Memory)
 	return err
 }
 
 // end sends a signal and waits for the end of the process. It is an error if that has ended by itself.
 func (p *process) end(signal os.Signal) error {
-	ended := len(p.exited) > 0
-	_ = p.cmd.Process.Signal(signal)                                                       // it may be gone
-	late := time.AfterFunc(patience, func() { _ = p.cmd.Process.Signal(syscall.SIGQUIT) }) // its log then shows where it hangs
-	defer late.Stop()
-	err := <-p.exited
-	p.exited = nil
-	if ended {
-		return errors.Join(fmt.Errorf("%s has ended by itself; its log is %s", p.name, p.logFile()), err)
+	gone := p.cmd.Gone()
+	err := errors.Join(p.cmd.Stop(signal), p.releaseMemory())
+	p.running = false
+	if gone != nil {
+		return fmt.Errorf("%s has ended by itself: %w", p.name, gone)
 	}
 	// The release 2344e2c may fail to stop in order.
 	if err != nil && signal != syscall.SIGKILL && p.cmd.Args[0] == p.fleet.Binary {
@@ -182,29 +168,8 @@ func (p *process) awaitReady(ctx context.Context) (time.Duration, error) {
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, readyTime)
 	defer cancel()
-	ticker := time.NewTicker(readyPoll)
-	defer ticker.Stop()
-	for {
-		if p.ready(ctx) {
-			return time.Since(start), nil
-		}
-		select {
-		case <-ticker.C:
-		case err := <-p.exited:
-			p.exited <- err
-			return 0, fmt.Errorf("%s has ended: %w; its log is %s", p.name, err, p.logFile())
-		case <-ctx.Done():
-			return 0, fmt.Errorf("%s is not ready: %w; its log is %s", p.name, ctx.Err(), p.logFile())
-		}
-	}
-}
-
-func (p *process) ready(ctx context.Context) bool {
-	body, err := p.get(ctx, "/readyz")
-	if err == nil {
-		_ = body.Close()
-	}
-	return err == nil
+	err := p.cmd.AwaitReady(ctx, p.url())
+	return time.Since(start), err
 }
 
 // get asks without a token. The caller closes the answer; anything but 200 is an error.

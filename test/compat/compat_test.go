@@ -55,6 +55,7 @@ var wanted = []*difference{
 	{release: "2344e2c", request: "GET /(dids|replicas)/data/past.*", place: "status: 200 became 404", why: "its lifetime has passed, which this release only stored"},
 	{release: "2344e2c", request: "GET /dids/data/.*", place: `.* gone: .*"past".*`, why: "the same, in lists"},
 	{release: "2344e2c", request: "GET /changes.*", place: `.* new: .*"name":"past".*`, why: "the same, as an event"},
+	{release: "cda8fd51", request: "GET /rses(/DISK)?", place: `.*\.missing_space: 1000 became -1`, why: "the recorded report of free space has expired"},
 	{request: "GET /rses/.*/usage/history", place: `.* new: .*"source":"rucio".*`, why: "what the catalogue counts has a history, as in Rucio"},
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/bench"
 	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 )
 
 const (
@@ -22,10 +23,8 @@ func dapple(binary string) system {
 		runs: []string{"register", "register-bulk", "rules", "lookup", "list", "state", "delete", "exists", "mixed", "register-half"},
 		start: func(ctx context.Context, folder string) (*nodes, error) {
 			return startCluster(ctx, folder, "/readyz", func(m member) (env, command []string) {
-				return []string{"DAPPLE_ROOT_USER=bench", "DAPPLE_ROOT_PASSWORD=bench"}, []string{
-					binary, "serve", "--node-id", m.name, "--data-dir", m.folder, "--http-addr", m.client, "--http-advertise", "http://" + m.client,
-					"--cluster-addr", m.peer, "--cluster-advertise", m.peer, "--join", strings.Join(m.peers, ","), "--log-level", "warn",
-				}
+				node := testnode.Node{Name: m.name, Dir: m.folder, HTTP: m.client, Cluster: m.peer, Join: m.peers}
+				return []string{"DAPPLE_ROOT_USER=bench", "DAPPLE_ROOT_PASSWORD=bench"}, append([]string{binary}, node.Args("--log-level", "warn")...)
 			})
 		},
 		measure: func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {

@@ -8,14 +8,15 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"syscall"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 )
 
 const (
@@ -28,56 +29,33 @@ const (
 type nodes struct {
 	folder    string
 	urls      []string // base URLs for clients
-	processes []*process
+	processes []*testnode.Process
 	reserved  []*ports.Reservation // of the processes, until they have ended
 	account   *syscall.Credential  // that the processes run as, nil for our own
 	endSignal syscall.Signal       // that ends a process, 0 for SIGTERM
 }
 
-// process is one that runs, or has ended when done is closed.
-type process struct {
-	pid  int
-	end  context.CancelFunc
-	done chan struct{}
-	err  error
-	log  string
-}
-
 // launch starts a process; what it prints goes to name.log in the folder. Environment variables are added to our own.
 func (n *nodes) launch(name string, env []string, command string, args ...string) error {
-	logged, err := os.Create(filepath.Join(n.folder, name+".log"))
-	if err != nil {
-		return err
-	}
-	defer logged.Close()
-	ctx, end := context.WithCancel(context.Background())
-	cmd := exec.CommandContext(ctx, command, args...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(cmp.Or(n.endSignal, syscall.SIGTERM)) }
+	cmd := exec.Command(command, args...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: n.account}
-	cmd.WaitDelay = endTime
 	cmd.Env = environ.Dapple(env...)
-	cmd.Stdout, cmd.Stderr = logged, logged
-	if err := cmd.Start(); err != nil {
-		end()
-		return err
+	p, err := testnode.Start(cmd, filepath.Join(n.folder, name+".log"))
+	if err == nil {
+		n.processes = append(n.processes, p)
 	}
-	p := &process{pid: cmd.Process.Pid, end: end, done: make(chan struct{}), log: logged.Name()}
-	go func() {
-		p.err = cmd.Wait()
-		close(p.done)
-	}()
-	n.processes = append(n.processes, p)
-	return nil
+	return err
 }
 
 // stop ends all processes, waits for them and gives their ports back.
 func (n *nodes) stop() {
+	var ending sync.WaitGroup
 	for _, p := range n.processes {
-		p.end()
+		late := time.AfterFunc(endTime, func() { _ = p.Process.Kill() })
+		defer late.Stop()
+		ending.Go(func() { _ = p.Stop(cmp.Or(n.endSignal, syscall.SIGTERM)) })
 	}
-	for _, p := range n.processes {
-		<-p.done
-	}
+	ending.Wait()
 	for _, r := range n.reserved {
 		_ = r.Release()
 	}
@@ -107,7 +85,7 @@ func (n *nodes) await(ctx context.Context, try func() error) error {
 			return nil
 		}
 		for _, p := range n.processes {
-			if failed := p.failed(); failed != nil {
+			if failed := p.Gone(); failed != nil {
 				return failed
 			}
 		}
@@ -116,17 +94,6 @@ func (n *nodes) await(ctx context.Context, try func() error) error {
 			return errors.Join(err, ctx.Err())
 		case <-time.After(pollPause):
 		}
-	}
-}
-
-// failed says that a process ended, and what it wrote last.
-func (p *process) failed() error {
-	select {
-	case <-p.done:
-		text, err := os.ReadFile(p.log)
-		return errors.Join(fmt.Errorf("it ended: %w: %s", p.err, text[max(0, len(text)-2000):]), err)
-	default:
-		return nil
 	}
 }
 

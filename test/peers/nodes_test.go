@@ -24,7 +24,7 @@ func TestProcessesAreEnded(t *testing.T) {
 	n := &nodes{folder: t.TempDir()}
 	require.NoError(t, n.launch("long", nil, "sleep", "3600"))
 	n.stop()
-	require.Error(t, n.processes[0].failed())
+	require.Error(t, n.processes[0].Gone())
 }
 
 func TestReady(t *testing.T) {

@@ -81,7 +81,7 @@ func (n *nodes) processorTime() (time.Duration, error) {
 	}
 	var pending []int
 	for _, p := range n.processes {
-		pending = append(pending, p.pid)
+		pending = append(pending, p.Process.Pid)
 	}
 	total := 0
 	for len(pending) > 0 {

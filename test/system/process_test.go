@@ -2,7 +2,6 @@ package system
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"net/http"
 	"os"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
@@ -73,7 +73,7 @@ type process struct {
 	host    string // network namespace that it runs in; "" is the test's own
 	umask   string // of the process; "" is the test's own
 	hosts   string // file that the process sees as /etc/hosts; "" is the real one
-	cmd     *exec.Cmd
+	cmd     *testnode.Process
 	exited  chan struct{}
 }
 
@@ -116,39 +116,28 @@ func (p *process) start() {
 		binary, err = buildBinary()
 	}
 	require.NoError(p.t, err)
-	args := append([]string{
-		"serve", "--node-id", p.name, "--data-dir", p.dir, "--http-addr", p.http, "--http-advertise", p.url(),
-		"--cluster-addr", cmp.Or(p.listen, p.cluster), "--cluster-advertise", p.cluster, "--bootstrap-expect", strconv.Itoa(len(p.join)),
-		"--join", strings.Join(p.join, ","), "--root-user", rootUser,
-	}, p.extra...)
+	node := testnode.Node{Name: p.name, Dir: p.dir, HTTP: p.http, Cluster: p.cluster, Listen: p.listen, Join: p.join}
+	args := append(node.Args("--bootstrap-expect", strconv.Itoa(len(p.join)), "--root-user", rootUser), p.extra...)
 	if p.program == "" && !slices.Contains(args, "--stop-delay") { // earlier programs do not know it
 		args = append(args, "--stop-delay", "0")
 	}
 	if p.program == "" && !slices.Contains(args, "--min-free-disk") { // the nodes hold no space on the machine's disk
 		args = append(args, "--min-free-disk", "0")
 	}
-	p.cmd = exec.Command(binary, args...)
+	cmd := exec.Command(binary, args...)
 	if p.umask != "" {
-		p.cmd = exec.Command("sh", append([]string{"-c", `umask "$0"; exec "$@"`, p.umask, binary}, args...)...)
+		cmd = exec.Command("sh", append([]string{"-c", `umask "$0"; exec "$@"`, p.umask, binary}, args...)...)
 	}
 	if p.hosts != "" {
-		p.cmd = exec.Command("unshare", append([]string{"-m", "sh", "-c", `mount --bind "$0" /etc/hosts && exec "$@"`, p.hosts, binary}, args...)...)
+		cmd = exec.Command("unshare", append([]string{"-m", "sh", "-c", `mount --bind "$0" /etc/hosts && exec "$@"`, p.hosts, binary}, args...)...)
 	}
 	if p.host != "" {
-		p.cmd = exec.Command("ip", append([]string{"netns", "exec", p.host, binary}, args...)...)
+		cmd = exec.Command("ip", append([]string{"netns", "exec", p.host, binary}, args...)...)
 	}
-	p.cmd.Env = environ.Dapple("DAPPLE_ROOT_PASSWORD=" + rootPassword)
-	log, err := os.OpenFile(p.dir+".log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	cmd.Env = environ.Dapple("DAPPLE_ROOT_PASSWORD=" + rootPassword)
+	p.cmd, err = testnode.Start(cmd, p.dir+".log")
 	require.NoError(p.t, err)
-	p.cmd.Stdout, p.cmd.Stderr = log, log
-	require.NoError(p.t, p.cmd.Start())
-	cmd, exited := p.cmd, make(chan struct{})
-	p.exited = exited
-	go func() {
-		defer close(exited)
-		defer log.Close()
-		_ = cmd.Wait()
-	}()
+	p.exited = p.cmd.Exited
 }
 
 // kill ends the process as kill -9 does and waits until it is gone.
@@ -163,8 +152,7 @@ func (p *process) signal(s syscall.Signal) {
 	if p.exited == nil {
 		return
 	}
-	_ = p.cmd.Process.Signal(s)
-	<-p.exited
+	_ = p.cmd.Stop(s) // tests that care look at its exit code
 	p.exited = nil
 	if p.t.Failed() {
 		p.tail()
@@ -172,13 +160,7 @@ func (p *process) signal(s syscall.Signal) {
 }
 
 // tail shows the end of the log of a failed test.
-func (p *process) tail() {
-	b, _ := os.ReadFile(p.dir + ".log")
-	if len(b) > 4000 {
-		b = b[len(b)-4000:]
-	}
-	p.t.Logf("%s:\n%s", p.name, b)
-}
+func (p *process) tail() { p.t.Logf("%s:\n%s", p.name, testnode.Tail(p.dir+".log")) }
 
 func (p *process) wipe() {
 	p.t.Helper()
@@ -219,17 +201,4 @@ func (p *process) metric(name string) float64 {
 	return 0
 }
 
-func (p *process) ready() bool {
-	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
-	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, p.url()+"/readyz", nil)
-	if err != nil {
-		return false
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return false
-	}
-	defer response.Body.Close()
-	return response.StatusCode == http.StatusOK
-}
+func (p *process) ready() bool { return testnode.Ready(context.Background(), p.url()) }

@@ -1,0 +1,125 @@
+// Package testnode starts, awaits and stops real processes of dapple serve, and the programs that
+// tests and measurements run beside them.
+package testnode
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// Node is the identity of one dapple serve. Addresses are host:port.
+type Node struct {
+	Name, Dir     string
+	HTTP, Cluster string
+	// Listen is the address on which the node accepts other nodes, if that differs from Cluster.
+	Listen string
+	Join   []string
+}
+
+// Args returns the arguments that start the node, followed by flags. Every release understands them.
+func (n Node) Args(flags ...string) []string {
+	listen := n.Listen
+	if listen == "" {
+		listen = n.Cluster
+	}
+	return append([]string{
+		"serve", "--node-id", n.Name, "--data-dir", n.Dir, "--http-addr", n.HTTP, "--http-advertise", "http://" + n.HTTP,
+		"--cluster-addr", listen, "--cluster-advertise", n.Cluster, "--join", strings.Join(n.Join, ","),
+	}, flags...)
+}
+
+// Process is a program that has been started.
+type Process struct {
+	*exec.Cmd
+	// Exited is closed when the process has exited. Err is then the result of waiting for it.
+	Exited chan struct{}
+	Err    error
+	log    string
+}
+
+// Start starts a command, and appends its output to a log file.
+func Start(cmd *exec.Cmd, log string) (*Process, error) {
+	file, err := os.OpenFile(log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	cmd.Stdout, cmd.Stderr = file, file
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	p := &Process{Cmd: cmd, Exited: make(chan struct{}), log: log}
+	go func() {
+		defer close(p.Exited)
+		p.Err = cmd.Wait()
+	}()
+	return p, nil
+}
+
+// stopTime is how long a process may take to stop. It is much longer than a stop takes, also on a busy machine.
+const stopTime = 3 * time.Minute
+
+// Stop sends a signal, waits for the exit and returns Err. A process that hangs gets SIGQUIT, so
+// that its log shows where.
+func (p *Process) Stop(signal os.Signal) error {
+	_ = p.Process.Signal(signal) // it may have exited
+	late := time.AfterFunc(stopTime, func() { _ = p.Process.Signal(syscall.SIGQUIT) })
+	defer late.Stop()
+	<-p.Exited
+	return p.Err
+}
+
+// Gone returns an error with the end of the log if the process has exited, and nil while it runs.
+func (p *Process) Gone() error {
+	select {
+	case <-p.Exited:
+		return fmt.Errorf("the process of %s has exited: %s: %s", p.log, p.ProcessState, Tail(p.log))
+	default:
+		return nil
+	}
+}
+
+// AwaitReady waits until the node at a URL is ready. It fails if the process exits or ctx ends first.
+func (p *Process) AwaitReady(ctx context.Context, url string) error {
+	for !Ready(ctx, url) {
+		select {
+		case <-time.After(20 * time.Millisecond):
+		case <-p.Exited:
+			return p.Gone()
+		case <-ctx.Done():
+			return fmt.Errorf("%s is not ready: %w; %s ends with:\n%s", url, ctx.Err(), p.log, Tail(p.log))
+		}
+	}
+	return nil
+}
+
+// Ready reports whether the node at a URL says within three seconds that it is ready.
+func Ready(ctx context.Context, url string) bool {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/readyz", nil)
+	if err != nil {
+		return false
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return false
+	}
+	defer response.Body.Close()
+	return response.StatusCode == http.StatusOK
+}
+
+// Tail returns the end of a log file.
+func Tail(log string) string {
+	text, err := os.ReadFile(log)
+	if err != nil {
+		return err.Error()
+	}
+	return string(text[max(0, len(text)-4000):])
+}

@@ -58,7 +58,7 @@ func TestTokenRenewal(t *testing.T) {
 	require.Equal(t, now.Add(10*time.Minute), renewal(now, "never"))
 
 	server := newFakeServer(t, http.NotFound)
-	p := &passes{user: "u", password: "p"}
+	p := &credentials{user: "u", password: "p"}
 	prepare := p.preparing(server.URL)
 	var header fasthttp.RequestHeader
 	authorize := func() {

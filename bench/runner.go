@@ -26,9 +26,9 @@ func Run(ctx context.Context, cfg Config) (Report, error) {
 	if err := p.setUp(ctx, func(part float64) { cfg.Progress("setup", part) }); err != nil {
 		return Report{}, err
 	}
-	shared := &passes{user: p.User, password: p.Password, account: p.Account, tls: p.TLS}
+	shared := &credentials{user: p.User, password: p.Password, account: p.Account, tls: p.TLS}
 	if p.Token != "" {
-		shared.current.Store(&pass{token: p.Token, renew: time.Now().Add(2 * maxDuration)})
+		shared.current.Store(&credential{token: p.Token, renew: time.Now().Add(2 * maxDuration)})
 	}
 	if _, err := shared.get(ctx, p.Targets[0]); err != nil {
 		return Report{}, err
@@ -50,7 +50,7 @@ func Run(ctx context.Context, cfg Config) (Report, error) {
 }
 
 // clients makes all clients, each on the next target.
-func (p *plan) clients(shared *passes) (clients []httpload.Client) {
+func (p *plan) clients(shared *credentials) (clients []httpload.Client) {
 	for i := range p.Clients {
 		target := p.Targets[i%len(p.Targets)]
 		clients = append(clients, httpload.Client{Target: target, TLS: p.TLS, Generate: p.untilOver(p.workload.generate(p, i)), Prepare: shared.preparing(target)})

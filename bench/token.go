@@ -18,14 +18,14 @@ const (
 	logInTimeout = 60 * time.Second
 )
 
-// pass is a token, and when it is to be replaced.
-type pass struct {
+// credential is a token with the time of its renewal.
+type credential struct {
 	token string
 	renew time.Time
 }
 
-// passes keeps the pass of all clients. While one renews it, the others use the old one.
-type passes struct {
+// credentials keeps the credential of all clients. While one renews it, the others use the old one.
+type credentials struct {
 	user, password, account string
 	tls                     *tls.Config
 	mu                      sync.Mutex
@@ -33,8 +33,8 @@ type passes struct {
 }
 
 // preparing returns what gives the requests of one client a token which is good.
-func (p *passes) preparing(target string) func(context.Context, *fasthttp.RequestHeader) error {
-	var last *pass
+func (p *credentials) preparing(target string) func(context.Context, *fasthttp.RequestHeader) error {
+	var last *credential
 	return func(ctx context.Context, header *fasthttp.RequestHeader) error {
 		current, err := p.get(ctx, target)
 		if err == nil && current != last {
@@ -47,7 +47,7 @@ func (p *passes) preparing(target string) func(context.Context, *fasthttp.Reques
 
 // get returns the pass of the next request, after logging in at the target where it is to be
 // replaced.
-func (p *passes) get(ctx context.Context, target string) (*pass, error) {
+func (p *credentials) get(ctx context.Context, target string) (*credential, error) {
 	now := p.current.Load()
 	if now != nil && time.Now().Before(now.renew) {
 		return now, nil
@@ -73,7 +73,7 @@ func (p *passes) get(ctx context.Context, target string) (*pass, error) {
 	return fresh, nil
 }
 
-func (p *passes) logIn(ctx context.Context, target string) (*pass, error) {
+func (p *credentials) logIn(ctx context.Context, target string) (*credential, error) {
 	ctx, cancel := context.WithTimeout(ctx, logInTimeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, target+"/auth/userpass", nil)
@@ -91,7 +91,7 @@ func (p *passes) logIn(ctx context.Context, target string) (*pass, error) {
 	if answer.StatusCode != http.StatusOK || token == "" {
 		return nil, fmt.Errorf("log in at %s: %s: %w", target, answer.Status, errNoToken)
 	}
-	return &pass{token: token, renew: renewal(time.Now(), answer.Header.Get("X-Rucio-Auth-Token-Expires"))}, nil
+	return &credential{token: token, renew: renewal(time.Now(), answer.Header.Get("X-Rucio-Auth-Token-Expires"))}, nil
 }
 
 var errNoToken = errors.New("no token")

@@ -56,8 +56,8 @@ type drain struct {
 	stays map[string]*drainedRule
 	// before has where rules were before this run moved them, by successor. own is where the rule is that was looked
 	// at last.
-	before map[string]places
-	own    places
+	before map[string]rseSet
+	own    rseSet
 	began  time.Time
 	files  int64 // of the rules that this run has moved
 }
@@ -77,7 +77,7 @@ func (c *rseDrainCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	d := &drain{rseDrainCmd: c, progress: s.Err, report: line, before: map[string]places{}, began: time.Now()}
+	d := &drain{rseDrainCmd: c, progress: s.Err, report: line, before: map[string]rseSet{}, began: time.Now()}
 	atEnd := !c.ForPrograms() && !c.DryRun // people only want to know which rules have stayed
 	if atEnd {
 		d.report = func(*drainedRule) error { return nil }
@@ -298,8 +298,8 @@ type drainTargets struct {
 	selected map[string][]string // names of RSEs, by expression
 }
 
-// places are the RSEs of a rule.
-type places map[string]bool
+// rseSet holds the RSEs of a rule.
+type rseSet map[string]bool
 
 // readTargets reads what may have changed since the last step.
 func (d *drain) readTargets(ctx context.Context) error {
@@ -375,12 +375,12 @@ func (d *drain) rsesIn(ctx context.Context, expression string) ([]string, error)
 
 // taken returns the RSEs where other rules keep copies of the same files. If a rule moved there, the files would have
 // fewer copies than before. It may stay where it has its own other copies, and join rules that have left the RSE too.
-func (d *drain) taken(ctx context.Context, r *client.Rule) (places, error) {
+func (d *drain) taken(ctx context.Context, r *client.Rule) (rseSet, error) {
 	all, err := d.placesOfAll(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	taken := places{}
+	taken := rseSet{}
 	for id, at := range all {
 		before, moved := d.before[id]
 		if left := all[d.left[id]]; !moved && left[d.RSE] { // an earlier run has moved it
@@ -397,15 +397,15 @@ func (d *drain) taken(ctx context.Context, r *client.Rule) (places, error) {
 }
 
 // placesOfAll returns where the rules on the files of a rule keep copies, by id. A collection may have no files yet.
-func (d *drain) placesOfAll(ctx context.Context, r *client.Rule) (map[string]places, error) {
+func (d *drain) placesOfAll(ctx context.Context, r *client.Rule) (map[string]rseSet, error) {
 	neighbours, err := d.api.RuleNeighbours(ctx, r.ID)
 	if err != nil {
 		return nil, err
 	}
-	all := map[string]places{}
+	all := map[string]rseSet{}
 	add := func(rule, rse string) {
 		if all[rule] == nil {
-			all[rule] = places{}
+			all[rule] = rseSet{}
 		}
 		all[rule][rse] = true
 	}

@@ -39,7 +39,7 @@ type importRun struct {
 	clients  []*client.Client
 	next     atomic.Uint32
 	requests *semaphore.Weighted
-	places   *places
+	places   *destinations
 	// dates is set if the import can say when files were made.
 	dates bool
 	// datasets are some of those that are known to exist.
@@ -168,7 +168,7 @@ func (r *importRun) read(ctx context.Context, n int, visit func(i *item, length 
 			r.tally.refuse(Refusal{Source: name, Line: e.number, Object: e.object, Err: err})
 			return nil
 		}
-		i.source, i.place = n, e.place
+		i.source, i.position = n, e.position
 		if err := r.settle(ctx, i); isRefusal(err) { // of a scope or an RSE that was to be made
 			r.tally.refuse(Refusal{Source: name, Line: e.number, Object: e.object, Item: i.did(), Err: err})
 			return nil

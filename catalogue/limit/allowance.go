@@ -15,7 +15,7 @@ type Allowance struct {
 	v       kv.View
 	account uint32
 	pending *UsageChanges
-	places  map[uint32]*place // the RSEs that have been asked about
+	places  map[uint32]*rseQuota // the RSEs that have been asked about
 	globals []*global
 	cost    int
 }
@@ -28,10 +28,10 @@ func (a *Allowance) Cost() int {
 	return cost
 }
 
-// room is a limit in bytes and what counts against it.
-type room struct{ limit, used int64 }
+// quota is a limit in bytes with the usage that counts against it.
+type quota struct{ limit, used int64 }
 
-func (r *room) left() int64 {
+func (r *quota) left() int64 {
 	if r.limit < 0 {
 		return math.MaxInt64
 	}
@@ -39,7 +39,7 @@ func (r *room) left() int64 {
 }
 
 // use adds bytes. The sum of what many rules lock may be more than a number holds.
-func (r *room) use(bytes int64) {
+func (r *quota) use(bytes int64) {
 	if bytes > 0 && r.used > math.MaxInt64-bytes {
 		r.used = math.MaxInt64
 		return
@@ -47,15 +47,15 @@ func (r *room) use(bytes int64) {
 	r.used += bytes
 }
 
-// place is the local limit at an RSE.
-type place struct {
-	room
+// rseQuota is the local limit at an RSE.
+type rseQuota struct {
+	quota
 	space int64 // what the limit of the RSE itself leaves
 }
 
 // global is a global limit with the RSEs that it counts.
 type global struct {
-	room
+	quota
 	rses map[uint32]bool
 }
 
@@ -65,7 +65,7 @@ func (c *UsageChanges) Allowance(v kv.View, account uint32) (*Allowance, error) 
 	if a := c.allowances[account]; a != nil {
 		return a, nil
 	}
-	a := &Allowance{v: v, account: account, pending: c, places: map[uint32]*place{}}
+	a := &Allowance{v: v, account: account, pending: c, places: map[uint32]*rseQuota{}}
 	for limit, err := range Globals(v, account) {
 		if err != nil {
 			return nil, err
@@ -84,7 +84,7 @@ func (c *UsageChanges) Allowance(v kv.View, account uint32) (*Allowance, error) 
 }
 
 func (a *Allowance) newGlobal(limit Global) (*global, error) {
-	g := &global{room{limit: limit.Bytes}, map[uint32]bool{}}
+	g := &global{quota{limit: limit.Bytes}, map[uint32]bool{}}
 	e, err := rse.ParseExpression(limit.Expression)
 	if err != nil {
 		return g, nil
@@ -113,7 +113,7 @@ func (a *Allowance) newGlobal(limit Global) (*global, error) {
 func (a *Allowance) used(rse uint32) (int64, error) {
 	a.cost++
 	u, err := GetUsage(a.v, a.account, rse)
-	r := room{used: a.pending.bytes(a.account, rse)}
+	r := quota{used: a.pending.bytes(a.account, rse)}
 	r.use(clamp(u.Bytes))
 	return r.used, err
 }
@@ -151,7 +151,7 @@ func (a *Allowance) Allows(r *rse.RSE, size uint64) (bool, error) {
 // AllowsAmong reports whether the account may lock a number of copies of a collection if each file may be at
 // any of some RSEs. It may be too little all the same, because a file is not divided.
 func (a *Allowance) AllowsAmong(rses []*rse.RSE, size uint64, copies int) (bool, error) {
-	rooms, all := make([]int64, len(rses)), room{}
+	rooms, all := make([]int64, len(rses)), quota{}
 	for i, r := range rses {
 		rooms[i] = clamp(size)
 		if _, mock := r.Attribute(attributeMock); !mock {
@@ -163,7 +163,7 @@ func (a *Allowance) AllowsAmong(rses []*rse.RSE, size uint64, copies int) (bool,
 		}
 		all.use(rooms[i])
 	}
-	wanted := room{}
+	wanted := quota{}
 	for range copies {
 		wanted.use(clamp(size))
 	}
@@ -171,7 +171,7 @@ func (a *Allowance) AllowsAmong(rses []*rse.RSE, size uint64, copies int) (bool,
 		return false, nil
 	}
 	for _, g := range a.globals {
-		outside := room{}
+		outside := quota{}
 		for i, r := range rses {
 			if _, mock := r.Attribute(attributeMock); mock || !g.rses[r.ID] {
 				outside.use(rooms[i])
@@ -194,12 +194,12 @@ func (a *Allowance) HasSpace(r *rse.RSE, size uint64) (bool, error) {
 	return err == nil && p.space >= clamp(size), err
 }
 
-func (a *Allowance) place(element uint32) (*place, error) {
+func (a *Allowance) place(element uint32) (*rseQuota, error) {
 	if p := a.places[element]; p != nil {
 		return p, nil
 	}
 	a.cost += 2 // the limits of the account and of the RSE
-	p := &place{}
+	p := &rseQuota{}
 	var err error
 	if p.limit, _, err = GetLocal(a.v, a.account, element); err != nil {
 		return nil, err
@@ -226,7 +226,7 @@ func spaceLeft(v kv.View, element uint32) (int64, error) {
 			if err != nil {
 				return 0, err
 			}
-			r := room{l.Value, clamp(held.Total().Bytes)}
+			r := quota{l.Value, clamp(held.Total().Bytes)}
 			return r.left(), nil
 		}
 	}

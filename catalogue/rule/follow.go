@@ -33,7 +33,7 @@ func Follow(tx changes.Tx, at kv.Stamp) error {
 	var bad, supplied []kv.Ref
 	for i := range followed {
 		e := &followed[i]
-		s.chance = max(s.chance, chanceIn(e))
+		s.chance = max(s.chance, retryCauseIn(e))
 		if isNewSource(e) {
 			supplied = append(supplied, e.Ref)
 		}

@@ -21,7 +21,7 @@ type settler struct {
 	// sums is how many more collections the command may read to find out how large new rules are.
 	sums *did.WorkLimit
 	// chance is what the command has brought that stuck rules may have lacked.
-	chance chance
+	chance retryCause
 	// fresh are the entries that the command itself has put into kv.TableUnsettled.
 	fresh []kv.Ref
 	file  did.DID // memory for records of files
@@ -69,7 +69,7 @@ func (s *settler) finish() error {
 		}
 	}
 	if s.usage.Frees() {
-		s.chance = max(s.chance, newRoom)
+		s.chance = max(s.chance, newCapacity)
 	}
 	if err := s.write(); err != nil || !s.level9 {
 		return err

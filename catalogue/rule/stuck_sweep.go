@@ -16,20 +16,20 @@ import (
 // sweep is the progress of looking through the stuck rules, and the request for the next time.
 type sweep struct {
 	// Asked is what has come since the sweep began, and Running is what it began for.
-	Asked, Running chance
+	Asked, Running retryCause
 	// Began is when the sweep began, and Next when it goes on or the next one begins, as log times in microseconds.
 	Began, Next int64
 	// After is the last key of kv.TableRuleWake that was looked at.
 	After []byte
 }
 
-// chance is what stuck rules may have lacked and has come now.
-type chance byte
+// retryCause is a change that may unblock stuck rules.
+type retryCause byte
 
 const (
-	noChance chance = iota
-	// newRoom concerns rules that lack locks: there may be room, or another RSE to choose.
-	newRoom
+	noRetryCause retryCause = iota
+	// newRoom concerns rules that lack locks: there may be quota or free space, or another RSE to choose.
+	newCapacity
 	// newAccess concerns stuck copies as well: an RSE can be read or written again.
 	newAccess
 )
@@ -60,7 +60,7 @@ func loadSweep(v kv.View) (w sweep, err error) {
 		return w, err
 	}
 	r := kv.NewRecordReader(b, kv.SystemFormat)
-	w = sweep{Asked: chance(r.Byte()), Running: chance(r.Byte()), Began: r.Varint(), Next: r.Varint()}
+	w = sweep{Asked: retryCause(r.Byte()), Running: retryCause(r.Byte()), Began: r.Varint(), Next: r.Varint()}
 	w.After = bytes.Clone(r.Take(r.Uvarint()))
 	return w, kv.RecordError(r.Done(), "progress", systemSweep)
 }
@@ -72,23 +72,25 @@ func putSweep(tx kv.Writer, w *sweep) {
 }
 
 // isDue reports whether stuck rules are to be looked at.
-func (w *sweep) isDue(now int64) bool { return max(w.Asked, w.Running) != noChance && w.Next <= now }
+func (w *sweep) isDue(now int64) bool {
+	return max(w.Asked, w.Running) != noRetryCause && w.Next <= now
+}
 
-// chanceIn returns what an event brings that stuck rules may have lacked.
-func chanceIn(e *changes.Followed) chance {
+// retryCauseIn returns what an event brings that stuck rules may have lacked.
+func retryCauseIn(e *changes.Followed) retryCause {
 	switch e.Kind {
 	case changes.RSEBack:
 		return newAccess
 	case changes.ReplicaDeleted, changes.RSEAdded, changes.RSEChanged, changes.AccountChanged:
-		return newRoom
+		return newCapacity
 	default:
-		return noChance
+		return noRetryCause
 	}
 }
 
 // askForSweep has the stuck rules looked at, if there are any.
-func askForSweep(tx changes.Tx, what chance) error {
-	if what == noChance {
+func askForSweep(tx changes.Tx, what retryCause) error {
+	if what == noRetryCause {
 		return nil
 	}
 	w, err := loadSweep(tx)
@@ -109,7 +111,7 @@ func (s *settler) sweepStuck(turn int) error {
 	if err != nil || !w.isDue(s.at.Time) {
 		return err
 	}
-	if w.Running == noChance {
+	if w.Running == noRetryCause {
 		w = sweep{Running: w.Asked, Began: s.at.Time}
 	}
 	keys, err := s.waitingAfter(w.After)
@@ -179,7 +181,7 @@ func (s *settler) waitingAfter(after []byte) (keys [][]byte, err error) {
 // retryEarly retries a stuck rule before its time if it may get further now, and reports whether it does.
 func (s *settler) retryEarly(number uint64, w *sweep) (bool, error) {
 	r, err := MustLoad(s.tx, number)
-	if err != nil || r.State != command.RuleStuck || r.Ending || w.Running == newRoom && !r.Unmet {
+	if err != nil || r.State != command.RuleStuck || r.Ending || w.Running == newCapacity && !r.Unmet {
 		return false, err
 	}
 	pause := r.repairPause()

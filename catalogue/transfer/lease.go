@@ -40,7 +40,7 @@ type Leases struct {
 	old    int // requests that may still be moved
 	// full are the places that the command has found at their limits, and links what the limits leave between RSEs: many
 	// copies wait for the same ones.
-	full  map[place]bool
+	full  map[counterKey]bool
 	links map[Link]bounds
 	// sources are the RSEs whose limits the command has looked up for copies from there.
 	sources map[uint32]bool
@@ -53,7 +53,7 @@ type Leases struct {
 func NewLeases(tx changes.Tx, at kv.Stamp, until int64, mover *Mover) (*Leases, error) {
 	l := &Leases{
 		tx: tx, at: at, until: until, mover: mover, limits: &limits{}, queues: queuesAtOnce, old: movedAtOnce,
-		full: map[place]bool{}, links: map[Link]bounds{}, sources: map[uint32]bool{},
+		full: map[counterKey]bool{}, links: map[Link]bounds{}, sources: map[uint32]bool{},
 	}
 	var err error
 	if l.sorted, err = kv.Reached(tx, kv.Level9); err != nil || !l.sorted {
@@ -103,7 +103,7 @@ func (w *Waiting) Give(file kv.Ref, job *command.Job) (given bool, err error) {
 		return false, err
 	}
 	activity := idOf(was.Activity)
-	for _, e := range append(source.ends, end{place{direction: ToRSE, rse: w.element}, w.limits.bounds}) {
+	for _, e := range append(source.ends, endpoint{counterKey{direction: ToRSE, rse: w.element}, w.limits.bounds}) {
 		if err := l.occupy(e, activity, d.Bytes); err != nil {
 			return false, err
 		}
@@ -111,15 +111,15 @@ func (w *Waiting) Give(file kv.Ref, job *command.Job) (given bool, err error) {
 	return true, w.close(activity)
 }
 
-// end is where copies count, with what the limits leave there.
-type end struct {
-	place
+// endpoint is an RSE or link with its remaining capacity for copies.
+type endpoint struct {
+	counterKey
 	bounds
 }
 
 // close closes the queues whose limit the last copy of an activity has reached.
 func (w *Waiting) close(activity activityID) error {
-	for _, p := range placesOf(place{direction: ToRSE, rse: w.element}, activity) {
+	for _, p := range placesOf(counterKey{direction: ToRSE, rse: w.element}, activity) {
 		free, err := w.leases.freeAt(w.limits.bounds, p)
 		if err != nil {
 			return err
@@ -135,7 +135,7 @@ func (w *Waiting) close(activity activityID) error {
 // the mover says so.
 type chosenSource struct {
 	rse  uint32
-	ends []end // where the copy counts besides its destination
+	ends []endpoint // where the copy counts besides its destination
 }
 
 // source returns the nearest RSE that may send the file of a request, of those where the mover can read it. free is false if
@@ -160,9 +160,9 @@ func (w *Waiting) source(r *Request, file *did.DID, job *command.Job) (s chosenS
 		if err != nil {
 			return s, false, err
 		}
-		s = chosenSource{o.element.ID, []end{
-			{place{direction: FromRSE, rse: o.element.ID}, there.bounds},
-			{place{direction: onLink, rse: w.element, source: o.element.ID}, l.link(o.element.ID, there, w)},
+		s = chosenSource{o.element.ID, []endpoint{
+			{counterKey{direction: FromRSE, rse: o.element.ID}, there.bounds},
+			{counterKey{direction: onLink, rse: w.element, source: o.element.ID}, l.link(o.element.ID, there, w)},
 		}}
 		if free, err = l.free(idOf(r.Activity), s.ends...); err != nil || free {
 			return s, free, err
@@ -183,9 +183,9 @@ func (l *Leases) link(source uint32, there *rseLimits, w *Waiting) bounds {
 }
 
 // free reports whether the limits leave room for another copy of an activity at all ends.
-func (l *Leases) free(activity activityID, ends ...end) (free bool, err error) {
+func (l *Leases) free(activity activityID, ends ...endpoint) (free bool, err error) {
 	for _, e := range ends {
-		for _, p := range placesOf(e.place, activity) {
+		for _, p := range placesOf(e.counterKey, activity) {
 			if free, err = l.freeAt(e.bounds, p); err != nil || !free {
 				return false, err
 			}
@@ -194,8 +194,8 @@ func (l *Leases) free(activity activityID, ends ...end) (free bool, err error) {
 	return true, nil
 }
 
-func (l *Leases) freeAt(b bounds, p place) (bool, error) {
-	limit, limited := b[place{direction: p.direction, activity: p.activity}]
+func (l *Leases) freeAt(b bounds, p counterKey) (bool, error) {
+	limit, limited := b[counterKey{direction: p.direction, activity: p.activity}]
 	if !limited || l.full[p] {
 		return !limited, nil
 	}
@@ -206,9 +206,9 @@ func (l *Leases) freeAt(b bounds, p place) (bool, error) {
 }
 
 // occupy adds the bytes of a copy to those that are still to be copied at an end with a highest speed.
-func (l *Leases) occupy(e end, activity activityID, bytes uint64) error {
-	for _, p := range placesOf(e.place, activity) {
-		speed := e.bounds[place{direction: p.direction, activity: p.activity}].speed
+func (l *Leases) occupy(e endpoint, activity activityID, bytes uint64) error {
+	for _, p := range placesOf(e.counterKey, activity) {
+		speed := e.bounds[counterKey{direction: p.direction, activity: p.activity}].speed
 		if speed == 0 {
 			continue
 		}

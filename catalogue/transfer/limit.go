@@ -99,7 +99,7 @@ type bound struct {
 }
 
 // bounds are those of one RSE or link. The places have no numbers.
-type bounds map[place]bound
+type bounds map[counterKey]bound
 
 // rseLimits are the limits that apply at an RSE.
 type rseLimits struct {
@@ -176,7 +176,7 @@ func (l *limits) between(source, destination *rseLimits) (all bounds) {
 
 // add adds a limit. Where several apply, the lowest counts.
 func (b bounds) add(direction Direction, l *Limit) {
-	at := place{direction: direction, activity: idOf(l.Activity)}
+	at := counterKey{direction: direction, activity: idOf(l.Activity)}
 	one, known := b[at]
 	if !known {
 		one.copies = Endless

@@ -8,11 +8,11 @@ import (
 )
 
 // Use is how many copies run and wait, by RSE or link, and activity.
-type Use struct{ running, waiting map[place]uint64 }
+type Use struct{ running, waiting map[counterKey]uint64 }
 
 // ReadUse reads what runs and waits at all RSEs.
 func ReadUse(v kv.View) (*Use, error) {
-	u := &Use{map[place]uint64{}, map[place]uint64{}}
+	u := &Use{map[counterKey]uint64{}, map[counterKey]uint64{}}
 	low := []byte{kv.TableRunning}
 	err := v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
 		at, err := parsePlace(key)
@@ -33,10 +33,10 @@ func ReadUse(v kv.View) (*Use, error) {
 			return false, err
 		}
 		counts, err := ParseCounts(value)
-		u.waiting[place{direction: ToRSE, rse: element, activity: idOf(AllActivities)}] += counts.Waiting + counts.Failed
+		u.waiting[counterKey{direction: ToRSE, rse: element, activity: idOf(AllActivities)}] += counts.Waiting + counts.Failed
 		if len(activity) > 0 { // else it was queued before kv.Level9
 			number, _, _ := kv.ParseNumber(activity)
-			u.waiting[place{direction: ToRSE, rse: element, activity: activityID(number)}] += counts.Waiting + counts.Failed
+			u.waiting[counterKey{direction: ToRSE, rse: element, activity: activityID(number)}] += counts.Waiting + counts.Failed
 		}
 		return true, err
 	})
@@ -48,7 +48,7 @@ func (u *Use) Of(l *Limit, elements, sources []*rse.RSE) (running, waiting uint6
 	if l.Sources != "" {
 		return u.onLinks(l, elements, sources), 0
 	}
-	at := place{direction: l.Direction, activity: idOf(l.Activity)}
+	at := counterKey{direction: l.Direction, activity: idOf(l.Activity)}
 	for _, element := range elements {
 		at.rse = element.ID
 		running, waiting = running+u.running[at], waiting+u.waiting[at]

@@ -68,8 +68,8 @@ func ParseRunning(b []byte) (Running, error) {
 	return r, d.Done()
 }
 
-// place is where running copies are counted.
-type place struct {
+// counterKey identifies a counter of running copies.
+type counterKey struct {
 	direction Direction
 	rse       uint32
 	source    uint32 // of a link to the RSE
@@ -77,13 +77,13 @@ type place struct {
 }
 
 // placesOf returns where a copy of an activity counts at an RSE or on a link: with all others, and with those of the activity.
-func placesOf(at place, activity activityID) [2]place {
+func placesOf(at counterKey, activity activityID) [2]counterKey {
 	all, own := at, at
 	all.activity, own.activity = idOf(AllActivities), activity
-	return [...]place{all, own}
+	return [...]counterKey{all, own}
 }
 
-func (p place) key() []byte {
+func (p counterKey) key() []byte {
 	key := kv.AppendNumber(kv.AppendID([]byte{kv.TableRunning, byte(p.direction)}, p.rse), uint64(p.activity))
 	if p.direction == onLink {
 		key = kv.AppendID(key, p.source)
@@ -91,18 +91,18 @@ func (p place) key() []byte {
 	return key
 }
 
-func parsePlace(key []byte) (p place, err error) {
+func parsePlace(key []byte) (p counterKey, err error) {
 	if len(key) != 14 && len(key) != 18 {
 		return p, kv.ErrKey
 	}
-	p = place{direction: Direction(key[1]), rse: binary.BigEndian.Uint32(key[2:]), activity: activityID(binary.BigEndian.Uint64(key[6:]))}
+	p = counterKey{direction: Direction(key[1]), rse: binary.BigEndian.Uint32(key[2:]), activity: activityID(binary.BigEndian.Uint64(key[6:]))}
 	if len(key) == 18 {
 		p.source = binary.BigEndian.Uint32(key[14:])
 	}
 	return p, nil
 }
 
-func (p place) running(v kv.View) (Running, error) {
+func (p counterKey) running(v kv.View) (Running, error) {
 	b, found, err := v.Get(p.key())
 	if err != nil || !found {
 		return Running{}, err
@@ -110,7 +110,7 @@ func (p place) running(v kv.View) (Running, error) {
 	return ParseRunning(b)
 }
 
-func (p place) change(tx changes.Tx, change func(r *Running)) error {
+func (p counterKey) change(tx changes.Tx, change func(r *Running)) error {
 	r, err := p.running(tx)
 	if err != nil {
 		return err
@@ -127,15 +127,15 @@ func (p place) change(tx changes.Tx, change func(r *Running)) error {
 }
 
 // places returns where a request counts: nowhere unless a mover has it.
-func (r *Request) places() []place {
+func (r *Request) places() []counterKey {
 	if !r.sorted || !r.Running {
 		return nil
 	}
-	ends := []place{{direction: ToRSE, rse: r.RSE}}
+	ends := []counterKey{{direction: ToRSE, rse: r.RSE}}
 	if r.Source != 0 {
-		ends = append(ends, place{direction: FromRSE, rse: r.Source}, place{direction: onLink, rse: r.RSE, source: r.Source})
+		ends = append(ends, counterKey{direction: FromRSE, rse: r.Source}, counterKey{direction: onLink, rse: r.RSE, source: r.Source})
 	}
-	all := make([]place, 0, 2*len(ends))
+	all := make([]counterKey, 0, 2*len(ends))
 	for _, at := range ends {
 		two := placesOf(at, idOf(r.Activity))
 		all = append(all, two[:]...)

@@ -71,7 +71,7 @@ func (l *Leases) WaitingFrom(element *rse.RSE, after []byte) (*Waiting, error) {
 		return nil, err
 	}
 	for _, activity := range activities {
-		free, err := l.free(activity, end{place{direction: ToRSE, rse: element.ID}, w.limits.bounds})
+		free, err := l.free(activity, endpoint{counterKey{direction: ToRSE, rse: element.ID}, w.limits.bounds})
 		if err == nil && free {
 			err = w.add(activity, activityKey(kv.TableActivityQueue, element.ID, activity), after)
 		}

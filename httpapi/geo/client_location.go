@@ -12,7 +12,7 @@ type Client struct {
 	// Site is the value of the attribute "site" of the RSEs near the client, "" where unknown.
 	Site string
 	// place is set where the client says where it is.
-	place *place
+	place *coordinates
 	// Address is the address that the client claims in X-Forwarded-For, or else that of its
 	// connection. It is only a hint for sorting.
 	Address netip.Addr
@@ -31,7 +31,7 @@ func ReadClient(fields rucio.Object) (l Client, err error) {
 	if !location.Has("latitude") || !location.Has("longitude") {
 		return l, nil
 	}
-	var at place
+	var at coordinates
 	if at.latitude, err = degrees(location, "latitude", 90); err == nil {
 		at.longitude, err = degrees(location, "longitude", 180)
 	}

@@ -89,7 +89,7 @@ func (p *Places) byPlace(ctx context.Context, client Client) func(*query.ListedP
 	if p == nil {
 		return nil
 	}
-	from, known := place{}, false
+	from, known := coordinates{}, false
 	if client.place != nil {
 		from, known = *client.place, true
 	} else if client.Address.IsValid() {
@@ -116,9 +116,9 @@ func (p *Places) byPlace(ctx context.Context, client Client) func(*query.ListedP
 
 // placeOf returns where an RSE is: where it says itself, or else where the host is. It takes the
 // time that it needs off patience.
-func (p *Places) placeOf(ctx context.Context, at hostAt, patience *time.Duration) (place, bool) {
+func (p *Places) placeOf(ctx context.Context, at hostAt, patience *time.Duration) (coordinates, bool) {
 	if at.rse.Latitude != nil && at.rse.Longitude != nil {
-		return place{*at.rse.Latitude, *at.rse.Longitude}, true
+		return coordinates{*at.rse.Latitude, *at.rse.Longitude}, true
 	}
 	ctx, cancel := context.WithTimeout(ctx, *patience)
 	defer cancel()

@@ -12,11 +12,11 @@ import (
 	"github.com/oschwald/maxminddb-golang/v2"
 )
 
-// place is a point on the Earth in degrees.
-type place struct{ latitude, longitude float64 }
+// coordinates are a point on the Earth in degrees.
+type coordinates struct{ latitude, longitude float64 }
 
-// kilometresTo returns the length of the great circle to another place.
-func (p place) kilometresTo(o place) float64 {
+// kilometresTo returns the length of the great circle to another point.
+func (p coordinates) kilometresTo(o coordinates) float64 {
 	const (
 		radius = 6371
 		radian = math.Pi / 180
@@ -41,7 +41,7 @@ type Places struct {
 
 // hostPlace is what was found out about a host, and until when that holds.
 type hostPlace struct {
-	place place
+	place coordinates
 	known bool
 	until time.Time
 }
@@ -71,7 +71,7 @@ func OpenPlaces(path string) (*Places, error) {
 }
 
 // ofAddress returns the place of an address, and false where the database has none.
-func (p *Places) ofAddress(address netip.Addr) (place, bool) {
+func (p *Places) ofAddress(address netip.Addr) (coordinates, bool) {
 	var record struct {
 		Location struct {
 			Latitude  *float64 `maxminddb:"latitude"`
@@ -81,19 +81,19 @@ func (p *Places) ofAddress(address netip.Addr) (place, bool) {
 	err := p.db.Lookup(address.Unmap().WithZone("")).Decode(&record)
 	at := &record.Location
 	if err != nil || at.Latitude == nil || at.Longitude == nil {
-		return place{}, false
+		return coordinates{}, false
 	}
-	return place{*at.Latitude, *at.Longitude}, true
+	return coordinates{*at.Latitude, *at.Longitude}, true
 }
 
 // ofHost returns the place of a host by its name or address. A name that is not remembered is
 // resolved within ctx; while one caller does that, the host has no place for the others.
-func (p *Places) ofHost(ctx context.Context, host string) (place, bool) {
+func (p *Places) ofHost(ctx context.Context, host string) (coordinates, bool) {
 	if address, err := netip.ParseAddr(host); err == nil {
 		return p.ofAddress(address)
 	}
 	if ctx.Err() != nil {
-		return place{}, false
+		return coordinates{}, false
 	}
 	if found, fresh := p.remembered(host); fresh {
 		return found.place, found.known
@@ -101,7 +101,7 @@ func (p *Places) ofHost(ctx context.Context, host string) (place, bool) {
 	found := hostPlace{until: p.now().Add(missingLifetime)}
 	addresses, err := p.Resolve(ctx, host)
 	if err != nil {
-		return place{}, false
+		return coordinates{}, false
 	}
 	for _, address := range addresses {
 		if found.place, found.known = p.ofAddress(address); found.known {

@@ -15,9 +15,9 @@ import (
 )
 
 var (
-	geneva  = place{46.2, 6.15}
-	chicago = place{41.85, -87.65}
-	tokyo   = place{35.69, 139.69}
+	geneva  = coordinates{46.2, 6.15}
+	chicago = coordinates{41.85, -87.65}
+	tokyo   = coordinates{35.69, 139.69}
 )
 
 func newPlaces(t *testing.T) (*Places, *apitest.Resolver) {
@@ -35,7 +35,7 @@ func TestPlacesOfHosts(t *testing.T) {
 	now := time.Now()
 	p.now = func() time.Time { return now }
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	for host, want := range map[string]place{
+	for host, want := range map[string]coordinates{
 		"1.1.1.1": geneva, "::ffff:1.1.2.1": chicago, "2a00::1": tokyo, "ge.example": geneva, "jp.example": tokyo,
 	} {
 		got, known := p.ofHost(ctx, host)
@@ -76,7 +76,7 @@ func TestKilometres(t *testing.T) {
 	require.InDelta(t, 7050, geneva.kilometresTo(chicago), 50)
 	require.InDelta(t, 9800, geneva.kilometresTo(tokyo), 50)
 	require.Zero(t, tokyo.kilometresTo(tokyo))
-	require.InDelta(t, 20015, place{90, 0}.kilometresTo(place{-90, 0}), 1)
+	require.InDelta(t, 20015, coordinates{90, 0}.kilometresTo(coordinates{-90, 0}), 1)
 }
 
 func TestGeoIPDatabaseMissing(t *testing.T) {

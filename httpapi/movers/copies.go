@@ -24,8 +24,8 @@ func copyRoutes() []edge.Route {
 	}
 }
 
-// place is an RSE with PFNs there.
-type place struct {
+// rsePFNs is an RSE with PFNs there.
+type rsePFNs struct {
 	RSE  string   `json:"rse"`
 	PFNs []string `json:"pfns"`
 }
@@ -37,13 +37,13 @@ type copyAnswer struct {
 	Priority uint32 `json:"priority"`
 	Attempts uint32 `json:"attempts"`
 	// Sources begin with the nearest.
-	Sources []place `json:"sources"`
+	Sources []rsePFNs `json:"sources"`
 }
 
-func placesOf(replicas []transfer.Source) []place {
-	all := make([]place, len(replicas))
+func placesOf(replicas []transfer.Source) []rsePFNs {
+	all := make([]rsePFNs, len(replicas))
 	for i, r := range replicas {
-		all[i] = place{r.RSE, r.PFNs}
+		all[i] = rsePFNs{r.RSE, r.PFNs}
 	}
 	return all
 }

@@ -21,8 +21,8 @@ type deletionAnswer struct {
 	Lost bool `json:"lost"`
 	// Others are the replicas that stay. Unproven is set if this one was UNAVAILABLE, so that no copy has shown it to be
 	// a file of its own.
-	Others   []place `json:"others"`
-	Unproven bool    `json:"unproven"`
+	Others   []rsePFNs `json:"others"`
+	Unproven bool      `json:"unproven"`
 }
 
 // leaseDeletions answers POST /deletions/lease with the replicas that the reaper may delete now.

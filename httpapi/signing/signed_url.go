@@ -38,14 +38,14 @@ const (
 // methods are the HTTP methods of the operations.
 var methods = map[string]string{"read": http.MethodGet, "write": http.MethodPut, "delete": http.MethodDelete}
 
-// wish is what a request wants to be signed.
-type wish struct {
+// signRequest is a request for a signed URL.
+type signRequest struct {
 	rse, url, service, operation string
 	seconds                      int
 }
 
-func readWish(req *edge.Request) (w wish, err error) {
-	w = wish{rse: req.Query("rse"), url: req.Query("url"), service: cmp.Or(req.Query("svc"), "gcs"), operation: cmp.Or(req.Query("op"), "read")}
+func readSignRequest(req *edge.Request) (w signRequest, err error) {
+	w = signRequest{rse: req.Query("rse"), url: req.Query("url"), service: cmp.Or(req.Query("svc"), "gcs"), operation: cmp.Or(req.Query("op"), "read")}
 	w.seconds, err = req.QueryCount("lifetime", defaultSeconds)
 	switch {
 	case err != nil:
@@ -66,7 +66,7 @@ func readWish(req *edge.Request) (w wish, err error) {
 
 // signURL answers GET /credentials/signurl with the signed URL as text.
 func (s Signer) signURL(req *edge.Request) {
-	w, err := readWish(req)
+	w, err := readSignRequest(req)
 	if err != nil {
 		req.Fail(err)
 		return
@@ -85,7 +85,7 @@ func (s Signer) signURL(req *edge.Request) {
 	req.WriteText(http.StatusOK, signed)
 }
 
-func (s Signer) sign(v kv.View, issuer string, w *wish) (string, error) {
+func (s Signer) sign(v kv.View, issuer string, w *signRequest) (string, error) {
 	element, err := mayBeSigned(v, issuer, w.rse)
 	if err != nil {
 		return "", err

@@ -12,8 +12,8 @@ import (
 // ErrMissing is returned, wrapped, if a scope or an RSE is missing.
 var ErrMissing = errors.New("does not exist")
 
-// places are the scopes and RSEs that exist. It is not safe for concurrent use.
-type places struct {
+// destinations are the scopes and RSEs that exist. It is not safe for concurrent use.
+type destinations struct {
 	client  *client.Client
 	account string
 	create  bool
@@ -23,8 +23,8 @@ type places struct {
 	folders map[string]string
 }
 
-func findPlaces(ctx context.Context, c *client.Client, cfg Config) (*places, error) {
-	p := &places{client: c, account: cfg.Account, create: cfg.Create, scopes: map[string]bool{}, rses: map[string]bool{}, folders: map[string]string{}}
+func findPlaces(ctx context.Context, c *client.Client, cfg Config) (*destinations, error) {
+	p := &destinations{client: c, account: cfg.Account, create: cfg.Create, scopes: map[string]bool{}, rses: map[string]bool{}, folders: map[string]string{}}
 	scopes, err := c.Scopes(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("list scopes: %w", err)
@@ -42,7 +42,7 @@ func findPlaces(ctx context.Context, c *client.Client, cfg Config) (*places, err
 }
 
 // scope makes sure that a scope is there.
-func (p *places) scope(ctx context.Context, scope string) error {
+func (p *destinations) scope(ctx context.Context, scope string) error {
 	if p.scopes[scope] {
 		return nil
 	}
@@ -57,7 +57,7 @@ func (p *places) scope(ctx context.Context, scope string) error {
 }
 
 // rse makes sure that an RSE is there. One that is added is deterministic and has no protocol.
-func (p *places) rse(ctx context.Context, rse string) (deterministic bool, err error) {
+func (p *destinations) rse(ctx context.Context, rse string) (deterministic bool, err error) {
 	if deterministic, known := p.rses[rse]; known {
 		return deterministic, nil
 	}
@@ -72,7 +72,7 @@ func (p *places) rse(ctx context.Context, rse string) (deterministic bool, err e
 }
 
 // pfn returns the PFN of a path at an RSE, by one of its protocols.
-func (p *places) pfn(ctx context.Context, rse, path string) (string, error) {
+func (p *destinations) pfn(ctx context.Context, rse, path string) (string, error) {
 	folder, known := p.folders[rse]
 	if !known {
 		details, err := p.client.GetRSE(ctx, rse)

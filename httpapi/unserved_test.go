@@ -84,17 +84,17 @@ func TestSubresourcesOfUnknownNames(t *testing.T) {
 
 // The page on compatibility says what Rucio has and this server does not.
 func TestUnservedRoutesAreListed(t *testing.T) {
-	page, err := os.ReadFile("../docs/rucio-compatibility.md")
+	page, err := os.ReadFile("../docs/reference/rucio-differences.md")
 	require.NoError(t, err)
-	_, section, found := strings.Cut(string(page), "### Not served")
+	_, section, found := strings.Cut(string(page), "## Routes that are not served")
 	require.True(t, found)
-	section, _, _ = strings.Cut(section, "###")
+	section, _, _ = strings.Cut(section, "\n## ")
 	names := unservedResources[:]
 	for _, row := range unservedPaths {
 		literals := slices.DeleteFunc(strings.Split(row.path, "/"), func(s string) bool { return strings.ContainsAny(s, ":*") })
 		names = append(names, literals[len(literals)-1])
 	}
 	for _, name := range names {
-		require.Contains(t, section, "/"+name, "docs/rucio-compatibility.md does not list it")
+		require.Contains(t, section, "/"+name, "docs/reference/rucio-differences.md does not list it")
 	}
 }

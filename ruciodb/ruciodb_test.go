@@ -285,10 +285,10 @@ func testRefusals(t *testing.T, url string, admin *pgx.Conn) {
 	refuses(strings.Replace(url, "/postgres?", "/other?", 1), "no database of Rucio")
 }
 
-// documentedRole returns the statements of docs/moving-in.md that make a role.
+// documentedRole returns the statements of docs/tools/moving-from-rucio.md that make a role.
 func documentedRole(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../docs/moving-in.md")
+	page, err := os.ReadFile("../docs/tools/moving-from-rucio.md")
 	require.NoError(t, err)
 	_, rest, _ := strings.Cut(string(page), "```sql\n")
 	role, _, found := strings.Cut(rest, "```")

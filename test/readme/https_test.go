@@ -13,20 +13,20 @@ import (
 	"github.com/dapple-catalogue/dapple/node"
 )
 
-// loginLine returns the command of docs/api.md that logs in, with another server in the place of the first node.
+// loginLine returns the command of the API guide that logs in, with another server in the place of the first node.
 func loginLine(t *testing.T, url string) string {
 	t.Helper()
-	for _, l := range sessions(t, "docs/api.md") {
+	for _, l := range sessions(t, apiGuide) {
 		if strings.HasPrefix(l.command, "AUTH=") {
 			require.Contains(t, l.command, "http://127.0.0.1:8080")
 			return strings.ReplaceAll(l.command, "http://127.0.0.1:8080", url)
 		}
 	}
-	require.Fail(t, "docs/api.md does not log in")
+	require.Fail(t, apiGuide+" does not log in")
 	return ""
 }
 
-// TestLoginLine runs the login of docs/api.md as it stands, over HTTP, over HTTPS, and over HTTPS with HTTP/2, whose names of headers are in
+// TestLoginLine runs the login of the API guide as it stands, over HTTP, over HTTPS, and over HTTPS with HTTP/2, whose names of headers are in
 // lower case.
 func TestLoginLine(t *testing.T) {
 	for _, tool := range []string{"bash", "curl", "grep", "cut", "tr"} {

@@ -4,17 +4,24 @@ package readme
 
 import (
 	"bufio"
+	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
@@ -45,27 +52,57 @@ func sessions(t *testing.T, page string) []line {
 	return lines
 }
 
-// play runs commands in one shell, as a reader would, and returns what each prints. The first node
-// of the cluster stands for port 8080, and so on.
-func play(t *testing.T, folder string, urls []string, lines []line) []string {
+// loopback finds the addresses that a page uses.
+var loopback = regexp.MustCompile(`127\.0\.0\.1:\d+`)
+
+// addresses returns the real address for each address in the commands. The first of the URLs stands for
+// port 8080, and so on. Any other address belongs to a node that the commands start, and gets a free port.
+func addresses(t *testing.T, urls []string, commands string) map[string]string {
+	t.Helper()
+	actual := map[string]string{}
+	for i, url := range urls {
+		actual[fmt.Sprintf("127.0.0.1:%d", 8080+i)] = strings.TrimPrefix(url, "http://")
+	}
+	for _, address := range loopback.FindAllString(commands, -1) {
+		if actual[address] == "" {
+			port, err := ports.Reserve()
+			require.NoError(t, err)
+			t.Cleanup(func() { _ = port.Release() })
+			actual[address] = port.Address
+		}
+	}
+	return actual
+}
+
+// play runs commands in one shell and in an empty folder, as a reader would, and returns what each prints.
+func play(t *testing.T, program string, urls []string, lines []line) []string {
 	t.Helper()
 	const separator = "-- end of command --"
 	var script strings.Builder
+	// Nodes that the commands start must not outlive the shell.
+	script.WriteString("trap 'exec 2>/dev/null; kill -9 $(jobs -p); wait' EXIT\n")
 	for _, l := range lines {
 		fmt.Fprintf(&script, "%s\necho '%s'\n", l.command, separator)
 	}
-	text := script.String()
-	for i, url := range urls {
-		text = strings.ReplaceAll(text, fmt.Sprintf("http://127.0.0.1:%d", 8080+i), url)
+	actual, documented := addresses(t, urls, script.String()), map[string]string{}
+	for from, to := range actual {
+		documented[to] = from
 	}
-	cmd := exec.CommandContext(t.Context(), "bash", "-c", text)
-	cmd.Dir, cmd.Env = folder, environ.Dapple("XDG_CONFIG_HOME="+t.TempDir())
+	translate := func(text string, to map[string]string) string {
+		return loopback.ReplaceAllStringFunc(text, func(address string) string { return cmp.Or(to[address], address) })
+	}
+	// A page may wait in a loop for a node that never starts.
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "bash", "-c", translate(script.String(), actual))
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // lets the trap run
+	cmd.WaitDelay = 10 * time.Second
+	cmd.Dir = t.TempDir()
+	cmd.Env = environ.Dapple("XDG_CONFIG_HOME="+t.TempDir(), "TMPDIR="+t.TempDir(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
+	require.NoError(t, os.Symlink(filepath.Dir(program), filepath.Join(cmd.Dir, "bin")))
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, string(out))
-	printed := string(out)
-	for i, url := range urls {
-		printed = strings.ReplaceAll(printed, url, fmt.Sprintf("http://127.0.0.1:%d", 8080+i))
-	}
+	printed := translate(string(out), documented)
 	answers := strings.Split(printed, separator+"\n")
 	require.Len(t, answers, len(lines)+1, printed)
 	return answers[:len(lines)]
@@ -74,50 +111,55 @@ func play(t *testing.T, folder string, urls []string, lines []line) []string {
 // wide is a gap between columns, whose width depends on what "..." stands for.
 var wide = regexp.MustCompile(`  +`)
 
-// requirePrinted compares what a command printed with the page.
-func requirePrinted(t *testing.T, l line, printed string) {
+// checkPrinted compares what a command printed with the page.
+func checkPrinted(t *testing.T, l line, printed string) {
 	t.Helper()
 	want := strings.ReplaceAll(regexp.QuoteMeta(l.want), `\.\.\.`, `.*`)
 	want = wide.ReplaceAllString(want, `  +`)
 	if !regexp.MustCompile(`\A` + want + `\z`).MatchString(printed) {
-		require.Equal(t, l.want, printed, "$ %s", l.command)
+		assert.Equal(t, l.want, printed, "$ %s", l.command)
 	}
 }
 
-// TestConsoleSessions plays the README and docs/recipes.md on the example of dapple dev, docs/cli.md and docs/api.md on clusters of their own,
-// and then the pages that continue the tour of docs/api.md.
+// apiGuide is the page that logs in with curl, and whose tour other pages continue.
+const apiGuide = "docs/use/api.md"
+
+// TestConsoleSessions plays each page on the cluster that the page tells its reader to start.
 func TestConsoleSessions(t *testing.T) {
-	for _, tool := range []string{"bash", "curl", "grep", "sed", "tr"} {
+	for _, tool := range []string{"bash", "curl", "grep", "sed", "tr", "md5sum", "seq"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("%s is not here", tool)
 		}
 	}
-	folder := t.TempDir()
-	require.NoError(t, os.Mkdir(filepath.Join(folder, "bin"), 0o755))
-	program, err := testrun.Program(filepath.Join(folder, "bin"))
+	program, err := testrun.Program(t.TempDir())
 	require.NoError(t, err)
 	check := func(t *testing.T, urls []string, lines []line) {
-		for i, printed := range play(t, folder, urls, lines) {
-			requirePrinted(t, lines[i], printed)
+		for i, printed := range play(t, program, urls, lines) {
+			checkPrinted(t, lines[i], printed)
 		}
 	}
-	binary := []line{{command: `export PATH="$PWD/bin:$PATH" DAPPLE_PASSWORD=secret`}}
-	for _, page := range []string{"README.md", "docs/recipes.md"} {
+	for _, page := range []string{"README.md", "docs/use/recipes.md"} {
 		t.Run(page, func(t *testing.T) {
-			check(t, startExample(t, program), append(binary, sessions(t, page)...))
+			check(t, startExample(t, program), sessions(t, page))
 		})
 	}
-	t.Run("docs/cli.md", func(t *testing.T) {
-		check(t, testcluster.Start(t, 3).URLs(), append(binary, sessions(t, "docs/cli.md")...))
+	t.Run("docs/start/quick-start.md", func(t *testing.T) {
+		check(t, nil, sessions(t, "docs/start/quick-start.md"))
+	})
+	t.Run("docs/use/command-line.md and subscriptions.md", func(t *testing.T) {
+		lines := slices.Concat(sessions(t, "docs/use/command-line.md"), sessions(t, "docs/use/subscriptions.md"))
+		check(t, testcluster.Start(t, 3).URLs(), lines)
 	})
 	urls := testcluster.Start(t, 3).URLs()
-	login := sessions(t, "docs/api.md")[:3]
-	require.Contains(t, login[2].command, "api()", "docs/api.md logs in with its first three commands")
-	for _, page := range []string{"docs/api.md", "docs/changes.md", "docs/configuration.md", "docs/storage-and-dumps.md"} {
+	login := sessions(t, apiGuide)[:3]
+	require.Contains(t, login[2].command, "api()", "%s logs in with its first three commands", apiGuide)
+	for _, page := range []string{
+		apiGuide, "docs/use/consistency.md", "docs/use/change-feed.md", "docs/tools/import-and-dump.md", "docs/reference/names-and-paths.md",
+	} {
 		t.Run(page, func(t *testing.T) {
 			lines := sessions(t, page)
-			if page != "docs/api.md" {
-				lines = append(login[:len(login):len(login)], lines...)
+			if page != apiGuide {
+				lines = slices.Concat(login, lines)
 			}
 			check(t, urls, lines)
 		})

@@ -15,7 +15,7 @@ import (
 // lead does the work of a leader for one term: it catches up, then looks after the members.
 func (n *Node) lead(epoch context.Context) {
 	n.watch.Polls.Reset()
-	if !n.startTerm(epoch) {
+	if !n.time.awaitKnown(epoch) || !n.startTerm(epoch) {
 		return
 	}
 	term := n.watch.Lead(epoch)
@@ -25,6 +25,7 @@ func (n *Node) lead(epoch context.Context) {
 	for epoch.Err() == nil {
 		n.ConfirmSoon()
 		term.Look()
+		n.time.Read() // notices a jump of the clock even if nothing is written
 		joining := n.FollowRules(epoch)
 		n.core.CheckFormed(epoch)
 		pause := 2 * n.core.Config.PollInterval

@@ -26,6 +26,7 @@ type Node struct {
 	join      *join.Joiner
 	watch     *watch.Watcher
 	directory *directory
+	time      *timekeeper
 }
 
 // Start opens the node's folder and its port, and returns. Forming, joining and everything after
@@ -34,7 +35,8 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	c := core.New(cfg)
 	n := &Node{core: c, join: &join.Joiner{Core: c}}
 	n.watch = watch.New(c, n.join)
-	n.Reader, n.Writer = read.New(c, n.watch), write.New(c, n.watch)
+	n.time = newTimekeeper(c, n.join)
+	n.Reader, n.Writer = read.New(c, n.watch), write.NewWithClock(c, n.watch, n.Now)
 	n.Members = members.New(c, n.join, n.watch, n.Reader, n.Writer)
 	n.join.TakeIn = n.TakeIn
 	if err := n.open(); err != nil {
@@ -44,6 +46,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	n.watch.MeasureDisk()
 	n.core.Transport.Start()
 	n.core.Tasks.Go(n.watch.WatchDisk)
+	n.core.Tasks.Go(n.time.run)
 	n.core.Tasks.Go(n.live)
 	return n, nil
 }
@@ -82,6 +85,7 @@ func (n *Node) methods() map[byte]transport.Method {
 		core.MethodChange:    {Name: "change", Handle: n.HandleChange},
 		core.MethodLearner:   {Name: "learner", Handle: n.HandleLearner},
 		core.MethodTraced:    {Name: "propose_traced", Handle: n.HandleTraced},
+		methodTime:           {Name: "time", Forming: true, Handle: n.time.handleTime},
 	}
 }
 

@@ -16,8 +16,8 @@ type Missing struct {
 	Since time.Time `json:"since"`
 }
 
-// Ready returns nil if the cluster accepts writes and this node has applied everything that was
-// committed when it was called. Otherwise it returns a *command.Error with the reason.
+// Ready returns nil if the cluster accepts writes, this node has applied everything that was committed
+// when it was called, and its clock is not wrong. Otherwise it returns a *command.Error with the reason.
 func (n *Node) Ready(ctx context.Context) error {
 	_, err := n.ReadyWithout(ctx)
 	return err
@@ -53,6 +53,9 @@ func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 	}
 	if err := n.core.Config.Machine.WaitApplied(ctx, c.Commit); err != nil {
 		return nil, &command.Error{Code: command.CodeNotReady, Err: err, Message: "this node has not caught up with the leader"}
+	}
+	if err := n.time.ready(ctx); err != nil {
+		return nil, err
 	}
 	return c.Missing, nil
 }

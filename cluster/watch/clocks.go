@@ -2,17 +2,18 @@ package watch
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/internal/clock"
 )
 
-// clockLimit is how far clocks of members may be apart. The leader's clock dates what the log has, and ends
-// lifetimes, so a wrong one does harm as soon as its node leads. A lower value finds clocks that only drift.
-const clockLimit = 10 * time.Second
+// clockLimit is how far clocks of members may be apart.
+const clockLimit = clock.Limit
 
 // ReadClock records what the clock of a member showed, in microseconds since 1970, when this node's showed
 // own. 0 is that of a member that does not tell.
@@ -61,18 +62,40 @@ func (r *Reach) wrongClocks(own string, members []string) map[string]string {
 }
 
 func describeClock(ahead time.Duration) string {
-	direction := "ahead of"
-	if ahead < 0 {
-		direction = "behind"
+	return "its clock is " + clock.Describe(ahead) + " those of other members: set it before this node leads"
+}
+
+// judgeClocks returns the members whose clocks are wrong, each with what is wrong. Only voters count: a learner
+// is compared with this node, unless this node's clock is wrong.
+func (r *Reach) judgeClocks(own string, servers []raft.Server) map[string]string {
+	var voters, learners []string
+	for _, s := range servers {
+		if s.Suffrage == raft.Voter {
+			voters = append(voters, string(s.ID))
+		} else {
+			learners = append(learners, string(s.ID))
+		}
 	}
-	return fmt.Sprintf("its clock is %s %s those of other members: set it before this node leads", ahead.Abs().Round(time.Second), direction)
+	wrong := r.wrongClocks(own, voters)
+	if wrong[own] != "" {
+		return wrong
+	}
+	for _, id := range learners {
+		if fault := r.wrongClocks(own, []string{own, id})[id]; fault != "" {
+			wrong[id] = fault
+		}
+	}
+	return wrong
 }
 
 // WeighClocks raises the alarms of members with wrong clocks, which end with this node's leadership.
 func (w *Watcher) WeighClocks(epoch context.Context) {
-	members := core.ServerIDs(w.Servers())
-	wrong := w.wrongClocks(w.ServerID(), members)
-	for _, id := range members {
+	servers := w.Servers()
+	wrong := w.judgeClocks(w.ServerID(), servers)
+	if w.Alarms.Count(alarm.ClockJump) > 0 { // this node's clock is no measure for its learners
+		clear(wrong)
+	}
+	for _, id := range core.ServerIDs(servers) {
 		if wrong[id] == "" || epoch.Err() != nil {
 			w.Alarms.Clear(alarm.Clock, id)
 			continue

@@ -2,6 +2,7 @@ package write
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/watch"
@@ -19,10 +20,13 @@ type Writer struct {
 	unfitLogged atomic.Int64            // second in which a refusal of the gate was last logged
 }
 
-// New returns a Writer that Start starts.
-func New(c *core.Core, w *watch.Watcher) *Writer {
+// New returns a Writer that Start starts. It stamps entries with Config.Now.
+func New(c *core.Core, w *watch.Watcher) *Writer { return NewWithClock(c, w, c.Config.Now) }
+
+// NewWithClock is New with another clock for the stamps. now must not block.
+func NewWithClock(c *core.Core, w *watch.Watcher, now func() time.Time) *Writer {
 	return &Writer{
-		Core: c, watch: w, clock: Clock{now: c.Config.Now},
+		Core: c, watch: w, clock: Clock{now: now},
 		Queue: newQueue(c.Config.QueueCommands, c.Config.QueueBytes), Metrics: newMetrics(),
 	}
 }

@@ -1,0 +1,164 @@
+// Package clock decides which time a node trusts.
+//
+// A node does not trust its wall clock alone. It keeps a time that a majority of the voters has confirmed,
+// and advances that time by its monotonic clock. The wall clock is used only while it agrees with that time.
+// The package makes no calls and reads no files: its caller supplies the readings of other clocks.
+package clock
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// Limit is how far two clocks may be apart and still agree.
+	Limit = 10 * time.Second
+	// JumpLimit is the largest jump that a single voter follows at once. A higher value raises fewer
+	// alarms, but lets lifetimes expire that much earlier.
+	JumpLimit = time.Minute
+	// DowntimeLimit is the longest stop after which a node still finds its clock plausible. A node cannot tell
+	// a long stop from a clock that is ahead.
+	DowntimeLimit = 7 * 24 * time.Hour
+	// SteadyTime is how long a single voter's clock must run without another jump before it is trusted again.
+	SteadyTime = time.Hour
+)
+
+// FileName is the name of the file with Saved in a data folder. The file is optional, and earlier
+// releases ignore it.
+const FileName = "clock.json"
+
+// Saved is what a node remembers of the time across a restart. The zero value remembers nothing.
+type Saved struct {
+	// Time is the last trusted time.
+	Time time.Time `json:"time"`
+	// Jump is how far the wall clock was ahead of it without being confirmed.
+	Jump time.Duration `json:"jump,omitempty"`
+}
+
+// Keeper keeps the trusted time of one node. It is safe for concurrent use.
+//
+// It describes each clock by its origin: the time that the clock would have shown when the Keeper was made.
+// An origin stays the same while its clock runs steadily, so readings of different moments can be compared.
+type Keeper struct {
+	wall    func() time.Time
+	started time.Time // only its monotonic reading is used
+	saved   Saved
+	jumped  chan struct{}
+
+	mu    sync.Mutex // one change of the state at a time
+	state atomic.Pointer[state]
+}
+
+// state is never modified once it is published.
+type state struct {
+	origin time.Time // of the trusted time; zero until there is one
+	own    time.Time // origin of the wall clock at the last decision
+	// sure is false if the trusted time is only a safe choice among clocks that disagree.
+	sure bool
+	// alone is set if there is no other voter to ask.
+	alone bool
+	// held is set while a single voter does not follow a jump. Its wall clock has been steady since steady.
+	held   bool
+	steady time.Duration
+	// slack is how much later than the trusted time it may really be, because the node was stopped.
+	slack time.Duration
+}
+
+// New returns a Keeper without a trusted time.
+func New(wall func() time.Time, saved Saved) *Keeper {
+	k := &Keeper{wall: wall, started: time.Now(), saved: saved, jumped: make(chan struct{}, 1)}
+	k.state.Store(&state{})
+	return k
+}
+
+// Reading is the time of a node at one moment.
+type Reading struct {
+	// Now is the trusted time. Unless Known, it is the wall clock, but not before the saved time.
+	Now time.Time
+	// Wall is the wall clock.
+	Wall time.Time
+	// Known is set once there is a trusted time, and Sure unless that is only a safe choice.
+	Known, Sure bool
+	// Held is set while a single voter does not follow a jump of its clock.
+	Held bool
+	// Wrong is set if other voters contradict the wall clock, or have yet to confirm an implausible one.
+	Wrong bool
+}
+
+// Read returns the time. It does not block.
+func (k *Keeper) Read() Reading {
+	s := k.state.Load()
+	wall := k.wall().Round(0) // a clock of tests may shift the monotonic reading too
+	r := Reading{Now: wall, Wall: wall, Known: !s.origin.IsZero(), Sure: s.sure, Held: s.held}
+	if !r.Known {
+		r.Wrong = !k.plausible(wall)
+		if wall.Before(k.saved.Time) {
+			r.Now = k.saved.Time
+		}
+		return r
+	}
+	elapsed := time.Since(k.started)
+	if !agree(wall, s.own.Add(elapsed)) {
+		select {
+		case k.jumped <- struct{}{}:
+		default:
+		}
+	}
+	if trusted := s.origin.Add(elapsed); !agree(wall, trusted) {
+		r.Now, r.Wrong = trusted, !s.alone
+	}
+	return r
+}
+
+// Jumped delivers a token when Read finds that the wall clock has jumped since the last decision.
+func (k *Keeper) Jumped() <-chan struct{} { return k.jumped }
+
+// Origin returns the origin of a clock that has just shown a time.
+func (k *Keeper) Origin(showed time.Time) time.Time {
+	return showed.Round(0).Add(-time.Since(k.started))
+}
+
+// ownOrigin returns the origin of the wall clock. It reads again if the process was paused between
+// the two clocks, because that would look like a jump.
+func (k *Keeper) ownOrigin() time.Time {
+	for {
+		before := time.Now()
+		if origin := k.Origin(k.wall()); time.Since(before) < time.Second {
+			return origin
+		}
+	}
+}
+
+// Save returns what to remember, or false if the time is not worth remembering.
+func (k *Keeper) Save() (Saved, bool) {
+	s := k.state.Load()
+	saved := Saved{Time: s.origin.Add(time.Since(k.started)).UTC()}
+	if s.held {
+		saved.Jump = max(0, s.own.Sub(s.origin))
+	}
+	return saved, s.sure || s.held
+}
+
+// plausible reports whether a time fits the saved one.
+func (k *Keeper) plausible(t time.Time) bool {
+	return k.saved.Time.IsZero() || within(t, k.saved.Time, DowntimeLimit+time.Since(k.started))
+}
+
+// within reports whether t is at most JumpLimit before from, and at most slack after it.
+func within(t, from time.Time, slack time.Duration) bool {
+	d := t.Sub(from)
+	return d >= -JumpLimit && d <= max(slack, JumpLimit)
+}
+
+func agree(a, b time.Time) bool { return a.Sub(b).Abs() <= Limit }
+
+// Describe says how far a clock is from another one, as in "2h0m0s ahead of".
+func Describe(ahead time.Duration) string {
+	direction := "ahead of"
+	if ahead < 0 {
+		direction = "behind"
+	}
+	return fmt.Sprintf("%s %s", ahead.Abs().Round(time.Second), direction)
+}

@@ -1,0 +1,49 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// Now returns the time of the cluster: this node's clock if that is right, and otherwise the time that the
+// voters have confirmed. The leader stamps entries with it. Now does not block.
+func (n *Node) Now() time.Time { return n.time.Read().Now }
+
+// CheckTime returns Now, and a *command.Error if this node's clock is wrong. If a single voter holds its time
+// back after a jump, held is how far its clock is ahead of now.
+func (n *Node) CheckTime() (now time.Time, held time.Duration, err error) {
+	r := n.time.Read()
+	if r.Held {
+		held = max(0, r.Wall.Sub(r.Now))
+	}
+	return r.Now, held, clockFault(r)
+}
+
+// ExpiryPaused reports whether lifetimes must not expire now, because the time is not confirmed or the
+// log time is ahead of it.
+func (n *Node) ExpiryPaused() bool {
+	r := n.time.Read()
+	return !r.Known || r.Held || n.time.logAhead() > 0
+}
+
+// ConfirmTime tells a single voter that its clock is right after a jump, so expiry resumes. now is the
+// operator's time, which must be within a minute of this node's clock. Without a jump, ConfirmTime changes
+// nothing. An error is a *command.Error.
+func (n *Node) ConfirmTime(ctx context.Context, now time.Time) error {
+	if v := n.core.Leadership.Get(); n.core.Voters() == 1 && v.LeaderID != "" && !v.Leading {
+		return command.Errorf(command.CodeInvalidValue, "this node is a learner: confirm the time at the voter %s", core.NameOf(v.LeaderID))
+	}
+	if !n.time.Confirm(now) {
+		return command.Errorf(command.CodeInvalidValue,
+			"the clock of %s shows %s, not %s: set the clock that is wrong", n.core.Config.NodeID, showTime(n.time.Read().Wall), showTime(now))
+	}
+	select { // so that the alarm has ended
+	case <-n.time.compareSoon():
+	case <-ctx.Done():
+	case <-n.core.Ctx.Done():
+	}
+	return nil
+}

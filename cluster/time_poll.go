@@ -1,0 +1,144 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/internal/clock"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// methodTime is the internal call that asks a node for its clocks. Nodes answer it before they are members,
+// because the first entry of a cluster needs a confirmed time too.
+const methodTime = 15
+
+// timeCallLimit bounds that call. It leaves room for the handshakes with a distant node.
+const timeCallLimit = 3 * time.Second
+
+// timeMessage is the answer to methodTime. The answer to core.MethodPoll has the first two fields too.
+type timeMessage struct {
+	ServerID string `json:"server_id"`
+	Clock    int64  `json:"clock,omitempty"`   // the wall clock, in microseconds since 1970
+	Trusted  int64  `json:"trusted,omitempty"` // the trusted time, if there is one
+	Sure     bool   `json:"sure,omitempty"`
+	Learner  bool   `json:"learner,omitempty"` // the node will never vote
+}
+
+func (t *timekeeper) handleTime(context.Context, []byte) (command.Code, []byte) {
+	r := t.Read()
+	m := timeMessage{ServerID: t.core.ServerID(), Clock: r.Wall.UnixMicro(), Sure: r.Sure, Learner: t.core.Config.Learner}
+	if r.Known {
+		m.Trusted = r.Now.UnixMicro()
+	}
+	return core.Answer(m)
+}
+
+// timeAnswer is the outcome of one call.
+type timeAnswer struct {
+	id   string // empty if the call has failed
+	vote *clock.Vote
+}
+
+// compare asks the other voters for their clocks and decides. It weighs each answer as it arrives, so a voter
+// that is silent delays no decision for which there is a majority.
+func (t *timekeeper) compare() {
+	running, own := t.core.Raft() != nil, t.core.ServerID()
+	var (
+		poll  clock.Poll
+		calls []func() timeAnswer
+	)
+	for _, s := range t.core.KnownServers() {
+		if s.Suffrage != raft.Voter {
+			continue
+		}
+		poll.Voters++
+		if id := string(s.ID); id == own {
+			poll.Voter = true
+		} else {
+			calls = append(calls, func() timeAnswer { return t.askMember(id) })
+		}
+	}
+	if poll.Voters == 0 {
+		return
+	}
+	// A node that forms a cluster is the only voter at first. The nodes that wait to join count instead.
+	forming := len(calls) == 0 && t.core.Identity().Forming > 1
+	if forming {
+		for _, address := range t.join.Addresses(t.core.Ctx) {
+			calls = append(calls, func() timeAnswer { return t.askAddress(address) })
+		}
+	}
+	answers := make(chan timeAnswer, len(calls))
+	for _, call := range calls {
+		go func() { answers <- call() }()
+	}
+	counted := map[string]bool{"": true, own: true}
+	for range calls {
+		a := <-answers
+		if counted[a.id] {
+			continue
+		}
+		counted[a.id] = true
+		if a.vote == nil {
+			poll.Voters--
+			continue
+		}
+		poll.Votes = append(poll.Votes, *a.vote)
+		if forming {
+			poll.Voters++
+			continue
+		}
+		t.Weigh(poll)
+		t.announce()
+	}
+	poll.Complete = true
+	switch {
+	case poll.Voters > 1 || poll.Voters == 1 && !poll.Voter:
+		t.Weigh(poll)
+	case running: // before, the membership may be out of date
+		t.WeighAlone(t.logTime())
+	}
+}
+
+// askMember asks a voter. The answer of a release that reports no clock has no vote.
+func (t *timekeeper) askMember(id string) timeAnswer {
+	ctx, cancel := context.WithTimeout(t.core.Ctx, t.core.TimeFor(id, timeCallLimit))
+	defer cancel()
+	var m timeMessage
+	code, err := t.core.AskMemberLong(ctx, id, methodTime, nil, &m)
+	if err == nil && code == command.CodeUnknownMethod {
+		code, err = t.core.AskMemberLong(ctx, id, core.MethodPoll, nil, &m)
+	}
+	switch {
+	case err != nil || code != command.CodeOK || m.ServerID != id:
+		return timeAnswer{}
+	case m.Clock == 0:
+		return timeAnswer{id: id}
+	}
+	return timeAnswer{id, t.vote(m)}
+}
+
+// askAddress asks a node that may not be a member yet.
+func (t *timekeeper) askAddress(address string) timeAnswer {
+	ctx, cancel := context.WithTimeout(t.core.Ctx, timeCallLimit)
+	defer cancel()
+	var m timeMessage
+	code, err := t.core.AskLong(ctx, address, methodTime, nil, &m)
+	if err != nil || code != command.CodeOK || m.Learner {
+		return timeAnswer{}
+	}
+	return timeAnswer{m.ServerID, t.vote(m)}
+}
+
+// vote reads an answer that has just arrived. It adds nothing for the way back, so a slow answer makes a clock
+// look behind, never ahead.
+func (t *timekeeper) vote(m timeMessage) *clock.Vote {
+	v := &clock.Vote{Wall: t.Origin(time.UnixMicro(m.Clock))}
+	if m.Trusted != 0 {
+		v.Trusted, v.Sure = t.Origin(time.UnixMicro(m.Trusted)), m.Sure
+	}
+	return v
+}

@@ -1,0 +1,198 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cluster/alarm"
+	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/internal/clock"
+	"github.com/dapple-catalogue/dapple/cluster/join"
+	"github.com/dapple-catalogue/dapple/cluster/raftlog"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+const (
+	// calmPause separates two comparisons of clocks while this node's clock is confirmed, and doubtPause while
+	// it is not. A jump of the clock starts a comparison at once, but not within shortestPause of the last one.
+	calmPause, doubtPause, shortestPause = 5 * time.Second, time.Second, 20 * time.Millisecond
+	// savePause is how often the trusted time is written to the data folder.
+	savePause = 5 * time.Minute
+)
+
+// timekeeper keeps the trusted time of a node up to date, and raises the alarms about it. It is safe for
+// concurrent use.
+type timekeeper struct {
+	*clock.Keeper
+	core *core.Core
+	join *join.Joiner
+	path string
+
+	kick     chan struct{} // holds a token if a comparison is wanted
+	known    chan struct{} // closed once there is a trusted time
+	setKnown func()
+	compared atomic.Pointer[chan struct{}] // closed when the next comparison to begin has ended
+
+	saved clock.Saved // what the file has; only run uses it
+}
+
+func newTimekeeper(c *core.Core, j *join.Joiner) *timekeeper {
+	t := &timekeeper{
+		core: c, join: j, path: filepath.Join(c.Config.DataDir, clock.FileName), kick: make(chan struct{}, 1), known: make(chan struct{}),
+	}
+	t.setKnown = sync.OnceFunc(func() { close(t.known) })
+	t.compared.Store(new(make(chan struct{})))
+	b, err := os.ReadFile(t.path)
+	if err == nil {
+		err = raftlog.ParseFile(b, &t.saved)
+	}
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		t.saved = clock.Saved{}
+		c.Log.Warn("the time before the last stop is unknown", "file", t.path, "error", err)
+	}
+	t.Keeper = clock.New(c.Config.Now, t.saved)
+	return t
+}
+
+// run compares the clocks until the node ends.
+func (t *timekeeper) run() {
+	for {
+		done := t.compared.Swap(new(make(chan struct{})))
+		t.compare()
+		t.announce()
+		t.weighAlarms()
+		close(*done)
+		t.save()
+		pause := doubtPause
+		if r := t.Read(); r.Sure && !r.Wrong && !r.Held {
+			pause = calmPause
+		}
+		if !t.core.Sleep(shortestPause, nil) {
+			return
+		}
+		select {
+		case <-time.After(pause):
+		case <-t.kick:
+		case <-t.Jumped():
+		case <-t.core.Ctx.Done():
+			return
+		}
+	}
+}
+
+// announce wakes those who wait for a trusted time, if there is one.
+func (t *timekeeper) announce() {
+	if t.Read().Known {
+		t.setKnown()
+	}
+}
+
+// compareSoon starts a comparison, and returns a channel that is closed when it has ended.
+func (t *timekeeper) compareSoon() <-chan struct{} {
+	done := *t.compared.Load()
+	select {
+	case t.kick <- struct{}{}:
+	default:
+	}
+	return done
+}
+
+// awaitKnown waits until there is a trusted time. It returns false if the epoch ends first. A node that has
+// been a follower has one already, so a failover does not wait.
+func (t *timekeeper) awaitKnown(epoch context.Context) bool {
+	for !t.Read().Known && epoch.Err() == nil {
+		select {
+		case <-t.compareSoon():
+			t.core.Sleep(5*shortestPause, t.known)
+		case <-t.known:
+		case <-epoch.Done():
+		}
+	}
+	return epoch.Err() == nil
+}
+
+// ready returns an error if this node's clock is wrong. A node without a trusted time asks the voters first.
+func (t *timekeeper) ready(ctx context.Context) error {
+	if !t.Read().Known {
+		select {
+		case <-t.compareSoon():
+		case <-t.known:
+		case <-t.core.Ctx.Done():
+			return command.Errorf(command.CodeNotReady, "the node is stopping")
+		case <-ctx.Done():
+			return command.Errorf(command.CodeNotReady, "this node has not compared its clock with the voters yet")
+		}
+	}
+	return clockFault(t.Read())
+}
+
+// clockFault returns an error if the wall clock of a reading is wrong.
+func clockFault(r clock.Reading) error {
+	switch {
+	case !r.Wrong:
+		return nil
+	case !r.Known:
+		return command.Errorf(command.CodeNotReady,
+			"the clock of this node shows %s, far from the time of its last run, and no majority of the voters has confirmed it", showTime(r.Wall))
+	}
+	return command.Errorf(command.CodeNotReady, "the clock of this node is %s the time of the cluster: set it", clock.Describe(r.Wall.Sub(r.Now)))
+}
+
+func showTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// logTime returns the time of the last entry that this node has applied, or the zero time if it is not known.
+func (t *timekeeper) logTime() time.Time {
+	if m, ok := t.core.Config.Machine.(interface{ LogTime() time.Time }); ok {
+		return m.LogTime()
+	}
+	return time.Time{}
+}
+
+// logAhead returns how far the log time is ahead of the trusted time, or 0 if that is too little to matter.
+func (t *timekeeper) logAhead() time.Duration {
+	logged := t.logTime()
+	if ahead := logged.Sub(t.Read().Now); ahead > clock.JumpLimit {
+		return ahead
+	}
+	return 0
+}
+
+// weighAlarms raises or clears the alarms about a jump and about the log time.
+func (t *timekeeper) weighAlarms() {
+	id, name, r := t.core.ServerID(), t.core.Config.NodeID, t.Read()
+	if r.Held {
+		t.core.Alarms.Raise(alarm.ClockJump, id, fmt.Sprintf(
+			"%s: its clock shows %s, which is %s the last trusted time. Expiry is paused, and writes are dated %s. "+
+				"If the clock is right, run 'dapple cluster confirm-time'. Otherwise set it within an hour",
+			name, showTime(r.Wall), clock.Describe(r.Wall.Sub(r.Now)), showTime(r.Now)))
+	} else {
+		t.core.Alarms.Clear(alarm.ClockJump, id)
+	}
+	if ahead := t.logAhead(); ahead > 0 && r.Known && t.core.IsLeader() {
+		t.core.Alarms.Raise(alarm.LogTime, id, fmt.Sprintf(
+			"%s: the log time is %s the clocks, so expiry is paused. If the clocks are right, wait that long, "+
+				"or set the log time back with 'dapple cluster recover --reset-time'", name, clock.Describe(ahead)))
+	} else {
+		t.core.Alarms.Clear(alarm.LogTime, id)
+	}
+}
+
+// save writes the trusted time to the data folder if it has moved enough. Without the file, a single voter
+// only misses a jump across a restart, so a failure does not stop the node.
+func (t *timekeeper) save() {
+	now, worth := t.Save()
+	moved := now.Time.Sub(t.saved.Time)
+	if !worth || moved > -clock.Limit && moved < savePause && (now.Jump-t.saved.Jump).Abs() < clock.Limit {
+		return
+	}
+	t.saved = now
+	if err := raftlog.WriteFile(t.path, now); err != nil {
+		t.core.Log.Warn("the time could not be saved", "file", t.path, "error", err)
+	}
+}

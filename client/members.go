@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"time"
 )
 
 // MemberChange are the conditions of a change of the membership. The zero value has none.
@@ -31,4 +32,10 @@ func (c *Client) SetMemberRole(ctx context.Context, name, role string, change Me
 // TransferLeader makes another node lead; "" is the follower that has the most. For root and admins.
 func (c *Client) TransferLeader(ctx context.Context, name string) error {
 	return c.write(ctx, http.MethodPut, "/cluster/leader", map[string]string{"member": name})
+}
+
+// ConfirmTime tells a single voter that its clock is right after a jump, so that expiry resumes; for root and
+// admins. now is the present time. The node refuses if its clock is more than a minute from it.
+func (c *Client) ConfirmTime(ctx context.Context, now time.Time) error {
+	return c.write(ctx, http.MethodPut, "/cluster/time", map[string]string{"time": now.UTC().Format(time.RFC3339)})
 }

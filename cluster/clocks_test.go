@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"encoding/json"
+	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -32,4 +34,50 @@ func TestClocksThatDiffer(t *testing.T) {
 		return leader.core.Alarms.Count(alarm.Clock) == 2
 	}, "no alarm")
 	eventually(t, func() bool { return leader.core.Alarms.Count(alarm.Clock) == 0 }, "the alarm does not end")
+}
+
+// stamps returns the times of all entries that a node has applied.
+func (f *fleet) stamps(name string) (times []int64) {
+	m := f.nodes[name].machine
+	require.NoError(f.t, m.until(deadline(f.t), func() bool { times = slices.Clone(m.times); return true }))
+	return times
+}
+
+// A node whose clock is a year ahead forms the cluster. After a restart it wins the election with only one other
+// voter to ask. No entry gets its date, not even the first ones of its terms.
+func TestWrongClockFromTheStart(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t, "a", "b", "c")
+	var onlyA atomic.Bool
+	f.tweak = func(cfg *Config) {
+		if cfg.NodeID == "a" {
+			cfg.Now = func() time.Time { return time.Now().AddDate(1, 0, 0) }
+		} else if onlyA.Load() {
+			cfg.Heartbeat, cfg.Election = 10*time.Second, 10*time.Second
+		}
+	}
+	requireRightDates := func(counted int) {
+		t.Helper()
+		f.ready("b")
+		f.add("b", "x")
+		f.counted("a", "x", counted)
+		for _, stamp := range f.stamps("a") {
+			require.WithinDuration(t, time.Now(), time.UnixMicro(stamp), time.Hour)
+		}
+	}
+	for _, name := range f.names {
+		f.start(name)
+	}
+	f.voters(3)
+	requireRightDates(1)
+	f.stop("c")
+	requireRightDates(2) // so a has all of the log
+
+	f.stop("b")
+	f.stop("a")
+	onlyA.Store(true)
+	f.start("a")
+	f.start("b")
+	requireRightDates(3)
+	require.Error(t, f.nodes["a"].Ready(deadline(t)))
 }

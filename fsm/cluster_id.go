@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/rewind"
 )
 
 // ClusterID returns the cluster's id, or false before Genesis has been applied.
@@ -49,6 +50,40 @@ func (m *Machine) refound(id [16]byte, replace bool) error {
 	m.state.clusterID = &id
 	m.clusterID.Store(&id)
 	return nil
+}
+
+// Rewind sets the log time back to a time in microseconds, without an entry of the log, and with it the times of
+// records that are later. It does nothing if the log time is not later. Only a machine without Raft may do it, and
+// Refound must follow. If Rewind is interrupted, the log time is unchanged, and it can run again.
+func (m *Machine) Rewind(ctx context.Context, to int64) (err error) {
+	v, err := m.View()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, v.Close()) }()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.state.time <= to {
+		return nil
+	}
+	m.overlay.begin()
+	err = rewind.Records(v, m.overlay, to, func() error {
+		if m.overlay.size() > commitBytes {
+			if err := m.commit(); err != nil {
+				return err
+			}
+		}
+		m.overlay.begin()
+		return ctx.Err()
+	})
+	if err == nil {
+		m.state.time = to
+		err = m.commit()
+	}
+	if err != nil {
+		m.fail(fmt.Errorf("set the log time back: %w", err))
+	}
+	return m.Err()
 }
 
 // Replaced reports whether this state's cluster has taken the place of another one.

@@ -47,6 +47,7 @@ var roleRows = []roleRow{
 	{"GET", "/dumps/replicas", "/dumps/replicas?rse_expression=DISK", "", adminsOnly, ownRoute + "costs a scan of the whole catalogue"},
 	{"DELETE", "/cluster/members/:member", "/cluster/members/n2", "", adminsOnly, ownRoute + "operators replace nodes"},
 	{"PUT", "/cluster/members/:member", "/cluster/members/n2", `{"role": "learner"}`, adminsOnly, ownRoute + "operators replace nodes"},
+	{"PUT", "/cluster/time", "/cluster/time", `{"time": "2026-03-01T09:12:00Z"}`, adminsOnly, ownRoute + "operators set clocks"},
 	{"PUT", "/cluster/leader", "/cluster/leader", "", adminsOnly, ownRoute + "operators replace nodes"},
 	{"POST", "/cluster/join-tokens", "/cluster/join-tokens", `{"lifetime": 60}`, rootOnly, ownRoute + "lets a node in, which then has all data"},
 	{"GET", "/cluster/settings", "/cluster/settings", "", anyAccount, ownRoute + "rules that clients follow"},

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -13,7 +12,7 @@ import (
 // nodes drop the same changes.
 func (n *Node) trimChanges(ctx context.Context, keep *LeaderWork) error {
 	through, err := readState(n, func(v kv.View) (uint64, error) {
-		return changes.FindTrim(v, time.Now().Add(-keep.ChangesMaxAge).UnixMicro(), uint64(keep.ChangesMaxBytes))
+		return changes.FindTrim(v, n.cluster.Now().Add(-keep.ChangesMaxAge).UnixMicro(), uint64(keep.ChangesMaxBytes))
 	})
 	if err != nil || through == 0 {
 		return err

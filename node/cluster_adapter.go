@@ -1,6 +1,9 @@
 package node
 
 import (
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/fsm"
 )
@@ -27,4 +30,18 @@ func (m machine) Registered() ([]*command.RegisterSession, error) {
 		}
 	}
 	return sessions, nil
+}
+
+// LogTime returns the time of the last entry in the state, or the zero time if the state has failed.
+func (m machine) LogTime() time.Time {
+	v, err := m.View()
+	if err != nil {
+		return time.Time{}
+	}
+	defer v.Close()
+	_, written, err := kv.Clock(v)
+	if err != nil {
+		return time.Time{}
+	}
+	return time.UnixMicro(written)
 }

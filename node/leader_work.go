@@ -12,7 +12,7 @@ import (
 )
 
 // The state machine has no clock, so the leader looks for work that is due in its own state and
-// proposes it. The commands carry the log time, which follows the leader's clock.
+// proposes it. The commands carry the log time, which follows the time of the cluster.
 
 // chore is periodic work of the leader.
 type chore struct {
@@ -27,10 +27,10 @@ type chore struct {
 func (n *Node) chores(cfg *Config) []chore {
 	keys := keyRotation{cfg.SigningKeyAge, cfg.Auth.LongestLogin(cfg.Logins.TokenLifetime)}
 	return []chore{
-		{cfg.ExpiryInterval, "the end of temporary unavailability could not be proposed", n.inSteps(unavailabilityDue)},
+		{cfg.ExpiryInterval, "the end of temporary unavailability could not be proposed", n.inSteps(n.unlessPaused(unavailabilityDue))},
 		{cfg.ExpiryInterval, "indexes could not be completed", n.inSteps(indexDue)},
-		{cfg.ExpiryInterval, "the end of DIDs could not be proposed", n.inSteps(lifetimesDue)},
-		{cfg.ExpiryInterval, "suspicious replicas could not be declared bad", n.inSteps(suspectsDue())},
+		{cfg.ExpiryInterval, "the end of DIDs could not be proposed", n.inSteps(n.unlessPaused(lifetimesDue))},
+		{cfg.ExpiryInterval, "suspicious replicas could not be declared bad", n.inSteps(n.unlessPaused(suspectsDue()))},
 		{cfg.ExpiryInterval, "signing keys could not be rotated", func(ctx context.Context) error { return n.rotateKeys(ctx, keys) }},
 		{cfg.ChangesTrimInterval, "old changes could not be dropped", func(ctx context.Context) error { return n.trimChanges(ctx, &cfg.LeaderWork) }},
 		{cfg.DigestInterval, "the states could not be compared", n.digestStates},
@@ -98,7 +98,7 @@ const slowMember = 300 * time.Millisecond
 func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) error {
 	before := uint64(0) // index of the last command in the log
 	for ctx.Err() == nil && n.cluster.IsLeader() {
-		next, err := readState(n, func(v kv.View) (due, error) { return find(v, n.now().UnixMicro(), size) })
+		next, err := readState(n, func(v kv.View) (due, error) { return find(v, n.cluster.Now().UnixMicro(), size) })
 		if err != nil || next.message == nil {
 			return err
 		}

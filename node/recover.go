@@ -50,6 +50,30 @@ func Recover(ctx context.Context, dataDir string, force bool) (cluster string, e
 	return cluster, err
 }
 
+// RecoverAt is Recover for a cluster whose log time is ahead. It also sets the log time back to now, together
+// with the times of records that are later. It leaves the ends of lifetimes unchanged, so nothing expires early.
+func RecoverAt(ctx context.Context, dataDir string, force bool, now time.Time) (cluster string, err error) {
+	err = withStoppedState(dataDir, func(m *fsm.Machine) error {
+		cluster, err = recovery.Recover(ctx, dataDir, rewinding{m, now}, force)
+		return err
+	})
+	return cluster, err
+}
+
+// rewinding is a state machine that sets its log time back when it gets a new cluster id. By then the rest of
+// the log is applied, and the folder is still marked as unfinished.
+type rewinding struct {
+	*fsm.Machine
+	to time.Time
+}
+
+func (r rewinding) Refound(ctx context.Context, id [16]byte, replace bool) error {
+	if err := r.Rewind(ctx, r.to.UnixMicro()); err != nil {
+		return err
+	}
+	return r.Machine.Refound(ctx, id, replace)
+}
+
 // withStoppedState opens the state of a node that does not run.
 func withStoppedState(dataDir string, work func(*fsm.Machine) error) (err error) {
 	dir := filepath.Join(dataDir, "state")

@@ -54,7 +54,7 @@ func (n *Node) rotateKeys(ctx context.Context, rotation keyRotation) error {
 	if err != nil {
 		return err
 	}
-	add, remove := rotation.due(keys, time.Now())
+	add, remove := rotation.due(keys, n.cluster.Now())
 	if add {
 		id, seed := uuid.NewString(), make([]byte, 32)
 		if _, err := rand.Read(seed); err != nil {

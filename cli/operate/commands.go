@@ -20,5 +20,6 @@ type ClusterCommands struct {
 	Promote        clusterPromoteCmd `cmd:"" help:"Give a learner a vote."`
 	Demote         clusterDemoteCmd  `cmd:"" help:"Take a member's vote away: it stays as a read replica."`
 	TransferLeader clusterLeaderCmd  `cmd:"" help:"Make another member lead."`
+	ConfirmTime    confirmTimeCmd    `cmd:"" help:"Confirm the clock of a single node after a jump, so that expiry resumes."`
 	Setting        clusterSettingCmd `cmd:"" help:"Show the settings and permissions of the cluster, or change them (root only)."`
 }

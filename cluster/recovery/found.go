@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dapple-catalogue/dapple/cluster/internal/clock"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/internal/halt"
@@ -79,8 +80,11 @@ func found(ctx context.Context, dir string, store *raftlog.Store, m StateMachine
 		return "", err
 	}
 	// What the members of the old cluster had says nothing about those of the new one.
-	if err := os.Remove(filepath.Join(dir, nodefile.MemoryName)); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return "", err
+	// The saved time goes too: it may be the wrong time that the recovery is to correct.
+	for _, name := range [...]string{nodefile.MemoryName, clock.FileName} {
+		if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return "", err
+		}
 	}
 	cluster := hex.EncodeToString(id[:])
 	next = nodefile.Identity{Name: next.Name, Incarnation: next.Incarnation, Cluster: cluster, Started: true}

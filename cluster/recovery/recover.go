@@ -33,6 +33,8 @@ type Remains struct {
 	// Committed is the last entry that the member knew to be committed. If it is after Last,
 	// acknowledged writes are lost.
 	Committed replication.Mark
+	// Learner is set if the member had no vote.
+	Learner bool
 	// Others are the other members as this one last knew them.
 	Others []Member
 }
@@ -112,7 +114,9 @@ func survey(ctx context.Context, dir string, store *raftlog.Store, m StateMachin
 	}
 	had := memory.Peers()
 	for _, s := range memory.Members() {
-		if string(s.ID) != own.ServerID() {
+		if string(s.ID) == own.ServerID() {
+			r.Learner = s.Suffrage != raft.Voter
+		} else {
 			name, _, _ := strings.Cut(string(s.ID), "@")
 			r.Others = append(r.Others, Member{Name: name, Address: string(s.Address), Voter: s.Suffrage == raft.Voter, Had: had[string(s.ID)]})
 		}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/health"
@@ -49,4 +50,17 @@ func TestUnknownClocks(t *testing.T) {
 	require.Len(t, r.wrongClocks("a", []string{"a", "b"}), 2)
 	r.Note("b", false, 0, health.Report{}, now)
 	require.Empty(t, r.wrongClocks("a", []string{"a", "b"}))
+}
+
+// Learners with wrong clocks do not outvote a voter.
+func TestClocksOfLearnersDoNotCount(t *testing.T) {
+	r, now := newReach(), time.Now()
+	servers := []raft.Server{{ID: "a"}, {ID: "b", Suffrage: raft.Nonvoter}, {ID: "c", Suffrage: raft.Nonvoter}}
+	for _, id := range []string{"b", "c"} {
+		r.Note(id, true, 1, health.Report{}, now)
+		r.ReadClock(id, now.Add(time.Hour).UnixMicro(), now)
+	}
+	wrong := r.judgeClocks("a", servers)
+	require.Len(t, wrong, 2)
+	require.NotContains(t, wrong, "a")
 }

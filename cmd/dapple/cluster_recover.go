@@ -19,6 +19,8 @@ type clusterRecoverCmd struct {
 	DataDir string `required:"" help:"Data folder of the node that is left. The node must be stopped."`
 	Yes     bool   `help:"Do it. Without this flag, the command only shows what the folder has and what may be lost."`
 	Force   bool   `help:"Do it although something answers at the address of another member. Only if that is no node of this cluster."`
+
+	ResetTime bool `help:"Also set the log time back to the clock of this host, after the alarm log_time_ahead. Check that clock first."`
 }
 
 // Run shows what is left, and makes a cluster of it with --yes.
@@ -30,14 +32,21 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err := showRemains(s.Out, &left); err != nil {
 		return err
 	}
+	now, flags := time.Now(), "--yes"
+	if r.ResetTime {
+		flags = "--reset-time --yes"
+		if _, err = fmt.Fprintf(s.Out, resetHelp, now.UTC().Format(time.RFC3339)); err != nil {
+			return err
+		}
+	}
 	if !r.Yes {
 		_, err := fmt.Fprintf(s.Out, "\nNothing was changed. If several nodes are left, look at each: take the one with the highest term,\n"+
 			"and among those of one term the one with the highest index.\n"+
 			"If the other nodes are lost for good, run it again with --yes:\n"+
-			"  dapple cluster recover --data-dir %s --yes\n", r.DataDir)
+			"  dapple cluster recover --data-dir %s %s\n", r.DataDir, flags)
 		return err
 	}
-	cluster, err := node.Recover(ctx, r.DataDir, r.Force)
+	cluster, err := r.recover(ctx, now)
 	if errors.Is(err, recovery.ErrOthersRun) {
 		return fmt.Errorf("nothing was changed: %w\n"+
 			"If a majority of the nodes can run, start them: nothing is lost then.\n"+
@@ -47,14 +56,35 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return withExitCode(err, r.DataDir)
 	}
 	_, err = fmt.Fprintf(s.Out, "\nNode %s is the only member of the new cluster %s.\n"+
-		"Start it as usual, then the others with empty folders: they join.\n"+
-		"Everybody has to log in again.\n", left.Node, cluster)
+		"Start it as usual, but without --learner. Everybody has to log in again.\n"+rejoinHelp, left.Node, cluster)
 	return err
 }
+
+func (r *clusterRecoverCmd) recover(ctx context.Context, now time.Time) (cluster string, err error) {
+	if r.ResetTime {
+		return node.RecoverAt(ctx, r.DataDir, r.Force, now)
+	}
+	return node.Recover(ctx, r.DataDir, r.Force)
+}
+
+const (
+	resetHelp = `The log time, and every later date of a record, is set back to %s, the clock of this host.
+Lifetimes that were set while the log time was ahead keep their late ends.
+`
+	// rejoinHelp ends the output of the commands that make a cluster of one node.
+	rejoinHelp = `Then add each other node:
+  1. Make a join token for it at this node: dapple cluster join
+  2. Start it with an empty folder, with the token, and with this node's cluster address in --join.
+Without the token and that address, the other nodes may form a new, empty cluster.
+`
+)
 
 // showRemains says what is left of a cluster, and what may be lost.
 func showRemains(w io.Writer, r *node.Remains) error {
 	voters := 1
+	if r.Learner {
+		voters = 0
+	}
 	for _, other := range r.Others {
 		if other.Voter {
 			voters++

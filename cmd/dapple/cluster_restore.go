@@ -44,7 +44,7 @@ func (r *clusterRestoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 	}
 	_, err = fmt.Fprintf(s.Out, "%s holds this state for node %s, the only member of the new cluster %s.\n"+
-		"Start it with 'dapple serve'. Then start the other nodes with empty folders: they join.\n", r.DataDir, r.NodeID, made.Cluster)
+		"Start it with 'dapple serve'.\n"+rejoinHelp, r.DataDir, r.NodeID, made.Cluster)
 	return err
 }
 

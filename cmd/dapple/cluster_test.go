@@ -91,3 +91,10 @@ func TestRemainsHaveATerm(t *testing.T) {
 	require.NoError(t, showRemains(&out, &r))
 	require.Contains(t, out.String(), "up to index 800 of term 3.")
 }
+
+func TestRemainsOfALearner(t *testing.T) {
+	var out strings.Builder
+	r := node.Remains{Remains: recovery.Remains{Learner: true, Others: []recovery.Member{{Voter: true}, {Voter: true}, {Voter: true}}}}
+	require.NoError(t, showRemains(&out, &r))
+	require.Contains(t, out.String(), "which had 3 voters")
+}

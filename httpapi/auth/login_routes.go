@@ -26,7 +26,7 @@ func (s *Service) Routes() []edge.Route {
 		edge.Options("/auth/oidc_redirect", preflight),
 		edge.Get("/auth/oidc_code", s.finishOIDC).Public(),
 		edge.Options("/auth/oidc_code", preflight),
-		edge.Get("/auth/oidc_refresh", refreshToken),
+		edge.Get("/auth/oidc_refresh", s.refreshToken),
 		edge.Options("/auth/oidc_refresh", preflight),
 		edge.Get("/auth/renew", s.renewToken),
 		edge.Post("/auth/revoke", s.revokeToken),

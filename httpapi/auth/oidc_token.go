@@ -46,7 +46,7 @@ func (s *Service) verifyOIDC(ctx context.Context, issuer, text string) (*oidc.ID
 	if err != nil {
 		return nil, s.issuerAway(issuer, err)
 	}
-	token, err := provider.Verifier(&oidc.Config{SkipClientIDCheck: true}).Verify(ctx, text) // accepts checks the audience
+	token, err := provider.Verifier(&oidc.Config{SkipClientIDCheck: true, Now: s.tokens.outsideNow}).Verify(ctx, text) // accepts checks the audience
 	var expired *oidc.TokenExpiredError
 	switch {
 	case errors.As(err, &expired):
@@ -58,7 +58,7 @@ func (s *Service) verifyOIDC(ctx context.Context, issuer, text string) (*oidc.ID
 		NotBefore *jwt.NumericDate `json:"nbf"`
 		Scope     string           `json:"scope"`
 	}
-	latest := s.tokens.now().Add(clockLeeway)
+	latest := s.tokens.outsideNow().Add(clockLeeway)
 	switch err := token.Claims(&more); {
 	case err != nil:
 		return nil, refused("the token has no valid 'nbf' or 'scope'")

@@ -59,7 +59,8 @@ type tokens struct {
 
 func newTokens(node *edge.Node, lifetime time.Duration) (*tokens, error) {
 	cache, err := lru.New[string, *claims](tokenCacheSize)
-	t := &tokens{node: node, lifetime: lifetime, oidcLifetime: lifetime, now: time.Now, cache: cache}
+	t := &tokens{node: node, lifetime: lifetime, oidcLifetime: lifetime, cache: cache}
+	t.now = t.clusterTime
 	t.parser = newParser(func() time.Time { return t.now() })
 	return t, err
 }
@@ -73,6 +74,9 @@ func newParser(at func() time.Time) *jwt.Parser {
 
 // issue signs a token for an account with the newest key that the view has.
 func (t *tokens) issue(v state.View, accountName string, identity *account.Identity) (text string, expires time.Time, err error) {
+	if err = t.mayIssue(); err != nil {
+		return "", time.Time{}, err
+	}
 	keys, err := account.SigningKeys(v)
 	if err != nil {
 		return "", time.Time{}, err

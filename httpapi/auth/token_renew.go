@@ -16,7 +16,7 @@ import (
 func (s *Service) renewToken(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	who := req.Principal
-	grant := &granted{account: who.Account, token: bearer(req), expires: who.Expires.UnixMicro()}
+	grant := &granted{account: who.Account, token: bearer(req), expires: s.expiryOf(req).UnixMicro()}
 	if foreignIssuer(grant.token) == "" {
 		if err := s.tokens.renew(req, grant); err != nil {
 			req.Fail(err)
@@ -31,6 +31,9 @@ func (s *Service) renewToken(req *edge.Request) {
 func (t *tokens) renew(req *edge.Request, grant *granted) error {
 	held, err := t.claimsOf(req, grant.token)
 	if err != nil {
+		return err
+	}
+	if err = t.mayIssue(); err != nil {
 		return err
 	}
 	now := t.now()
@@ -61,7 +64,7 @@ func (t *tokens) renew(req *edge.Request, grant *granted) error {
 	}
 	longer.IssuedAt, longer.ExpiresAt = jwt.NewNumericDate(now), jwt.NewNumericDate(expires)
 	grant.token, err = signClaims(longer, &keys[i])
-	grant.expires = expires.UnixMicro()
+	grant.expires = t.outside(expires).UnixMicro()
 	return err
 }
 

@@ -1,0 +1,31 @@
+package operate
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// confirmTimeCmd ends the pause of expiry after the clock of a single voter has jumped.
+type confirmTimeCmd struct {
+	cli.Session `embed:""`
+	Time        time.Time `help:"The present time, such as 2026-03-01T09:12:00Z; by default, the clock of this host. The node's clock must agree within a minute." placeholder:"TIME"`
+}
+
+// Run confirms the time and prints it.
+func (c *confirmTimeCmd) Run(ctx context.Context, s *cli.Streams) error {
+	return c.Do(s, func(api *client.Client) error {
+		now := c.Time
+		if now.IsZero() {
+			now = time.Now()
+		}
+		if err := api.ConfirmTime(ctx, now); err != nil {
+			return err
+		}
+		_, err := fmt.Fprintf(s.Out, "confirmed: the time is %s\n", now.UTC().Format(time.RFC3339))
+		return err
+	})
+}

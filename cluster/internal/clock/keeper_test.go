@@ -1,0 +1,186 @@
+package clock
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+const (
+	day  = 24 * time.Hour
+	year = 365 * day
+)
+
+// host is a Keeper whose wall clock is ahead of the true time, which is time.Now of the bubble.
+type host struct {
+	*Keeper
+	ahead time.Duration
+}
+
+func start(ahead time.Duration, saved Saved) *host {
+	h := &host{ahead: ahead}
+	h.Keeper = New(func() time.Time { return time.Now().Add(h.ahead) }, saved)
+	return h
+}
+
+// poll lets a voter hear other voters whose clocks are ahead by so much.
+func (h *host) poll(voters int, others ...time.Duration) {
+	p := Poll{Voters: voters, Voter: true, Complete: true}
+	for _, ahead := range others {
+		p.Votes = append(p.Votes, Vote{Wall: h.Origin(time.Now().Add(ahead))})
+	}
+	h.Weigh(p)
+}
+
+// off returns how far the trusted time is ahead of the true time.
+func (h *host) off() time.Duration { return time.Until(h.Read().Now) }
+
+func ago(d time.Duration) Saved { return Saved{Time: time.Now().Add(-d)} }
+
+func TestJumpAmongVoters(t *testing.T) {
+	for _, jump := range []time.Duration{year, -year, 11 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			h := start(0, Saved{})
+			h.poll(3, 0, 0)
+			h.ahead = jump
+			require.Zero(t, h.off(), "before any comparison")
+			require.Len(t, h.Jumped(), 1)
+			for _, others := range [][]time.Duration{{0, 0}, {0}, {}, {5 * year, 0}} {
+				time.Sleep(2 * SteadyTime)
+				h.poll(3, others...)
+				require.Zero(t, h.off(), others)
+				require.True(t, h.Read().Wrong)
+			}
+			h.poll(5, jump, 0)
+			require.Zero(t, h.off(), "two of five are no majority")
+			h.poll(3, jump)
+			require.Equal(t, jump, h.off(), "the clocks were corrected together")
+			require.False(t, h.Read().Wrong)
+		})
+	}
+}
+
+func TestSmallStepsDoNotAddUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := start(0, Saved{})
+		for range 100 {
+			h.poll(3, 0, 0)
+			h.ahead += 4 * time.Second
+			require.LessOrEqual(t, h.off(), 2*Limit)
+		}
+	})
+}
+
+func TestFirstTimeAfterARestart(t *testing.T) {
+	for name, c := range map[string]struct {
+		own     time.Duration
+		others  []time.Duration
+		stopped time.Duration
+		want    time.Duration
+	}{
+		"outvoted":                 {year, []time.Duration{0, 0}, day, 0},
+		"ahead of the other":       {year, []time.Duration{0}, day, 0},
+		"a little ahead":           {time.Hour, []time.Duration{0}, day, 0},
+		"before the last run":      {-year, []time.Duration{0}, day, 0},
+		"the other is ahead":       {0, []time.Duration{year}, day, 0},
+		"ahead, after a long stop": {year, []time.Duration{0}, 30 * day, 0},
+		"both are wrong":           {year, []time.Duration{-year}, day, -day},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				h := start(c.own, ago(c.stopped))
+				h.poll(3)
+				require.False(t, h.Read().Known, "its own clock is not enough")
+				h.poll(3, c.others...)
+				require.True(t, h.Read().Known)
+				require.Equal(t, c.want, h.off())
+			})
+		})
+	}
+}
+
+func TestTrustedTimeOfOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := start(-time.Hour, ago(day))
+		h.Weigh(Poll{Voters: 3, Voter: true, Complete: true, Votes: []Vote{{h.Origin(time.Now()), h.Origin(time.Now()), true}}})
+		require.Zero(t, h.off(), "a confirmed time counts more than an earlier clock")
+
+		learner := start(year, Saved{})
+		learner.Weigh(Poll{Voters: 1, Complete: true, Votes: []Vote{{h.Origin(time.Now().Add(year)), h.Origin(time.Now()), false}}})
+		require.Zero(t, learner.off(), "a learner does not follow a jump that its voter holds back")
+	})
+}
+
+func TestJumpAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := start(0, Saved{})
+		step := func(ahead, wait time.Duration) {
+			h.ahead = ahead
+			h.WeighAlone(time.Time{})
+			time.Sleep(wait)
+			h.WeighAlone(time.Time{})
+		}
+		step(0, 0)
+		for _, jump := range []time.Duration{year, -year} {
+			step(jump, 2*time.Second)
+			require.Zero(t, h.off())
+			require.True(t, h.Read().Held)
+			require.False(t, h.Read().Wrong, "it keeps serving")
+			step(0, 0)
+			require.False(t, h.Read().Held)
+		}
+		step(year, 59*time.Minute)
+		step(day, 59*time.Minute)
+		require.Zero(t, h.off(), "each jump starts the hour again")
+		step(day, time.Minute)
+		require.Equal(t, day, h.off())
+
+		step(year, 0)
+		require.False(t, h.Confirm(time.Now()))
+		require.Equal(t, day, h.off())
+		require.True(t, h.Confirm(time.Now().Add(year)))
+		require.Equal(t, year, h.off())
+	})
+}
+
+func TestRestartAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for name, c := range map[string]struct {
+			saved  Saved
+			logged time.Duration // ago
+			held   bool
+		}{
+			"a long weekend":                  {ago(4 * day), 4 * day, false},
+			"a year":                          {ago(year), year, true},
+			"back":                            {ago(-time.Hour), -time.Hour, true},
+			"an old folder or backup":         {Saved{}, year, false},
+			"an earlier release ran":          {ago(year), time.Hour, false},
+			"only the log is ahead":           {ago(time.Hour), -year, false},
+			"a jump that was never confirmed": {Saved{ago(day).Time, day}, day, true},
+			"that jump was undone":            {Saved{ago(time.Hour).Time, day}, time.Hour, false},
+		} {
+			h := start(0, c.saved)
+			h.WeighAlone(time.Now().Add(-c.logged))
+			require.Equal(t, c.held, h.Read().Held, name)
+		}
+
+		h := start(year, ago(day))
+		require.True(t, h.Read().Wrong, "no tokens before the first decision")
+		h.WeighAlone(time.Time{})
+		require.Equal(t, -day, h.off())
+		saved, worth := h.Save()
+		require.True(t, worth)
+		require.Equal(t, Saved{ago(day).Time.UTC(), year + day}, saved)
+		h.ahead = 0
+		h.WeighAlone(time.Time{})
+		require.Zero(t, h.off(), "the clock was set, and the stop explains the rest")
+
+		h = start(-year, Saved{})
+		for _, h.ahead = range []time.Duration{-year, 0} {
+			h.WeighAlone(time.Now().Add(-day))
+		}
+		require.False(t, h.Read().Held, "a jump to the time of the log is a correction")
+	})
+}

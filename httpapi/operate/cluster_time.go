@@ -1,0 +1,55 @@
+package operate
+
+import (
+	"context"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/cluster"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+)
+
+// timeConfirmer is a Cluster whose time an operator can confirm.
+type timeConfirmer interface {
+	ConfirmTime(ctx context.Context, now time.Time) error
+}
+
+var _ timeConfirmer = (*cluster.Node)(nil)
+
+func (o *Operator) timeRoutes() []edge.Route {
+	return []edge.Route{edge.Put("/cluster/time", o.confirmTime)}
+}
+
+// confirmTime tells a single voter that its clock is right after a jump.
+func (o *Operator) confirmTime(req *edge.Request) {
+	body := req.Fields()
+	text := body.RequiredString("time")
+	now, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		body.Check(command.Errorf(command.CodeInvalidValue, "'time' is %.40q, not a time such as 2026-03-01T09:12:00Z", text))
+	}
+	if body.Err != nil {
+		req.Fail(body.Err)
+		return
+	}
+	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Write)
+	defer cancel()
+	if err = req.Node.CatchUp(ctx); err != nil { // the account may have lost the right a moment ago
+		req.Fail(err)
+		return
+	}
+	if err = req.May(account.ActionOperate, "confirm the time"); err != nil {
+		req.Fail(err)
+		return
+	}
+	if c, ok := o.Cluster.(timeConfirmer); ok {
+		err = c.ConfirmTime(ctx, now)
+	}
+	req.Audit("ConfirmTime", edge.Outcome(err), 0, struct{ Time string }{text})
+	if err != nil {
+		req.Fail(err)
+		return
+	}
+	req.WriteEmpty()
+}

@@ -1,0 +1,18 @@
+paths:
+  /cluster/time:
+    put:
+      tags: [system]
+      summary: Confirm the clock of a single voter after a jump, so that expiry resumes; for root and admins.
+      description: Send it to the voter. It ends the alarm `clock_jumped`, and changes nothing if there is no such alarm.
+        The response is 400 if the clock of the node is more than a minute from `time`.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [time], properties: {
+          time: {type: string, description: 'The present time in the form of RFC 3339, such as 2026-03-01T09:12:00Z.'}}}}}
+      responses:
+        '200': {description: Done.}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '503': {$ref: '#/components/responses/Busy'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}

@@ -1,0 +1,264 @@
+// Package rewind corrects the records of a catalogue whose log time is set back.
+//
+// It moves two kinds of times back: those that say when something happened, and those before which the cluster
+// does not retry its own work. It leaves every time at which something is deleted, such as the end of a lifetime
+// or a tombstone, because no record says whether a wrong log time went into it.
+package rewind
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+)
+
+// longestLease is the longest lease of a mover, in microseconds. A mover may still be at work, so its lease
+// is only shortened to that.
+const longestLease = int64(24 * time.Hour / time.Microsecond)
+
+// sweepKey has the progress of the search through stuck rules. Without it, the next event starts a new search.
+var sweepKey = kv.SystemKey("stuck-sweep")
+
+// Records reads the records in from, and writes those with times after now to tx, corrected. now is in
+// microseconds. It calls next after each record, and stops at its error.
+func Records(from kv.View, tx kv.Writer, now int64, next func() error) error {
+	r := rewinder{tx, now}
+	tx.Delete(sweepKey)
+	for _, t := range [...]struct {
+		table byte
+		fix   func(key, value []byte) error
+	}{
+		// A later identity or revocation would make all new tokens invalid.
+		{kv.TableIdentity, r.leadingTime},
+		{kv.TableIdentityAccount, r.leadingTime},
+		{kv.TableSigningKey, r.leadingTime},
+		{kv.TableRevokedAccount, r.leadingTime},
+		{kv.TableJoinToken, r.joinToken},
+		{kv.TableRSECounter, r.leadingTime},
+		{kv.TableRSESpace, r.space},
+		{kv.TableDID, r.did},
+		{kv.TableEnded, r.ended},
+		{kv.TableChange, r.change},
+		{kv.TableRule, r.rule},
+		{kv.TableTransfer, r.request},
+		{kv.TableMover, r.mover},
+		{kv.TableRunning, r.running},
+		{kv.TableAccountUsage, r.leadingTime},
+		{kv.TableUsageHistory, r.samples},
+		{kv.TableRSEHistory, r.samples},
+		{kv.TableTraffic, r.traffic},
+		{kv.TableEdited, r.edited},
+	} {
+		low := []byte{t.table}
+		err := from.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
+			if err := t.fix(key, value); err != nil {
+				return false, fmt.Errorf("record %x: %w", key, err)
+			}
+			return true, next()
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+type rewinder struct {
+	tx  kv.Writer
+	now int64
+}
+
+// limit lowers times to most, and reports whether any was later.
+func limit(most int64, times ...*int64) (changed bool) {
+	for _, t := range times {
+		if *t > most {
+			*t, changed = most, true
+		}
+	}
+	return changed
+}
+
+// timeAt limits the time that a record has at an offset.
+func (r rewinder) timeAt(key, value []byte, offset int, most int64) error {
+	t, n := binary.Varint(value[min(offset, len(value)):])
+	if n <= 0 {
+		return kv.ErrRecord
+	}
+	if t > most {
+		r.tx.Put(key, slices.Concat(value[:offset], binary.AppendVarint(nil, most), value[offset+n:]))
+	}
+	return nil
+}
+
+// leadingTime corrects a record whose only time follows its format number.
+func (r rewinder) leadingTime(key, value []byte) error { return r.timeAt(key, value, 1, r.now) }
+
+func (r rewinder) joinToken(key, value []byte) error {
+	return r.timeAt(key, value, 1, r.now+account.MaxJoinTokenLifetime.Microseconds())
+}
+
+// change corrects a record of the change feed, whose time follows the format number and the log index.
+func (r rewinder) change(key, value []byte) error {
+	_, n := binary.Uvarint(value[min(1, len(value)):])
+	if n <= 0 {
+		return kv.ErrRecord
+	}
+	return r.timeAt(key, value, 1+n, r.now)
+}
+
+func (r rewinder) space(key, value []byte) error {
+	s, err := rse.ParseSpaceReport(value)
+	if err == nil && s.Reported > r.now { // its age is unknown, and movers report again within minutes
+		r.tx.Delete(key)
+	}
+	return err
+}
+
+func (r rewinder) did(key, value []byte) error {
+	d, err := did.ParseRecord(value)
+	if err != nil {
+		return err
+	}
+	changed := limit(r.now, &d.Created, &d.Updated, &d.ClosedAt, &d.Accessed)
+	for i := range d.Replicas {
+		is := &d.Replicas[i]
+		was := *is
+		changed = limit(r.now, &is.Created, &is.Updated, &is.Accessed) || changed
+		if !is.Leased || !limit(r.now+longestLease, &is.Tombstone) { // the end of the lease of its deletion
+			continue
+		}
+		changed = true
+		ref, err := kv.ParseRef(key[1:])
+		if err == nil {
+			err = did.IndexObsolete(r.tx, ref, &was, is)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if changed {
+		r.tx.Put(key, did.AppendRecord(nil, d))
+	}
+	return nil
+}
+
+// ended corrects an expired collection, which may be restored.
+func (r rewinder) ended(key, value []byte) error {
+	e, err := did.ParseEnded(value)
+	if err == nil && e.DID != nil && limit(r.now, &e.DID.Created, &e.DID.Updated, &e.DID.ClosedAt, &e.DID.Accessed) {
+		r.tx.Put(key, did.AppendEnded(nil, e))
+	}
+	return err
+}
+
+func (r rewinder) rule(key, value []byte) error {
+	number, _, err := kv.ParseNumber(key[1:])
+	if err != nil {
+		return err
+	}
+	x, err := rule.ParseRecord(number, value)
+	if err != nil {
+		return err
+	}
+	if x.Wake > r.now {
+		r.tx.Delete(kv.AppendNumber(kv.TimeKey(kv.TableRuleWake, x.Wake), number))
+		r.tx.Put(kv.AppendNumber(kv.TimeKey(kv.TableRuleWake, r.now), number), nil)
+	}
+	if limit(r.now, &x.Created, &x.Updated, &x.StuckAt, &x.Wake) {
+		r.tx.Put(key, rule.AppendRecord(nil, x))
+	}
+	return nil
+}
+
+func (r rewinder) request(key, value []byte) error {
+	q, err := transfer.ParseRecord(key, value)
+	if err != nil {
+		return err
+	}
+	queued, ready := q.QueueKey(), r.now
+	if q.Lease != 0 {
+		ready += longestLease
+	}
+	if created := limit(r.now, &q.Created); limit(ready, &q.Ready) || created {
+		r.tx.Delete(queued)
+		r.tx.Put(q.QueueKey(), nil)
+		r.tx.Put(key, transfer.AppendRecord(nil, q))
+	}
+	return nil
+}
+
+// moverKeyLen is the length of the key of a mover. Longer keys in its table have no time.
+const moverKeyLen = 1 + 16
+
+func (r rewinder) mover(key, value []byte) error {
+	if len(key) != moverKeyLen {
+		return nil
+	}
+	m, err := transfer.ParseMover(value)
+	if err == nil && limit(r.now, &m.Asked) {
+		r.tx.Put(key, transfer.AppendMover(nil, m))
+	}
+	return err
+}
+
+func (r rewinder) running(key, value []byte) error {
+	x, err := transfer.ParseRunning(value)
+	if err == nil && limit(r.now, &x.Since) {
+		r.tx.Put(key, transfer.AppendRunning(nil, x))
+	}
+	return err
+}
+
+// samples corrects a history, which must stay in the order of time when new samples follow.
+func (r rewinder) samples(key, value []byte) error {
+	all, err := rse.ParseSamples(value)
+	changed := false
+	for i := range all {
+		changed = limit(r.now, &all[i].Time) || changed
+	}
+	if err == nil && changed {
+		r.tx.Put(key, rse.AppendSamples(nil, all))
+	}
+	return err
+}
+
+// traffic drops the hours and weeks of a link that lie in the future. New copies would be counted there.
+func (r rewinder) traffic(key, value []byte) error {
+	t, err := transfer.ParseTraffic(key, value)
+	if err != nil {
+		return err
+	}
+	hours, weeks := len(t.Hours), len(t.Weeks)
+	t.Hours = slices.DeleteFunc(t.Hours, func(h transfer.TrafficHour) bool { return h.Start > r.now })
+	t.Weeks = slices.DeleteFunc(t.Weeks, func(w transfer.TrafficWeek) bool { return w.Start > r.now })
+	switch {
+	case len(t.Hours)+len(t.Weeks) == 0:
+		r.tx.Delete(key)
+	case len(t.Hours) < hours || len(t.Weeks) < weeks:
+		r.tx.Put(key, transfer.AppendTraffic(nil, t))
+	}
+	return nil
+}
+
+// edited moves a collection that waits for its next comparison with the subscriptions. If it waits twice,
+// the first entry has its older metadata, and stays.
+func (r rewinder) edited(key, value []byte) error {
+	at, rest, err := kv.ParseNumber(key[1:])
+	if err != nil || int64(at) <= r.now {
+		return err
+	}
+	moved := append(kv.TimeKey(kv.TableEdited, r.now), rest...)
+	r.tx.Delete(key)
+	_, found, err := r.tx.Get(moved)
+	if err == nil && !found {
+		r.tx.Put(moved, value)
+	}
+	return err
+}

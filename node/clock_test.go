@@ -1,0 +1,143 @@
+package node_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/node"
+)
+
+const year = 365 * 24 * time.Hour
+
+// wallClocks are how far the clocks of node1 to node3 are ahead.
+type wallClocks [3]atomic.Int64
+
+func (w *wallClocks) set(i int, ahead time.Duration) { w[i].Store(int64(ahead)) }
+
+func (w *wallClocks) configure(cfg *node.Config) {
+	ahead := &w[cfg.NodeID[len("node")]-'1']
+	cfg.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+	cfg.ExpiryInterval = 20 * time.Millisecond
+}
+
+func soon(t testing.TB, what string, is func() bool) {
+	t.Helper()
+	for end := time.Now().Add(2 * time.Minute); !is(); time.Sleep(20 * time.Millisecond) {
+		require.True(t, time.Now().Before(end), what)
+	}
+}
+
+// addDataset makes a dataset, and returns how far its date is ahead of the true time.
+func (c *client) addDataset(name string, lifetime time.Duration) time.Duration {
+	c.t.Helper()
+	soon(c.t, "no write", func() bool {
+		status := c.status(http.MethodPost, "/dids/data/"+name, map[string]any{"type": "DATASET", "lifetime": int(lifetime.Seconds())})
+		require.NotEqual(c.t, http.StatusUnauthorized, status)
+		return status == http.StatusCreated || status == http.StatusConflict
+	})
+	soon(c.t, "this node does not get the write", func() bool { return c.hasDataset(name) })
+	return c.dateOf(name)
+}
+
+func (c *client) dateOf(dataset string) time.Duration {
+	c.t.Helper()
+	var meta struct {
+		Created string `json:"created_at"`
+	}
+	require.NoError(c.t, json.Unmarshal([]byte(c.must(http.MethodGet, "/dids/data/"+dataset+"/meta", nil)), &meta))
+	created, err := time.Parse(time.RFC1123, meta.Created)
+	require.NoError(c.t, err)
+	return time.Until(created)
+}
+
+func (c *client) hasDataset(name string) bool {
+	return c.status(http.MethodGet, "/dids/data/"+name+"/meta", nil) == http.StatusOK
+}
+
+func (c *client) hasAlarm(reason string) bool {
+	return strings.Contains(c.must(http.MethodGet, "/cluster/status", nil), reason)
+}
+
+// withScope logs in at a node and makes the scope "data".
+func withScope(t *testing.T, url string) *client {
+	c := &client{t: t, base: url}
+	c.login()
+	c.must(http.MethodPost, "/accounts/root/scopes/data", nil)
+	return c
+}
+
+// Each node in turn, and so the leader too, gets a wrong clock. Writes keep the right date, and that node
+// accepts good tokens, issues none, and is not ready.
+func TestOneWrongClock(t *testing.T) {
+	t.Parallel()
+	var clocks wallClocks
+	three := testcluster.Start(t, 3, clocks.configure)
+	c := withScope(t, three.URLs()[0])
+	c.addDataset("kept", year/2)
+	for i, url := range three.URLs() {
+		c.base = url
+		for _, ahead := range []time.Duration{year, -year} {
+			clocks.set(i, ahead)
+			require.Less(t, c.addDataset("n"+string(rune('1'+i))+ahead.String(), year/2).Abs(), time.Hour)
+			require.Equal(t, http.StatusServiceUnavailable, c.status(http.MethodGet, "/readyz", nil))
+			other := &client{t: t, base: url}
+			other.login()
+			require.Empty(t, other.token)
+		}
+		clocks.set(i, 0)
+		three.WaitReady()
+	}
+	c.addDataset("brief", 5*time.Second)
+	soon(t, "lifetimes stand still", func() bool { return !c.hasDataset("brief") })
+	require.True(t, c.hasDataset("kept"))
+
+	for i := range clocks {
+		clocks.set(i, 30*time.Minute)
+	}
+	three.WaitReady()
+	soon(t, "the cluster does not follow its clocks", func() bool {
+		return c.addDataset("later"+time.Now().Format("150405.000"), year) > 20*time.Minute
+	})
+}
+
+// A single node keeps serving after a jump, but lets nothing expire until the time is confirmed.
+func TestJumpOfASingleNode(t *testing.T) {
+	t.Parallel()
+	var clocks wallClocks
+	one := testcluster.Start(t, 1, clocks.configure)
+	c := withScope(t, one.URLs()[0])
+	c.addDataset("kept", year/2)
+	clocks.set(0, year)
+	require.Less(t, c.addDataset("during", year).Abs(), time.Hour)
+	soon(t, "no alarm", func() bool { return c.hasAlarm("clock_jumped") })
+	clocks.set(0, 0)
+	soon(t, "the alarm stays", func() bool { return !c.hasAlarm("clock_jumped") })
+
+	one.StopNode(0)
+	clocks.set(0, year)
+	one.StartNode(0)
+	one.WaitReady()
+	c.login()
+	require.Less(t, c.addDataset("brief", time.Second).Abs(), time.Hour)
+	require.True(t, c.hasAlarm("clock_jumped"))
+	time.Sleep(1500 * time.Millisecond)
+	require.True(t, c.hasDataset("brief"), "expiry is paused")
+	require.True(t, c.hasDataset("kept"))
+
+	confirm := func(ahead time.Duration) int {
+		return c.status(http.MethodPut, "/cluster/time", map[string]any{"time": time.Now().Add(ahead)})
+	}
+	require.Equal(t, http.StatusBadRequest, confirm(0))
+	require.Equal(t, http.StatusOK, confirm(year))
+	require.Equal(t, http.StatusUnauthorized, c.status(http.MethodGet, "/accounts/whoami", nil), "the token is a year old")
+	c.login()
+	require.False(t, c.hasAlarm("clock_jumped"))
+	soon(t, "expiry does not resume", func() bool { return !c.hasDataset("kept") })
+}

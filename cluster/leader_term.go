@@ -15,7 +15,8 @@ import (
 // lead does the work of a leader for one term: it catches up, then looks after the members.
 func (n *Node) lead(epoch context.Context) {
 	n.watch.Polls.Reset()
-	if !n.time.awaitKnown(epoch) || !n.startTerm(epoch) {
+	n.time.tryToKnow(epoch)
+	if !n.startTerm(epoch) {
 		return
 	}
 	term := n.watch.Lead(epoch)
@@ -25,7 +26,9 @@ func (n *Node) lead(epoch context.Context) {
 	for epoch.Err() == nil {
 		n.ConfirmSoon()
 		term.Look()
-		n.time.Read() // notices a jump of the clock even if nothing is written
+		if !n.time.isKnown() { // reading the time also notices a jump while nothing is written
+			n.time.compareSoon()
+		}
 		joining := n.FollowRules(epoch)
 		n.core.CheckFormed(epoch)
 		pause := 2 * n.core.Config.PollInterval
@@ -49,6 +52,11 @@ func (n *Node) startTerm(epoch context.Context) bool {
 	}
 	if _, ok := n.core.Config.Machine.ClusterID(); ok {
 		return true
+	}
+	for !n.time.tryToKnow(epoch) { // Genesis dates records
+		if epoch.Err() != nil {
+			return false
+		}
 	}
 	g, err := n.join.Genesis(n.core.Identity().ClusterID())
 	if err == nil {

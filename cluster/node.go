@@ -36,7 +36,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	n := &Node{core: c, join: &join.Joiner{Core: c}}
 	n.watch = watch.New(c, n.join)
 	n.time = newTimekeeper(c, n.join)
-	n.Reader, n.Writer = read.New(c, n.watch), write.NewWithClock(c, n.watch, n.Now)
+	n.Reader, n.Writer = read.New(c, n.watch), write.NewWithClock(c, n.watch, n.time.stamp, n.time.isKnown)
 	n.Members = members.New(c, n.join, n.watch, n.Reader, n.Writer)
 	n.join.TakeIn = n.TakeIn
 	if err := n.open(); err != nil {

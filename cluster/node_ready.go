@@ -81,6 +81,8 @@ func (n *Node) committed() commitMessage {
 		return commitMessage{NotReady: "the new leader has not caught up"}
 	case !v.Open:
 		return commitMessage{NotReady: n.core.FormingMessage()}
+	case !n.time.isKnown():
+		return commitMessage{NotReady: "the leader has not compared its clock with the voters yet"}
 	}
 	return commitMessage{Commit: c.CommitIndex(), Missing: n.missing()}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -46,7 +47,10 @@ func newTimekeeper(c *core.Core, j *join.Joiner) *timekeeper {
 	t := &timekeeper{
 		core: c, join: j, path: filepath.Join(c.Config.DataDir, clock.FileName), kick: make(chan struct{}, 1), known: make(chan struct{}),
 	}
-	t.setKnown = sync.OnceFunc(func() { close(t.known) })
+	t.setKnown = sync.OnceFunc(func() {
+		close(t.known)
+		c.Leadership.WakeAll()
+	})
 	t.compared.Store(new(make(chan struct{})))
 	b, err := os.ReadFile(t.path)
 	if err == nil {
@@ -88,7 +92,7 @@ func (t *timekeeper) run() {
 
 // announce wakes those who wait for a trusted time, if there is one.
 func (t *timekeeper) announce() {
-	if t.Read().Known {
+	if t.isKnown() {
 		t.setKnown()
 	}
 }
@@ -103,31 +107,36 @@ func (t *timekeeper) compareSoon() <-chan struct{} {
 	return done
 }
 
-// awaitKnown waits until there is a trusted time. It returns false if the epoch ends first. A node that has
+func (t *timekeeper) isKnown() bool { return t.Read().Known }
+
+// tryToKnow reports whether there is a trusted time, after one comparison if there was none. A node that has
 // been a follower has one already, so a failover does not wait.
-func (t *timekeeper) awaitKnown(epoch context.Context) bool {
-	for !t.Read().Known && epoch.Err() == nil {
-		select {
-		case <-t.compareSoon():
-			t.core.Sleep(5*shortestPause, t.known)
-		case <-t.known:
-		case <-epoch.Done():
-		}
+func (t *timekeeper) tryToKnow(ctx context.Context) bool {
+	if t.isKnown() {
+		return true
 	}
-	return epoch.Err() == nil
+	select {
+	case <-t.compareSoon():
+	case <-t.known:
+	case <-ctx.Done():
+	case <-t.core.Ctx.Done():
+	}
+	return t.isKnown()
+}
+
+// stamp returns the time for a log entry. Without a trusted time, that is a time that has surely passed. So a
+// leader can start its term, and repair the addresses of the voters that it cannot ask.
+func (t *timekeeper) stamp() time.Time {
+	if r := t.Read(); r.Known {
+		return r.Now
+	}
+	return slices.MaxFunc([]time.Time{t.Remembered(), t.logTime(), time.UnixMicro(1)}, time.Time.Compare)
 }
 
 // ready returns an error if this node's clock is wrong. A node without a trusted time asks the voters first.
 func (t *timekeeper) ready(ctx context.Context) error {
-	if !t.Read().Known {
-		select {
-		case <-t.compareSoon():
-		case <-t.known:
-		case <-t.core.Ctx.Done():
-			return command.Errorf(command.CodeNotReady, "the node is stopping")
-		case <-ctx.Done():
-			return command.Errorf(command.CodeNotReady, "this node has not compared its clock with the voters yet")
-		}
+	if !t.tryToKnow(ctx) && ctx.Err() != nil {
+		return command.Errorf(command.CodeNotReady, "this node has not compared its clock with the voters yet")
 	}
 	return clockFault(t.Read())
 }

@@ -47,7 +47,7 @@ func (d *dispatcher) step() {
 	}
 	slots := d.remote
 	switch {
-	case v.Leading && v.Ready && v.Open && !w.watch.Cut.Load():
+	case v.Leading && v.Ready && v.Open && !w.watch.Cut.Load() && w.timeKnown():
 		slots = d.local
 	case v.Leading:
 		w.Queue.Admission.NoLeader()

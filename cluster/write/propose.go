@@ -81,6 +81,8 @@ func (w *Writer) whyWaiting() *command.Error {
 		return command.Errorf(command.CodeNotReady, "the new leader has not caught up")
 	case v.Leading && !v.Open:
 		return command.Errorf(command.CodeNotReady, "%s", w.FormingMessage())
+	case v.Leading && !w.timeKnown():
+		return command.Errorf(command.CodeNotReady, "the leader has not compared its clock with the voters yet")
 	case !v.Leading && v.LeaderAddr == "":
 		return w.watch.NoLeader()
 	case w.session.Load() == nil:

@@ -16,17 +16,21 @@ type Writer struct {
 
 	watch       *watch.Watcher
 	clock       Clock
+	timeKnown   func() bool
 	session     atomic.Pointer[Session] // nil until one is registered
 	unfitLogged atomic.Int64            // second in which a refusal of the gate was last logged
 }
 
 // New returns a Writer that Start starts. It stamps entries with Config.Now.
-func New(c *core.Core, w *watch.Watcher) *Writer { return NewWithClock(c, w, c.Config.Now) }
+func New(c *core.Core, w *watch.Watcher) *Writer {
+	return NewWithClock(c, w, c.Config.Now, func() bool { return true })
+}
 
-// NewWithClock is New with another clock for the stamps. now must not block.
-func NewWithClock(c *core.Core, w *watch.Watcher, now func() time.Time) *Writer {
+// NewWithClock is New with another clock for the stamps. While known returns false, a leader appends only
+// the commands of the cluster itself. Call Leadership.WakeAll when that ends. Neither function may block.
+func NewWithClock(c *core.Core, w *watch.Watcher, now func() time.Time, known func() bool) *Writer {
 	return &Writer{
-		Core: c, watch: w, clock: Clock{now: now},
+		Core: c, watch: w, clock: Clock{now: now}, timeKnown: known,
 		Queue: newQueue(c.Config.QueueCommands, c.Config.QueueBytes), Metrics: newMetrics(),
 	}
 }

@@ -141,6 +141,9 @@ func (k *Keeper) Save() (Saved, bool) {
 	return saved, s.sure || s.held
 }
 
+// Remembered returns the time that was saved before the start, or the zero time.
+func (k *Keeper) Remembered() time.Time { return k.saved.Time }
+
 // plausible reports whether a time fits the saved one.
 func (k *Keeper) plausible(t time.Time) bool {
 	return k.saved.Time.IsZero() || within(t, k.saved.Time, DowntimeLimit+time.Since(k.started))

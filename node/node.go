@@ -36,7 +36,6 @@ var ErrMachineFailed = errors.New("the state machine has failed")
 type Node struct {
 	logger  *slog.Logger
 	newest  uint64 // feature level that the node says it knows
-	now     func() time.Time
 	machine *fsm.Machine
 	cluster *cluster.Node
 	server  *server.Server
@@ -69,7 +68,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{logger: cfg.Logger, newest: *cfg.FeatureLevel, now: cfg.Now, stopDelay: cfg.StopDelay, drainTime: cfg.DrainTime, done: make(chan struct{})}
+	n := &Node{logger: cfg.Logger, newest: *cfg.FeatureLevel, stopDelay: cfg.StopDelay, drainTime: cfg.DrainTime, done: make(chan struct{})}
 	if err := n.open(ctx, cfg); err != nil {
 		closeErr := n.Close(context.WithoutCancel(ctx))
 		return nil, fmt.Errorf("node %s: %w", cfg.NodeID, errors.Join(err, closeErr))

@@ -200,6 +200,7 @@ var folderFiles = []folderFile{
 	{pattern: "raft.db", code: exitLogDamaged, but: map[string]int{"gone": exitIncomplete, "empty": exitIncomplete}, spare: true},
 	{pattern: "node.json", code: exitIncomplete},
 	{pattern: "memory.json", code: exitIncomplete},
+	{pattern: "clock.json"},
 	{pattern: "state/CURRENT", code: exitStoreDamaged},
 	{pattern: "state/LOCK", only: []string{"gone", "garbage"}},
 	{pattern: "state/store-1/LOCK", only: []string{"gone", "garbage"}},

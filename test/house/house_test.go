@@ -61,10 +61,13 @@ var imports = map[string][]string{
 	"fsm/archive": {"fsm/disk", "command"},
 	"fsm": {
 		"fsm/disk", "fsm/archive", "fsm/suspect", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/registry", "command",
-		"internal/halt",
+		"internal/halt", "internal/rewind",
 	},
 
 	"dump": {},
+
+	"cluster/internal/clock": {},
+	"internal/rewind":        {"catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer"},
 
 	"backup":         {},
 	"backup/segment": {"backup"},
@@ -81,7 +84,7 @@ var imports = map[string][]string{
 	"cluster/voters":      {"cluster/health"},
 	"cluster/raftlog":     {"command", "internal/boltcheck", "internal/halt"},
 	"cluster/nodefile":    {"cluster/raftlog", "cluster/replication", "transport", "internal/halt"},
-	"cluster/recovery":    {"cluster/nodefile", "cluster/raftlog", "cluster/replication", "internal/halt"},
+	"cluster/recovery":    {"cluster/internal/clock", "cluster/nodefile", "cluster/raftlog", "cluster/replication", "internal/halt"},
 	"cluster/core": {
 		"cluster/alarm", "cluster/health", "cluster/logging", "cluster/nodefile", "cluster/raftlog", "cluster/replication",
 		"cluster/voters", "transport", "command", "internal/halt", "internal/settings",
@@ -91,6 +94,7 @@ var imports = map[string][]string{
 		"cluster/raftlog", "cluster/replication", "transport", "command", "internal/halt",
 	},
 	"cluster/watch": {
+		"cluster/internal/clock",
 		"cluster/core", "cluster/join", "cluster/alarm", "cluster/health", "cluster/logging", "cluster/replication",
 		"cluster/voters", "transport", "command", "internal/halt",
 	},
@@ -101,6 +105,7 @@ var imports = map[string][]string{
 		"cluster/logging", "cluster/nodefile", "cluster/replication", "cluster/voters", "transport", "command",
 	},
 	"cluster": {
+		"cluster/internal/clock", "cluster/raftlog",
 		"cluster/core", "cluster/join", "cluster/watch", "cluster/read", "cluster/write", "cluster/members", "cluster/alarm",
 		"cluster/health", "cluster/voters", "transport", "command",
 	},

@@ -8,7 +8,7 @@ import (
 	"strconv"
 )
 
-// Account is what the API tells of an account.
+// Account describes an account.
 type Account struct {
 	Account string `json:"account"`
 	Type    string `json:"account_type"`
@@ -42,26 +42,28 @@ func (c *Client) AddAccount(ctx context.Context, account, kind, email string) er
 	return c.write(ctx, http.MethodPost, path("accounts", account), map[string]string{"type": kind, "email": email})
 }
 
-// Permission says whether an account may apply an action to something, and why.
+// Permission reports whether an account may perform an action, and why.
 type Permission struct {
 	Allowed bool `json:"allowed"`
-	// Because has the conditions that allow it, or what refuses it.
+	// Because lists the conditions that allow the action, or the reason for refusing it.
 	Because string `json:"because"`
-	// Permission says who may do it. Source is the setting or policy that says so, or "default".
+	// Permission states who may perform the action. Source is the setting or policy that defines
+	// this, or "default".
 	Permission string `json:"permission"`
 	Source     string `json:"source"`
 }
 
-// May tells whether an account may apply an action, which has its name from the settings of permissions. The objects
-// are what the action is about: an account, an RSE, and a scope or SCOPE:NAME, in this order, as far as it has them.
+// May reports whether an account may perform an action. Actions are named as in the permission
+// settings. The objects are the targets that the action has, in this order: an account, an RSE, and
+// a scope or SCOPE:NAME.
 func (c *Client) May(ctx context.Context, account, action string, objects ...string) (Permission, error) {
 	var p Permission
 	query := url.Values{"object": objects}
 	return p, c.call(ctx, request{method: http.MethodGet, path: path("accounts", account, "permissions", action), query: query}, &p)
 }
 
-// Identity is who may log in to an account: a user name, the subject of a certificate, or the subject
-// and issuer of an OpenID Connect token.
+// Identity is a credential that may log in to an account: a user name, the subject of a
+// certificate, or the subject and issuer of an OpenID Connect token.
 type Identity struct {
 	Identity string `json:"identity"`
 	Type     string `json:"type"` // USERPASS, X509 or OIDC
@@ -73,8 +75,8 @@ func (c *Client) Identities(ctx context.Context, account string) iter.Seq2[Ident
 	return lines[Identity](ctx, c, request{method: http.MethodGet, path: path("accounts", account, "identities")})
 }
 
-// AddIdentity lets an identity log in to an account. The password is for a new user name; for one that
-// has accounts already, it must be the one that it has.
+// AddIdentity lets an identity log in to an account. A new user name gets the given password. For
+// an existing user name, the password must match the current one.
 func (c *Client) AddIdentity(ctx context.Context, account string, identity Identity, password string) error {
 	body := map[string]string{"identity": identity.Identity, "authtype": identity.Type, "email": identity.Email}
 	if password != "" {
@@ -83,7 +85,8 @@ func (c *Client) AddIdentity(ctx context.Context, account string, identity Ident
 	return c.write(ctx, http.MethodPost, path("accounts", account, "identities"), body)
 }
 
-// DeleteIdentity stops an identity from logging in to an account. It keeps its other accounts.
+// DeleteIdentity stops an identity from logging in to an account. The identity keeps its other
+// accounts.
 func (c *Client) DeleteIdentity(ctx context.Context, account string, identity Identity) error {
 	body := map[string]string{"identity": identity.Identity, "authtype": identity.Type}
 	return c.write(ctx, http.MethodDelete, path("accounts", account, "identities"), body)
@@ -110,19 +113,19 @@ func (c *Client) ScopeOwners(ctx context.Context) (scopes []OwnedScope, err erro
 	return scopes, c.call(ctx, request{method: http.MethodGet, path: "/scopes/owner"}, &scopes)
 }
 
-// SetAccountLimit sets how many bytes the rules of an account may lock at an RSE, -1 for any number. An
-// account without a limit can have no rules there.
+// SetAccountLimit sets the quota of an account at an RSE: the number of bytes that its rules may
+// lock there, or -1 for unlimited. An account without a quota cannot add rules at the RSE.
 func (c *Client) SetAccountLimit(ctx context.Context, account, rse string, bytes int64) error {
 	return c.write(ctx, http.MethodPost, path("accountlimits", "local", account, rse), map[string]int64{"bytes": bytes})
 }
 
-// DeleteAccountLimit deletes the limit of an account at an RSE. Its rules there stay, and it can add no
-// further ones.
+// DeleteAccountLimit deletes the quota of an account at an RSE. The account's rules there stay, but
+// it cannot add new ones.
 func (c *Client) DeleteAccountLimit(ctx context.Context, account, rse string) error {
 	return c.write(ctx, http.MethodDelete, path("accountlimits", "local", account, rse), nil)
 }
 
-// AccountUsage is what the rules of an account lock at an RSE.
+// AccountUsage is the space that the rules of an account lock at an RSE.
 type AccountUsage struct {
 	RSE   string    `json:"rse"`
 	Files int64     `json:"files"`
@@ -130,7 +133,7 @@ type AccountUsage struct {
 	Limit ByteLimit `json:"bytes_limit"`
 }
 
-// RSEAccount is what the rules of one account lock at an RSE.
+// RSEAccount is the space that the rules of one account lock at an RSE.
 type RSEAccount struct {
 	Account string    `json:"account"`
 	Files   int64     `json:"used_files"`
@@ -138,15 +141,16 @@ type RSEAccount struct {
 	Limit   ByteLimit `json:"quota_bytes"`
 }
 
-// RSEAccounts lists the accounts that have a limit or rules at an RSE.
+// RSEAccounts lists the accounts that have a quota or rules at an RSE.
 func (c *Client) RSEAccounts(ctx context.Context, rse string) iter.Seq2[RSEAccount, error] {
 	return lines[RSEAccount](ctx, c, request{method: http.MethodGet, path: path("rses", rse, "accounts", "usage")})
 }
 
-// ByteLimit is a limit in bytes, -1 for any number.
+// ByteLimit is a limit in bytes, or -1 for unlimited.
 type ByteLimit int64
 
-// UnmarshalJSON reads a limit. The API writes one without bound as a number that no integer can hold.
+// UnmarshalJSON decodes a limit. The API writes an unlimited one as a number too large for any
+// integer.
 func (l *ByteLimit) UnmarshalJSON(text []byte) error {
 	*l = -1
 	if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
@@ -155,7 +159,8 @@ func (l *ByteLimit) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// AccountUsage lists what the rules of an account lock, by RSE; rse is "" for all.
+// AccountUsage lists the space that the rules of an account lock, by RSE. An empty rse selects all
+// RSEs.
 func (c *Client) AccountUsage(ctx context.Context, account, rse string) iter.Seq2[AccountUsage, error] {
 	segments := []string{"accounts", account, "usage", "local"}
 	if rse != "" {

@@ -6,8 +6,9 @@ import (
 	"net/http"
 )
 
-// Backup returns a backup of the whole catalogue as a node sends it, for root and admins. The caller
-// closes it, and gets io.ErrUnexpectedEOF if the transfer breaks off.
+// Backup streams a backup of the complete catalogue from one node. It requires root or an admin.
+// The caller must close the stream. Reading returns io.ErrUnexpectedEOF if the transfer is
+// interrupted.
 func (c *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
 	response, err := c.send(ctx, request{method: http.MethodGet, path: "/cluster/backup"})
 	if err != nil {

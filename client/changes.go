@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Change is an event of the change feed. What does not apply to its kind is empty.
+// Change is an event of the change feed. Fields that do not apply to its kind are empty.
 type Change struct {
 	Revision   uint64          `json:"revision"`
 	Index      uint64          `json:"index"`
@@ -39,22 +39,23 @@ type Change struct {
 	Reason     string          `json:"reason,omitzero"`
 }
 
-// KindHeartbeat is the kind of a Change that only tells how far the feed has been read.
+// KindHeartbeat is the kind of a Change that only reports the reader's position in the feed.
 const KindHeartbeat = "heartbeat"
 
-// ChangeQuery says which changes to read.
+// ChangeQuery selects the changes to read.
 type ChangeQuery struct {
-	// Since is the revision of the last event that was seen, 0 for all that are kept.
+	// Since is the revision of the last event that the reader has seen, or 0 for all retained
+	// events.
 	Since uint64
-	// OnlyNew starts with the changes that come from now on, if Since is 0.
+	// OnlyNew skips all existing events if Since is 0.
 	OnlyNew bool
-	// Scope is how scopes begin, Kinds with commas what has happened, RSEs an expression; "" for
-	// all.
+	// Scope is a prefix of scopes, Kinds a comma-separated list of event kinds, and RSEs an RSE
+	// expression. An empty value selects all events.
 	Scope, Kinds, RSEs string
-	// Present ends the list at the present state instead of following what comes.
+	// Present ends the list at the current state instead of waiting for new events.
 	Present bool
-	// Heartbeats yields heartbeats too, so that a reader that waits for rare events can resume from
-	// a recent revision.
+	// Heartbeats also yields heartbeats, so that a reader of rare events can resume from a recent
+	// revision.
 	Heartbeats bool
 }
 
@@ -62,10 +63,10 @@ type ChangeQuery struct {
 // broken.
 const silence = time.Minute
 
-// Changes yields events in their order, each once. A connection that breaks is made again, to the
-// next node, from the last revision on. The list ends with an error if repeating does not mend it,
-// such as ErrChangesGone where the feed has been trimmed further than this reader has come, if ctx
-// ends, and if no node answers at the beginning or to a query with Present.
+// Changes yields events in order, each exactly once. If the connection breaks, it resumes at the
+// next node after the last revision. The list ends with an error if ctx ends, or if a retry cannot
+// help, as with ErrChangesGone when the feed has been trimmed beyond the reader's position. It also
+// ends with an error if no node responds to the first request, or to a query with Present.
 func (c *Client) Changes(ctx context.Context, q ChangeQuery) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		f := &changeFeed{client: c, query: q, yield: yield}

@@ -16,15 +16,15 @@ import (
 	"time"
 )
 
-// Config says where the nodes are and who asks. URLs is required; a Token, or a User with a
-// Password, or a TLS configuration with a client certificate and X509 must be given for anything
-// but Ping.
+// Config holds the addresses of the nodes and the credentials. URLs is required. Every method
+// except Ping also needs a Token, a User with a Password, or X509 with a client certificate in TLS.
 type Config struct {
-	// URLs are the base URLs of the nodes, http://host:port.
+	// URLs are the base URLs of the nodes, such as http://host:port.
 	URLs []string
-	// Account is the account to act for, "" for the identity's default or only one.
+	// Account is the account to act for. If it is empty, the server uses the identity's default or
+	// only account.
 	Account string
-	// User and Password log in.
+	// User and Password are the credentials for a password login.
 	User, Password string
 	// X509 logs in with the client certificate of TLS.
 	X509 bool
@@ -32,18 +32,19 @@ type Config struct {
 	Token string
 	// TLS is the configuration of https connections.
 	TLS *tls.Config
-	// Transport, if set, sends the requests instead. TLS and Timeout are up to it.
+	// Transport replaces the default HTTP transport if it is set. TLS and Timeout are then ignored.
 	Transport http.RoundTripper
-	// Attempts is how often a request is sent at most: 8.
+	// Attempts is the maximum number of times that a request is sent. The default is 8.
 	Attempts int
-	// Timeout bounds each attempt until its answer begins: 30 s. The context bounds the whole.
+	// Timeout limits how long each attempt waits for the response to begin. The default is 30 s.
+	// Use the context to limit the total time.
 	Timeout time.Duration
-	// Wait, if set, is called before each attempt, and its error ends the request. It can be the Wait
-	// method of a rate limiter.
+	// Wait, if set, is called before each attempt. If it returns an error, the request fails. It
+	// can be the Wait method of a rate limiter.
 	Wait func(context.Context) error
 }
 
-// Client is made by New. It may be used by many goroutines.
+// Client sends requests to a cluster. Create one with New. It is safe for concurrent use.
 type Client struct {
 	*connection
 	reads Reads
@@ -65,7 +66,7 @@ type connection struct {
 	index   uint64
 }
 
-// New makes a client. It does not connect yet.
+// New returns a client. The client connects and logs in on its first request.
 func New(cfg Config) (*Client, error) {
 	if len(cfg.URLs) == 0 {
 		return nil, errors.New("client: no URL of a node")
@@ -93,28 +94,31 @@ func New(cfg Config) (*Client, error) {
 // dialTimeout bounds one attempt to reach a node: another may be there.
 const dialTimeout = 5 * time.Second
 
-// Close ends idle connections.
+// Close closes idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// WithKey returns a Client for one write, which it sends with an Idempotency-Key. If that write has failed, repeat it
-// unchanged with the same Client: it takes effect once. The Client shares everything else with this one.
+// WithKey returns a Client that sends key as its Idempotency-Key. Use it for one write only. If
+// that write fails, repeat it unchanged with the same Client, and it takes effect once. The
+// returned Client shares its nodes, token and session with c.
 func (c *Client) WithKey(key string) *Client { return &Client{c.connection, c.reads, key} }
 
 // URLs returns the base URLs of the nodes.
 func (c *Client) URLs() []string { return slices.Clone(c.nodes) }
 
-// Node returns the base URL of the node that has answered last, or of the first one if none has.
+// Node returns the base URL of the node that responded last, or of the first node if none has
+// responded.
 func (c *Client) Node() string { return c.nodes[int(c.next.Load())%len(c.nodes)] }
 
-// Ping returns the version of the node that answers. It needs no token.
+// Ping returns the version of a node. It needs no token.
 func (c *Client) Ping(ctx context.Context) (version string, err error) {
 	var answer struct{ Version string }
 	err = c.call(ctx, request{method: http.MethodGet, path: "/ping", public: true}, &answer)
 	return answer.Version, err
 }
 
-// Call sends a request that no other method has. The path is given in parts, which are escaped. body
-// is sent as JSON, nil for none; the answer is decoded into a value, nil for none.
+// Call sends a request to a route that has no method of its own. It escapes the parts and joins
+// them into the path. Unless they are nil, body is sent as JSON and the response is decoded into
+// the last argument.
 func (c *Client) Call(ctx context.Context, method string, parts []string, body, into any) error {
 	return c.call(ctx, request{method: method, path: path(slices.Clone(parts)...), body: body}, into)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// ClusterStatus is what a node knows of its cluster: the answer of /cluster/status.
+// ClusterStatus is one node's view of its cluster, as /cluster/status returns it.
 type ClusterStatus struct {
 	NodeID    string `json:"node_id"`
 	ClusterID string `json:"cluster_id"`
@@ -24,35 +24,38 @@ type ClusterStatus struct {
 	Applied uint64   `json:"applied_index"`
 	Members []Member `json:"members"`
 	Alarms  []Alarm  `json:"alarms"`
-	// Membership names the present members with their roles: it is another text after each change.
+	// Membership identifies the current members and their roles. It changes whenever they change.
 	Membership string `json:"membership"`
 	Voters     Voters `json:"voters"`
 	Writes     Writes `json:"writes"`
-	// FeatureLevel is that of the cluster, 0 if the node is no member yet. It rises at the end of an upgrade.
+	// FeatureLevel is the cluster's feature level, or 0 if the node is not a member yet. It rises
+	// at the end of an upgrade.
 	FeatureLevel uint64 `json:"feature_level"`
-	// LastBackup is when the last whole backup was begun that a member knows, as the API writes it, or "" for none.
+	// LastBackup is the start time of the latest complete backup that any member knows, in the
+	// API's time format. It is empty if there is none.
 	LastBackup string `json:"last_backup,omitempty"`
 }
 
-// Writes says whether a cluster accepts writes.
+// Writes reports whether a cluster accepts writes.
 type Writes struct {
 	Accepted bool `json:"accepted"`
-	// Cause is why not: no_leader, no_majority, disk_low, not_ready or no_member. It is a label of
-	// dapple_cluster_writes_refused. Reason says the same for people.
+	// Cause is the reason why writes are refused: no_leader, no_majority, disk_low, not_ready or
+	// no_member. It is also a label of dapple_cluster_writes_refused. Reason explains it to people.
 	Cause  string `json:"cause,omitempty"`
 	Reason string `json:"reason,omitempty"`
 }
 
-// Voters says how many losses a cluster tolerates.
+// Voters reports how many lost voters a cluster tolerates.
 type Voters struct {
 	Total     int `json:"total"`
 	Reachable int `json:"reachable"`
-	// Writing is how many can take part in writes: they are reachable, their logs keep up, and their disks
-	// have room.
+	// Writing is the number of voters that can take part in writes: they are reachable, their logs
+	// keep up, and their disks have free space.
 	Writing int `json:"writing"`
-	// Needed is how many must be able to write.
+	// Needed is the number of voters that a write needs.
 	Needed int `json:"needed"`
-	// Tolerates is how many more may be lost; negative if writes have stopped.
+	// Tolerates is the number of further voters that can be lost. It is negative if writes have
+	// stopped.
 	Tolerates int `json:"tolerates"`
 	// Advice suggests a better number of voters, or is empty.
 	Advice string `json:"advice,omitempty"`
@@ -62,23 +65,23 @@ type Voters struct {
 type Member struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
-	// Address is where the other nodes reach it, HTTP where clients do.
+	// Address is the member's address for other nodes, and HTTP its address for clients.
 	Address string `json:"address"`
 	HTTP    string `json:"http"`
 	// Role is voter or learner.
 	Role    string `json:"role"`
 	Leader  bool   `json:"leader"`
 	Version string `json:"version"`
-	// FeatureLevel is the newest that its program knows, 0 where that is not known.
+	// FeatureLevel is the highest level that the member's version supports, or 0 if unknown.
 	FeatureLevel uint64 `json:"feature_level,omitempty"`
-	// Waits says why a learner has no vote yet, or never gets one.
+	// Waits explains why a learner has no vote yet, or will never get one.
 	Waits string `json:"waits,omitempty"`
-	// Lag is how many entries of the log it has yet to apply, LastContact how many seconds ago it
-	// last answered the leader; nil where that is not known.
+	// Lag is the number of log entries that the member has not applied yet. LastContact is the
+	// number of seconds since it last responded to the leader. Each is nil if unknown.
 	Lag         *uint64  `json:"lag,omitempty"`
 	LastContact *float64 `json:"last_contact_seconds,omitempty"`
 	Reachable   bool     `json:"reachable"`
-	// Fault says what is wrong with the member, "" for a healthy one.
+	// Fault describes the member's problem. It is empty for a healthy member.
 	Fault              string   `json:"fault,omitempty"`
 	UnreachableSince   string   `json:"unreachable_since,omitempty"`
 	UnreachableSeconds *float64 `json:"unreachable_seconds,omitempty"`
@@ -96,9 +99,9 @@ type Alarm struct {
 // statusTime bounds the question to each further node for the status of the cluster: it may be down.
 const statusTime = 3 * time.Second
 
-// ClusterStatus asks a node about its cluster; for root and admins. A node that was removed or is cut off
-// knows little. So if the first one says that writes are not accepted, the others are asked too, and the
-// answer is of one that knows better.
+// ClusterStatus returns the status of the cluster. It requires root or an admin. A node that was
+// removed or is cut off has an incomplete view. If the first node reports that writes are refused,
+// ClusterStatus therefore asks the other nodes too, and prefers a better informed response.
 func (c *Client) ClusterStatus(ctx context.Context) (ClusterStatus, error) {
 	var status ClusterStatus
 	r := request{method: http.MethodGet, path: "/cluster/status"}

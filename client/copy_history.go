@@ -8,11 +8,11 @@ import (
 	"strconv"
 )
 
-// PastCopy is an attempt to copy a file that has ended.
+// PastCopy is a finished attempt to copy a file.
 type PastCopy struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
-	// Source is the nearest RSE that could be read, or nil if there was none.
+	// Source is the nearest readable RSE, or nil if there was none.
 	Source *string `json:"source_rse"`
 	RSE    string  `json:"dest_rse"`
 	// State is DONE or FAILED. A failure has an Error and a Cause, one of the constants such as CauseRefused.
@@ -29,7 +29,7 @@ type CopyHistoryQuery struct {
 	From, To string
 	// Failed selects only failures.
 	Failed bool
-	// Limit is the largest number of attempts, up to 1,000, which is also what 0 stands for.
+	// Limit is the maximum number of attempts, up to 1,000. Zero means 1,000.
 	Limit int
 }
 
@@ -48,7 +48,8 @@ func (c *Client) CopyHistory(ctx context.Context, q CopyHistoryQuery) iter.Seq2[
 	return lines[PastCopy](ctx, c, request{method: http.MethodGet, path: "/requests/history/list", query: query})
 }
 
-// LastCopy returns the last attempt to copy a file to an RSE. It is ErrNotFound if none is known.
+// LastCopy returns the last attempt to copy a file to an RSE. It returns ErrNotFound if none is
+// known.
 func (c *Client) LastCopy(ctx context.Context, file DIDName, rse string) (last PastCopy, err error) {
 	return last, c.call(ctx, request{method: http.MethodGet, path: path("requests", "history", file.Scope, file.Name, rse)}, &last)
 }

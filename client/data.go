@@ -9,17 +9,19 @@ import (
 	"strconv"
 )
 
-// ExportQuery says what else an export has besides the RSEs.
+// ExportQuery selects the optional parts of an export.
 type ExportQuery struct {
-	// NoDistances leaves the distances between RSEs out. An experiment may have a million.
+	// NoDistances omits the distances between RSEs, of which a large installation can have a
+	// million.
 	NoDistances bool
 	// Accounts adds the accounts with their identities, without passwords. If Rucio imports such a document, it
 	// deletes all other accounts.
 	Accounts bool
 }
 
-// ExportData returns all RSEs with their settings as one JSON document, for root and admins. ImportData and Rucio
-// take it. The caller closes it, and gets io.ErrUnexpectedEOF if the transfer breaks off.
+// ExportData streams all RSEs with their settings as one JSON document, which ImportData and Rucio
+// accept. It requires root or an admin. The caller must close the stream. Reading returns
+// io.ErrUnexpectedEOF if the transfer is interrupted.
 func (c *Client) ExportData(ctx context.Context, q ExportQuery) (io.ReadCloser, error) {
 	query := url.Values{"distance": {strconv.FormatBool(!q.NoDistances)}}
 	if q.Accounts {
@@ -32,14 +34,14 @@ func (c *Client) ExportData(ctx context.Context, q ExportQuery) (io.ReadCloser, 
 	return response.Body, nil
 }
 
-// ImportData adds and changes the RSEs, distances and accounts that a JSON document names. Nothing is deleted.
-// It is for root and admins.
+// ImportData adds and changes the RSEs, distances and accounts in a JSON document. It deletes
+// nothing, and requires root or an admin.
 func (c *Client) ImportData(ctx context.Context, document json.RawMessage) error {
 	return c.write(ctx, http.MethodPost, "/import", document)
 }
 
-// PlanImport returns what ImportData would change, and changes nothing. Old and Value of a change are its values
-// before and after.
+// PlanImport returns the changes that ImportData would make, without making them. In each change,
+// Old is the current value and Value the new one.
 func (c *Client) PlanImport(ctx context.Context, document json.RawMessage) (planned []Change, err error) {
 	return planned, c.call(ctx, request{
 		method: http.MethodPost, path: "/import", query: url.Values{"dry_run": {"true"}}, body: document,

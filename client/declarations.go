@@ -8,31 +8,33 @@ import (
 	"time"
 )
 
-// Declaration says that a replica is bad, suspicious or temporarily unavailable, or has been.
+// Declaration records that a replica is or was bad, suspicious or temporarily unavailable.
 type Declaration struct {
 	Scope     string `json:"scope"`
 	Name      string `json:"name"`
 	RSE       string `json:"rse"`
 	State     string `json:"state"`
-	CreatedAt string `json:"created_at"` // as the API writes it
-	// Account made the declaration, and Reason says why. They are only there if the query asks for details.
+	CreatedAt string `json:"created_at"` // in the API's time format
+	// Account made the declaration, and Reason explains it. Both are set only if the query has
+	// Details.
 	Account string  `json:"account,omitempty"`
 	Reason  *string `json:"reason,omitempty"`
 }
 
-// DeclarationQuery says which declarations to list.
+// DeclarationQuery selects the declarations to list.
 type DeclarationQuery struct {
-	// State is the letter of their state: B for BAD, S for SUSPICIOUS.
+	// State is the letter of the declarations' state: B for BAD, S for SUSPICIOUS.
 	State string
-	// RSE is the name of one, "" for all.
+	// RSE is the name of an RSE, or empty for all RSEs.
 	RSE string
-	// Since leaves out older ones.
+	// Since omits declarations from before this time.
 	Since time.Time
-	// Details asks for who declared them and why, which Rucio does not tell.
+	// Details requests the account and reason of each declaration. Rucio does not support it.
 	Details bool
 }
 
-// ListDeclarations lists declarations about replicas. The replicas may be gone.
+// ListDeclarations lists declarations about replicas, including replicas that have since been
+// deleted.
 func (c *Client) ListDeclarations(ctx context.Context, q DeclarationQuery) iter.Seq2[Declaration, error] {
 	query := url.Values{"state": {q.State}}
 	if q.RSE != "" {
@@ -50,9 +52,9 @@ func (c *Client) ListDeclarations(ctx context.Context, q DeclarationQuery) iter.
 // DeclarationSummary counts the declarations of one day about replicas at one RSE with the same reason.
 type DeclarationSummary struct {
 	RSE    string  `json:"rse"`
-	Day    string  `json:"created_at"` // when it began, as the API writes it
+	Day    string  `json:"created_at"` // the start of the day, in the API's time format
 	Reason *string `json:"reason"`
-	// Bad and Suspicious count those in these states.
+	// Bad and Suspicious count the declarations in these states.
 	Bad        int `json:"BAD"`
 	Suspicious int `json:"SUSPICIOUS"`
 }
@@ -62,15 +64,17 @@ func (c *Client) SummarizeDeclarations(ctx context.Context) iter.Seq2[Declaratio
 	return lines[DeclarationSummary](ctx, c, request{method: http.MethodGet, path: "/replicas/bad/summary"})
 }
 
-// DeclareSuspicious declares replicas suspicious by their PFNs and returns what could not be, by RSE.
+// DeclareSuspicious declares replicas suspicious by their PFNs. It returns the PFNs that could not
+// be declared, by RSE.
 func (c *Client) DeclareSuspicious(ctx context.Context, pfns []string, reason string) (not map[string][]string, err error) {
 	return not, c.call(ctx, request{
 		method: http.MethodPost, path: "/replicas/suspicious", body: map[string]any{"pfns": pfns, "reason": reason},
 	}, &not)
 }
 
-// DeclareSuspiciousAt declares the replicas of files at an RSE suspicious and returns what could not be, by
-// RSE. Each call counts, also for a replica that was declared before.
+// DeclareSuspiciousAt declares the replicas of files at an RSE suspicious. It returns the replicas
+// that could not be declared, by RSE. Each call counts as a new report, even for a replica that was
+// declared before.
 func (c *Client) DeclareSuspiciousAt(ctx context.Context, rse string, files []DIDName, reason string) (not map[string][]string, err error) {
 	replicas := make([]map[string]string, len(files))
 	for i, file := range files {

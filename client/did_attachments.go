@@ -11,9 +11,8 @@ func (c *Client) Attach(ctx context.Context, parent DIDName, children []DIDName)
 	return c.write(ctx, http.MethodPost, path("dids", parent.Scope, parent.Name, "dids"), map[string]any{"dids": children})
 }
 
-// AttachedFile is a file to attach and to register at an RSE. What is empty is not sent: of a file
-// that is registered already the server knows size and checksums, and what is sent must agree with
-// them.
+// AttachedFile is a file to attach and to register at an RSE. Empty fields are not sent. A
+// registered file needs no size or checksums, but any that are sent must match the catalogue.
 type AttachedFile struct {
 	Scope   string  `json:"scope"`
 	Name    string  `json:"name"`
@@ -23,41 +22,41 @@ type AttachedFile struct {
 	PFN     string  `json:"pfn,omitempty"`
 }
 
-// AttachAt attaches files to a dataset and adds their replicas at an RSE, all or none. A replica
-// that is there stays as it is.
+// AttachAt atomically attaches files to a dataset and adds their replicas at an RSE. Existing
+// replicas do not change.
 func (c *Client) AttachAt(ctx context.Context, dataset DIDName, rse string, files []AttachedFile) error {
 	return c.write(ctx, http.MethodPost, path("dids", dataset.Scope, dataset.Name, "dids"), map[string]any{"dids": files, "rse": rse})
 }
 
-// Attachment names what is to be attached to a dataset or container.
+// Attachment names a dataset or container, and the children to attach to it.
 type Attachment struct {
 	Scope    string    `json:"scope"`
 	Name     string    `json:"name"`
 	Children []DIDName `json:"dids"`
 }
 
-// AttachMany attaches children to many collections, all or none. With ignoreDuplicate a child that
-// is attached already is no conflict.
+// AttachMany atomically attaches children to many collections. With ignoreDuplicate, a child that
+// is already attached is not a conflict.
 func (c *Client) AttachMany(ctx context.Context, attachments []Attachment, ignoreDuplicate bool) error {
 	return c.write(ctx, http.MethodPost, "/dids/attachments", map[string]any{
 		"attachments": attachments, "ignore_duplicate": ignoreDuplicate,
 	})
 }
 
-// AttachAgain is like AttachMany, ignores duplicates, and also attaches to closed collections. The
-// account must be allowed to reopen them.
+// AttachAgain is like AttachMany, but ignores duplicates and also attaches to closed collections.
+// The account must be allowed to reopen them.
 func (c *Client) AttachAgain(ctx context.Context, attachments []Attachment) error {
 	return c.write(ctx, http.MethodPost, "/dids/attachments", map[string]any{
 		"attachments": attachments, "ignore_duplicate": true, "into_closed": true,
 	})
 }
 
-// Detach detaches children from a dataset or container, all or none.
+// Detach atomically detaches children from a dataset or container.
 func (c *Client) Detach(ctx context.Context, parent DIDName, children []DIDName) error {
 	return c.write(ctx, http.MethodDelete, path("dids", parent.Scope, parent.Name, "dids"), map[string]any{"dids": children})
 }
 
-// Child is one line of the content of a DID.
+// Child is a DID that is attached to a collection.
 type Child struct {
 	Scope string  `json:"scope"`
 	Name  string  `json:"name"`
@@ -65,12 +64,12 @@ type Child struct {
 	Bytes *uint64 `json:"bytes"`
 }
 
-// ListContent lists what is attached to a DID.
+// ListContent lists the direct children of a DID.
 func (c *Client) ListContent(ctx context.Context, did DIDName) iter.Seq2[Child, error] {
 	return lines[Child](ctx, c, request{method: http.MethodGet, path: path("dids", did.Scope, did.Name, "dids")})
 }
 
-// File is one line of the files below a DID.
+// File is an item of ListFiles.
 type File struct {
 	Scope   string  `json:"scope"`
 	Name    string  `json:"name"`
@@ -91,8 +90,8 @@ type ContainedFile struct {
 	ParentName  string `json:"parent_name"`
 }
 
-// FilesOfMany lists the files below collections, one collection after the other. Collections that do not
-// exist are left out. A Rucio takes at most 1,000 collections.
+// FilesOfMany lists the files below several collections, one collection at a time. It skips
+// collections that do not exist. Rucio accepts at most 1,000 collections.
 func (c *Client) FilesOfMany(ctx context.Context, collections []DIDName) iter.Seq2[ContainedFile, error] {
 	return lines[ContainedFile](ctx, c, request{
 		method: http.MethodPost, path: "/dids/bulkfiles", body: map[string]any{"dids": collections}, reads: true,

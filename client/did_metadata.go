@@ -8,13 +8,13 @@ import (
 	"net/url"
 )
 
-// Metadata returns the metadata of a DID under the keys that the API defines. Numbers are of type
-// json.Number, with all their digits.
+// Metadata returns the built-in metadata keys of a DID. Numbers have the type json.Number and keep
+// all their digits.
 func (c *Client) Metadata(ctx context.Context, did DIDName) (map[string]any, error) {
 	return c.metadata(ctx, did, nil)
 }
 
-// AllMetadata does the same as Metadata, with the keys that clients have added.
+// AllMetadata is like Metadata, but also returns the keys that clients have added.
 func (c *Client) AllMetadata(ctx context.Context, did DIDName) (map[string]any, error) {
 	return c.metadata(ctx, did, url.Values{"plugin": {"ALL"}})
 }
@@ -45,22 +45,22 @@ const (
 	OwnMetadata   = "JSON"       // the keys that clients have added
 )
 
-// MetadataOfMany lists the metadata of DIDs with the keys scope and name. DIDs that do not exist are
-// left out. A Rucio takes at most 1,000 DIDs.
+// MetadataOfMany lists the metadata of several DIDs. Each item includes the keys scope and name. It
+// skips DIDs that do not exist. Rucio accepts at most 1,000 DIDs.
 func (c *Client) MetadataOfMany(ctx context.Context, dids []DIDName, part string) iter.Seq2[map[string]json.RawMessage, error] {
 	return lines[map[string]json.RawMessage](ctx, c, request{
 		method: http.MethodPost, path: "/dids/bulkmeta", body: map[string]any{"dids": dids, "plugin": part}, reads: true,
 	})
 }
 
-// DIDMetadata are keys of metadata to set.
+// DIDMetadata is a DID with the metadata keys to set.
 type DIDMetadata struct {
 	Scope string         `json:"scope"`
 	Name  string         `json:"name"`
 	Meta  map[string]any `json:"meta"`
 }
 
-// SetMetadataOfMany sets metadata of DIDs, all or none.
+// SetMetadataOfMany atomically sets the metadata of several DIDs.
 func (c *Client) SetMetadataOfMany(ctx context.Context, dids []DIDMetadata) error {
 	return c.write(ctx, http.MethodPost, "/dids/bulkdidsmeta", map[string]any{"dids": dids})
 }

@@ -9,40 +9,41 @@ import (
 	"strconv"
 )
 
-// DIDSearch says which DIDs of a scope to find. What is empty finds all.
+// DIDSearch selects DIDs in a scope. Empty fields match all DIDs.
 type DIDSearch struct {
 	Scope string
-	// Name is a name, in which * stands for any text.
+	// Name is a name pattern, in which * matches any text.
 	Name string
-	// Type is all, collection, dataset, container or file; "" is all.
+	// Type is all, collection, dataset, container or file. The default is all.
 	Type string
-	// Conditions are keys of the metadata with the values that they must have. A key may end in an
-	// operator: .gt, .lt, .gte, .lte or .ne.
+	// Conditions maps metadata keys to required values. A key can end in an operator: .gt, .lt,
+	// .gte, .lte or .ne.
 	Conditions map[string]string
-	// Any are further conditions, of which all in one of the maps must hold. A value is a text, a number, a
-	// boolean, or nil for none.
+	// Any holds alternative sets of conditions. A DID must match all conditions of at least one
+	// set. A value is a string, a number, a boolean, or nil for a missing value.
 	Any []map[string]any
-	// Current asks for what the DIDs have now, with the times of FoundDID. Only Dapple can tell.
+	// Current requests live sizes, and AccessedAt and CreatedAt in FoundDID. Rucio does not support
+	// it.
 	Current bool
-	// Limit is the largest number of DIDs, 0 for any number.
+	// Limit is the maximum number of DIDs, or 0 for no limit.
 	Limit int
 }
 
-// FoundDID is one line of a search. Type, Bytes and Length are empty if the search had a condition on
-// a key of the clients' own, unless it was for what is current.
+// FoundDID is a result of a search. Type, Bytes and Length are empty if the search has a condition
+// on a key that clients have added, unless it sets Current.
 type FoundDID struct {
 	Scope  string  `json:"scope"`
 	Name   string  `json:"name"`
 	Type   string  `json:"did_type"`
 	Bytes  *uint64 `json:"bytes"`
 	Length *uint64 `json:"length"`
-	// AccessedAt and CreatedAt are times as the API writes them, only of a search for what is current.
-	// AccessedAt is nil if the DID was never read.
+	// AccessedAt and CreatedAt are in the API's time format, and are set only if the search has
+	// Current. AccessedAt is nil if the DID was never read.
 	AccessedAt *string `json:"accessed_at,omitempty"`
 	CreatedAt  *string `json:"created_at,omitempty"`
 }
 
-// SearchDIDs lists the DIDs of a scope that fit a search.
+// SearchDIDs lists the DIDs of a scope that match a search.
 func (c *Client) SearchDIDs(ctx context.Context, s DIDSearch) iter.Seq2[FoundDID, error] {
 	query := url.Values{"long": {"true"}, "type": {"all"}}
 	for key, value := range s.Conditions {

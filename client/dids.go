@@ -14,7 +14,7 @@ type DIDName struct {
 	Name  string `json:"name"`
 }
 
-// DID is what the API tells of a DID.
+// DID describes a file, dataset or container.
 type DID struct {
 	Scope   string  `json:"scope"`
 	Name    string  `json:"name"`
@@ -25,9 +25,10 @@ type DID struct {
 	Adler32 *string `json:"adler32"`
 	MD5     *string `json:"md5"`
 	Open    bool    `json:"open"`
-	// Monotonic collections lose no content.
+	// Monotonic is set for a collection from which nothing can be detached.
 	Monotonic bool `json:"monotonic"`
-	// ExpiredAt is when a collection ends, as the API writes it; nil for never.
+	// ExpiredAt is the expiry time of a collection in the API's time format, or nil if it never
+	// expires.
 	ExpiredAt *string `json:"expired_at"`
 }
 
@@ -39,13 +40,13 @@ type NewDID struct {
 	// Lifetime is how long the DID exists; 0 means forever.
 	Lifetime  time.Duration
 	Monotonic bool
-	// Account owns it, "" for the account that asks.
+	// Account is the owner. If it is empty, the client's account owns the DID.
 	Account  string
 	Meta     map[string]any
 	Children []DIDName
 }
 
-// MarshalJSON writes it as the API reads it.
+// MarshalJSON encodes the DID in the API's format.
 func (n NewDID) MarshalJSON() ([]byte, error) {
 	type statuses struct {
 		Monotonic bool `json:"monotonic"`
@@ -62,14 +63,14 @@ func (n NewDID) MarshalJSON() ([]byte, error) {
 	}{n.Scope, n.Name, n.Type, n.Account, n.Lifetime.Seconds(), statuses{n.Monotonic}, n.Meta, n.Children})
 }
 
-// AddDIDs adds datasets and containers, all or none, in their order: a later one may hold an
+// AddDIDs atomically adds datasets and containers in the given order, so a later one can contain an
 // earlier one.
 func (c *Client) AddDIDs(ctx context.Context, dids []NewDID) error {
 	return c.write(ctx, http.MethodPost, path("dids"), dids)
 }
 
-// SetLifetime says how long a DID lives from now on; nil takes its end away. A collection whose
-// lifetime is over, or negative, is removed with its attachments; its files stay.
+// SetLifetime sets the remaining lifetime of a DID, and nil removes its expiry. A collection whose
+// lifetime is over or negative is removed with its attachments, but its files stay.
 func (c *Client) SetLifetime(ctx context.Context, did DIDName, lifetime *time.Duration) error {
 	var seconds *float64
 	if lifetime != nil {
@@ -79,8 +80,8 @@ func (c *Client) SetLifetime(ctx context.Context, did DIDName, lifetime *time.Du
 	return c.SetMetadata(ctx, did, map[string]any{"lifetime": seconds})
 }
 
-// Resurrect brings datasets and containers back that have ended, all or none, as they were but for
-// the lifetime. The cluster's setting resurrect-window says for how long that is possible.
+// Resurrect atomically restores expired datasets and containers, without their lifetime. The
+// cluster setting resurrect-window limits how long after the expiry this is possible.
 func (c *Client) Resurrect(ctx context.Context, dids []DIDName) error {
 	return c.write(ctx, http.MethodPost, path("dids", "resurrect"), dids)
 }
@@ -96,8 +97,8 @@ func (c *Client) GetDID(ctx context.Context, did DIDName) (DID, error) {
 	return d, c.call(ctx, request{method: http.MethodGet, path: path("dids", did.Scope, did.Name)}, &d)
 }
 
-// CountDID returns a DID like GetDID, but with the files and bytes that a collection has now instead
-// of those it had when it was last closed. The server counts them, which takes time for a large one.
+// CountDID is like GetDID, but returns the current files and bytes of a collection instead of those
+// at its last close. The server counts them, which is slow for a large collection.
 func (c *Client) CountDID(ctx context.Context, did DIDName) (DID, error) {
 	var d DID
 	query := url.Values{"dynamic_depth": {"FILE"}}

@@ -1,13 +1,23 @@
-// Package client speaks to a Dapple cluster, or to a Rucio server where Dapple's API is Rucio's.
+// Package client is the Go client for a Dapple cluster, and the supported Go API of this module.
+// It also works with a Rucio server, for the routes that both servers have. It imports none of the
+// server's packages.
 //
-// It owns what a caller of the API would otherwise write again: logging in, choosing a node,
-// repeating requests, and the session that lets a caller read its own writes on every node. It
-// imports nothing of the server, so other programs can use it.
+// Create a [Client] with [New], and give it the URLs of several nodes. The Client logs in, fails
+// over between the nodes, and reads its own writes on every node. It is safe for concurrent use.
 //
-// Start with client.go (Config, New), then request.go, through which every request goes. The other
-// files have one resource each.
+// # Lists
 //
-// A Client repeats only what is safe to repeat: reads, writes that surely did not happen, and any
-// write once a Dapple server has answered, because such a server executes requests with the same
-// Idempotency-Key once. Every Client is safe for concurrent use.
+// Methods that list items return iterators. If the connection breaks during a list, the iterator
+// yields an error, so a list cannot end early unnoticed.
+//
+// # Errors
+//
+// An unsuccessful response becomes an [*Error]. Use [errors.Is] to test it for conditions such as
+// [ErrNotFound] and [ErrConflict].
+//
+// # Retries
+//
+// A Client always retries reads, and writes that certainly had no effect. Once a Dapple server has
+// responded, it retries other writes too. That is safe because all attempts of a write carry the
+// same Idempotency-Key, and Dapple applies them only once.
 package client

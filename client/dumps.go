@@ -8,24 +8,24 @@ import (
 	"strconv"
 )
 
-// Dump is a dump of the catalogue as a node sends it. The caller closes it, and gets
-// io.ErrUnexpectedEOF if the transfer breaks off.
+// Dump is a stream with a dump of the catalogue. The caller must close it. Reading returns
+// io.ErrUnexpectedEOF if the transfer is interrupted.
 type Dump struct {
 	io.ReadCloser
-	// Index is the index of the log at which all lines hold.
+	// Index is the log index of the snapshot that all lines show.
 	Index uint64
-	// Next is where the next page begins, "" after the last one.
+	// Next is the cursor of the next page. It is empty after the last page.
 	Next string
 }
 
-// DumpFiles returns every file with its replicas and datasets, one JSON value a line, for root and
-// admins.
+// DumpFiles returns every file with its replicas and datasets, as one JSON value per line. It
+// requires root or an admin.
 func (c *Client) DumpFiles(ctx context.Context) (*Dump, error) {
 	return c.dump(ctx, request{path: "/dumps/files"})
 }
 
-// DumpReplicas returns every replica at the RSEs of an expression, all for "", in the format of
-// Rucio's replica dumps, for root and admins.
+// DumpReplicas returns the replicas at the RSEs of an expression, in the format of Rucio's replica
+// dumps. An empty expression selects all RSEs. It requires root or an admin.
 func (c *Client) DumpReplicas(ctx context.Context, expression string) (*Dump, error) {
 	r := request{path: "/dumps/replicas"}
 	if expression != "" {
@@ -34,8 +34,9 @@ func (c *Client) DumpReplicas(ctx context.Context, expression string) (*Dump, er
 	return c.dump(ctx, r)
 }
 
-// DumpReplicaPage returns up to size lines of DumpReplicas, also those of a file at several RSEs. They begin where the
-// page before says (Dump.Next), or with the first one for "". A page may be empty although there are more.
+// DumpReplicaPage returns one page of DumpReplicas. The page has up to size lines, even if one file
+// has several replicas. Pass the Dump.Next of the previous page, or an empty string for the first
+// page. A page can be empty even if more pages follow.
 func (c *Client) DumpReplicaPage(ctx context.Context, expression, after string, size int) (*Dump, error) {
 	r := request{path: "/dumps/replicas", query: url.Values{"rse_expression": {expression}, "page_size": {strconv.Itoa(size)}}}
 	if after != "" {

@@ -11,28 +11,28 @@ import (
 	"time"
 )
 
-// Error is an answer of the API that is no success.
+// Error is an unsuccessful response of the API.
 type Error struct {
-	// Status is the HTTP status, Class what Rucio's clients make their exceptions of, Message what
-	// is wrong.
+	// Status is the HTTP status, Class the name of Rucio's exception class, and Message an
+	// explanation for people.
 	Status         int
 	Class, Message string
-	// Node is the name of the node that answered, "" where it is no Dapple.
+	// Node is the name of the node that responded. It is empty if the server is not Dapple.
 	Node string
-	// RetryAfter is how long the server asks to wait before the next attempt, 0 where it does not
-	// ask for one.
+	// RetryAfter is how long the server asks the client to wait before a retry, or 0 if it does not
+	// ask for a retry.
 	RetryAfter time.Duration
-	// Versions are the replicas that did not have the version named for them: the first 1000.
+	// Versions lists the first 1000 replicas whose version did not match in a conditional write.
 	Versions []OtherVersion
-	// Oldest is the first revision whose changes are still kept, if the requested ones are gone.
+	// Oldest is the oldest retained revision, if the requested changes have been trimmed.
 	Oldest uint64
-	// Accounts are those that the client must choose one of in Config.Account, if the identity has
-	// several and no default.
+	// Accounts lists the choices for Config.Account, if the identity has several accounts and no
+	// default.
 	Accounts []string
 }
 
-// OtherVersion is a replica that has another version than the one named for it; 0 where it does not
-// exist.
+// OtherVersion is a replica whose version did not match in a conditional write. Version is 0 if the
+// replica does not exist.
 type OtherVersion struct {
 	Scope   string `json:"scope"`
 	Name    string `json:"name"`
@@ -40,7 +40,7 @@ type OtherVersion struct {
 	Version uint64 `json:"version"`
 }
 
-// Error tells what the API told.
+// Error returns the class, status and message of the response.
 func (e *Error) Error() string {
 	if e.Class == "" {
 		return fmt.Sprintf("%d %s: %s", e.Status, http.StatusText(e.Status), e.Message)
@@ -48,29 +48,31 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%s (%d): %s", e.Class, e.Status, e.Message)
 }
 
-// What errors.Is finds in an Error.
+// Use errors.Is to test an Error for these conditions.
 var (
-	// ErrNotFound: something that the request names is not there.
+	// ErrNotFound means that an item in the request does not exist.
 	ErrNotFound = errors.New("not found")
-	// ErrConflict: it is there already, or does not fit what is.
+	// ErrConflict means that the item already exists, or conflicts with the catalogue.
 	ErrConflict = errors.New("conflict")
-	// ErrInvalid: the request is malformed or impossible.
+	// ErrInvalid means that the request is malformed or can never succeed.
 	ErrInvalid = errors.New("invalid request")
-	// ErrNoRSE: no RSE matches the expression.
+	// ErrNoRSE means that no RSE matches the expression.
 	ErrNoRSE = errors.New("no RSE matches")
-	// ErrDenied: the account may not do that.
+	// ErrDenied means that the account lacks permission.
 	ErrDenied = errors.New("access denied")
-	// ErrUnauthenticated: no token, or none that is accepted.
+	// ErrUnauthenticated means that the token is missing or was not accepted.
 	ErrUnauthenticated = errors.New("not authenticated")
-	// ErrBusy: nothing was done; try again later.
+	// ErrBusy means that nothing was changed, and that the request can be retried later.
 	ErrBusy = errors.New("busy")
-	// ErrBlocked: an RSE is switched off for that; no repeat helps before it is switched on.
+	// ErrBlocked means that the operation is disabled at an RSE. Retries fail until it is enabled
+	// again.
 	ErrBlocked = errors.New("blocked")
-	// ErrVersion: a replica has another version than the one named; nothing was done.
+	// ErrVersion means that a conditional write found a different version, and changed nothing.
 	ErrVersion = errors.New("another version")
-	// ErrChangesGone: the requested changes are no longer kept.
+	// ErrChangesGone means that the requested changes have been trimmed from the feed.
 	ErrChangesGone = errors.New("changes are gone")
-	// ErrUnknownOutcome: the write may or may not have taken effect; look before it is sent again.
+	// ErrUnknownOutcome means that the write may or may not have taken effect. Check before sending
+	// it again.
 	ErrUnknownOutcome = errors.New("outcome unknown")
 )
 

@@ -10,15 +10,16 @@ import (
 	"time"
 )
 
-// AddJoinToken lets one new node join the cluster with a token within its lifetime; for root. The
-// token, a random text of at least 128 bits, is not sent: only its digest is.
+// AddJoinToken registers a token that lets one new node join the cluster within the given lifetime.
+// It requires root. The token must be a random string of at least 128 bits. Only its digest is
+// sent.
 func (c *Client) AddJoinToken(ctx context.Context, token string, lifetime time.Duration) error {
 	_, err := c.LetNodeIn(ctx, token, lifetime)
 	return err
 }
 
-// LetNodeIn is AddJoinToken and returns the flags of 'dapple serve' that the new node needs, as the
-// node that answers has them. Earlier versions return none.
+// LetNodeIn is like AddJoinToken, and also returns the flags of 'dapple serve' that the new node
+// needs, with the values of the responding node. Older servers return no flags.
 func (c *Client) LetNodeIn(ctx context.Context, token string, lifetime time.Duration) (flags []string, err error) {
 	digest := sha256.Sum256([]byte(token))
 	var raw json.RawMessage

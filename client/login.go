@@ -55,25 +55,26 @@ func (c *Client) token(ctx context.Context, node string) (string, error) {
 	return token, err
 }
 
-// Token returns the token that the client uses, or "" before its first login. No node is asked whether it accepts the token.
+// Token returns the client's current token, or an empty string before its first login. It does not
+// check whether the token is still valid.
 func (c *Client) Token() string {
 	c.tokens.mu.Lock()
 	defer c.tokens.mu.Unlock()
 	return c.tokens.token
 }
 
-// Login is a token with what it is good for.
+// Login is a token with its owner and expiry.
 type Login struct {
-	// Token is what Config.Token of another Client takes.
+	// Token can be used as Config.Token of another Client.
 	Token    string
 	Account  string
 	Identity string
-	// Expires is when the token ends, zero if the server does not say.
+	// Expires is the token's expiry time, or zero if the server does not report it.
 	Expires time.Time
 }
 
-// LogIn returns the token that the client uses, after a node has accepted it. Without one, the client
-// logs in first. Programs that end before the token does can keep it for the next one.
+// LogIn returns the client's token after a node has accepted it. If the client has no token, it
+// logs in first. A short-lived program can save the token for its next run.
 func (c *Client) LogIn(ctx context.Context) (Login, error) {
 	var valid struct{ Account, Identity, Lifetime string }
 	if err := c.call(ctx, request{method: http.MethodGet, path: "/auth/validate"}, &valid); err != nil {
@@ -88,8 +89,8 @@ func (c *Client) LogIn(ctx context.Context) (Login, error) {
 	return Login{Token: c.tokens.token, Account: valid.Account, Identity: valid.Identity, Expires: expires}, nil
 }
 
-// Renew exchanges the token that the client uses for one that ends later, and returns it. If the login cannot last
-// longer, it returns the same token. Rucio's servers do not have this.
+// Renew exchanges the client's token for one that expires later, and returns it. If the login
+// cannot be extended, it returns the same token. Rucio does not support it.
 func (c *Client) Renew(ctx context.Context) (Login, error) {
 	response, err := c.send(ctx, request{method: http.MethodGet, path: "/auth/renew", whole: true})
 	if err != nil {

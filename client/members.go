@@ -7,21 +7,23 @@ import (
 	"time"
 )
 
-// MemberChange are the conditions of a change of the membership. The zero value has none.
+// MemberChange holds the conditions for a change of the membership. The zero value has no
+// conditions.
 type MemberChange struct {
-	// Membership is that of ClusterStatus. If it has changed since, the change is refused.
+	// Membership is the value from ClusterStatus. If the membership has changed since, the change
+	// is refused.
 	Membership string `json:"membership,omitempty"`
 	// Force makes the change even if the next loss of a voter would then stop all writes.
 	Force bool `json:"force,omitempty"`
 }
 
-// RemoveMember removes a node from the cluster; for root and admins. It returns ErrConflict, with
-// the numbers, if writes would stop.
+// RemoveMember removes a node from the cluster. It requires root or an admin. If the removal would
+// stop writes, it returns ErrConflict with the voter counts.
 func (c *Client) RemoveMember(ctx context.Context, name string, change MemberChange) error {
 	return c.write(ctx, http.MethodDelete, "/cluster/members/"+url.PathEscape(name), change)
 }
 
-// SetMemberRole makes a node a "voter" or a "learner"; for root and admins.
+// SetMemberRole makes a node a "voter" or a "learner". It requires root or an admin.
 func (c *Client) SetMemberRole(ctx context.Context, name, role string, change MemberChange) error {
 	return c.write(ctx, http.MethodPut, "/cluster/members/"+url.PathEscape(name), struct {
 		Role string `json:"role"`
@@ -29,7 +31,8 @@ func (c *Client) SetMemberRole(ctx context.Context, name, role string, change Me
 	}{role, change})
 }
 
-// TransferLeader makes another node lead; "" is the follower that has the most. For root and admins.
+// TransferLeader makes the named node the leader. If name is empty, the most up-to-date follower
+// takes over. It requires root or an admin.
 func (c *Client) TransferLeader(ctx context.Context, name string) error {
 	return c.write(ctx, http.MethodPut, "/cluster/leader", map[string]string{"member": name})
 }

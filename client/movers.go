@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Job names a copy to make or a replica to delete, and the lease of the mover that does it.
+// Job identifies a copy to make or a replica to delete, and the mover's lease on that work.
 type Job struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
@@ -17,11 +17,11 @@ type Job struct {
 // DeletionJob is a replica to delete.
 type DeletionJob struct {
 	Job
-	// Bytes, Adler32 and MD5 are what the catalogue knows of the file; sums are "" where it knows none.
+	// Bytes, Adler32 and MD5 come from the catalogue. An unknown checksum is empty.
 	Bytes   uint64 `json:"bytes"`
 	Adler32 string `json:"adler32"`
 	MD5     string `json:"md5"`
-	// PFNs are where the file is to be written or deleted, the preferred one first.
+	// PFNs are the URLs at which to write or delete the file, the preferred one first.
 	PFNs []string `json:"pfns"`
 }
 
@@ -30,10 +30,10 @@ type CopyJob struct {
 	DeletionJob
 	Activity string `json:"activity"`
 	Priority uint32 `json:"priority"`
-	// Attempts is how often movers have failed.
+	// Attempts is the number of failed attempts so far.
 	Attempts uint32 `json:"attempts"`
-	// Sources are where the file can be read, the nearest first. Without any the copy has to be
-	// reported as failed.
+	// Sources lists the RSEs from which the file can be read, the nearest first. If there are none,
+	// the mover must report the copy as failed.
 	Sources []Source `json:"sources"`
 }
 
@@ -43,56 +43,63 @@ type Source struct {
 	PFNs []string `json:"pfns"`
 }
 
-// Lease says which jobs are wanted and for how long.
+// Lease describes the jobs that a mover requests, and for how long.
 type Lease struct {
-	// RSEExpression selects where copies are to be, or replicas are; "" for everywhere.
+	// RSEExpression selects the destinations of copies, or the RSEs of deletions. If it is empty,
+	// it selects all RSEs.
 	RSEExpression string `json:"rse_expression"`
-	// Limit is how many jobs are wanted at most, 1 to 1,000.
+	// Limit is the maximum number of jobs, from 1 to 1,000.
 	Limit int `json:"limit"`
-	// Seconds is how long the lease lasts, up to a day. Others get the jobs after that.
+	// Seconds is the length of the lease, up to a day. Other movers can get the jobs after it
+	// expires.
 	Seconds int `json:"seconds"`
-	// Greedy also gives replicas to delete that may stay as a cache while there is space.
+	// Greedy also requests the deletion of replicas that could stay as a cache while there is free
+	// space.
 	Greedy bool `json:"greedy,omitempty"`
-	// Mover says what the caller can do. It gets only such jobs. With nil it gets all.
+	// Mover restricts the jobs to those that the caller can perform. If it is nil, the caller can
+	// get any job.
 	Mover *MoverAbilities `json:"mover,omitempty"`
 }
 
-// MoverAbilities says what a mover can do.
+// MoverAbilities describes the storage that a mover can reach.
 type MoverAbilities struct {
-	// Schemes are those of the protocols that it speaks, such as davs, besides file.
+	// Schemes lists the protocols that the mover supports besides file, such as davs.
 	Schemes []string `json:"schemes,omitempty"`
-	// Hosts are the servers that it may use, or domains such as .example.org; all if it is empty.
+	// Hosts lists the servers, or domains such as .example.org, that the mover may use. If it is
+	// empty, the mover may use all servers.
 	Hosts []string `json:"hosts,omitempty"`
-	// Folders are those that file:// may use. FolderRSEs is an expression of the RSEs whose files are in them; "" for all.
+	// Folders lists the folders that file:// may use. FolderRSEs is an expression for the RSEs
+	// whose files are in these folders, or empty for all RSEs.
 	Folders    []string `json:"folders,omitempty"`
 	FolderRSEs string   `json:"folder_rses,omitempty"`
 }
 
-// JobReport says what became of a job.
+// JobReport is the result of a job.
 type JobReport struct {
 	Job
 	// Outcome is one of the constants below.
 	Outcome string `json:"outcome"`
-	// Reason says why it has failed.
+	// Reason explains a failure.
 	Reason string `json:"reason,omitempty"`
-	// Cause is the group that a failure belongs to, one of the constants below. "" is CauseOther.
+	// Cause is the category of a failure, one of the constants below. The default is CauseOther.
 	Cause string `json:"cause,omitempty"`
-	// Source is the RSE that a copy came from. Reports of traffic count it.
+	// Source is the RSE from which the file was copied. Traffic reports use it.
 	Source string `json:"source,omitempty"`
 }
 
-// The outcomes of a job. JobReturned means that it was not tried: another mover may have it at once.
+// The outcomes of a job. JobReturned means that the job was not attempted, so another mover can
+// lease it immediately.
 const (
 	JobDone     = "done"
 	JobFailed   = "failed"
 	JobReturned = "returned"
 )
 
-// The causes of failures, by which they are counted.
+// The causes by which failures are counted.
 const (
-	CauseNoSource = "no_source" // no RSE that can be read has the file
-	CauseRefused  = "refused"   // a storage did not allow it
-	CauseDamaged  = "damaged"   // the source is not what the catalogue says
+	CauseNoSource = "no_source" // no readable RSE has the file
+	CauseRefused  = "refused"   // a storage server denied access
+	CauseDamaged  = "damaged"   // the source does not match the catalogue
 	CauseStalled  = "stalled"   // there was no progress
 	CauseNoRoom   = "no_room"   // the destination is full
 	CauseOther    = "other"
@@ -103,31 +110,32 @@ type leased[T any] struct {
 	Jobs []T `json:"jobs"`
 }
 
-// LeaseCopies returns the most urgent copies that no other mover makes.
+// LeaseCopies leases the most urgent copies that no other mover is making.
 func (c *Client) LeaseCopies(ctx context.Context, lease Lease) ([]CopyJob, error) {
 	var answer leased[CopyJob]
 	return answer.Jobs, c.call(ctx, request{method: http.MethodPost, path: path("transfers", "lease"), body: lease}, &answer)
 }
 
-// RenewCopies keeps copies for some time from now on, and returns those that the caller still has.
+// RenewCopies extends the leases of copies, and returns the jobs that the caller still holds.
 func (c *Client) RenewCopies(ctx context.Context, jobs []Job, last time.Duration) ([]Job, error) {
 	var answer leased[Job]
 	body := map[string]any{"jobs": jobs, "seconds": int(last.Seconds())}
 	return answer.Jobs, c.call(ctx, request{method: http.MethodPost, path: path("transfers", "renew"), body: body}, &answer)
 }
 
-// ReportCopies says what became of copies. A report may be sent twice.
+// ReportCopies reports the results of copies. Sending a report twice is safe.
 func (c *Client) ReportCopies(ctx context.Context, reports []JobReport) error {
 	return c.write(ctx, http.MethodPost, path("transfers", "report"), map[string]any{"reports": reports})
 }
 
-// LeaseDeletions returns the replicas that have been obsolete for longest, to be deleted.
+// LeaseDeletions leases replicas to delete, starting with those that have been obsolete the
+// longest.
 func (c *Client) LeaseDeletions(ctx context.Context, lease Lease) ([]DeletionJob, error) {
 	var answer leased[DeletionJob]
 	return answer.Jobs, c.call(ctx, request{method: http.MethodPost, path: path("deletions", "lease"), body: lease}, &answer)
 }
 
-// ReportDeletions says what became of replicas to delete. A report may be sent twice.
+// ReportDeletions reports the results of deletions. Sending a report twice is safe.
 func (c *Client) ReportDeletions(ctx context.Context, reports []JobReport) error {
 	return c.write(ctx, http.MethodPost, path("deletions", "report"), map[string]any{"reports": reports})
 }
@@ -137,15 +145,15 @@ type CopyRequest struct {
 	RSE      string `json:"dest_rse"`
 	RuleID   string `json:"rule_id"`
 	Activity string `json:"activity"`
-	// State is SUBMITTED while a mover has the copy, and QUEUED otherwise.
+	// State is SUBMITTED while a mover holds the lease, and QUEUED otherwise.
 	State string `json:"state"`
-	// Attempts is how often movers have failed, and Error what the last one said.
+	// Attempts is the number of failed attempts, and Error the reason for the last one.
 	Attempts int     `json:"retry_count"`
 	Error    *string `json:"err_msg"`
 }
 
-// GetCopyRequest returns the request for a copy of a file at an RSE. It is ErrNotFound if the copy is there, or
-// if no rule wants it.
+// GetCopyRequest returns the request to copy a file to an RSE. It returns ErrNotFound if the copy
+// already exists, or if no rule needs it.
 func (c *Client) GetCopyRequest(ctx context.Context, file DIDName, rse string) (r CopyRequest, err error) {
 	return r, c.call(ctx, request{method: http.MethodGet, path: path("requests", file.Scope, file.Name, rse)}, &r)
 }

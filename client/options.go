@@ -5,12 +5,13 @@ import (
 	"net/http"
 )
 
-// GetOption reads an option of Rucio's configuration, for root and admins. It is ErrNotFound if there is none.
+// GetOption reads an option of /config. It requires root or an admin, and returns ErrNotFound if
+// the option is not set.
 func (c *Client) GetOption(ctx context.Context, section, option string, into any) error {
 	return c.call(ctx, request{method: http.MethodGet, path: path("config", section, option)}, into)
 }
 
-// SetOption changes an option of Rucio's configuration, or adds it.
+// SetOption adds or changes an option of /config.
 func (c *Client) SetOption(ctx context.Context, section, option string, value any) error {
 	return c.write(ctx, http.MethodPost, "/config", map[string]any{section: map[string]any{option: value}})
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Quarantine notes files at an RSE that the catalogue does not know, by their paths. Paths that are
-// noted already stay as they are.
+// Quarantine records the paths of dark files, which exist at an RSE but not in the catalogue. Paths
+// that are already recorded do not change.
 func (c *Client) Quarantine(ctx context.Context, rse string, paths []string) error {
 	return c.write(ctx, http.MethodPost, "/replicas/quarantine", quarantined(rse, paths))
 }
@@ -20,12 +20,13 @@ type QuarantinedFile struct {
 	Path string `json:"path"`
 	// Bytes is 0 if the size is not known.
 	Bytes     uint64 `json:"bytes"`
-	CreatedAt string `json:"created_at"` // when it was quarantined, as the API writes it
-	// PFNs are where to delete the file, the preferred one first.
+	CreatedAt string `json:"created_at"` // the time of the quarantine, in the API's time format
+	// PFNs are the URLs at which to delete the file, the preferred one first.
 	PFNs []string `json:"pfns"`
 }
 
-// ListQuarantined lists the files at an RSE that were quarantined up to a time, the zero time for all.
+// ListQuarantined lists the files at an RSE that were quarantined up to the given time. The zero
+// time lists all of them.
 func (c *Client) ListQuarantined(ctx context.Context, rse string, until time.Time) iter.Seq2[QuarantinedFile, error] {
 	query := url.Values{"rse": {rse}}
 	if !until.IsZero() {
@@ -34,8 +35,8 @@ func (c *Client) ListQuarantined(ctx context.Context, rse string, until time.Tim
 	return lines[QuarantinedFile](ctx, c, request{method: http.MethodGet, path: "/replicas/quarantine", query: query})
 }
 
-// ReleaseQuarantined makes the catalogue forget quarantined files, by their paths. It deletes nothing at the
-// RSE. Paths that are not quarantined are ignored.
+// ReleaseQuarantined removes paths from the quarantine, without deleting anything at the RSE. It
+// ignores paths that are not quarantined.
 func (c *Client) ReleaseQuarantined(ctx context.Context, rse string, paths []string) error {
 	return c.write(ctx, http.MethodDelete, "/replicas/quarantine", quarantined(rse, paths))
 }

@@ -6,38 +6,38 @@ import (
 	"time"
 )
 
-// Level says how fresh the state must be that a read is answered from.
+// Level is a consistency level: it determines how fresh the data of a read must be.
 type Level string
 
 const (
-	// Local is the node's state at once, even where it lacks what this Client has written.
+	// Local reads the node's state immediately, even if that state lacks this Client's own writes.
 	Local Level = "local"
 	// Session reflects all earlier writes of this Client. A Client that has written uses it by
 	// default.
 	Session Level = "session"
-	// Bounded is of a node that has heard from a leader within Reads.MaxStale.
+	// Bounded reads from a node that has heard from a leader within Reads.MaxStale.
 	Bounded Level = "bounded"
 	// Linearizable reflects every write that was acknowledged before the read began.
 	Linearizable Level = "linearizable"
 )
 
-// Reads says how a Client reads. The zero value is Session for a Client that has written, else
-// Local.
+// Reads configures the consistency of a Client's reads. The zero value means Session for a Client
+// that has written, and Local otherwise.
 type Reads struct {
-	// Level is the level of all reads, "" for the above.
+	// Level is the level of all reads, or empty for the default.
 	Level Level
-	// MaxStale goes with Bounded.
+	// MaxStale is the staleness limit of the level Bounded.
 	MaxStale time.Duration
-	// MinIndex is an index of the log that the state must have reached, but for Local; 0 for none.
-	// Client.Index of another Client makes this one read what that one has written.
+	// MinIndex is a log index that the node must have applied, or 0 for none. The level Local
+	// ignores it. Set it to the Index of another Client to see that Client's writes.
 	MinIndex uint64
 }
 
-// Reading returns a Client that reads in another way. It shares all else with c: nodes, token,
-// session.
+// Reading returns a Client that reads with the given consistency. It shares its nodes, token and
+// session with c.
 func (c *Client) Reading(r Reads) *Client { return &Client{c.connection, r, c.key} }
 
-// Index returns the index of the log at which this Client wrote last, 0 before it has written.
+// Index returns the log index of this Client's latest write, or 0 if it has not written.
 func (c *Client) Index() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"net/url"
 )
 
-// NewFile is a file to register at an RSE. What is empty is not sent.
+// NewFile is a file to register at an RSE. Empty fields are not sent.
 type NewFile struct {
 	Scope   string         `json:"scope"`
 	Name    string         `json:"name"`
@@ -27,30 +27,31 @@ type newFiles struct {
 	IgnoreAvailability bool      `json:"ignore_availability,omitempty"`
 }
 
-// AddReplicas registers replicas at an RSE, all or none.
+// AddReplicas registers replicas at an RSE. If any file is refused, none is registered.
 func (c *Client) AddReplicas(ctx context.Context, rse string, files []NewFile) error {
 	return c.write(ctx, http.MethodPost, "/replicas", newFiles{RSE: rse, Files: files})
 }
 
-// Added is what became of one file of AddReplicasReporting.
+// Added is the result of AddReplicasReporting for one file.
 type Added struct {
 	Scope  string `json:"scope"`
 	Name   string `json:"name"`
-	Status int    `json:"status"` // 201 for one that is registered
-	// PathKept is set on a replica that existed and keeps the path that it had, not that of the
-	// PFN.
+	Status int    `json:"status"` // 201 if the file is registered
+	// PathKept is set if the replica already existed and kept its path instead of taking the PFN's
+	// path.
 	PathKept bool   `json:"path_kept"`
 	Class    string `json:"ExceptionClass"`
 	Message  string `json:"ExceptionMessage"`
 }
 
-// AddReplicasReporting registers what it can of the files and returns what became of each, in their
+// AddReplicasReporting registers the valid files, and returns a result for each file in the given
 // order.
 func (c *Client) AddReplicasReporting(ctx context.Context, rse string, files []NewFile) ([]Added, error) {
 	return c.addReporting(ctx, newFiles{RSE: rse, Files: files})
 }
 
-// AddExistingReplicas is like AddReplicasReporting, also for an RSE that cannot be written to now.
+// AddExistingReplicas is like AddReplicasReporting, but also works at an RSE that is closed for
+// writing.
 func (c *Client) AddExistingReplicas(ctx context.Context, rse string, files []NewFile) ([]Added, error) {
 	return c.addReporting(ctx, newFiles{RSE: rse, Files: files, IgnoreAvailability: true})
 }
@@ -61,19 +62,20 @@ func (c *Client) addReporting(ctx context.Context, files newFiles) (added []Adde
 	}, &added)
 }
 
-// NewState is the state that a replica is to have, by its letter: A is AVAILABLE, U UNAVAILABLE, C
+// NewState is the new state of a replica, given as a letter: A is AVAILABLE, U UNAVAILABLE, C
 // COPYING, B BEING_DELETED, D BAD and T TEMPORARY_UNAVAILABLE.
 type NewState struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
 	State string `json:"state"`
-	// Path is the new path at an RSE that is not deterministic, "" to keep it.
+	// Path is the new path at a non-deterministic RSE. If it is empty, the path stays.
 	Path string `json:"path,omitempty"`
-	// IfVersion is the version that the replica must have, 0 for any; another one is ErrVersion.
+	// IfVersion is the version that the replica must have, or 0 for any version. A mismatch causes
+	// ErrVersion.
 	IfVersion uint64 `json:"if_version,omitempty"`
 }
 
-// UpdateStates changes the states of replicas at an RSE, all or none.
+// UpdateStates atomically changes the states of replicas at an RSE.
 func (c *Client) UpdateStates(ctx context.Context, rse string, states []NewState) error {
 	return c.write(ctx, http.MethodPut, "/replicas", map[string]any{"rse": rse, "files": states})
 }
@@ -85,18 +87,18 @@ type Versioned struct {
 	IfVersion uint64 `json:"if_version"`
 }
 
-// DeleteReplicasIf deletes replicas at an RSE, all or, where one has another version, none:
-// ErrVersion.
+// DeleteReplicasIf atomically deletes replicas at an RSE. If any version does not match, it deletes
+// nothing and returns ErrVersion.
 func (c *Client) DeleteReplicasIf(ctx context.Context, rse string, files []Versioned) error {
 	return c.write(ctx, http.MethodDelete, "/replicas", map[string]any{"rse": rse, "files": files})
 }
 
-// DeleteReplicas deletes replicas at an RSE, all or none.
+// DeleteReplicas atomically deletes replicas at an RSE from the catalogue.
 func (c *Client) DeleteReplicas(ctx context.Context, rse string, files []DIDName) error {
 	return c.write(ctx, http.MethodDelete, "/replicas", map[string]any{"rse": rse, "files": files})
 }
 
-// ReplicaQuery says which replicas to list and how. What is empty is left to the server.
+// ReplicaQuery selects the replicas to list. Empty fields use the server's defaults.
 type ReplicaQuery struct {
 	DIDs      []DIDName `json:"dids"`
 	Schemes   []string  `json:"schemes,omitempty"`
@@ -105,15 +107,15 @@ type ReplicaQuery struct {
 	Domain    string    `json:"domain,omitempty"` // wan, lan or all
 	Sort      string    `json:"sort,omitempty"`   // geoip, distance or random
 	Versions  bool      `json:"versions,omitempty"`
-	// IgnoreAvailability also lists replicas at RSEs that cannot be read from now.
+	// IgnoreAvailability also lists replicas at RSEs that are closed for reading.
 	IgnoreAvailability bool `json:"ignore_availability,omitempty"`
 	// Parents also lists the collections above each file, at any level.
 	Parents bool `json:"resolve_parents,omitempty"`
-	// OnlyOwn leaves out the replicas of archives that have the file.
+	// OnlyOwn omits the replicas of archives that contain the file.
 	OnlyOwn bool `json:"-"`
 }
 
-// MarshalJSON writes the query as the API reads it.
+// MarshalJSON encodes the query in the API's format.
 func (q ReplicaQuery) MarshalJSON() ([]byte, error) {
 	type plain ReplicaQuery
 	return json.Marshal(struct {
@@ -122,7 +124,7 @@ func (q ReplicaQuery) MarshalJSON() ([]byte, error) {
 	}{plain(q), !q.OnlyOwn})
 }
 
-// PFN says where a PFN leads.
+// PFN holds the RSE, domain and priority of a replica's URL.
 type PFN struct {
 	RSE      string `json:"rse"`
 	Domain   string `json:"domain"`
@@ -134,7 +136,7 @@ type Replicas struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
 	Bytes uint64 `json:"bytes"`
-	// Adler32 and MD5 are "" if the catalogue does not know them.
+	// Adler32 and MD5 are empty if the catalogue does not know them.
 	Adler32 string              `json:"adler32"`
 	MD5     string              `json:"md5"`
 	PFNs    map[string]PFN      `json:"pfns"`
@@ -157,7 +159,7 @@ func (c *Client) ListReplicas(ctx context.Context, q ReplicaQuery) iter.Seq2[Rep
 	})
 }
 
-// Existence says whether a DID exists, and of a file at which RSEs an available replica is.
+// Existence reports whether a DID exists and, for a file, which RSEs have an available replica.
 type Existence struct {
 	Scope  string   `json:"scope"`
 	Name   string   `json:"name"`
@@ -166,8 +168,8 @@ type Existence struct {
 	RSEs   []string `json:"rses"`
 }
 
-// Exists tells of each DID, in their order, whether it exists; RSEs are those within the
-// expression, all for "".
+// Exists reports whether each DID exists, in the given order. The results name only the RSEs that
+// match the expression. An empty expression matches all RSEs.
 func (c *Client) Exists(ctx context.Context, dids []DIDName, expression string) iter.Seq2[Existence, error] {
 	body := map[string]any{"dids": dids}
 	if expression != "" {
@@ -176,7 +178,7 @@ func (c *Client) Exists(ctx context.Context, dids []DIDName, expression string) 
 	return lines[Existence](ctx, c, request{method: http.MethodPost, path: "/replicas/exists", body: body, reads: true})
 }
 
-// DIDsOfPFNs lists the DIDs of PFNs; each item has one PFN. Those at staging areas are left out.
+// DIDsOfPFNs lists the DIDs of PFNs, with one PFN per item. It skips PFNs at staging areas.
 func (c *Client) DIDsOfPFNs(ctx context.Context, pfns []string) iter.Seq2[map[string]DIDName, error] {
 	return c.didsOfPFNs(ctx, nil, pfns)
 }
@@ -192,27 +194,28 @@ func (c *Client) didsOfPFNs(ctx context.Context, rse *string, pfns []string) ite
 	})
 }
 
-// DeclareBad declares replicas bad by their PFNs and returns what could not be, by RSE.
+// DeclareBad declares replicas bad by their PFNs. It returns the PFNs that could not be declared,
+// by RSE.
 func (c *Client) DeclareBad(ctx context.Context, pfns []string, reason string) (not map[string][]string, err error) {
 	return not, c.call(ctx, request{
 		method: http.MethodPost, path: "/replicas/bad", body: map[string]any{"replicas": pfns, "reason": reason},
 	}, &not)
 }
 
-// DeclareBadAt declares the replicas of files at an RSE bad and returns what could not be, each with
-// the reason.
+// DeclareBadAt declares the replicas of files at an RSE bad. It returns the replicas that could not
+// be declared, each with the reason.
 func (c *Client) DeclareBadAt(ctx context.Context, rse string, files []DIDName, reason string) (not []string, err error) {
 	return not, c.call(ctx, request{
 		method: http.MethodPost, path: "/replicas/bad/dids", body: map[string]any{"rse": rse, "dids": files, "reason": reason},
 	}, &not)
 }
 
-// DatasetReplica is how much of a dataset is available at an RSE.
+// DatasetReplica reports how much of a dataset is available at an RSE.
 type DatasetReplica struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
 	RSE   string `json:"rse"`
-	// Files and Bytes are those of the dataset.
+	// Files and Bytes are the totals of the dataset.
 	Files          uint64 `json:"length"`
 	Bytes          uint64 `json:"bytes"`
 	AvailableFiles uint64 `json:"available_length"`

@@ -10,7 +10,7 @@ import (
 	"strconv"
 )
 
-// ReportFilter selects what a report is about. What is empty selects all.
+// ReportFilter restricts a report. Empty fields select everything.
 type ReportFilter struct {
 	Account       string
 	RSEExpression string
@@ -27,46 +27,48 @@ func (f ReportFilter) query() url.Values {
 	return query
 }
 
-// ReportedUsage is what the rules of an account lock at an RSE.
+// ReportedUsage is the space that the rules of an account lock at an RSE.
 type ReportedUsage struct {
 	Account string `json:"account"`
 	RSE     string `json:"rse"`
 	Files   uint64 `json:"files"`
 	Bytes   uint64 `json:"bytes"`
-	// Limit is nil without a limit, and -1 for one without bound.
+	// Limit is the account's quota: nil if it has none, and -1 if it is unlimited.
 	Limit *int64 `json:"bytes_limit"`
 }
 
-// ReportUsage lists what the rules of every account lock at every RSE.
+// ReportUsage lists the space that the rules of each account lock at each RSE.
 func (c *Client) ReportUsage(ctx context.Context, f ReportFilter) iter.Seq2[ReportedUsage, error] {
 	return lines[ReportedUsage](ctx, c, request{method: http.MethodGet, path: "/reports/usage", query: f.query()})
 }
 
-// ReportedWeek is what was stored at the end of a week.
+// ReportedWeek is the amount of data stored at the end of a week.
 type ReportedWeek struct {
-	// Week is its Monday, such as 2026-01-05, in UTC.
+	// Week is the date of the week's Monday in UTC, such as 2026-01-05.
 	Week  string `json:"week"`
 	Files uint64 `json:"files"`
 	Bytes uint64 `json:"bytes"`
-	// Grown is nil if the week before is not known.
+	// Grown is nil if the previous week is unknown.
 	Grown *int64 `json:"grown_bytes"`
-	// Complete is false if some RSEs held files whose history begins later: the sums are too low.
+	// Complete is false if some RSEs held files before their history began. The sums are then too
+	// low.
 	Complete bool `json:"complete"`
 }
 
-// ReportGrowth returns what was stored at the end of each of the last weeks, the oldest first. With an account, it is
-// what the rules of that account locked.
+// ReportGrowth returns the amount of data stored at the end of each recent week, the oldest first.
+// If the filter names an account, it returns the space that this account's rules locked.
 func (c *Client) ReportGrowth(ctx context.Context, f ReportFilter, weeks int) (all []ReportedWeek, err error) {
 	query := f.query()
 	query.Set("weeks", strconv.Itoa(weeks))
 	return all, c.call(ctx, request{method: http.MethodGet, path: "/reports/growth", query: query}, &all)
 }
 
-// ReportedTraffic is what movers copied from one RSE to another in a week.
+// ReportedTraffic is the data that movers copied from one RSE to another in a week.
 type ReportedTraffic struct {
-	// Week is its Monday, such as 2026-01-05, in UTC.
+	// Week is the date of the week's Monday in UTC, such as 2026-01-05.
 	Week string `json:"week"`
-	// Source is nil if the movers did not name it. The sites are nil for RSEs without the attribute.
+	// Source is nil if the movers did not report it. A site is nil if its RSE lacks the attribute
+	// site.
 	Source          *string `json:"source"`
 	SourceSite      *string `json:"source_site"`
 	Destination     *string `json:"destination"`
@@ -75,13 +77,13 @@ type ReportedTraffic struct {
 	Bytes           uint64  `json:"bytes"`
 }
 
-// ReportMoved lists what movers copied in the last weeks.
+// ReportMoved lists the data that movers copied in recent weeks.
 func (c *Client) ReportMoved(ctx context.Context, weeks int) iter.Seq2[ReportedTraffic, error] {
 	query := url.Values{"weeks": {strconv.Itoa(weeks)}}
 	return lines[ReportedTraffic](ctx, c, request{method: http.MethodGet, path: "/reports/moved", query: query})
 }
 
-// TransferDay is what movers did in the last 24 hours.
+// TransferDay summarises the work of movers in the last 24 hours.
 type TransferDay struct {
 	Files uint64 `json:"files"`
 	Bytes uint64 `json:"bytes"`
@@ -89,26 +91,28 @@ type TransferDay struct {
 	Failures map[string]uint64 `json:"failures"`
 }
 
-// ReportedTransfers is how the copies to an RSE get on.
+// ReportedTransfers is the progress of the copies to an RSE.
 type ReportedTransfers struct {
 	RSE string `json:"rse"`
-	// Waiting copies were not tried yet, movers have the Running ones, and the Failed ones are tried again.
+	// Waiting copies have not been attempted yet, Running copies are leased to movers, and Failed
+	// copies will be retried.
 	Waiting uint64 `json:"waiting"`
 	Running uint64 `json:"running"`
 	Failed  uint64 `json:"failed"`
-	// WaitingSince is since when the oldest of them could be leased, or nil if none waits for a mover.
+	// WaitingSince is the time at which the oldest waiting copy became ready to lease, or nil if no
+	// copy is waiting for a mover.
 	WaitingSince *string `json:"waiting_since"`
 	TransferDay
 }
 
-// ReportTransfers lists the RSEs of an expression to which something is copied, or was in the last 24 hours. An empty
-// expression selects all.
+// ReportTransfers lists the RSEs of an expression that have pending copies, or had copies in the
+// last 24 hours. An empty expression selects all RSEs.
 func (c *Client) ReportTransfers(ctx context.Context, expression string) iter.Seq2[ReportedTransfers, error] {
 	query := ReportFilter{RSEExpression: expression}.query()
 	return lines[ReportedTransfers](ctx, c, request{method: http.MethodGet, path: "/reports/transfers", query: query})
 }
 
-// ReportedLink is what movers did between two RSEs.
+// ReportedLink summarises the copies between two RSEs.
 type ReportedLink struct {
 	// Source is nil if it is not known.
 	Source      *string `json:"source"`
@@ -116,27 +120,28 @@ type ReportedLink struct {
 	TransferDay
 }
 
-// ReportLinks lists what movers copied between RSEs in the last 24 hours, and what failed.
+// ReportLinks lists the successful and failed copies between RSEs in the last 24 hours.
 func (c *Client) ReportLinks(ctx context.Context) iter.Seq2[ReportedLink, error] {
 	return lines[ReportedLink](ctx, c, request{method: http.MethodGet, path: "/reports/links"})
 }
 
 // DatasetFilter selects datasets for a report.
 type DatasetFilter struct {
-	// Scope is "" for all.
+	// Scope restricts the report to one scope. If it is empty, the report covers all scopes.
 	Scope string
-	// Parts is how many parts of the catalogue to read at most, 0 for all. A part has up to 20,000 datasets.
+	// Parts is the maximum number of parts of the catalogue to read, or 0 for all. A part has up to
+	// 20,000 datasets.
 	Parts int
 }
 
-// ReadDatasets says how much of the catalogue a report has read.
+// ReadDatasets reports how much of the catalogue a report has read.
 type ReadDatasets struct {
 	Datasets int
 	// Complete is false if DatasetFilter.Parts left datasets out.
 	Complete bool
 }
 
-// ReportedDataset is a dataset with what it holds.
+// ReportedDataset is a dataset with its size.
 type ReportedDataset struct {
 	Scope     string `json:"scope"`
 	Name      string `json:"name"`
@@ -159,9 +164,9 @@ func (c *Client) LargestDatasets(ctx context.Context, f DatasetFilter, limit int
 	return largest, read, err
 }
 
-// ReportedSpace are the datasets that have one value under a key of the metadata.
+// ReportedSpace is the total of the datasets that have the same value for a metadata key.
 type ReportedSpace struct {
-	// Value is nil for datasets without one.
+	// Value is nil for the datasets that lack the key.
 	Value    *string `json:"value"`
 	Datasets uint64  `json:"datasets"`
 	Files    uint64  `json:"files"`

@@ -7,14 +7,14 @@ import (
 	"strconv"
 )
 
-// RSEUpdate says what to change of an RSE. Nil fields stay as they are.
+// RSEUpdate holds changes to an RSE. Nil fields are left unchanged.
 type RSEUpdate struct {
 	Readable  *bool `json:"availability_read,omitempty"`
 	Writable  *bool `json:"availability_write,omitempty"`
 	Deletable *bool `json:"availability_delete,omitempty"`
 }
 
-// UpdateRSE changes what an RSE is available for.
+// UpdateRSE enables or disables reads, writes and deletions at an RSE.
 func (c *Client) UpdateRSE(ctx context.Context, rse string, update RSEUpdate) error {
 	return c.write(ctx, http.MethodPut, path("rses", rse), update)
 }
@@ -48,7 +48,7 @@ func (c *Client) DeleteRSELimit(ctx context.Context, rse, name string) error {
 	return c.write(ctx, http.MethodDelete, path("rses", rse, "limits"), map[string]any{"name": name})
 }
 
-// Distance is how far it is from one RSE to another. Copies come from the nearest source.
+// Distance is the distance from one RSE to another. Movers copy from the nearest source.
 type Distance struct {
 	Source      string `json:"src_rse"`
 	Destination string `json:"dest_rse"`

@@ -8,7 +8,7 @@ import (
 	"net/url"
 )
 
-// RSESettings are the properties of a new RSE; what is nil is left to the server.
+// RSESettings are the properties of a new RSE. Nil fields use the server's defaults.
 type RSESettings struct {
 	Deterministic *bool  `json:"deterministic,omitempty"`
 	Volatile      *bool  `json:"volatile,omitempty"`
@@ -20,27 +20,28 @@ func (c *Client) AddRSE(ctx context.Context, rse string, settings RSESettings) e
 	return c.write(ctx, http.MethodPost, path("rses", rse), settings)
 }
 
-// RSE is one line of a list of RSEs. Where the list was made by an expression only RSE is set.
+// RSE is an item of ListRSEs. If the list was selected by an expression, only the field RSE is set.
 type RSE struct {
 	RSE           string `json:"rse"`
 	ID            string `json:"id"`
 	Type          string `json:"rse_type"`
 	Deterministic bool   `json:"deterministic"`
 	Volatile      bool   `json:"volatile"`
-	// Readable, Writable and Deletable say what the RSE is available for.
+	// Readable, Writable and Deletable report which operations are enabled.
 	Readable  bool `json:"availability_read"`
 	Writable  bool `json:"availability_write"`
 	Deletable bool `json:"availability_delete"`
-	// StagingArea is set on an RSE where files wait for a while on their way.
+	// StagingArea is set for an RSE that holds files only temporarily, while they are in transit.
 	StagingArea bool `json:"staging_area"`
-	// MissingSpace is how many bytes the RSE lacks of its limit MinFreeSpace, -1 if its free space is unknown. It is nil
-	// without that limit.
+	// MissingSpace is the number of bytes by which the RSE's free space falls short of
+	// MinFreeSpace, or -1 if the free space is unknown. It is nil if the RSE does not have that
+	// limit.
 	MissingSpace *int64 `json:"missing_space,omitempty"`
-	// RSEPlace says where the RSE is. Only the list of all RSEs has it.
+	// RSEPlace is the RSE's location. It is set only in the list of all RSEs.
 	RSEPlace
 }
 
-// RSEPlace says where an RSE is. What is not known is nil.
+// RSEPlace is the geographic location of an RSE. Unknown fields are nil.
 type RSEPlace struct {
 	City        *string  `json:"city"`
 	RegionCode  *string  `json:"region_code"`
@@ -51,7 +52,7 @@ type RSEPlace struct {
 	Latitude    *float64 `json:"latitude"`
 }
 
-// ListRSEs lists the RSEs of an expression, all for "".
+// ListRSEs lists the RSEs that match an expression. An empty expression lists all RSEs.
 func (c *Client) ListRSEs(ctx context.Context, expression string) iter.Seq2[RSE, error] {
 	r := request{method: http.MethodGet, path: "/rses"}
 	if expression != "" {
@@ -60,7 +61,7 @@ func (c *Client) ListRSEs(ctx context.Context, expression string) iter.Seq2[RSE,
 	return lines[RSE](ctx, c, r)
 }
 
-// SetRSEAttribute sets an attribute to a text, number or boolean.
+// SetRSEAttribute sets an attribute to a string, number or boolean.
 func (c *Client) SetRSEAttribute(ctx context.Context, rse, key string, value any) error {
 	return c.write(ctx, http.MethodPost, path("rses", rse, "attr", key), map[string]any{"value": value})
 }
@@ -70,13 +71,13 @@ func (c *Client) DeleteRSEAttribute(ctx context.Context, rse, key string) error 
 	return c.write(ctx, http.MethodDelete, path("rses", rse, "attr", key), nil)
 }
 
-// RSEAttributes returns the attributes of an RSE. Its name is one too, with the value true. Numbers are
-// of type json.Number.
+// RSEAttributes returns the attributes of an RSE. They include the RSE's own name, with the value
+// true. Numbers have the type json.Number.
 func (c *Client) RSEAttributes(ctx context.Context, rse string) (attributes map[string]any, err error) {
 	return attributes, c.call(ctx, request{method: http.MethodGet, path: path("rses", rse, "attr")}, &attributes)
 }
 
-// Priorities are those of a protocol's operations: 1 is tried first, 0 is off.
+// Priorities ranks a protocol for each operation: 1 is tried first, and 0 disables the operation.
 type Priorities struct {
 	Read   int `json:"read"`
 	Write  int `json:"write"`
@@ -88,7 +89,8 @@ type Protocol struct {
 	Scheme   string `json:"scheme"`
 	Hostname string `json:"hostname"`
 	Port     int    `json:"port"`
-	// WebService is what PFNs of an SRM have before the prefix, such as /srm/managerv2?SFN=.
+	// WebService is the part of an SRM's PFNs that precedes the prefix, such as
+	// /srm/managerv2?SFN=.
 	WebService string     `json:"web_service_path,omitempty"`
 	Prefix     string     `json:"prefix"`
 	Impl       string     `json:"impl"`
@@ -141,8 +143,8 @@ func (c *Client) GetRSE(ctx context.Context, rse string) (RSEDetails, error) {
 	return details, err
 }
 
-// Usage is what a source says about the space of an RSE; "rucio" is the catalogue itself. What it
-// does not say is nil.
+// Usage is the space of an RSE as one source reports it. The source "rucio" is the catalogue
+// itself. Values that the source does not report are nil.
 type Usage struct {
 	Source string  `json:"source"`
 	Used   *uint64 `json:"used"` // bytes
@@ -150,7 +152,7 @@ type Usage struct {
 	Files  *uint64 `json:"files"`
 }
 
-// RSEUsage lists what the sources say about an RSE.
+// RSEUsage lists the usage of an RSE by source.
 func (c *Client) RSEUsage(ctx context.Context, rse string) iter.Seq2[Usage, error] {
 	return lines[Usage](ctx, c, request{method: http.MethodGet, path: path("rses", rse, "usage")})
 }

@@ -27,54 +27,55 @@ type Rule struct {
 	Activity      string  `json:"activity"`
 	Comment       *string `json:"comments"`
 	Locked        bool    `json:"locked"`
-	// Weight is the RSE attribute that weighs the choice. SourceExpression selects where copies may come
-	// from.
+	// Weight names the RSE attribute that weights the choice of RSEs. SourceExpression selects the
+	// RSEs that copies may come from.
 	Weight           *string `json:"weight"`
 	SourceExpression *string `json:"source_replica_expression"`
 	PurgeReplicas    bool    `json:"purge_replicas"`
-	// Notification is when the account is told about the rule: YES, NO, CLOSE or PROGRESS.
+	// Notification determines when the account is notified about the rule: YES, NO, CLOSE or
+	// PROGRESS.
 	Notification string `json:"notification"`
-	// IgnoreAvailability is set on a rule that also uses RSEs that cannot be written to.
+	// IgnoreAvailability is set if the rule may use RSEs that are closed for writing.
 	IgnoreAvailability bool `json:"ignore_availability"`
-	// CreatedAt is when the rule was made, as the API writes it.
+	// CreatedAt is the creation time, in the API's time format.
 	CreatedAt string `json:"created_at"`
-	// ExpiresAt is when the rule ends, as the API writes it, or nil for never.
+	// ExpiresAt is the expiry time in the API's time format, or nil if the rule never expires.
 	ExpiresAt *string `json:"expires_at"`
-	// ChildID is the rule that must be satisfied before this one ends, or nil.
+	// ChildID is the rule that must be satisfied before this one can expire, or nil.
 	ChildID *string `json:"child_rule_id"`
 	// LocksOK, LocksReplicating and LocksStuck count the locks on replicas.
 	LocksOK          int64 `json:"locks_ok_cnt"`
 	LocksReplicating int64 `json:"locks_replicating_cnt"`
 	LocksStuck       int64 `json:"locks_stuck_cnt"`
-	// Bytes is the size of the DID, which only lists have. It is nil for a collection that was never
-	// closed.
+	// Bytes is the size of the DID, and is set only in lists. It is nil for a collection that was
+	// never closed.
 	Bytes *uint64 `json:"bytes"`
 }
 
-// NewRule describes a rule to be made. Empty fields are the server's defaults.
+// NewRule describes a rule to add. Empty fields use the server's defaults.
 type NewRule struct {
 	Copies        int
 	RSEExpression string
-	// Account owns the rule; "" is the account of the client.
+	// Account is the owner. If it is empty, the client's account owns the rule.
 	Account string
 	// Lifetime is how long the rule exists; 0 means forever.
 	Lifetime time.Duration
-	// Grouping is ALL, DATASET or NONE: what must be together at the same RSEs.
+	// Grouping determines which files must be at the same RSEs: ALL, DATASET or NONE.
 	Grouping string
-	// Weight is the RSE attribute that weighs the choice.
+	// Weight names the RSE attribute that weights the choice of RSEs.
 	Weight string
-	// SourceExpression selects where copies may come from.
+	// SourceExpression selects the RSEs that copies may come from.
 	SourceExpression string
 	Activity         string
 	Comment          string
-	// Notify is when to tell the account that the rule is satisfied: Y, C for once the collection is closed,
-	// P for its progress, or N.
+	// Notify determines when the account is notified: Y when the rule is satisfied, C when the
+	// collection is closed too, P for progress, or N for never.
 	Notify string
-	// Locked rules do not end.
+	// Locked prevents the rule from expiring.
 	Locked bool
-	// PurgeReplicas lets replicas be deleted as soon as the rule ends.
+	// PurgeReplicas lets movers delete the replicas as soon as the rule is removed.
 	PurgeReplicas bool
-	// IgnoreAvailability also uses RSEs that cannot be written to now.
+	// IgnoreAvailability lets the rule use RSEs that are closed for writing.
 	IgnoreAvailability bool
 	// AskApproval makes a rule that waits until an admin approves it.
 	AskApproval bool
@@ -104,7 +105,7 @@ func (n *NewRule) body() map[string]any {
 	return body
 }
 
-// AddRules makes the same rule for each of some DIDs, all or none, and returns their ids in order.
+// AddRules atomically adds the same rule to each DID, and returns the ids in the order of the DIDs.
 func (c *Client) AddRules(ctx context.Context, dids []DIDName, rule NewRule) (ids []string, err error) {
 	body := rule.body()
 	body["dids"] = dids
@@ -116,25 +117,27 @@ func (c *Client) GetRule(ctx context.Context, id string) (rule Rule, err error) 
 	return rule, c.call(ctx, request{method: http.MethodGet, path: path("rules", id)}, &rule)
 }
 
-// StuckCopy is a copy that a rule waits for in vain.
+// StuckCopy is a copy that a rule needs but cannot get.
 type StuckCopy struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
 	RSE   string `json:"rse"`
-	// Since is when it became stuck, Reason says why it is, and Help what would help.
+	// Since is the time at which the copy became stuck, Reason is the cause, and Help suggests a
+	// fix.
 	Since  string `json:"since"`
 	Reason string `json:"reason"`
 	Help   string `json:"help"`
 }
 
-// WhyStuck returns why copies of a rule are stuck now, for some of them.
+// WhyStuck returns some of the stuck copies of a rule, each with its current cause.
 func (c *Client) WhyStuck(ctx context.Context, id string, copies int) ([]StuckCopy, error) {
 	var answer struct{ Transfers []StuckCopy }
 	query := url.Values{"reasons": {strconv.Itoa(copies)}}
 	return answer.Transfers, c.call(ctx, request{method: http.MethodGet, path: path("rules", id, "analysis"), query: query}, &answer)
 }
 
-// RuleObstacles returns why copies of a rule wait that no mover has tried, such as that none can reach the source.
+// RuleObstacles explains why no mover has attempted the waiting copies of a rule, for example
+// because no mover can reach the source.
 func (c *Client) RuleObstacles(ctx context.Context, id string) ([]string, error) {
 	var answer struct {
 		Obstacles []string `json:"obstacles"`
@@ -143,8 +146,8 @@ func (c *Client) RuleObstacles(ctx context.Context, id string) ([]string, error)
 	return answer.Obstacles, c.call(ctx, request{method: http.MethodGet, path: path("rules", id, "analysis"), query: query}, &answer)
 }
 
-// ListRules lists the rules that fit all filters, which are fields of a rule in the API, such as
-// account or state.
+// ListRules lists the rules that match all filters. The keys are the API's fields of a rule, such
+// as account or state.
 func (c *Client) ListRules(ctx context.Context, filters map[string]string) iter.Seq2[Rule, error] {
 	query := url.Values{}
 	for key, value := range filters {
@@ -163,27 +166,28 @@ func (c *Client) RulesOf(ctx context.Context, did DIDName) iter.Seq2[Rule, error
 	return lines[Rule](ctx, c, request{method: http.MethodGet, path: path("dids", did.Scope, did.Name, "rules")})
 }
 
-// RuleUpdate says what to change of a rule. Nil fields stay as they are.
+// RuleUpdate holds changes to a rule. Nil fields are left unchanged.
 type RuleUpdate struct {
-	// Lifetime is how long the rule lasts from now on. Endless takes the end away.
+	// Lifetime is the remaining lifetime of the rule. Endless removes its expiry.
 	Lifetime *time.Duration
 	Endless  bool
 	Locked   *bool
 	Comment  *string
 	Account  *string
 	Activity *string
-	// Priority is that of the rule's copies.
+	// Priority is the priority of the rule's copies.
 	Priority *uint32
-	// SourceExpression selects where copies may come from, "" for anywhere.
+	// SourceExpression selects the RSEs that copies may come from. An empty string allows all RSEs.
 	SourceExpression *string
 	PurgeReplicas    *bool
-	// CreatedAt is when the rule was made elsewhere, as the API writes it. Only admins can set it.
+	// CreatedAt is the original creation time of a migrated rule, in the API's time format. Only
+	// admins can set it.
 	CreatedAt *string
-	// Boost makes a stuck rule try again now.
+	// Boost retries a stuck rule immediately.
 	Boost bool
 }
 
-// MarshalJSON writes the options as the API reads them.
+// MarshalJSON encodes the options in the API's format.
 func (u RuleUpdate) MarshalJSON() ([]byte, error) {
 	options := map[string]any{}
 	add(options, "locked", u.Locked)
@@ -211,7 +215,7 @@ func add[T any](options map[string]any, key string, value *T) {
 	}
 }
 
-// PastRule is what a rule was at some time. It may be gone.
+// PastRule is a past state of a rule, which may since have been removed.
 type PastRule struct {
 	RuleID        string `json:"rule_id"`
 	Account       string `json:"account"`
@@ -220,7 +224,7 @@ type PastRule struct {
 	UpdatedAt     string `json:"updated_at"`
 }
 
-// RuleHistory lists what the rules of a DID have been.
+// RuleHistory lists the past states of the rules of a DID.
 func (c *Client) RuleHistory(ctx context.Context, did DIDName) iter.Seq2[PastRule, error] {
 	return lines[PastRule](ctx, c, request{method: http.MethodGet, path: path("rules", did.Scope, did.Name, "history")})
 }
@@ -230,8 +234,8 @@ func (c *Client) UpdateRule(ctx context.Context, id string, update RuleUpdate) e
 	return c.write(ctx, http.MethodPut, path("rules", id), map[string]any{"options": update})
 }
 
-// JudgeRule approves or denies a rule that waits for approval. A denied rule is gone at once, and its
-// history keeps the reason.
+// JudgeRule approves or denies a rule that is waiting for approval. A denied rule is removed
+// immediately, and its history keeps the reason.
 func (c *Client) JudgeRule(ctx context.Context, id string, approve bool, reason string) error {
 	options := map[string]any{"approve": approve}
 	if reason != "" {
@@ -240,8 +244,8 @@ func (c *Client) JudgeRule(ctx context.Context, id string, approve bool, reason 
 	return c.write(ctx, http.MethodPut, path("rules", id), map[string]any{"options": options})
 }
 
-// DeleteRule lets a rule end within the hour. With purge, replicas that no other rule locks may then
-// be deleted at once.
+// DeleteRule makes a rule expire within an hour. With purge, movers can then immediately delete the
+// replicas that no other rule locks.
 func (c *Client) DeleteRule(ctx context.Context, id string, purge bool) error {
 	body := map[string]bool{}
 	if purge {
@@ -250,15 +254,15 @@ func (c *Client) DeleteRule(ctx context.Context, id string, purge bool) error {
 	return c.write(ctx, http.MethodDelete, path("rules", id), body)
 }
 
-// MoveRule makes the same rule for other RSEs and returns its id. The old one ends when the new one is
-// satisfied.
+// MoveRule adds the same rule for other RSEs and returns its id. The old rule expires when the new
+// one is satisfied.
 func (c *Client) MoveRule(ctx context.Context, id, rseExpression string) (successor string, err error) {
 	body := map[string]string{"rse_expression": rseExpression}
 	return successor, c.call(ctx, request{method: http.MethodPost, path: path("rules", id, "move"), body: body}, &successor)
 }
 
-// ReduceRule replaces a satisfied rule by one with fewer copies and returns its id. exclude selects
-// RSEs that are not to be used any more, "" for none.
+// ReduceRule replaces a satisfied rule with one that has fewer copies, and returns the new id. The
+// optional expression exclude selects RSEs that the new rule must not use.
 func (c *Client) ReduceRule(ctx context.Context, id string, copies int, exclude string) (successor string, err error) {
 	body := map[string]any{"copies": copies}
 	if exclude != "" {
@@ -282,14 +286,15 @@ func (c *Client) LocksOf(ctx context.Context, ruleID string) iter.Seq2[Lock, err
 	return lines[Lock](ctx, c, request{method: http.MethodGet, path: path("rules", ruleID, "locks")})
 }
 
-// Neighbour is a rule that locks files of another rule, at one RSE.
+// Neighbour is a rule that locks some of another rule's files at one RSE.
 type Neighbour struct {
 	RuleID string `json:"rule_id"`
 	RSE    string `json:"rse"`
 	Files  uint64 `json:"files"`
 }
 
-// RuleNeighbours returns where which rules lock files of a rule. The rule itself is among them.
+// RuleNeighbours returns the rules that lock any of a rule's files, with their RSEs. The result
+// includes the rule itself.
 func (c *Client) RuleNeighbours(ctx context.Context, ruleID string) (all []Neighbour, err error) {
 	return all, c.call(ctx, request{method: http.MethodGet, path: path("rules", ruleID, "neighbours")}, &all)
 }
@@ -308,7 +313,7 @@ func (c *Client) DatasetLocksBelow(ctx context.Context, collection DIDName) iter
 	})
 }
 
-// RulesOfFile lists the rules that lock a file, also through collections that hold it.
+// RulesOfFile lists the rules that lock a file, including the rules of collections that contain it.
 func (c *Client) RulesOfFile(ctx context.Context, file DIDName) iter.Seq2[Rule, error] {
 	return lines[Rule](ctx, c, request{method: http.MethodGet, path: path("dids", file.Scope, file.Name, "associated_rules")})
 }

@@ -11,12 +11,12 @@ func (c *Client) SetPassword(ctx context.Context, current, password string) erro
 	return c.write(ctx, http.MethodPut, "/auth/password", map[string]string{"current": current, "password": password})
 }
 
-// ResetPassword gives another user name a new password, as an admin.
+// ResetPassword sets a new password for another user name. It requires an admin.
 func (c *Client) ResetPassword(ctx context.Context, user, password string) error {
 	return c.write(ctx, http.MethodPut, "/auth/password", map[string]string{"identity": user, "password": password})
 }
 
-// RevokeToken makes a token void.
+// RevokeToken revokes a token.
 func (c *Client) RevokeToken(ctx context.Context, token string) error {
 	return c.write(ctx, http.MethodPost, "/auth/revoke", map[string]string{"token": token})
 }
@@ -26,7 +26,7 @@ func (c *Client) RevokeTokens(ctx context.Context, account string) error {
 	return c.write(ctx, http.MethodPost, "/auth/revoke", map[string]string{"account": account})
 }
 
-// SigningKey is a key that signs tokens; what is secret of it never leaves the cluster.
+// SigningKey describes a key that signs tokens. The secret part never leaves the cluster.
 type SigningKey struct {
 	ID      string `json:"id"`
 	Created string `json:"created_at"`
@@ -34,13 +34,13 @@ type SigningKey struct {
 	Signs bool `json:"signs"`
 }
 
-// SigningKeys returns the keys that sign tokens, the newest last, as root.
+// SigningKeys returns the keys that sign tokens, the newest last. It requires root.
 func (c *Client) SigningKeys(ctx context.Context) (keys []SigningKey, err error) {
 	return keys, c.call(ctx, request{method: http.MethodGet, path: "/cluster/signing-keys"}, &keys)
 }
 
-// RotateSigningKey makes a new key, which signs tokens from now on, and returns its id. Tokens of
-// the others stay valid.
+// RotateSigningKey creates a key that signs all new tokens, and returns its id. Tokens that older
+// keys have signed stay valid.
 func (c *Client) RotateSigningKey(ctx context.Context) (id string, err error) {
 	var made struct{ ID string }
 	err = c.call(ctx, request{method: http.MethodPost, path: "/cluster/signing-keys"}, &made)

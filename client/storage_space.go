@@ -6,17 +6,18 @@ import (
 	"net/url"
 )
 
-// Storage is the storage of an RSE that keeps space free.
+// Storage is the storage of an RSE that has the limit MinFreeSpace.
 type Storage struct {
 	RSE string `json:"rse"`
-	// PFNs are the folder with all its files, by each protocol, the preferred one first.
+	// PFNs has the URL of the RSE's root folder for each protocol, the preferred one first.
 	PFNs []string `json:"pfns"`
-	// Stored is how many bytes the catalogue knows to be there.
+	// Stored is the number of bytes that the catalogue counts at the RSE.
 	Stored uint64 `json:"stored"`
 }
 
-// StoragesToAsk returns the storages whose free space decides what is deleted, and that no mover has asked lately. They are
-// those of an RSE expression, or all if it is "".
+// StoragesToAsk returns the storage systems whose free space a mover should measure: deletions
+// depend on it, and no mover has measured it recently. The RSE expression restricts the result
+// unless it is empty.
 func (c *Client) StoragesToAsk(ctx context.Context, expression string) (all []Storage, err error) {
 	r := request{method: http.MethodGet, path: path("deletions", "storages")}
 	if expression != "" {
@@ -25,7 +26,8 @@ func (c *Client) StoragesToAsk(ctx context.Context, expression string) (all []St
 	return all, c.Reading(Reads{Level: Linearizable}).call(ctx, r, &all)
 }
 
-// ReportFreeSpace says how many bytes are used and free at a storage. It must have been asked after StoragesToAsk has returned it.
+// ReportFreeSpace reports the used and free bytes of a storage system. Measure them after
+// StoragesToAsk has returned that storage.
 func (c *Client) ReportFreeSpace(ctx context.Context, storage Storage, used, free uint64) error {
 	report := map[string]any{"source": "storage", "used": used, "free": free, "stored": storage.Stored}
 	return c.write(ctx, http.MethodPut, path("rses", storage.RSE, "usage"), report)

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// SubscriptionOptions say what a subscription does. In a change, what is empty stays as it is.
+// SubscriptionOptions configures a subscription. In an update, empty fields are left unchanged.
 type SubscriptionOptions struct {
 	// Filter and Rules are JSON, as in Subscription. A new subscription needs both.
 	Filter, Rules json.RawMessage
 	Comment       *string
-	// Priority decides which subscription is matched first: lower ones are. It must not be 0.
+	// Priority orders the subscriptions: lower values are matched first. It must not be 0.
 	Priority *int
-	// Lifetime is how long the subscription lasts from now on. Endless takes the end away.
+	// Lifetime is the remaining lifetime of the subscription. Endless removes its expiry.
 	Lifetime *time.Duration
 	Endless  bool
 }
@@ -58,7 +58,7 @@ func (c *Client) EndSubscription(ctx context.Context, account, name string) erro
 	return c.write(ctx, http.MethodPut, path("subscriptions", account, name), map[string]any{"options": map[string]string{"state": "I"}})
 }
 
-// RuleCount is how many rules of a subscription are in a state.
+// RuleCount is the number of a subscription's rules that are in one state.
 type RuleCount struct {
 	State *string `json:"state"` // nil if there is no rule
 	Count int     `json:"count"`

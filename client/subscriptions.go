@@ -11,8 +11,8 @@ import (
 type Subscription struct {
 	Account string `json:"account"`
 	Name    string `json:"name"`
-	State   string `json:"state"` // ACTIVE, UPDATED, INACTIVE or BROKEN, of a Rucio also NEW
-	// Error is the last rule that could not be made, with the reason, or nil. A Rucio does not tell.
+	State   string `json:"state"` // ACTIVE, UPDATED, INACTIVE or BROKEN; Rucio also has NEW
+	// Error describes the last rule that could not be added, or is nil. Rucio does not report it.
 	Error *string `json:"error"`
 	// Filter and Rules are JSON.
 	Filter      string  `json:"filter"`
@@ -20,11 +20,12 @@ type Subscription struct {
 	Comment     *string `json:"comments"`
 	Priority    int     `json:"policyid"`
 	Retroactive bool    `json:"retroactive"`
-	// ExpiresAt is when the subscription ends, as the API writes it, or nil for never.
+	// ExpiresAt is the expiry time in the API's time format, or nil if the subscription never
+	// expires.
 	ExpiresAt *string `json:"lifetime"`
 }
 
-// ListSubscriptions lists all subscriptions, also those that have ended.
+// ListSubscriptions lists all subscriptions, including those that have ended.
 func (c *Client) ListSubscriptions(ctx context.Context) iter.Seq2[Subscription, error] {
 	return func(yield func(Subscription, error) bool) {
 		for s, err := range lines[Subscription](ctx, c, request{method: http.MethodGet, path: path("subscriptions")}) {

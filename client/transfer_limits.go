@@ -7,20 +7,24 @@ import (
 	"strings"
 )
 
-// TransferLimit bounds how many copies movers make at a time at each RSE of an expression, or on each link.
+// TransferLimit limits the concurrent copies at each RSE of an expression, or on each link.
 type TransferLimit struct {
 	RSEExpression string `json:"rse_expression"`
-	// SourceRSEExpression says where copies come from, for a limit of each link: from one of these RSEs to one of RSEExpression.
+	// SourceRSEExpression makes the limit apply to each link from one of these RSEs to an RSE of
+	// RSEExpression.
 	SourceRSEExpression string `json:"source_rse_expression,omitempty"`
-	// Activity is "all_activities" for the copies of all activities together, which is also what "" sets.
+	// Activity is the activity that the limit applies to. "all_activities", the default, limits all
+	// activities together.
 	Activity string `json:"activity,omitempty"`
-	// Direction is SOURCE or DESTINATION. "" sets DESTINATION.
+	// Direction is SOURCE or DESTINATION. The default is DESTINATION.
 	Direction string `json:"direction,omitempty"`
-	// MaxTransfers is listed as nil for any number, and set as -1.
+	// MaxTransfers is the maximum number of concurrent copies. Set -1 for unlimited, which lists
+	// return as nil.
 	MaxTransfers *int64 `json:"max_transfers"`
-	// BytesPerSecond is how many bytes movers get on average, or 0 for any number.
+	// BytesPerSecond limits the average speed of the copies, or is 0 for unlimited.
 	BytesPerSecond *uint64 `json:"bytes_per_second,omitempty"`
-	// Transfers run at these RSEs or links, and Waitings wait. The server counts them.
+	// Transfers and Waitings are the numbers of running and waiting copies at these RSEs or links.
+	// The server sets them.
 	Transfers uint64 `json:"transfers,omitempty"`
 	Waitings  uint64 `json:"waitings,omitempty"`
 }
@@ -32,8 +36,9 @@ func (c *Client) ListTransferLimits(ctx context.Context) iter.Seq2[TransferLimit
 	return lines[TransferLimit](ctx, c, request{method: http.MethodGet, path: transferLimitsPath})
 }
 
-// SetTransferLimit sets a limit, or changes the one with the same expressions, activity and direction. What is nil stays as it is. A
-// new limit with BytesPerSecond alone allows any number of copies.
+// SetTransferLimit adds a limit, or changes the limit with the same expressions, activity and
+// direction. Nil fields are left unchanged. A new limit with only BytesPerSecond allows any number
+// of copies.
 func (c *Client) SetTransferLimit(ctx context.Context, l TransferLimit) error {
 	return c.write(ctx, http.MethodPut, transferLimitsPath, l)
 }
@@ -45,7 +50,7 @@ func (c *Client) DeleteTransferLimit(ctx context.Context, l TransferLimit) error
 
 const shareSetting = "activity-share/"
 
-// ActivityShares returns the shares of activities in the copies that movers get, by activity.
+// ActivityShares returns the weights by which copies are divided between activities.
 func (c *Client) ActivityShares(ctx context.Context) (map[string]string, error) {
 	var settings map[string]string
 	if err := c.call(ctx, request{method: http.MethodGet, path: "/cluster/settings"}, &settings); err != nil {
@@ -60,7 +65,7 @@ func (c *Client) ActivityShares(ctx context.Context) (map[string]string, error) 
 	return shares, nil
 }
 
-// SetActivityShare sets the share of an activity, from 1 to 1000, or deletes it if it is "".
+// SetActivityShare sets the share of an activity, from 1 to 1000. An empty share deletes it.
 func (c *Client) SetActivityShare(ctx context.Context, activity, share string) error {
 	at := path("cluster", "settings", "activity-share", activity)
 	if share == "" {

@@ -177,7 +177,7 @@ func (t *timekeeper) weighAlarms() {
 	id, name, r := t.core.ServerID(), t.core.Config.NodeID, t.Read()
 	if r.Held {
 		t.core.Alarms.Raise(alarm.ClockJump, id, fmt.Sprintf(
-			"%s: its clock shows %s, which is %s the last trusted time. Expiry is paused. Writes and new lifetimes start from %s. "+
+			"%s: its clock shows %s, which is %s the last trusted time. Expiry is paused. Writes are dated from %s. "+
 				"If the clock is right, run 'dapple cluster confirm-time'. Otherwise set it within an hour",
 			name, showTime(r.Wall), clock.Describe(r.Wall.Sub(r.Now)), showTime(r.Now)))
 	} else {

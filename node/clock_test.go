@@ -126,6 +126,7 @@ func TestJumpOfASingleNode(t *testing.T) {
 	one.WaitReady()
 	c.login()
 	require.Less(t, c.addDataset("brief", time.Second).Abs(), time.Hour)
+	c.addDataset("paused", time.Hour)
 	require.True(t, c.hasAlarm("clock_jumped"))
 	time.Sleep(1500 * time.Millisecond)
 	require.True(t, c.hasDataset("brief"), "expiry is paused")
@@ -139,5 +140,6 @@ func TestJumpOfASingleNode(t *testing.T) {
 	require.Equal(t, http.StatusUnauthorized, c.status(http.MethodGet, "/accounts/whoami", nil), "the token is a year old")
 	c.login()
 	require.False(t, c.hasAlarm("clock_jumped"))
-	soon(t, "expiry does not resume", func() bool { return !c.hasDataset("kept") })
+	soon(t, "expiry does not resume", func() bool { return !c.hasDataset("kept") && !c.hasDataset("brief") })
+	require.True(t, c.hasDataset("paused"), "its hour counts from the confirmed time")
 }

@@ -63,6 +63,11 @@ func (req *Request) propose(t command.Type, message proto.Message) (result comma
 	if err := req.leaveOutNewer(message); err != nil {
 		return result, err
 	}
+	if _, held, _ := req.Node.CheckTime(); held > 0 {
+		if err := extendLifetimes(message.ProtoReflect(), held); err != nil {
+			return result, err
+		}
+	}
 	administrative := t // also if a key wraps it below
 	payload, err := proto.Marshal(message)
 	if err != nil {

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/dapple-catalogue/dapple/internal/durable"
 )
 
 // defaultContext is the name of the first login if the user gives none.
@@ -74,23 +76,10 @@ func (c *contexts) write() error {
 	if err != nil {
 		return err
 	}
-	folder := filepath.Dir(c.path)
-	if err := os.MkdirAll(folder, 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(c.path), 0o700); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(folder, "config-*.yaml") // with mode 0600
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	err = errors.Join(err, f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), c.path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return nil
+	return durable.WriteFile(c.path, text)
 }
 
 // choose returns a context by its name, or the current one for "". Without a current one it is empty.

@@ -10,6 +10,8 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/dapple-catalogue/dapple/internal/durable"
 )
 
 // The endings of names whose files are not plain text.
@@ -88,20 +90,18 @@ func (f *File) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// Close completes the file. If that fails, nothing is left of it, and an older file of that name
-// stays.
+// Close completes the file and syncs it to disk. If the file cannot be written, nothing is left of
+// it, and an older file of that name stays.
 func (f *File) Close() error {
 	err := f.err
 	if f.pack != nil {
 		err = errors.Join(err, f.pack.Close())
 	}
-	if err = errors.Join(err, f.buffer.Flush(), f.file.Close()); err == nil {
-		err = os.Rename(f.file.Name(), f.name)
+	if err = errors.Join(err, f.buffer.Flush()); err != nil {
+		f.Discard()
+		return err
 	}
-	if err != nil {
-		_ = os.Remove(f.file.Name())
-	}
-	return err
+	return durable.Replace(f.file, f.name)
 }
 
 // Discard removes what was written.

@@ -59,7 +59,7 @@ var (
 // Notifier is made by New. Run may be called once.
 type Notifier struct {
 	cfg     Config
-	places  *places
+	cursors *cursors
 	senders []*sender
 }
 
@@ -69,11 +69,11 @@ func New(cfg Config) (*Notifier, error) {
 		return nil, fmt.Errorf("%w: no client, target or state file", ErrConfig)
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.Default())
-	kept, err := openPlaces(cfg.State)
+	kept, err := openCursors(cfg.State)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
-	n := &Notifier{cfg: cfg, places: kept}
+	n := &Notifier{cfg: cfg, cursors: kept}
 	for _, target := range cfg.Targets {
 		n.senders = append(n.senders, newSender(target, kept, cfg.Logger.With("target", target.Name()), cfg.Once))
 	}
@@ -83,7 +83,7 @@ func New(cfg Config) (*Notifier, error) {
 // Run sends messages until the context ends, or with Once until all are delivered. A target that cannot go on
 // ends alone; Run returns when none is left.
 func (n *Notifier) Run(ctx context.Context) error {
-	defer n.places.lock.Close()
+	defer n.cursors.lock.Close()
 	var all sync.WaitGroup
 	errs := make([]error, len(n.senders))
 	for i, s := range n.senders {
@@ -136,12 +136,12 @@ func (n *Notifier) serve(ctx context.Context, s *sender) error {
 }
 
 // begin returns where a target starts, and keeps it.
-func (n *Notifier) begin(ctx context.Context, target string) (start place, err error) {
+func (n *Notifier) begin(ctx context.Context, target string) (start cursor, err error) {
 	newest, err := n.first(ctx, client.ChangeQuery{OnlyNew: true})
 	if err != nil {
 		return start, err
 	}
-	start, known := n.places.get(target)
+	start, known := n.cursors.get(target)
 	if n.cfg.Since != nil {
 		start.Revision, known = *n.cfg.Since, true
 	}
@@ -156,7 +156,7 @@ func (n *Notifier) begin(ctx context.Context, target string) (start place, err e
 				start.Revision, n.cfg.State, newest, err)
 		}
 	}
-	return start, n.places.set(target, start)
+	return start, n.cursors.set(target, start)
 }
 
 // first returns the revision of the first event or heartbeat.

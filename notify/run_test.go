@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/notify"
 )
 
-// A target that is down holds up no other, and its place stays.
+// A target that is down holds up no other, and its cursor stays.
 func TestTargetsAreIndependent(t *testing.T) {
 	t.Parallel()
 	s, hook, b := newSite(t), newWebhook(t), newBroker(t)
@@ -46,7 +46,7 @@ func TestFirstRunStartsNow(t *testing.T) {
 	require.Equal(t, []string{"after"}, hook.names())
 }
 
-// A place that the catalogue has not come to is most likely one of another cluster. Waiting would last forever.
+// A cursor that the catalogue has not come to is most likely one of another cluster. Waiting would last forever.
 func TestStateOfAnotherCluster(t *testing.T) {
 	t.Parallel()
 	s, hook := newSite(t), newWebhook(t)
@@ -59,7 +59,7 @@ func TestStateOfAnotherCluster(t *testing.T) {
 	require.ErrorContains(t, err, "remove the file")
 }
 
-// Another place is given to one target only, while nothing else writes the state file.
+// Another cursor is given to one target only, while nothing else writes the state file.
 func TestStateFileIsLocked(t *testing.T) {
 	t.Parallel()
 	s, hook, b := newSite(t), newWebhook(t), newBroker(t)
@@ -91,7 +91,7 @@ func feed(t *testing.T, answer http.HandlerFunc) *client.Client {
 	return c
 }
 
-// If the feed was trimmed beyond the place, the user learns what is missing and how to go on. What was read before is
+// If the feed was trimmed beyond the cursor, the user learns what is missing and how to go on. What was read before is
 // delivered.
 func TestTrimmedFeed(t *testing.T) {
 	t.Parallel()

@@ -21,8 +21,8 @@ const (
 	maxPending = 20_000
 	// linger is how long a batch waits for further messages.
 	linger = 100 * time.Millisecond
-	// placeInterval is how often the place is kept while there is nothing to send.
-	placeInterval = 10 * time.Second
+	// cursorInterval is how often the cursor is kept while there is nothing to send.
+	cursorInterval = 10 * time.Second
 	// maxSuspects is how many messages in a row a target may refuse before others are tried, and it is taken to refuse
 	// everything.
 	maxSuspects = 20
@@ -39,10 +39,10 @@ const (
 
 // sender delivers messages to one target.
 type sender struct {
-	target Target
-	places *places
-	logger *slog.Logger
-	once   bool
+	target  Target
+	cursors *cursors
+	logger  *slog.Logger
+	once    bool
 
 	items    <-chan item
 	pending  []Message
@@ -60,12 +60,12 @@ type sender struct {
 	stopped               atomic.Bool
 }
 
-func newSender(target Target, kept *places, logger *slog.Logger, once bool) *sender {
-	return &sender{target: target, places: kept, logger: logger, once: once, pauses: newPauses()}
+func newSender(target Target, kept *cursors, logger *slog.Logger, once bool) *sender {
+	return &sender{target: target, cursors: kept, logger: logger, once: once, pauses: newPauses()}
 }
 
 // run delivers what comes until items is closed and nothing is pending, or the context ends.
-func (s *sender) run(ctx context.Context, items <-chan item, start place) error {
+func (s *sender) run(ctx context.Context, items <-chan item, start cursor) error {
 	defer s.target.Close()
 	s.items, s.settled, s.late, s.kept, s.keptAt = items, start.Revision, start.Late, start.Revision, time.Now()
 	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -76,12 +76,12 @@ func (s *sender) run(ctx context.Context, items <-chan item, start place) error 
 		before := s.sent.Load() + s.refused.Load()
 		s.sendLate(sending)
 		err := s.deliver(sending)
-		s.keepPlace(s.sent.Load()+s.refused.Load() > before)
+		s.saveCursor(s.sent.Load()+s.refused.Load() > before)
 		if s.once && (s.items == nil || len(s.pending) >= maxPending) && s.failures >= onceAttempts {
 			return fmt.Errorf("%d messages wait for the next run: %w", len(s.pending), err)
 		}
 	}
-	s.keepPlace(true)
+	s.saveCursor(true)
 	return nil
 }
 
@@ -263,16 +263,16 @@ func (s *sender) drop(m *Message, err error) {
 	s.logger.Error("the target has refused a message, which is dropped", "error", err, "message", string(text))
 }
 
-// keepPlace stores after which revision the next run has to go on.
-func (s *sender) keepPlace(now bool) {
+// saveCursor stores after which revision the next run has to go on.
+func (s *sender) saveCursor(now bool) {
 	revision := s.settled
 	if len(s.pending) > 0 {
 		revision = s.pending[0].resume
 	}
-	if !now && (revision == s.kept || time.Since(s.keptAt) < placeInterval) {
+	if !now && (revision == s.kept || time.Since(s.keptAt) < cursorInterval) {
 		return
 	}
-	if err := s.places.set(s.target.Name(), place{Revision: revision, Late: s.late}); err != nil {
+	if err := s.cursors.set(s.target.Name(), cursor{Revision: revision, Late: s.late}); err != nil {
 		s.logger.Error("the place in the change feed is not kept; messages will come again after a restart", "error", err)
 		return
 	}

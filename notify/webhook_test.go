@@ -139,7 +139,7 @@ func TestWebhookThatDoesNotKnowAType(t *testing.T) {
 	require.EqualValues(t, 1200, n.Progress()[0].Refused)
 }
 
-// If the process dies after a batch was sent and before its place was kept, the batch comes again.
+// If the process dies after a batch was sent and before its cursor was kept, the batch comes again.
 func TestKilledBetweenSendingAndKeeping(t *testing.T) {
 	t.Parallel()
 	s, hook := newSite(t), newWebhook(t)

@@ -17,6 +17,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/durable"
 )
 
 // The files of an authority. With KeyFile, anyone can issue certificates that all nodes accept.
@@ -50,7 +52,10 @@ func Create(dir string, lifetime time.Duration) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	return write(filepath.Join(dir, CertFile), filepath.Join(dir, KeyFile), template, template, key, key)
+	if err := write(filepath.Join(dir, CertFile), filepath.Join(dir, KeyFile), template, template, key, key); err != nil {
+		return err
+	}
+	return durable.SyncFolder(dir)
 }
 
 // Issue makes a certificate for a node that is reached by the given DNS names and IP addresses, as
@@ -108,10 +113,10 @@ func replace(cert, key string, write func(cert, key string) error) error {
 	if err := write(cert+unfinished, key+unfinished); err != nil {
 		return err
 	}
-	if err := os.Rename(key+unfinished, key); err != nil {
+	if err := durable.Rename(key+unfinished, key); err != nil {
 		return err
 	}
-	return os.Rename(cert+unfinished, cert)
+	return durable.Rename(cert+unfinished, cert)
 }
 
 func template(name string, lifetime time.Duration) (*x509.Certificate, error) {
@@ -149,5 +154,5 @@ func writePEM(path, kind string, der []byte, mode os.FileMode) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(pem.Encode(file, &pem.Block{Type: kind, Bytes: der}), file.Close())
+	return errors.Join(pem.Encode(file, &pem.Block{Type: kind, Bytes: der}), durable.Close(file))
 }

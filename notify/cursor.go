@@ -7,36 +7,37 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/dapple-catalogue/dapple/internal/durable"
 )
 
-// place is how far a target has got.
-type place struct {
+// cursor is a target's position in the change feed.
+type cursor struct {
 	// Revision is the one after which it goes on.
 	Revision uint64 `json:"revision"`
 	// Late has messages from before that the target has put off.
 	Late []Message `json:"late,omitempty"`
 }
 
-// places keeps the places of all targets in a file. The lock is a file beside it, because each change replaces it.
-type places struct {
+// cursors keeps the cursors of all targets in a file. The lock is a file beside it, because each change replaces it.
+type cursors struct {
 	path string
 	lock *os.File
 
 	mu sync.Mutex
-	of map[string]place
+	of map[string]cursor
 }
 
-// openPlaces locks the file and reads it. One that does not exist has no places yet.
-func openPlaces(path string) (*places, error) {
+// openCursors locks the file and reads it. One that does not exist has no cursors yet.
+func openCursors(path string) (*cursors, error) {
 	lock, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	p := &places{path: path, lock: lock, of: map[string]place{}}
+	p := &cursors{path: path, lock: lock, of: map[string]cursor{}}
 	if err = unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
 		err = fmt.Errorf("%s is in use by another dapple notify: stop that one first", path)
 	}
@@ -49,7 +50,7 @@ func openPlaces(path string) (*places, error) {
 	return p, nil
 }
 
-func (p *places) read() error {
+func (p *cursors) read() error {
 	text, err := os.ReadFile(p.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -64,7 +65,7 @@ func (p *places) read() error {
 	return nil
 }
 
-func (p *places) get(target string) (at place, known bool) {
+func (p *cursors) get(target string) (at cursor, known bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	at, known = p.of[target]
@@ -72,7 +73,7 @@ func (p *places) get(target string) (at place, known bool) {
 }
 
 // set replaces the file as a whole, and returns when that is on disk.
-func (p *places) set(target string, at place) error {
+func (p *cursors) set(target string, at cursor) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	next := maps.Clone(p.of)
@@ -81,28 +82,9 @@ func (p *places) set(target string, at place) error {
 	if err != nil {
 		return err
 	}
-	if err := replaceFile(p.path, append(text, '\n')); err != nil {
+	if err := durable.WriteFile(p.path, append(text, '\n')); err != nil {
 		return fmt.Errorf("state file: %w", err)
 	}
 	p.of = next
-	return nil
-}
-
-func replaceFile(path string, content []byte) error {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	if err == nil {
-		err = f.Sync()
-	}
-	err = errors.Join(err, f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/internal/openfiles"
 	"github.com/dapple-catalogue/dapple/internal/settings"
 )
 
@@ -79,6 +80,25 @@ func (c *Config) checkNumbers() error {
 		return fmt.Errorf("signing-key-age is %s, it must not be negative; 0 leaves the rotation of keys to you", c.SigningKeyAge)
 	}
 	return c.Backups.validate()
+}
+
+// limitConnections keeps client connections below the limit on open files, and logs the result.
+func (c *Config) limitConnections(limit int) {
+	configured := c.Limits.Connections
+	budget := openfiles.ForNode(limit, configured)
+	// The share of a source stays as configured. A smaller one would refuse that source's new
+	// connections, such as health checks, while a full port closes idle connections for them.
+	c.Limits.ConnectionsPerSource = cmp.Or(c.Limits.ConnectionsPerSource, max(1, configured/4))
+	c.Limits.Connections = budget.Connections
+	log := c.Logger.With("max_connections", budget.Connections, "open_files_limit", limit, "reserve", budget.Reserve)
+	switch {
+	case budget.Short:
+		log.Warn("the limit on open files is too low, and the node may run out of them: raise it to at least 8192 (ulimit -n, LimitNOFILE)")
+	case budget.Connections < configured:
+		log.Warn("--max-connections is lowered to fit the limit on open files: raise that limit (ulimit -n, LimitNOFILE)", "configured", configured)
+	default:
+		log.Info("client connections fit the limit on open files")
+	}
 }
 
 // advertised turns a listening address into one that others can reach: where it names no host, the

@@ -8,10 +8,15 @@ import (
 	"net/http"
 	"net/http/pprof"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/connlimit"
 )
 
 // errDebugOpen refuses a debug address that others can reach: profiles show what is in memory, and cost processor time.
 var errDebugOpen = errors.New("the debug address must be on the loopback interface, for example 127.0.0.1:6060")
+
+// debugConnections bounds the connections of the debug address.
+const debugConnections = 8
 
 // serveDebug answers requests for profiles until Close; "" is no address.
 func (n *Node) serveDebug(ctx context.Context, address string) error {
@@ -31,9 +36,9 @@ func (n *Node) serveDebug(ctx context.Context, address string) error {
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
-	n.debug = &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
+	n.debug = &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, ConnState: connlimit.NoteState}
 	n.watch.Go(func() {
-		if err := n.debug.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+		if err := n.debug.Serve(connlimit.Listen(listener, connlimit.Config{Max: debugConnections})); !errors.Is(err, http.ErrServerClosed) {
 			n.logger.Error("profiles are not served any more", "error", err)
 		}
 	})

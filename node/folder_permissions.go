@@ -41,6 +41,9 @@ func narrowFolder(dir string) (narrowed int, err error) {
 		if err != nil {
 			return unlessGone(err)
 		}
+		if entry.IsDir() && entry.Name() == "lost+found" {
+			return fs.SkipDir // it belongs to the file system, and to root
+		}
 		info, err := entry.Info()
 		if err != nil {
 			return unlessGone(err)

@@ -62,3 +62,17 @@ func TestDataFolderIsPrivate(t *testing.T) {
 	require.Empty(t, open(t, dir))
 	require.Equal(t, 1, bytes.Count(logs.Bytes(), []byte("had access to the data folder")), "a second start finds it private")
 }
+
+// The lost+found of a file system belongs to root, so the node can neither read nor change it.
+func TestLostAndFoundIsLeftAlone(t *testing.T) {
+	var found string
+	testcluster.Start(t, 1, func(cfg *node.Config) {
+		found = filepath.Join(cfg.DataDir, "lost+found")
+		require.NoError(t, os.MkdirAll(found, 0o700))
+		require.NoError(t, os.Chmod(found, 0o055)) // its owner cannot read it, unless that is root
+		t.Cleanup(func() { os.Chmod(found, 0o700) })
+	})
+	info, err := os.Stat(found)
+	require.NoError(t, err)
+	require.Equal(t, fs.FileMode(0o055), info.Mode().Perm())
+}

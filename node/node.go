@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -24,7 +23,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/server"
 	"github.com/dapple-catalogue/dapple/httpapi/signing"
 	"github.com/dapple-catalogue/dapple/httpapi/traces"
-	"github.com/dapple-catalogue/dapple/internal/logfile"
+	"github.com/dapple-catalogue/dapple/internal/openfiles"
 	"github.com/dapple-catalogue/dapple/internal/tracing"
 )
 
@@ -44,7 +43,7 @@ type Node struct {
 	// catalogueMetrics are read from the catalogue, which costs much more.
 	catalogueMetrics *prometheus.Registry
 	debug            *http.Server // nil if there is no debug address
-	logs             []io.Closer  // files that requests are logged to
+	logs             logs
 	backups          *backupSource
 	console          *console.Console // nil if it is turned off
 	tracing          *tracing.Tracing // nil if nothing is traced
@@ -69,7 +68,9 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{logger: cfg.Logger, newest: *cfg.FeatureLevel, now: cfg.Now, stopDelay: cfg.StopDelay, drainTime: cfg.DrainTime, done: make(chan struct{})}
+	n := &Node{newest: *cfg.FeatureLevel, now: cfg.Now, stopDelay: cfg.StopDelay, drainTime: cfg.DrainTime, done: make(chan struct{})}
+	n.logger = n.logs.start(cfg.Logger)
+	cfg.Logger = n.logger
 	if err := n.open(ctx, cfg); err != nil {
 		closeErr := n.Close(context.WithoutCancel(ctx))
 		return nil, fmt.Errorf("node %s: %w", cfg.NodeID, errors.Join(err, closeErr))
@@ -104,6 +105,7 @@ func (n *Node) open(ctx context.Context, cfg Config) (err error) {
 		return err
 	}
 	n.backups = &backupSource{machine: n.machine, node: cfg.NodeID, version: cfg.Version, made: n.rememberBackups(cfg.DataDir)}
+	cfg.limitConnections(openfiles.Limit())
 	serverConfig, err := n.serverConfig(cfg)
 	if err != nil {
 		return err
@@ -184,19 +186,6 @@ func (n *Node) clusterConfig(cfg Config) (cluster.Config, error) {
 	return c, err
 }
 
-// openLog opens a file that requests are logged to until Close; "" is none.
-func (n *Node) openLog(path string) (io.Writer, error) {
-	if path == "" {
-		return nil, nil
-	}
-	file, err := logfile.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	n.logs = append(n.logs, file)
-	return file, nil
-}
-
 func (n *Node) serverConfig(cfg Config) (httpapi.Config, error) {
 	proxies, err := prefixes("trusted-proxy", cfg.TrustedProxies)
 	if err != nil {
@@ -217,14 +206,11 @@ func (n *Node) serverConfig(cfg Config) (httpapi.Config, error) {
 	if n.tracing != nil {
 		n.metrics.MustRegister(n.tracing.Collector())
 	}
-	audit, err := n.openLog(cfg.AuditLog)
+	audit, access, err := n.logs.openFiles(cfg)
 	if err != nil {
 		return httpapi.Config{}, err
 	}
-	access, err := n.openLog(cfg.AccessLog)
-	if err != nil {
-		return httpapi.Config{}, err
-	}
+	n.metrics.MustRegister(n.logs.queues)
 	common := edge.Config{
 		Node: cfg.NodeID, ClusterID: n.machine.ClusterID, Version: cfg.Version,
 		Proposer: n.cluster, Reader: reader{n.machine}, Freshness: n.cluster,
@@ -315,9 +301,6 @@ func (n *Node) Close(ctx context.Context) error {
 	if n.debug != nil {
 		errs = append(errs, n.debug.Close())
 	}
-	for _, file := range n.logs {
-		errs = append(errs, file.Close())
-	}
 	if n.stop != nil {
 		n.stop()
 	}
@@ -331,5 +314,5 @@ func (n *Node) Close(ctx context.Context) error {
 	if n.tracing != nil { // last, because it may wait for a collector that is gone
 		errs = append(errs, n.tracing.Close(ctx))
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, n.logs.close())...)
 }

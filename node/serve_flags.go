@@ -95,6 +95,8 @@ type Config struct {
 	// Now is, in tests, the clock that dates entries and ends lifetimes; nil is time.Now.
 	Now func() time.Time `kong:"-"`
 
+	// Logger receives the node's log through a bounded queue, on another goroutine. If its handler
+	// blocks, the node drops lines and keeps running. Close waits up to 2 s for the last lines.
 	Logger  *slog.Logger `kong:"-"`
 	Version string       `kong:"-"`
 }

@@ -64,13 +64,22 @@ func (b *benchCmd) Run(ctx context.Context, s *cli.Streams) error {
 // progress returns what shows the progress of a run, and what ends that: a bar on a terminal,
 // elsewhere nothing.
 func progress(w io.Writer) (show func(stage string, part float64), done func()) {
-	f, ok := w.(*os.File)
-	if !ok || !term.IsTerminal(int(f.Fd())) {
+	if !isTerminal(w) {
 		return nil, func() {}
 	}
+	return progressBar(w)
+}
+
+func isTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// progressBar draws a bar on w, which leads to a terminal.
+func progressBar(w io.Writer) (show func(stage string, part float64), done func()) {
 	const steps = 1000
 	bar := progressbar.NewOptions(steps,
-		progressbar.OptionSetWriter(f), progressbar.OptionSetPredictTime(false), progressbar.OptionClearOnFinish(), progressbar.OptionSetWidth(30),
+		progressbar.OptionSetWriter(w), progressbar.OptionSetPredictTime(false), progressbar.OptionClearOnFinish(), progressbar.OptionSetWidth(30),
 	)
 	show = func(stage string, part float64) {
 		bar.Describe(stage)

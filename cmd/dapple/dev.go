@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/openfiles"
 	"github.com/dapple-catalogue/dapple/internal/version"
 	"github.com/dapple-catalogue/dapple/node"
 )
@@ -46,7 +48,8 @@ type devCmd struct {
 }
 
 // Run starts the nodes, says ready once each of them answers logins, and stops them when ctx ends.
-func (d *devCmd) Run(ctx context.Context, s *cli.Streams) (err error) {
+func (d *devCmd) Run(ctx context.Context, s *cli.Streams, v *service) (err error) {
+	logger := v.startLog(d.LogLevel, "text")
 	if err = d.checkPorts(); err != nil {
 		return err
 	}
@@ -60,7 +63,7 @@ func (d *devCmd) Run(ctx context.Context, s *cli.Streams) (err error) {
 	}
 	defer func() { err = errors.Join(err, cleanup()) }()
 
-	logger := newLogger(s.Err, d.LogLevel, "text")
+	d.shareOpenFiles(logger)
 	var nodes []*node.Node
 	defer func() { err = withExitCode(errors.Join(err, closeAll(ctx, nodes)), dir) }()
 	for i := range d.Nodes {
@@ -75,11 +78,21 @@ func (d *devCmd) Run(ctx context.Context, s *cli.Streams) (err error) {
 		nodes = append(nodes, n)
 		fmt.Fprintf(s.Out, "node %d: %s\n", i+1, d.url(i))
 	}
-	return d.serve(ctx, s, nodes, dir)
+	return d.serve(ctx, s, nodes, dir, logger)
+}
+
+// shareOpenFiles lowers the connections of each node to its part of the process's limit on open files.
+func (d *devCmd) shareOpenFiles(logger *slog.Logger) {
+	limits, limit := &d.Tuning.Limits, openfiles.Limit()
+	if fit := openfiles.ForNode(limit/d.Nodes, limits.Connections).Connections; fit < limits.Connections {
+		logger.Info("the nodes share the limit on open files", "max_connections", fit, "open_files_limit", limit)
+		limits.ConnectionsPerSource = cmp.Or(limits.ConnectionsPerSource, max(1, limits.Connections/4))
+		limits.Connections = fit
+	}
 }
 
 // serve waits until every node is ready, and then for the end of ctx or the failure of a node.
-func (d *devCmd) serve(ctx context.Context, s *cli.Streams, nodes []*node.Node, dir string) error {
+func (d *devCmd) serve(ctx context.Context, s *cli.Streams, nodes []*node.Node, dir string, logger *slog.Logger) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, n := range nodes {
 		group.Go(func() error {
@@ -109,7 +122,6 @@ func (d *devCmd) serve(ctx context.Context, s *cli.Streams, nodes []*node.Node, 
 		if example == nil {
 			return nil
 		}
-		logger := newLogger(s.Err, d.LogLevel, "text")
 		if err := example.run(ctx, logger); err != nil { // the cluster goes on without it
 			logger.Warn("the example has ended: no more data arrives, and no files are copied", "error", err)
 		}

@@ -41,6 +41,9 @@ type commandLine struct {
 }
 
 func main() {
+	if isService(os.Args[1:]) {
+		surviveSignals()
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
@@ -50,6 +53,11 @@ func main() {
 // does.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int) {
 	args = asCommand(args)
+	output, streams := newService(stdout, stderr), &cli.Streams{Out: stdout, Err: stderr}
+	defer output.close()
+	if isService(args) {
+		streams, stderr = output.streams(), output.err
+	}
 	var c commandLine
 	done := false
 	parser, err := newParser(&c,
@@ -57,7 +65,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 		kong.Writers(stdout, stderr),
 		kong.Exit(func(status int) { done, code = true, status }),
 		kong.BindTo(ctx, (*context.Context)(nil)),
-		kong.Bind(&cli.Streams{Out: stdout, Err: stderr}),
+		kong.Bind(streams, output),
 	)
 	if err != nil {
 		fmt.Fprintln(stderr, "dapple:", err)
@@ -86,6 +94,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 		fmt.Fprintf(stderr, "dapple: %s\nRun \"%s --help\" for examples and flags.\n", message, commandOf(err))
 		return exitUsage
 	}
+	return runCommand(ctx, parsed, stderr)
+}
+
+// runCommand runs a parsed command, prints its error and returns the exit code.
+func runCommand(ctx context.Context, parsed *kong.Context, stderr io.Writer) int {
 	if err := parsed.Run(); err != nil {
 		var exit kong.ExitCoder
 		coded := errors.As(err, &exit)

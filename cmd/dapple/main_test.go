@@ -134,7 +134,7 @@ func TestRun(t *testing.T) {
 		"help":          {[]string{"--help"}, 0, "Run one node of a cluster"},
 		"no command":    {nil, exitUsage, "Catalogue commands:"},
 		"only a group":  {[]string{"rule"}, exitUsage, "rule list"},
-		"no password":   {[]string{"serve", "--node-id", "a", "--data-dir", "/d", "--root-password-file", "/no/such"}, exitUsage, "/no/such"},
+		"no password":   {[]string{"serve", "--node-id", "a", "--data-dir", "/d", "--root-password-file", "/no/such"}, exitUsage, "dapple: cannot read root's password (--root-password-file): open /no/such: "},
 		"no such port":  {[]string{"dev", "--http-port", "60000"}, exitUsage, "--http-port"},
 		"no server":     {[]string{"health", "--url", "http://127.0.0.1:1", "--timeout", "1s"}, exitFailure, "refused"},
 		"no workload":   {[]string{"bench", "--target", "http://127.0.0.1:1", "--user", "u", "--password", "p", "--workload", "none"}, exitUsage, "no workload"},

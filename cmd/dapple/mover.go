@@ -12,10 +12,15 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/openfiles"
 	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/storage"
 	"github.com/dapple-catalogue/dapple/storagecheck"
 )
+
+// filesPerSlot is the number of descriptors per unit of --parallel: two for a copy, one each for a
+// deletion and a quarantined file, and as many again for stalled jobs that have given up their slot.
+const filesPerSlot = 8
 
 // moverCmd copies and deletes files for a catalogue.
 type moverCmd struct {
@@ -53,21 +58,27 @@ type storageAccess struct {
 }
 
 // Run works until it is interrupted.
-func (m *moverCmd) Run(ctx context.Context, s *cli.Streams) error {
-	web, err := m.Storage.open()
-	if err != nil {
-		return cli.WithCode(exitUsage, err)
-	}
-	return m.Login.do(s, func(catalogue *client.Client) error { return m.move(ctx, s, catalogue, web) })
-}
-
-// move copies and deletes files until ctx ends or, with --once, nothing is left.
-func (m *moverCmd) move(ctx context.Context, s *cli.Streams, catalogue *client.Client, web storage.WebAccess) error {
+func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
 	level := slog.LevelInfo
 	if m.Verbose {
 		level = slog.LevelDebug
 	}
-	log := slog.New(slog.NewTextHandler(s.Err, &slog.HandlerOptions{Level: level}))
+	log := v.startLog(level, "text")
+	limit := openfiles.Limit()
+	if fit := openfiles.Tasks(limit, filesPerSlot); m.Parallel > fit {
+		log.Warn("--parallel is lowered to fit the limit on open files: raise that limit (ulimit -n, LimitNOFILE)",
+			"parallel", fit, "configured", m.Parallel, "open_files_limit", limit)
+		m.Parallel = fit
+	}
+	web, err := m.Storage.open()
+	if err != nil {
+		return cli.WithCode(exitUsage, err)
+	}
+	return m.Login.do(s, func(catalogue *client.Client) error { return m.move(ctx, v, log, catalogue, web) })
+}
+
+// move copies and deletes files until ctx ends or, with --once, nothing is left.
+func (m *moverCmd) move(ctx context.Context, v *service, log *slog.Logger, catalogue *client.Client, web storage.WebAccess) error {
 	work, err := mover.New(mover.Config{
 		Client: catalogue, Copy: m.Copy, Delete: m.Delete, Quarantined: time.Duration(m.Dark), Scrub: time.Duration(m.Scrub), RSEExpression: m.RSEs, Greedy: m.Greedy, Parallel: m.Parallel, Once: m.Once,
 		Stall: m.Stall, NoThirdParty: !m.Direct, Folders: m.Folder, FolderRSEs: m.FolderOf, Hosts: m.Storage.Hosts, Web: web, Logger: log,
@@ -92,14 +103,14 @@ func (m *moverCmd) move(ctx context.Context, s *cli.Streams, catalogue *client.C
 		}
 		checks.Wait()
 	}()
-	m.watch(s, work, ended)
+	m.watch(v, work, ended)
 	done := work.Progress()
-	fmt.Fprintf(s.Out, "%d copied, %d deleted, %d failed\n", done.Copied, done.Deleted, done.Failed)
+	fmt.Fprintf(v.out, "%d copied, %d deleted, %d failed\n", done.Copied, done.Deleted, done.Failed)
 	if done.Direct > 0 {
-		fmt.Fprintf(s.Out, "%d of the copies went directly from storage to storage\n", done.Direct)
+		fmt.Fprintf(v.out, "%d of the copies went directly from storage to storage\n", done.Direct)
 	}
 	if done.Damaged > 0 {
-		fmt.Fprintf(s.Out, "%d damaged replicas declared\n", done.Damaged)
+		fmt.Fprintf(v.out, "%d damaged replicas declared\n", done.Damaged)
 	}
 	if err == nil && m.Once && done.Failed > 0 {
 		err = fmt.Errorf("%d jobs failed; they are tried again later", done.Failed)
@@ -111,8 +122,12 @@ func (m *moverCmd) move(ctx context.Context, s *cli.Streams, catalogue *client.C
 }
 
 // watch shows the progress on a terminal until the mover ends.
-func (m *moverCmd) watch(s *cli.Streams, work *mover.Mover, ended <-chan struct{}) {
-	show, done := progress(s.Err)
+func (m *moverCmd) watch(v *service, work *mover.Mover, ended <-chan struct{}) {
+	if !isTerminal(v.stderr) {
+		<-ended
+		return
+	}
+	show, done := progressBar(v.err)
 	defer done()
 	ticks := time.NewTicker(time.Second)
 	defer ticks.Stop()
@@ -124,13 +139,11 @@ func (m *moverCmd) watch(s *cli.Streams, work *mover.Mover, ended <-chan struct{
 		case <-ticks.C:
 		}
 		now := work.Progress()
-		if show != nil {
-			line := fmt.Sprintf("%d copied, %d deleted, %d failed, %.1f MB/s", now.Copied, now.Deleted, now.Failed, float64(now.Bytes-last)/1e6)
-			if now.Hanging > 0 {
-				line += fmt.Sprintf(", %d wait for a disk that does not answer", now.Hanging)
-			}
-			show(line, 0)
+		line := fmt.Sprintf("%d copied, %d deleted, %d failed, %.1f MB/s", now.Copied, now.Deleted, now.Failed, float64(now.Bytes-last)/1e6)
+		if now.Hanging > 0 {
+			line += fmt.Sprintf(", %d wait for a disk that does not answer", now.Hanging)
 		}
+		show(line, 0)
 		last = now.Bytes
 	}
 }

@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/url"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/connlimit"
 	"github.com/dapple-catalogue/dapple/notify"
 )
 
@@ -49,35 +49,36 @@ type targetAccess struct {
 }
 
 // Run sends messages until it is interrupted.
-func (c *notifyCmd) Run(ctx context.Context, s *cli.Streams) error {
+func (c *notifyCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
+	logger := v.startLog(slog.LevelInfo, "text")
 	targets, err := c.targets()
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
-	return c.Login.Do(s, func(catalogue *client.Client) error { return c.send(ctx, s, catalogue, targets) })
+	return c.Login.Do(s, func(catalogue *client.Client) error { return c.send(ctx, v, logger, catalogue, targets) })
 }
 
-func (c *notifyCmd) send(ctx context.Context, s *cli.Streams, catalogue *client.Client, targets []notify.Target) error {
+func (c *notifyCmd) send(ctx context.Context, v *service, logger *slog.Logger, catalogue *client.Client, targets []notify.Target) error {
 	work, err := notify.New(notify.Config{
-		Client: catalogue, Targets: targets, State: c.StateFile, Since: c.Since, Once: c.Once, Logger: slog.New(slog.NewTextHandler(s.Err, nil)),
+		Client: catalogue, Targets: targets, State: c.StateFile, Since: c.Since, Once: c.Once, Logger: logger,
 	})
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
 	if c.Metrics != "" {
-		listener, err := net.Listen("tcp", c.Metrics)
+		listener, err := listenLimited(c.Metrics, metricsConnections)
 		if err != nil {
 			return fmt.Errorf("--metrics-addr: %w", err)
 		}
 		mux := http.NewServeMux()
-		mux.Handle("/metrics", work.Handler())
-		server := &http.Server{Handler: mux, ReadHeaderTimeout: time.Minute}
+		mux.Handle("/metrics", v.metrics(work, nil))
+		server := &http.Server{Handler: mux, ReadHeaderTimeout: time.Minute, ConnState: connlimit.NoteState}
 		defer func() { _ = server.Close() }()
 		go func() { _ = server.Serve(listener) }()
 	}
 	err = work.Run(ctx)
 	for _, p := range work.Progress() {
-		fmt.Fprintf(s.Out, "%s: %d sent, %d refused\n", p.Target, p.Sent, p.Refused)
+		fmt.Fprintf(v.out, "%s: %d sent, %d refused\n", p.Target, p.Sent, p.Refused)
 	}
 	return err
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -30,14 +29,15 @@ type serveCmd struct {
 }
 
 // Run serves until ctx ends or the node fails.
-func (c *serveCmd) Run(ctx context.Context, s *cli.Streams) error {
+func (c *serveCmd) Run(ctx context.Context, v *service) error {
+	c.Logger = v.startLog(c.LogLevel, c.LogFormat)
 	password, err := rootPassword(c.RootPasswordFile)
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
 	c.RootPassword, c.JoinToken = password, os.Getenv(joinTokenVariable)
 	c.DiskReserve = true
-	c.Logger, c.Version = newLogger(s.Err, c.LogLevel, c.LogFormat), version.String()
+	c.Version = version.String()
 	n, err := node.Start(ctx, c.Config)
 	if err != nil {
 		return withExitCode(err, c.DataDir)
@@ -72,15 +72,7 @@ func rootPassword(file string) (string, error) {
 		return "", nil // only a node that forms a cluster needs it, and says so
 	}
 	if err != nil {
-		return "", fmt.Errorf("root's %w", err)
+		return "", fmt.Errorf("cannot read root's password (--root-password-file): %w", err)
 	}
 	return password, nil
-}
-
-func newLogger(w io.Writer, level slog.Level, format string) *slog.Logger {
-	options := &slog.HandlerOptions{Level: level}
-	if format == "json" {
-		return slog.New(slog.NewJSONHandler(w, options))
-	}
-	return slog.New(slog.NewTextHandler(w, options))
 }

@@ -1,20 +1,23 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"maps"
-	"net"
 	"net/http"
 	"slices"
 	"text/tabwriter"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/connlimit"
 	"github.com/dapple-catalogue/dapple/internal/logfile"
+	"github.com/dapple-catalogue/dapple/internal/logqueue"
+	"github.com/dapple-catalogue/dapple/internal/openfiles"
 	"github.com/dapple-catalogue/dapple/shadow"
 )
 
@@ -23,6 +26,8 @@ const (
 	shadowHeaderTime = time.Minute
 	// shadowEndTime is how long clients get for their last answers, and Dapple for what was not played yet.
 	shadowEndTime = 30 * time.Second
+	// shadowFilesPerClient counts the connections of a client: its own, to Rucio and to Dapple.
+	shadowFilesPerClient = 3
 )
 
 // shadowCmd compares a cluster with the Rucio server that it is to replace.
@@ -42,10 +47,10 @@ type shadowCmd struct {
 }
 
 // Run passes requests on until it is interrupted, and prints the report.
-func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams) error {
+func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
 	cfg := shadow.Config{
 		Upstream: c.Upstream, Targets: c.Target, User: c.User, ReadsOnly: c.ReadsOnly, RecheckAfter: c.RecheckAfter,
-		Logger: slog.New(slog.NewTextHandler(s.Err, nil)),
+		Logger: v.startLog(slog.LevelInfo, "text"),
 	}
 	if (c.HTTPTLSCert == "") != (c.HTTPTLSKey == "") {
 		return cli.WithCode(exitUsage, errors.New("--http-tls-cert and --http-tls-key go together"))
@@ -56,36 +61,48 @@ func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return cli.WithCode(exitUsage, err)
 		}
 	}
+	files := logqueue.Metrics{}
 	if c.Differences != "" {
-		file, openErr := logfile.Open(c.Differences)
+		file, openErr := logfile.Open(c.Differences, cfg.Logger, nil)
 		if openErr != nil {
 			return fmt.Errorf("--differences: %w", openErr)
 		}
-		defer file.Close()
-		cfg.Differences = file
+		defer func() { _ = file.Close() }()
+		cfg.Differences, files["differences"] = file, file.Queue
 	}
 	between, err := shadow.New(cfg)
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
-	if err := c.serve(ctx, between, cfg.Logger); err != nil {
+	reports := http.NewServeMux()
+	reports.Handle("GET /metrics", v.metrics(between.Report(), files))
+	reports.Handle("/", between.Report().Handler())
+	if err := c.serve(ctx, between, reports, cfg.Logger); err != nil {
 		return err
 	}
-	return printShadowReport(s.Out, between.Report().Summary())
+	var report bytes.Buffer
+	if err := printShadowReport(&report, between.Report().Summary()); err != nil {
+		return err
+	}
+	if err := v.out.WriteWait(report.Bytes(), flushTimeout); err != nil {
+		return fmt.Errorf("cannot print the report: %w", err)
+	}
+	return nil
 }
 
 // serve runs the proxy and the report until ctx ends, and then lets what has begun end.
-func (c *shadowCmd) serve(ctx context.Context, between *shadow.Shadow, logger *slog.Logger) error {
-	proxy := &http.Server{Handler: between, ReadHeaderTimeout: shadowHeaderTime}
-	report := &http.Server{Handler: between.Report().Handler(), ReadHeaderTimeout: shadowHeaderTime}
-	listener, err := net.Listen("tcp", c.HTTPAddr)
+func (c *shadowCmd) serve(ctx context.Context, between *shadow.Shadow, reportPages http.Handler, logger *slog.Logger) error {
+	proxy := &http.Server{Handler: between, ReadHeaderTimeout: shadowHeaderTime, ConnState: connlimit.NoteState}
+	report := &http.Server{Handler: reportPages, ReadHeaderTimeout: shadowHeaderTime, ConnState: connlimit.NoteState}
+	connections := openfiles.Tasks(openfiles.Limit(), shadowFilesPerClient)
+	listener, err := listenLimited(c.HTTPAddr, connections)
 	if err != nil {
 		return fmt.Errorf("--http-addr: %w", err)
 	}
 	defer listener.Close()
 	failed := make(chan error, 2)
 	if c.ReportAddr != "" {
-		reports, err := net.Listen("tcp", c.ReportAddr)
+		reports, err := listenLimited(c.ReportAddr, metricsConnections)
 		if err != nil {
 			return fmt.Errorf("--report-addr: %w", err)
 		}
@@ -106,7 +123,7 @@ func (c *shadowCmd) serve(ctx context.Context, between *shadow.Shadow, logger *s
 		defer close(played)
 		between.Run(playing)
 	}()
-	logger.Info("clients may come", "address", listener.Addr().String(), "upstream", c.Upstream)
+	logger.Info("clients may come", "address", listener.Addr().String(), "upstream", c.Upstream, "max_connections", connections)
 
 	select {
 	case <-ctx.Done():

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"log/slog"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -54,6 +55,9 @@ func Outcome(err error) string {
 
 // Audit notes an administrative action in the audit log, if there is one: who, from where, what, and its index in the log (0 if
 // it has none). Change is anything that encoding/json writes, without secrets; nil is left out.
+//
+// If the audit log does not accept the line, the node's log gets all its fields as an error. The
+// request does not fail: the action has already happened.
 func (req *Request) Audit(action, outcome string, index uint64, change any) {
 	if req.Node.audit == nil {
 		return
@@ -66,6 +70,7 @@ func (req *Request) Audit(action, outcome string, index uint64, change any) {
 		line.AddAttrs(slog.Any("change", change))
 	}
 	if err := req.Node.audit.Handle(context.WithoutCancel(req.Context()), line); err != nil {
-		req.Logger().Error("the audit log lacks a line", "action", action, "request", req.ID(), "error", err)
+		attrs := []slog.Attr{slog.Any("error", err), slog.String("action", action)}
+		req.Logger().LogAttrs(req.Context(), slog.LevelError, "the audit log lacks a line", slices.AppendSeq(attrs, line.Attrs)...)
 	}
 }

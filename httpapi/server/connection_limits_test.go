@@ -15,6 +15,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
+	"github.com/dapple-catalogue/dapple/internal/connlimit"
 )
 
 const ping = "GET /ping HTTP/1.1\r\nHost: x\r\n\r\n"
@@ -85,7 +86,7 @@ func newConnectionServer(t *testing.T, configure func(*edge.Config)) *connection
 	})
 	require.NoError(t, err)
 	s.http.ConnState = func(c net.Conn, state http.ConnState) {
-		noteState(c, state)
+		connlimit.NoteState(c, state)
 		if state == http.StateIdle {
 			s.idle <- c.RemoteAddr().String()
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/rs/cors"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/connlimit"
 	"github.com/dapple-catalogue/dapple/internal/plainhttp"
 )
 
@@ -68,7 +69,7 @@ func New(cfg edge.Config) (*Server, error) {
 		ReadHeaderTimeout: node.Limits().ReadHeader,
 		IdleTimeout:       node.Limits().Idle,
 		MaxHeaderBytes:    node.Limits().HeaderBytes,
-		ConnState:         noteState,
+		ConnState:         connlimit.NoteState,
 		ConnContext:       edge.WithConn,
 		Protocols:         protocols(cfg.HTTP2),
 		ErrorLog:          slog.NewLogLogger(node.Logger().Handler(), slog.LevelDebug),

@@ -27,21 +27,12 @@ func (in *Inbox) deliver(within time.Duration) {
 	if b == nil {
 		return
 	}
-	in.write(b)
+	if len(b.lines) > 0 {
+		_, _ = in.file.Write(b.lines) // the file queues them, and counts those that it drops
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), within)
 	defer cancel()
 	in.propose(ctx, b)
-}
-
-// write appends the traces of a batch to the file.
-func (in *Inbox) write(b *batch) {
-	if len(b.lines) == 0 {
-		return
-	}
-	if _, err := in.file.Write(b.lines); err != nil {
-		in.metrics.drop(dropLines, b.inLines)
-		in.log.Warn("traces could not be written to their file", "traces", b.inLines, "error", err)
-	}
 }
 
 // propose notes the accesses of a batch in the catalogue. It tries once: under pressure, other
@@ -82,6 +73,6 @@ func (in *Inbox) note(ctx context.Context, c *command.NoteAccess) error {
 func (in *Inbox) Close() {
 	in.deliver(lastTime)
 	if in.file != nil {
-		_ = in.file.Close() // everything was written without a buffer
+		_ = in.file.Close() // it logs lines that are lost
 	}
 }

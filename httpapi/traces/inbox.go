@@ -54,7 +54,6 @@ type batch struct {
 	sources  map[string]int // traces by source
 	accesses map[access]struct{}
 	lines    []byte // for the file
-	inLines  int    // traces in lines
 }
 
 // access is a replica that was read, or a dataset if rse is "".
@@ -64,7 +63,7 @@ type access struct{ scope, name, rse string }
 func New(cfg Config, proposer state.Proposer, log *slog.Logger, registry prometheus.Registerer) (*Inbox, error) {
 	in := &Inbox{proposer: proposer, log: log, interval: cmp.Or(cfg.Interval, 10*time.Second), metrics: newMetrics()}
 	if cfg.File != "" {
-		file, err := logfile.Open(cfg.File)
+		file, err := logfile.Open(cfg.File, log, func(lines int) { in.metrics.drop(dropLines, lines) })
 		if err != nil {
 			return nil, err
 		}
@@ -94,7 +93,7 @@ func (in *Inbox) keep(source string, items []rucio.Object) {
 	b.count += len(items)
 	b.sources[source] += len(items)
 	if len(b.lines)+len(lines) <= maxLineBytes {
-		b.lines, b.inLines = append(b.lines, lines...), b.inLines+len(items)
+		b.lines = append(b.lines, lines...)
 	} else {
 		in.metrics.drop(dropLines, len(items))
 	}

@@ -1,0 +1,143 @@
+package main
+
+import (
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"os/signal"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/logfile"
+	"github.com/dapple-catalogue/dapple/internal/logqueue"
+)
+
+const (
+	// flushTimeout is how long a service waits at its exit for the reader of its output.
+	flushTimeout = 2 * time.Second
+	// metricsConnections bounds the connections of a port that serves only metrics and reports.
+	metricsConnections = 32
+)
+
+// isService reports whether the arguments name a command that runs until it is stopped. It does
+// not parse them, so that signals are handled before any file is read.
+func isService(args []string) bool {
+	return len(args) > 0 && slices.Contains([]string{"serve", "dev", "mover", "notify", "shadow"}, args[0])
+}
+
+// surviveSignals keeps SIGPIPE and SIGHUP from ending the process, from now until it exits.
+func surviveSignals() { signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) }
+
+// service is the output of a long-running command. Everything goes through queues, so a reader
+// that stalls or exits cannot stop the command.
+type service struct {
+	stderr   io.Writer // without the queue
+	out, err *logqueue.Queue
+	handler  atomic.Pointer[slog.Handler] // formats the log for stderr; nil before startLog
+
+	hangups chan os.Signal
+	reopens sync.WaitGroup
+}
+
+func newService(stdout, stderr io.Writer) *service {
+	v := &service{stderr: stderr, hangups: make(chan os.Signal, 1)}
+	v.err = logqueue.New(logqueue.Config{Out: stderr, Bytes: logqueue.LogBytes, Resumed: func(dropped int) {
+		if handler := v.handler.Load(); handler != nil {
+			logqueue.ReportDropped(*handler, dropped)
+		}
+	}})
+	v.out = v.err // one queue keeps the order of lines that go to the same reader
+	if !sameOutput(stdout, stderr) {
+		v.out = logqueue.New(logqueue.Config{Out: stdout, Bytes: logqueue.LogBytes})
+	}
+	return v
+}
+
+// sameOutput reports whether two writers lead to the same file, pipe or terminal.
+func sameOutput(a, b io.Writer) bool {
+	fileA, okA := a.(*os.File)
+	fileB, okB := b.(*os.File)
+	if !okA || !okB {
+		return a == b
+	}
+	infoA, errA := fileA.Stat()
+	infoB, errB := fileB.Stat()
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
+
+// streams returns the queued streams. A terminal stays as it is, for the password prompt.
+func (v *service) streams() *cli.Streams {
+	if isTerminal(v.stderr) {
+		return &cli.Streams{Out: v.out, Err: v.stderr}
+	}
+	return &cli.Streams{Out: v.out, Err: v.err}
+}
+
+// startLog returns the command's logger, and reopens the log files on each SIGHUP from now on.
+// Call it once, before the command opens a log file.
+func (v *service) startLog(level slog.Level, format string) *slog.Logger {
+	options := &slog.HandlerOptions{Level: level}
+	var handler slog.Handler = slog.NewTextHandler(v.stderr, options)
+	if format == "json" {
+		handler = slog.NewJSONHandler(v.stderr, options)
+	}
+	v.handler.Store(&handler)
+	logger := slog.New(v.err.Handler(handler))
+	if v.stderr == os.Stderr { // net/http and other libraries write there through package log
+		slog.SetDefault(logger)
+		slog.SetLogLoggerLevel(slog.LevelWarn)
+	}
+	signal.Notify(v.hangups, syscall.SIGHUP)
+	v.reopens.Go(func() {
+		for range v.hangups {
+			logger.Info("received SIGHUP: reopening log files")
+			logfile.ReopenAll()
+		}
+	})
+	return logger
+}
+
+// close writes the last lines. It returns within a few seconds, also if nobody reads them.
+func (v *service) close() {
+	if v.handler.Load() != nil {
+		// signal.Stop restores the default action, which ends the process, unless a channel is left.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+		signal.Stop(v.hangups)
+		close(v.hangups)
+		v.reopens.Wait()
+	}
+	var flushes sync.WaitGroup
+	for _, q := range [...]*logqueue.Queue{v.out, v.err} {
+		flushes.Go(func() { _ = q.Flush(flushTimeout) }) // there is nowhere to report a failure
+	}
+	flushes.Wait()
+}
+
+// metrics serves the metrics of a command together with those of its logs.
+func (v *service) metrics(command prometheus.Collector, files logqueue.Metrics) http.Handler {
+	registry, logs := prometheus.NewRegistry(), logqueue.Metrics{"main": v.err}
+	for name, q := range files {
+		logs[name] = q
+	}
+	registry.MustRegister(command, logs)
+	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
+}
+
+// listenLimited listens with a limit on connections. The server needs connlimit.NoteState.
+func listenLimited(address string, connections int) (net.Listener, error) {
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return connlimit.Listen(listener, connlimit.Config{Max: connections}), nil
+}

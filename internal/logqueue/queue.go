@@ -1,0 +1,253 @@
+// Package logqueue puts a bounded queue in front of a log, so that a reader that stalls or a disk
+// that hangs never blocks the code that logs.
+//
+// A full queue drops its oldest lines and counts them: the newest lines say why a process exits. A
+// goroutine runs only while lines are queued, so a queue needs no Close.
+package logqueue
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// entryBytes is added to the size of each entry, so that short lines are bounded too.
+	entryBytes = 128
+	// batchBytes is the size up to which lines are joined into one write. On Linux, a pipe does not
+	// mix a write of this size with those of other writers.
+	batchBytes = 4096
+	// reportInterval is the minimum time between two reports of dropped lines under overload.
+	reportInterval = time.Second
+)
+
+var (
+	// ErrFull is the cause for lines that were dropped to make space for newer ones.
+	ErrFull = errors.New("the log is blocked or too slow, and its queue is full")
+	// ErrBlocked is returned if a wait times out. The lines stay queued.
+	ErrBlocked = errors.New("the log is blocked or too slow")
+)
+
+// Config describes a queue. Out and Bytes are required.
+type Config struct {
+	// Out receives the lines, from one goroutine at a time.
+	Out io.Writer
+	// Bytes bounds the queued lines. A single larger write is accepted.
+	Bytes int
+	// Dropped is called for lines that overflow or fail to be written. It must not block.
+	Dropped func(lines int, cause error)
+	// Resumed is called when Out works again, with the number of lines dropped since the last
+	// call. It runs in the queue's goroutine, so it may write to Out.
+	Resumed func(dropped int)
+}
+
+// Queue is a writer that never blocks. It is safe for concurrent use.
+type Queue struct {
+	cfg Config
+
+	mu         sync.Mutex
+	entries    []entry
+	size       int
+	running    bool      // the goroutine exists
+	busySince  time.Time // start of the write in progress; zero if there is none
+	dropped    uint64
+	unreported int
+
+	// Only the queue's goroutine uses these.
+	failing  bool // the last write failed
+	reported time.Time
+}
+
+// entry is either text for Out or a function that runs in its turn.
+type entry struct {
+	text        []byte
+	run         func() error
+	size, lines int
+	done        chan error // nil if nobody waits
+}
+
+// New returns an empty queue.
+func New(cfg Config) *Queue { return &Queue{cfg: cfg} }
+
+// Write queues a copy of p. It never blocks and never fails.
+func (q *Queue) Write(p []byte) (int, error) {
+	q.add(textEntry(p))
+	return len(p), nil
+}
+
+// WriteWait queues a copy of p, waits until it is written, and returns the error of that write. It
+// returns ErrBlocked after the timeout, or at once if Out has already been blocked for that long.
+func (q *Queue) WriteWait(p []byte, timeout time.Duration) error {
+	if q.Blocked() >= timeout {
+		q.add(textEntry(p))
+		return ErrBlocked
+	}
+	return q.wait(textEntry(p), timeout)
+}
+
+// Do runs f in the queue's goroutine after the lines that are queued now, and returns its error. It
+// returns ErrBlocked after the timeout; f may then still run.
+func (q *Queue) Do(f func() error, timeout time.Duration) error {
+	return q.wait(entry{run: f}, timeout)
+}
+
+// Flush waits until the queued lines are written or dropped. It returns ErrBlocked after the timeout.
+func (q *Queue) Flush(timeout time.Duration) error {
+	return q.Do(func() error { return nil }, timeout)
+}
+
+// Dropped returns the number of lines dropped so far.
+func (q *Queue) Dropped() uint64 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.dropped
+}
+
+// Pending returns the number of queued lines, without those of the write in progress.
+func (q *Queue) Pending() (lines int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, e := range q.entries {
+		lines += e.lines
+	}
+	return lines
+}
+
+// Blocked returns how long the write in progress has taken, or 0 if there is none.
+func (q *Queue) Blocked() time.Duration {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.busySince.IsZero() {
+		return 0
+	}
+	return time.Since(q.busySince)
+}
+
+func textEntry(p []byte) entry {
+	return entry{text: bytes.Clone(p), size: len(p), lines: bytes.Count(p, []byte{'\n'})}
+}
+
+func (q *Queue) wait(e entry, timeout time.Duration) error {
+	e.done = make(chan error, 1)
+	q.add(e)
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
+	select {
+	case err := <-e.done:
+		return err
+	case <-timer.C:
+		return ErrBlocked
+	}
+}
+
+func (q *Queue) add(e entry) {
+	var evicted []entry
+	q.mu.Lock()
+	// An entry without content evicts nothing: a flush must not drop lines.
+	for e.size > 0 && len(q.entries) > 0 && q.size+e.size+entryBytes > q.cfg.Bytes {
+		evicted = append(evicted, q.pop())
+	}
+	q.entries = append(q.entries, e)
+	q.size += e.size + entryBytes
+	if !q.running {
+		q.running = true
+		go q.drain()
+	}
+	q.mu.Unlock()
+	q.finish(evicted, ErrFull)
+}
+
+// pop removes the oldest entry. The caller holds the lock.
+func (q *Queue) pop() entry {
+	e := q.entries[0]
+	q.entries[0] = entry{}
+	q.entries = q.entries[1:]
+	q.size -= e.size + entryBytes
+	return e
+}
+
+// drain writes entries until none is left.
+func (q *Queue) drain() {
+	for batch := q.next(); len(batch) > 0; batch = q.next() {
+		err := q.write(batch)
+		if slices.ContainsFunc(batch, func(e entry) bool { return e.size > 0 }) {
+			q.failing = err != nil
+		}
+		if !q.failing {
+			q.report()
+		}
+		q.finish(batch, err)
+	}
+}
+
+// next takes one function, or the texts for one write. If it returns nothing, drain must return.
+func (q *Queue) next() []entry {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.entries) == 0 {
+		q.entries, q.running, q.busySince = nil, false, time.Time{}
+		return nil
+	}
+	q.busySince = time.Now()
+	batch := []entry{q.pop()}
+	for size := batch[0].size; batch[0].run == nil && len(q.entries) > 0 && q.entries[0].run == nil; {
+		if size += q.entries[0].size; size > batchBytes {
+			break
+		}
+		batch = append(batch, q.pop())
+	}
+	return batch
+}
+
+func (q *Queue) write(batch []entry) error {
+	if batch[0].run != nil {
+		return batch[0].run()
+	}
+	text := batch[0].text
+	for _, e := range batch[1:] {
+		text = append(text, e.text...)
+	}
+	_, err := q.cfg.Out.Write(text)
+	return err
+}
+
+// finish counts the lines of entries as dropped if err is set, and wakes callers that wait for them.
+func (q *Queue) finish(entries []entry, err error) {
+	lines := 0
+	for _, e := range entries {
+		lines += e.lines
+	}
+	if err != nil && lines > 0 {
+		q.mu.Lock()
+		q.dropped += uint64(lines)
+		q.unreported += lines
+		q.mu.Unlock()
+		if q.cfg.Dropped != nil {
+			q.cfg.Dropped(lines, err)
+		}
+	}
+	for _, e := range entries {
+		if e.done != nil {
+			e.done <- err
+		}
+	}
+}
+
+// report calls Resumed if lines were dropped. While lines are queued, it does so once per
+// reportInterval, so that the reports do not add to an overload.
+func (q *Queue) report() {
+	q.mu.Lock()
+	dropped := q.unreported
+	if dropped == 0 || len(q.entries) > 0 && time.Since(q.reported) < reportInterval {
+		q.mu.Unlock()
+		return
+	}
+	q.unreported, q.reported = 0, time.Now()
+	q.mu.Unlock()
+	if q.cfg.Resumed != nil {
+		q.cfg.Resumed(dropped)
+	}
+}

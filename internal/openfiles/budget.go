@@ -1,0 +1,50 @@
+// Package openfiles divides the process's limit on open files, so that connections cannot use up
+// the descriptors that the process needs for its own files.
+package openfiles
+
+// unlimited stands for no limit, or an unknown one.
+const unlimited = 1 << 30
+
+const (
+	// ownFiles covers Raft's log, the small files, log files, backups, listeners, profiles, and
+	// requests to name servers and identity providers.
+	ownFiles = 64
+	// adminFiles covers the connections of the admin port.
+	adminFiles = 64
+	// clusterFiles covers the cluster port: 256 connections that have not proven membership yet, and
+	// as many to and from members.
+	clusterFiles = 512
+	// minStoreFiles and maxStoreFiles are Pebble's minimum and its default.
+	minStoreFiles, maxStoreFiles = 74, 1000
+)
+
+// Node is how a node divides its limit.
+type Node struct {
+	// Connections is the maximum number of client connections.
+	Connections int
+	// StoreFiles is the number of files that one store may keep open.
+	StoreFiles int
+	// Reserve is the number of descriptors for everything except client connections.
+	Reserve int
+	// Short is set if the limit does not cover the reserve. Clients still get an eighth of the limit.
+	Short bool
+}
+
+// ForNode divides a limit for a node that is configured for a number of client connections.
+func ForNode(limit, connections int) Node {
+	n := Node{StoreFiles: min(max(limit/8, minStoreFiles), maxStoreFiles)}
+	// Two stores are open while a snapshot is installed.
+	n.Reserve = ownFiles + adminFiles + clusterFiles + 2*n.StoreFiles
+	n.Short = limit-n.Reserve < min(connections, limit/8)
+	n.Connections = min(connections, max(limit-n.Reserve, limit/8, 1))
+	return n
+}
+
+// toolFiles covers the own files and the idle connections of a command that is no node.
+const toolFiles = 192
+
+// Tasks returns how many concurrent tasks fit into a limit if each needs a number of descriptors.
+// It is for commands that are no node, and returns at least 1.
+func Tasks(limit, filesPerTask int) int {
+	return max(1, max(limit-toolFiles, limit/4)/filesPerTask)
+}

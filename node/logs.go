@@ -1,0 +1,79 @@
+package node
+
+import (
+	"errors"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/logfile"
+	"github.com/dapple-catalogue/dapple/internal/logqueue"
+)
+
+// logFlushTimeout is how long Close waits for a logger that is blocked.
+const logFlushTimeout = 2 * time.Second
+
+// logs are the node's main log and its log files. Each has a queue, so none can block the node.
+type logs struct {
+	queues logqueue.Metrics
+	files  []*logfile.File
+	own    *logqueue.Queue // of the main log; nil if the caller's logger came with a queue
+}
+
+// start returns the logger that all parts of the node must use.
+func (l *logs) start(to *slog.Logger) *slog.Logger {
+	logger, queue, created := logqueue.Logger(to)
+	l.queues = logqueue.Metrics{"main": queue}
+	if created {
+		l.own = queue
+	}
+	return logger
+}
+
+// openFiles opens the audit log and the access log. Each is nil if it is not configured.
+func (l *logs) openFiles(cfg Config) (audit, access io.Writer, err error) {
+	if cfg.AuditLog != "" {
+		file, err := l.open("audit", cfg.AuditLog, cfg.Logger)
+		if err != nil {
+			return nil, nil, err
+		}
+		audit = file.Confirmed()
+	}
+	if cfg.AccessLog != "" {
+		if access, err = l.open("access", cfg.AccessLog, cfg.Logger); err != nil {
+			return nil, nil, err
+		}
+	}
+	return audit, access, nil
+}
+
+func (l *logs) open(name, path string, logger *slog.Logger) (*logfile.File, error) {
+	file, err := logfile.Open(path, logger, nil)
+	if err != nil {
+		return nil, err
+	}
+	l.files, l.queues[name] = append(l.files, file), file.Queue
+	return file, nil
+}
+
+// close writes the queued lines, within a few seconds.
+func (l *logs) close() (err error) {
+	for _, file := range l.files {
+		err = errors.Join(err, file.Close())
+	}
+	if l.own != nil {
+		_ = l.own.Flush(logFlushTimeout) // a blocked logger is no failure of the node
+	}
+	return err
+}
+
+// logStart says which program starts, where others reach it, and where its data are.
+func (c Config) logStart() {
+	folder, err := filepath.Abs(c.DataDir)
+	if err != nil {
+		folder = c.DataDir
+	}
+	c.Logger.Info("the node starts", "node", c.NodeID, "version", c.Version, "http", c.HTTPAddr, "http_advertise", c.HTTPAdvertise,
+		"cluster", c.ClusterAddr, "cluster_advertise", c.ClusterAdvertise, "data_dir", folder)
+}

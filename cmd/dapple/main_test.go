@@ -195,7 +195,7 @@ type readyWriter struct {
 }
 
 func (w *readyWriter) Write(b []byte) (int, error) {
-	if string(b) == "ready\n" {
+	if strings.Contains(string(b), "ready\n") {
 		defer w.cancel()
 	}
 	return w.text.Write(b)

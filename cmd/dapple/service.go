@@ -107,7 +107,7 @@ func (v *service) startLog(level slog.Level, format string) *slog.Logger {
 	return logger
 }
 
-// close writes the last lines. It returns within a few seconds, also if nobody reads them.
+// close writes the last lines. It returns within a few seconds, even if the reader is blocked.
 func (v *service) close() {
 	if v.handler.Load() != nil {
 		// signal.Stop restores the default action, which ends the process, unless a channel is left.

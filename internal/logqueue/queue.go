@@ -66,7 +66,7 @@ type entry struct {
 	text        []byte
 	run         func() error
 	size, lines int
-	done        chan error // nil if nobody waits
+	done        chan error // nil if no caller waits
 }
 
 // New returns an empty queue.

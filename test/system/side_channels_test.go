@@ -86,7 +86,7 @@ func readInBackground(r io.Reader) func() string {
 	return text.String
 }
 
-// Nobody reads the log of one node, and the readers of the others exit. All three work and stop.
+// The log reader of one node stalls, and those of the others exit. All three work and stop.
 func TestLogReadersCannotStopTheCluster(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3)

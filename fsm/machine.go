@@ -106,6 +106,7 @@ func Open(cfg Config) (*Machine, error) {
 func (m *Machine) openStore(name string) (*store, *state, error) {
 	s, err := openStore(m.folder, name, storeOptions{
 		fs: m.disk.ForPebble(m.syncFailed), cache: m.cache, memTable: m.cfg.MemTableBytes, logger: m.cfg.Logger, background: m.backgroundError, fatal: m.stopWrites, corrupt: m.corrupt,
+		maxFiles: m.cfg.OpenFiles,
 	})
 	if err != nil {
 		return nil, nil, err

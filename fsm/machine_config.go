@@ -18,6 +18,8 @@ type Config struct {
 	CacheBytes int64
 	// MemTableBytes is the size of one memtable; 0 means 64 MiB.
 	MemTableBytes int64
+	// OpenFiles is how many files one store may keep open; 0 means 1,000.
+	OpenFiles int
 	// Failed is called once, on its own goroutine, when the machine has failed. It may call Close.
 	Failed func(error)
 	// DiskFull, if set, is called when a write finds no room. It may make some: the write is repeated once.

@@ -44,6 +44,7 @@ type storeOptions struct {
 	fs       vfs.FS
 	cache    *pebble.Cache
 	memTable int64
+	maxFiles int
 	logger   *slog.Logger
 	// background gets the errors of flushes and compactions, fatal those from which Pebble cannot recover.
 	background, fatal func(error)
@@ -70,6 +71,7 @@ func openStore(f *folder, name string, o storeOptions) (*store, error) {
 	options := &pebble.Options{
 		FS:                 throttle.Over(o.fs),
 		Cache:              o.cache,
+		MaxOpenFiles:       o.maxFiles,
 		DisableWAL:         true, // Raft's log is the write-ahead log
 		FormatMajorVersion: storeFormat,
 		Logger:             &pebbleLogger{log: o.logger, fatal: o.fatal},

@@ -88,6 +88,7 @@ func (n *Node) open(ctx context.Context, cfg Config) (err error) {
 	}
 	state := fsm.Config{
 		Dir: filepath.Join(cfg.DataDir, "state"), Logger: cfg.Logger, CacheBytes: cfg.CacheBytes, Failed: n.machineFailed, DiskFull: reserve.Free,
+		OpenFiles: openfiles.ForNode(openfiles.Limit(), cfg.Limits.Connections).StoreFiles,
 	}
 	if n.machine, err = fsm.Open(state.On(cfg.StateDisk)); err != nil {
 		return err

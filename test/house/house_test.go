@@ -64,7 +64,7 @@ var imports = map[string][]string{
 		"internal/halt", "internal/rewind",
 	},
 
-	"dump": {},
+	"dump": {"internal/durable"},
 
 	"cluster/internal/clock": {},
 	"internal/rewind":        {"catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer"},
@@ -114,7 +114,7 @@ var imports = map[string][]string{
 	"httpapi/rucio":  {"catalogue", "catalogue/query", "catalogue/kv", "catalogue/names", "catalogue/rse", "catalogue/did", "command"},
 	"httpapi/geo":    {"httpapi/rucio", "catalogue/query", "catalogue/kv", "catalogue/rse", "command"},
 	"httpapi/edge":   {"httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/settings"},
-	"httpapi/server": {"httpapi/edge", "httpapi/rucio", "command", "internal/plainhttp"},
+	"httpapi/server": {"httpapi/edge", "httpapi/rucio", "command", "internal/connlimit", "internal/plainhttp"},
 	"httpapi/auth":   {"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/password", "internal/settings"},
 	"httpapi/operate": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse",
@@ -155,7 +155,7 @@ var imports = map[string][]string{
 	"node": {
 		"console", "backup", "backup/segment", "storage", "cluster", "cluster/health", "cluster/nodefile", "cluster/raftlog", "cluster/recovery", "cluster/voters", "fsm", "httpapi", "httpapi/auth", "httpapi/edge", "httpapi/operate", "httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "transport",
 		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/damage", "catalogue/invariants", "catalogue/subscription",
-		"command", "internal/halt", "internal/logfile", "internal/password", "internal/settings", "internal/tracing",
+		"command", "internal/connlimit", "internal/halt", "internal/logfile", "internal/logqueue", "internal/openfiles", "internal/password", "internal/settings", "internal/tracing",
 	},
 
 	// Clients of the API. The Go client is a library for others: nothing of the server comes with it.
@@ -164,25 +164,29 @@ var imports = map[string][]string{
 	"importer":     {"client", "command", "dump"},
 	"migration":    {"client"},
 	"mover":        {"client", "dump", "storage"},
-	"notify":       {"client"},
+	"notify":       {"client", "internal/durable"},
 	"ruciodb":      {"client", "catalogue/rse"},
 	"storagecheck": {"client", "command", "dump", "storage"},
 	"shadow":       {"internal/jsondiff"},
 
-	"cli":         {"client", "internal/severity", "internal/typo"},
+	"cli":         {"client", "internal/durable", "internal/severity", "internal/typo"},
 	"cli/operate": {"cli", "client"},
 
 	"cmd/dapple": {
 		"backup", "storage", "bench", "cli", "cli/operate", "client", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
-		"internal/authority", "internal/halt", "internal/logfile", "internal/version",
+		"internal/authority", "internal/connlimit", "internal/halt", "internal/logfile", "internal/logqueue", "internal/openfiles", "internal/version",
 	},
 
 	"internal/boltcheck": {},
 	"internal/diskspace": {},
-	"internal/authority": {},
+	"internal/authority": {"internal/durable"},
+	"internal/connlimit": {},
+	"internal/durable":   {},
 	"internal/halt":      {},
 	"internal/jsondiff":  {},
-	"internal/logfile":   {},
+	"internal/logfile":   {"internal/logqueue"},
+	"internal/logqueue":  {},
+	"internal/openfiles": {},
 	"internal/httpload":  {},
 	"internal/password":  {},
 	"internal/plainhttp": {},

@@ -29,7 +29,7 @@ type credentials struct {
 	user, password, account string
 	tls                     *tls.Config
 	mu                      sync.Mutex
-	current                 atomic.Pointer[pass]
+	current                 atomic.Pointer[credential]
 }
 
 // preparing returns what gives the requests of one client a token which is good.

@@ -9,13 +9,13 @@ import (
 	"github.com/dapple-catalogue/dapple/dump"
 )
 
-// position locates an item in a list: a line, from 1, or an object of a JSON array.
-type position struct {
+// itemPosition locates an item in a list: a line, from 1, or an object of a JSON array.
+type itemPosition struct {
 	number int
 	object bool
 }
 
-func (p position) in(source string) string {
+func (p itemPosition) in(source string) string {
 	if p.object {
 		return fmt.Sprintf("%s, object %d", source, p.number)
 	}
@@ -24,7 +24,7 @@ func (p position) in(source string) string {
 
 // entry is one file of a list as it is written: a line, a row of a table, or a JSON object.
 type entry struct {
-	position
+	itemPosition
 	length int // in bytes
 	text   []byte
 	// row reads a row of a table, which has no text.
@@ -147,7 +147,7 @@ func eachLine(name string, from *bufio.Reader, visit func(entry) error) error {
 		if line = bytes.TrimSpace(line); len(line) == 0 {
 			return nil
 		}
-		return visit(entry{position: position{number: number}, length: len(line), text: line})
+		return visit(entry{itemPosition: itemPosition{number: number}, length: len(line), text: line})
 	})
 }
 

@@ -60,7 +60,7 @@ func (p *linePFN) UnmarshalJSON(b []byte) error {
 // item is a file to import and what has become of it.
 type item struct {
 	source int // where it stands
-	position
+	itemPosition
 	file     client.NewFile
 	replicas []replica
 	datasets []client.DIDName

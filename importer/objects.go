@@ -19,14 +19,14 @@ func (o objects) each(name string, from *bufio.Reader, visit func(entry) error) 
 	if o.inArray {
 		_, err = decoder.Token()
 	}
-	at := position{number: 1, object: true}
+	at := itemPosition{number: 1, object: true}
 	for ; err == nil && (!o.inArray || decoder.More()); at.number++ {
 		limited.left = maxEntry
 		var text json.RawMessage
 		if err = decoder.Decode(&text); err != nil {
 			break
 		}
-		if err := visit(entry{position: at, length: len(text), text: text}); err != nil {
+		if err := visit(entry{itemPosition: at, length: len(text), text: text}); err != nil {
 			return fmt.Errorf("%s: %w", at.in(name), err)
 		}
 	}

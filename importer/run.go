@@ -168,7 +168,7 @@ func (r *importRun) read(ctx context.Context, n int, visit func(i *item, length 
 			r.tally.refuse(Refusal{Source: name, Line: e.number, Object: e.object, Err: err})
 			return nil
 		}
-		i.source, i.position = n, e.position
+		i.source, i.itemPosition = n, e.itemPosition
 		if err := r.settle(ctx, i); isRefusal(err) { // of a scope or an RSE that was to be made
 			r.tally.refuse(Refusal{Source: name, Line: e.number, Object: e.object, Item: i.did(), Err: err})
 			return nil

@@ -44,7 +44,7 @@ type Refusal struct {
 
 // String is one line for people.
 func (r Refusal) String() string {
-	where := position{r.Line, r.Object}.in(r.Source)
+	where := itemPosition{r.Line, r.Object}.in(r.Source)
 	if r.Item != "" {
 		where += ": " + r.Item
 	}

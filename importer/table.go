@@ -99,7 +99,7 @@ func (t *table) reader(from io.Reader) *csv.Reader {
 
 // each reads the rows.
 func (t *table) each(name string, from *bufio.Reader, visit func(entry) error) error {
-	at := position{number: t.line}
+	at := itemPosition{number: t.line}
 	if err := t.check(); err != nil {
 		return fmt.Errorf("%s: %w", at.in(name), err)
 	}
@@ -126,7 +126,7 @@ func (t *table) each(name string, from *bufio.Reader, visit func(entry) error) e
 		}
 		if err == nil && (wrong != nil || !t.isEmpty(cells)) {
 			length := int(rows.InputOffset() - start)
-			err = visit(entry{position: at, length: length, row: func() (*item, error) { return t.parse(cells, wrong) }})
+			err = visit(entry{itemPosition: at, length: length, row: func() (*item, error) { return t.parse(cells, wrong) }})
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", at.in(name), err)

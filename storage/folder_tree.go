@@ -74,6 +74,9 @@ func (l *folderListing) folder(ctx context.Context, name string, as File) error 
 	if errors.Is(err, fs.ErrNotExist) && name != l.root { // deleted since its parent was read
 		return nil
 	}
+	if errors.Is(err, fs.ErrPermission) && name != l.root && filepath.Base(name) == "lost+found" { // of a file system
+		return nil
+	}
 	if err != nil {
 		return err
 	}

@@ -100,7 +100,7 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 func (k *checkCmd) check(ctx context.Context, s *cli.Streams, c *client.Client, tree *storage.Tree) error {
 	result := checked{RSE: k.RSE}
 	result.LostFile, result.DarkFile = k.outputs()
-	doubts := doubts{out: s.Err}
+	doubts := unconfirmed{out: s.Err}
 	var err error
 	if result.Summary, err = k.compare(ctx, s.Err, c, tree, &result, doubts.add); err != nil {
 		return err
@@ -280,15 +280,15 @@ func withFile(name string, do func(from io.Reader) error) error {
 	return do(from)
 }
 
-// doubts collects what is not listed and yet not lost.
-type doubts struct {
+// unconfirmed collects unlisted files whose loss the storage did not confirm.
+type unconfirmed struct {
 	out     io.Writer
 	unknown int
 	// folders counts the files that are there although they are not listed.
 	folders map[string]int
 }
 
-func (d *doubts) add(file string, err error) {
+func (d *unconfirmed) add(file string, err error) {
 	if err == nil {
 		if d.folders == nil {
 			d.folders = map[string]int{}
@@ -312,7 +312,7 @@ func oneLine(text string) string {
 }
 
 // print names the folders that the storage does not list completely.
-func (d *doubts) print() {
+func (d *unconfirmed) print() {
 	for i, folder := range slices.Sorted(maps.Keys(d.folders)) {
 		if i == shownRefusals {
 			fmt.Fprintf(d.out, "warning: the same in %d more folders\n", len(d.folders)-i)

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -44,12 +45,17 @@ type devCmd struct {
 
 	Tuning node.Tuning `embed:""`
 
-	places []place
+	places []devAddresses
 }
 
 // Run starts the nodes, says ready once each of them answers logins, and stops them when ctx ends.
 func (d *devCmd) Run(ctx context.Context, s *cli.Streams, v *service) (err error) {
 	logger := v.startLog(d.LogLevel, "text")
+	if isTerminal(v.stderr) { // a demo must not outlive its terminal
+		var stop context.CancelFunc
+		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
+		defer stop()
+	}
 	if err = d.checkPorts(); err != nil {
 		return err
 	}

@@ -14,9 +14,9 @@ import (
 // clusterPortOffset is what separates a development node's cluster port from its HTTP port.
 const clusterPortOffset = 10000
 
-// place is where a development node is reached. The listeners are nil if the node is to listen by
+// devAddresses are the addresses of a development node. The listeners are nil if the node is to listen by
 // itself.
-type place struct {
+type devAddresses struct {
 	http, cluster                 string // host:port
 	httpListener, clusterListener net.Listener
 }
@@ -29,7 +29,7 @@ func (d *devCmd) choosePlaces() error {
 	}
 	for i := range d.Nodes {
 		at := func(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port+i)) }
-		d.places = append(d.places, place{http: at(d.HTTPPort), cluster: at(d.HTTPPort + clusterPortOffset)})
+		d.places = append(d.places, devAddresses{http: at(d.HTTPPort), cluster: at(d.HTTPPort + clusterPortOffset)})
 	}
 	return nil
 }
@@ -47,7 +47,7 @@ func (d *devCmd) listenAnywhere() error {
 			_ = clients.Close()
 			return fmt.Errorf("no free port for node %d: %w", i+1, err)
 		}
-		d.places = append(d.places, place{clients.Addr().String(), nodes.Addr().String(), clients, nodes})
+		d.places = append(d.places, devAddresses{clients.Addr().String(), nodes.Addr().String(), clients, nodes})
 	}
 	return nil
 }

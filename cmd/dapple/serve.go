@@ -39,6 +39,9 @@ func (c *serveCmd) Run(ctx context.Context, v *service) error {
 	c.DiskReserve = true
 	c.Version = version.String()
 	n, err := node.Start(ctx, c.Config)
+	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
+		return nil // it was stopped while it applied its log
+	}
 	if err != nil {
 		return withExitCode(err, c.DataDir)
 	}

@@ -2,12 +2,10 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
@@ -48,20 +46,7 @@ func (n *Node) handOver(ctx context.Context) {
 		return
 	}
 	n.watch.Probe()
-	next, found := voters.Successor(n.watch.Members(), n.core.ServerID())
-	if !found {
-		return
-	}
-	err := n.core.TransferTo(ctx, next.ID) // which logs it
-	if !errors.Is(err, raft.ErrLeadershipTransferInProgress) && !errors.Is(err, raft.ErrEnqueueTimeout) {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, core.HandOverTime)
-	defer cancel()
-	for v := n.core.Leadership.Get(); v.Leading && ctx.Err() == nil; v = n.core.Leadership.Get() { // yield hands over already
-		select {
-		case <-v.Changed:
-		case <-ctx.Done():
-		}
+	if next, found := voters.Successor(n.watch.Members(), n.core.ServerID()); found {
+		_ = n.core.TransferTo(ctx, next.ID) // which logs it
 	}
 }

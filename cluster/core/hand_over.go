@@ -1,35 +1,45 @@
 package core
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/dapple-catalogue/dapple/cluster/replication"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
-// HandOverTime bounds how long a stop waits for another voter to lead: a transfer takes an election
-// at most, and a stall of the disk may come before it. What is left of the time for the stop is for
-// requests and the store.
+// HandOverTime bounds how long a leader on a LAN waits for its successor to start an election: a stall of the disk
+// may come before it. At a stop, the rest of the time is for requests and the store.
 const HandOverTime = 2 * time.Second
 
-// TransferTo hands the leadership to a voter, and waits until that has worked or not. It logs the
-// outcome.
+const (
+	// catchUpSyncs is the time for three slow syncs. An entry waits for the one that is in progress at the successor,
+	// and for its own on both nodes.
+	catchUpSyncs = time.Second
+	// successorElectionTime bounds the wait for the result of the successor's election. Between distant nodes, that
+	// includes new connections and several syncs, and may need a second attempt.
+	successorElectionTime = 8 * time.Second
+	// outcomePause separates two checks of whether the successor leads.
+	outcomePause = 100 * time.Millisecond
+)
+
+var (
+	// errBehind refuses to hand the leadership to a voter whose log does not move.
+	errBehind     = errors.New("it does not catch up with the log")
+	errNoElection = errors.New("it has not started an election")
+	errNoWinner   = errors.New("the election has no winner yet")
+)
+
+// TransferTo hands the leadership to a voter, and returns nil once that voter leads. If this node is stopping, or ctx
+// ends with its leadership, it is enough that this node has stepped down. TransferTo logs the outcome.
 func (c *Core) TransferTo(ctx context.Context, to string) error {
-	r := c.Raft()
-	// Raft answers when it comes to it: not while it writes its log, and never once it has stopped.
-	ctx, cancel := context.WithTimeout(ctx, max(HandOverTime, 4*c.Config.Election))
-	defer cancel()
-	now := time.Now()
-	c.HandedOver.Store(&now)
-	defer r.trans.Hurry()()
-	err := c.awaitSuccessor(ctx, raft.ServerID(to))
-	if err == nil {
-		err = within(ctx, r.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(c.AddressOf(to))))
-	}
-	if err != nil {
+	c.HandedOver.Store(new(time.Now()))
+	if err := c.transfer(ctx, to); err != nil {
 		c.Log.Warn("leadership was not handed over", "to", to, "error", err)
 		return err
 	}
@@ -37,20 +47,110 @@ func (c *Core) TransferTo(ctx context.Context, to string) error {
 	return nil
 }
 
-// errBehind refuses to hand the leadership to a voter whose log does not move.
-var errBehind = errors.New("it does not catch up with the log")
+func (c *Core) transfer(ctx context.Context, to string) error {
+	r := c.Raft()
+	term := r.CurrentTerm()
+	if r.State() != raft.Leader {
+		return raft.ErrNotLeader
+	}
+	err := c.stepDownFor(ctx, to, term)
+	switch {
+	case err != nil:
+		return err
+	case c.Stopping.Load():
+		return nil
+	}
+	return c.awaitElection(ctx, to, term)
+}
+
+// stepDownFor tells a voter to start an election, and returns nil once this node's leadership of the term is over.
+func (c *Core) stepDownFor(ctx context.Context, to string, term uint64) error {
+	r := c.Raft()
+	defer r.trans.Hurry()()
+	began := time.Now()
+	if err := c.awaitSuccessor(ctx, raft.ServerID(to)); err != nil {
+		return err
+	}
+	// Raft gives the successor one election timeout to get the entries that were appended meanwhile, and the order.
+	needed := 2*time.Since(began) + 3*c.RoundTrip(to)
+	defer c.extendElectionTimeout(needed)()
+	// Raft answers when it comes to it: not while it writes its log, and never once it has stopped.
+	ctx, cancel := context.WithTimeout(ctx, max(HandOverTime, 4*c.Config.Election)+needed)
+	defer cancel()
+	err := within(ctx, r.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(c.AddressOf(to))))
+	if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrRaftShutdown) {
+		return err
+	}
+	// Other errors decide nothing: the order may still be in flight, or another transfer may be in progress.
+	for r.State() == raft.Leader && r.CurrentTerm() == term {
+		if !c.AwaitView(ctx, c.Leadership.Get(), outcomePause) && r.State() == raft.Leader {
+			return cmp.Or(err, errNoElection)
+		}
+	}
+	return nil
+}
+
+// extendElectionTimeout raises Raft's election timeout to at least d, until restore is called. restore keeps a value
+// that was set for another reason meanwhile.
+func (c *Core) extendElectionTimeout(d time.Duration) (restore func()) {
+	r := c.Raft()
+	before := r.ReloadableConfig().ElectionTimeout
+	if d <= before {
+		return func() {}
+	}
+	replace := func(from, to time.Duration) {
+		err := r.Settings.Change(func(s *raft.ReloadableConfig) {
+			if s.ElectionTimeout == from {
+				s.ElectionTimeout = max(to, s.HeartbeatTimeout)
+			}
+		})
+		if err != nil {
+			c.Log.Error("the election timeout was not changed", "error", err)
+		}
+	}
+	replace(before, d)
+	return func() { replace(d, before) }
+}
 
 // awaitSuccessor returns when a voter has what the log has now, or this node leads no more. Raft refuses writes while it waits
 // for that itself. And if it has waited in vain twice, v1.7.3 may refuse them for good (hashicorp/raft issue 696).
 func (c *Core) awaitSuccessor(ctx context.Context, id raft.ServerID) error {
 	r := c.Raft()
 	end := replication.Mark{Term: r.CurrentTerm(), Index: r.LastIndex()}
+	limit := c.TimeFor(string(id), c.Config.Election+catchUpSyncs)
 	for began := time.Now(); r.State() == raft.Leader && c.Progress.Get(id).Match.Before(end); time.Sleep(time.Millisecond) {
-		if ctx.Err() != nil || time.Since(began) > c.Config.Election {
+		if ctx.Err() != nil || time.Since(began) > limit {
 			return errBehind
 		}
 	}
 	return nil
+}
+
+// awaitElection returns nil once a voter leads in a term after the given one. It also asks that voter, because the new
+// leader may be unable to reach this node.
+func (c *Core) awaitElection(ctx context.Context, to string, term uint64) error {
+	ctx, cancel := context.WithTimeout(ctx, max(successorElectionTime, 4*c.Config.Election))
+	defer cancel()
+	for ask := false; ; ask = true {
+		v := c.Leadership.Get()
+		switch {
+		case v.LeaderID == to, errors.Is(ctx.Err(), context.Canceled):
+			return nil
+		case v.LeaderID != "" && v.Term > term:
+			return fmt.Errorf("%s was elected instead", NameOf(v.LeaderID))
+		case ctx.Err() != nil || c.Ctx.Err() != nil:
+			return errNoWinner
+		case ask && c.leads(ctx, to):
+			return nil
+		}
+		c.AwaitView(ctx, v, outcomePause)
+	}
+}
+
+// leads asks a member whether it is the leader. In every version, only a leader answers this call with CodeOK.
+func (c *Core) leads(ctx context.Context, id string) bool {
+	code, err := c.AskMember(ctx, id, MethodStatus, nil, &struct{}{})
+	return err == nil && code == command.CodeOK
 }
 
 // within returns the error of a future, or that of ctx.

@@ -73,6 +73,8 @@ type Config struct {
 	Features uint64
 	// Learner makes the node a read replica: it joins, forms no cluster, and never votes.
 	Learner bool
+	// PreferredLeaders are the names of the nodes to which the leadership returns, in any order.
+	PreferredLeaders []string
 	// Settings are digests of the settings that must be equal on all nodes, by name: the leader compares them.
 	Settings map[string]string
 	// Machine is the state machine; the caller closes it after Shutdown.

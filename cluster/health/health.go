@@ -79,10 +79,11 @@ func (s Signs) Health() Health {
 }
 
 // gradeOf returns the grade of a member with an alarm. Its own report is newer than an alarm about its disk
-// or its log. Settings that differ say nothing about what it can do.
+// or its log. Settings that differ say nothing about what it can do. Neither do the alarms about
+// another cluster, the time of the log or a clock that has jumped: the next leader would have them too.
 func gradeOf(reason string) Grade {
 	switch reason {
-	case alarm.Disk, alarm.Replication, alarm.Settings:
+	case alarm.Disk, alarm.Replication, alarm.Settings, alarm.OtherCluster, alarm.LogTime, alarm.ClockJump:
 		return Healthy
 	case alarm.Clock:
 		return WrongClock

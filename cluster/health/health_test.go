@@ -23,18 +23,19 @@ func TestHealth(t *testing.T) {
 		want  Grade
 		fault string
 	}{
-		"healthy":           {Signs{Answers: true}, Healthy, ""},
-		"silent":            {Signs{Report: low}, Silent, "n cannot be reached"},
-		"log":               {Signs{Answers: true, Report: Report{Low: true, Log: "no space"}}, Stuck, "the log of n takes no entries (no space)"},
-		"behind":            {Signs{Answers: true, Behind: 461}, Stuck, "the log of n does not keep up (461 entries behind)"},
-		"reserve":           {Signs{Answers: true, Report: Report{Reserve: true}}, Healthy, ""},
-		"full":              {Signs{Answers: true, Report: low}, Full, "the disk of n is nearly full (5 MiB free, 10 MiB wanted)"},
-		"leaving":           {Signs{Answers: true, Report: Report{Leaving: true}}, Leaving, "n is stopping"},
-		"leaving and full":  {Signs{Answers: true, Report: Report{Low: true, Leaving: true}}, Full, "the disk of n is nearly full (0 MiB free, 0 MiB wanted)"},
-		"clock":             {Signs{Answers: true, Alarms: alarms(alarm.Backup, alarm.Clock)}, WrongClock, "n has the alarm clock_differs"},
-		"other alarm":       {Signs{Answers: true, Alarms: alarms(alarm.RolledBack)}, Alarmed, "n has the alarm rolled_back"},
-		"settings":          {Signs{Answers: true, Alarms: alarms(alarm.Settings)}, Healthy, ""},
-		"alarm that is old": {Signs{Answers: true, Alarms: alarms(alarm.Disk, alarm.Replication)}, Healthy, ""},
+		"healthy":              {Signs{Answers: true}, Healthy, ""},
+		"silent":               {Signs{Report: low}, Silent, "n cannot be reached"},
+		"log":                  {Signs{Answers: true, Report: Report{Low: true, Log: "no space"}}, Stuck, "the log of n takes no entries (no space)"},
+		"behind":               {Signs{Answers: true, Behind: 461}, Stuck, "the log of n does not keep up (461 entries behind)"},
+		"reserve":              {Signs{Answers: true, Report: Report{Reserve: true}}, Healthy, ""},
+		"full":                 {Signs{Answers: true, Report: low}, Full, "the disk of n is nearly full (5 MiB free, 10 MiB wanted)"},
+		"leaving":              {Signs{Answers: true, Report: Report{Leaving: true}}, Leaving, "n is stopping"},
+		"leaving and full":     {Signs{Answers: true, Report: Report{Low: true, Leaving: true}}, Full, "the disk of n is nearly full (0 MiB free, 0 MiB wanted)"},
+		"clock":                {Signs{Answers: true, Alarms: alarms(alarm.Backup, alarm.Clock)}, WrongClock, "n has the alarm clock_differs"},
+		"other alarm":          {Signs{Answers: true, Alarms: alarms(alarm.RolledBack)}, Alarmed, "n has the alarm rolled_back"},
+		"settings":             {Signs{Answers: true, Alarms: alarms(alarm.Settings)}, Healthy, ""},
+		"alarms of any leader": {Signs{Answers: true, Alarms: alarms(alarm.OtherCluster, alarm.LogTime, alarm.ClockJump)}, Healthy, ""},
+		"alarm that is old":    {Signs{Answers: true, Alarms: alarms(alarm.Disk, alarm.Replication)}, Healthy, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tt.signs.Name = "n"
@@ -105,4 +106,20 @@ func TestPace(t *testing.T) {
 	require.Equal(t, at(1), p.Steady, "the break was short")
 	p.Look(40, 50, at(9))
 	require.Equal(t, at(9), p.Steady)
+}
+
+// A member that is always one second behind keeps up, however often the leader looks. One that falls back does not.
+func TestPaceOfDistantMember(t *testing.T) {
+	for _, pause := range []time.Duration{100 * time.Millisecond, 500 * time.Millisecond, time.Second} {
+		var distant, slow Pace
+		start := time.Now()
+		now := start
+		for ; now.Sub(start) < time.Minute; now = now.Add(pause) {
+			written := uint64(now.Sub(start).Milliseconds()) // one entry per millisecond
+			distant.Look(1000+written, 2000+written, now)
+			slow.Look(2000+written/2, 2000+written, now)
+			require.False(t, distant.Late(start, now), "every %s", pause)
+		}
+		require.True(t, slow.Late(start, now), "every %s", pause)
+	}
 }

@@ -23,6 +23,10 @@ type Report struct {
 	Leaving bool `json:"leaving,omitempty"`
 	// Backup is when the last whole backup was begun that the member knows, as Unix time; 0 for none.
 	Backup int64 `json:"backup,omitempty"`
+	// CannotDial is the server id of a leader that the member hears but cannot dial; "" for none.
+	CannotDial string `json:"cannot_dial,omitempty"`
+	// Preferred says that the member's own settings name it as a preferred leader.
+	Preferred bool `json:"preferred,omitempty"`
 }
 
 // Own is what a node knows of its own health. The zero value is ready. It is safe for concurrent use.

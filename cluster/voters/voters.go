@@ -18,7 +18,7 @@ type Server struct {
 	ID, Name string
 	Voter    bool
 	health.Health
-	// Away is for how long it has not answered.
+	// Away is for how long it has answered nothing: no poll, no heartbeat and no entry.
 	Away time.Duration
 	// Applied is the index up to which it has applied the log.
 	Applied uint64
@@ -27,6 +27,8 @@ type Server struct {
 	Stable   time.Duration
 	// Stays says why the server is to have no vote; empty for one that may have it.
 	Stays string
+	// Preferred says that the leader's settings name it as a preferred leader.
+	Preferred bool
 }
 
 // Find returns the member with a name or server id.

@@ -224,3 +224,15 @@ func TestSuccessor(t *testing.T) {
 		require.Equal(t, want != "", found)
 	}
 }
+
+// A preferred voter comes before one that is further, but not before a healthier one or one that has caught up.
+func TestSuccessorIsPreferred(t *testing.T) {
+	other := Server{ID: "other", Voter: true, Health: health.Health{Grade: health.Healthy}, CaughtUp: true, Applied: 9}
+	preferred := Server{ID: "preferred", Voter: true, Health: other.Health, CaughtUp: true, Applied: 8, Preferred: true}
+	behind, alarmed := preferred, preferred
+	behind.CaughtUp, alarmed.Grade = false, health.Alarmed
+	for s, want := range map[Server]string{preferred: "preferred", behind: "other", alarmed: "other"} {
+		next, _ := Successor([]Server{other, s}, "leader")
+		require.Equal(t, want, next.ID, "%+v", s)
+	}
+}

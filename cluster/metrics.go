@@ -31,7 +31,7 @@ func (n *Node) gauges() []prometheus.Collector {
 		gauge("raft", "commit_index", "Log index up to which entries are committed, as known here.", member(func() float64 { return float64(n.core.Raft().CommitIndex()) })),
 		gauge("raft", "first_index", "Log index of the first entry that is kept; those before it are in the state alone.", member(n.firstIndex)),
 		gauge("raft", "applied_index", "Log index up to which the state machine has applied.", func() float64 { return float64(n.core.Config.Machine.AppliedIndex()) }),
-		gauge("raft", "last_contact_seconds", "Age of the leader's last word, 0 on the leader, -1 before the first.", member(n.contactSeconds)),
+		gauge("raft", "last_contact_seconds", "Age of the leader's last word, 0 on the leader, -1 before the first.", n.contactSeconds),
 		gauge("cluster", "reachable_voters", "Voters that this node can reach, itself among them, while it leads or has no leader; -1 on a follower with a leader.", member(n.watch.ReachableVoters)),
 		gauge("cluster", "voters", "Voters of the membership, as known here.", func() float64 { return float64(n.core.Voters()) }),
 		gauge("cluster", "writing_voters", "Voters that can write, itself among them: they answer, their logs keep up, and their disks have room; -1 on a follower with a leader.", member(func() float64 {
@@ -72,7 +72,7 @@ func (n *Node) alarmGauges() []prometheus.Collector {
 			func() float64 { return float64(n.core.Alarms.Count(reason)) }))
 	}
 	for _, cause := range health.Causes {
-		all = append(all, gauge("writes_refused", "1 if this node, as leader or without one, knows that the cluster refuses writes, by cause; else 0.", "cause", cause,
+		all = append(all, gauge("writes_refused", "1 if this node refuses writes, as leader or without one that it can use, by cause; else 0.", "cause", cause,
 			func() float64 { return oneIf(n.writes().Cause == cause) }))
 	}
 	return all
@@ -87,7 +87,7 @@ func oneIf(is bool) float64 {
 
 // Collectors returns the metrics of consensus, membership and transport, to be registered once.
 func (n *Node) Collectors() []prometheus.Collector {
-	return slices.Concat([]prometheus.Collector{n.watch.Restarts}, n.Writer.Collectors(), n.Reader.Collectors(),
+	return slices.Concat([]prometheus.Collector{n.watch.Restarts, membershipCollector{n}}, n.Writer.Collectors(), n.Reader.Collectors(),
 		n.gauges(), n.core.Collectors())
 }
 

@@ -95,11 +95,17 @@ func (s Status) Voters() (c voters.Count) {
 }
 
 // Status returns the node's status. If another node leads, it asks that one for the members, within
-// ctx and one second.
+// ctx and the time limit of a call.
 func (n *Node) Status(ctx context.Context) Status {
 	s := n.localStatus()
 	v := n.core.Leadership.Get()
-	if v.Leading || v.LeaderAddr == "" {
+	if v.Leading {
+		return s
+	}
+	if v.LeaderAddr == "" {
+		return n.statusWithoutLeader(ctx, s)
+	}
+	if n.watch.LeaderFault() != "" {
 		return s
 	}
 	var leaders Status
@@ -111,6 +117,30 @@ func (n *Node) Status(ctx context.Context) Status {
 		s.Writes = &health.Writes{Cause: health.NoLeader, Reason: core.NameOf(v.LeaderID) + ", which leads, does not answer"}
 		return s
 	}
+	return n.withLeaders(s, leaders)
+}
+
+// statusWithoutLeader completes the status of a node that hears no leader. If a leader answers it nevertheless, the status
+// names that leader and has its list of members. The node still refuses writes.
+func (n *Node) statusWithoutLeader(ctx context.Context, own Status) Status {
+	leader := n.watch.ReportedLeader()
+	if leader == "" || !n.watch.Peer(leader).Answered {
+		return own
+	}
+	var leaders Status
+	if code, err := n.core.AskMember(ctx, leader, core.MethodStatus, nil, &leaders); err != nil || code != command.CodeOK {
+		return own
+	}
+	s := n.withLeaders(own, leaders)
+	s.LeaderID = leader
+	if !own.Writes.Accepted() {
+		s.Writes = own.Writes
+	}
+	return s
+}
+
+// withLeaders adds the leader's status to this node's.
+func (n *Node) withLeaders(s, leaders Status) Status {
 	s.Members, s.Membership, s.Writes = leaders.Members, leaders.Membership, leaders.Writes
 	s.Alarms = alarm.Merge(leaders.Alarms, s.Alarms)
 	if leaders.LastBackup.After(s.LastBackup) {
@@ -164,8 +194,12 @@ func (n *Node) localStatus() Status {
 		s.Phase = n.core.FormingMessage()
 	}
 	s.Membership = n.core.MembershipVersion()
+	committed := s.Commit
+	for _, server := range n.core.Others() { // without a leader, the others may know more
+		committed = max(committed, n.watch.Peer(string(server.ID)).Applied)
+	}
 	for _, server := range n.core.Servers() {
-		s.Members = append(s.Members, n.member(server, v, s.Commit))
+		s.Members = append(s.Members, n.member(server, v, committed))
 	}
 	if v.Leading {
 		all, rules, forming := n.watch.Members(), n.core.Config.Rules(), n.core.IsForming()
@@ -195,6 +229,9 @@ func (n *Node) role(c *core.Raft) string {
 
 // contactSeconds returns the age of the leader's last word, 0 on the leader and -1 for none.
 func (n *Node) contactSeconds() float64 {
+	if n.core.Raft() == nil {
+		return -1
+	}
 	if n.core.IsLeader() {
 		return 0
 	}
@@ -271,6 +308,8 @@ func (n *Node) writes() health.Writes {
 		return health.Writes{Cause: health.NoMember, Reason: fmt.Sprintf("%s takes no part: %s", n.core.Config.NodeID, err.Message)}
 	}
 	switch refusal := n.watch.Refusal(); {
+	case !v.Leading && n.watch.LeaderFault() != "":
+		return health.Writes{Cause: health.NoLeader, Reason: n.watch.NoLeader().Message}
 	case n.core.AddressOf(n.core.ServerID()) == "":
 		return health.Writes{Cause: health.NoMember, Reason: n.core.Config.NodeID + " is not a member of the cluster"}
 	case v.Leading && (!v.Ready || !v.Open):

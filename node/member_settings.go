@@ -1,13 +1,25 @@
 package node
 
 import (
+	"fmt"
 	"strconv"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
+
+// checkPreferredLeaders refuses a name that no node can have.
+func checkPreferredLeaders(names []string) error {
+	for _, name := range names {
+		if err := nodefile.ValidateName(name); err != nil {
+			return wrong(fmt.Errorf("preferred-leaders: %w", err))
+		}
+	}
+	return nil
+}
 
 // memberRules returns the rules of the cluster's settings. If they cannot be read, they are the
 // defaults, and no member is removed: the settings may forbid it.

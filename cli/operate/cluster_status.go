@@ -164,6 +164,8 @@ func summary(status client.ClusterStatus) string {
 	switch {
 	case v.Tolerates < 0:
 		text += "writes have stopped"
+	case status.Leader == nil: // only a leader knows which voters can write
+		text += status.NodeID + " has no leader"
 	case v.Tolerates == 0:
 		text += "no further loss is tolerated"
 	default:

@@ -21,7 +21,7 @@ const (
 	// diskInterval is how often a node looks at its free space. It bounds how much is written below
 	// the watermark.
 	diskInterval = 500 * time.Millisecond
-	// yieldTime is how long a leader whose disk is low still accepts writes while it hands over. A
+	// yieldTime is how long a leader on a LAN whose disk is low still accepts writes while it hands over. A
 	// lower value refuses writes that the next leader could accept.
 	yieldTime = 2 * time.Second
 )
@@ -90,7 +90,7 @@ func (w *Watcher) weighDisks() {
 		w.room.low = time.Now()
 	}
 	next, found := voters.Successor(all, self)
-	yields := found && next.Leads() && time.Since(w.room.low) < yieldTime
+	yields := found && next.Leads() && time.Since(w.room.low) < w.TimeFor(next.ID, yieldTime)
 	if voters.CountOf(all).Tolerance() >= 0 && (w.room.low.IsZero() || yields) || !low {
 		w.room.refusal.Store(nil)
 		return

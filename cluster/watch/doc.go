@@ -2,5 +2,5 @@
 // on. It raises the alarms that follow, and lets another voter lead if this node should not.
 //
 // Start with watch.go. The leader polls the members (poll.go). A node whose leader does not answer probes them
-// (probe.go) to find out whether there is a majority (quorum.go).
+// (probe.go) to find out whether there is a majority (quorum.go), and why it has no leader (leader_fault.go).
 package watch

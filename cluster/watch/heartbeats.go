@@ -1,6 +1,14 @@
 package watch
 
-import "github.com/hashicorp/raft"
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// silenceExpiry is how long a failed heartbeat counts as evidence. Raft reports each further failure, but only once that
+// heartbeats work again, and that event may be dropped.
+const silenceExpiry = time.Minute
 
 // watchHeartbeats follows which voters the leader's heartbeats do not reach. While those that they
 // reach are no majority, the dispatcher appends nothing: what is not in the log yet can be refused
@@ -23,14 +31,32 @@ func (w *Watcher) watchHeartbeats() {
 			switch e := o.Data.(type) {
 			case raft.FailedHeartbeatObservation:
 				w.heartbeat(e.PeerID, false)
+				w.noteSilence(e.PeerID, time.Since(e.LastContact))
 			case raft.ResumedHeartbeatObservation:
 				w.heartbeat(e.PeerID, true)
+				w.noteSilence(e.PeerID, 0)
 			}
 			w.weighHeartbeats()
 		case <-w.Ctx.Done():
 			return
 		}
 	}
+}
+
+func (r *Reach) noteSilence(id raft.ServerID, length time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.silences[id] = silence{length, time.Now()}
+}
+
+// silentFor returns for how long a member has surely acknowledged neither entries nor heartbeats of this leader.
+func (r *Reach) silentFor(id raft.ServerID) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if s := r.silences[id]; time.Since(s.seen) < silenceExpiry {
+		return s.length
+	}
+	return 0
 }
 
 // lostConnection counts the end of a connection to a server as a heartbeat that failed, until one

@@ -1,14 +1,30 @@
 package watch
 
 import (
+	"context"
 	"log/slog"
+	"slices"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
+// Times of a leader that hands over by itself, in multiples of Config.PollInterval.
+const (
+	// surveyPolls separates two surveys that find no successor: 3 s.
+	surveyPolls = 6
+	// unreachablePausePolls is the first pause between two transfers by a leader that cannot be dialled: 5 s.
+	unreachablePausePolls = 10
+	// backoffResetPolls is how long after the end of a pause the next one is the first again: 10 minutes.
+	backoffResetPolls = 1200
+)
+
+// maxBackoff is how many times as long as the first pause the longest one is.
+const maxBackoff = 64
+
 // yield hands the leadership over if this node must not lead and another one may. Without such a voter it
 // stays, so that the leadership does not go back and forth.
-func (w *Watcher) yield() {
+func (w *Watcher) yield(epoch context.Context) {
 	own := w.HealthOf(w.ServerID())
 	if own.Leads() || w.Voters() == 1 {
 		return
@@ -17,9 +33,67 @@ func (w *Watcher) yield() {
 	next, found := voters.Successor(all, w.ServerID())
 	if found && next.Leads() && next.CaughtUp {
 		w.Log.Warn("another voter is to lead", "why", own.Fault, "to", next.ID)
-		_ = w.TransferTo(w.Ctx, next.ID) // which logs it
+		_ = w.TransferTo(epoch, next.ID) // which logs it
 		return
 	}
 	const stays = "this node should not lead, but no other voter can take over"
 	w.Log.Log(w.Ctx, w.Repeats.Level(slog.LevelWarn, stays), stays, "why", own.Fault, "voters", voters.Faults(all))
+}
+
+// transferBackoff spaces out the transfers that this node starts for one reason, across its terms. Each one doubles the
+// pause, even if it succeeds: a transfer that has to be repeated soon has not helped.
+type transferBackoff struct {
+	pause time.Duration
+	until time.Time
+}
+
+// next returns the backoff after a transfer that starts now.
+func (b transferBackoff) next(now time.Time, first, resetAfter time.Duration) transferBackoff {
+	pause := min(2*b.pause, maxBackoff*first)
+	if b.pause == 0 || now.Sub(b.until) > resetAfter {
+		pause = first
+	}
+	return transferBackoff{pause, now.Add(pause)}
+}
+
+// transferReason is why a leader that works hands over.
+type transferReason int
+
+const (
+	forUnreachable transferReason = iota
+	forPreferred
+	transferReasons
+)
+
+// polls returns a multiple of the poll interval.
+func (w *Watcher) polls(count int) time.Duration { return time.Duration(count) * w.Config.PollInterval }
+
+// mayTransfer reports whether the pauses after the last survey, and after the last transfer for a reason, are over.
+func (t *Term) mayTransfer(reason transferReason) bool {
+	b := t.w.backoffs[reason].Load()
+	return t.epoch.Err() == nil && !t.w.Stopping.Load() &&
+		time.Since(t.surveyed) >= t.w.polls(surveyPolls) && (b == nil || !time.Now().Before(b.until))
+}
+
+// survey asks the voters whom they can dial.
+func (t *Term) survey(all []voters.Server) dialSurvey {
+	defer func() { t.surveyed = time.Now() }()
+	return t.w.surveyDials(t.epoch, all)
+}
+
+// transfer hands over, and starts the pause before the next transfer for the same reason.
+func (t *Term) transfer(reason transferReason, to string, firstPause time.Duration) {
+	var last transferBackoff
+	if b := t.w.backoffs[reason].Load(); b != nil {
+		last = *b
+	}
+	t.w.backoffs[reason].Store(new(last.next(time.Now(), firstPause, t.w.polls(backoffResetPolls))))
+	_ = t.w.TransferTo(t.epoch, to) // which logs it
+}
+
+// successors returns the other voters that could take over at once, and keep their votes.
+func (w *Watcher) successors(all []voters.Server) []voters.Server {
+	return slices.DeleteFunc(slices.Clone(all), func(s voters.Server) bool {
+		return s.ID == w.ServerID() || !s.Voter || !s.Leads() || !s.CaughtUp || s.Stays != ""
+	})
 }

@@ -17,13 +17,14 @@ func (w *Watcher) Members() []voters.Server {
 	for i, s := range servers {
 		id := string(s.ID)
 		v := voters.Server{ID: id, Name: core.NameOf(id), Voter: s.Suffrage == raft.Voter, Health: w.HealthOf(id)}
+		v.Preferred = w.prefers(v.Name)
 		if id == w.ServerID() {
 			v.CaughtUp, v.Stays = true, w.staysLearner()
 		} else {
 			r, p := w.Peer(id), w.Polls.Get(id)
 			v.Applied, v.CaughtUp, v.Stable, v.Stays = p.Applied, p.OK && p.State.CaughtUp, p.State.Last.Sub(p.State.Steady), p.Stays
 			if !r.Failing.IsZero() {
-				v.Away = now.Sub(r.Failing)
+				v.Away = min(now.Sub(r.Failing), w.silentFor(s.ID))
 				if since := w.LeadSince.Load(); since != nil { // before, there was perhaps no cluster to come back to
 					v.Away = min(v.Away, now.Sub(*since))
 				}
@@ -91,9 +92,9 @@ func (w *Watcher) HealthOf(id string) health.Health {
 // PatientMembers is Members, but voters that have only just missed a call keep the health that they last reported. So
 // one lost call refuses no writes, and makes no full disk look empty.
 func (w *Watcher) PatientMembers() []voters.Server {
-	all, now := w.Members(), time.Now()
+	all := w.Members()
 	for i, s := range all {
-		if p := w.Peer(s.ID); !s.Answers() && p.left.IsZero() && !p.missing(now) {
+		if p := w.Peer(s.ID); !s.Answers() && p.left.IsZero() && !w.isMissing(s.ID) {
 			all[i].Health = health.Signs{Name: s.Name, Answers: true, Report: p.Report}.Health()
 		}
 	}

@@ -15,18 +15,18 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
-// noticeTime bounds the call that tells a member of a stop: a stop must not wait long for members
-// that are away.
+// noticeTime bounds the call that tells a member on a LAN of a stop: a stop must not wait long for
+// members that are away.
 const noticeTime = 300 * time.Millisecond
 
 // Notify tells all other members that this node stops, or has started. A member that runs an
 // earlier version does not know the call, and one that is away does not hear it: both find out by
 // themselves. It reports whether all others have answered.
 func (w *Watcher) Notify(ctx context.Context, stopping bool) bool {
-	ctx, cancel := context.WithTimeout(ctx, noticeTime)
-	defer cancel()
+	limit := core.AskTime // nothing waits for the notice of a start
 	message := noticeMessage{ServerID: w.ServerID(), Stopping: stopping}
 	if stopping {
+		limit = noticeTime
 		w.leaving.Store(true) // an answer to a poll would say that this node is back
 		message.Alarm, message.Message = w.lastAlarm()
 	}
@@ -37,7 +37,9 @@ func (w *Watcher) Notify(ctx context.Context, stopping bool) bool {
 			continue
 		}
 		telling.Go(func() {
-			if _, err := w.AskMemberLong(ctx, string(s.ID), core.MethodNotice, message, &struct{}{}); err != nil {
+			call, cancel := context.WithTimeout(ctx, w.TimeFor(string(s.ID), limit))
+			defer cancel()
+			if _, err := w.AskMemberLong(call, string(s.ID), core.MethodNotice, message, &struct{}{}); err != nil {
 				missed.Store(true)
 				w.Log.Debug("a member was not told of this node's start or stop", "member", s.ID, "error", err)
 			}
@@ -57,7 +59,7 @@ func (w *Watcher) lastAlarm() (reason, message string) {
 }
 
 // notifyStart tells the others that this node has started, and repeats it for a while if some do not answer. A
-// follower calls no other member, and would otherwise believe that this one is still away.
+// follower calls only its leader, and would otherwise believe that this one is still away.
 func (w *Watcher) notifyStart() {
 	for end := time.Now().Add(startGrace); !w.Stopping.Load() && !w.Notify(w.Ctx, false) && time.Now().Before(end); {
 		if !w.Sleep(time.Second, nil) {

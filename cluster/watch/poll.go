@@ -3,7 +3,6 @@ package watch
 import (
 	"context"
 	"encoding/json"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -18,23 +17,45 @@ import (
 // disk is the report in PollMessage, which has had its name there since only the disk was in it.
 type disk = health.Report
 
-// pollMembers asks every other member how far it is.
-func (w *Watcher) pollMembers(epoch context.Context) {
-	r := w.Raft()
+// pollMembers asks every other member how far it is, unless the last poll of that member is still in flight.
+//
+// It waits for one PollInterval at most, and not for members that missed their last poll: later answers count at the next
+// look. Only the first look of a term waits for all, because a member counts as healthy until a call has failed.
+func (t *Term) pollMembers() {
+	w, r := t.w, t.w.Raft()
 	commit, last := r.CommitIndex(), r.LastIndex()
 	question := w.askDigests()
 	question.Marks = w.join.Acknowledged()
-	var asking sync.WaitGroup
+	var awaited []chan struct{}
 	for _, s := range w.Others() {
-		asking.Go(func() {
-			a, ok := w.callPoll(epoch, s, question, core.AskTime)
-			w.Digests.heard(string(s.ID), question.Digest, a.Digest)
-			w.heard(string(s.ID), a, ok, commit, last)
-			w.warnMissing(s)
+		id, m, done := string(s.ID), t.member(string(s.ID)), make(chan struct{})
+		if m.polling.Swap(true) {
+			continue
+		}
+		if !t.polled || w.Peer(id).Failures == 0 {
+			awaited = append(awaited, done)
+		}
+		w.Tasks.Go(func() {
+			defer close(done)
+			defer m.polling.Store(false)
+			a, ok := w.callPoll(t.epoch, s, question, core.AskTime)
+			if t.epoch.Err() == nil {
+				w.Digests.heard(id, question.Digest, a.Digest)
+				w.heard(id, a, ok, commit, last)
+				w.warnMissing(s)
+			}
 		})
 	}
-	asking.Wait()
-	w.compareDigests(epoch)
+	end := time.Now().Add(w.Config.PollInterval)
+	for _, done := range awaited {
+		if t.polled {
+			w.Sleep(time.Until(end), done)
+		} else {
+			<-done
+		}
+	}
+	t.polled = true
+	w.compareDigests(t.epoch)
 }
 
 // heard notes the outcome of a poll that began when so much was committed and the log ended at last.
@@ -62,6 +83,7 @@ func (w *Watcher) callPoll(ctx context.Context, s raft.Server, q any, limit time
 		if ok && w.Peer(string(s.ID)).Failures > 0 {
 			w.Repeats.Forget(" " + string(s.ID))
 		}
+		w.ChangePeer(string(s.ID), func(p *Peer) { p.leader, p.term = a.Leader, a.Term })
 		w.Note(string(s.ID), ok, a.Applied, a.Disk, start)
 		w.ReadClock(string(s.ID), a.Clock, w.Config.Now().Add(-time.Since(start)/2)) // in the middle of the call
 		w.weighHeartbeats()
@@ -78,15 +100,21 @@ func (w *Watcher) HandlePoll(ctx context.Context, body []byte) (command.Code, []
 	if len(body) > 0 && json.Unmarshal(body, &q) != nil {
 		return command.CodeInvalidValue, nil
 	}
-	if leader := w.Leadership.Get().LeaderID; leader != "" && transport.PeerOf(ctx).Is(leader) {
+	v := w.Leadership.Get()
+	if leader := v.LeaderID; leader != "" && transport.PeerOf(ctx).Is(leader) {
 		w.Memory.Learn(q.Marks)
 		w.join.Reconsider(q.Marks[w.ServerID()], leader)
 	}
+	var dialled *dialReport
+	if q.Dial {
+		dialled = w.dialVoters(ctx)
+	}
 	report := w.Own.Report()
-	report.Leaving = w.Stopping.Load()
+	report.Leaving, report.CannotDial, report.Preferred = w.Stopping.Load(), w.undialledLeader(), w.prefers(w.Config.NodeID)
 	return core.Answer(PollMessage{
 		ServerID: w.ServerID(), Run: w.Run, Applied: w.Config.Machine.AppliedIndex(), Features: w.Config.Features, Digest: w.answerDigest(q),
 		Disk: report, Stays: w.staysLearner(), Clock: w.Config.Now().UnixMicro(),
+		Leader: w.liveLeader(v), Term: v.Term, Dialled: dialled,
 	})
 }
 
@@ -100,6 +128,8 @@ type pollQuestion struct {
 	Agreed string `json:"agreed,omitempty"`
 	// Marks are what the leader knows all members to have acknowledged, by server id.
 	Marks map[string]replication.Mark `json:"marks,omitempty"`
+	// Dial asks the member to call all voters before it answers.
+	Dial bool `json:"dial,omitempty"`
 }
 
 // PollMessage is the answer to a poll.
@@ -121,4 +151,10 @@ type PollMessage struct {
 	// Stays says why the member is to have no vote, empty if it may have one.
 	Stays string `json:"stays,omitempty"`
 	Clock int64  `json:"clock,omitempty"` // in microseconds since 1970; members of earlier versions do not tell it
+	// Leader is the server id of the leader of Term, if the member is that leader or has just heard it. Members of
+	// earlier versions tell neither.
+	Leader string `json:"leader,omitempty"`
+	Term   uint64 `json:"term,omitempty"`
+	// Dialled is set if the poll asked the member to call all voters.
+	Dialled *dialReport `json:"dialled,omitempty"`
 }

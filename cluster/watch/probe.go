@@ -16,32 +16,58 @@ const probePause = 200 * time.Millisecond
 // watchReach probes the members while this node has no leader that answers, until the node ends.
 func (w *Watcher) watchReach() {
 	var loss quorumLoss
+	var cause diagnosis
 	for w.Ctx.Err() == nil {
 		v := w.Leadership.Get()
 		if (v.Leading && !w.Cut.Load()) || (!v.Leading && v.LeaderAddr != "" && !w.suspected.Load()) {
 			if !v.Leading {
 				w.forget()
 			}
-			w.weighQuorum(true, &loss)
-			select {
-			case <-v.Changed:
-			case <-w.kick:
-			case <-w.Ctx.Done():
-			}
+			w.endDiagnosis(&cause)
+			w.logQuorum(true, &loss)
+			w.setQuorum(true)
+			w.checkLeader(v)
 			continue
+		}
+		if v.LeaderID != "" && (cause.kind != cannotDial || cause.leader != v.LeaderID) { // writes need not wait for the probe
+			w.endDiagnosis(&cause)
+			w.setQuorum(!loss.lost)
 		}
 		if w.Probe() {
 			w.suspected.Store(false)
 		}
 		w.weighHeartbeats() // there may be no member left to probe
 		has := w.hasQuorum()
-		w.weighQuorum(has, &loss)
-		pause := probePause
-		if !has {
-			pause = w.Config.PollInterval
+		refuses := w.diagnose(&cause, has)
+		w.setQuorum(has && !refuses)
+		w.logQuorum(has, &loss)
+		if !has && cause.kind == noFault {
 			w.warnQuorum(&loss)
 		}
+		pause := probePause
+		if !has || refuses {
+			pause = w.Config.PollInterval
+		}
 		w.Sleep(pause, v.Changed)
+	}
+}
+
+// checkLeader waits until there is a reason to probe, or for two poll intervals. Then a follower calls its leader.
+// Heartbeats come on connections that the leader has dialled, so they do not show that a write could be forwarded.
+func (w *Watcher) checkLeader(v core.View) {
+	timer := time.NewTimer(w.polls(2))
+	defer timer.Stop()
+	select {
+	case <-v.Changed:
+	case <-w.kick:
+	case <-w.Ctx.Done():
+	case <-timer.C:
+		if v.Leading || w.AddressOf(v.LeaderID) == "" {
+			return
+		}
+		if _, ok := w.callPoll(v.Epoch, raft.Server{ID: raft.ServerID(v.LeaderID)}, nil, core.AskTime); !ok {
+			w.Suspect(v)
+		}
 	}
 }
 
@@ -59,7 +85,11 @@ func (w *Watcher) Probe() (leaderAnswers bool) {
 	var asking sync.WaitGroup
 	for _, s := range w.Others() {
 		asking.Go(func() {
-			if _, ok := w.callPoll(w.Ctx, s, nil, core.ProbeTime); ok && string(s.ID) == leader {
+			limit := core.ProbeTime
+			if string(s.ID) == leader && w.Peer(leader).Failures > 1 {
+				limit = core.AskTime // a leader that is only busy must not be reported as unreachable
+			}
+			if _, ok := w.callPoll(w.Ctx, s, nil, limit); ok && string(s.ID) == leader {
 				answers.Store(true)
 			}
 		})
@@ -75,11 +105,12 @@ func (w *Watcher) warnMissing(s raft.Server) {
 		return
 	}
 	quiet := w.IsAway(string(s.ID)) || w.notHereYet(string(s.ID))
+	missing := w.isMissing(string(s.ID))
 	var since time.Time
 	var warned, now bool
 	w.ChangePeer(string(s.ID), func(p *Peer) {
 		since, warned = p.Failing, p.warned
-		p.warned = warned && p.Failures > 0 || p.missing(time.Now()) && !quiet
+		p.warned = warned && p.Failures > 0 || missing && !quiet
 		now = p.warned
 	})
 	switch {

@@ -17,28 +17,25 @@ func (w *Watcher) hasQuorum() bool {
 	if v := w.Leadership.Get(); v.Leading || (v.LeaderAddr != "" && !w.suspected.Load()) {
 		return true
 	}
-	now := time.Now()
-	voters, have := w.VotersThat(func(id string) bool {
-		p := w.Peer(id)
-		return id == w.ServerID() || !p.missing(now)
-	})
+	voters, have := w.VotersThat(func(id string) bool { return id == w.ServerID() || !w.isMissing(id) })
 	return have > voters/2 || voters == 0
 }
 
 // quorumLoss is what was logged of a missing majority.
 type quorumLoss struct {
-	since  time.Time
-	warned bool
+	since        time.Time
+	lost, warned bool
 }
 
-// weighQuorum records whether there is a quorum.
-func (w *Watcher) weighQuorum(has bool, loss *quorumLoss) {
+// logQuorum logs when a majority is lost or back.
+func (w *Watcher) logQuorum(has bool, loss *quorumLoss) {
 	switch {
-	case !w.setQuorum(has):
+	case has != loss.lost:
 	case has:
+		loss.lost = false
 		w.Log.Info("a majority of the voters can be reached again")
 	default:
-		*loss = quorumLoss{since: time.Now()}
+		*loss = quorumLoss{since: time.Now(), lost: true}
 		w.Log.Info("no majority of the voters can be reached", "voters", w.reachText())
 	}
 }
@@ -65,10 +62,13 @@ func (w *Watcher) Unable() *command.Error {
 	return w.NoQuorum()
 }
 
-// NoQuorum returns an error if no majority can be reached.
+// NoQuorum returns an error if no majority can be reached, or this node is cut off from the leader.
 func (w *Watcher) NoQuorum() *command.Error {
 	if w.Enough().Err() == nil {
 		return nil
+	}
+	if fault := w.LeaderFault(); fault != "" {
+		return command.Errorf(command.CodeNoLeader, "no leader: %s", fault)
 	}
 	text := "no leader: " + w.reachText() + "; retry when a majority is back"
 	if _, ever := w.VotersThat(func(id string) bool { return w.Peer(id).Ever }); ever == 0 {
@@ -81,6 +81,17 @@ func (w *Watcher) NoQuorum() *command.Error {
 func (w *Watcher) NoLeader() *command.Error {
 	if err := w.NoQuorum(); err != nil {
 		return err
+	}
+	if fault := w.LeaderFault(); fault != "" {
+		return command.Errorf(command.CodeNoLeader, "no leader: %s", fault)
+	}
+	if len(w.Servers()) == 0 {
+		return command.Errorf(command.CodeNoLeader, "no leader: this node has joined, and waits for the leader to reach it at %s; retry",
+			w.Config.ClusterAdvertise)
+	}
+	if leader := w.ReportedLeader(); leader != "" {
+		return command.Errorf(command.CodeNoLeader, "no leader: other members follow %s, which has not reached this node yet; retry",
+			core.NameOf(leader))
 	}
 	return command.Errorf(command.CodeNoLeader, "no leader: %s; an election is under way, retry", w.reachText())
 }
@@ -98,7 +109,7 @@ func (w *Watcher) reachText() string {
 }
 
 // ReachableVoters returns the number of reachable voters for metrics. It is -1 on a follower with a
-// leader, which calls no others.
+// leader, which calls only that one.
 func (w *Watcher) ReachableVoters() float64 {
 	v := w.Leadership.Get()
 	if !v.Leading && v.LeaderAddr != "" && !w.suspected.Load() {

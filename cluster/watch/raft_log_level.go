@@ -3,6 +3,7 @@ package watch
 import (
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -163,17 +164,36 @@ func (w *Watcher) serverAt(address raft.ServerAddress) string {
 	return ""
 }
 
-// RaftLevelOnce is RaftLevel, except that a warning or error about a member that is away, or that
-// this node tells nothing because its disk hangs, or whose log takes no entries, keeps its level once
-// per interval: Raft repeats them several times per second.
+// campaignMessages are those that Raft logs in each round of an election in which this node stands.
+var campaignMessages = []string{
+	"entering candidate state",
+	"pre-vote campaign failed, waiting for election timeout",
+	"pre-vote successful, starting election",
+	"Election timeout reached, restarting election",
+	"failed to make requestVote RPC",
+}
+
+// RaftLevelOnce is RaftLevel, except that messages which Raft repeats keep their level only once per interval. These are
+// the messages of elections, and the warnings and errors about a member that is away, or that this node tells
+// nothing because its disk hangs, or whose log takes no entries. A node that knows why it has no leader logs that instead
+// of its elections.
 func (w *Watcher) RaftLevelOnce(level slog.Level, message string, args []any) slog.Level {
 	at := w.RaftLevel(level, message, args)
-	if at < slog.LevelWarn {
+	switch campaign := slices.Contains(campaignMessages, message); {
+	case at < slog.LevelInfo:
+		return at
+	case campaign && w.electionIsFutile():
+		return slog.LevelDebug
+	case campaign: // the first round after each leader is logged
+		return w.Repeats.Level(at, fmt.Sprint(at, message, w.Leadership.Get().LastLeader, " ", w.serverOf(args)))
+	case strings.HasPrefix(message, "rejecting ") && strings.Contains(message, "vote request"):
+		return w.Repeats.Level(at, fmt.Sprint(at, message, logging.Args(args).Get("from"), logging.Args(args).Get("candidate")))
+	case at < slog.LevelWarn:
 		return at
 	}
 	id := w.serverOf(args)
 	refused := message == "failed to append to logs" || message == "appendEntries rejected, sending older logs"
-	if !refused && (id == "" || w.Peer(id).Failures == 0 && !w.IsStuck()) {
+	if !refused && (id == "" || w.Peer(id).Failures == 0 && !w.failsHeartbeat(raft.ServerID(id)) && !w.IsStuck()) {
 		return at
 	}
 	return w.Repeats.Level(at, message+" "+id)

@@ -26,6 +26,9 @@ func TestExpectedMessagesExist(t *testing.T) {
 	for message := range expectations {
 		require.Regexp(t, `logger\.(Warn|Error)\(`+regexp.QuoteMeta(`"`+message+`"`), source.String())
 	}
+	for _, message := range campaignMessages {
+		require.Regexp(t, `logger\.(Info|Warn|Error)\(`+regexp.QuoteMeta(`"`+message+`"`), source.String())
+	}
 }
 
 // raftSource returns the folder of the library's source.

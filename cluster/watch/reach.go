@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// quorumPatience is how long calls to a voter must have failed before it counts as missing. A
-	// higher value rides out longer pauses of a busy machine, but writes without a quorum wait
-	// longer for their error.
+	// quorumPatience is how long calls to a voter on a LAN must have failed before it counts as
+	// missing. A higher value rides out longer pauses of a busy machine, but writes without a quorum
+	// wait longer for their error.
 	quorumPatience = time.Second
 	// settleTime is how long a member that is back from an announced stop, or reached again, may
 	// still cause errors of the time before: connections that were made to the process before it, a
@@ -33,6 +33,13 @@ type Reach struct {
 	peers      map[string]*Peer // by server id
 	quorum     quorum
 	heartbeats map[raft.ServerID]bool // whose heartbeats fail, kept by the leader
+	silences   map[raft.ServerID]silence
+}
+
+// silence is how long a member had answered none of Raft's requests when a heartbeat to it last failed.
+type silence struct {
+	length time.Duration
+	seen   time.Time
 }
 
 // Peer is what is known of one member.
@@ -41,6 +48,7 @@ type Peer struct {
 	Report   health.Report // of its own health
 	Failing  time.Time     // since when calls have failed; zero if the last was answered, or none was made
 	Failures int           // in a row
+	Missed   uint64        // calls without an answer since this node was started
 	Answered bool          // the last call was answered
 	Ever     bool          // some call was, since this node was started
 	warned   bool          // that it is missing
@@ -49,6 +57,8 @@ type Peer struct {
 	Back     time.Time     // when it was back after that
 	ahead    time.Duration // its clock, of this node's; only if clock is set
 	clock    bool
+	leader   string // that it named in its last answer, with the term
+	term     uint64
 }
 
 // quorum ends while the voters that can be reached are no majority.
@@ -80,6 +90,7 @@ func (r *Reach) resetHeartbeats() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	clear(r.heartbeats)
+	clear(r.silences)
 	r.Cut.Store(false)
 }
 
@@ -143,6 +154,7 @@ func (r *Reach) Note(id string, ok bool, applied uint64, report health.Report, s
 	p := r.of(id)
 	p.Answered = ok
 	if !ok {
+		p.Missed++
 		if p.Failures++; p.Failing.IsZero() {
 			p.Failing = start
 		}
@@ -181,26 +193,25 @@ func (r *Reach) Wake() {
 	}
 }
 
-// Enough returns a context that ends while there is no quorum.
+// Enough returns a context that ends while there is no quorum, or this node is cut off from the leader.
 func (r *Reach) Enough() context.Context {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.quorum
 }
 
-// setQuorum records whether there is a quorum, and reports whether that is news.
-func (r *Reach) setQuorum(has bool) bool {
+// setQuorum records whether commands should wait for a leader.
+func (r *Reach) setQuorum(has bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if has == (r.quorum.Err() == nil) {
-		return false
+		return
 	}
 	if has {
 		r.quorum = newQuorum()
 	} else {
 		r.quorum.lose()
 	}
-	return true
 }
 
 // isBack reports whether a member does not answer, or has only just begun to answer again.
@@ -211,12 +222,16 @@ func (r *Reach) isBack(id string) bool {
 
 // newReach returns a Reach that has a quorum and knows no member.
 func newReach() *Reach {
-	return &Reach{kick: make(chan struct{}, 1), peers: map[string]*Peer{}, quorum: newQuorum(), heartbeats: map[raft.ServerID]bool{}}
+	return &Reach{
+		kick: make(chan struct{}, 1), peers: map[string]*Peer{}, quorum: newQuorum(),
+		heartbeats: map[raft.ServerID]bool{}, silences: map[raft.ServerID]silence{},
+	}
 }
 
-// missing reports whether writes should no longer wait for a voter, because it does not answer.
-func (p *Peer) missing(now time.Time) bool {
-	return p.Failures > 1 && now.Sub(p.Failing) >= quorumPatience
+// isMissing reports whether writes should no longer wait for a voter, because it does not answer.
+func (w *Watcher) isMissing(id string) bool {
+	p := w.Peer(id)
+	return p.Failures > 1 && time.Since(p.Failing) >= w.TimeFor(id, quorumPatience)
 }
 
 func newQuorum() quorum {

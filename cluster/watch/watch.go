@@ -28,6 +28,9 @@ type Watcher struct {
 	join    *join.Joiner
 	room    room
 	leaving atomic.Bool // this node has announced its stop to the others
+
+	fault    atomic.Pointer[confirmedFault] // why this node cannot use a leader; nil if no cause is known
+	backoffs [transferReasons]atomic.Pointer[transferBackoff]
 }
 
 // New returns a Watcher that Start starts.
@@ -41,6 +44,31 @@ type Term struct {
 	w      *Watcher
 	epoch  context.Context
 	stalls *Stalls
+	seen   *termNotes
+
+	began    time.Time
+	surveyed time.Time // when the voters last said whom they can dial
+	polled   bool      // all members have been polled once
+}
+
+// termNotes is what a leader remembers from one look to the next.
+type termNotes struct {
+	members          map[string]*memberNotes // by server id
+	unknownPreferred string                  // the preferred leaders that were logged as unknown
+	preferredCut     bool                    // it was logged that too few voters reach the preferred leaders
+}
+
+type memberNotes struct {
+	polling    atomic.Bool // a poll is in flight
+	healthy    time.Time   // since when it has been healthy; zero if it is not
+	cannotDial time.Time   // since when it reports that it cannot dial this leader; zero if it does not
+}
+
+func (t *Term) member(id string) *memberNotes {
+	if t.seen.members[id] == nil {
+		t.seen.members[id] = &memberNotes{}
+	}
+	return t.seen.members[id]
 }
 
 // Lead begins when the state has what earlier terms committed.
@@ -48,21 +76,27 @@ func (w *Watcher) Lead(epoch context.Context) *Term {
 	now := time.Now()
 	w.LeadSince.Store(&now)
 	w.resetHeartbeats()
-	return &Term{w, epoch, NewStalls(w, w.Raft().CurrentTerm())}
+	return &Term{
+		w: w, epoch: epoch, stalls: NewStalls(w, w.Raft().CurrentTerm()), began: now,
+		seen: &termNotes{members: map[string]*memberNotes{}},
+	}
 }
 
 // Look asks all members how they are, and acts on it.
 func (t *Term) Look() {
-	t.w.pollMembers(t.epoch)
+	t.pollMembers()
 	t.w.weighDisks()
 	t.w.WeighClocks(t.epoch)
-	t.w.yield()
+	t.w.yield(t.epoch)
+	t.weighUnreachable()
+	t.returnToPreferred()
 	t.stalls.look(t.epoch, t.w.Raft().LastIndex())
 }
 
 // End ends the alarms that only a leader can judge: the next one sees for itself.
 func (t *Term) End() {
 	t.stalls.end()
+	t.endUnreachable()
 	t.w.compareDigests(t.epoch)
 	t.w.WeighClocks(t.epoch)
 }

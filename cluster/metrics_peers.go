@@ -1,0 +1,63 @@
+package cluster
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dapple-catalogue/dapple/cluster/core"
+)
+
+func clusterDesc(name, help, label string) *prometheus.Desc {
+	return prometheus.NewDesc(prometheus.BuildFQName(namespace, "cluster", name), help, []string{label}, nil)
+}
+
+var (
+	clusterInfo = clusterDesc("info", "Always 1; the label is the id of this node's cluster. Absent until the node is a member.", "cluster_id")
+
+	peerRoundTrip = clusterDesc("peer_round_trip_seconds", "Round-trip time to another member. Absent until it is measured.", "peer")
+	peerLag       = clusterDesc("peer_lag_entries", "Committed log entries that another member had not applied at its last answer. Only on the leader.", "peer")
+	peerFailures  = clusterDesc("peer_failures_total", "Health checks of another member that got no answer.", "peer")
+	peerReachable = clusterDesc("peer_reachable", "1 if another member answered the last health check, else 0. A follower checks only its leader, as long as that answers.", "peer")
+)
+
+// membershipCollector has the metrics whose labels come from the membership. It reads the membership at each scrape, so
+// the series of a member disappear with it.
+type membershipCollector struct{ n *Node }
+
+// Describe implements prometheus.Collector.
+func (membershipCollector) Describe(to chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{clusterInfo, peerRoundTrip, peerLag, peerFailures, peerReachable} {
+		to <- d
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (c membershipCollector) Collect(to chan<- prometheus.Metric) {
+	n := c.n
+	gauge := func(d *prometheus.Desc, value float64, label string) {
+		to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, label)
+	}
+	if id := n.core.Identity().Cluster; id != "" {
+		gauge(clusterInfo, 1, id)
+	}
+	v, checksAll := n.core.Leadership.Get(), n.watch.ReachableVoters() >= 0
+	seen := map[string]bool{}
+	for _, s := range n.core.Others() {
+		id, name := string(s.ID), core.NameOf(string(s.ID))
+		if seen[name] { // a second series with the same labels would fail the whole scrape
+			continue
+		}
+		seen[name] = true
+		p := n.watch.Peer(id)
+		to <- prometheus.MustNewConstMetric(peerFailures, prometheus.CounterValue, float64(p.Missed), name)
+		if checksAll || id == v.LeaderID {
+			gauge(peerReachable, oneIf(p.Failing.IsZero()), name)
+		}
+		if d := n.core.RoundTrip(id); d > 0 {
+			gauge(peerRoundTrip, d.Seconds(), name)
+		}
+		if v.Leading && p.Ever {
+			commit := n.core.Raft().CommitIndex()
+			gauge(peerLag, float64(commit-min(commit, p.Applied)), name)
+		}
+	}
+}

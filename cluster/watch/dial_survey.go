@@ -1,0 +1,98 @@
+package watch
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/voters"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// The leader's polls only show whom the leader can dial. Before it gives up a leadership that works, it asks the voters
+// whom they can dial, so that the next leader does not have to give it up too.
+
+// dialReport is a member's answer to a poll that asks it to dial the others.
+type dialReport struct {
+	// Failed are the server ids of the voters that did not answer.
+	Failed []string `json:"failed,omitempty"`
+}
+
+// dialVoters calls all other voters at once.
+func (w *Watcher) dialVoters(ctx context.Context) *dialReport {
+	var report dialReport
+	var mu sync.Mutex
+	var asking sync.WaitGroup
+	for _, s := range w.Members() {
+		if !s.Voter || s.ID == w.ServerID() {
+			continue
+		}
+		asking.Go(func() {
+			var a PollMessage
+			if code, err := w.AskMember(ctx, s.ID, core.MethodPoll, nil, &a); err != nil || code != command.CodeOK || a.ServerID != s.ID {
+				mu.Lock()
+				defer mu.Unlock()
+				report.Failed = append(report.Failed, s.ID)
+			}
+		})
+	}
+	asking.Wait()
+	return &report
+}
+
+// dialSurvey has an entry for each voter that has answered, by server id: the voters that it cannot dial.
+type dialSurvey map[string][]string
+
+// surveyDials asks the voters that answer whom they can dial. A voter of an earlier version does not know the question,
+// and counts as reaching all others.
+func (w *Watcher) surveyDials(epoch context.Context, all []voters.Server) dialSurvey {
+	limit := core.AskTime
+	for _, s := range all {
+		limit = max(limit, w.TimeFor(s.ID, core.AskTime))
+	}
+	ctx, cancel := context.WithTimeout(epoch, 3*limit) // for the calls of the voter, and for the one to it
+	defer cancel()
+	survey := dialSurvey{w.ServerID(): nil}
+	var mu sync.Mutex
+	var asking sync.WaitGroup
+	for _, s := range all {
+		if !s.Voter || !s.Answers() || s.ID == w.ServerID() {
+			continue
+		}
+		asking.Go(func() {
+			a := PollMessage{Dialled: &dialReport{}}
+			code, err := w.AskMemberLong(ctx, s.ID, core.MethodPoll, pollQuestion{Dial: true}, &a)
+			if err == nil && code == command.CodeOK && a.ServerID == s.ID && a.Dialled != nil {
+				mu.Lock()
+				defer mu.Unlock()
+				survey[s.ID] = a.Dialled.Failed
+			}
+		})
+	}
+	asking.Wait()
+	return survey
+}
+
+// connected counts the voters that can dial a voter and that it can dial, including itself.
+func (d dialSurvey) connected(id string) (count int) {
+	own, answered := d[id]
+	if !answered {
+		return 0
+	}
+	for other, failed := range d {
+		if other == id || !slices.Contains(failed, id) && !slices.Contains(own, other) {
+			count++
+		}
+	}
+	return count
+}
+
+// best returns the candidate that is connected with the most voters, and among equals the best successor. It returns false
+// if no candidate is connected with at least so many.
+func (d dialSurvey) best(candidates []voters.Server, atLeast int) (voters.Server, bool) {
+	for _, s := range candidates {
+		atLeast = max(atLeast, d.connected(s.ID))
+	}
+	return voters.Successor(slices.DeleteFunc(slices.Clone(candidates), func(s voters.Server) bool { return d.connected(s.ID) < atLeast }), "")
+}

@@ -1,0 +1,187 @@
+package watch
+
+import (
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cluster/core"
+)
+
+const (
+	// contactPatience is how long a node on a LAN waits for a leader that the others follow, before it reports a
+	// fault. A lower value also reports nodes that the leader is about to reach after a restart.
+	contactPatience = 3 * time.Second
+	// electionPatience is how long an election may take before the node reports that it fails.
+	electionPatience = 15 * time.Second
+	// handOverGrace is how long writes wait for a new leader after this node has told the leader that it cannot dial it.
+	handOverGrace = 5 * time.Second
+)
+
+// faultKind is a reason why a node cannot use a leader.
+type faultKind int
+
+const (
+	noFault      faultKind = iota
+	cannotDial             // this node hears the leader, but its calls to the leader fail
+	notReached             // the leader answers this node's calls, but does not reach this node
+	apart                  // others follow a leader, and calls between it and this node fail in both directions
+	neverReached           // this node has joined, and no leader has sent it the membership
+	noWinner               // no member that answers knows a leader
+)
+
+// leaderFault is what keeps this node from using a leader.
+type leaderFault struct {
+	kind   faultKind
+	leader string // its server id, if the kind has one
+}
+
+// confirmedFault is a leaderFault that has lasted for too long to be a part of a start or an election.
+type confirmedFault struct {
+	leaderFault
+	text string
+	// refuses is true if writes should not wait for the fault to end.
+	refuses bool
+}
+
+// diagnosis follows one leaderFault through the probes. It belongs to the goroutine that probes.
+type diagnosis struct {
+	leaderFault
+	since, confirmed time.Time
+	logged           bool
+}
+
+// LeaderFault says why this node cannot use a leader. It returns "" if the node can, if an election may be about to
+// end, or if a missing majority is the only known cause.
+func (w *Watcher) LeaderFault() string {
+	if f := w.fault.Load(); f != nil {
+		return f.text
+	}
+	return ""
+}
+
+// ReportedLeader returns the server id of the leader that the other members named in the last probe, or "" for none.
+func (w *Watcher) ReportedLeader() string {
+	var latest Peer
+	for _, s := range w.Others() {
+		if p := w.Peer(string(s.ID)); p.Answered && p.leader != "" && p.leader != w.ServerID() && p.term > latest.term {
+			latest = p
+		}
+	}
+	return latest.leader
+}
+
+// liveLeader returns the leader that this node can vouch for: itself, or one that it has just heard.
+func (w *Watcher) liveLeader(v core.View) string {
+	switch {
+	case v.Leading && !w.IsStuck():
+		return w.ServerID()
+	case !v.Leading && time.Since(w.LastHeard(v)) < w.Config.Heartbeat:
+		return v.LeaderID
+	}
+	return ""
+}
+
+// presentFault returns the fault that the last probe suggests.
+func (w *Watcher) presentFault(v core.View, hasQuorum bool) leaderFault {
+	switch {
+	case v.Leading:
+		return leaderFault{}
+	case v.LeaderID != "" && w.Peer(v.LeaderID).Failures > 0 && !w.IsAway(v.LeaderID):
+		return leaderFault{cannotDial, v.LeaderID}
+	case v.LeaderID != "":
+		return leaderFault{}
+	case len(w.Servers()) == 0:
+		return leaderFault{kind: neverReached}
+	}
+	switch leader := w.ReportedLeader(); {
+	case leader != "" && w.Peer(leader).Failures > 1:
+		return leaderFault{apart, leader}
+	case leader != "":
+		return leaderFault{notReached, leader}
+	case hasQuorum:
+		return leaderFault{kind: noWinner}
+	}
+	return leaderFault{}
+}
+
+// diagnose updates the fault after a probe, and logs a new one once. It reports whether writes should be refused.
+func (w *Watcher) diagnose(d *diagnosis, hasQuorum bool) (refuses bool) {
+	v := w.Leadership.Get()
+	if f := w.presentFault(v, hasQuorum); f != d.leaderFault {
+		w.endDiagnosis(d)
+		*d = diagnosis{leaderFault: f, since: time.Now()}
+	}
+	if d.confirmed.IsZero() {
+		if !w.hasLasted(d, v) {
+			return false
+		}
+		d.confirmed = time.Now()
+	}
+	f := &confirmedFault{leaderFault: d.leaderFault, text: w.describeFault(d.leaderFault), refuses: d.kind != noWinner}
+	if d.kind == cannotDial {
+		f.refuses = time.Since(d.confirmed) > w.TimeFor(d.leader, handOverGrace)
+	}
+	w.fault.Store(f)
+	if !d.logged && !w.starting() && !w.Stopping.Load() {
+		d.logged = true
+		w.Log.Log(w.Ctx, w.Repeats.Level(slog.LevelWarn, f.text), f.text)
+	}
+	return f.refuses
+}
+
+// endDiagnosis forgets the fault.
+func (w *Watcher) endDiagnosis(d *diagnosis) {
+	if v := w.Leadership.Get(); d.logged && v.LeaderID != "" {
+		const over = "this node can use a leader again"
+		w.Log.Log(w.Ctx, w.Repeats.Level(slog.LevelInfo, over), over, "leader", v.LeaderID)
+	}
+	*d = diagnosis{}
+	w.fault.Store(nil)
+}
+
+// hasLasted reports whether a fault has lasted for long enough to be reported.
+func (w *Watcher) hasLasted(d *diagnosis, v core.View) bool {
+	switch d.kind {
+	case noFault:
+		return false
+	case cannotDial: // calls to a dead leader fail too, but its heartbeats stop
+		return w.Peer(d.leader).Failures > 2 && w.LastHeard(v).Sub(d.since) >= w.TimeFor(d.leader, quorumPatience)
+	case noWinner:
+		return time.Since(d.since) >= max(electionPatience, 10*w.Config.Election)
+	case neverReached: // the distance to the leader is not known
+		return time.Since(d.since) >= 2*max(contactPatience, w.Config.Heartbeat)
+	}
+	return time.Since(d.since) >= w.TimeFor(d.leader, max(contactPatience, 2*w.Config.Heartbeat))
+}
+
+func (w *Watcher) describeFault(f leaderFault) string {
+	name, own := core.NameOf(f.leader), w.Config.ClusterAdvertise
+	switch f.kind {
+	case cannotDial:
+		return fmt.Sprintf("%s leads, but this node cannot reach it at %s; check the firewall, and --cluster-advertise of %[1]s",
+			name, w.Locate(f.leader, w.AddressOf(f.leader)))
+	case notReached:
+		return fmt.Sprintf("%s leads, but cannot reach this node at %s; check the firewall and --cluster-advertise", name, own)
+	case apart:
+		return fmt.Sprintf("%s leads, but it and this node cannot reach each other; check the network between them", name)
+	case neverReached:
+		return fmt.Sprintf("no leader has reached this node at %s since it joined; check --cluster-advertise and the firewall", own)
+	}
+	return "elections have no winner, although this node reaches a majority of the voters; " +
+		"check that the voters reach each other, and their logs"
+}
+
+// undialledLeader returns the server id of the leader that this node hears but cannot dial, or "" for none.
+func (w *Watcher) undialledLeader() string {
+	if f := w.fault.Load(); f != nil && f.kind == cannotDial {
+		return f.leader
+	}
+	return ""
+}
+
+// electionIsFutile reports whether this node stands for election only because it is cut off from the leader.
+func (w *Watcher) electionIsFutile() bool {
+	f := w.fault.Load()
+	return f != nil && (f.kind == notReached || f.kind == apart)
+}

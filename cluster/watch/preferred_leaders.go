@@ -1,0 +1,71 @@
+package watch
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cluster/health"
+	"github.com/dapple-catalogue/dapple/cluster/voters"
+)
+
+// preferredStablePolls is how long a preferred voter must have been healthy and caught up before it gets the leadership,
+// in multiples of Config.PollInterval: 15 s. A higher value keeps the leadership away from a site whose link flaps.
+const preferredStablePolls = 30
+
+// prefers reports whether this node's settings name a node as a preferred leader.
+func (w *Watcher) prefers(name string) bool { return slices.Contains(w.Config.PreferredLeaders, name) }
+
+// returnToPreferred hands the leadership to a preferred voter, unless this node is one.
+//
+// That voter must be preferred by its own settings too. It then keeps the leadership, so nodes with different settings
+// cannot pass it around.
+func (t *Term) returnToPreferred() {
+	w := t.w
+	if len(w.Config.PreferredLeaders) == 0 || !w.Leadership.Get().Open {
+		return
+	}
+	all, stable := w.Members(), w.polls(preferredStablePolls)
+	t.warnUnknownPreferred(all)
+	for _, s := range all {
+		if m := t.member(s.ID); s.Grade != health.Healthy {
+			m.healthy = time.Time{}
+		} else if m.healthy.IsZero() {
+			m.healthy = time.Now()
+		}
+	}
+	candidates := slices.DeleteFunc(w.successors(all), func(s voters.Server) bool {
+		since := t.member(s.ID).healthy
+		return !s.Preferred || !w.Peer(s.ID).Report.Preferred || since.IsZero() || time.Since(since) < stable || s.Stable < stable
+	})
+	if w.prefers(w.Config.NodeID) || len(candidates) == 0 || !t.mayTransfer(forPreferred) {
+		return
+	}
+	survey := t.survey(all)
+	next, found := survey.best(candidates, max(voters.CountOf(all).Needed(), survey.connected(w.ServerID())))
+	if !found {
+		if !t.seen.preferredCut && t.epoch.Err() == nil {
+			t.seen.preferredCut = true
+			w.Log.Info("this node stays the leader: it is connected with more voters than any preferred leader")
+		}
+		return
+	}
+	w.Log.Info("the leadership returns to a preferred voter", "to", next.ID)
+	t.transfer(forPreferred, next.ID, 2*stable)
+}
+
+// warnUnknownPreferred warns once about preferred leaders that can never lead: they are no members, or stay learners. It
+// gives nodes that are still joining some time.
+func (t *Term) warnUnknownPreferred(all []voters.Server) {
+	if time.Since(t.began) < t.w.polls(preferredStablePolls) {
+		return
+	}
+	names := strings.Join(slices.DeleteFunc(slices.Clone(t.w.Config.PreferredLeaders), func(name string) bool {
+		s, found := voters.Find(all, name)
+		return found && s.Stays == ""
+	}), ",")
+	if names != "" && names != t.seen.unknownPreferred {
+		t.w.Log.Warn("--preferred-leaders names nodes that are no members, or have no vote", "names", names)
+	}
+	t.seen.unknownPreferred = names
+}

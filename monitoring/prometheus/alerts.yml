@@ -16,15 +16,51 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer."
 
-      - alert: DappleNoSpareNode
-        # Followers have -1. During an upgrade, an earlier version without this metric may lead.
+      # The other nodes have a leader, but this one refuses writes, and its reads may be old.
+      - alert: DappleNodeWithoutLeader
         expr: |
-          max by (job) (dapple_cluster_writing_voters >= 0) < max by (job) (dapple_cluster_voters)
-          and max by (job) (dapple_cluster_writing_voters >= 0) <= floor(max by (job) (dapple_cluster_voters) / 2) + 1
+          max by (job, instance) (
+            dapple_cluster_writes_refused{cause=~"no_leader|no_majority"} == 1 or dapple_raft_last_contact_seconds == -1
+          )
+          and on (job, instance) dapple_raft_is_leader == 0
+          and on (job) dapple_raft_is_leader == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the leader of {{ $labels.job }}. Its log and its /readyz say why."
+
+      - alert: DappleNoSpareNode
+        # Only the leader knows which voters can write. If they are no majority, DappleWritesRefused fires instead.
+        expr: |
+          max by (job) (
+            dapple_cluster_writing_voters < dapple_cluster_voters
+            and dapple_cluster_writing_voters == floor(dapple_cluster_voters / 2) + 1
+            and dapple_raft_is_leader == 1
+          )
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} voters can write. If one more fails, {{ $labels.job }} takes no writes."
+
+      # A single voter may be intended. It fires only for a day after the job had more.
+      - alert: DappleTooFewVoters
+        expr: |
+          max by (job) (dapple_cluster_voters and dapple_raft_is_leader == 1) < 3
+          and max by (job) (max_over_time(dapple_cluster_voters[1d])) > 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} needs 3 voters to survive the loss of one, and has {{ $value }}."
+
+      # Nodes of version 0.2.0 report no cluster id, so leaders are counted too.
+      - alert: DappleTwoClusters
+        expr: |
+          count by (job) (count by (job, cluster_id) (dapple_cluster_info)) > 1
+          or sum by (job) (dapple_raft_is_leader) > 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The nodes of {{ $labels.job }} form {{ $value }} clusters, which do not share their writes."
 
       - alert: DappleWritesRefused
         # During an upgrade, an earlier version may lead, which only says that it leads.

@@ -1,4 +1,5 @@
 # promtool test rules alerts_test.yml
+# test/monitoring also runs the rules on the metrics of real clusters with faults.
 rule_files:
   - alerts.yml
 
@@ -46,6 +47,7 @@ tests:
       - {series: 'up{job="dapple",instance="c"}', values: "0x20"}
       - {series: 'up{job="dapple",instance="d"}', values: "1x20"}
       - {series: 'up{job="dapple",instance="e"}', values: "1x20"}
+      - {series: 'dapple_raft_is_leader{job="dapple",instance="a"}', values: "1x20"}
       - {series: 'dapple_cluster_voters{job="dapple",instance="a"}', values: "3x20"}
       - {series: 'dapple_cluster_voters{job="dapple",instance="d"}', values: "3x20"}
       - {series: 'dapple_cluster_writing_voters{job="dapple",instance="a"}', values: "2x20"}
@@ -94,6 +96,7 @@ tests:
   - name: one of five voters is down
     interval: 1m
     input_series:
+      - {series: 'dapple_raft_is_leader{job="dapple",instance="a"}', values: "1x20"}
       - {series: 'dapple_cluster_voters{job="dapple",instance="a"}', values: "5x20"}
       - {series: 'dapple_cluster_writing_voters{job="dapple",instance="a"}', values: "4x20"}
     alert_rule_test:

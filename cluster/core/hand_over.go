@@ -53,12 +53,8 @@ func (c *Core) transfer(ctx context.Context, to string) error {
 	if r.State() != raft.Leader {
 		return raft.ErrNotLeader
 	}
-	err := c.stepDownFor(ctx, to, term)
-	switch {
-	case err != nil:
+	if err := c.stepDownFor(ctx, to, term); err != nil || c.Stopping.Load() {
 		return err
-	case c.Stopping.Load():
-		return nil
 	}
 	return c.awaitElection(ctx, to, term)
 }
@@ -72,10 +68,9 @@ func (c *Core) stepDownFor(ctx context.Context, to string, term uint64) error {
 		return err
 	}
 	// Raft gives the successor one election timeout to get the entries that were appended meanwhile, and the order.
-	needed := 2*time.Since(began) + 3*c.RoundTrip(to)
-	defer c.extendElectionTimeout(needed)()
+	defer c.extendElectionTimeout(2*time.Since(began) + 3*c.RoundTrip(to))()
 	// Raft answers when it comes to it: not while it writes its log, and never once it has stopped.
-	ctx, cancel := context.WithTimeout(ctx, max(HandOverTime, 4*c.Config.Election)+needed)
+	ctx, cancel := context.WithTimeout(ctx, max(HandOverTime, 4*c.Config.Election, 2*r.ReloadableConfig().ElectionTimeout))
 	defer cancel()
 	err := within(ctx, r.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(c.AddressOf(to))))
 	if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrRaftShutdown) {
@@ -117,7 +112,7 @@ func (c *Core) extendElectionTimeout(d time.Duration) (restore func()) {
 func (c *Core) awaitSuccessor(ctx context.Context, id raft.ServerID) error {
 	r := c.Raft()
 	end := replication.Mark{Term: r.CurrentTerm(), Index: r.LastIndex()}
-	limit := c.TimeFor(string(id), c.Config.Election+catchUpSyncs)
+	limit := c.Config.Election + c.TimeFor(string(id), catchUpSyncs)
 	for began := time.Now(); r.State() == raft.Leader && c.Progress.Get(id).Match.Before(end); time.Sleep(time.Millisecond) {
 		if ctx.Err() != nil || time.Since(began) > limit {
 			return errBehind
@@ -129,7 +124,7 @@ func (c *Core) awaitSuccessor(ctx context.Context, id raft.ServerID) error {
 // awaitElection returns nil once a voter leads in a term after the given one. It also asks that voter, because the new
 // leader may be unable to reach this node.
 func (c *Core) awaitElection(ctx context.Context, to string, term uint64) error {
-	ctx, cancel := context.WithTimeout(ctx, max(successorElectionTime, 4*c.Config.Election))
+	ctx, cancel := context.WithTimeout(ctx, max(successorElectionTime, 4*c.Raft().ReloadableConfig().ElectionTimeout))
 	defer cancel()
 	for ask := false; ; ask = true {
 		v := c.Leadership.Get()

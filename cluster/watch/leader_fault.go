@@ -152,7 +152,7 @@ func (w *Watcher) hasLasted(d *diagnosis, v core.View) bool {
 	case neverReached: // the distance to the leader is not known
 		return time.Since(d.since) >= 2*max(contactPatience, w.Config.Heartbeat)
 	}
-	return time.Since(d.since) >= w.TimeFor(d.leader, max(contactPatience, 2*w.Config.Heartbeat))
+	return time.Since(d.since) >= w.TimeFor(d.leader, contactPatience)
 }
 
 func (w *Watcher) describeFault(f leaderFault) string {

@@ -108,10 +108,7 @@ func (w *Watcher) presentFault(v core.View, hasQuorum bool) leaderFault {
 // diagnose updates the fault after a probe, and logs a new one once. It reports whether writes should be refused.
 func (w *Watcher) diagnose(d *diagnosis, hasQuorum bool) (refuses bool) {
 	v := w.Leadership.Get()
-	if f := w.presentFault(v, hasQuorum); f != d.leaderFault {
-		w.endDiagnosis(d)
-		*d = diagnosis{leaderFault: f, since: time.Now()}
-	}
+	w.follow(d, w.presentFault(v, hasQuorum))
 	if d.confirmed.IsZero() {
 		if !w.hasLasted(d, v) {
 			return false
@@ -130,6 +127,16 @@ func (w *Watcher) diagnose(d *diagnosis, hasQuorum bool) (refuses bool) {
 	return f.refuses
 }
 
+// follow starts a new diagnosis if the fault is another one, and reports whether it is.
+func (w *Watcher) follow(d *diagnosis, f leaderFault) bool {
+	if f == d.leaderFault {
+		return false
+	}
+	w.endDiagnosis(d)
+	*d = diagnosis{leaderFault: f, since: time.Now()}
+	return true
+}
+
 // endDiagnosis forgets the fault.
 func (w *Watcher) endDiagnosis(d *diagnosis) {
 	if v := w.Leadership.Get(); d.logged && v.LeaderID != "" {
@@ -146,7 +153,7 @@ func (w *Watcher) hasLasted(d *diagnosis, v core.View) bool {
 	case noFault:
 		return false
 	case cannotDial: // calls to a dead leader fail too, but its heartbeats stop
-		return w.Peer(d.leader).Failures > 2 && w.LastHeard(v).Sub(d.since) >= w.TimeFor(d.leader, quorumPatience)
+		return w.Peer(d.leader).Failures > 1 && w.LastHeard(v).Sub(d.since) >= quorumPatience
 	case noWinner:
 		return time.Since(d.since) >= max(electionPatience, 10*w.Config.Election)
 	case neverReached: // the distance to the leader is not known

@@ -29,9 +29,8 @@ func (w *Watcher) watchReach() {
 			w.checkLeader(v)
 			continue
 		}
-		if v.LeaderID != "" && (cause.kind != cannotDial || cause.leader != v.LeaderID) { // writes need not wait for the probe
-			w.endDiagnosis(&cause)
-			w.setQuorum(!loss.lost)
+		if v.LeaderID != "" && w.follow(&cause, w.presentFault(v, true)) {
+			w.setQuorum(!loss.lost) // writes for a new leader need not wait for the probe
 		}
 		if w.Probe() {
 			w.suspected.Store(false)

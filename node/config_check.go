@@ -28,6 +28,9 @@ func (c Config) withDefaults() (Config, error) {
 	if err := c.checkNumbers(); err != nil {
 		return c, err
 	}
+	if err := checkPreferredLeaders(c.PreferredLeaders); err != nil {
+		return c, err
+	}
 	if err := catalogue.ValidateSetting(names.SettingSchema, c.NameSchema); err != nil {
 		return c, fmt.Errorf("name-schema: %w", err)
 	}

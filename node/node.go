@@ -172,7 +172,7 @@ func (n *Node) clusterConfig(cfg Config) (cluster.Config, error) {
 	c := cluster.Config{
 		NodeID: cfg.NodeID, DataDir: cfg.DataDir, HTTPAdvertise: cfg.HTTPAdvertise, Version: cfg.Version, Features: *cfg.FeatureLevel, Learner: cfg.Learner,
 		Machine: machine{n.machine}, Check: n.machine.Check, Digests: n.machine, Rules: n.memberRules, Replaced: n.replaced,
-		Logger: cfg.Logger, Tracer: n.tracer(), Now: cfg.Now,
+		Logger: cfg.Logger, Tracer: n.tracer(), Now: cfg.Now, PreferredLeaders: cfg.PreferredLeaders,
 		Port: cluster.Port{
 			ClusterAddr: cfg.ClusterAddr, Listener: cfg.ClusterListener, ClusterAdvertise: cfg.ClusterAdvertise, Resolver: cfg.Resolver, Hook: cfg.Hook,
 		},

@@ -37,6 +37,7 @@ type Config struct {
 	ClusterAdvertise string   `help:"host:port at which other nodes reach this node; by default from --cluster-addr and the host's name."`
 	BootstrapExpect  int      `help:"Number of nodes that must find each other before they form a new cluster; 0 is all of --join, including this one. Required if --join has a name in DNS."`
 	Learner          bool     `help:"Run a read replica: the node joins a cluster, and never votes."`
+	PreferredLeaders []string `name:"preferred-leaders" shared:"" help:"Ids of the nodes that should lead, in any order. The leadership returns to one of them once it has been healthy for 15 s. Set the same value on all nodes." placeholder:"NODE"`
 	Join             []string `help:"Cluster addresses of the nodes to join or to form a cluster with; may include this node's own. dns+HOST:PORT and dnssrv+NAME look them up in DNS." placeholder:"HOST:PORT"`
 
 	RootUser   string `help:"User name of root's first identity, used when the cluster is formed. Set its password in DAPPLE_ROOT_PASSWORD or with --root-password-file."`

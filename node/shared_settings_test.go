@@ -17,7 +17,7 @@ func TestSharedSettings(t *testing.T) {
 	shared := settings.Shared(Config{})
 	require.Equal(t, strings.Fields(`archive archive-interval backup-interval backup-keep backup-to certificate-proxy changes-max-age
 		changes-max-bytes changes-trim-interval cors-origins digest-interval election-timeout expiry-interval heartbeat-timeout
-		idempotency-window lease-timeout login-lifetime oidc-issuer oidc-login-lifetime oidc-scope password-min-length s3-endpoint s3-region signing-key-age token-lifetime
+		idempotency-window lease-timeout login-lifetime oidc-issuer oidc-login-lifetime oidc-scope password-min-length preferred-leaders s3-endpoint s3-region signing-key-age token-lifetime
 		trusted-proxy`), slices.Sorted(maps.Keys(shared)))
 	require.Equal(t, "0s", shared["signing-key-age"], "which is not the default")
 }

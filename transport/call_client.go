@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"sync"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/command"
@@ -33,6 +32,12 @@ func (e *CallError) Unwrap() error { return e.Err }
 // Call makes one internal call to the node at address, a host:port, and returns the peer's code and body.
 // It returns a *CallError if there was no answer within ctx and Config.CallTimeout.
 func (t *Transport) Call(ctx context.Context, address string, method byte, body []byte) (command.Code, []byte, error) {
+	return t.CallServer(ctx, "", address, method, body)
+}
+
+// CallServer is Call for the server with an id. If another server is at the address, the call is not
+// sent. An empty id accepts any node.
+func (t *Transport) CallServer(ctx context.Context, serverID, address string, method byte, body []byte) (command.Code, []byte, error) {
 	if len(body) > t.cfg.MaxFrame-requestHead {
 		return 0, nil, &CallError{Address: address, Err: fmt.Errorf("request of %d bytes: %w", len(body), errTooLarge)}
 	}
@@ -40,13 +45,17 @@ func (t *Transport) Call(ctx context.Context, address string, method byte, body 
 	defer cancel()
 	defer context.AfterFunc(t.ctx, cancel)()
 
-	p := t.pools.of(address, t.cfg.MaxPerPeer)
-	c, err := t.acquire(ctx, p, address)
+	p := t.pools.of(poolKey(serverID, address), t.cfg.MaxPerPeer)
+	c, err := t.acquire(ctx, p, serverID, address)
 	if err != nil {
 		t.metrics.calls.WithLabelValues(t.methodName(method), "not_sent").Inc()
 		return 0, nil, &CallError{Address: address, Err: err}
 	}
-	code, answer, reusable, err := t.exchange(ctx, c, method, body)
+	start := time.Now()
+	code, answer, reusable, err := t.exchange(ctx, c.Conn, method, body)
+	if !errors.Is(err, context.Canceled) { // a caller that cancels says nothing about the peer
+		t.cfg.Observe(Contact{ServerID: serverID, Address: address, Method: method, RoundTrip: time.Since(start), Err: err})
+	}
 	if err != nil {
 		// The others of the pool are as old as this one: the peer has likely gone.
 		p.release(c, false)
@@ -54,7 +63,7 @@ func (t *Transport) Call(ctx context.Context, address string, method byte, body 
 		t.metrics.calls.WithLabelValues(t.methodName(method), "unknown").Inc()
 		return 0, nil, &CallError{Address: address, Sent: true, Err: err}
 	}
-	p.release(c, reusable && p.idleCount() < t.cfg.MaxIdle)
+	t.release(p, c, reusable)
 	t.metrics.calls.WithLabelValues(t.methodName(method), "answered").Inc()
 	return code, answer, nil
 }
@@ -66,22 +75,71 @@ func (t *Transport) methodName(method byte) string {
 	return "other"
 }
 
-// acquire takes an idle connection of the pool or makes one, after waiting for the pool to have room.
-func (t *Transport) acquire(ctx context.Context, p *pool, address string) (net.Conn, error) {
-	select {
-	case p.slots <- struct{}{}:
-	case <-ctx.Done():
-		return nil, ctx.Err()
+// Meet dials the server with an id at an address, and returns what the server has shown. It never
+// uses an existing connection, and keeps the new one for later calls.
+func (t *Transport) Meet(ctx context.Context, serverID, address string) (Peer, error) {
+	p := t.pools.of(poolKey(serverID, address), t.cfg.MaxPerPeer)
+	if err := p.reserve(ctx); err != nil {
+		return Peer{}, err
 	}
-	if c := p.take(t.cfg.IdleTimeout); c != nil {
+	c, err := t.dialFor(ctx, p, serverID, address)
+	if err != nil {
+		return Peer{}, err
+	}
+	defer t.release(p, c, true)
+	return t.peer(hello{cluster: t.Cluster(), from: serverID}, c.Conn), nil
+}
+
+// acquire takes an idle connection of the pool or makes one, after waiting for the pool to have room.
+func (t *Transport) acquire(ctx context.Context, p *pool, serverID, address string) (pooledConn, error) {
+	if err := p.reserve(ctx); err != nil {
+		return pooledConn{}, err
+	}
+	if c, ok := p.take(t.cfg.IdleTimeout); ok {
 		return c, nil
 	}
-	c, err := t.dial(ctx, kindInternal, address, "")
-	if err != nil {
-		<-p.slots
-		return nil, err
+	return t.dialFor(ctx, p, serverID, address)
+}
+
+// dialFor makes a connection for a reserved slot of a pool, and frees the slot if that fails. If ctx
+// ends first, the dial continues and its connection enters the pool. Otherwise a caller with less
+// time than a dial takes would never reach a distant peer.
+func (t *Transport) dialFor(ctx context.Context, p *pool, serverID, address string) (pooledConn, error) {
+	type outcome struct {
+		c   pooledConn
+		err error
 	}
-	return c, nil
+	done := make(chan outcome)
+	started := t.spawn(func() {
+		o := outcome{c: pooledConn{generation: t.pools.generation.Load()}}
+		if o.c.Conn, o.err = t.dial(t.ctx, kindInternal, address, serverID); o.err != nil {
+			<-p.slots
+		} else if serverID == "" && isName(address) {
+			o.c.expires = time.Now().Add(nameLifetime)
+		}
+		select {
+		case done <- o:
+		case <-ctx.Done():
+			if o.err == nil {
+				t.release(p, o.c, true)
+			}
+		}
+	})
+	if !started {
+		<-p.slots
+		return pooledConn{}, errClosed
+	}
+	select {
+	case o := <-done:
+		return o.c, o.err
+	case <-ctx.Done():
+		return pooledConn{}, ctx.Err()
+	}
+}
+
+// release frees the slot of a connection, and keeps the connection if it is reusable.
+func (t *Transport) release(p *pool, c pooledConn, reusable bool) {
+	p.release(c, reusable && c.generation == t.pools.generation.Load() && p.idleCount() < t.cfg.MaxIdle)
 }
 
 // exchange sends one request and reads its answer. The connection is reusable unless ctx ended, or the peer
@@ -103,86 +161,4 @@ func roundTrip(c net.Conn, q request, limit int) (command.Code, []byte, error) {
 		return 0, nil, err
 	}
 	return readReply(c, limit)
-}
-
-// pools holds the connections of calls by peer address. There are few: addresses come from the membership
-// and the settings.
-type pools struct {
-	mu     sync.Mutex
-	byPeer map[string]*pool
-}
-
-func (p *pools) of(address string, size int) *pool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.byPeer[address] == nil {
-		p.byPeer[address] = &pool{slots: make(chan struct{}, size)}
-	}
-	return p.byPeer[address]
-}
-
-func (p *pools) drop() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, one := range p.byPeer {
-		one.drop()
-	}
-}
-
-type pool struct {
-	slots chan struct{} // one for each connection in use
-
-	mu   sync.Mutex
-	idle []idleConn
-}
-
-type idleConn struct {
-	net.Conn
-	since time.Time
-}
-
-// take returns the idle connection that was used last, or nil, and closes those that were idle for too long
-// or that the peer has closed.
-func (p *pool) take(limit time.Duration) net.Conn {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for len(p.idle) > 0 && time.Since(p.idle[0].since) > limit {
-		_ = p.idle[0].Close()
-		p.idle = p.idle[1:]
-	}
-	for n := len(p.idle); n > 0; n-- {
-		c := p.idle[n-1].Conn
-		p.idle = p.idle[:n-1]
-		if isOpen(c) {
-			return c
-		}
-		_ = c.Close()
-	}
-	return nil
-}
-
-func (p *pool) release(c net.Conn, keep bool) {
-	if keep {
-		p.mu.Lock()
-		p.idle = append(p.idle, idleConn{Conn: c, since: time.Now()})
-		p.mu.Unlock()
-	} else {
-		_ = c.Close()
-	}
-	<-p.slots
-}
-
-func (p *pool) idleCount() int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return len(p.idle)
-}
-
-func (p *pool) drop() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, c := range p.idle {
-		_ = c.Close()
-	}
-	p.idle = nil
 }

@@ -81,6 +81,19 @@ func (t *Transport) welcome(c *trackedConn, h hello, peer Peer) (*RaftLayer, hel
 	layer, serverID := t.raftLayer()
 	member := t.isMember(peer)
 	a := judge(h, t.Cluster(), serverID, member)
+	if a.code == command.CodeOK && h.kind == kindInternal {
+		switch own := t.ownID(); {
+		case h.to == "" || h.to == own:
+			a.message = h.to
+		case member:
+			a.code, a.message = command.CodeNotReady, notWanted(own, h.to)
+		default: // only members learn a server id
+			a.code, a.message = command.CodeNotReady, notWanted("another server", h.to)
+		}
+	}
+	if a.code == command.CodeOtherCluster && t.cfg.Foreign != nil {
+		t.cfg.Foreign(peer, c.source)
+	}
 	if a.code == command.CodeOtherCluster && t.cfg.Replaced != nil && t.cfg.Replaced(h.cluster) {
 		a.code, a.message = command.CodeReplaced, "the cluster was recovered without you"
 	}
@@ -125,7 +138,7 @@ func (t *Transport) serveCalls(secure net.Conn, c *trackedConn, h hello) {
 	for {
 		_ = secure.SetDeadline(time.Now().Add(t.idleLimit(c)))
 		q, err := readRequest(secure, func() int { return t.frameLimit(t.peer(h, secure)) })
-		if err != nil {
+		if err != nil || h.to != "" && h.to != t.ownID() { // this node may be a new incarnation by now
 			return
 		}
 		// Either side may have got its cluster since the hello.

@@ -6,7 +6,22 @@ import (
 	"log/slog"
 	"net"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/command"
 )
+
+// Contact is the outcome of a dial or of a call.
+type Contact struct {
+	// ServerID is the server that was wanted, or empty for any node at the address.
+	ServerID string
+	Address  string
+	// Method is the number of the call, or 0 for a dial.
+	Method byte
+	// RoundTrip is how long the call took without its dial. For a dial, it is how long the hello took.
+	RoundTrip time.Duration
+	// Err is nil if the wanted server answered.
+	Err error
+}
 
 // Hook sees every connection that this node dials. Tests use it to drop, delay and cut traffic.
 type Hook interface {
@@ -45,6 +60,14 @@ type Config struct {
 	IsMember func(Peer) bool
 	// Replaced reports whether this node's cluster has taken the place of another one. Nil is never.
 	Replaced func(ClusterID) bool
+	// Foreign, if set, is called with each peer that passes the key or TLS check and then names
+	// another cluster. source is the peer's IP address.
+	Foreign func(p Peer, source string)
+	// Observe, if set, is called with the outcome of each dial and each call. It must not block.
+	Observe func(Contact)
+	// WhoIs finds out the server id of a peer of an earlier version, whose handshake does not confirm
+	// it. call makes a call on the new connection. If WhoIs is nil, such a peer counts as the wanted one.
+	WhoIs func(call func(method byte) (command.Code, []byte, error)) (serverID string, err error)
 
 	// Resolver looks up the hosts of addresses; nil is the system's.
 	Resolver *net.Resolver
@@ -53,8 +76,8 @@ type Config struct {
 	MaxFrame         int           // largest request and answer in bytes: 16 MiB
 	MaxPerPeer       int           // connections of calls to one peer at a time: 32
 	MaxIdle          int           // of those, kept open while idle: 8
-	DialTimeout      time.Duration // 3 s
-	HandshakeTimeout time.Duration // 3 s
+	DialTimeout      time.Duration // 4 s; a dial takes up to four round trips and a lookup in DNS
+	HandshakeTimeout time.Duration // 4 s
 	IdleTimeout      time.Duration // after which an idle connection of calls is closed: 60 s
 	CallTimeout      time.Duration // longest call, and the deadline of one without: 60 s
 
@@ -67,10 +90,13 @@ func (c *Config) setDefaults() {
 	c.MaxFrame = cmp.Or(c.MaxFrame, 16<<20)
 	c.MaxPerPeer = cmp.Or(c.MaxPerPeer, 32)
 	c.MaxIdle = cmp.Or(c.MaxIdle, 8)
-	c.DialTimeout = cmp.Or(c.DialTimeout, 3*time.Second)
-	c.HandshakeTimeout = cmp.Or(c.HandshakeTimeout, 3*time.Second)
+	c.DialTimeout = cmp.Or(c.DialTimeout, 4*time.Second)
+	c.HandshakeTimeout = cmp.Or(c.HandshakeTimeout, 4*time.Second)
 	c.IdleTimeout = cmp.Or(c.IdleTimeout, time.Minute)
 	c.CallTimeout = cmp.Or(c.CallTimeout, time.Minute)
+	if c.Observe == nil {
+		c.Observe = func(Contact) {}
+	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}

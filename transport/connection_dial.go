@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"errors"
 	"net"
 	"time"
 
@@ -9,19 +10,30 @@ import (
 )
 
 // dial connects to address, and says hello as a connection of that kind to the server named to.
+// It reports the outcome to Config.Observe.
 func (t *Transport) dial(ctx context.Context, kind byte, address, to string) (net.Conn, error) {
+	c, took, err := t.establish(ctx, kind, address, to)
+	// Other refusals, such as "not ready yet", do not show which server is at the address.
+	if refused := (*Refusal)(nil); !errors.As(err, &refused) || refused.fromOtherServer() {
+		t.cfg.Observe(Contact{ServerID: to, Address: address, RoundTrip: took, Err: err})
+	}
+	return c, err
+}
+
+// establish makes the connection of dial, and returns how long its hello took.
+func (t *Transport) establish(ctx context.Context, kind byte, address, to string) (net.Conn, time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, t.cfg.DialTimeout)
 	defer cancel()
 	stop := context.AfterFunc(t.ctx, cancel)
 	defer stop()
 	if t.cfg.Hook != nil {
 		if err := t.cfg.Hook.Dial(ctx, t.cfg.Name, address); err != nil {
-			return nil, err
+			return nil, 0, err
 		}
 	}
 	raw, err := t.connect(ctx, address)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	if t.cfg.Hook != nil {
 		raw = t.cfg.Hook.Wrap(t.cfg.Name, address, raw)
@@ -29,14 +41,14 @@ func (t *Transport) dial(ctx context.Context, kind byte, address, to string) (ne
 	c, err := t.track(raw, false)
 	if err != nil {
 		_ = raw.Close()
-		return nil, err
+		return nil, 0, err
 	}
-	secure, err := t.greet(ctx, c, kind, address, to)
+	secure, took, err := t.greet(ctx, c, kind, address, to)
 	if err != nil {
 		_ = c.Close()
-		return nil, err
+		return nil, 0, err
 	}
-	return secure, nil
+	return secure, took, nil
 }
 
 // connect opens a connection to address.
@@ -48,28 +60,50 @@ func (t *Transport) connect(ctx context.Context, address string) (net.Conn, erro
 	return dialer.DialContext(ctx, "tcp", address)
 }
 
-func (t *Transport) greet(ctx context.Context, c *trackedConn, kind byte, address, to string) (net.Conn, error) {
+func (t *Transport) greet(ctx context.Context, c *trackedConn, kind byte, address, to string) (net.Conn, time.Duration, error) {
 	stop := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 	secure, err := t.secureClient(ctx, c, address, to)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	t.mu.Lock()
 	h := hello{kind: kind, version: protocolVersion, cluster: t.cluster, from: t.identity, to: to}
 	t.mu.Unlock()
+	start := time.Now()
 	if err := writeHello(secure, h); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	a, err := readAnswer(secure)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	if a.code != command.CodeOK {
-		return nil, &Refusal{Code: a.code, Message: a.message}
+		return nil, 0, &Refusal{Code: a.code, Message: a.message}
+	}
+	took := time.Since(start)
+	if kind == kindInternal && to != "" && a.message != to {
+		if err := t.checkEarlier(secure, to); err != nil {
+			return nil, 0, err
+		}
 	}
 	if !stop() {
-		return nil, context.Cause(ctx)
+		return nil, 0, context.Cause(ctx)
 	}
-	return secure, nil
+	return secure, took, nil
+}
+
+// checkEarlier returns an error unless a peer is the wanted server. Earlier versions accept a
+// connection for calls whichever server it is meant for, so they are asked before the first call.
+func (t *Transport) checkEarlier(c net.Conn, wanted string) error {
+	if t.cfg.WhoIs == nil {
+		return nil
+	}
+	id, err := t.cfg.WhoIs(func(method byte) (command.Code, []byte, error) {
+		return roundTrip(c, request{method: method, timeout: t.cfg.DialTimeout}, t.cfg.MaxFrame)
+	})
+	if err == nil && id != wanted {
+		return &Refusal{Code: command.CodeNotReady, Message: notWanted(id, wanted)}
+	}
+	return err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -40,7 +41,7 @@ type helloAnswer struct {
 	version byte
 	code    command.Code
 	cluster ClusterID
-	message string
+	message string // why it refuses; with CodeOK, the wanted server id, which earlier versions leave out
 }
 
 // Refusal is a handshake or a call that the peer refused before it did anything.
@@ -54,6 +55,18 @@ type Refusal struct {
 func (r *Refusal) Error() string {
 	return fmt.Sprintf("refused by the peer: %s (%s)", r.Message, r.Code)
 }
+
+// otherServerPrefix begins the refusal of a node that is not the wanted server, in every version.
+const otherServerPrefix = "this node is "
+
+// fromOtherServer reports whether a refusal shows that the wanted server is not at the address.
+func (r *Refusal) fromOtherServer() bool {
+	return r.Code == command.CodeOtherCluster || r.Code == command.CodeReplaced ||
+		r.Code == command.CodeNotReady && strings.HasPrefix(r.Message, otherServerPrefix)
+}
+
+// notWanted returns the message with which a server refuses a connection that is meant for another.
+func notWanted(own, wanted string) string { return otherServerPrefix + own + ", not " + wanted }
 
 var errHandshake = errors.New("malformed handshake")
 
@@ -148,7 +161,7 @@ func judge(h hello, own ClusterID, serverID string, member bool) helloAnswer {
 	case h.to != serverID:
 		// The address of a member may have been taken over by another incarnation; it must not vote
 		// in the member's name.
-		a.code, a.message = command.CodeNotReady, fmt.Sprintf("this node is %s, not %s", serverID, h.to)
+		a.code, a.message = command.CodeNotReady, notWanted(serverID, h.to)
 	}
 	return a
 }

@@ -75,7 +75,7 @@ func New(cfg Config) (*Transport, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	t := &Transport{cfg: cfg, listener: l, ctx: ctx, cancel: cancel, conns: map[net.Conn]struct{}{}, identity: cfg.Name}
 	t.metrics = newMetrics(t)
-	t.pools.byPeer = map[string]*pool{}
+	t.pools.byPeer, t.pools.idleTimeout = map[string]*pool{}, cfg.IdleTimeout
 	return t, nil
 }
 
@@ -93,6 +93,12 @@ func (t *Transport) Identify(serverID string) {
 	t.identity = serverID
 	t.mu.Unlock()
 	t.pools.drop()
+}
+
+func (t *Transport) ownID() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.identity
 }
 
 // Addr returns the address that the transport listens on.
@@ -115,6 +121,16 @@ func (t *Transport) SetCluster(id ClusterID) {
 
 // DropIdle closes the idle connections of calls: the next ones show a renewed certificate.
 func (t *Transport) DropIdle() { t.pools.drop() }
+
+// spawn runs a task that Close waits for. It returns false if the transport is closed.
+func (t *Transport) spawn(task func()) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.closed {
+		t.running.Go(task)
+	}
+	return !t.closed
+}
 
 // Close closes the listener and every connection, and waits for the handlers to return.
 func (t *Transport) Close() error {

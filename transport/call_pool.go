@@ -1,0 +1,149 @@
+package transport
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// nameLifetime is how long a connection to a DNS name is reused if it is meant for no particular
+// server. The name may point to another node by then. A shorter time costs more dials.
+const nameLifetime = 5 * time.Second
+
+// isName reports whether the host of an address has to be looked up.
+func isName(address string) bool {
+	_, err := netip.ParseAddrPort(address)
+	return err != nil
+}
+
+// poolKey names the pool of the connections to a server, or to any node, at an address.
+func poolKey(serverID, address string) string {
+	if serverID == "" {
+		return address
+	}
+	return serverID + "/" + address
+}
+
+// pools holds the connections of calls by poolKey.
+type pools struct {
+	idleTimeout time.Duration
+	// generation grows when this node's hello or certificate changes. Connections that were being
+	// dialled or used at that moment are not kept.
+	generation atomic.Uint64
+
+	mu     sync.Mutex
+	byPeer map[string]*pool
+}
+
+func (p *pools) of(key string, size int) *pool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.byPeer[key] == nil {
+		p.sweepLocked()
+		p.byPeer[key] = &pool{slots: make(chan struct{}, size)}
+	}
+	p.byPeer[key].used = time.Now()
+	return p.byPeer[key]
+}
+
+// sweepLocked removes unused pools, so that peers that move do not make the table grow.
+func (p *pools) sweepLocked() {
+	for key, one := range p.byPeer {
+		if time.Since(one.used) > 2*p.idleTimeout && len(one.slots) == 0 {
+			one.drop()
+			delete(p.byPeer, key)
+		}
+	}
+}
+
+func (p *pools) drop() {
+	p.generation.Add(1)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, one := range p.byPeer {
+		one.drop()
+	}
+}
+
+type pool struct {
+	slots chan struct{} // one for each connection that is in use or being dialled
+	used  time.Time     // under the lock of pools
+
+	mu   sync.Mutex
+	idle []pooledConn
+}
+
+type pooledConn struct {
+	net.Conn
+	generation uint64    // of pools, when the dial began
+	expires    time.Time // zero for never
+	idleSince  time.Time
+}
+
+// reserve waits for a free slot and takes it.
+func (p *pool) reserve(ctx context.Context) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	select {
+	case p.slots <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// take returns the idle connection that was used last. It closes those that have expired, that were
+// idle for too long, or that the peer has closed.
+func (p *pool) take(limit time.Duration) (pooledConn, bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := time.Now()
+	p.idle = slices.DeleteFunc(p.idle, func(c pooledConn) bool {
+		old := now.Sub(c.idleSince) > limit || !c.expires.IsZero() && now.After(c.expires)
+		if old {
+			_ = c.Close()
+		}
+		return old
+	})
+	for n := len(p.idle); n > 0; n-- {
+		c := p.idle[n-1]
+		p.idle = p.idle[:n-1]
+		if isOpen(c.Conn) {
+			return c, true
+		}
+		_ = c.Close()
+	}
+	return pooledConn{}, false
+}
+
+func (p *pool) release(c pooledConn, keep bool) {
+	if keep {
+		c.idleSince = time.Now()
+		p.mu.Lock()
+		p.idle = append(p.idle, c)
+		p.mu.Unlock()
+	} else {
+		_ = c.Close()
+	}
+	<-p.slots
+}
+
+func (p *pool) idleCount() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.idle)
+}
+
+func (p *pool) drop() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, c := range p.idle {
+		_ = c.Close()
+	}
+	p.idle = nil
+}

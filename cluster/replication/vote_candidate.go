@@ -1,0 +1,27 @@
+package replication
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/hashicorp/raft"
+)
+
+// candidateSeparator stands between the address and the server id of a candidate. No address contains it.
+var candidateSeparator = []byte{0}
+
+// nameCandidate adds the candidate's server id to the address in a vote request. Raft records a vote
+// by that address, and repeats the vote for any request with the same term and address. So a member
+// that took over a candidate's address could be elected in the same term as that candidate.
+func nameCandidate(h *raft.RPCHeader) {
+	if len(h.Addr) > 0 {
+		h.Addr = slices.Concat(h.Addr, candidateSeparator, h.ID)
+	}
+}
+
+// DecodePeer implements raft.Transport. It drops the server id that a vote request has after the
+// address, so that Raft still recognizes its leader in a candidate.
+func (t *Transport) DecodePeer(encoded []byte) raft.ServerAddress {
+	address, _, _ := bytes.Cut(encoded, candidateSeparator)
+	return t.NetworkTransport.DecodePeer(address)
+}

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -72,8 +73,26 @@ func (j *joinCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err == nil && strings.Contains(strings.Join(flags, " "), "NAME.pem") {
 			_, err = fmt.Fprint(s.Out, certificateHelp)
 		}
-		return err
+		return cli.Done(s, err, packageHelp, token, strings.Join(settingLines(addresses, flags), "\n  "))
 	})
+}
+
+// settingLines returns the lines of dapple.yml that equal the printed command.
+func settingLines(addresses, flags []string) []string {
+	lines := []string{"node-id: NAME", "join: " + strconv.Quote(strings.Join(addresses, ",")), "join-token-file: /etc/dapple/join-token"}
+	for _, flag := range flags {
+		name, value, hasValue := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
+		switch {
+		case !hasValue:
+			value = "true"
+		case strings.HasPrefix(value, "NAME"): // the service has no working directory of its own
+			value = strconv.Quote("/etc/dapple/" + value)
+		default:
+			value = strconv.Quote(value)
+		}
+		lines = append(lines, name+": "+value)
+	}
+	return lines
 }
 
 const (
@@ -85,6 +104,14 @@ const (
 NAME is the new node's id. The node gets a vote when it has caught up and is stable.
 For a read replica, which never votes, add --learner.
 `
+	packageHelp = `
+With the Debian package, store the token instead:
+
+  echo %s | sudo install -m 600 -o dapple /dev/stdin /etc/dapple/join-token
+
+Then set these in /etc/dapple/dapple.yml, besides the node's own addresses, and start the service:
+
+  %s`
 	certificateHelp = "If you have no certificate for it, make one where the authority's key is: dapple tls node NAME --host HOST\n"
 )
 

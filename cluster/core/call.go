@@ -7,31 +7,37 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
 const (
-	// AskTime bounds the small calls between nodes.
+	// AskTime bounds the small calls between nodes on a LAN. TimeFor adds the distance.
 	AskTime = time.Second
-	// ProbeTime bounds a call that finds out whether a member can be reached.
+	// ProbeTime bounds a call that finds out whether a member can be reached, on a LAN.
 	ProbeTime = 500 * time.Millisecond
 )
 
-// Ask makes a call with JSON in both directions. With another code than CodeOK, to is left as it
-// is.
+// Ask makes a call with JSON in both directions to whichever node is at an address. It allows for the
+// longest supported round trip. With another code than CodeOK, to is left unchanged.
 func (c *Core) Ask(ctx context.Context, address string, method byte, from, to any) (command.Code, error) {
-	ctx, cancel := context.WithTimeout(ctx, AskTime)
+	ctx, cancel := context.WithTimeout(ctx, c.scaled(AskTime)+callTrips*addressbook.LongestRoundTrip)
 	defer cancel()
 	return c.AskLong(ctx, address, method, from, to)
 }
 
 // AskLong is Ask, bounded by ctx alone.
 func (c *Core) AskLong(ctx context.Context, address string, method byte, from, to any) (command.Code, error) {
+	return c.askServer(ctx, "", address, method, from, to)
+}
+
+// askServer is AskLong for the server with an id, or for any node if the id is empty.
+func (c *Core) askServer(ctx context.Context, id, address string, method byte, from, to any) (command.Code, error) {
 	body, err := json.Marshal(from)
 	if err != nil {
 		return 0, err
 	}
-	code, body, err := c.Transport.Call(ctx, address, method, body)
+	code, body, err := c.Transport.CallServer(ctx, id, address, method, body)
 	if err != nil {
 		return 0, err
 	}
@@ -72,6 +78,7 @@ const (
 	MethodChange    = 12 // change the membership
 	MethodLearner   = 13 // stay a learner, or do not
 	MethodTraced    = 14 // MethodPropose with the traces that the commands belong to
+	MethodLocate    = 16 // I am here; who are you, and where are the others
 )
 
 // Bounded adds the default deadline to ctx if it has none.

@@ -1,7 +1,7 @@
 // Package core is what all parts of a node share: who the node is, its files, its port, Raft with its log,
 // and who leads.
 //
-// It knows members only as Raft's membership has them, and never whether they answer. What it must ask about
+// It knows where members are and how to call them, but not how healthy they are. What it must ask about
 // them is handed in (Hooks).
 package core
 
@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
+	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/cluster/replication"
@@ -31,6 +32,10 @@ type Core struct {
 	Leadership Leadership
 	Progress   *replication.Progress
 	Alarms     *alarm.List
+	Addresses  *addressbook.Book // where the other members are, and how far away
+
+	// Foreign is called with each peer of another cluster that dials this node. Set it before Listen.
+	Foreign func(p transport.Peer, source string)
 
 	RaftSince  atomic.Pointer[time.Time] // when Raft was started
 	HandedOver atomic.Pointer[time.Time] // when this node last began to hand the leadership over
@@ -51,7 +56,7 @@ func New(cfg Config) *Core {
 	cfg.setDefaults()
 	c := &Core{
 		Config: cfg, Run: rand.Text(), Progress: replication.NewProgress(), Alarms: alarm.NewList(cfg.Logger),
-		appends: newAppends(), phase: "starting",
+		Addresses: addressbook.New(), appends: newAppends(), phase: "starting",
 	}
 	c.begin(cfg.Logger)
 	c.Leadership.init(c.Ctx)

@@ -144,6 +144,9 @@ func (c *Core) WatchRaft(lead func(epoch context.Context)) {
 		if v.LeaderID != "" {
 			c.Leadership.Known.Store(true)
 		}
+		if v.LeaderID != "" && !v.Leading {
+			c.Addresses.Told(v.LeaderID, c.AddressOf(v.LeaderID), v.LeaderAddr)
+		}
 		if changed && v.Leading {
 			c.Tasks.Go(func() { lead(v.Epoch) })
 		}

@@ -2,15 +2,33 @@ package core
 
 import (
 	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/transport"
+)
+
+const (
+	// callTrips is how many round trips a time limit allows for. The first call on a connection takes
+	// five: TCP, TLS, the proof of the key, the hello and the call. One more is for DNS.
+	callTrips = 6
+	// dialTime bounds a dial. It is ten of the longest supported round trips, so a packet may be lost.
+	dialTime = 4 * time.Second
+	// usualHeartbeat is the heartbeat timeout for which the time limits of calls are chosen.
+	usualHeartbeat = 500 * time.Millisecond
 )
 
 // CallMember makes a call to the member with a server id, wherever that member is now. Only ctx
-// bounds the call.
+// bounds the call. No other server receives it. An error is a *transport.CallError.
 func (c *Core) CallMember(ctx context.Context, id string, method byte, body []byte) (command.Code, []byte, error) {
-	return c.Transport.Call(ctx, c.Locate(id, c.AddressOf(id)), method, body)
+	address, err := c.find(id)
+	if err != nil {
+		return 0, nil, err
+	}
+	return c.Transport.CallServer(ctx, id, address, method, body)
 }
 
 // AskMember is CallMember with JSON in both directions, bounded by AskTime plus the member's
@@ -23,14 +41,82 @@ func (c *Core) AskMember(ctx context.Context, id string, method byte, from, to a
 
 // AskMemberLong is AskMember, bounded by ctx alone.
 func (c *Core) AskMemberLong(ctx context.Context, id string, method byte, from, to any) (command.Code, error) {
-	return c.AskLong(ctx, c.Locate(id, c.AddressOf(id)), method, from, to)
+	address, err := c.find(id)
+	if err != nil {
+		return 0, err
+	}
+	return c.askServer(ctx, id, address, method, from, to)
+}
+
+// find returns the address at which to dial a member.
+func (c *Core) find(id string) (string, error) {
+	address := c.Locate(id, c.listed(id))
+	if address == "" {
+		return "", &transport.CallError{Address: NameOf(id), Err: errors.New("it is not a member")}
+	}
+	return address, nil
+}
+
+// listed is AddressOf, but also knows the leader of a new node that has no membership yet.
+func (c *Core) listed(id string) string {
+	if address := c.AddressOf(id); address != "" {
+		return address
+	}
+	if v := c.Leadership.Get(); v.LeaderID == id {
+		return v.LeaderAddr
+	}
+	return ""
 }
 
 // Locate returns the address at which to dial a member that the membership lists at an address.
-func (c *Core) Locate(_, listed string) string { return listed }
+func (c *Core) Locate(id, listed string) string { return c.Addresses.Find(id, listed) }
 
 // RoundTrip returns the measured round-trip time to a member, or 0 if there is no measurement.
-func (c *Core) RoundTrip(string) time.Duration { return 0 }
+func (c *Core) RoundTrip(id string) time.Duration { return c.Addresses.RoundTrip(id) }
 
-// TimeFor returns the time limit of a call to a member, given the limit on a LAN.
-func (c *Core) TimeFor(_ string, onLAN time.Duration) time.Duration { return onLAN }
+// TimeFor returns the time limit of a call to a member, given the limit on a LAN. The limit grows
+// with the heartbeat timeout, and allows for a dial over the member's distance.
+func (c *Core) TimeFor(id string, onLAN time.Duration) time.Duration {
+	return c.scaled(onLAN) + callTrips*c.Addresses.Distance(id)
+}
+
+// scaled stretches a time limit as much as the operator has stretched the heartbeat timeout.
+func (c *Core) scaled(limit time.Duration) time.Duration {
+	return time.Duration(float64(limit) * max(1, float64(c.Config.Heartbeat)/float64(usualHeartbeat)))
+}
+
+// observe enters the outcome of a dial or a call into the address book.
+func (c *Core) observe(o transport.Contact) {
+	dial := o.Method == 0
+	var refused *transport.Refusal
+	switch {
+	case o.Err == nil && (dial || isCheap(o.Method)):
+		c.Addresses.Measured(o.ServerID, o.Address, o.RoundTrip)
+	case errors.As(o.Err, &refused) && (refused.Code == command.CodeOtherCluster || refused.Code == command.CodeReplaced):
+		c.Addresses.SawOtherCluster(o.Address)
+	}
+	switch {
+	case o.ServerID == "":
+	case o.Err == nil:
+		c.Addresses.Worked(o.ServerID, c.listed(o.ServerID), o.Address)
+	default:
+		c.Addresses.Failed(o.ServerID, c.listed(o.ServerID), o.Address, dial)
+	}
+}
+
+// isCheap reports whether a call waits for no disk and no third node, and so measures the network.
+func isCheap(method byte) bool {
+	return method == MethodPoll || method == MethodConfirm || method == MethodCommit || method == MethodLocate
+}
+
+// whoIs asks a member of an earlier version for its server id, which follows the term in its answer.
+func whoIs(call func(method byte) (command.Code, []byte, error)) (string, error) {
+	code, body, err := call(MethodConfirm)
+	if err != nil {
+		return "", err
+	}
+	if _, k := binary.Uvarint(body); code == command.CodeOK && k > 0 {
+		return string(body[k:]), nil
+	}
+	return "", fmt.Errorf("the peer does not say which server it is (%s)", code)
+}

@@ -44,12 +44,12 @@ func (c *Core) Change(f raft.Future) error {
 	return nil
 }
 
-// Alive reports whether the server with that id, not another incarnation, answers at its address.
+// Alive reports whether the server with that id, not another incarnation, answers.
 func (c *Core) Alive(ctx context.Context, s raft.Server) bool {
 	if string(s.ID) == c.ServerID() {
 		return true
 	}
-	_, answers := c.RunOf(ctx, string(s.ID), string(s.Address))
+	_, answers := c.RunOf(ctx, string(s.ID), c.Locate(string(s.ID), string(s.Address)))
 	return answers
 }
 
@@ -59,7 +59,9 @@ func (c *Core) RunOf(ctx context.Context, id, address string) (run string, answe
 		ServerID string `json:"server_id"`
 		Run      string `json:"run"`
 	}
-	code, err := c.Ask(ctx, address, MethodPoll, nil, &a)
+	ctx, cancel := context.WithTimeout(ctx, c.TimeFor(id, AskTime))
+	defer cancel()
+	code, err := c.askServer(ctx, id, address, MethodPoll, nil, &a)
 	return a.Run, err == nil && code == command.CodeOK && a.ServerID == id
 }
 
@@ -69,12 +71,16 @@ func NameOf(serverID string) string {
 	return name
 }
 
+// EnqueueTime bounds the wait until Raft accepts a change of the membership. Raft accepts none while
+// it writes its log, or before the previous change is committed.
+const EnqueueTime = 5 * time.Second
+
 // AddServer adds a server, or changes the address of one that is there.
 func (c *Raft) AddServer(id raft.ServerID, address raft.ServerAddress, as raft.ServerSuffrage) raft.Future {
 	if as == raft.Voter {
-		return c.AddVoter(id, address, 0, time.Second)
+		return c.AddVoter(id, address, 0, EnqueueTime)
 	}
-	return c.AddNonvoter(id, address, 0, time.Second)
+	return c.AddNonvoter(id, address, 0, EnqueueTime)
 }
 
 func countVoters(servers []raft.Server) (voters int) {

@@ -23,6 +23,7 @@ func (c *Core) Listen(methods map[byte]transport.Method, isMember func(transport
 		Listen: cfg.ClusterAddr, Listener: cfg.Listener, Name: cfg.NodeID, Methods: methods, IsMember: isMember,
 		TLS: cfg.TLS, Key: cfg.Key, Insecure: cfg.Insecure, Resolver: cfg.Resolver, Hook: cfg.Hook, Logger: c.Log,
 		Replaced: func(id transport.ClusterID) bool { return cfg.Replaced != nil && cfg.Replaced(id) },
+		Foreign:  c.Foreign, Observe: c.observe, WhoIs: whoIs, DialTimeout: c.scaled(dialTime), HandshakeTimeout: c.scaled(dialTime),
 	})
 	if err == nil {
 		cfg.ClusterAdvertise = cmp.Or(cfg.ClusterAdvertise, c.Transport.Addr().String())

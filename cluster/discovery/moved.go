@@ -5,9 +5,8 @@ import (
 	"sync"
 )
 
-// Moved holds the members that were found at another address than the membership has. If all members
-// move at once, only that lets them elect a leader, who then corrects the membership. The zero value
-// is ready. It is safe for concurrent use.
+// Moved holds the members that were found at another address than the membership has. A node no longer
+// uses it: see Locate in package core. The zero value is ready. It is safe for concurrent use.
 type Moved struct {
 	mu sync.Mutex
 	by map[string]move // by server id

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
@@ -84,7 +85,7 @@ func (j *Joiner) decide(answers []helloMessage, silence string) (bool, error) {
 			continue
 		}
 		if a.Learner {
-			continue // it waits for a cluster, and votes for none
+			continue // it waits for a cluster, and pledges to no candidate
 		}
 		if a.Name == own.Name {
 			j.waits(fmt.Sprintf("another node is named %s too, at %s", a.Name, a.Address))
@@ -101,11 +102,15 @@ func (j *Joiner) decide(answers []helloMessage, silence string) (bool, error) {
 		}
 	}
 	doubt, expect := j.book.Doubt(j.Config.BootstrapExpect), j.Config.BootstrapExpect
-	switch {
+	switch token, tokenErr := j.joinToken(); {
 	case len(clusters) > 1:
 		j.waits("the nodes to join belong to different clusters")
 	case doubt != nil:
 		j.waits("looking for nodes: " + doubt.Error())
+	case tokenErr != nil:
+		j.waits(fmt.Sprintf("waiting for a cluster to join: no address of --join has a cluster, and the token cannot be read: %v", tokenErr))
+	case token != "":
+		j.waits("waiting for a cluster to join: no address of --join has a cluster, and a node with a join token forms none" + silence)
 	case j.Config.Learner:
 		j.waits("waiting for a cluster to join: a node with --learner forms none" + silence)
 	case len(known)+1 < expect:
@@ -118,6 +123,21 @@ func (j *Joiner) decide(answers []helloMessage, silence string) (bool, error) {
 	return false, nil
 }
 
+// joinToken returns this node's join token, or "" for none.
+func (j *Joiner) joinToken() (string, error) {
+	if j.Config.JoinToken == nil {
+		return "", nil
+	}
+	return j.Config.JoinToken()
+}
+
+// onlyJoins reports whether this node takes no part in forming a cluster. A join token says that the
+// cluster exists, and so does a token file that cannot be read yet.
+func (j *Joiner) onlyJoins() bool {
+	token, err := j.joinToken()
+	return j.Config.Learner || token != "" || err != nil
+}
+
 // form makes the cluster, if enough nodes pledge to let this one do it. The node file is written
 // before anything else, so that a crash at any later point ends in the same cluster.
 func (j *Joiner) form(others map[string]helloMessage) (bool, error) {
@@ -127,13 +147,7 @@ func (j *Joiner) form(others map[string]helloMessage) (bool, error) {
 		j.waits("forming: waiting for " + to)
 		return false, nil
 	}
-	pledges := 1
-	for _, o := range others {
-		var a pledgeMessage
-		if code, err := j.Ask(j.Ctx, o.Address, core.MethodPledge, pledgeMessage{Candidate: own}, &a); err == nil && code == command.CodeOK && a.Granted {
-			pledges++
-		}
-	}
+	pledges := 1 + j.collectPledges(others)
 	if pledges < j.Config.BootstrapExpect || time.Since(start) > j.Config.PledgeTime/2 {
 		j.dropPledge(own)
 		j.waits(fmt.Sprintf("forming: %d of %d pledges", pledges, j.Config.BootstrapExpect))
@@ -164,6 +178,26 @@ func (j *Joiner) Genesis(id transport.ClusterID) (*command.Genesis, error) {
 	return g, nil
 }
 
+// collectPledges asks nodes for their pledges, all at once, and returns how many have given one.
+func (j *Joiner) collectPledges(others map[string]helloMessage) int {
+	// A silent node must not use up the time in which the pledges of the others count.
+	ctx, cancel := context.WithTimeout(j.Ctx, j.Config.PledgeTime*2/5)
+	defer cancel()
+	var granted atomic.Int64
+	var asking sync.WaitGroup
+	for id, o := range others {
+		asking.Go(func() {
+			var a pledgeMessage
+			code, err := j.AskLong(ctx, o.Address, core.MethodPledge, pledgeMessage{Candidate: j.ServerID()}, &a)
+			if err == nil && code == command.CodeOK && a.Granted && (a.By == id || a.By == "") {
+				granted.Add(1)
+			}
+		})
+	}
+	asking.Wait()
+	return int(granted.Load())
+}
+
 // givePledge gives this node's word to a candidate, unless another has it, and returns who has it.
 func (j *Joiner) givePledge(to string) string {
 	j.mu.Lock()
@@ -188,7 +222,7 @@ func (j *Joiner) hello() helloMessage {
 	if id := m.ClusterID(); id != (transport.ClusterID{}) {
 		return helloMessage{Name: m.Name, Address: j.Config.ClusterAdvertise, Cluster: nodefile.PublicName(id)}
 	}
-	return helloMessage{Name: m.Name, ServerID: m.ServerID(), Address: j.Config.ClusterAdvertise, Peers: j.book.Known(), Learner: j.Config.Learner}
+	return helloMessage{Name: m.Name, ServerID: m.ServerID(), Address: j.Config.ClusterAdvertise, Peers: j.book.Known(), Learner: j.onlyJoins()}
 }
 
 // HandleHello answers who this node is.
@@ -209,11 +243,11 @@ func (j *Joiner) HandlePledge(ctx context.Context, body []byte) (command.Code, [
 	if peer := transport.PeerOf(ctx); !j.isListed(peer) || !peer.Is(q.Candidate) {
 		return command.CodeAccessDenied, nil
 	}
-	if j.Identity().Cluster != "" {
+	if j.Identity().Cluster != "" || j.onlyJoins() {
 		return core.Answer(pledgeMessage{Candidate: q.Candidate})
 	}
 	to := j.givePledge(q.Candidate)
-	return core.Answer(pledgeMessage{Candidate: q.Candidate, To: to, Granted: to == q.Candidate})
+	return core.Answer(pledgeMessage{Candidate: q.Candidate, To: to, By: j.ServerID(), Granted: to == q.Candidate})
 }
 
 type helloMessage struct {
@@ -225,7 +259,7 @@ type helloMessage struct {
 	Cluster string `json:"cluster,omitempty"`
 	// Peers are the addresses that the sender would ask.
 	Peers []string `json:"peers,omitempty"`
-	// Learner says that the node never votes, and so forms no cluster.
+	// Learner says that the node forms no cluster: it never votes, or it has a join token.
 	Learner bool `json:"learner,omitempty"`
 }
 
@@ -233,4 +267,5 @@ type pledgeMessage struct {
 	Candidate string `json:"candidate"`
 	Granted   bool   `json:"granted,omitempty"`
 	To        string `json:"to,omitempty"` // the candidate that has the pledge
+	By        string `json:"by,omitempty"` // the server that answers; earlier versions do not send it
 }

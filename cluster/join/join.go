@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -12,13 +13,14 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/admission"
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
-// joinTime bounds one attempt to join. It includes a flush if the log is cut, and two changes of
-// the membership.
+// joinTime bounds one attempt to join, on a LAN. It includes a flush if the log is cut, and three
+// changes of the membership.
 const joinTime = 20 * time.Second
 
 // join asks members of a cluster to add this node as a learner. It returns true when the node's
@@ -81,8 +83,13 @@ const JoinPause = 300 * time.Millisecond
 
 // AskJoin asks a member to add this node or, with hasState, to note its address. A refusal is an
 // *command.Error with the member's words.
-func (j *Joiner) AskJoin(address string, hasState bool) (a Answer, err error) {
-	ctx, cancel := context.WithTimeout(j.Ctx, joinTime)
+func (j *Joiner) AskJoin(address string, hasState bool) (Answer, error) {
+	return j.askJoin(j.Ctx, address, hasState)
+}
+
+// askJoin is AskJoin, and also ends with ctx. Any member will do: it passes the request on to the leader.
+func (j *Joiner) askJoin(ctx context.Context, address string, hasState bool) (a Answer, err error) {
+	ctx, cancel := context.WithTimeout(ctx, j.TimeFor("", joinTime))
 	defer cancel()
 	q := Request{
 		Name: j.Config.NodeID, ServerID: j.ServerID(), Run: j.Run, Address: j.Config.ClusterAdvertise, HasState: hasState,
@@ -116,8 +123,8 @@ func (j *Joiner) AskJoin(address string, hasState bool) (a Answer, err error) {
 func (j *Joiner) announce() {
 	for told := uint64(0); j.Sleep(core.Jitter(j.Config.Heartbeat), nil); {
 		v := j.Leadership.Get()
-		for told > 0 && (v.LeaderID == "" || v.Term == told) && j.Ctx.Err() == nil {
-			j.Sleep(time.Hour, v.Changed)
+		for told > 0 && (v.LeaderID == "" || v.Term == told && !j.hasPlaceholder()) && j.Ctx.Err() == nil {
+			j.Sleep(placePause*j.Config.Heartbeat, v.Changed)
 			v = j.Leadership.Get()
 		}
 		for _, a := range j.Alarms.All() {
@@ -129,6 +136,12 @@ func (j *Joiner) announce() {
 			told = max(v.Term, 1)
 		}
 	}
+}
+
+// hasPlaceholder reports whether the leader has given this member's address to another node.
+func (j *Joiner) hasPlaceholder() bool {
+	listed := j.AddressOf(j.ServerID())
+	return listed != j.Config.ClusterAdvertise && listed != addressbook.Plain(listed)
 }
 
 // announceOnce reports whether a leader has answered.
@@ -146,7 +159,8 @@ func (j *Joiner) announceOnce() bool {
 		return err == nil
 	}
 	for _, address := range j.peers(v) {
-		a, err := j.AskJoin(address, true)
+		// A new leader ends the attempt, which may be waiting at addresses that members have left.
+		a, err := j.askJoin(v.Epoch, address, true)
 		if err != nil {
 			j.Log.Debug("address not announced", "to", address, "error", err)
 			j.placed(err)
@@ -183,7 +197,8 @@ func (j *Joiner) peers(v core.View) []string {
 	if v.LeaderAddr == "" {
 		return all
 	}
-	return append([]string{v.LeaderAddr}, slices.DeleteFunc(all, func(a string) bool { return a == v.LeaderAddr })...)
+	leader := j.Locate(v.LeaderID, cmp.Or(j.AddressOf(v.LeaderID), v.LeaderAddr))
+	return append([]string{leader}, slices.DeleteFunc(all, func(a string) bool { return a == leader })...)
 }
 
 // Request asks a member to take a node in, or to note its address.

@@ -17,7 +17,7 @@ type Joiner struct {
 	*core.Core
 	// TakeIn answers a request as the leader. It is set before the node starts.
 	TakeIn func(context.Context, Request) (Answer, error)
-	// Moved are members that have been found at other addresses than the membership has.
+	// Moved is always empty. Core.Locate finds members that have moved.
 	Moved discovery.Moved
 
 	book    *discovery.AddressBook
@@ -54,6 +54,7 @@ func (j *Joiner) BecomeMember() error {
 		}
 	}
 	j.Transport.SetCluster(j.Identity().ClusterID())
+	j.Tasks.Go(j.search)
 	if m := j.Identity(); m.Started && !m.Rejoining {
 		if err := j.recall(); err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/command"
@@ -29,12 +30,15 @@ const (
 	RecallGrace = 300 * time.Millisecond
 	// recallPause separates two questions to a member that does not answer.
 	recallPause = 100 * time.Millisecond
+	// recallTrips is how many round trips a recall may take beyond Config.RecallTime. The question
+	// needs a dial, and so does the call back with which the other member looks for a second process.
+	recallTrips = 12
 )
 
 // recall asks the other members what they remember of this one, and acts on it: a process with a
 // copy of a live member's folder ends, and one that has less than it had acknowledged rejoins as a
 // new incarnation. It waits for enough members to make a majority with this one, for at most
-// Config.RecallTime: with fewer, no leader can be elected anyway.
+// Config.RecallTime plus their distance: with fewer, no leader can be elected anyway.
 func (j *Joiner) recall() error {
 	q, err := j.RecallQuestion()
 	if err != nil {
@@ -91,7 +95,7 @@ func (j *Joiner) RecallQuestion() (q RecallQuestion, err error) {
 // AskRecall returns what the others answer, once enough have.
 func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 	addresses, enough := j.recallees()
-	ctx, cancel := context.WithTimeout(j.Ctx, j.Config.RecallTime)
+	ctx, cancel := context.WithCancel(j.Ctx)
 	answers := make(chan RecallAnswer, len(addresses))
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -99,12 +103,17 @@ func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 	for _, address := range addresses {
 		asking.Go(func() { j.askMember(ctx, address, q, answers) })
 	}
-	var grace <-chan time.Time
-	members := map[string][]string{} // that have answered, with their addresses
-	defer func() {
-		j.Moved.Found(members, j.AddressOf)
-		j.keepLater(all)
-	}()
+	// The dials of the questions measure the distance, so it is added when the time on a LAN is over.
+	endAfter := func(onLAN time.Duration, trips time.Duration) {
+		asking.Go(func() {
+			j.Sleep(onLAN, ctx.Done())
+			j.Sleep(trips*j.Addresses.Farthest(addresses), ctx.Done())
+			cancel()
+		})
+	}
+	endAfter(j.Config.RecallTime, recallTrips)
+	members := map[string]bool{} // that have answered
+	defer func() { j.keepLater(all) }()
 	for range addresses {
 		select {
 		case a := <-answers:
@@ -115,11 +124,10 @@ func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 			if a.replacedBy != "" {
 				continue // it is no member, and the cluster may go on without it
 			}
-			if members[a.ServerID] = append(members[a.ServerID], a.at); grace == nil && len(members) == enough {
-				grace = time.After(RecallGrace)
+			j.Addresses.Told(a.ServerID, j.AddressOf(a.ServerID), a.at)
+			if members[a.ServerID] = true; len(members) == enough {
+				endAfter(RecallGrace, recallTrips/2)
 			}
-		case <-grace:
-			return all
 		case <-ctx.Done():
 			return all
 		}
@@ -131,7 +139,7 @@ func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 func (j *Joiner) askMember(ctx context.Context, address string, q RecallQuestion, answers chan<- RecallAnswer) {
 	for ctx.Err() == nil {
 		var a RecallAnswer
-		code, err := j.Ask(ctx, address, core.MethodRecall, q, &a)
+		code, err := j.AskLong(ctx, address, core.MethodRecall, q, &a)
 		var refused *transport.Refusal
 		if errors.As(err, &refused) && refused.Code == command.CodeReplaced {
 			answers <- RecallAnswer{replacedBy: address}
@@ -175,7 +183,8 @@ func (j *Joiner) Displaced(answers []RecallAnswer) error {
 func (j *Joiner) recallees() (addresses []string, enough int) {
 	addresses = j.book.LookUp(j.Ctx)
 	for _, s := range j.KnownServers() {
-		addresses = append(addresses, string(s.Address))
+		id, listed := string(s.ID), string(s.Address)
+		addresses = append(addresses, addressbook.Plain(listed), j.Locate(id, listed))
 	}
 	slices.Sort(addresses)
 	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == j.Config.ClusterAdvertise })
@@ -249,7 +258,7 @@ func (j *Joiner) renew() error {
 func (j *Joiner) rejoin() error {
 	own := nodefile.PublicName(j.Identity().ClusterID())
 	for _, s := range j.KnownServers() {
-		j.book.Hear(string(s.Address))
+		j.book.Hear(addressbook.Plain(string(s.Address)))
 	}
 	for j.Ctx.Err() == nil {
 		var members []helloMessage

@@ -2,8 +2,10 @@ package join
 
 import (
 	"context"
+	"slices"
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 )
 
 // Stay starts what keeps a member known to the others at its place, and them to it.
@@ -28,12 +30,19 @@ func (j *Joiner) Elsewhere(ctx context.Context, id, run string) string {
 	case id == j.ServerID():
 		return address
 	}
-	ctx, cancel := context.WithTimeout(ctx, core.ProbeTime)
-	defer cancel()
-	if other, answers := j.RunOf(ctx, id, address); !answers || other == run {
-		return ""
+	// The process at the listed address comes first. Otherwise two copies could each be told to end.
+	for _, at := range slices.Compact([]string{addressbook.Plain(address), j.Locate(id, address)}) {
+		probe, cancel := context.WithTimeout(ctx, j.TimeFor(id, core.ProbeTime))
+		other, answers := j.RunOf(probe, id, at)
+		cancel()
+		switch {
+		case answers && other == run:
+			return ""
+		case answers:
+			return at
+		}
 	}
-	return address
+	return ""
 }
 
 // watchPlace asks the others, while no leader is heard, where they know this node: it may have been

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/admission"
 	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -47,7 +48,7 @@ type LaterMembership struct {
 // which it had a certificate.
 func (j *Joiner) keepLater(answers []RecallAnswer) {
 	for _, a := range answers {
-		if kept := j.later.Load(); a.Later != nil && a.at == j.AddressOf(a.ServerID) && (kept == nil || kept.Last.before(a.Later.Last)) {
+		if kept := j.later.Load(); a.Later != nil && a.at == addressbook.Plain(j.AddressOf(a.ServerID)) && (kept == nil || kept.Last.before(a.Later.Last)) {
 			j.later.Store(a.Later)
 		}
 	}

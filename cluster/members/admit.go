@@ -5,14 +5,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
-	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/dapple-catalogue/dapple/cluster/admission"
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/join"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/command"
@@ -29,6 +30,9 @@ func (m *Members) HandleJoin(ctx context.Context, body []byte) (command.Code, []
 	switch {
 	case !q.Passed:
 		q.Proof = m.join.ProofOf(peer, q)
+		if q.Proof.Self && peer.Covers(q.Address, q.Name) { // also without a leader: it may take this member's vote to elect one
+			m.Addresses.Told(q.ServerID, m.AddressOf(q.ServerID), q.Address)
+		}
 	case !peer.SameCluster || !m.join.IsMember(peer):
 		return command.CodeAccessDenied, []byte(notPassedOn)
 	}
@@ -54,7 +58,7 @@ func (m *Members) HandleJoin(ctx context.Context, body []byte) (command.Code, []
 	if err != nil {
 		return command.CodeInternal, nil
 	}
-	code, body, err := m.Transport.Call(ctx, v.LeaderAddr, core.MethodJoin, passed)
+	code, body, err := m.CallMember(ctx, v.LeaderID, core.MethodJoin, passed)
 	if err != nil || string(body) == notPassedOn { // which is about this node, not about the one that asks
 		return command.CodeNoLeader, []byte("the leader cannot be reached")
 	}
@@ -99,12 +103,18 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 			return join.Answer{}, command.Errorf(command.CodeNotReady, "a node named %s is running at %s", q.Name, s.Address)
 		}
 	}
+	if err := m.checkAddress(ctx, q); err != nil {
+		return join.Answer{}, err
+	}
 	if token {
 		if err := m.useToken(q); err != nil {
 			return join.Answer{}, err
 		}
 	}
 	if err := m.removeEarlier(old); err != nil {
+		return join.Answer{}, err
+	}
+	if err := m.freeAddress(q); err != nil {
 		return join.Answer{}, err
 	}
 	m.CutLog()
@@ -125,7 +135,6 @@ func (m *Members) welcomeAgain(ctx context.Context, q join.Request) (join.Answer
 			return join.Answer{}, err
 		}
 	}
-	m.join.Moved.Back(q.ServerID)
 	return m.welcome(q), nil
 }
 
@@ -133,7 +142,7 @@ func (m *Members) welcomeAgain(ctx context.Context, q join.Request) (join.Answer
 func (m *Members) removeEarlier(old []raft.Server) error {
 	for _, s := range old {
 		m.Log.Info("removing an earlier incarnation", "member", s.ID, "address", s.Address)
-		if err := m.change(m.Raft().RemoveServer(s.ID, 0, time.Second)); err != nil {
+		if err := m.change(m.Raft().RemoveServer(s.ID, 0, core.EnqueueTime)); err != nil {
 			return err
 		}
 	}
@@ -156,11 +165,51 @@ func (m *Members) readdress(ctx context.Context, q join.Request, s raft.Server) 
 	if refused := m.refuseDuplicate(ctx, q, s); refused != nil {
 		return *refused, nil
 	}
+	if err := m.checkAddress(ctx, q); err != nil {
+		return join.Answer{}, err
+	}
+	if err := m.freeAddress(q); err != nil {
+		return join.Answer{}, err
+	}
 	m.Log.Info("a member has another address", "member", q.ServerID, "address", q.Address, "before", s.Address)
 	if err := m.change(m.Raft().AddServer(s.ID, raft.ServerAddress(q.Address), s.Suffrage)); err != nil {
 		return join.Answer{}, err
 	}
 	return m.welcome(q), nil
+}
+
+// checkAddress refuses a node that claims an address at which another member is running.
+func (m *Members) checkAddress(ctx context.Context, q join.Request) *command.Error {
+	for _, s := range m.Servers() {
+		id := string(s.ID)
+		if id == q.ServerID || addressbook.Plain(string(s.Address)) != q.Address {
+			continue
+		}
+		there := q.Address == m.Config.ClusterAdvertise
+		if id != m.ServerID() {
+			_, there = m.RunOf(ctx, id, q.Address)
+		}
+		if there {
+			return command.Errorf(command.CodeAccessDenied, "%s is running at %s: check --cluster-advertise of %s", core.NameOf(id), q.Address, q.Name)
+		}
+	}
+	return nil
+}
+
+// freeAddress gives a placeholder to the member that is still listed at the address of a node, because
+// Raft refuses duplicate addresses. That member gets its new address when it announces it.
+func (m *Members) freeAddress(q join.Request) error {
+	servers := m.Servers()
+	listedAt := func(address string) int {
+		return slices.IndexFunc(servers, func(s raft.Server) bool { return string(s.Address) == address })
+	}
+	i := listedAt(q.Address)
+	if i < 0 {
+		return nil
+	}
+	placeholder := addressbook.Placeholder(q.Address, func(address string) bool { return listedAt(address) >= 0 })
+	m.Log.Info("a member has left its address to another node", "member", servers[i].ID, "address", q.Address, "node", q.ServerID)
+	return m.change(m.Raft().AddServer(servers[i].ID, raft.ServerAddress(placeholder), servers[i].Suffrage))
 }
 
 // weighSettings raises the alarm of a member whose settings differ from those of this leader, or ends it.

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -69,7 +68,7 @@ func (m *Members) callChange(ctx context.Context, v core.View, c Change) *comman
 	if err != nil {
 		return command.Errorf(command.CodeInternal, "%v", err)
 	}
-	code, body, err := m.Transport.Call(ctx, v.LeaderAddr, core.MethodChange, body)
+	code, body, err := m.CallMember(ctx, v.LeaderID, core.MethodChange, body)
 	var lost *transport.CallError
 	switch {
 	case errors.As(err, &lost) && !lost.Sent:
@@ -184,11 +183,11 @@ func (m *Members) apply(a voters.Action, s voters.Server, why string) *command.E
 	var f raft.Future
 	switch a {
 	case voters.Remove:
-		f = r.RemoveServer(id, 0, time.Second)
+		f = r.RemoveServer(id, 0, core.EnqueueTime)
 	case voters.Promote:
-		f = r.AddVoter(id, raft.ServerAddress(m.AddressOf(s.ID)), 0, time.Second)
+		f = r.AddVoter(id, raft.ServerAddress(m.AddressOf(s.ID)), 0, core.EnqueueTime)
 	case voters.Demote:
-		f = r.DemoteVoter(id, 0, time.Second)
+		f = r.DemoteVoter(id, 0, core.EnqueueTime)
 	default:
 		return command.Errorf(command.CodeInvalidValue, "%q is no change of a member", a)
 	}

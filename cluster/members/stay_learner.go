@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
@@ -13,6 +14,9 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
+// learnerTime bounds TellLearner on a LAN. The member syncs its node file and the folder before it answers.
+const learnerTime = 2 * time.Second
+
 // learnerMessage tells a member whether it is to stay a learner.
 type learnerMessage struct {
 	Learner bool `json:"learner"`
@@ -21,7 +25,9 @@ type learnerMessage struct {
 // TellLearner makes a member remember that it is to stay a learner, or not. The member keeps that
 // itself, so each later leader learns it from its answers to polls.
 func (m *Members) TellLearner(ctx context.Context, s voters.Server, learner bool) *command.Error {
-	code, err := m.Ask(ctx, m.AddressOf(s.ID), core.MethodLearner, learnerMessage{learner}, &struct{}{})
+	ctx, cancel := context.WithTimeout(ctx, m.TimeFor(s.ID, learnerTime))
+	defer cancel()
+	code, err := m.AskMemberLong(ctx, s.ID, core.MethodLearner, learnerMessage{learner}, &struct{}{})
 	switch {
 	case err != nil && learner:
 		return command.Errorf(command.CodeUnsupportedOperation, "%s cannot be reached, and would get its vote back later: remove it instead", s.Name)

@@ -48,7 +48,7 @@ func (f *confirmer) round() (uint64, *command.Error) {
 		return 0, command.Errorf(command.CodeNotReady, "the new leader has not caught up")
 	}
 	now := core.Confirmation{Term: v.Term, At: time.Now(), Index: c.CommitIndex()}
-	ctx, cancel := context.WithTimeout(v.Epoch, r.Config.Heartbeat)
+	ctx, cancel := context.WithTimeout(v.Epoch, r.roundTime())
 	defer cancel()
 	if err := f.ask(ctx, c.ID, v.Term); err != nil {
 		return 0, err
@@ -59,6 +59,17 @@ func (f *confirmer) round() (uint64, *command.Error) {
 	}
 	r.Leadership.Confirm(now)
 	return now.Index, nil
+}
+
+// roundTime returns the time limit of a round, which allows for the most distant voter.
+func (r *Reader) roundTime() time.Duration {
+	limit, own := r.Config.Heartbeat, r.Raft().ID
+	for _, s := range r.Servers() {
+		if s.Suffrage == raft.Voter && s.ID != own {
+			limit = max(limit, r.TimeFor(string(s.ID), core.ProbeTime))
+		}
+	}
+	return limit
 }
 
 // ask returns nil once a majority of the voters, this node among them where it is one, has the
@@ -128,7 +139,7 @@ func (r *Reader) askTerm(ctx context.Context, turn chan struct{}, s raft.Server,
 		return
 	}
 	defer func() { <-turn }()
-	call, cancel := context.WithTimeout(r.Ctx, r.Config.Heartbeat)
+	call, cancel := context.WithTimeout(r.Ctx, r.TimeFor(string(s.ID), core.ProbeTime))
 	defer cancel()
 	term, ok := r.callConfirm(call, s)
 	terms <- term
@@ -140,7 +151,7 @@ func (r *Reader) askTerm(ctx context.Context, turn chan struct{}, s raft.Server,
 // callConfirm returns the term of a voter; false if it, and no other server at its address, gave
 // none.
 func (r *Reader) callConfirm(ctx context.Context, s raft.Server) (term uint64, ok bool) {
-	code, body, err := r.Transport.Call(ctx, string(s.Address), core.MethodConfirm, nil)
+	code, body, err := r.CallMember(ctx, string(s.ID), core.MethodConfirm, nil)
 	if err != nil || code != command.CodeOK {
 		return 0, false
 	}

@@ -59,10 +59,11 @@ func (r *Reader) askLeader() (uint64, *command.Error) {
 	if v.Leading || v.LeaderAddr == "" {
 		return 0, command.Errorf(command.CodeNoLeader, "the leader has just changed")
 	}
-	// The leader may have a round under way and needs another one.
-	ctx, cancel := context.WithTimeout(v.Epoch, 2*r.Config.Heartbeat)
+	// The leader may have a round under way and needs another one. Its distance from the voters is
+	// at most its distance from this node plus theirs.
+	ctx, cancel := context.WithTimeout(v.Epoch, r.TimeFor(v.LeaderID, core.ProbeTime)+r.roundTime())
 	defer cancel()
-	code, body, err := r.Transport.Call(ctx, v.LeaderAddr, core.MethodReadIndex, nil)
+	code, body, err := r.CallMember(ctx, v.LeaderID, core.MethodReadIndex, nil)
 	if err != nil {
 		r.watch.Suspect(v)
 		return 0, &command.Error{Code: command.CodeNotReady, Message: "the leader cannot be reached", Err: err}

@@ -12,7 +12,7 @@ import (
 // CallPropose forwards commands to the leader, with their traceparents if any is traced. If there
 // are no outcomes, sure says that the leader did nothing.
 func (w *Writer) CallPropose(ctx context.Context, v core.View, commands []command.Command, parents []string) (outcomes []Outcome, sure bool, failure *command.Error) {
-	code, body, err := w.sendCommands(ctx, v.LeaderAddr, EncodeCommands(commands), parents)
+	code, body, err := w.sendCommands(ctx, v, EncodeCommands(commands), parents)
 	if err != nil {
 		var lost *transport.CallError
 		sure = errors.As(err, &lost) && !lost.Sent
@@ -34,14 +34,22 @@ func (w *Writer) CallPropose(ctx context.Context, v core.View, commands []comman
 
 // sendCommands calls the leader with encoded commands. One of an earlier version does not know of
 // traces, and gets the commands without them.
-func (w *Writer) sendCommands(ctx context.Context, leader string, commands []byte, parents []string) (command.Code, []byte, error) {
+func (w *Writer) sendCommands(ctx context.Context, v core.View, commands []byte, parents []string) (command.Code, []byte, error) {
 	if parents != nil {
-		code, body, err := w.Transport.Call(ctx, leader, core.MethodTraced, encodeTraced(parents, commands))
+		code, body, err := w.callLeader(ctx, v, core.MethodTraced, encodeTraced(parents, commands))
 		if err != nil || code != command.CodeUnknownMethod {
 			return code, body, err
 		}
 	}
-	return w.Transport.Call(ctx, leader, core.MethodPropose, commands)
+	return w.callLeader(ctx, v, core.MethodPropose, commands)
+}
+
+// callLeader calls the leader of a view. A view that a caller has made may have only an address.
+func (w *Writer) callLeader(ctx context.Context, v core.View, method byte, body []byte) (command.Code, []byte, error) {
+	if v.LeaderID == "" {
+		return w.Transport.Call(ctx, v.LeaderAddr, method, body)
+	}
+	return w.CallMember(ctx, v.LeaderID, method, body)
 }
 
 // HandlePropose queues commands of another node and answers when all have an outcome. A node that

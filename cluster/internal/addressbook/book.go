@@ -1,0 +1,219 @@
+// Package addressbook records where the other members of a cluster are, and how far away.
+//
+// The membership lists one address for each member, but only a leader can correct it. So the book
+// keeps another address for a member that does not answer at the listed one. It makes no calls itself.
+package addressbook
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// maxHints is how many reported addresses are kept for one member.
+	maxHints = 4
+	// hintLifetime is how long a reported address is tried after it was last reported.
+	hintLifetime = time.Minute
+)
+
+// Book is safe for concurrent use. Its methods take a member's server id, and the address at which
+// the membership lists that member.
+type Book struct {
+	news chan struct{}
+
+	mu           sync.Mutex
+	members      map[string]*member
+	trips        map[string]*samples // by server id, or by address for calls to any node
+	otherCluster sighting
+}
+
+// member is what is known about one member since its listed address last changed.
+type member struct {
+	listed string
+	found  string // replaces listed; empty for none
+	state  state  // of the address in use
+	hints  []hint // the latest comes last
+}
+
+type state int
+
+const (
+	untried state = iota
+	working
+	failing
+)
+
+// hint is an address that a peer has reported and that nothing has verified.
+type hint struct {
+	address string
+	at      time.Time
+}
+
+// New returns an empty book.
+func New() *Book {
+	return &Book{news: make(chan struct{}, 1), members: map[string]*member{}, trips: map[string]*samples{}}
+}
+
+func (m *member) address() string {
+	if m.found != "" {
+		return m.found
+	}
+	return m.listed
+}
+
+// entryLocked returns the entry of a member. If the membership has changed its address, the entry
+// starts again: the leader knows better.
+func (b *Book) entryLocked(id, listed string) *member {
+	listed = Plain(listed)
+	m := b.members[id]
+	if m == nil {
+		m = &member{listed: listed}
+		b.members[id] = m
+	}
+	if m.listed != listed {
+		m.listed, m.found, m.state = listed, "", untried
+	}
+	return m
+}
+
+// Find returns the address at which to dial a member.
+func (b *Book) Find(id, listed string) string {
+	listed = Plain(listed)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if m := b.members[id]; m != nil && m.listed == listed {
+		return m.address()
+	}
+	return listed
+}
+
+// Works reports whether the last contact with a member succeeded.
+func (b *Book) Works(id, listed string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.entryLocked(id, listed).state == working
+}
+
+// Worked records that a member has answered at an address. The listed address always wins. Another
+// one counts only if it is in use already; see Found.
+func (b *Book) Worked(id, listed, address string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	m := b.entryLocked(id, listed)
+	if address == m.listed {
+		m.found = ""
+	}
+	if address == m.address() {
+		m.state = working
+	}
+}
+
+// Failed records that a member did not answer at an address. After a failed dial, the listed address
+// is used again. A failed call keeps the address, because the member may only be slow.
+func (b *Book) Failed(id, listed, address string, dial bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	m := b.entryLocked(id, listed)
+	if address != m.address() {
+		return
+	}
+	if m.state != failing {
+		m.state = failing
+		b.signal()
+	}
+	if dial {
+		m.found = ""
+	}
+}
+
+// Found records that a member has proved to be at an address, and reports whether the book now uses
+// that address instead of another. An address that works is never replaced, so a process with a copy
+// of the member's folder cannot draw calls away.
+func (b *Book) Found(id, listed, address string) (changed bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	m := b.entryLocked(id, listed)
+	if m.state == working || address == m.listed {
+		return false
+	}
+	changed = address != m.found
+	m.found, m.state = address, working
+	return changed
+}
+
+// Told records that a peer reports a member at an address. That only makes the address worth asking.
+func (b *Book) Told(id, listed, address string) {
+	if listed == "" || address == "" {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	m := b.entryLocked(id, listed)
+	before := len(m.hints)
+	m.hints = slices.DeleteFunc(m.hints, func(h hint) bool { return h.address == address })
+	if isNew := len(m.hints) == before; isNew && (address != m.address() || m.state != working) {
+		b.signal()
+	}
+	m.hints = append(m.hints[max(0, len(m.hints)+1-maxHints):], hint{address, time.Now()})
+}
+
+// Hints returns the addresses at which peers have recently reported a member.
+func (b *Book) Hints(id, listed string) (addresses []string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	m := b.entryLocked(id, listed)
+	m.hints = slices.DeleteFunc(m.hints, func(h hint) bool { return time.Since(h.at) > hintLifetime })
+	for _, h := range m.hints {
+		addresses = append(addresses, h.address)
+	}
+	return addresses
+}
+
+// News receives a value when a search may help: a member has stopped answering, a peer has reported
+// a new address, or another cluster has appeared.
+func (b *Book) News() <-chan struct{} { return b.news }
+
+func (b *Book) signal() {
+	select {
+	case b.news <- struct{}{}:
+	default:
+	}
+}
+
+// Keep forgets the servers that are no longer members.
+func (b *Book) Keep(ids []string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	maps.DeleteFunc(b.members, func(id string, _ *member) bool { return !slices.Contains(ids, id) })
+	maps.DeleteFunc(b.trips, func(key string, s *samples) bool {
+		return !slices.Contains(ids, key) && time.Since(s.at) > hintLifetime
+	})
+}
+
+// sighting is the last contact with a node of another cluster.
+type sighting struct {
+	where string
+	at    time.Time
+}
+
+// SawOtherCluster records a contact with a node of another cluster.
+func (b *Book) SawOtherCluster(where string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.otherCluster.where == "" {
+		b.signal()
+	}
+	b.otherCluster = sighting{where, time.Now()}
+}
+
+// OtherCluster returns where a node of another cluster was last seen, or "" if none was seen within a time.
+func (b *Book) OtherCluster(within time.Duration) (where string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if time.Since(b.otherCluster.at) > within {
+		b.otherCluster = sighting{}
+	}
+	return b.otherCluster.where
+}

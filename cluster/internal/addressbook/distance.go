@@ -1,0 +1,76 @@
+package addressbook
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// LongestRoundTrip is the longest round trip between nodes that the default settings support.
+const LongestRoundTrip = 400 * time.Millisecond
+
+// window is how many measurements make a round-trip time. A larger window ignores longer stalls, but
+// follows a change of the network later.
+const window = 5
+
+// samples are the latest measurements of one round trip.
+type samples struct {
+	latest [window]time.Duration
+	count  int
+	at     time.Time
+}
+
+// median returns 0 without measurements. A mean would let one stall of a member delay the moment at
+// which its death is noticed.
+func (s *samples) median() time.Duration {
+	if s == nil {
+		return 0
+	}
+	sorted := s.latest
+	n := min(s.count, window)
+	slices.Sort(sorted[:n])
+	return sorted[(n-1)/2]
+}
+
+// Measured records a round trip to a member or, if id is empty, to whichever node is at an address.
+func (b *Book) Measured(id, address string, roundTrip time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	key := cmp.Or(id, address)
+	s := b.trips[key]
+	if s == nil {
+		s = &samples{}
+		b.trips[key] = s
+	}
+	s.latest[s.count%window], s.at = roundTrip, time.Now()
+	s.count++
+}
+
+// RoundTrip returns the median of the latest round trips to a member, or 0 if there was none.
+func (b *Book) RoundTrip(id string) time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.trips[id].median()
+}
+
+// Distance returns the round trip that time limits must allow for. A member that was never tried may
+// be far away. One that has never answered gets no extra time: a dial outlasts its call, and measures
+// the member when it is back.
+func (b *Book) Distance(id string) time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if m := b.members[id]; b.trips[id] == nil && (m == nil || m.state != failing) {
+		return LongestRoundTrip
+	}
+	return b.trips[id].median()
+}
+
+// Farthest returns the longest round trip that was measured to any of some addresses.
+func (b *Book) Farthest(addresses []string) (roundTrip time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, address := range addresses {
+		roundTrip = max(roundTrip, b.trips[address].median())
+	}
+	return roundTrip
+}

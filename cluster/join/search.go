@@ -1,0 +1,180 @@
+package join
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/transport"
+)
+
+const (
+	// While a member is missing, the pause between two rounds of the search doubles from
+	// firstSearchPause to lastSearchPause. A longer pause finds a member later that tells no one where
+	// it is, and costs fewer calls while a member is dead.
+	firstSearchPause = 250 * time.Millisecond
+	lastSearchPause  = 2 * time.Second
+	// calmPolls is the pause between two rounds while all members answer, in poll intervals. These
+	// rounds measure round trips and notice other clusters.
+	calmPolls = 20
+)
+
+// locateMessage is both the question and the answer of MethodLocate.
+type locateMessage struct {
+	ServerID string `json:"server_id"`
+	// Addresses are where the sender is and where it reaches other members, by server id.
+	Addresses map[string]string `json:"addresses,omitempty"`
+}
+
+// place is an address to call, with the server that is wanted there. An empty id accepts any node.
+type place struct{ id, address string }
+
+// search keeps the address book current until the node ends. It needs neither Raft nor a leader.
+func (j *Joiner) search() {
+	var busy sync.Map // the places with a call in flight
+	for pause := firstSearchPause; ; {
+		settled := j.searchRound(&busy)
+		j.weighOtherCluster()
+		if !j.Sleep(firstSearchPause, nil) {
+			return
+		}
+		wait := j.calmPause()
+		if !settled {
+			wait, pause = min(wait, pause-firstSearchPause), min(2*pause, lastSearchPause)
+		}
+		select {
+		case <-j.Addresses.News():
+			pause = firstSearchPause
+		case <-time.After(wait):
+		case <-j.Ctx.Done():
+			return
+		}
+	}
+}
+
+func (j *Joiner) calmPause() time.Duration { return calmPolls * j.Config.PollInterval }
+
+// searchRound calls each member, and every other address at which a member may be. It does not wait
+// for answers, so a silent address delays no other. It reports whether this node has a membership and
+// all members answer at their listed addresses.
+func (j *Joiner) searchRound(busy *sync.Map) (settled bool) {
+	once := func(p place, call func()) {
+		if _, running := busy.LoadOrStore(p, true); !running {
+			j.Tasks.Go(func() {
+				defer busy.Delete(p)
+				call()
+			})
+		}
+	}
+	servers := j.KnownServers()
+	j.Addresses.Keep(core.ServerIDs(servers))
+	settled = len(servers) > 0
+	var candidates, taken []string
+	for _, s := range servers {
+		id, listed := string(s.ID), addressbook.Plain(string(s.Address))
+		if id == j.ServerID() {
+			continue
+		}
+		at := j.Locate(id, listed)
+		once(place{id, at}, func() { j.greet(id) })
+		if j.Addresses.Works(id, listed) {
+			taken = append(taken, at)
+		} else {
+			candidates = append(candidates, j.Addresses.Hints(id, listed)...)
+			candidates = append(candidates, j.Config.ClusterAdvertise) // this node's name may still point to the member
+		}
+		settled = settled && slices.Contains(taken, at) && at == listed
+		candidates = append(candidates, listed)
+	}
+	ask := func(addresses []string) {
+		for _, address := range addresses {
+			if !slices.Contains(taken, address) {
+				once(place{address: address}, func() { j.explore(address) })
+			}
+		}
+	}
+	ask(candidates)
+	once(place{}, func() { ask(j.book.LookUp(j.Ctx)) }) // DNS may be slow
+	return settled
+}
+
+// greet exchanges addresses with a member. The call itself tells the book whether the member answers.
+func (j *Joiner) greet(id string) {
+	var a locateMessage
+	if code, err := j.AskMember(j.Ctx, id, core.MethodLocate, j.whereabouts(), &a); err == nil && code == command.CodeOK {
+		j.noteAddresses(a)
+	}
+}
+
+// explore asks which member is at an address. If the book needs another address for that member, a new
+// connection must confirm the answer: a pooled one may lead to where a name pointed earlier.
+func (j *Joiner) explore(address string) {
+	var a locateMessage
+	code, err := j.Ask(j.Ctx, address, core.MethodLocate, j.whereabouts(), &a)
+	if err == nil && code == command.CodeUnknownMethod { // an earlier version has its server id in the answer to a poll
+		code, err = j.Ask(j.Ctx, address, core.MethodPoll, nil, &a)
+	}
+	id, listed := a.ServerID, addressbook.Plain(j.AddressOf(a.ServerID))
+	if err != nil || code != command.CodeOK || listed == "" || id == j.ServerID() {
+		return
+	}
+	if address == j.Locate(id, listed) || address != listed && j.Addresses.Works(id, listed) {
+		return
+	}
+	p, err := j.Transport.Meet(j.Ctx, id, address) // at the listed address, the dial alone corrects the book
+	// As in IsMember, a certificate that does not identify the member is enough only without a leader.
+	if err != nil || !p.Covers(listed, core.NameOf(id)) && !p.IsNamed() && j.Leadership.Get().LeaderID != "" {
+		return
+	}
+	if j.Addresses.Found(id, j.AddressOf(id), address) {
+		j.Log.Info("a member was found at another address", "member", id, "address", address, "listed", listed)
+	}
+	j.noteAddresses(a)
+}
+
+// whereabouts returns where this node is, and where it reaches the other members.
+func (j *Joiner) whereabouts() locateMessage {
+	m := locateMessage{ServerID: j.ServerID(), Addresses: map[string]string{}}
+	for _, s := range j.KnownServers() {
+		if id, listed := string(s.ID), string(s.Address); j.Addresses.Works(id, listed) {
+			m.Addresses[id] = j.Locate(id, listed)
+		}
+	}
+	m.Addresses[m.ServerID] = j.Config.ClusterAdvertise
+	return m
+}
+
+// noteAddresses records the addresses that a member reports.
+func (j *Joiner) noteAddresses(m locateMessage) {
+	for _, s := range j.KnownServers() {
+		if id := string(s.ID); id != j.ServerID() {
+			j.Addresses.Told(id, string(s.Address), m.Addresses[id])
+		}
+	}
+}
+
+// HandleLocate exchanges addresses with a member.
+func (j *Joiner) HandleLocate(ctx context.Context, body []byte) (command.Code, []byte) {
+	var q locateMessage
+	if err := json.Unmarshal(body, &q); err != nil {
+		return command.CodeInvalidValue, nil
+	}
+	switch p := transport.PeerOf(ctx); {
+	case !p.Is(q.ServerID) || !p.SameCluster:
+		return command.CodeAccessDenied, nil
+	case j.IsMember(p):
+		j.noteAddresses(q)
+		return core.Answer(j.whereabouts())
+	case j.hasMoved(p): // it may only say where it is itself, as its certificate may be of a host that it has left
+		if address := q.Addresses[q.ServerID]; p.Covers(address, core.NameOf(q.ServerID)) {
+			j.Addresses.Told(q.ServerID, j.AddressOf(q.ServerID), address)
+		}
+		return core.Answer(locateMessage{ServerID: j.ServerID()})
+	}
+	return command.CodeAccessDenied, nil
+}

@@ -36,6 +36,8 @@ type Store struct {
 	seconds prometheus.Observer
 	// RefuseAppend makes appends fail or wait in tests; nil otherwise.
 	RefuseAppend func() error
+	// BeforeSync runs before each write transaction, and makes the disk slow in tests; nil otherwise.
+	BeforeSync func()
 	// Writing, if set, is called with entries that are about to be written.
 	Writing func([]*raft.Log)
 	// DiskFull, if set, is called when a write finds no room. It may make some: the write is repeated once.
@@ -48,13 +50,19 @@ type Store struct {
 	// SnapshotsInRow counts the snapshots since the last append that ended within the log.
 	SnapshotsInRow atomic.Int32
 
-	held atomic.Uint64 // Hold
-	cut  atomic.Bool   // the end of the log was dropped, and nothing has been appended since
+	// Needed, if set, returns the first entry that a member needs to catch up, or 0. The log keeps it as for Hold.
+	Needed func() uint64
+
+	voteTerm   atomic.Uint64 // of the vote whose candidate Raft is about to store
+	storedTerm atomic.Uint64 // the current term that this process has stored last
+	held       atomic.Uint64 // Hold
+	cut        atomic.Bool   // the end of the log was dropped, and nothing has been appended since
 
 	mu     sync.Mutex
-	looked time.Time     // when Stuck last looked at the append in work, or its start; zero where there is none
-	stuck  time.Duration // for how long that has taken by then
-	mean   float64       // recent mean size of an entry in bytes
+	looked time.Time        // when Stuck last looked at the append in work, or its start; zero where there is none
+	stuck  time.Duration    // for how long that has taken by then
+	mean   float64          // recent mean size of an entry in bytes
+	writes [2]time.Duration // of the last write transactions, newest first
 }
 
 // Open opens the store of a data folder, or makes it, after it has verified its pages. seconds gets
@@ -186,7 +194,7 @@ func (s *Store) append(logs []*raft.Log) error {
 			return err
 		}
 	}
-	return s.guard(func() error { return s.bolt.StoreLogs(logs) })
+	return s.write(func() error { return s.bolt.StoreLogs(logs) })
 }
 
 // FirstIndex returns the index of the first entry, 0 if there is none.
@@ -232,7 +240,7 @@ func (s *Store) Get(key []byte) (value []byte, err error) {
 
 // Set stores the value of a key durably.
 func (s *Store) Set(key, value []byte) error {
-	return s.guard(func() error { return s.bolt.Set(key, value) })
+	return s.write(func() error { return s.bolt.Set(key, value) })
 }
 
 // maxLook is the longest time between two calls of Stuck that counts. A higher value takes longer pauses of
@@ -295,17 +303,22 @@ func EntriesFor(limit int, mean float64) uint64 {
 // less than heldBytes; 0 keeps none.
 func (s *Store) Hold(from uint64) { s.held.Store(from) }
 
-// heldBytes bounds the log that Hold keeps. A higher value rides out longer outages of the archive, but
+// heldBytes bounds the log that Hold and Needed keep. A higher value rides out longer outages of the archive, but
 // the file grows with it and never shrinks.
 const heldBytes = 512 << 20
 
 // unheld returns the last entry up to high that Raft may remove at the beginning of the log.
 func (s *Store) unheld(high, last uint64) uint64 {
-	from := s.held.Load()
-	if from == 0 || high < from || float64(last-from)*s.MeanEntry() > heldBytes {
-		return high
+	holds := []uint64{s.held.Load()}
+	if s.Needed != nil {
+		holds = append(holds, s.Needed())
 	}
-	return from - 1
+	for _, from := range holds {
+		if from > 0 && from <= high && float64(last-from)*s.MeanEntry() <= heldBytes {
+			high = from - 1
+		}
+	}
+	return high
 }
 
 // DeleteRange removes entries. Raft cuts the log at its beginning below a snapshot, and at its end
@@ -326,7 +339,7 @@ func (s *Store) DeleteRange(low, high uint64) error {
 			return err
 		}
 	}
-	err = s.guard(func() error { return s.bolt.DeleteRange(low, high) })
+	err = s.write(func() error { return s.bolt.DeleteRange(low, high) })
 	if err == nil && high >= last {
 		s.cut.Store(true)
 	}

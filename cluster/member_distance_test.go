@@ -112,7 +112,7 @@ func TestCallsOverLongRoundTrips(t *testing.T) {
 				m.tweak = func(c *Config) {
 					secure(c)
 					c.Hook, c.Listener = network, network.listen(c.ClusterAddr)
-					c.Timing = core.Timing{Heartbeat: time.Second, Election: 5 * time.Second} // elections are not the subject
+					c.Timing = core.Timing{} // the defaults
 					c.RefuseAppend = func() error { time.Sleep(600 * time.Millisecond); return nil }
 				}
 				m.startAll()

@@ -1,0 +1,90 @@
+package notify
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"sync"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/dapple-catalogue/dapple/internal/durable"
+)
+
+// cursor is a target's position in the change feed.
+type cursor struct {
+	// Revision is the one after which it goes on.
+	Revision uint64 `json:"revision"`
+	// Late has messages from before that the target has put off.
+	Late []Message `json:"late,omitempty"`
+}
+
+// cursors keeps the cursors of all targets in a file. The lock is a file beside it, because each change replaces it.
+type cursors struct {
+	path string
+	lock *os.File
+
+	mu sync.Mutex
+	of map[string]cursor
+}
+
+// openCursors locks the file and reads it. One that does not exist has no cursors yet.
+func openCursors(path string) (*cursors, error) {
+	lock, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	p := &cursors{path: path, lock: lock, of: map[string]cursor{}}
+	if err = unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
+		err = fmt.Errorf("%s is in use by another dapple notify: stop that one first", path)
+	}
+	if err == nil {
+		err = p.read()
+	}
+	if err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	return p, nil
+}
+
+func (p *cursors) read() error {
+	text, err := os.ReadFile(p.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(text, &p.of); err != nil || p.of == nil {
+		return fmt.Errorf("%s is no state file of dapple notify, which has the revision of each target: "+
+			"restore it, or remove it to go on with what happens from now on", p.path)
+	}
+	return nil
+}
+
+func (p *cursors) get(target string) (at cursor, known bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	at, known = p.of[target]
+	return at, known
+}
+
+// set replaces the file as a whole, and returns when that is on disk.
+func (p *cursors) set(target string, at cursor) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	next := maps.Clone(p.of)
+	next[target] = at
+	text, err := json.Marshal(next)
+	if err != nil {
+		return err
+	}
+	if err := durable.WriteFile(p.path, append(text, '\n')); err != nil {
+		return fmt.Errorf("state file: %w", err)
+	}
+	p.of = next
+	return nil
+}

@@ -39,6 +39,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	n.Reader, n.Writer = read.New(c, n.watch), write.NewWithClock(c, n.watch, n.time.stamp, n.time.isKnown)
 	n.Members = members.New(c, n.join, n.watch, n.Reader, n.Writer)
 	n.join.TakeIn = n.TakeIn
+	c.Foreign = n.join.NoteForeign
 	if err := n.open(ctx); err != nil {
 		n.core.End()
 		return nil, fmt.Errorf("cluster: %w", errors.Join(err, n.core.CloseParts(false)))
@@ -91,7 +92,8 @@ func (n *Node) methods() map[byte]transport.Method {
 		core.MethodChange:    {Name: "change", Handle: n.HandleChange},
 		core.MethodLearner:   {Name: "learner", Handle: n.HandleLearner},
 		core.MethodTraced:    {Name: "propose_traced", Handle: n.HandleTraced},
-		methodTime:           {Name: "time", Forming: true, Handle: n.time.handleTime},
+		core.MethodTime:      {Name: "time", Forming: true, Handle: n.time.handleTime},
+		core.MethodLocate:    {Name: "locate", Forming: true, Handle: n.join.HandleLocate},
 	}
 }
 

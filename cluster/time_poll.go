@@ -11,14 +11,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// methodTime is the internal call that asks a node for its clocks. Nodes answer it before they are members,
-// because the first entry of a cluster needs a confirmed time too.
-const methodTime = 15
-
-// timeCallLimit bounds that call. It leaves room for the handshakes with a distant node.
+// timeCallLimit bounds core.MethodTime. It leaves room for the handshakes with a distant node.
 const timeCallLimit = 3 * time.Second
 
-// timeMessage is the answer to methodTime. The answer to core.MethodPoll has the first two fields too.
+// timeMessage is the answer to core.MethodTime. The answer to core.MethodPoll has the first two fields too.
 type timeMessage struct {
 	ServerID string `json:"server_id"`
 	Clock    int64  `json:"clock,omitempty"`   // the wall clock, in microseconds since 1970
@@ -67,7 +63,7 @@ func (t *timekeeper) compare() {
 	// A node that forms a cluster is the only voter at first. The nodes that wait to join count instead.
 	forming := len(calls) == 0 && t.core.Identity().Forming > 1
 	if forming {
-		for _, address := range t.join.Addresses(t.core.Ctx) {
+		for _, address := range t.join.JoinAddresses(t.core.Ctx) {
 			calls = append(calls, func() timeAnswer { return t.askAddress(address) })
 		}
 	}
@@ -108,7 +104,7 @@ func (t *timekeeper) askMember(id string) timeAnswer {
 	ctx, cancel := context.WithTimeout(t.core.Ctx, t.core.TimeFor(id, timeCallLimit))
 	defer cancel()
 	var m timeMessage
-	code, err := t.core.AskMemberLong(ctx, id, methodTime, nil, &m)
+	code, err := t.core.AskMemberLong(ctx, id, core.MethodTime, nil, &m)
 	if err == nil && code == command.CodeUnknownMethod {
 		code, err = t.core.AskMemberLong(ctx, id, core.MethodPoll, nil, &m)
 	}
@@ -126,7 +122,7 @@ func (t *timekeeper) askAddress(address string) timeAnswer {
 	ctx, cancel := context.WithTimeout(t.core.Ctx, timeCallLimit)
 	defer cancel()
 	var m timeMessage
-	code, err := t.core.AskLong(ctx, address, methodTime, nil, &m)
+	code, err := t.core.AskLong(ctx, address, core.MethodTime, nil, &m)
 	if err != nil || code != command.CodeOK || m.Learner {
 		return timeAnswer{}
 	}

@@ -105,7 +105,7 @@ func (l *RaftLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.
 			return &raftDialled{Conn: c, lost: func() { l.lost(to) }}, nil
 		}
 		var refused *Refusal
-		if !errors.As(err, &refused) || refused.Code != command.CodeNotReady {
+		if !errors.As(err, &refused) || refused.Code != command.CodeNotReady || refused.fromOtherServer() {
 			return nil, err
 		}
 		select {

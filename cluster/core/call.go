@@ -78,6 +78,7 @@ const (
 	MethodChange    = 12 // change the membership
 	MethodLearner   = 13 // stay a learner, or do not
 	MethodTraced    = 14 // MethodPropose with the traces that the commands belong to
+	MethodTime      = 15 // what do your clocks show; also before a node is a member
 	MethodLocate    = 16 // I am here; who are you, and where are the others
 )
 

@@ -68,7 +68,8 @@ func (c *Core) stepDownFor(ctx context.Context, to string, term uint64) error {
 		return err
 	}
 	// Raft gives the successor one election timeout to get the entries that were appended meanwhile, and the order.
-	defer c.extendElectionTimeout(2*time.Since(began) + 3*c.RoundTrip(to))()
+	restore := c.extendElectionTimeout(2*time.Since(began) + 3*c.RoundTrip(to))
+	defer restore()
 	// Raft answers when it comes to it: not while it writes its log, and never once it has stopped.
 	ctx, cancel := context.WithTimeout(ctx, max(HandOverTime, 4*c.Config.Election, 2*r.ReloadableConfig().ElectionTimeout))
 	defer cancel()

@@ -65,3 +65,6 @@ func (j *Joiner) BecomeMember() error {
 	}
 	return nil
 }
+
+// JoinAddresses returns the addresses at which this node looks for other nodes, members or not.
+func (j *Joiner) JoinAddresses(ctx context.Context) []string { return j.book.All(ctx) }

@@ -72,10 +72,12 @@ func (q *requests) hand(rpc raft.RPC) {
 		rpc.Command = &own
 	case *raft.RequestVoteRequest:
 		q.forgetLeader()
-		if own := *asked; !own.LeadershipTransfer { // a late hand-over makes a server stand even if it has lost its vote since
+		own := *asked
+		nameCandidate(&own.RPCHeader)
+		if !own.LeadershipTransfer { // a late hand-over makes a server stand even if it has lost its vote since
 			q.takeForVoter(&own.RPCHeader)
-			rpc.Command = &own
 		}
+		rpc.Command = &own
 	}
 	select {
 	case q.toRaft <- rpc:
@@ -95,7 +97,7 @@ func boundCommit(q *raft.AppendEntriesRequest) {
 // Raft v1.7.3 also refuses one that has no vote in this server's membership. But this server may have missed the
 // promotion, and the candidate may be the only one with the whole log: then a majority never elects a leader.
 //
-// Raft uses the id for that check only, and records a vote by the candidate's address.
+// Raft uses the id for that check only, and records a vote by what nameCandidate makes of the address.
 func (q *requests) takeForVoter(candidate *raft.RPCHeader) {
 	r := q.owner.Load()
 	if r == nil {

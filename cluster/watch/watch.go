@@ -103,7 +103,7 @@ func (t *Term) End() {
 
 // Hooks are what Raft needs to know of the other members.
 func (w *Watcher) Hooks() core.Hooks {
-	return core.Hooks{Find: w.join.Moved.Find, Level: w.RaftLevelOnce, Lost: w.lostConnection, Appended: w.Own.Appended}
+	return core.Hooks{Find: w.Locate, Level: w.RaftLevelOnce, Lost: w.lostConnection, Appended: w.Own.Appended}
 }
 
 // Start starts what this node does to know of the others, leading or not.

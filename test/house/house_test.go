@@ -66,8 +66,9 @@ var imports = map[string][]string{
 
 	"dump": {"internal/durable"},
 
-	"cluster/internal/clock": {},
-	"internal/rewind":        {"catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer"},
+	"cluster/internal/clock":       {},
+	"cluster/internal/addressbook": {},
+	"internal/rewind":              {"catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer"},
 
 	"backup":         {},
 	"backup/segment": {"backup"},
@@ -86,10 +87,12 @@ var imports = map[string][]string{
 	"cluster/nodefile":    {"cluster/raftlog", "cluster/replication", "transport", "internal/halt"},
 	"cluster/recovery":    {"cluster/internal/clock", "cluster/nodefile", "cluster/raftlog", "cluster/replication", "internal/halt"},
 	"cluster/core": {
+		"cluster/internal/addressbook",
 		"cluster/alarm", "cluster/health", "cluster/logging", "cluster/nodefile", "cluster/raftlog", "cluster/replication",
 		"cluster/voters", "transport", "command", "internal/halt", "internal/settings",
 	},
 	"cluster/join": {
+		"cluster/internal/addressbook",
 		"cluster/core", "cluster/admission", "cluster/alarm", "cluster/discovery", "cluster/logging", "cluster/nodefile",
 		"cluster/raftlog", "cluster/replication", "transport", "command", "internal/halt",
 	},
@@ -101,6 +104,7 @@ var imports = map[string][]string{
 	"cluster/read":  {"cluster/core", "cluster/watch", "command"},
 	"cluster/write": {"cluster/core", "cluster/watch", "cluster/overload", "transport", "command"},
 	"cluster/members": {
+		"cluster/internal/addressbook",
 		"cluster/core", "cluster/join", "cluster/watch", "cluster/read", "cluster/write", "cluster/admission", "cluster/alarm",
 		"cluster/logging", "cluster/nodefile", "cluster/replication", "cluster/voters", "transport", "command",
 	},

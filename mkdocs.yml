@@ -1,5 +1,6 @@
 # The documentation as a small site: `make docs`. The pages are in reading order, as in the README.
-# The hook adds the pages from outside docs/ (README, CONTRIBUTING, SECURITY, CHANGELOG, the DESIGN files) and adapts their links.
+# The hook adds the pages from outside docs/ (README, CONTRIBUTING, SECURITY, CHANGELOG, test/README.md, the DESIGN files)
+# and adapts their links.
 site_name: Dapple
 site_description: A replicated catalogue of file replicas that speaks Rucio's REST API
 docs_dir: docs
@@ -19,32 +20,76 @@ markdown_extensions:
       permalink: true
 nav:
   - Dapple: index.md
-  - Use it:
-      - Web console: console.md
-      - Command line: cli.md
-      - Recipes: recipes.md
-      - API: api.md
-      - Rucio compatibility: rucio-compatibility.md
-      - Rules: rules.md
-      - Consistency: consistency.md
-      - Changes: changes.md
-      - Storage and dumps: storage-and-dumps.md
-      - Moving in: moving-in.md
-  - Operate it:
-      - Configuration: configuration.md
-      - Security: security.md
-      - Deployment: deployment.md
-      - Runbook: runbook.md
-      - Metrics: metrics.md
-      - Reliability: reliability.md
-      - Performance: performance.md
-      - Capacity: capacity.md
-  - Change it:
+  - Start:
+      - Quick start: start/quick-start.md
+      - Concepts: start/concepts.md
+  - Use:
+      - Command line: use/command-line.md
+      - Recipes: use/recipes.md
+      - Web console: use/console.md
+      - Rules: use/rules.md
+      - Subscriptions: use/subscriptions.md
+      - Damaged files: use/damaged-files.md
+      - API: use/api.md
+      - Consistency: use/consistency.md
+      - Change feed: use/change-feed.md
+      - Go client: use/go-client.md
+  - Tools:
+      - Mover: tools/mover.md
+      - Notify: tools/notify.md
+      - Import and dump: tools/import-and-dump.md
+      - Storage check: tools/storage-check.md
+      - Moving from Rucio: tools/moving-from-rucio.md
+  - Operate:
+      - Install: operate/install.md
+      - Configure: operate/configuration.md
+      - Security: operate/security.md
+      - Authentication: operate/authentication.md
+      - Load balancers: operate/load-balancers.md
+      - Members: operate/members.md
+      - Several sites: operate/multi-site.md
+      - Backup and restore: operate/backup-and-restore.md
+      - Upgrading: operate/upgrading.md
+      - Monitoring: operate/monitoring.md
+      - Troubleshooting: operate/troubleshooting.md
+      - Disaster recovery: operate/disaster-recovery.md
+      - Sizing: operate/sizing.md
+      - Several clusters: operate/several-clusters.md
+  - Reference:
+      - Commands: reference/commands.md
+      - Flags of serve: reference/flags.md
+      - Cluster settings: reference/cluster-settings.md
+      - Exit codes: reference/exit-codes.md
+      - Routes: reference/routes.md
+      - API details: reference/api-details.md
+      - Permissions: reference/permissions.md
+      - Names and paths: reference/names-and-paths.md
+      - Limits: reference/limits.md
+      - Metrics: reference/metrics.md
+      - Guarantees: reference/guarantees.md
+      - Formats: reference/formats.md
+      - Mover details: reference/use-mover.md
+      - Migration details: reference/use-migration.md
+      - Differences from Rucio: reference/rucio-differences.md
+      - Rucio's methods and tests: reference/rucio-methods.md
+  - Develop:
       - Contributing: contributing.md
-      - Architecture: architecture.md
-      - State machine: design/fsm.md
-      - Cluster: design/cluster.md
-      - Port between nodes: design/transport.md
+      - Architecture: develop/architecture.md
+      - Tests and measurements: develop/tests.md
+      - Design:
+          - fsm: design/fsm.md
+          - transport: design/transport.md
+          - cluster: design/cluster.md
+          - cluster/core: design/cluster-core.md
+          - cluster/join: design/cluster-join.md
+          - cluster/members: design/cluster-members.md
+          - cluster/write: design/cluster-write.md
+          - cluster/overload: design/cluster-overload.md
+          - cluster/read: design/cluster-read.md
+          - cluster/watch: design/cluster-watch.md
+          - cluster/raftlog: design/cluster-raftlog.md
+          - cluster/replication: design/cluster-replication.md
+          - cluster/recovery: design/cluster-recovery.md
       - Decision records:
           - Index: adr/README.md
           - One record per file: adr/0001-one-record-per-file.md

@@ -2,10 +2,7 @@ package node
 
 import (
 	"context"
-	"flag"
-	"fmt"
 	"log/slog"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,25 +10,16 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testpage"
 )
 
-var writePage = flag.Bool("write-metrics-page", false, "write docs/metrics.md")
+const metricsIntroduction = "# Metrics\n\n" +
+	"Each node serves these metrics at `/metrics` for Prometheus, beside those of the Go runtime and the process (`go_*`, `process_*`).\n" +
+	"[Monitoring](../operate/monitoring.md) describes the alerts and the dashboard that use them.\n\n"
 
-const (
-	metricsPage = "../docs/metrics.md"
-	pageHead    = `# Metrics
-
-Each node serves these at ` + "`/metrics`" + ` for Prometheus, beside those of the Go runtime and the process (` + "`go_*`, `process_*`" + `).
-` + "`monitoring`" + ` has alerts and a dashboard; the [runbook](runbook.md#watching-a-cluster) says what to do about each alert.
-
-| metric | meaning | labels |
-|---|---|---|
-`
-)
-
-// TestMetricsPageHasEveryMetric compares the page with what a node registers. After a change:
-// go test ./node -run MetricsPage -write-metrics-page
-func TestMetricsPageHasEveryMetric(t *testing.T) {
+// The page lists the metrics that a node registers.
+func TestReferenceOfMetrics(t *testing.T) {
 	n, err := Start(t.Context(), Config{
 		NodeID: "n", DataDir: t.TempDir(), HTTPAddr: "127.0.0.1:0", ClusterAddr: "127.0.0.1:0",
 		Backups: BackupSchedule{To: t.TempDir(), Archive: true}, Tuning: Tuning{OTLPEndpoint: "http://127.0.0.1:4318"}, Logger: slog.New(slog.DiscardHandler),
@@ -49,13 +37,8 @@ func TestMetricsPageHasEveryMetric(t *testing.T) {
 		}
 	}
 	slices.Sort(rows)
-	page := pageHead + strings.Join(slices.Compact(rows), "")
-	if *writePage {
-		require.NoError(t, os.WriteFile(metricsPage, []byte(page), 0o600))
-	}
-	have, err := os.ReadFile(metricsPage)
-	require.NoError(t, err)
-	require.Equal(t, page, string(have))
+	page := metricsIntroduction + testpage.Header("metric", "meaning", "labels") + strings.Join(slices.Compact(rows), "")
+	testpage.Check(t, "../docs/reference/metrics.md", page)
 }
 
 var descText = regexp.MustCompile(`^Desc\{fqName: "([^"]*)", help: "(.*)", unit: ".*", constLabels: \{.*\}, variableLabels: \{(.*)\}\}$`)
@@ -65,7 +48,7 @@ func metricsRow(t *testing.T, text string) string {
 	t.Helper()
 	parts := descText.FindStringSubmatch(text)
 	require.NotNil(t, parts, text)
-	help := strings.NewReplacer(`\"`, `"`, `|`, `\|`).Replace(strings.TrimSuffix(parts[2], "."))
+	help := strings.ReplaceAll(strings.TrimSuffix(parts[2], "."), `\"`, `"`)
 	labels := strings.ReplaceAll(parts[3], ",", ", ")
-	return fmt.Sprintf("| `%s` | %s | %s |\n", parts[1], help, labels)
+	return testpage.Row(testpage.Code(parts[1]), testpage.Prose(help), labels)
 }

@@ -14,10 +14,11 @@ ADDED = {
     "CONTRIBUTING.md": "contributing.md",
     "SECURITY.md": "reporting.md",
     "CHANGELOG.md": "changelog.md",
-    "fsm/DESIGN.md": "design/fsm.md",
-    "cluster/DESIGN.md": "design/cluster.md",
-    "transport/DESIGN.md": "design/transport.md",
+    "test/README.md": "develop/tests.md",
 }
+for design in ROOT.glob("**/DESIGN.md"):
+    folder = design.parent.relative_to(ROOT)
+    ADDED[f"{folder.as_posix()}/DESIGN.md"] = f"design/{'-'.join(folder.parts)}.md"
 
 LINK = re.compile(r"\[([^\]\n]+)\]\(([^)\s]+)\)")
 FENCE = re.compile(r"^ *```")

@@ -151,7 +151,7 @@ func TestPolicies(t *testing.T) {
 
 // The page that operators read has every action and every policy.
 func TestPermissionsAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../docs/security.md")
+	page, err := os.ReadFile("../../docs/reference/permissions.md")
 	require.NoError(t, err)
 	for name := range actions {
 		require.Contains(t, string(page), "`"+name+"`")

@@ -40,10 +40,10 @@ func TestOpenPortIsAWrongSetting(t *testing.T) {
 	require.Equal(t, exitUsage, exit.ExitCode())
 }
 
-// The runbook lists every code of the table.
+// The reference lists every code of the table.
 func TestExitCodesAreDocumented(t *testing.T) {
 	listed := map[string]bool{}
-	for _, match := range regexp.MustCompile(`(?m)^\| (\d+) \|`).FindAllStringSubmatch(documentation(t)["runbook.md"], -1) {
+	for _, match := range regexp.MustCompile(`(?m)^\| (\d+) \|`).FindAllStringSubmatch(documentation(t)["docs/reference/exit-codes.md"], -1) {
 		require.False(t, listed[match[1]], "code %s stands there twice", match[1])
 		listed[match[1]] = true
 	}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"io/fs"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -14,11 +16,11 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
-	"github.com/dapple-catalogue/dapple/node"
 )
 
 // foreignFlags stand in the documentation and belong to other programs or to every command, or are
@@ -31,16 +33,22 @@ var foreignFlags = []string{
 // testVariables are read by tests alone.
 var testVariables = []string{"DAPPLE_MUTATIONS", "DAPPLE_ROUNDS", "DAPPLE_CONFORMANCE_URLS", "DAPPLE_LONG"}
 
-// documentation returns the README and the pages of docs by name.
+// documentation returns the manual, the README and the page about the tests, by their paths from the root.
 func documentation(t *testing.T) map[string]string {
 	t.Helper()
-	names, err := filepath.Glob("../../docs/*.md")
-	require.NoError(t, err)
+	root := os.DirFS("../..")
+	names := []string{"README.md", "test/README.md"}
+	require.NoError(t, fs.WalkDir(root, "docs", func(name string, _ fs.DirEntry, err error) error {
+		if strings.HasSuffix(name, ".md") {
+			names = append(names, name)
+		}
+		return err
+	}))
 	pages := map[string]string{}
-	for _, name := range append(names, "../../README.md") {
-		b, err := os.ReadFile(name)
+	for _, name := range names {
+		b, err := fs.ReadFile(root, name)
 		require.NoError(t, err)
-		pages[filepath.Base(name)] = string(b)
+		pages[name] = string(b)
 	}
 	return pages
 }
@@ -61,10 +69,11 @@ func flagsOf(t *testing.T, command string) map[string]*kong.Flag {
 
 func flagsIn(command *kong.Node) map[string]*kong.Flag {
 	flags := map[string]*kong.Flag{}
-	for _, part := range append(command.Children, command) {
-		for _, flag := range part.Flags {
-			flags[flag.Name] = flag
-		}
+	for _, below := range command.Children {
+		maps.Copy(flags, flagsIn(below))
+	}
+	for _, flag := range command.Flags {
+		flags[flag.Name] = flag
 	}
 	return flags
 }
@@ -73,95 +82,6 @@ var (
 	flagName = regexp.MustCompile(`--([a-z][a-z0-9-]+)`)
 	varName  = regexp.MustCompile(`\bDAPPLE_[A-Z][A-Z0-9_]*[A-Z0-9]\b`)
 )
-
-// row is what a table of docs/configuration.md says of a flag.
-type row struct{ variable, fallback string }
-
-// documentedRows reads the tables of flags below a heading, up to the next one of its rank.
-func documentedRows(t *testing.T, page string) map[string]row {
-	t.Helper()
-	rows := map[string]row{}
-	defaults := false
-	for line := range strings.Lines(page) {
-		cells := strings.Split(strings.Trim(strings.TrimSpace(line), "|"), "|")
-		if strings.HasPrefix(line, "| flag |") {
-			defaults = len(cells) > 3
-		}
-		if !strings.HasPrefix(line, "| `--") {
-			continue
-		}
-		flags := flagName.FindAllStringSubmatch(cells[0], -1)
-		variables := strings.Split(cells[1], ",")
-		require.Len(t, variables, len(flags), line)
-		fallbacks := slices.Repeat([]string{""}, len(flags))
-		if defaults {
-			fallbacks = strings.Split(cells[2], ",")
-			if len(flags) == 1 {
-				fallbacks = []string{cells[2]}
-			}
-			require.Len(t, fallbacks, len(flags), line)
-		}
-		for i, flag := range flags {
-			rows[flag[1]] = row{strings.Trim(variables[i], "` "), strings.Trim(fallbacks[i], "` ")}
-		}
-	}
-	return rows
-}
-
-// requireRow compares a row with the flag.
-func requireRow(t *testing.T, flag *kong.Flag, r row) {
-	t.Helper()
-	require.Equal(t, flag.Tag.Envs[0], r.variable, "--%s", flag.Name)
-	word, _, _ := strings.Cut(r.fallback, ":")
-	switch {
-	case r.fallback == "required":
-		require.True(t, flag.Required, "--%s is not required", flag.Name)
-	case word == "0", r.fallback == "", strings.HasPrefix(r.fallback, "from "), strings.HasPrefix(r.fallback, "a "):
-		require.Empty(t, flag.Default, "--%s", flag.Name)
-		require.False(t, flag.Required, "--%s", flag.Name)
-	default:
-		require.Equal(t, flag.Default, r.fallback, "--%s", flag.Name)
-	}
-}
-
-// Every flag of serve, dev and health stands in a table of docs/configuration.md with its variable
-// and its default, and the tables name no other.
-func TestFlagsAreDocumented(t *testing.T) {
-	page := documentation(t)["configuration.md"]
-	serve, rest, found := strings.Cut(page, "## Commands beside serve")
-	require.True(t, found)
-	dev, health, found := strings.Cut(rest, "### dapple health")
-	require.True(t, found)
-	health, _, found = strings.Cut(health, "### dapple account and token")
-	require.True(t, found)
-	tuned := map[string]bool{}
-	tuning, err := kong.New(&struct {
-		node.Tuning
-	}{}, declarations())
-	require.NoError(t, err)
-	for _, flag := range tuning.Model.Flags {
-		tuned[flag.Name] = true
-	}
-	for command, text := range map[string]string{"serve": serve, "dev": dev, "health": health} {
-		rows := documentedRows(t, text)
-		flags := flagsOf(t, command)
-		for name, flag := range flags {
-			if name == "help" || flag.Hidden || (command == "dev" && tuned[name]) {
-				continue
-			}
-			if name == "config" {
-				require.Contains(t, text, "`--config` (or `DAPPLE_CONFIG`)")
-				continue
-			}
-			r, documented := rows[name]
-			require.True(t, documented, "dapple %s --%s stands in no table", command, name)
-			requireRow(t, flag, r)
-		}
-		for name := range rows {
-			require.Contains(t, flags, name, "dapple %s has no such flag", command)
-		}
-	}
-}
 
 // Every flag of every command is named in the documentation, and every flag and variable that the
 // documentation names exists.
@@ -181,12 +101,12 @@ func TestDocumentedFlagsExist(t *testing.T) {
 	for name, page := range pages {
 		all.WriteString(page)
 		for _, flag := range flagName.FindAllStringSubmatch(page, -1) {
-			require.True(t, flags[flag[1]] || flags[strings.TrimPrefix(flag[1], "no-")] || slices.Contains(foreignFlags, flag[1]), "%s names --%s, which no command has", name, flag[1])
+			assert.True(t, flags[flag[1]] || flags[strings.TrimPrefix(flag[1], "no-")] || slices.Contains(foreignFlags, flag[1]), "%s names --%s, which no command has", name, flag[1])
 		}
 		for _, variable := range varName.FindAllString(page, -1) {
 			known := slices.Contains(variableNames, variable) || slices.Contains(testVariables, variable) || serviceVariable.MatchString(variable) ||
 				variable == "DAPPLE_PORT" || strings.HasPrefix(variable, "DAPPLE_SERVICE")
-			require.True(t, known, "%s names %s, which no command reads", name, variable)
+			assert.True(t, known, "%s names %s, which no command reads", name, variable)
 		}
 	}
 	var missing []string

@@ -1,4 +1,4 @@
-// Package balancer runs Rucio's client through the load balancers of docs/deployment.md, while
+// Package balancer runs Rucio's client through the load balancers of docs/operate/load-balancers.md, while
 // nodes are killed, stopped and restarted. It needs Rucio's source, haproxy and nginx:
 //
 //	scripts/with-rucio go test ./test/balancer
@@ -36,7 +36,7 @@ import (
 // configuration returns the block of the page in a language, with the test's own addresses and files.
 func configuration(t *testing.T, language string, nodes []*node, port string, files testcert.Files) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/deployment.md")
+	page, err := os.ReadFile("../../docs/operate/load-balancers.md")
 	require.NoError(t, err)
 	found := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindSubmatch(page)
 	require.NotNil(t, found, "the page has no configuration for %s", language)

@@ -133,10 +133,10 @@ func metrics(ctx context.Context, url string) ([]string, error) {
 
 var exitRow = regexp.MustCompile(`^\| (\d+) \| [^|]+ \|`)
 
-// exitCodes lists the codes in the table that the documentation has.
+// exitCodes lists the codes in the table of the documentation. Releases have it on different pages.
 func exitCodes(source string) ([]string, error) {
 	var all []string
-	for _, page := range []string{"configuration.md", "runbook.md"} {
+	for _, page := range []string{"configuration.md", "runbook.md", "reference/exit-codes.md"} {
 		content, err := os.ReadFile(filepath.Join(source, "docs", page))
 		if os.IsNotExist(err) {
 			continue

@@ -6,6 +6,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -128,21 +129,56 @@ func TestLinksLeadSomewhere(t *testing.T) {
 				target = path.Join(path.Dir(page), file)
 			}
 			_, err := os.Stat(filepath.Join("../..", target))
-			require.NoError(t, err, "%s links to %s", page, link[1])
-			if anchor != "" && !anchors(texts[target])[anchor] {
+			if err != nil {
+				t.Errorf("%s links to %s: %v", page, link[1], err)
+			} else if anchor != "" && !anchors(texts[target])[anchor] {
 				t.Errorf("%s links to %s, which has no such heading", page, link[1])
 			}
 		}
 	}
 }
 
-// Every page below docs has a place on the site.
+// The site's navigation has every page below docs, and every DESIGN.md.
 func TestSiteHasEveryPage(t *testing.T) {
 	site, err := os.ReadFile("../../mkdocs.yml")
 	require.NoError(t, err)
 	for page := range pages(t, tree(t)) {
 		if name, below := strings.CutPrefix(page, "docs/"); below {
 			require.Contains(t, string(site), ": "+name+"\n", "mkdocs.yml lacks %s", page)
+		}
+		if folder, design := strings.CutSuffix(page, "/DESIGN.md"); design {
+			require.Contains(t, string(site), ": design/"+strings.ReplaceAll(folder, "/", "-")+".md\n", "mkdocs.yml lacks %s", page)
+		}
+	}
+}
+
+// A guide has one topic, so it stays short. Details belong in docs/reference.
+func TestGuidesAreShort(t *testing.T) {
+	const mostWords = 2500
+	word := regexp.MustCompile(`\S*[\p{L}\p{N}]\S*`)
+	guide := regexp.MustCompile(`^docs/(start|use|tools|operate)/`)
+	guides := 0
+	for page, text := range pages(t, tree(t)) {
+		if !guide.MatchString(page) {
+			continue
+		}
+		guides++
+		if words := len(word.FindAllString(text, -1)); words > mostWords {
+			t.Errorf("%s has %d words, and a guide may have %d: split it", page, words, mostWords)
+		}
+	}
+	require.Greater(t, guides, 10)
+}
+
+// The manual describes the present. Only the page about upgrades names the commits of releases.
+func TestOnlyUpgradingNamesCommits(t *testing.T) {
+	const upgrading = "docs/operate/upgrading.md"
+	texts := pages(t, tree(t))
+	commits := regexp.MustCompile(`\b[0-9a-f]{7,8}\b`).FindAllString(texts[upgrading], -1)
+	require.NotEmpty(t, commits)
+	for page, text := range texts {
+		if i := slices.IndexFunc(commits, func(commit string) bool { return strings.Contains(text, commit) }); i >= 0 && page != upgrading {
+			t.Errorf("%s names the commit %s: name the release, or move the text to %s", page, commits[i], upgrading)
 		}
 	}
 }

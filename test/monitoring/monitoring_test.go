@@ -69,9 +69,9 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 	}
 }
 
-// TestRunbookHasEachAlert holds the runbook against the alerts, both ways.
-func TestRunbookHasEachAlert(t *testing.T) {
-	text, err := os.ReadFile("../../docs/runbook.md")
+// TestManualHasEachAlert compares the page about monitoring with the alerts, both ways.
+func TestManualHasEachAlert(t *testing.T) {
+	text, err := os.ReadFile("../../docs/operate/monitoring.md")
 	require.NoError(t, err)
 	var documented []string
 	for _, m := range regexp.MustCompile("(?m)^\\| `(Dapple\\w+)` ").FindAllStringSubmatch(string(text), -1) {

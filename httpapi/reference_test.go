@@ -1,0 +1,51 @@
+package httpapi
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testpage"
+)
+
+const routesIntroduction = "# Routes\n\n" +
+	"This page lists every route of the HTTP API. [The API](../use/api.md) explains the conventions.\n" +
+	"Every node serves the parameters, bodies and responses of each route at `/docs`, and as an OpenAPI document at `/openapi.json`.\n\n" +
+	"The column \"who\" names the widest group of callers that the default [permissions](permissions.md) can allow.\n" +
+	"Some routes allow less, depending on the RSE, scope or account that the request names.\n"
+
+var roleNames = map[roleSet]string{
+	everybody: "no token needed", anyAccount: "any account", scopeOwners: "owner, admins", adminsOnly: "admins", rootOnly: "root",
+}
+
+func TestReferenceOfRoutes(t *testing.T) {
+	variable := regexp.MustCompile(`[:*](\w+)`)
+	callers := map[string]roleSet{}
+	for _, row := range roleRows {
+		name := row.method + " " + variable.ReplaceAllString(row.path, "{$1}")
+		if before, found := callers[name]; !found || row.may < before {
+			callers[name] = row.may
+		}
+	}
+	sections := map[string][]string{}
+	paths := loadDocument(t).Paths.Map()
+	for _, path := range slices.Sorted(maps.Keys(paths)) {
+		operations := paths[path].Operations()
+		for _, method := range slices.Sorted(maps.Keys(operations)) {
+			name, operation := method+" "+path, operations[method]
+			require.Contains(t, callers, name)
+			row := testpage.Row(testpage.Code(name), roleNames[callers[name]], testpage.Prose(operation.Summary))
+			sections[operation.Tags[0]] = append(sections[operation.Tags[0]], row)
+		}
+	}
+	var page strings.Builder
+	page.WriteString(routesIntroduction)
+	for _, tag := range slices.Sorted(maps.Keys(sections)) {
+		page.WriteString("\n## " + tag + "\n\n" + testpage.Header("route", "who", "purpose") + strings.Join(sections[tag], ""))
+	}
+	testpage.Check(t, "../docs/reference/routes.md", page.String())
+}

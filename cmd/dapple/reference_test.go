@@ -117,7 +117,7 @@ func TestReferenceOfCommands(t *testing.T) {
 type commandsPage struct {
 	strings.Builder
 	tuning    map[string]*kong.Flag // the flags that dev shares with serve
-	explained map[string]bool       // the login flags that already have a row
+	explained map[string]bool       // the flags of dapple login, by name and help text
 }
 
 func (p *commandsPage) addCommand(command *kong.Node, heading string) {
@@ -134,6 +134,13 @@ func (p *commandsPage) addCommand(command *kong.Node, heading string) {
 }
 
 func (p *commandsPage) addUsage(command *kong.Node) {
+	if len(command.Positional) > 0 {
+		usage := command.FullPath()
+		for _, argument := range command.Positional {
+			usage += " " + argument.Summary()
+		}
+		fmt.Fprintf(p, "\nUsage: `%s`\n", usage)
+	}
 	if lines := examplesOf(command); len(lines) > 0 {
 		fmt.Fprintf(p, "\n```sh\n%s\n```\n", strings.Join(lines, "\n"))
 	}
@@ -154,12 +161,14 @@ func (p *commandsPage) addFlags(command *kong.Node) {
 	for _, flag := range documentedFlags(command) {
 		isLogin := flag.Group != nil && flag.Group.Key == loginGroup
 		switch {
-		case isLogin && p.explained[flag.Name]:
+		case isLogin && p.explained[flag.Name+flag.Help]:
 			login = append(login, testpage.Code("--"+flag.Name))
 		case command.FullPath() == "dapple dev" && p.tuning[flag.Name] != nil:
 			tuning = append(tuning, testpage.Code("--"+flag.Name))
 		default:
-			p.explained[flag.Name] = p.explained[flag.Name] || isLogin && command.FullPath() == "dapple login"
+			if command.FullPath() == "dapple login" {
+				p.explained[flag.Name+flag.Help] = true
+			}
 			rows = append(rows, testpage.Row(append(flagCells(flag), testpage.Prose(cmp.Or(flag.Help, flag.Enum)))...))
 		}
 	}

@@ -1,5 +1,5 @@
 // Package bench drives a server with a workload and reports how fast it answered
-// (docs/performance.md).
+// (test/README.md).
 //
 // It uses only Rucio's REST API, so it measures Dapple and Rucio alike. It never reads the server's
 // metrics or its data folder.

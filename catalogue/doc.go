@@ -15,6 +15,8 @@
 //   - account: accounts, identities, scopes, permissions
 //   - rse: storage elements, expressions, paths and PFNs
 //   - did: the records of DIDs and replicas
+//   - limit: the quotas of accounts
+//   - transfer: requests for copies, and their assignment to movers
 //   - txtest: runs commands in memory, for tests
 //
 // Start with did_commands.go and replica_add.go.

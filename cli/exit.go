@@ -14,7 +14,7 @@ import (
 )
 
 // Exit codes of the commands that ask a cluster. Scripts depend on them: never reuse one.
-// docs/runbook.md lists them with those of a node.
+// docs/reference/exit-codes.md lists them with those of a node.
 const (
 	ExitFailure = 1 // the command failed
 	ExitUsage   = 2 // flags, arguments or the configuration file are wrong

@@ -11,5 +11,5 @@
 //
 // Invariants: a node without a cluster runs no Raft; a data folder votes under one incarnation
 // only; a command proposed once takes effect at most once; only CodeUnknownOutcome leaves open
-// whether it did. DESIGN.md gives the reasons.
+// whether it did. Each part's DESIGN.md gives the reasons.
 package cluster

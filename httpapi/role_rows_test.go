@@ -37,7 +37,7 @@ var roleRows = []roleRow{
 	{"GET", "/ping", "/ping", "", everybody, noPermission + " for nothing here"},
 	{"GET", "/healthz", "/healthz", "", everybody, ownRoute + "probes have no token"},
 	{"GET", "/readyz", "/readyz", "", everybody, ownRoute + "probes have no token"},
-	{"GET", "/metrics", "/metrics", "", everybody, ownRoute + "Prometheus has no token; see docs/security.md"},
+	{"GET", "/metrics", "/metrics", "", everybody, ownRoute + "Prometheus has no token; see docs/operate/security.md"},
 	{"GET", "/openapi.json", "/openapi.json", "", everybody, ownRoute + "a description"},
 	{"GET", "/docs", "/docs", "", everybody, ownRoute + "a description"},
 	{"GET", "/cluster/status", "/cluster/status", "", adminsOnly, ownRoute + "shows addresses"},

@@ -10,7 +10,7 @@ import (
 )
 
 // filesPerStep is how many files a command settles for rules. With more, rules on large datasets are faster, and
-// clients' writes, which wait behind it, slower (docs/performance.md).
+// clients' writes, which wait behind it, slower (docs/operate/sizing.md).
 const filesPerStep = 1000
 
 // rulesDue finds rules and subscriptions that ask for something.

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 )
 
-// permission says who may apply an action, in the language of docs/security.md: one of several
+// permission says who may apply an action, in the language of docs/reference/permissions.md: one of several
 // alternatives, of which all conditions must hold.
 type permission struct {
 	text  string

@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// pathTemplate makes the paths of files from their scopes and names, as docs/configuration.md
+// pathTemplate makes the paths of files from their scopes and names, as docs/reference/names-and-paths.md
 // describes. It is safe for concurrent use.
 type pathTemplate struct{ pieces []pathPiece }
 

@@ -55,7 +55,7 @@ func (c *Core) CutLog() {
 }
 
 // replayBytes is the size of the log from which on a new node gets a snapshot: replaying the log takes many times as
-// long as copying the state (docs/performance.md).
+// long as copying the state (docs/operate/sizing.md).
 const replayBytes = 4 << 20
 
 // joinTrailing is how many entries stay behind the snapshot that is taken for a new member: members

@@ -2,6 +2,6 @@
 // acknowledged, when it last answered, and the pipelines to it, which can be cut.
 //
 // It does not know the log or the state. Start with progress.go; pipeline.go keeps a failed pipeline of Raft
-// from standing still, and early_append.go sends entries while the leader writes them. cluster/DESIGN.md lists
+// from standing still, and early_append.go sends entries while the leader writes them. DESIGN.md lists
 // the defects of Raft's library that the other files make up for.
 package replication

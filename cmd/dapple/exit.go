@@ -14,7 +14,7 @@ import (
 )
 
 // Exit codes. They are part of the interface, a supervisor acts on them: never reuse one.
-// docs/runbook.md lists them.
+// docs/reference/exit-codes.md lists them.
 const (
 	exitFailure = 1 // the command failed
 	exitUsage   = 2 // flags, environment or configuration file are wrong
@@ -77,7 +77,7 @@ func withExitCode(err error, dataDir string) error {
 	for _, row := range exitRows {
 		if errors.Is(err, row.cause) {
 			advice := strings.ReplaceAll(row.advice, "DATA_DIR", dataDir)
-			return cli.WithCode(row.code, fmt.Errorf("%w\n%s\nSee \"Exit codes\" in docs/runbook.md, code %d", err, advice, row.code))
+			return cli.WithCode(row.code, fmt.Errorf("%w\n%s\nSee \"Exit codes\" in docs/reference/exit-codes.md, code %d", err, advice, row.code))
 		}
 	}
 	if errors.Is(err, node.ErrSettings) || errors.Is(err, transport.ErrOpen) {

@@ -196,7 +196,7 @@ paths:
   /auth/revoke:
     post:
       tags: [auth]
-      summary: Make void one token, or all of an account.
+      summary: Revoke one token, or all tokens of an account.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -221,7 +221,7 @@ paths:
   /auth/password:
     put:
       tags: [auth]
-      summary: Change your own password, or as an admin reset that of another user name. Tokens that were had with the user name are void.
+      summary: Change your own password, or as an admin reset that of another user name. All tokens issued to the user name become invalid.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true

@@ -23,7 +23,7 @@ paths:
   /cluster/signing-keys/{key}:
     delete:
       tags: [system]
-      summary: Delete a key that no longer signs; for root. The tokens that it has signed are void.
+      summary: Delete a key that no longer signs; for root. The tokens that it has signed become invalid.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: key, in: path, required: true, schema: {type: string}}]
       responses:
         '200': {description: Done., content: {text/html: {schema: {type: string}}}}

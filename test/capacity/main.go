@@ -1,6 +1,6 @@
 // Command capacity measures clusters of processes on this machine: at size, under more load than they can take, with many clients,
 // for hours under faults, and the pages of the console. scripts/capacity, scripts/overload, scripts/crowd, scripts/soak and scripts/pages
-// run it; docs/capacity.md, docs/performance.md and docs/reliability.md say what its figures mean.
+// run it; test/README.md says what its figures mean.
 package main
 
 import (

@@ -15,7 +15,7 @@ import (
 )
 
 // imports lists every package of the project with the packages of the project that it may import. Arrows run
-// downward only; docs/architecture.md explains them. A new package needs a line here.
+// downward only; docs/develop/architecture.md explains them. A new package needs a line here.
 var imports = map[string][]string{
 	"command": {},
 

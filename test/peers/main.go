@@ -1,5 +1,5 @@
 // Command peers measures Dapple beside the parts that it is made of, etcd, PostgreSQL, rqlite and Rucio on this machine,
-// and prints a table. See docs/performance.md.
+// and prints a table. See test/README.md.
 package main
 
 import (

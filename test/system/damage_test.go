@@ -18,7 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
 
-// Exit codes of `dapple serve`, as docs/runbook.md lists them.
+// Exit codes of `dapple serve`, as docs/reference/exit-codes.md lists them.
 const (
 	exitDiskFull     = 10
 	exitInUse        = 11

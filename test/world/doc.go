@@ -1,6 +1,6 @@
 // Package world lives through whole clusters from a seed. Nodes with their API, consensus and state,
 // users, movers and storages run in one process, on a simulated network, with simulated disks and
-// clocks. docs/reliability.md lists what happens in a run, and what is checked.
+// clocks. test/README.md lists what happens in a run, and what is checked.
 //
 // A run forms a cluster of three nodes, lets clients work while faults come and go, ends all faults,
 // and checks what is left. Start with world.go. clients.go has who uses the cluster, disturb.go what

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// typeReplicas is a list of replicas in Protocol Buffers (docs/api.md). Servers without it answer with JSON.
+	// typeReplicas is a list of replicas in Protocol Buffers (docs/reference/formats.md). Servers without it answer with JSON.
 	typeReplicas   = "application/vnd.dapple.replicas+protobuf"
 	acceptReplicas = typeReplicas + ", application/x-json-stream;q=0.9"
 	// maxMessage is far above the message of any file.

@@ -1,5 +1,5 @@
 // Package importer fills a catalogue from lists of files: tables, JSON, and Rucio's replica dumps. An entry
-// of a list is one file with its replicas and datasets (docs/storage-and-dumps.md).
+// of a list is one file with its replicas and datasets (docs/reference/formats.md).
 //
 // It uses only the API, through package client, so it works against Rucio too. It never reads or
 // writes a data folder.

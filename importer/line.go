@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// line is one file of the input: what docs/storage-and-dumps.md describes, or a line of a listing of replicas.
+// line is one file of the input: what docs/reference/formats.md describes, or a line of a listing of replicas.
 type line struct {
 	Scope    string           `json:"scope"`
 	Name     string           `json:"name"`

@@ -142,7 +142,7 @@ func explain(ctx context.Context, conn *pgx.Conn, err error) error {
 		}
 		return fmt.Errorf("%w; the schema of this database (%s) is older or newer than what is supported: upgrade Rucio, or use its REST API", err, version)
 	case "42501": // insufficient_privilege
-		return fmt.Errorf("%w; let the role read it, see docs/moving-in.md", err)
+		return fmt.Errorf("%w; let the role read it, see docs/tools/moving-from-rucio.md", err)
 	}
 	return err
 }

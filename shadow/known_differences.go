@@ -20,7 +20,7 @@ type knownDifference struct {
 // workOfDaemons is about the progress of rules, locks and usage.
 const workOfDaemons = "Rucio's daemons do later, or on their own, what Dapple does at once or leaves to movers"
 
-// knownDifferences has the differences of docs/rucio-compatibility.md that a single answer can show. The first
+// knownDifferences has the differences of docs/reference/rucio-differences.md that a single answer can show. The first
 // that fits counts. Keep them narrow: an answer that lacks a file or a replica must not pass for known.
 var knownDifferences = [...]knownDifference{
 	{"*", "Rucio *, Dapple 404 UnsupportedOperation", nil, "Dapple does not serve this route"},

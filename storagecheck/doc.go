@@ -1,6 +1,6 @@
 // Package storagecheck compares what the storage of an RSE holds with what the catalogue says. It
 // finds lost files, which are missing from the storage, and dark ones, which the catalogue does not
-// know (docs/storage-and-dumps.md).
+// know (docs/tools/storage-check.md).
 //
 // It uses only the API, through package client, and package dump for Rucio's replica dumps. It never
 // deletes a file.

@@ -2,5 +2,5 @@
 // lines hold at the same log index.
 //
 // Package dump has the format of replicas; that of files is what package importer reads
-// (docs/storage-and-dumps.md).
+// (docs/reference/formats.md).
 package dumps

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// level says how fresh the state must be that a request reads; see docs/consistency.md.
+// level says how fresh the state must be that a request reads; see docs/reference/guarantees.md.
 type level string
 
 const (

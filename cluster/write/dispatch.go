@@ -192,7 +192,7 @@ func (d *dispatcher) forward(v core.View, ps []*Proposal, commands []command.Com
 				signal(w.Queue.wake)
 			}
 		}()
-		ctx, cancel := context.WithTimeout(v.Epoch, timeLeft(ps, w.Config.ForwardTimeout))
+		ctx, cancel := context.WithTimeout(v.Epoch, timeLeft(ps, w.TimeFor(v.LeaderID, w.Config.ForwardTimeout)))
 		defer cancel()
 		outcomes, sure, failure := w.CallPropose(ctx, v, commands, traceparents(ps))
 		if failure != nil {

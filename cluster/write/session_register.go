@@ -50,7 +50,7 @@ func (w *Writer) register(v core.View) (*Session, error) {
 		return nil, err
 	}
 	cmd := command.Command{Type: command.TypeRegisterSession, Payload: payload}
-	ctx, cancel := context.WithTimeout(v.Epoch, w.Config.ForwardTimeout)
+	ctx, cancel := context.WithTimeout(v.Epoch, w.TimeFor(v.LeaderID, w.Config.ForwardTimeout))
 	defer cancel()
 	out, failure := w.sendDirect(ctx, v, cmd)
 	if failure != nil {

@@ -20,6 +20,7 @@ import (
 	api "github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 )
 
 // fullPipe makes a named pipe that accepts no further byte, and returns its reading end.
@@ -248,13 +249,11 @@ func TestAgentsOutliveTheirLogReaders(t *testing.T) {
 			if state == "closed" {
 				require.NoError(t, reader.Close())
 			}
-			p := &process{t: t, name: name, cmd: exec.Command(binary, args...), exited: make(chan struct{})}
-			p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = environ.Dapple(), log, log
-			require.NoError(t, p.cmd.Start())
-			go func(exited chan struct{}) {
-				defer close(exited)
-				p.cmd.Wait()
-			}(p.exited)
+			cmd := exec.Command(binary, args...)
+			cmd.Env, cmd.Stdout, cmd.Stderr = environ.Dapple(), log, log
+			require.NoError(t, cmd.Start())
+			p := &process{t: t, name: name, cmd: testnode.Watch(cmd)}
+			p.exited = p.cmd.Exited
 			defer p.kill()
 			require.Eventually(t, func() bool { return requests.Load() > 0 }, patience, 20*time.Millisecond)
 			require.NoError(t, p.cmd.Process.Signal(syscall.SIGHUP))

@@ -54,12 +54,19 @@ func Start(cmd *exec.Cmd, log string) (*Process, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	p := &Process{Cmd: cmd, Exited: make(chan struct{}), log: log}
+	p := Watch(cmd)
+	p.log = log
+	return p, nil
+}
+
+// Watch returns the Process of a command that the caller has started.
+func Watch(cmd *exec.Cmd) *Process {
+	p := &Process{Cmd: cmd, Exited: make(chan struct{})}
 	go func() {
 		defer close(p.Exited)
 		p.Err = cmd.Wait()
 	}()
-	return p, nil
+	return p
 }
 
 // stopTime is how long a process may take to stop. It is much longer than a stop takes, also on a busy machine.

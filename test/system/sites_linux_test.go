@@ -15,7 +15,7 @@ var calm = flag.Duration("calm", 0, "measure the clusters over several sites, an
 
 const ms = time.Millisecond
 
-// Five nodes form over three distant sites, and accept writes while each site in turn is cut off.
+// Five nodes form over three distant sites, and accept writes while each site in turn is cut off with the leader.
 func TestThreeSites(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
@@ -30,6 +30,7 @@ func TestThreeSites(t *testing.T) {
 	}
 	var names []string
 	for site := range 3 {
+		w.lead(w.nodes[slices.Index(w.siteOf, site)])
 		w.lost.Store(int32(site))
 		began = time.Now()
 		for i, p := range w.outside(site) {
@@ -62,8 +63,10 @@ func (w *wan) terms() (all []uint64) {
 
 // lead makes a node the leader.
 func (w *wan) lead(p *process) {
-	w.root.at(p).must(w.t, http.MethodPut, "/cluster/leader", map[string]string{"member": p.name}, 200)
-	w.leader(w.root, p)
+	require.Eventually(w.t, func() bool { // a member that has just returned may be refused at first
+		status, _, _ := w.root.at(p).do(w.t.Context(), http.MethodPut, "/cluster/leader", map[string]string{"member": p.name})
+		return status == http.StatusOK
+	}, patience, 500*ms, "%s does not take over", p.name)
 	w.waitReady(w.nodes...)
 }
 

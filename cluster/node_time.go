@@ -13,7 +13,8 @@ import (
 func (n *Node) Now() time.Time { return n.time.Read().Now }
 
 // CheckTime returns Now, and a *command.Error if this node's clock is wrong. If a single voter holds its time
-// back after a jump, held is how far its clock is ahead of now.
+// back after a jump, held is how far its clock is ahead of now. With CodeNoLeader, the node has no trusted
+// time yet, so now is as doubtful as the clock.
 func (n *Node) CheckTime() (now time.Time, held time.Duration, err error) {
 	r := n.time.Read()
 	if r.Held {

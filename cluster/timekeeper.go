@@ -141,13 +141,14 @@ func (t *timekeeper) ready(ctx context.Context) error {
 	return clockFault(t.Read())
 }
 
-// clockFault returns an error if the wall clock of a reading is wrong.
+// clockFault returns an error if the wall clock of a reading is wrong. The code is CodeNoLeader if the node
+// has no trusted time either, because that takes a majority.
 func clockFault(r clock.Reading) error {
 	switch {
 	case !r.Wrong:
 		return nil
 	case !r.Known:
-		return command.Errorf(command.CodeNotReady,
+		return command.Errorf(command.CodeNoLeader,
 			"the clock of this node shows %s, far from the time of its last run, and no majority of the voters has confirmed it", showTime(r.Wall))
 	}
 	return command.Errorf(command.CodeNotReady, "the clock of this node is %s the time of the cluster: set it", clock.Describe(r.Wall.Sub(r.Now)))

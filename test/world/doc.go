@@ -6,6 +6,9 @@
 // and checks what is left. Start with world.go. clients.go has who uses the cluster, disturb.go what
 // goes wrong, plan.go the parts that only some runs have, and check.go what must hold afterwards.
 //
+// Three of eight seeds are field runs instead (field.go). Their nodes may be far apart, and an operator
+// works on them beside a fault that lasts. truth.go has what must hold meanwhile.
+//
 //	go test ./test/world                                  some runs
 //	go test ./test/world -args -runs 1000 -seed 7         the runs from seed 7 to 1006
 //	go test ./test/world -v -args -runs 1 -seed 7 -log    one of them, with the log of its nodes

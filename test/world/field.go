@@ -14,7 +14,6 @@ type fieldPlan struct {
 	roundTrip time.Duration // the longest one between two sites
 	key       bool          // nodes prove a cluster key, which takes two more round trips per connection
 	names     bool          // nodes know each other by names in DNS
-	recovery  bool          // in the end, all folders but one are lost
 	trials    []int         // indexes of trials
 }
 
@@ -26,7 +25,7 @@ func fieldPlanOf(number uint64, r *rand.Rand) *fieldPlan {
 	roundTrips := []time.Duration{0, 0, upTo(r, 200*time.Millisecond), 200*time.Millisecond + upTo(r, 200*time.Millisecond), 400 * time.Millisecond}
 	p := &fieldPlan{
 		voters: []int{3, 3, 3, 5}[r.IntN(4)], roundTrip: roundTrips[r.IntN(len(roundTrips))],
-		key: r.IntN(2) == 0, names: r.IntN(3) == 0, recovery: r.IntN(2) == 0,
+		key: r.IntN(2) == 0, names: r.IntN(3) == 0,
 	}
 	for i := range uint64(trialsPerRun) {
 		p.trials = append(p.trials, int((number*trialsPerRun+i)%uint64(len(trials))))
@@ -72,9 +71,7 @@ func (w *world) liveInField() {
 	}
 	stopClients()
 	w.check()
-	if w.plan.field.recovery {
-		w.recoverCluster()
-	}
+	w.recoverCluster()
 }
 
 // act carries out an action of the operator beside a fault. The cluster must serve while the fault lasts, and afterwards.

@@ -51,6 +51,8 @@ nav:
       - Backup and restore: operate/backup-and-restore.md
       - Upgrading: operate/upgrading.md
       - Monitoring: operate/monitoring.md
+      - Logs: operate/logs.md
+      - Clocks: operate/clocks.md
       - Troubleshooting: operate/troubleshooting.md
       - Disaster recovery: operate/disaster-recovery.md
       - Sizing: operate/sizing.md
@@ -89,6 +91,7 @@ nav:
           - cluster/watch: design/cluster-watch.md
           - cluster/raftlog: design/cluster-raftlog.md
           - cluster/replication: design/cluster-replication.md
+          - cluster/internal/clock: design/cluster-internal-clock.md
           - cluster/recovery: design/cluster-recovery.md
       - Decision records:
           - Index: adr/README.md

@@ -15,6 +15,7 @@ import (
 // lead does the work of a leader for one term: it catches up, then looks after the members.
 func (n *Node) lead(epoch context.Context) {
 	n.watch.Polls.Reset()
+	n.time.tryToKnow(epoch)
 	if !n.startTerm(epoch) {
 		return
 	}
@@ -25,6 +26,9 @@ func (n *Node) lead(epoch context.Context) {
 	for epoch.Err() == nil {
 		n.ConfirmSoon()
 		term.Look()
+		if !n.time.isKnown() { // reading the time also notices a jump while nothing is written
+			n.time.compareSoon()
+		}
 		joining := n.FollowRules(epoch)
 		n.core.CheckFormed(epoch)
 		pause := 2 * n.core.Config.PollInterval
@@ -48,6 +52,11 @@ func (n *Node) startTerm(epoch context.Context) bool {
 	}
 	if _, ok := n.core.Config.Machine.ClusterID(); ok {
 		return true
+	}
+	for !n.time.tryToKnow(epoch) { // Genesis dates records
+		if epoch.Err() != nil {
+			return false
+		}
 	}
 	g, err := n.join.Genesis(n.core.Identity().ClusterID())
 	if err == nil {

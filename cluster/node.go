@@ -26,6 +26,7 @@ type Node struct {
 	join      *join.Joiner
 	watch     *watch.Watcher
 	directory *directory
+	time      *timekeeper
 }
 
 // Start opens the node's folder and its port, and returns. Forming, joining and everything after
@@ -34,16 +35,19 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	c := core.New(cfg)
 	n := &Node{core: c, join: &join.Joiner{Core: c}}
 	n.watch = watch.New(c, n.join)
-	n.Reader, n.Writer = read.New(c, n.watch), write.New(c, n.watch)
+	n.time = newTimekeeper(c, n.join)
+	n.Reader, n.Writer = read.New(c, n.watch), write.NewWithClock(c, n.watch, n.time.stamp, n.time.isKnown)
 	n.Members = members.New(c, n.join, n.watch, n.Reader, n.Writer)
 	n.join.TakeIn = n.TakeIn
-	if err := n.open(); err != nil {
+	c.Foreign = n.join.NoteForeign
+	if err := n.open(ctx); err != nil {
 		n.core.End()
 		return nil, fmt.Errorf("cluster: %w", errors.Join(err, n.core.CloseParts(false)))
 	}
 	n.watch.MeasureDisk()
 	n.core.Transport.Start()
 	n.core.Tasks.Go(n.watch.WatchDisk)
+	n.core.Tasks.Go(n.time.run)
 	n.core.Tasks.Go(n.live)
 	return n, nil
 }
@@ -54,8 +58,8 @@ func (n *Node) Failed() <-chan error { return n.core.Failed() }
 // IsLeader reports whether Raft says that this node leads. Another node may lead already.
 func (n *Node) IsLeader() bool { return n.core.IsLeader() }
 
-// open opens the port and reads the folder.
-func (n *Node) open() error {
+// open opens the port, reads the folder, and applies what the node knows to be committed.
+func (n *Node) open(ctx context.Context) error {
 	if err := n.core.Listen(n.methods(), n.join.IsMember); err != nil {
 		return err
 	}
@@ -63,7 +67,13 @@ func (n *Node) open() error {
 	if err := n.join.ReadAddresses(); err != nil {
 		return err
 	}
-	return n.core.OpenFolder()
+	if err := n.core.OpenFolder(); err != nil {
+		return err
+	}
+	if err := n.core.Replay(ctx); err != nil && ctx.Err() == nil {
+		n.core.Fail(err) // like every other fault of the log
+	}
+	return ctx.Err()
 }
 
 func (n *Node) methods() map[byte]transport.Method {
@@ -82,6 +92,8 @@ func (n *Node) methods() map[byte]transport.Method {
 		core.MethodChange:    {Name: "change", Handle: n.HandleChange},
 		core.MethodLearner:   {Name: "learner", Handle: n.HandleLearner},
 		core.MethodTraced:    {Name: "propose_traced", Handle: n.HandleTraced},
+		core.MethodTime:      {Name: "time", Forming: true, Handle: n.time.handleTime},
+		core.MethodLocate:    {Name: "locate", Forming: true, Handle: n.join.HandleLocate},
 	}
 }
 

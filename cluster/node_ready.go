@@ -16,8 +16,8 @@ type Missing struct {
 	Since time.Time `json:"since"`
 }
 
-// Ready returns nil if the cluster accepts writes and this node has applied everything that was
-// committed when it was called. Otherwise it returns a *command.Error with the reason.
+// Ready returns nil if the cluster accepts writes, this node has applied everything that was committed
+// when it was called, and its clock is not wrong. Otherwise it returns a *command.Error with the reason.
 func (n *Node) Ready(ctx context.Context) error {
 	_, err := n.ReadyWithout(ctx)
 	return err
@@ -54,6 +54,9 @@ func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 	if err := n.core.Config.Machine.WaitApplied(ctx, c.Commit); err != nil {
 		return nil, &command.Error{Code: command.CodeNotReady, Err: err, Message: "this node has not caught up with the leader"}
 	}
+	if err := n.time.ready(ctx); err != nil {
+		return nil, err
+	}
 	return c.Missing, nil
 }
 
@@ -78,6 +81,8 @@ func (n *Node) committed() commitMessage {
 		return commitMessage{NotReady: "the new leader has not caught up"}
 	case !v.Open:
 		return commitMessage{NotReady: n.core.FormingMessage()}
+	case !n.time.isKnown():
+		return commitMessage{NotReady: "the leader has not compared its clock with the voters yet"}
 	}
 	return commitMessage{Commit: c.CommitIndex(), Missing: n.missing()}
 }

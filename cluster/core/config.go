@@ -14,6 +14,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/health"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
+	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/settings"
@@ -73,6 +74,8 @@ type Config struct {
 	Features uint64
 	// Learner makes the node a read replica: it joins, forms no cluster, and never votes.
 	Learner bool
+	// PreferredLeaders are the names of the nodes to which the leadership returns, in any order.
+	PreferredLeaders []string
 	// Settings are digests of the settings that must be equal on all nodes, by name: the leader compares them.
 	Settings map[string]string
 	// Machine is the state machine; the caller closes it after Shutdown.
@@ -98,6 +101,7 @@ type Config struct {
 	Limits
 
 	RefuseAppend func() error                                                 // of tests: makes appends to the log fail
+	BeforeSync   func()                                                       // of tests: delays each write transaction of Raft's store
 	WrapPipeline func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline // of tests: may replace a pipeline
 }
 
@@ -231,7 +235,7 @@ func (c *Config) raftConfig(id raft.ServerID, logger hclog.Logger) *raft.Config 
 	r.ElectionTimeout = c.Election
 	r.LeaderLeaseTimeout = c.Lease
 	r.CommitTimeout = c.Commit
-	r.MaxAppendEntries = 16 // entries may be 2 MiB
+	r.MaxAppendEntries = replication.RaftEntries
 	r.BatchApplyCh = true
 	r.NoSnapshotRestoreOnStart = true // the state machine is on disk already
 	r.ShutdownOnRemove = false        // a removed node asks why it hears no leader, and ends with the answer

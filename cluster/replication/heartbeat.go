@@ -19,6 +19,7 @@ type requests struct {
 	// beat holds a heartbeat that was answered and that Raft has yet to take note of. One is enough:
 	// a later one says the same.
 	beat  chan raft.RPC
+	id    raft.ServerID // of this server; empty if it is not known
 	owner atomic.Pointer[raft.Raft]
 	heard atomic.Bool // set by each sign of life of the leader
 	skip  func(*raft.AppendEntriesRequest)
@@ -57,15 +58,26 @@ func (q *requests) hand(rpc raft.RPC) {
 			return
 		}
 		q.watchSnapshot(&rpc)
+	case *raft.TimeoutNowRequest:
+		if !q.prepareTransfer(rpc) {
+			return
+		}
 	case *raft.RequestPreVoteRequest:
+		if q.overtaken(rpc, asked) {
+			return
+		}
+		q.forgetLeader()
 		own := *asked // a transport in memory gives all voters the same request
 		q.takeForVoter(&own.RPCHeader)
 		rpc.Command = &own
 	case *raft.RequestVoteRequest:
-		if own := *asked; !own.LeadershipTransfer { // a late hand-over makes a server stand even if it has lost its vote since
+		q.forgetLeader()
+		own := *asked
+		nameCandidate(&own.RPCHeader)
+		if !own.LeadershipTransfer { // a late hand-over makes a server stand even if it has lost its vote since
 			q.takeForVoter(&own.RPCHeader)
-			rpc.Command = &own
 		}
+		rpc.Command = &own
 	}
 	select {
 	case q.toRaft <- rpc:
@@ -85,7 +97,7 @@ func boundCommit(q *raft.AppendEntriesRequest) {
 // Raft v1.7.3 also refuses one that has no vote in this server's membership. But this server may have missed the
 // promotion, and the candidate may be the only one with the whole log: then a majority never elects a leader.
 //
-// Raft uses the id for that check only, and records a vote by the candidate's address.
+// Raft uses the id for that check only, and records a vote by what nameCandidate makes of the address.
 func (q *requests) takeForVoter(candidate *raft.RPCHeader) {
 	r := q.owner.Load()
 	if r == nil {

@@ -63,6 +63,11 @@ func (req *Request) propose(t command.Type, message proto.Message) (result comma
 	if err := req.leaveOutNewer(message); err != nil {
 		return result, err
 	}
+	if _, held, _ := req.Node.CheckTime(); held > 0 {
+		if err := extendLifetimes(message.ProtoReflect(), held); err != nil {
+			return result, err
+		}
+	}
 	administrative := t // also if a key wraps it below
 	payload, err := proto.Marshal(message)
 	if err != nil {
@@ -138,7 +143,7 @@ func (req *Request) ProposeAs(issuer string, t command.Type, message proto.Messa
 func (req *Request) checkItems(message proto.Message) error {
 	if n := command.Items(message); n > req.Limits().Items {
 		return command.Errorf(command.CodeTooManyItems, "the request counts for %d items, and %d are allowed at once: send it in parts. "+
-			"See Limits in docs/api.md", n, req.Limits().Items)
+			"See docs/reference/limits.md", n, req.Limits().Items)
 	}
 	return nil
 }

@@ -121,7 +121,15 @@ type commandsPage struct {
 }
 
 func (p *commandsPage) addCommand(command *kong.Node, heading string) {
-	fmt.Fprintf(p, "\n%s %s\n\n%s\n", heading, command.FullPath(), testpage.Prose(command.Help+" "+command.Detail))
+	fmt.Fprintf(p, "\n%s %s\n\n%s\n", heading, command.FullPath(), testpage.Prose(command.Help))
+	for paragraph := range strings.SplitSeq(command.Detail, "\n\n") {
+		switch {
+		case strings.HasPrefix(paragraph, " "):
+			fmt.Fprintf(p, "\n```\n%s\n```\n", paragraph)
+		case paragraph != "":
+			fmt.Fprintf(p, "\n%s\n", testpage.Prose(paragraph))
+		}
+	}
 	if len(command.Children) == 0 {
 		p.addUsage(command)
 	}

@@ -121,7 +121,7 @@ func TestAlertsForTooFewVoters(t *testing.T) {
 	require.NoError(t, api.SetMemberRole(t.Context(), followers[1], "learner", client.MemberChange{Force: true}))
 	one := w.fire(t)
 	require.NoError(t, judge(t, []phase{{two, time.Hour}, {one, time.Hour}}, []string{"DappleTooFewVoters"}))
-	require.NoError(t, judge(t, []phase{{two, time.Hour}, {one, 25 * time.Hour}}, nil), "a single voter pages for ever")
+	require.NoError(t, judge(t, []phase{{two, time.Hour}, {one, 25 * time.Hour}}, nil), "a single voter pages forever")
 }
 
 func TestAlertsForTwoClusters(t *testing.T) {

@@ -106,7 +106,7 @@ func (c *Core) observe(o transport.Contact) {
 
 // isCheap reports whether a call waits for no disk and no third node, and so measures the network.
 func isCheap(method byte) bool {
-	return method == MethodPoll || method == MethodConfirm || method == MethodCommit || method == MethodLocate
+	return method == MethodPoll || method == MethodConfirm || method == MethodCommit || method == MethodLocate || method == MethodTime
 }
 
 // whoIs asks a member of an earlier version for its server id, which follows the term in its answer.

@@ -14,6 +14,8 @@ const (
 	electionRoundTrips, electionWrites = 5, 6
 	// longestBackoff bounds the election timeout that failed elections lead to.
 	longestBackoff = 8 * time.Second
+	// Measurements count up to these values. A higher one is more likely a stall, and the backoff covers the rest.
+	longestRoundTrip, longestWrite = 600 * time.Millisecond, 800 * time.Millisecond
 	// timeoutStep is the unit in which measurements extend a timeout, so that those of a LAN add nothing.
 	timeoutStep = 100 * time.Millisecond
 )
@@ -63,7 +65,7 @@ func (c *Core) adaptTimeouts() {
 		now := c.measure(leader)
 		now.leaderAge, now.elections = time.Since(since), elections
 		nextFollower, nextElection := c.Config.timeouts(now)
-		if r.State() == raft.Candidate { // a shorter timeout would restart the candidate's timer
+		if r.State() == raft.Candidate && nextElection > election/2 { // a shorter timeout restarts the candidate's timer
 			nextFollower, nextElection = max(nextFollower, follower), max(nextElection, election)
 		}
 		if nextFollower != follower || nextElection != election {
@@ -84,9 +86,9 @@ func (c *Core) adaptTimeouts() {
 
 // measure returns the round trips and the disk's speed.
 func (c *Core) measure(leader string) conditions {
-	now := conditions{write: c.Store.WriteTime(), hasLeader: leader != ""}
+	now := conditions{write: min(c.Store.WriteTime(), longestWrite), hasLeader: leader != ""}
 	for _, s := range c.Others() {
-		roundTrip := c.RoundTrip(string(s.ID))
+		roundTrip := min(c.RoundTrip(string(s.ID)), longestRoundTrip)
 		if s.Suffrage == raft.Voter {
 			now.toFarthest = max(now.toFarthest, roundTrip)
 		}

@@ -65,7 +65,9 @@ func TestRoundTrips(t *testing.T) {
 		b.Measured("a", "h:1", ms*time.Millisecond)
 		require.Equal(t, time.Millisecond, b.Distance("a"), "a stall is no distance")
 	}
-	for range 3 {
+	b.Measured("a", "h:1", time.Millisecond)
+	for range window {
+		require.Equal(t, time.Millisecond, b.RoundTrip("a"), "one pause may delay many dials")
 		b.Measured("a", "h:1", 300*time.Millisecond)
 	}
 	require.Equal(t, 300*time.Millisecond, b.RoundTrip("a"))

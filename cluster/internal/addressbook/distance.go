@@ -20,16 +20,13 @@ type samples struct {
 	at     time.Time
 }
 
-// median returns 0 without measurements. A mean would let one stall of a member delay the moment at
-// which its death is noticed.
-func (s *samples) median() time.Duration {
+// shortest returns 0 without measurements. A stall only ever adds time, and it may delay most of the
+// window at once. Taken for distance, it would delay the moment at which a death is noticed.
+func (s *samples) shortest() time.Duration {
 	if s == nil {
 		return 0
 	}
-	sorted := s.latest
-	n := min(s.count, window)
-	slices.Sort(sorted[:n])
-	return sorted[(n-1)/2]
+	return slices.Min(s.latest[:min(s.count, window)])
 }
 
 // Measured records a round trip to a member or, if id is empty, to whichever node is at an address.
@@ -46,11 +43,11 @@ func (b *Book) Measured(id, address string, roundTrip time.Duration) {
 	s.count++
 }
 
-// RoundTrip returns the median of the latest round trips to a member, or 0 if there was none.
+// RoundTrip returns the shortest of the latest round trips to a member, or 0 if there was none.
 func (b *Book) RoundTrip(id string) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.trips[id].median()
+	return b.trips[id].shortest()
 }
 
 // Distance returns the round trip that time limits must allow for. A member that was never tried may
@@ -62,7 +59,7 @@ func (b *Book) Distance(id string) time.Duration {
 	if m := b.members[id]; b.trips[id] == nil && (m == nil || m.state != failing) {
 		return LongestRoundTrip
 	}
-	return b.trips[id].median()
+	return b.trips[id].shortest()
 }
 
 // Farthest returns the longest round trip that was measured to any of some addresses.
@@ -70,7 +67,7 @@ func (b *Book) Farthest(addresses []string) (roundTrip time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, address := range addresses {
-		roundTrip = max(roundTrip, b.trips[address].median())
+		roundTrip = max(roundTrip, b.trips[address].shortest())
 	}
 	return roundTrip
 }

@@ -31,12 +31,12 @@ type locateMessage struct {
 	Addresses map[string]string `json:"addresses,omitempty"`
 }
 
-// place is an address to call, with the server that is wanted there. An empty id accepts any node.
-type place struct{ id, address string }
+// target is an address to call, with the server that is wanted there. An empty id accepts any node.
+type target struct{ id, address string }
 
 // search keeps the address book current until the node ends. It needs neither Raft nor a leader.
 func (j *Joiner) search() {
-	var busy sync.Map // the places with a call in flight
+	var busy sync.Map // the targets with a call in flight
 	for pause := firstSearchPause; ; {
 		settled := j.searchRound(&busy)
 		j.weighOtherCluster()
@@ -63,7 +63,7 @@ func (j *Joiner) calmPause() time.Duration { return calmPolls * j.Config.PollInt
 // for answers, so a silent address delays no other. It reports whether this node has a membership and
 // all members answer at their listed addresses.
 func (j *Joiner) searchRound(busy *sync.Map) (settled bool) {
-	once := func(p place, call func()) {
+	once := func(p target, call func()) {
 		if _, running := busy.LoadOrStore(p, true); !running {
 			j.Tasks.Go(func() {
 				defer busy.Delete(p)
@@ -81,7 +81,7 @@ func (j *Joiner) searchRound(busy *sync.Map) (settled bool) {
 			continue
 		}
 		at := j.Locate(id, listed)
-		once(place{id, at}, func() { j.greet(id) })
+		once(target{id, at}, func() { j.greet(id) })
 		if j.Addresses.Works(id, listed) {
 			taken = append(taken, at)
 		} else {
@@ -94,12 +94,12 @@ func (j *Joiner) searchRound(busy *sync.Map) (settled bool) {
 	ask := func(addresses []string) {
 		for _, address := range addresses {
 			if !slices.Contains(taken, address) {
-				once(place{address: address}, func() { j.explore(address) })
+				once(target{address: address}, func() { j.explore(address) })
 			}
 		}
 	}
 	ask(candidates)
-	once(place{}, func() { ask(j.book.LookUp(j.Ctx)) }) // DNS may be slow
+	once(target{}, func() { ask(j.book.LookUp(j.Ctx)) }) // DNS may be slow
 	return settled
 }
 
@@ -127,8 +127,12 @@ func (j *Joiner) explore(address string) {
 		return
 	}
 	p, err := j.Transport.Meet(j.Ctx, id, address) // at the listed address, the dial alone corrects the book
-	// As in IsMember, a certificate that does not identify the member is enough only without a leader.
-	if err != nil || !p.Covers(listed, core.NameOf(id)) && !p.IsNamed() && j.Leadership.Get().LeaderID != "" {
+	if err != nil {
+		return
+	}
+	// As in IsMember, a certificate that does not identify the member must be for a known host, and is
+	// enough only without a leader.
+	if !p.Covers(listed, core.NameOf(id)) && !p.IsNamed() && (j.Leadership.Get().LeaderID != "" || !j.isListed(p)) {
 		return
 	}
 	if j.Addresses.Found(id, j.AddressOf(id), address) {

@@ -94,6 +94,11 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 		}
 		return join.Answer{Refused: admission.Removed(q.Name, q.ServerID, len(old) > 0)}, nil
 	}
+	return m.admit(ctx, q, old)
+}
+
+// admit adds a new server as a learner, in place of its earlier incarnations.
+func (m *Members) admit(ctx context.Context, q join.Request, old []raft.Server) (join.Answer, error) {
 	token, refusal := m.consent(q, old)
 	if refusal != nil {
 		return join.Answer{}, refusal
@@ -119,7 +124,7 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 	}
 	m.CutLog()
 	m.Log.Info("taking in a learner", "member", q.ServerID, "address", q.Address)
-	if err := m.change(m.Raft().AddServer(id, address, raft.Nonvoter)); err != nil {
+	if err := m.change(m.Raft().AddServer(raft.ServerID(q.ServerID), raft.ServerAddress(q.Address), raft.Nonvoter)); err != nil {
 		return join.Answer{}, err
 	}
 	return m.welcome(q), nil

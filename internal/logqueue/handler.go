@@ -42,9 +42,11 @@ type handler struct {
 func (h *handler) Enabled(ctx context.Context, level slog.Level) bool {
 	return h.to.Enabled(ctx, level)
 }
+
 func (h *handler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	return h.queue.Handler(h.to.WithAttrs(attrs))
 }
+
 func (h *handler) WithGroup(name string) slog.Handler { return h.queue.Handler(h.to.WithGroup(name)) }
 
 func (h *handler) Handle(ctx context.Context, r slog.Record) error {

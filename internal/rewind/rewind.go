@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // longestLease is the longest lease of a mover, in microseconds. A mover may still be at work, so its lease
@@ -31,6 +32,12 @@ var sweepKey = kv.SystemKey("stuck-sweep")
 func Records(from kv.View, tx kv.Writer, now int64, next func() error) error {
 	r := rewinder{tx, now}
 	tx.Delete(sweepKey)
+	// These keys count the damaged replicas of an RSE in an hour that may not have begun yet.
+	hours := kv.SystemKey("damaged/")
+	err := from.Scan(hours, kv.PrefixEnd(hours), func(key, value []byte) (bool, error) { return true, r.leadingTime(key, value) })
+	if err != nil {
+		return err
+	}
 	for _, t := range [...]struct {
 		table byte
 		fix   func(key, value []byte) error
@@ -166,6 +173,9 @@ func (r rewinder) rule(key, value []byte) error {
 	x, err := rule.ParseRecord(number, value)
 	if err != nil {
 		return err
+	}
+	if x.State == command.RuleInject { // its delay must not end early
+		return nil
 	}
 	if x.Wake > r.now {
 		r.tx.Delete(kv.AppendNumber(kv.TimeKey(kv.TableRuleWake, x.Wake), number))

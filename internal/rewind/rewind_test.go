@@ -1,6 +1,7 @@
 package rewind
 
 import (
+	"encoding/binary"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -33,6 +34,10 @@ func catalogueAt(at, leaseEnd int64) *kv.MemStore {
 	s.Put(did.EndedKey(file), did.AppendEnded(nil, gone))
 	s.Put(kv.AppendNumber([]byte{kv.TableRule}, 7), rule.AppendRecord(nil, &rule.Rule{Number: 7, DID: file, Created: at, Wake: at, Expires: future}))
 	s.Put(kv.AppendNumber(kv.TimeKey(kv.TableRuleWake, at), 7), nil)
+	delayed := &rule.Rule{Number: 8, DID: file, State: command.RuleInject, Created: past, Wake: future}
+	s.Put(kv.AppendNumber([]byte{kv.TableRule}, 8), rule.AppendRecord(nil, delayed))
+	s.Put(kv.AppendNumber(kv.TimeKey(kv.TableRuleWake, future), 8), nil)
+	s.Put(kv.SystemKey("damaged/1"), binary.AppendUvarint(binary.AppendVarint([]byte{kv.SystemFormat}, at), 100))
 	for _, q := range []*transfer.Request{
 		{File: file, RSE: 3, Rule: 7, Created: at, Ready: at},
 		{File: file, RSE: 4, Rule: 7, Created: past, Ready: leaseEnd, Lease: 9},

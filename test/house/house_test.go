@@ -68,7 +68,7 @@ var imports = map[string][]string{
 
 	"cluster/internal/clock":       {},
 	"cluster/internal/addressbook": {},
-	"internal/rewind":              {"catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer"},
+	"internal/rewind":              {"catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer", "command"},
 
 	"backup":         {},
 	"backup/segment": {"backup"},

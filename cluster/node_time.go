@@ -23,6 +23,10 @@ func (n *Node) CheckTime() (now time.Time, held time.Duration, err error) {
 	return r.Now, held, clockFault(r)
 }
 
+// TimeDoubt returns how much later than Now it may prove to be: after a single voter's clock has jumped, or
+// while the voters that answer disagree after a restart. Otherwise it returns 0.
+func (n *Node) TimeDoubt() time.Duration { return n.time.Read().Doubt }
+
 // ExpiryPaused reports whether lifetimes must not expire now, because the time is not confirmed or the
 // log time is ahead of it.
 func (n *Node) ExpiryPaused() bool {

@@ -127,6 +127,8 @@ func TestJumpOfASingleNode(t *testing.T) {
 	c.login()
 	require.Less(t, c.addDataset("brief", time.Second).Abs(), time.Hour)
 	c.addDataset("paused", time.Hour)
+	require.Equal(t, http.StatusServiceUnavailable, c.status(http.MethodDelete, "/rules/"+strings.Repeat("a", 32), map[string]any{}),
+		"the grace period of a deleted rule would end with the confirmation")
 	require.True(t, c.hasAlarm("clock_jumped"))
 	time.Sleep(1500 * time.Millisecond)
 	require.True(t, c.hasDataset("brief"), "expiry is paused")
@@ -142,4 +144,53 @@ func TestJumpOfASingleNode(t *testing.T) {
 	require.False(t, c.hasAlarm("clock_jumped"))
 	soon(t, "expiry does not resume", func() bool { return !c.hasDataset("kept") && !c.hasDataset("brief") })
 	require.True(t, c.hasDataset("paused"), "its hour counts from the confirmed time")
+}
+
+// After a restart, two voters cannot tell whose clock is right. A lifetime that is set meanwhile must
+// not expire early when the third voter decides for the later clock.
+func TestLifetimeWhileClocksDisagree(t *testing.T) {
+	t.Parallel()
+	var clocks wallClocks
+	three := testcluster.Start(t, 3, clocks.configure)
+	c := withScope(t, three.URLs()[0])
+	c.addDataset("old", time.Hour)
+	for i := range 3 {
+		three.StopNode(i)
+	}
+	clocks.set(1, 48*time.Hour)
+	clocks.set(2, 48*time.Hour)
+	three.StartNode(0)
+	three.StartNode(1)
+	c.base = three.URLs()[0]
+	soon(t, "not ready", func() bool { return c.status(http.MethodGet, "/readyz", nil) == http.StatusOK })
+	c.login()
+	c.addDataset("new", 24*time.Hour)
+
+	three.StartNode(2)
+	c.base = three.URLs()[1]
+	soon(t, "the later clocks do not win", func() bool { return c.status(http.MethodGet, "/readyz", nil) == http.StatusOK })
+	c.login()
+	soon(t, "nothing expires", func() bool { return !c.hasDataset("old") })
+	require.True(t, c.hasDataset("new"))
+}
+
+// A node that starts alone cannot know that its clock is some days ahead. Its tokens must not outlive that.
+func TestTokenFromTheFuture(t *testing.T) {
+	t.Parallel()
+	var clocks wallClocks
+	three := testcluster.Start(t, 3, clocks.configure)
+	c := withScope(t, three.URLs()[0])
+	for i := range 3 {
+		three.StopNode(i)
+	}
+	clocks.set(0, 6*24*time.Hour)
+	three.StartNode(0)
+	c.base = three.URLs()[0]
+	c.login()
+	require.NotEmpty(t, c.token)
+	three.StartNode(1)
+	three.StartNode(2)
+	c.base = three.URLs()[1]
+	soon(t, "not ready", func() bool { return c.status(http.MethodGet, "/readyz", nil) == http.StatusOK })
+	require.Equal(t, http.StatusUnauthorized, c.status(http.MethodGet, "/accounts/whoami", nil))
 }

@@ -1,9 +1,11 @@
 package node
 
 import (
+	"context"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/fsm"
 )
@@ -44,4 +46,20 @@ func (m machine) LogTime() time.Time {
 		return time.Time{}
 	}
 	return time.UnixMicro(written)
+}
+
+// leaderLog is the log as the archive reads it.
+type leaderLog struct {
+	*cluster.Node
+	machine *fsm.Machine
+}
+
+// Ready returns nil once this node has applied everything that is committed. Unlike the node's
+// readiness, it does not depend on the clock.
+func (l leaderLog) Ready(ctx context.Context) error {
+	index, err := l.ReadIndex(ctx)
+	if err != nil {
+		return err
+	}
+	return l.machine.WaitApplied(ctx, index)
 }

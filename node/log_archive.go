@@ -75,7 +75,7 @@ type logArchive struct {
 
 func (n *Node) newLogArchive(cfg Config, place storage.Place) *logArchive {
 	return &logArchive{
-		interval: cfg.Backups.ArchiveInterval, place: place, source: n.cluster, machine: n.machine, node: cfg.NodeID, version: cfg.Version, log: cfg.Logger,
+		interval: cfg.Backups.ArchiveInterval, place: place, source: leaderLog{n.cluster, n.machine}, machine: n.machine, node: cfg.NodeID, version: cfg.Version, log: cfg.Logger,
 		gaps: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "dapple", Subsystem: "archive", Name: "gaps_total",
 			Help: "Gaps in the archive of the log that this node found: states that cannot be restored.",

@@ -128,7 +128,7 @@ func (t *tokens) known(text string) *claims {
 	if !found {
 		return nil
 	}
-	if held.expired(t.now()) {
+	if now := t.now(); held.expired(now) || held.fromTheFuture(now) {
 		t.cache.Remove(text)
 		return nil
 	}
@@ -165,6 +165,8 @@ func (t *tokens) parse(text string) (*claims, error) {
 	case !slices.Contains(held.Audience, t.cluster()):
 		// A cluster that was restored or recovered has the keys of the one before.
 		return nil, refused("the token is not one of this cluster")
+	case held.fromTheFuture(t.now()):
+		return nil, refused("the token was issued by a node whose clock was ahead: log in again")
 	}
 	held.principal = &edge.Principal{Account: held.Subject, Identity: held.Identity, Expires: held.ExpiresAt.Time}
 	return held, nil

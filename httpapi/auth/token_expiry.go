@@ -19,6 +19,16 @@ func (t *tokens) expiry(now time.Time, of account.IdentityType) time.Time {
 	return now.Add(lifetime).Truncate(time.Second)
 }
 
+// issueLeeway is how far in the future a token may have been issued. A higher value accepts tokens
+// from clocks that are further ahead, which then live that much too long.
+const issueLeeway = 15 * time.Minute
+
+// fromTheFuture reports whether a token was issued by a clock that was far ahead. A node that starts
+// without a majority cannot know that its clock is wrong.
+func (held *claims) fromTheFuture(now time.Time) bool {
+	return held.IssuedAt != nil && held.IssuedAt.After(now.Add(issueLeeway))
+}
+
 // expired reports whether a token has ended.
 func (held *claims) expired(now time.Time) bool { return !now.Before(held.ExpiresAt.Time) }
 

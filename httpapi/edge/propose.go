@@ -63,8 +63,8 @@ func (req *Request) propose(t command.Type, message proto.Message) (result comma
 	if err := req.leaveOutNewer(message); err != nil {
 		return result, err
 	}
-	if _, held, _ := req.Node.CheckTime(); held > 0 {
-		if err := extendLifetimes(message.ProtoReflect(), held); err != nil {
+	if doubt := req.Node.timeDoubt(); doubt > 0 {
+		if err := allowForDoubt(t, message.ProtoReflect(), doubt); err != nil {
 			return result, err
 		}
 	}

@@ -12,11 +12,16 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// extendLifetimes adds time to the lifetimes of rules and DIDs that a command sets. While a single voter
-// does not follow a jump of its clock, log time is behind that clock by held. If the clock proves right,
-// a lifetime that counted from the log time would expire early, perhaps at once.
-func extendLifetimes(message protoreflect.Message, held time.Duration) error {
-	extra := int64(held / time.Second)
+// allowForDoubt keeps a command from making anything expire early if the time of the cluster proves to be
+// behind by doubt. It extends the lifetimes that the command sets. Grace periods are not part of a command,
+// so it refuses the commands that start one.
+func allowForDoubt(t command.Type, message protoreflect.Message, doubt time.Duration) error {
+	switch t {
+	case command.TypeDeleteRule, command.TypeDeclareBad, command.TypeDeclareBadPFNs, command.TypeDeclareDamaged:
+		return command.Errorf(command.CodeNotReady, "the time is not confirmed, so the grace period of this request could end up to %s early: "+
+			"set the clocks, or run 'dapple cluster confirm-time' on a single node", doubt.Round(time.Second))
+	}
+	extra := int64(doubt / time.Second)
 	ofRule := func(seconds *int64) {
 		if seconds != nil && *seconds > 0 {
 			*seconds = max(*seconds, *seconds+extra) // the sum may overflow

@@ -67,6 +67,9 @@ func readSignRequest(req *edge.Request) (w signRequest, err error) {
 // signURL answers GET /credentials/signurl with the signed URL as text.
 func (s Signer) signURL(req *edge.Request) {
 	w, err := readSignRequest(req)
+	if err == nil {
+		_, _, err = req.Node.CheckTime() // a signature expires by this node's clock
+	}
 	if err != nil {
 		req.Fail(err)
 		return

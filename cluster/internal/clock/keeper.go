@@ -64,6 +64,8 @@ type state struct {
 	steady time.Duration
 	// slack is how much later than the trusted time it may really be, because the node was stopped.
 	slack time.Duration
+	// latest is the origin of the latest clock that may be right, if no majority has refuted it.
+	latest time.Time
 }
 
 // New returns a Keeper without a trusted time.
@@ -85,6 +87,8 @@ type Reading struct {
 	Held bool
 	// Wrong is set if other voters contradict the wall clock, or have yet to confirm an implausible one.
 	Wrong bool
+	// Doubt is how much later than Now it may prove to be; 0 once the time is confirmed.
+	Doubt time.Duration
 }
 
 // Read returns the time. It does not block.
@@ -108,6 +112,13 @@ func (k *Keeper) Read() Reading {
 	}
 	if trusted := s.origin.Add(elapsed); !agree(wall, trusted) {
 		r.Now, r.Wrong = trusted, !s.alone
+	}
+	latest := s.latest.Add(elapsed)
+	if s.alone {
+		latest = wall
+	}
+	if latest.After(r.Now.Add(Limit)) {
+		r.Doubt = latest.Sub(r.Now)
 	}
 	return r
 }

@@ -49,6 +49,18 @@ func (k *Keeper) Weigh(p Poll) {
 	} else if p.Complete && !old.sure {
 		next.origin = k.choose(old.origin, p, clocks)
 	}
+	if !p.Complete {
+		next.latest = old.latest
+	}
+	for _, v := range p.Votes {
+		// A learner's voters may agree on a time that they are not sure of themselves.
+		if (!next.sure || !p.Voter && !v.Trusted.IsZero() && !v.Sure) && v.Wall.After(next.latest) {
+			next.latest = v.Wall
+		}
+	}
+	if !next.sure && p.Voter && own.After(next.latest) {
+		next.latest = own
+	}
 	k.state.Store(&next)
 }
 
@@ -69,7 +81,7 @@ func majority(own time.Time, clocks []time.Time, voters int) (time.Time, bool) {
 }
 
 // choose returns a safe origin if no majority agrees, or zero if too few voters have answered. It prefers
-// early times: with a time that is too early, lifetimes expire late, and the error can be corrected.
+// early times: with a time that is too early, existing lifetimes expire late, and Reading.Doubt protects new ones.
 func (k *Keeper) choose(chosen time.Time, p Poll, clocks []time.Time) time.Time {
 	var sure []time.Time
 	for _, v := range p.Votes {

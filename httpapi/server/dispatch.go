@@ -16,8 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// handle is gin's only handler.
-func (s *Server) handle(c *gin.Context) {
+// handle serves a request. route is what gin has matched, or nil.
+func (s *Server) handle(c *gin.Context, route *ginRoute) {
 	req := &edge.Request{Gin: c, Node: s.Node}
 	defer s.observe(req, time.Now())
 	s.spans.begin(req)
@@ -25,6 +25,9 @@ func (s *Server) handle(c *gin.Context) {
 	_ = boundUnread(req) // a large answer is sent before its handler ends
 	if s.crossOrigin != nil && s.allowOrigin(req) {
 		return // a preflight
+	}
+	if params, ok := route.decode(c.Params); ok {
+		req.Route, req.Params = route.row, params
 	}
 	s.dispatch(req)
 }
@@ -75,7 +78,7 @@ const (
 
 // dispatch takes every request to its route's handler.
 func (s *Server) dispatch(req *edge.Request) {
-	// gin calls this for a path that it does not know and has set 404.
+	// For a path that it does not know, gin has set 404.
 	req.Status(http.StatusOK)
 	s.secure(req.Writer.Header())
 	err := s.prepare(req)
@@ -133,11 +136,13 @@ func (s *Server) tellState(req *edge.Request) {
 	}
 }
 
-// findRoute sets the route of a request and what its path names. It fails where nothing is served.
+// findRoute sets the route of a request and what its path names, unless gin has found them. It fails where nothing is served.
 func (s *Server) findRoute(req *edge.Request) error {
-	found, params, allow := s.resolver.resolve(req.Request.Method, req.Request.URL.EscapedPath())
-	req.Route, req.Params = found, params
-	switch {
+	var allow []string
+	if req.Route == nil {
+		req.Route, req.Params, allow = s.resolver.resolve(req.Request.Method, req.Request.URL.EscapedPath())
+	}
+	switch found := req.Route; {
 	case found == nil && len(allow) == 0:
 		return command.Errorf(command.CodeNoRoute, "nothing is served at this path; /docs lists what is")
 	case found == nil:

@@ -12,10 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// resolver finds the route of a request, in dispatch.go. It is built once and only read afterwards.
-//
-// gin's own tree is not used: it cannot hold a name with slashes beside routes that go on after the
-// name.
+// resolver finds the route of a request that gin's tree cannot decide: the tree cannot hold a name
+// with slashes beside routes that continue after the name. The resolver also explains why a path has
+// no route. It is built once and only read afterwards.
 type resolver struct {
 	// templates by first literal, in the order in which they are tried: those without a name before
 	// those with one; of the former the one with literals further to the left, of the latter the
@@ -105,7 +104,7 @@ func compareTemplates(a, b *template) int {
 			return 1
 		}
 	}
-	return 0
+	return len(a.segments) - len(b.segments) // they never compete, but the order must be total
 }
 
 // resolve finds the route of a method and a raw (escaped) path and decodes what the path names. If

@@ -64,7 +64,7 @@ func New(cfg edge.Config) (*Server, error) {
 	s.plain.off = cfg.NetHTTP
 	s.engine = s.newEngine()
 	s.http = &http.Server{
-		Handler:           s.engine,
+		Handler:           s.Handler(),
 		TLSConfig:         serverTLS,
 		ReadHeaderTimeout: node.Limits().ReadHeader,
 		IdleTimeout:       node.Limits().Idle,
@@ -87,8 +87,12 @@ func (s *Server) clientAuthorities() *x509.CertPool {
 // route occurs twice.
 func (s *Server) Mount(who edge.Authenticator, routes []edge.Route) (err error) {
 	s.Authenticator = who
-	s.resolver, err = newResolver(routes)
-	return err
+	if s.resolver, err = newResolver(routes); err != nil {
+		return err
+	}
+	s.engine = s.newEngine()
+	s.resolver.register(s.engine, s.handle)
+	return nil
 }
 
 // protocols are the versions of HTTP that are spoken. HTTP/2 writes names of headers in lower case
@@ -101,14 +105,14 @@ func protocols(http2 bool) *http.Protocols {
 	return p
 }
 
-// newEngine makes the gin engine: middleware, and one handler for every path, for the resolver has
-// the routes.
+// newEngine makes the gin engine without routes. Paths that gin does not know go to the resolver.
 func (s *Server) newEngine() *gin.Engine {
 	// The mode is the process's; release mode keeps gin from printing.
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
 	engine.RedirectTrailingSlash = false
-	engine.NoRoute(s.handle)
+	engine.UseEscapedPath, engine.UnescapePathValues = true, false // gin would take a plus for a space
+	engine.NoRoute(func(c *gin.Context) { s.handle(c, nil) })
 	return engine
 }
 
@@ -139,7 +143,9 @@ func (s *Server) OnShutdown(f func()) { s.http.RegisterOnShutdown(f) }
 func (s *Server) AfterLast(f func()) { s.afterLast = append(s.afterLast, f) }
 
 // Handler returns the HTTP handler, for use without Serve.
-func (s *Server) Handler() http.Handler { return s.engine }
+func (s *Server) Handler() http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.engine.ServeHTTP(w, r) }) // Mount replaces the engine
+}
 
 // Serve answers requests on the listener until Shutdown, and then returns nil. It closes the
 // listener.

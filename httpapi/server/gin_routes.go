@@ -1,0 +1,81 @@
+package server
+
+import (
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+)
+
+// ginRoute is a row of the route table as gin has it. A name is a single segment there.
+type ginRoute struct {
+	row  *edge.Route
+	keys []string // of the path's variables, in order
+	// literals are the fixed segments of all paths of the resource. A variable with such a value may
+	// fit several rows, and the resolver decides among them.
+	literals map[string]bool
+}
+
+// register adds all rows to gin, each with and without a trailing slash.
+func (r *resolver) register(engine *gin.Engine, handle func(*gin.Context, *ginRoute)) {
+	for _, templates := range r.templates {
+		literals := map[string]bool{}
+		for _, t := range templates {
+			for _, segment := range t.segments[1:] {
+				literals[segment] = !isVariable(segment)
+			}
+		}
+		for _, t := range templates {
+			path, keys := t.ginPath()
+			for method, row := range t.routes {
+				if found, _, _ := r.resolve(method, path); found != row {
+					continue // another row takes these requests, unless the name has a slash
+				}
+				route, methods := &ginRoute{row, keys, literals}, []string{method}
+				if method == http.MethodGet {
+					methods = append(methods, http.MethodHead)
+				}
+				handler := func(c *gin.Context) { handle(c, route) }
+				engine.Match(methods, path, handler)
+				if path != "/" {
+					engine.Match(methods, path+"/", handler)
+				}
+			}
+		}
+	}
+}
+
+// ginPath returns the path with numbered variables, because gin allows one name per position, and
+// their real names.
+func (t *template) ginPath() (path string, keys []string) {
+	var b strings.Builder
+	for i, segment := range t.segments {
+		if segment != "" && isVariable(segment) {
+			keys, segment = append(keys, segment[1:]), ":"+strconv.Itoa(i)
+		}
+		b.WriteString("/" + segment)
+	}
+	return b.String(), keys
+}
+
+// decode returns the variables that gin has matched. It returns false if the resolver must decide.
+func (g *ginRoute) decode(raw gin.Params) (params gin.Params, ok bool) {
+	if g == nil || len(raw) != len(g.keys) {
+		return nil, false
+	}
+	if len(raw) > 0 {
+		params = raw // decoded in place: the resolver reads only the URL
+	}
+	for i, p := range raw {
+		value, err := url.PathUnescape(p.Value)
+		if err != nil || value == "" || g.literals[p.Value] {
+			return nil, false
+		}
+		params[i] = gin.Param{Key: g.keys[i], Value: value}
+	}
+	return params, true
+}

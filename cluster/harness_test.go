@@ -273,6 +273,14 @@ func (f *fleet) voters(count int) {
 	}, "not %d voters", count)
 }
 
+// never fails if a condition holds within some time. Unlike require.Never, it leaves no check running when it returns.
+func never(t testing.TB, is func() bool, within, pause time.Duration, message ...any) {
+	t.Helper()
+	for end := time.Now().Add(within); time.Now().Before(end); time.Sleep(pause) {
+		require.False(t, is(), message...)
+	}
+}
+
 func listing(all []Member) string { return fmt.Sprintf("%+v", all) }
 
 // slowDisk is a disk whose writes of the log can be made to hang.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
@@ -216,6 +217,10 @@ func TestAcknowledgingMemberIsNotRemoved(t *testing.T) {
 		return !since.IsZero() && time.Since(since) > 3*time.Second
 	}, "%s still answers", mute)
 	require.Equal(t, 3, leader.core.Voters())
+
+	sent := leader.core.Progress.Installing(raft.ServerID(w.nodes[mute].core.ServerID()))
 	w.wall.Block(testfirewall.Everyone, w.addrs[mute])
+	never(t, func() bool { return leader.core.Voters() == 2 }, 4*time.Second, 50*time.Millisecond, "removed during its snapshot")
+	sent()
 	eventually(t, func() bool { return leader.core.Voters() == 2 }, "%s is not removed", mute)
 }

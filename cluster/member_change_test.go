@@ -164,10 +164,10 @@ func TestDemoteAndPromote(t *testing.T) {
 		return false
 	}
 	eventually(t, stays, "the new leader does not know")
-	require.Never(t, func() bool { return !stays() }, 500*time.Millisecond, 50*time.Millisecond)
+	never(t, func() bool { return !stays() }, 500*time.Millisecond, 50*time.Millisecond)
 	require.NoError(t, f.change(name, voters.Promote, name))
 	f.voters(4)
-	require.Never(t, func() bool { return f.seesFewer(4) }, 300*time.Millisecond, 50*time.Millisecond)
+	never(t, func() bool { return f.seesFewer(4) }, 300*time.Millisecond, 50*time.Millisecond)
 }
 
 // A node with --learner forms no cluster and gets no vote, and a voter that is started with it loses
@@ -210,7 +210,7 @@ func TestDeadMemberIsRemoved(t *testing.T) {
 	f.stop(f.followers()[0])
 	f.voters(3)
 	f.stop(f.followers()[0])
-	require.Never(t, func() bool { return f.seesFewer(3) }, time.Second, 50*time.Millisecond)
+	never(t, func() bool { return f.seesFewer(3) }, time.Second, 50*time.Millisecond)
 }
 
 func TestTransferLeader(t *testing.T) {

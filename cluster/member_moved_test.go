@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -265,4 +266,19 @@ func TestOlderCopyThatMoves(t *testing.T) {
 			m.waiting(name, "join token")
 		}
 	})
+}
+
+// A member that moves with the certificate of its old host says so, instead of blaming the others.
+func TestMoveWithTheOldCertificate(t *testing.T) {
+	t.Parallel()
+	m := newMoving(t, "certificates", "a", "b", "c")
+	m.startAll()
+	m.voters(3)
+	name := m.followers()[0]
+	m.stop(name)
+	m.place(name)
+	n := m.start(name)
+	eventually(t, func() bool {
+		return strings.Contains(fmt.Sprint(n.Ready(t.Context())), "certificate is not valid for the host")
+	}, "it names another cause")
 }

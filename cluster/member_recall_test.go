@@ -101,7 +101,7 @@ func TestRolledBackMemberDoesNotVote(t *testing.T) {
 	f.stop(keeper)
 	f.start(third)
 	leads := func() bool { return f.nodes[victim].core.IsLeader() || f.nodes[third].core.IsLeader() }
-	require.Never(t, leads, time.Second, 20*time.Millisecond)
+	never(t, leads, time.Second, 20*time.Millisecond)
 
 	f.stop(victim) // it still rejoins after another restart
 	f.start(victim)

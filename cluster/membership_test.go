@@ -36,7 +36,7 @@ func TestWipedNodeDoesNotVote(t *testing.T) {
 	eventually(t, func() bool { return c.core.Raft() != nil }, "it waits for the others for good")
 	// No node may lead for several election timeouts.
 	leads := func() bool { return f.nodes["b"].core.IsLeader() || f.nodes["c"].core.IsLeader() }
-	require.Never(t, leads, time.Second, 20*time.Millisecond)
+	never(t, leads, time.Second, 20*time.Millisecond)
 	_, err := proposeFor(f.nodes["c"], 200*time.Millisecond, "x")
 	require.Equal(t, command.CodeNoLeader, command.CodeOf(err), "%v", err)
 	_, err = proposeFor(f.nodes["b"], 200*time.Millisecond, "x")
@@ -223,7 +223,7 @@ func TestNameInUse(t *testing.T) {
 	require.NoError(t, err)
 	defer func() { require.NoError(t, n.Shutdown(deadline(t))) }()
 	taken := func() bool { return n.Status(t.Context()).Role != RoleJoining }
-	require.Never(t, taken, 500*time.Millisecond, 20*time.Millisecond)
+	never(t, taken, 500*time.Millisecond, 20*time.Millisecond)
 	f.add("b", "x")
 }
 

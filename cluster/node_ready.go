@@ -60,6 +60,14 @@ func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 	return c.Missing, nil
 }
 
+// TimeForLeader returns the time limit of a call to the leader, given the limit on a LAN.
+func (n *Node) TimeForLeader(onLAN time.Duration) time.Duration {
+	if v := n.core.Leadership.Get(); v.LeaderID != "" && !v.Leading {
+		return n.core.TimeFor(v.LeaderID, onLAN)
+	}
+	return onLAN
+}
+
 // missing returns the members that this leader cannot reach.
 func (n *Node) missing() (all []Missing) {
 	for _, s := range n.core.Others() {

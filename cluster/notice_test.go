@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
 )
 
@@ -30,5 +28,5 @@ func TestFailedNodeGivesUpItsNotice(t *testing.T) {
 	eventually(t, func() bool { return attempts() > 0 }, "the node does not announce its start")
 	a.core.Fail(errors.New("broken"))
 	before := attempts()
-	require.Never(t, func() bool { return attempts() > before+1 }, 300*time.Millisecond, 20*time.Millisecond)
+	never(t, func() bool { return attempts() > before+1 }, 300*time.Millisecond, 20*time.Millisecond)
 }

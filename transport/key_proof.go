@@ -9,10 +9,12 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"math/big"
 	"net"
+	"os"
 )
 
 // ends are the TLS settings of both ends of a connection that a cluster key protects. TLS only encrypts.
@@ -73,7 +75,9 @@ func (k *KeyFile) client(ctx context.Context, c *trackedConn) (net.Conn, error) 
 		return nil, err
 	}
 	got := make([]byte, sha256.Size)
-	if _, err := io.ReadFull(secure, got); err != nil {
+	if _, err := io.ReadFull(secure, got); errors.Is(err, os.ErrDeadlineExceeded) {
+		return nil, err // a peer that refuses the key closes the connection
+	} else if err != nil {
 		return nil, fmt.Errorf("%w (%w)", errKeyProof, err)
 	}
 	if !hmac.Equal(got, proof(key.secret, proofOfServer, exporter)) {

@@ -181,6 +181,22 @@ func (f *TLSFiles) covers(cert *x509.Certificate, address, node string) bool {
 	})
 }
 
+// CheckAddress returns an error if other nodes will refuse this node's certificate at the address that it advertises.
+func (t *Transport) CheckAddress(address string) error {
+	f := t.cfg.TLS
+	if f == nil {
+		return nil
+	}
+	f.mu.Lock()
+	own := f.last
+	f.mu.Unlock()
+	if own == nil || own.cert.Leaf == nil || f.covers(own.cert.Leaf, address, t.cfg.Name) {
+		return nil
+	}
+	return errors.New("this node's certificate is not valid for the host of --cluster-advertise, so other nodes refuse it: " +
+		"issue a new certificate, or use --cluster-tls-names")
+}
+
 // matchName reports whether a name matches a pattern for the node.
 func matchName(pattern, node, name string) (bool, error) {
 	// path.Match's star stops at slashes.

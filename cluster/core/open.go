@@ -27,6 +27,9 @@ func (c *Core) Listen(methods map[byte]transport.Method, isMember func(transport
 	})
 	if err == nil {
 		cfg.ClusterAdvertise = cmp.Or(cfg.ClusterAdvertise, c.Transport.Addr().String())
+		if fault := c.Transport.CheckAddress(cfg.ClusterAdvertise); fault != nil {
+			c.Log.Warn(fault.Error(), "address", cfg.ClusterAdvertise)
+		}
 	}
 	return err
 }

@@ -54,6 +54,9 @@ type diagnosis struct {
 // LeaderFault says why this node cannot use a leader. It returns "" if the node can, if an election may be about to
 // end, or if a missing majority is the only known cause.
 func (w *Watcher) LeaderFault() string {
+	if err := w.Transport.CheckAddress(w.Config.ClusterAdvertise); err != nil && w.Leadership.Get().LeaderID == "" && len(w.Others()) > 0 {
+		return err.Error()
+	}
 	if f := w.fault.Load(); f != nil {
 		return f.text
 	}

@@ -23,7 +23,8 @@ func (w *Watcher) Members() []voters.Server {
 		} else {
 			r, p := w.Peer(id), w.Polls.Get(id)
 			v.Applied, v.CaughtUp, v.Stable, v.Stays = p.Applied, p.OK && p.State.CaughtUp, p.State.Last.Sub(p.State.Steady), p.Stays
-			if !r.Failing.IsZero() {
+			// A snapshot may fill a slow link so that nothing else gets through. Its sender gives up if it makes no progress.
+			if !r.Failing.IsZero() && w.Progress.Get(s.ID).Sending == 0 {
 				v.Away = min(now.Sub(r.Failing), w.silentFor(s.ID))
 				if since := w.LeadSince.Load(); since != nil { // before, there was perhaps no cluster to come back to
 					v.Away = min(v.Away, now.Sub(*since))

@@ -27,6 +27,16 @@ func (o *Operator) probeRoutes() []edge.Route {
 // probeTime bounds what the operator's endpoints wait for; probes give up soon.
 const probeTime = 2 * time.Second
 
+// probeLimit returns probeTime plus the time that a new connection to a distant leader takes.
+func (o *Operator) probeLimit() time.Duration {
+	if c, ok := o.Cluster.(interface {
+		TimeForLeader(time.Duration) time.Duration
+	}); ok {
+		return c.TimeForLeader(probeTime)
+	}
+	return probeTime
+}
+
 // ping tells the version, as Rucio's clients expect it.
 func (o *Operator) ping(req *edge.Request) {
 	req.WriteJSON(http.StatusOK, map[string]string{"version": o.version})
@@ -44,7 +54,7 @@ func (o *Operator) ready(req *edge.Request) {
 		req.Fail(command.Errorf(command.CodeNotReady, "not ready: the node is stopping"))
 		return
 	}
-	ctx, cancel := context.WithTimeout(req.Context(), probeTime)
+	ctx, cancel := context.WithTimeout(req.Context(), o.probeLimit())
 	defer cancel()
 	missing, err := o.Cluster.ReadyWithout(ctx)
 	if err != nil {

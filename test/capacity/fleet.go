@@ -143,7 +143,7 @@ func (p *process) start() error {
 	if p.cmd, err = testnode.Start(cmd, p.logFile()); err != nil {
 		return err
 	}
-	p.running = true
+	p.running, p.cmd.Client = true, p.fleet.web
 	p.releaseMemory, err = limitMemory(cmd.Process.Pid, p.fleet.Memory)
 	return err
 }

@@ -40,6 +40,8 @@ type Process struct {
 	// Exited is closed when the process has exited. Err is then the result of waiting for it.
 	Exited chan struct{}
 	Err    error
+	// Client asks whether the node is ready. It must trust the certificate of a node with TLS.
+	Client *http.Client
 	log    string
 }
 
@@ -61,7 +63,7 @@ func Start(cmd *exec.Cmd, log string) (*Process, error) {
 
 // Watch returns the Process of a command that the caller has started.
 func Watch(cmd *exec.Cmd) *Process {
-	p := &Process{Cmd: cmd, Exited: make(chan struct{})}
+	p := &Process{Cmd: cmd, Exited: make(chan struct{}), Client: http.DefaultClient}
 	go func() {
 		defer close(p.Exited)
 		p.Err = cmd.Wait()
@@ -94,7 +96,7 @@ func (p *Process) Gone() error {
 
 // AwaitReady waits until the node at a URL is ready. It fails if the process exits or ctx ends first.
 func (p *Process) AwaitReady(ctx context.Context, url string) error {
-	for !Ready(ctx, url) {
+	for !Ready(ctx, p.Client, url) {
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-p.Exited:
@@ -106,15 +108,15 @@ func (p *Process) AwaitReady(ctx context.Context, url string) error {
 	return nil
 }
 
-// Ready reports whether the node at a URL says within three seconds that it is ready.
-func Ready(ctx context.Context, url string) bool {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+// Ready reports whether the node at a URL says within five seconds that it is ready.
+func Ready(ctx context.Context, client *http.Client, url string) bool {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/readyz", nil)
 	if err != nil {
 		return false
 	}
-	response, err := http.DefaultClient.Do(request)
+	response, err := client.Do(request)
 	if err != nil {
 		return false
 	}

@@ -57,9 +57,12 @@ func (t *Transport) CallServer(ctx context.Context, serverID, address string, me
 		t.cfg.Observe(Contact{ServerID: serverID, Address: address, Method: method, RoundTrip: time.Since(start), Err: err})
 	}
 	if err != nil {
-		// The others of the pool are as old as this one: the peer has likely gone.
 		p.release(c, false)
-		p.drop()
+		// If the connection is from the pool, the others are as old as this one: the peer has likely gone.
+		// A new one says nothing about them, because its dial may have used up the caller's time.
+		if !c.idleSince.IsZero() {
+			p.drop()
+		}
 		t.metrics.calls.WithLabelValues(t.methodName(method), "unknown").Inc()
 		return 0, nil, &CallError{Address: address, Sent: true, Err: err}
 	}

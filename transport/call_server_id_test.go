@@ -102,3 +102,33 @@ func TestDialOutlastsItsCaller(t *testing.T) {
 	_, _, err = a.Call(callTime(t), address, echo, nil)
 	require.NoError(t, err)
 }
+
+// A caller whose dial has used up its time loses only its own connection. Otherwise its retries would
+// keep the pool of a distant peer empty.
+func TestFailureOnANewConnectionKeepsThePool(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	methods := testMethods()
+	methods[wait] = Method{Name: "wait", Handle: func(served context.Context, _ []byte) (command.Code, []byte) {
+		cancel()
+		<-served.Done()
+		return command.CodeDeadline, nil
+	}}
+	g := gate{make(chan struct{}, 2), make(chan struct{}, 2)}
+	a, b := open(t, Config{Hook: g, DialTimeout: time.Minute}, clusterA), open(t, Config{Methods: methods}, clusterA)
+	address := b.Addr().String()
+	p := a.pools.of(address, a.cfg.MaxPerPeer)
+	failed := make(chan error)
+	go func() {
+		_, _, err := a.Call(ctx, address, wait, nil)
+		failed <- err
+	}()
+	<-g.entered
+	other, peer := net.Pipe() // of a call that ends during the dial
+	defer peer.Close()
+	require.NoError(t, p.reserve(ctx))
+	p.release(pooledConn{Conn: other}, true)
+	g.pass <- struct{}{}
+	require.ErrorIs(t, <-failed, context.Canceled)
+	require.Equal(t, 1, p.idleCount())
+}

@@ -57,7 +57,7 @@ func (t *Transport) CallServer(ctx context.Context, serverID, address string, me
 		t.cfg.Observe(Contact{ServerID: serverID, Address: address, Method: method, RoundTrip: time.Since(start), Err: err})
 	}
 	if err != nil {
-		p.release(c, false)
+		p.release(c, 0)
 		// If the connection is from the pool, the others are as old as this one: the peer has likely gone.
 		// A new one says nothing about them, because its dial may have used up the caller's time.
 		if !c.idleSince.IsZero() {
@@ -142,7 +142,11 @@ func (t *Transport) dialFor(ctx context.Context, p *pool, serverID, address stri
 
 // release frees the slot of a connection, and keeps the connection if it is reusable.
 func (t *Transport) release(p *pool, c pooledConn, reusable bool) {
-	p.release(c, reusable && c.generation == t.pools.generation.Load() && p.idleCount() < t.cfg.MaxIdle)
+	if reusable && c.generation == t.pools.generation.Load() {
+		p.release(c, t.cfg.MaxIdle)
+	} else {
+		p.release(c, 0)
+	}
 }
 
 // exchange sends one request and reads its answer. The connection is reusable unless ctx ended, or the peer

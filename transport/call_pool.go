@@ -121,22 +121,19 @@ func (p *pool) take(limit time.Duration) (pooledConn, bool) {
 	return pooledConn{}, false
 }
 
-func (p *pool) release(c pooledConn, keep bool) {
+// release frees the slot of a connection. It keeps the connection if fewer than maxIdle are idle.
+func (p *pool) release(c pooledConn, maxIdle int) {
+	p.mu.Lock()
+	keep := len(p.idle) < maxIdle
 	if keep {
 		c.idleSince = time.Now()
-		p.mu.Lock()
 		p.idle = append(p.idle, c)
-		p.mu.Unlock()
-	} else {
+	}
+	p.mu.Unlock()
+	if !keep {
 		_ = c.Close()
 	}
 	<-p.slots
-}
-
-func (p *pool) idleCount() int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return len(p.idle)
 }
 
 func (p *pool) drop() {

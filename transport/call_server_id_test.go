@@ -127,7 +127,7 @@ func TestFailureOnANewConnectionKeepsThePool(t *testing.T) {
 	other, peer := net.Pipe() // of a call that ends during the dial
 	defer peer.Close()
 	require.NoError(t, p.reserve(ctx))
-	p.release(pooledConn{Conn: other}, true)
+	p.release(pooledConn{Conn: other}, 1)
 	g.pass <- struct{}{}
 	require.ErrorIs(t, <-failed, context.Canceled)
 	require.Equal(t, 1, p.idleCount())

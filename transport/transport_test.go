@@ -216,6 +216,12 @@ func TestCalleeLimitsCalls(t *testing.T) {
 	require.Equal(t, command.CodeDeadline, code, "the callee's own limit ends it")
 }
 
+func (p *pool) idleCount() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.idle)
+}
+
 func TestPoolIsBounded(t *testing.T) {
 	var now, most atomic.Int32
 	methods := map[byte]Method{echo: {Name: "echo", Forming: true, Handle: func(_ context.Context, b []byte) (command.Code, []byte) {

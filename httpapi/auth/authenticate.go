@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
@@ -136,7 +137,7 @@ func (t *tokens) known(text string) *claims {
 }
 
 // parse checks a token against the keys that this node has. Its errors are CodeCannotAuthenticate,
-// errUnknownKey, which comes with unverified claims, and failures of the store.
+// errUnknownKey, which comes with unverified claims, that of mayJudgeExpiry, and failures of the store.
 func (t *tokens) parse(text string) (*claims, error) {
 	v, err := t.node.Reader().View()
 	if err != nil {
@@ -160,12 +161,14 @@ func (t *tokens) parse(text string) (*claims, error) {
 	switch {
 	case errors.Is(err, errUnknownKey) && held.Index > v.Index() && slices.Contains(held.Audience, t.cluster()):
 		return held, errUnknownKey
+	case errors.Is(err, jwt.ErrTokenExpired):
+		return nil, cmp.Or(t.mayJudgeExpiry(), refusalOf(err))
 	case err != nil:
 		return nil, refusalOf(err)
 	case !slices.Contains(held.Audience, t.cluster()):
 		// A cluster that was restored or recovered has the keys of the one before.
 		return nil, refused("the token is not one of this cluster")
-	case held.fromTheFuture(t.now()):
+	case held.fromTheFuture(t.now()) && held.fromTheFuture(logTime(v)): // this node's time may be the wrong one
 		return nil, refused("the token was issued by a node whose clock was ahead: log in again")
 	}
 	held.principal = &edge.Principal{Account: held.Subject, Identity: held.Identity, Expires: held.ExpiresAt.Time}

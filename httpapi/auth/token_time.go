@@ -1,6 +1,11 @@
 package auth
 
-import "time"
+import (
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
 
 // Tokens are issued and checked by the time of the cluster, so one wrong clock neither ends nor extends them.
 
@@ -14,6 +19,22 @@ func (t *tokens) clusterTime() time.Time {
 func (t *tokens) mayIssue() error {
 	_, _, err := t.node.CheckTime()
 	return err
+}
+
+// mayJudgeExpiry returns an error if this node has started with an implausible clock, and the voters have
+// not told it the time yet. A good token may seem expired then, so the client must try another node and
+// keep its token.
+func (t *tokens) mayJudgeExpiry() error {
+	if _, _, err := t.node.CheckTime(); err != nil && command.CodeOf(err) == command.CodeNoLeader {
+		return err
+	}
+	return nil
+}
+
+// logTime returns the time of the last entry in a state, or 1970 if it cannot be read.
+func logTime(v kv.View) time.Time {
+	_, written, _ := kv.Clock(v)
+	return time.UnixMicro(written)
 }
 
 // outside converts a time of the cluster for clients and issuers. The two differ only while a single voter

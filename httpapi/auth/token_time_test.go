@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -39,4 +40,16 @@ func TestTokensFollowTheTimeOfTheCluster(t *testing.T) {
 	require.Equal(t, 503, ts.Do("GET", "/auth/renew", "", token).Code)
 	clock.ahead = 0
 	require.Equal(t, 401, ts.Do("GET", "/accounts/whoami", "", token).Code)
+	clock.wrong = command.Errorf(command.CodeNoLeader, "unconfirmed clock")
+	require.Equal(t, 503, ts.Do("GET", "/accounts/whoami", "", token).Code, "only a doubtful clock says that the token has expired")
+}
+
+// A node whose time is behind its log still accepts tokens that were issued by the time of that log.
+func TestLogTimeVouchesForTokens(t *testing.T) {
+	clock := &clusterClock{}
+	ts := newLoginServer(t, func(cfg *loginConfig) { clock.Freshness, cfg.Freshness = cfg.Freshness, clock })
+	login := ts.Do("GET", "/auth/userpass", "", apitest.Credentials("joe", "ddmlab", "secret")).Want(t, 200, "")
+	kv.PutClock(ts.Store.Tx, ts.Store.Revision, time.Now().UnixMicro())
+	clock.ahead = -10 * time.Hour
+	ts.Do("GET", "/accounts/whoami", "", apitest.Bearing(login.Header().Get(rucio.HeaderToken))).Want(t, 200, "")
 }

@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) {
 	os.Setenv("XDG_CONFIG_HOME", "/nonexistent") // no test uses your own logins
-	for _, name := range testVariables { // commands run in this process, and would warn about them
+	for _, name := range testVariables {         // commands run in this process, and would warn about them
 		os.Unsetenv(name)
 	}
 	testrun.AtOnce(8)

@@ -261,7 +261,10 @@ func TestNodeAtAnotherAddress(t *testing.T) {
 	root.at(moved).must(t, http.MethodPost, "/replicas", registration("MOVED", "moved", "one"), 201)
 	c.nodes[1].kill() // so that the moved one is needed
 	root.must(t, http.MethodPost, "/replicas", registration("MOVED", "moved", "two"), 201)
-	require.Contains(t, string(root.must(t, http.MethodGet, "/cluster/status", nil, 200)), moved.cluster)
+	require.Eventually(t, func() bool { // the leader may reach the node before it has corrected the membership
+		_, status, _ := root.do(t.Context(), http.MethodGet, "/cluster/status", nil)
+		return strings.Contains(string(status), moved.cluster)
+	}, patience, 50*time.Millisecond)
 }
 
 // A leader that stops gracefully hands over first, so writes at the other nodes resume at once.

@@ -201,4 +201,6 @@ func (p *process) metric(name string) float64 {
 	return 0
 }
 
-func (p *process) ready() bool { return testnode.Ready(context.Background(), http.DefaultClient, p.url()) }
+func (p *process) ready() bool {
+	return testnode.Ready(context.Background(), http.DefaultClient, p.url())
+}

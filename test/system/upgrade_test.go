@@ -152,7 +152,8 @@ func (r *registrar) end() {
 }
 
 // One node after the other goes over from each release to the new program while others write: no write
-// fails, none is lost, the feature level rises at the end, and then there is no way back.
+// fails, and none is lost. If the feature level rises at the end, the release refuses the folder afterwards.
+// Otherwise the nodes return to the release in the same way.
 func TestRollingUpgrade(t *testing.T) {
 	onlyLong(t) // it builds the releases
 	t.Parallel()
@@ -175,22 +176,34 @@ func testRollingUpgrade(t *testing.T, earlier string) {
 	root.prepare(t, "upgrade", "UPGRADED")
 	c.waitVoters(root, 3)
 	files := startRegistrar(t, c, root, "UPGRADED", "upgrade")
-	for _, p := range c.nodes {
-		files.awaitMore(100)
-		p.terminate()
-		files.awaitMore(100)
-		p.program = ""
-		p.start()
-		c.waitReady(p)
+	roll := func(program string) {
+		for _, p := range c.nodes {
+			files.awaitMore(100)
+			p.terminate()
+			files.awaitMore(100)
+			p.program = program
+			p.start()
+			c.waitReady(p)
+		}
 	}
+	before, err := root.status(t.Context())
+	require.NoError(t, err)
+	reversible := before.Level == kv.NewestFeatureLevel
+	roll("")
 	require.Eventually(t, func() bool {
 		s, err := root.status(t.Context())
 		return err == nil && s.Level == kv.NewestFeatureLevel
 	}, patience, 100*time.Millisecond)
+	if reversible {
+		roll(earlier)
+	}
 	files.awaitMore(100)
 	files.end()
 	files.requireAll()
 	c.requireEqualDigests(root)
+	if reversible {
+		return
+	}
 
 	back := c.nodes[0]
 	back.terminate()

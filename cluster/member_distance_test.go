@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"os"
 	"sync"
 	"syscall"
 	"testing"
@@ -131,6 +132,11 @@ func TestCallsOverLongRoundTrips(t *testing.T) {
 				m.start(other)
 				m.works(other)
 				m.dirs["first"], m.nodes["first"], m.dirs[other] = m.dirs[other], m.nodes[other], folder
+				if m.certs != "" { // the first process reads its files at each connection, and must keep its certificate
+					shared := os.DirFS(m.certs)
+					m.certs = t.TempDir()
+					require.NoError(t, os.CopyFS(m.certs, shared))
+				}
 				m.move(other)
 				second := m.start(other)
 				require.ErrorIs(t, failure(t, second), halt.ErrDuplicate)

@@ -38,6 +38,7 @@ func (f *fleet) rolledBack(name string, during func()) {
 // known waits until every other node has on its disk that a node has acknowledged an entry.
 func (f *fleet) known(name string, index uint64) {
 	f.t.Helper()
+	require.Positive(f.t, index)
 	id := f.nodes[name].core.ServerID()
 	for _, other := range f.names {
 		if other == name || f.nodes[other].stopped {
@@ -63,7 +64,7 @@ func TestRolledBackMemberRejoins(t *testing.T) {
 			for range 10 {
 				f.add(name, "x"+name)
 			}
-			f.known(name, f.nodes[name].Status(t.Context()).Commit)
+			f.known(name, f.add(name, "last").Index)
 		})
 		f.start(name)
 		f.ready(name)
@@ -143,8 +144,7 @@ func TestRolledBackMemberOfTwo(t *testing.T) {
 	name := f.followers()[0]
 	id := f.nodes[name].core.ServerID()
 	f.rolledBack(name, func() {
-		f.add(name, "x")
-		f.known(name, f.nodes[name].Status(t.Context()).Commit)
+		f.known(name, f.add(name, "x").Index)
 	})
 	f.start(name)
 	f.ready(name)
@@ -161,8 +161,7 @@ func TestRolledBackMemberNeedsAToken(t *testing.T) {
 	k.voters(3)
 	name := k.followers()[0]
 	k.rolledBack(name, func() {
-		k.add(name, "x")
-		k.known(name, k.nodes[name].Status(t.Context()).Commit)
+		k.known(name, k.add(name, "x").Index)
 	})
 	k.start(name)
 	k.waiting(name, "a new member needs a join token")
@@ -309,8 +308,7 @@ func TestRecallOfRunningMemberIsNoLoss(t *testing.T) {
 	name := f.followers()[0]
 	q, err := f.nodes[name].join.RecallQuestion()
 	require.NoError(t, err)
-	f.add(name, "x")
-	f.known(name, f.nodes[name].Status(t.Context()).Commit)
+	f.known(name, f.add(name, "x").Index)
 	for _, other := range f.names {
 		if other != name {
 			code, err := f.nodes[name].core.Ask(t.Context(), f.addrs[other], core.MethodRecall, q, &join.RecallAnswer{})
@@ -439,8 +437,7 @@ func TestClusterOfOlderCopies(t *testing.T) {
 	f.voters(3)
 	copies := map[string]string{}
 	for _, name := range f.names {
-		f.add(name, "x")
-		f.known(name, f.nodes[name].Status(t.Context()).Commit)
+		f.known(name, f.add(name, "x").Index)
 		f.stop(name)
 		copies[name] = f.backup(name)
 		f.start(name)

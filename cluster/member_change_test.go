@@ -250,9 +250,11 @@ func TestAbsenceCountsFromElection(t *testing.T) {
 	f.stop(gone)
 	eventually(t, func() bool { return n.watch.Peer(id).Failures > 0 }, "%s is not missed", gone)
 	n.watch.ChangePeer(id, func(p *watch.Peer) { p.Failing = p.Failing.Add(-100 * time.Hour) })
-	s, found := voters.Find(n.watch.Members(), gone)
-	require.True(t, found)
-	require.Positive(t, s.Away)
+	var s voters.Server
+	eventually(t, func() bool { // absence also takes a failed heartbeat
+		s, _ = voters.Find(n.watch.Members(), gone)
+		return s.Away > 0
+	}, "%s is not away", gone)
 	require.Less(t, s.Away, time.Hour)
 }
 

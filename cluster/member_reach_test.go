@@ -23,7 +23,7 @@ func TestLostQuorumIsReportedQuickly(t *testing.T) {
 		f.net.Isolate(name)
 		began := time.Now()
 		_, err := cut.Propose(deadline(t), command.TypeAddScope, "root", []byte("lost"))
-		require.Less(t, time.Since(began), 2*time.Second)
+		require.Less(t, time.Since(began), cut.core.Config.ProposeTimeout/2, "it has waited for a leader")
 		require.Contains(t, []command.Code{command.CodeNoLeader, command.CodeUnknownOutcome}, command.CodeOf(err), "%v", err)
 
 		began = time.Now()

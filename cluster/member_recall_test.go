@@ -178,6 +178,7 @@ func TestLateReminder(t *testing.T) {
 	f.startAll()
 	f.voters(3)
 	n := f.nodes[f.followers()[0]]
+	eventually(t, func() bool { return n.core.Voters() == 3 }, "the follower has missed a promotion")
 	held, err := n.join.Held()
 	require.NoError(t, err)
 	n.join.Reconsider(held, "a@1")

@@ -145,6 +145,7 @@ func TestCutLeaderAnswersNoReadIndex(t *testing.T) {
 func TestASilentVoterDoesNotHoldTheAnswer(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
+	f.tweak = func(c *Config) { c.Heartbeat, c.Election, c.Lease = 2*time.Second, 2*time.Second, 2*time.Second } // one follower carries the lease
 	f.startAll()
 	f.voters(3)
 	leader, silent := f.leader(), f.followers()[0]

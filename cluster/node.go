@@ -99,6 +99,9 @@ func (n *Node) methods() map[byte]transport.Method {
 
 // live makes the node a member and then runs its work.
 func (n *Node) live() {
+	if n.core.WhyFailed() != nil {
+		return // its log could not be applied
+	}
 	err := n.join.BecomeMember()
 	if err == nil {
 		err = n.core.StartRaft(n.watch.Hooks())

@@ -62,6 +62,9 @@ func (c *Core) StartRaft(hooks Hooks) error {
 	if err := c.checkLog(); err != nil {
 		return err
 	}
+	if err := c.Ctx.Err(); err != nil {
+		return err // the check of the log has ended early, and Raft must not read what it has left out
+	}
 	if err := c.Store.DropForeign(c.Config.Machine.Position()); err != nil {
 		return err
 	}

@@ -18,11 +18,16 @@ const (
 	// command writes. Rules take turns in what the leader does in steps. A file whose last copy was
 	// declared bad keeps its place for a grace time. Subscriptions see metadata that changes later.
 	Level9 = 9
+	// Level10 is the level of release 0.3.0. It brings:
+	//   - who vouched for a replica, and when a mover last verified it;
+	//   - survivors that deletions hold, and the trash;
+	//   - permissions that are checked on effects, and a share per account of each common limit.
+	Level10 = 10
 )
 
 // NewestFeatureLevel is the newest feature level that this program knows, and the level of a new
 // cluster.
-const NewestFeatureLevel = Level9
+const NewestFeatureLevel = Level10
 
 // The low bits of the stored number are the schema version, the high bits the feature level. A
 // program without feature levels reads a schema version that it does not know, and refuses the

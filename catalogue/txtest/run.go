@@ -11,7 +11,7 @@ import (
 )
 
 // Levels are the feature levels that clusters have, see kv.Level8.
-var Levels = []uint64{0, kv.Level8, kv.Level9}
+var Levels = []uint64{0, kv.Level8, kv.Level9, kv.Level10}
 
 // Root is the stamp of a command that root issues.
 var Root = kv.Stamp{Revision: 7, Time: 1000, Issuer: "root"}

@@ -84,6 +84,12 @@ type Replica struct {
 	// Unproven is set if the replica was UNAVAILABLE when its deletion was first leased, since kv.Level9: no copy has shown
 	// that it is a file of its own. It is stored only in the state BEING_DELETED.
 	Unproven bool
+	// Claimant is the number of the account that registered the replica if nobody who may vouch for it has done so,
+	// since kv.Level10. It is 0 for a replica that is vouched for.
+	Claimant uint32
+	// Verified is the log time at which a mover last wrote or read the whole file and found it right, since
+	// kv.Level10. It is 0 if no mover has, or if the replica has been put in doubt since.
+	Verified int64
 }
 
 // UnknownTotal stands for the totals of a container that was too large to be summed when it was closed.
@@ -93,6 +99,9 @@ const (
 	didFormat = 1
 	// didFormatUploads is the format of the record of a file that an account is uploading, or a mover is deleting.
 	didFormatUploads = 2
+	// didFormatCustody is the format of a record in which a replica has flags beyond the first eight. The flags of
+	// each replica are a uvarint.
+	didFormatCustody = 3
 )
 
 // MaxFileBytes is the maximum size of a file.
@@ -128,6 +137,8 @@ const (
 	replicaAccessed
 	replicaUploader // since didFormatUploads
 	replicaLeased   // since didFormatUploads
+	replicaClaimant // since didFormatCustody, as all later flags
+	replicaVerified
 )
 
 // AppendRecord appends the record of d, which ParseRecord reads. Replicas must be in order of RSE.
@@ -157,7 +168,8 @@ func AppendRecord(b []byte, d *DID) []byte {
 	set(d.Lost, didLost)
 	set(d.BadSince != 0, didBadSince)
 
-	b = append(b, d.format(), byte(d.Type))
+	format := d.format()
+	b = append(b, format, byte(d.Type))
 	b = binary.AppendUvarint(b, flags)
 	b = binary.AppendUvarint(b, d.Revision)
 	b = binary.AppendUvarint(b, uint64(d.Account))
@@ -182,7 +194,7 @@ func AppendRecord(b []byte, d *DID) []byte {
 	b = binary.AppendUvarint(b, uint64(len(d.Replicas)))
 	var last uint32
 	for i := range d.Replicas {
-		b = appendReplica(b, d, &d.Replicas[i], last)
+		b = appendReplica(b, d, &d.Replicas[i], last, format)
 		last = d.Replicas[i].RSE
 	}
 	if d.BadSince != 0 {
@@ -193,12 +205,28 @@ func AppendRecord(b []byte, d *DID) []byte {
 
 // format returns the oldest format that has everything in the record.
 func (d *DID) format() byte {
+	format := byte(didFormat)
 	for i := range d.Replicas {
-		if d.Replicas[i].IsUpload() || d.Replicas[i].deletionFlags() != 0 {
-			return didFormatUploads
+		r := &d.Replicas[i]
+		if r.custodyFlags() != 0 {
+			return didFormatCustody
+		}
+		if r.IsUpload() || r.deletionFlags() != 0 {
+			format = didFormatUploads
 		}
 	}
-	return didFormat
+	return format
+}
+
+// custodyFlags returns the flags of a replica that need didFormatCustody.
+func (r *Replica) custodyFlags() (flags uint64) {
+	if r.Claimant != 0 {
+		flags |= replicaClaimant
+	}
+	if r.Verified != 0 {
+		flags |= replicaVerified
+	}
+	return flags
 }
 
 // IsUpload reports whether an account is to upload the replica, or did not do so in time.
@@ -213,8 +241,8 @@ func appendHome(b []byte, d *DID) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(d.Home))), d.Home...)
 }
 
-func appendReplica(b []byte, d *DID, r *Replica, last uint32) []byte {
-	flags := r.deletionFlags()
+func appendReplica(b []byte, d *DID, r *Replica, last uint32, format byte) []byte {
+	flags := uint64(r.deletionFlags())
 	if r.Tombstone != 0 {
 		flags |= replicaTombstone
 	}
@@ -234,7 +262,12 @@ func appendReplica(b []byte, d *DID, r *Replica, last uint32) []byte {
 		flags |= replicaUploader
 	}
 	b = binary.AppendUvarint(b, uint64(r.RSE-last))
-	b = append(b, byte(r.State), flags)
+	if format < didFormatCustody {
+		b = append(b, byte(r.State), byte(flags))
+	} else {
+		flags |= r.custodyFlags()
+		b = binary.AppendUvarint(append(b, byte(r.State)), flags)
+	}
 	b = binary.AppendVarint(b, int64(d.Revision-r.Revision))
 	b = binary.AppendVarint(b, r.Created-d.Created)
 	if flags&replicaUpdated != 0 {
@@ -255,6 +288,12 @@ func appendReplica(b []byte, d *DID, r *Replica, last uint32) []byte {
 	if flags&replicaUploader != 0 {
 		b = binary.AppendUvarint(b, uint64(r.Uploader))
 	}
+	if flags&replicaClaimant != 0 {
+		b = binary.AppendUvarint(b, uint64(r.Claimant))
+	}
+	if flags&replicaVerified != 0 {
+		b = binary.AppendVarint(b, r.Verified-r.Created)
+	}
 	return b
 }
 
@@ -274,7 +313,7 @@ func ParseRecord(b []byte) (*DID, error) {
 
 // ParseRecordInto decodes a record into d and reuses its slices.
 func ParseRecordInto(d *DID, b []byte) error {
-	r := kv.NewRecordReader(b, didFormatUploads)
+	r := kv.NewRecordReader(b, didFormatCustody)
 	replicas, home := d.Replicas[:0], d.Home[:0]
 	*d = DID{Type: command.DIDType(r.Byte())}
 	flags := r.Uvarint()
@@ -293,7 +332,7 @@ func ParseRecordInto(d *DID, b []byte) error {
 		d.MD5 = r.Checksum(flags&didMD5 != 0, flags&didMD5Text != 0, 16)
 		var last uint32
 		for range r.Count(5) {
-			replica := readReplica(r, d, last)
+			replica := readReplica(r, d, last, b[0])
 			last = replica.RSE
 			replicas = append(replicas, replica)
 		}
@@ -318,9 +357,14 @@ func ParseRecordInto(d *DID, b []byte) error {
 	return r.Done()
 }
 
-func readReplica(r *kv.RecordReader, d *DID, last uint32) Replica {
+func readReplica(r *kv.RecordReader, d *DID, last uint32, format byte) Replica {
 	v := Replica{RSE: last + r.Uint32(), State: command.ReplicaState(r.Byte())}
-	flags := r.Byte()
+	var flags uint64
+	if format < didFormatCustody {
+		flags = uint64(r.Byte())
+	} else {
+		flags = r.Uvarint()
+	}
 	v.Leased, v.Unproven = flags&replicaLeased != 0, flags&replicaUnproven != 0
 	v.Revision = d.Revision - uint64(r.Varint())
 	v.Created = d.Created + r.Varint()
@@ -342,6 +386,12 @@ func readReplica(r *kv.RecordReader, d *DID, last uint32) Replica {
 	}
 	if flags&replicaUploader != 0 {
 		v.Uploader = r.Uint32()
+	}
+	if flags&replicaClaimant != 0 {
+		v.Claimant = r.Uint32()
+	}
+	if flags&replicaVerified != 0 {
+		v.Verified = v.Created + r.Varint()
 	}
 	return v
 }

@@ -32,7 +32,13 @@ func (f backupFolder) Put(ctx context.Context, name string, write func(w io.Writ
 		return err
 	}
 	defer func() { _ = root.Close() }() // it was only looked into
-	err = replaceFile(root, "."+name+"."+rand.Text()+temporary, name, 0o600, write, ctx.Err)
+	part := "." + name + "." + rand.Text() + temporary
+	err = replaceFile(root, part, 0o600, write, func() error {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		return root.Rename(part, name)
+	})
 	if err != nil {
 		return err
 	}

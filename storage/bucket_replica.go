@@ -59,6 +59,11 @@ func (r *bucketReplica) Open(ctx context.Context, _ bool) (io.ReadCloser, error)
 
 // Write uploads large files in parts. The store makes the object when it has all of them, and compares their MD5.
 func (r *bucketReplica) Write(ctx context.Context, c Content) error {
+	if c.Displace != nil {
+		if err := c.claim(ctx, func() error { return r.checkFree(ctx) }); err != nil {
+			return err
+		}
+	}
 	source, err := c.Open()
 	if err != nil {
 		return err

@@ -76,20 +76,23 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 		return err
 	}
 	part := path.Join(folder, partName())
-	return replaceFile(r.root, part, r.name, 0o644, func(w io.Writer) error {
+	return replaceFile(r.root, part, 0o644, func(w io.Writer) error {
 		_, err := Copy(w, source)
 		return err
 	}, func() error {
 		if ctx.Err() != nil && !c.Mine(context.WithoutCancel(ctx)) { // the disk may have hung for days
 			return fmt.Errorf("%s is not written, because another mover may have made the copy: %w", r.path, context.Cause(ctx))
 		}
-		return nil
+		if c.Displace == nil {
+			return r.root.Rename(part, r.name)
+		}
+		return c.claim(ctx, func() error { return renameNew(r.root, part, r.name) })
 	})
 }
 
 // replaceFile writes a file to the disk. It has the name part until it is complete, so that nothing reads half of
-// it. If that fails, or if it is on the disk and ready returns an error, what was there stays.
-func replaceFile(root *os.Root, part, name string, mode fs.FileMode, write func(io.Writer) error, ready func() error) error {
+// it. When it is on the disk, rename gives it its name. After an error, the part is deleted.
+func replaceFile(root *os.Root, part string, mode fs.FileMode, write func(io.Writer) error, rename func() error) error {
 	file, err := root.OpenFile(part, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
 	if err != nil {
 		return err
@@ -98,10 +101,7 @@ func replaceFile(root *os.Root, part, name string, mode fs.FileMode, write func(
 		err = file.Sync()
 	}
 	if err = errors.Join(err, file.Close()); err == nil {
-		err = ready()
-	}
-	if err == nil {
-		err = root.Rename(part, name)
+		err = rename()
 	}
 	if err != nil {
 		return errors.Join(err, ignoreMissing(root.Remove(part)))

@@ -19,7 +19,7 @@ type Replica interface {
 	// Open reads the file. The error is ErrMissing if the storage says that there is none. With exact, it returns only that very file:
 	// not one to which a server redirects, such as the page of a login.
 	Open(ctx context.Context, exact bool) (io.ReadCloser, error)
-	// Write writes the file, whole or not at all. It replaces one that is there.
+	// Write writes the file, whole or not at all. It replaces one that is there: see Content.Displace.
 	Write(ctx context.Context, c Content) error
 	// Delete deletes the file. One that does not exist is no error.
 	Delete(ctx context.Context) error
@@ -79,6 +79,14 @@ type Content struct {
 	// Mine reports whether the file is still the mover's to write. If it is not, another mover may have
 	// written it, and nothing there may be deleted.
 	Mine func(ctx context.Context) bool
+	// Displace, if it is set, frees the file's name or refuses to. Write then never overwrites or
+	// deletes a file of that name: it calls Displace when the new content is complete and the name is
+	// in use, and again if the name is still in use afterwards.
+	Displace func(ctx context.Context) error
+
+	// duplicate is set if the content stays at its source until the copy is proven, so that a broken
+	// upload may be deleted without Displace.
+	duplicate bool
 }
 
 // Replicas finds files by their PFNs: in folders of this host by file://, by HTTP and WebDAV, and in object stores.

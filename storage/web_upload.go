@@ -76,6 +76,9 @@ var errNotRenamed = errors.New("the storage does not rename the file")
 
 // rename gives an upload its final name, and looks whether it is there. It replaces another file of that name.
 func (r *webReplica) rename(ctx context.Context, to *webReplica, c *Content) error {
+	if c.Displace != nil {
+		return r.renameNew(ctx, to, c)
+	}
 	err := r.move(ctx, to, "F")
 	taken := answered(err, http.StatusPreconditionFailed, http.StatusConflict)
 	if taken {
@@ -125,6 +128,11 @@ func (r *webReplica) checkReplaceable(ctx context.Context, part *webReplica, c *
 
 // writeInPlace uploads the file under its own name.
 func (r *webReplica) writeInPlace(ctx context.Context, c *Content) error {
+	if c.Displace != nil {
+		if err := c.claim(ctx, func() error { return r.checkFree(ctx) }); err != nil {
+			return err
+		}
+	}
 	err := r.upload(ctx, c)
 	if answered(err) {
 		return err
@@ -204,7 +212,11 @@ func (r *webReplica) deletePart(ctx context.Context, c *Content) error {
 		if !c.Mine(ctx) {
 			return nil
 		}
-		err := r.Delete(ctx)
+		free := r.Delete
+		if c.Displace != nil && !c.duplicate {
+			free = c.Displace
+		}
+		err := free(ctx)
 		if errors.As(err, new(*url.Error)) || answered(err, http.StatusBadGateway, http.StatusGatewayTimeout) {
 			return fmt.Errorf("%w: %w", ErrDeleting, err)
 		}

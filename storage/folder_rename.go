@@ -1,0 +1,132 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+// Stat follows a symbolic link, as Open does.
+func (r *folderReplica) Stat(context.Context) (Info, error) {
+	info, err := r.stat()
+	if err != nil {
+		return Info{}, err
+	}
+	return Info{Size: info.Size(), Modified: info.ModTime()}, nil
+}
+
+func (r *folderReplica) stat() (fs.FileInfo, error) {
+	info, err := r.root.Stat(r.name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		if broken := checkLinks(r.name, r.root.Stat, r.root.Lstat); broken != nil {
+			return nil, broken
+		}
+		return nil, errors.Join(err, ErrMissing)
+	case err == nil && !info.Mode().IsRegular():
+		return nil, fmt.Errorf("%s is a folder or a device, not a file", r.path)
+	}
+	return info, err
+}
+
+func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
+	target, local := to.(*folderReplica)
+	if !local {
+		return errOtherStorage
+	}
+	info, err := r.stat()
+	if err != nil {
+		return err
+	}
+	if err := target.root.MkdirAll(path.Dir(target.name), 0o755); err != nil {
+		return err
+	}
+	if ctx.Err() != nil { // the disk may have hung for days
+		return fmt.Errorf("%s is not renamed, because another mover may have made a new copy: %w", r.path, context.Cause(ctx))
+	}
+	if _, err := r.root.Readlink(r.name); err == nil {
+		return r.moveLink(target, info)
+	}
+	if r.folder == target.folder {
+		if err := renameNew(r.root, r.name, target.name); !errors.Is(err, syscall.EXDEV) {
+			return err
+		}
+	}
+	if err := renameByCopy(ctx, r, target); err != nil {
+		return err
+	}
+	// The content is safe, so a file system without modes or times is no failure.
+	_ = target.root.Chmod(target.name, info.Mode().Perm())
+	_ = target.root.Chtimes(target.name, time.Time{}, info.ModTime())
+	return nil
+}
+
+// moveLink renames a symbolic link so that it still leads to its file, which stays where it is.
+func (r *folderReplica) moveLink(to *folderReplica, file fs.FileInfo) error {
+	content, err := filepath.EvalSymlinks(r.path)
+	if err != nil {
+		return err
+	}
+	folder, err := filepath.EvalSymlinks(path.Dir(to.path))
+	if err != nil {
+		return err
+	}
+	relative, err := filepath.Rel(folder, content)
+	if err != nil {
+		return err
+	}
+	if err := to.root.Symlink(relative, to.name); err != nil {
+		return asTaken(err)
+	}
+	if found, err := to.root.Stat(to.name); err != nil || !os.SameFile(found, file) {
+		return errors.Join(fmt.Errorf("%s is a symbolic link that would not lead to its file from %s", r.path, to.path), to.root.Remove(to.name))
+	}
+	return r.root.Remove(r.name)
+}
+
+// renameNew renames a file unless the new name is in use (ErrExists), also if another process
+// creates that name at the same moment.
+func renameNew(root *os.Root, from, to string) error {
+	err := renameExclusive(root, from, to)
+	if errors.Is(err, errors.ErrUnsupported) {
+		err = renameByLink(root, from, to)
+	}
+	return asTaken(err)
+}
+
+// renameByLink is renameNew for file systems such as NFS. If it cannot make a hard link, it reserves
+// the name with an empty file.
+func renameByLink(root *os.Root, from, to string) error {
+	err := root.Link(from, to)
+	if err == nil {
+		return root.Remove(from)
+	}
+	if errors.Is(err, fs.ErrExist) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EXDEV) {
+		return err
+	}
+	reserved, err := root.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	if err = reserved.Close(); err == nil {
+		err = root.Rename(from, to)
+	}
+	if _, stays := root.Lstat(from); err != nil && stays == nil { // NFS may report a rename that worked as failed
+		return errors.Join(err, root.Remove(to))
+	}
+	return err
+}
+
+// asTaken adds ErrExists to the error of the file system that means the same.
+func asTaken(err error) error {
+	if errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("%w: %w", ErrExists, err)
+	}
+	return err
+}

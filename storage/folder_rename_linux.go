@@ -1,0 +1,35 @@
+package storage
+
+import (
+	"errors"
+	"os"
+	"path"
+
+	"golang.org/x/sys/unix"
+)
+
+// renameExclusive renames a file in one step unless the new name is in use. The error is
+// errors.ErrUnsupported if the file system cannot do that.
+func renameExclusive(root *os.Root, from, to string) error {
+	source, err := root.Open(path.Dir(from))
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	target, err := root.Open(path.Dir(to))
+	if err != nil {
+		return err
+	}
+	defer target.Close()
+	for {
+		err := unix.Renameat2(int(source.Fd()), path.Base(from), int(target.Fd()), path.Base(to), unix.RENAME_NOREPLACE)
+		switch {
+		case err == nil:
+			return nil
+		case errors.Is(err, unix.EINVAL):
+			return errors.ErrUnsupported
+		case !errors.Is(err, unix.EINTR):
+			return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/adler32"
+	"io"
+	"time"
+)
+
+// TrashFolder is the folder below an RSE's prefix in which movers keep deleted files.
+const TrashFolder = ".dapple-trash"
+
+// ErrExists is a name that is in use, and that must not be overwritten.
+var ErrExists = errors.New("the name is in use")
+
+// Info describes a stored file. Modified and the checksums are zero if the storage cannot tell.
+type Info struct {
+	Size     int64
+	Modified time.Time
+	// Adler32 has 8 and MD5 has 32 hexadecimal digits, in lower case.
+	Adler32, MD5 string
+}
+
+// Stored is a Replica that can be described and renamed. Every Replica that Replicas.Find returns is
+// a Stored file.
+type Stored interface {
+	Replica
+	// Stat describes the file, and never one with another name. The error is ErrMissing if the
+	// storage says that there is none. A folder is an error.
+	Stat(ctx context.Context) (Info, error)
+	// Rename gives the file another name on the same storage, and makes the folders for it. The error
+	// is ErrExists if that name is in use, and ErrMissing if there is no file. If the storage cannot
+	// rename, the file is copied, compared and then deleted. After an error, it has at least one of the names.
+	Rename(ctx context.Context, to Stored) error
+}
+
+var (
+	_ Stored = (*folderReplica)(nil)
+	_ Stored = (*webReplica)(nil)
+	_ Stored = (*bucketReplica)(nil)
+
+	errOtherStorage = errors.New("a file cannot be renamed to another storage")
+)
+
+// maxTwins bounds how often a name is freed: behind a redirector, several servers may have it.
+const maxTwins = 8
+
+// claim calls create, which returns ErrExists if the name is in use. In that case, it calls
+// Displace and tries again.
+func (c *Content) claim(ctx context.Context, create func() error) error {
+	for attempt := 0; ; attempt++ {
+		err := create()
+		if !errors.Is(err, ErrExists) || attempt == maxTwins {
+			return err
+		}
+		if err := c.Displace(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// fingerprint identifies the content of a file.
+type fingerprint struct {
+	size    int64
+	adler32 string
+}
+
+func fingerprintOf(r io.Reader) (fingerprint, error) {
+	sum := adler32.New()
+	size, err := Copy(sum, r)
+	return fingerprint{size, fmt.Sprintf("%08x", sum.Sum32())}, err
+}
+
+func readFingerprint(ctx context.Context, file Replica) (fingerprint, error) {
+	body, err := file.Open(ctx, true)
+	if err != nil {
+		return fingerprint{}, err
+	}
+	defer body.Close()
+	return fingerprintOf(body)
+}
+
+// compare returns ErrDamaged if r has other content.
+func (f fingerprint) compare(r io.Reader) error {
+	got, err := fingerprintOf(r)
+	if err == nil && got != f {
+		err = fmt.Errorf("%w: it has %d bytes and the checksum %s instead of %d and %s", ErrDamaged, got.size, got.adler32, f.size, f.adler32)
+	}
+	return err
+}
+
+// renameByCopy is Rename for a storage that cannot rename. It deletes the file only after it has
+// read the copy back, and found the file unchanged.
+func renameByCopy(ctx context.Context, from, to Stored) error {
+	before, err := from.Stat(ctx)
+	if err != nil {
+		return err
+	}
+	want, err := readFingerprint(ctx, from)
+	if err != nil {
+		return err
+	}
+	err = to.Write(ctx, Content{
+		Size: want.size, Adler32: want.adler32, Compare: want.compare,
+		Open:      func() (io.ReadCloser, error) { return from.Open(ctx, true) },
+		Progress:  func(int64) error { return ctx.Err() },
+		Mine:      func(context.Context) bool { return ctx.Err() == nil },
+		Displace:  func(context.Context) error { return ErrExists },
+		duplicate: true,
+	})
+	if err != nil {
+		return err
+	}
+	got, err := readFingerprint(ctx, to)
+	if err != nil {
+		return err
+	}
+	after, err := from.Stat(ctx)
+	if err != nil {
+		return err
+	}
+	if got != want || after.Size != want.size || !after.Modified.Equal(before.Modified) {
+		return errors.Join(errors.New("the file is not renamed, because its copy differs from it"), to.Delete(ctx))
+	}
+	return from.Delete(ctx)
+}

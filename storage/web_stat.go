@@ -1,0 +1,83 @@
+package storage
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+)
+
+func (r *webReplica) Stat(ctx context.Context) (Info, error) {
+	// An error is no reason to give up: some servers let a login read that may not list.
+	found, _ := r.properties(ctx, r.url, "0")
+	if len(found) > 0 && found[0].isFolder() {
+		return Info{}, r.folderError()
+	}
+	response, err := r.head(ctx)
+	if isMissing(err) {
+		return Info{}, errors.Join(err, ErrMissing)
+	}
+	if err != nil {
+		return Info{}, err
+	}
+	if response.StatusCode != http.StatusOK {
+		return Info{}, fmt.Errorf("HEAD %s: answered %s, which does not describe the file", shown(r.url), response.Status)
+	}
+	info := Info{Size: response.ContentLength}
+	info.Adler32, info.MD5 = digests(response.Header)
+	info.Modified, _ = http.ParseTime(response.Header.Get("Last-Modified"))
+	if info.Modified.IsZero() && len(found) == 1 {
+		info.Modified = found[0].modified()
+	}
+	if info.Size < 0 {
+		read, err := readFingerprint(ctx, r)
+		if err != nil {
+			return Info{}, err
+		}
+		info.Size, info.Adler32 = read.size, read.adler32
+	}
+	return info, nil
+}
+
+func (r *webReplica) folderError() error {
+	return fmt.Errorf("%s is a folder: if the replica is a mistake, delete it from the catalogue", shown(r.url))
+}
+
+// head returns the headers of this very file, with its checksum if the server has one (RFC 3230).
+func (r *webReplica) head(ctx context.Context) (*http.Response, error) {
+	response, err := r.send(ctx, http.MethodHead, r.url, http.Header{"Want-Digest": {"adler32"}})
+	// XRootD refuses this if it has no checksums. Others answer 202 while they compute it.
+	if answered(err) || err == nil && response.StatusCode != http.StatusOK {
+		response, err = r.send(ctx, http.MethodHead, r.url, nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	_ = response.Body.Close()
+	if err := checkPath(r.url, response); err != nil {
+		return nil, fmt.Errorf("HEAD %s: %w", shown(r.url), err)
+	}
+	return response, nil
+}
+
+// digests returns the well-formed checksums of a response, as Info spells them.
+func digests(header http.Header) (adler32, md5 string) {
+	for digest := range strings.SplitSeq(strings.Join(header.Values("Digest"), ","), ",") {
+		kind, value, _ := strings.Cut(strings.TrimSpace(digest), "=")
+		switch strings.ToLower(kind) {
+		case "adler32":
+			if sum, err := strconv.ParseUint(value, 16, 32); err == nil {
+				adler32 = fmt.Sprintf("%08x", sum)
+			}
+		case "md5":
+			if sum, err := base64.StdEncoding.DecodeString(value); err == nil && len(sum) == 16 {
+				md5 = hex.EncodeToString(sum)
+			}
+		}
+	}
+	return adler32, md5
+}

@@ -84,6 +84,8 @@ func validateSetting(level uint64, name, value string) error {
 		return command.Errorf(command.CodeInvalidValue, "setting '%s': a value is text of up to %d bytes", name, MaxSettingValue)
 	case value == "":
 		return nil
+	case kind.name == account.SettingPermission:
+		return account.CheckPermissionAt(level, rest, value)
 	}
 	return kind.check(rest, value)
 }

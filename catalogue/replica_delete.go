@@ -30,7 +30,20 @@ func DeleteReplicas(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas) ([]by
 
 // DeleteReaped is DeleteReplicas for the mover that has the leases of the replicas.
 func DeleteReaped(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas) error {
-	element, files, err := planDeletion(tx, at, c)
+	element, err := rse.GetShared(tx, c.Rse)
+	if err != nil {
+		return err
+	}
+	siteMover, err := account.May(tx, at.Issuer, account.ActionMove, element)
+	if err != nil {
+		return err
+	}
+	var files []doomedFile
+	if siteMover {
+		files, err = checkDeletion(tx, at, element, c.Files)
+	} else {
+		_, files, err = planDeletion(tx, at, c)
+	}
 	if err != nil {
 		return err
 	}

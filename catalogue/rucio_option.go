@@ -7,6 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -35,10 +36,31 @@ func ValidateOption(name, value string) error {
 	return nil
 }
 
+// AuthorizeOption returns CodeAccessDenied unless the issuer may read and change the option SECTION/OPTION. Movers note
+// their progress in two sections, with one option per RSE. The mover of an RSE may use those options.
+func AuthorizeOption(v kv.View, issuer, what, name string) error {
+	if section, option, _ := strings.Cut(name, "/"); section == "scrub" || section == "check" {
+		if operates, err := account.MayMove(v, issuer, nil); err != nil || operates {
+			return err
+		}
+		element, err := rse.GetShared(v, option)
+		if err == nil {
+			if moves, err := account.MayMove(v, issuer, element); err != nil || moves {
+				return err
+			}
+		} else if command.CodeOf(err) != command.CodeRSENotFound {
+			return err
+		}
+	}
+	return account.Authorize(v, issuer, account.ActionOperate, what)
+}
+
 // setOptions changes options, or none. A name that ends with the slash removes a section. As in Rucio, admins may do so.
 func setOptions(tx changes.Tx, at kv.Stamp, options []*command.Setting) ([]byte, error) {
-	if err := account.Authorize(tx, at.Issuer, account.ActionOperate, "change the configuration"); err != nil {
-		return nil, err
+	for _, o := range options {
+		if err := AuthorizeOption(tx, at.Issuer, "change the configuration", o.GetName()); err != nil {
+			return nil, err
+		}
 	}
 	if len(options) > MaxOptions {
 		return nil, ErrTooManyOptions()

@@ -13,6 +13,8 @@ type action struct {
 	permission *permission
 	// refusal is the message for everybody else: %[1]s is the account, the objects follow.
 	refusal string
+	// since is the feature level that brought the action. Below it, only root may apply it, and it has no setting.
+	since uint64
 }
 
 // Permissions that several actions have.
@@ -33,9 +35,17 @@ const openRSEs = "admin or rse:*SCRATCHDISK or rse:*USERDISK or rse:*MOCK or rse
 var actions = map[string]Action{}
 
 func settable(name string, about About, permission *permission, refusal string) Action {
-	a := &action{name, about, permission, refusal}
+	return settableSince(0, name, about, permission, refusal)
+}
+
+func settableSince(level uint64, name string, about About, permission *permission, refusal string) Action {
+	a := &action{name, about, permission, refusal, level}
 	actions[name] = a
 	return a
+}
+
+func fixed(permission *permission, refusal string) Action {
+	return &action{permission: permission, refusal: refusal}
 }
 
 // The actions. Their objects, which are passed to Authorize, are what the refusals name, or the comment behind.
@@ -105,11 +115,19 @@ var (
 	ActionOperate                = settable("operate", 0, admins, "Account %[1]s can not %[2]s. ")
 )
 
+// The actions since kv.Level10.
+var (
+	// ActionMove is the work of a mover at an RSE. Call MayMove or rse.AuthorizeMover, which also allow ActionOperate.
+	ActionMove = settableSince(kv.Level10, "move_files", AboutRSE, mustParse("listed:"+AttributeMoverAccounts), "Account %[1]s can not move files at %[2]s. ")
+	// ActionBackUp reads the whole state, with the signing keys. Call AuthorizeBackup.
+	ActionBackUp = settableSince(kv.Level10, "back_up", 0, onlyRoot, "Account %[1]s can not back up the catalogue. ")
+)
+
 // Actions whose permissions are fixed, since an account that may do these could do everything.
 var (
-	ActionSetSetting        = &action{"", 0, onlyRoot, "Account %[1]s can not change the setting %[2]s of the cluster. "}
-	ActionAddJoinToken      = &action{"", 0, onlyRoot, "Account %[1]s can not make join tokens. "}
-	ActionManageSigningKeys = &action{"", 0, onlyRoot, "Account %[1]s can not manage signing keys. "}
-	ActionChangePassword    = &action{"", 0, ownPassword, "Account %[1]s can not change the password of %[2]s. "}
-	ActionResetPassword     = &action{"", 0, resetPassword, "Account %[1]s can not reset the password of %[2]s. "}
+	ActionSetSetting        = fixed(onlyRoot, "Account %[1]s can not change the setting %[2]s of the cluster. ")
+	ActionAddJoinToken      = fixed(onlyRoot, "Account %[1]s can not make join tokens. ")
+	ActionManageSigningKeys = fixed(onlyRoot, "Account %[1]s can not manage signing keys. ")
+	ActionChangePassword    = fixed(ownPassword, "Account %[1]s can not change the password of %[2]s. ")
+	ActionResetPassword     = fixed(resetPassword, "Account %[1]s can not reset the password of %[2]s. ")
 )

@@ -22,6 +22,9 @@ const (
 func permissionFor(v kv.View, action Action) (*permission, error) {
 	return kv.Cached(kv.CacheOf(v), kv.CachePermissions, action, func() (*permission, error) {
 		level, err := kv.FeatureLevel(v)
+		if level < action.since {
+			return onlyRoot, err
+		}
 		if err != nil || level < kv.Level9 || action.name == "" {
 			return action.permission.at(level), err
 		}
@@ -54,6 +57,11 @@ func permissionFrom(text, source string) (*permission, error) {
 
 // CheckPermission refuses a value that the setting of an action, or of the policy, cannot have.
 func CheckPermission(name, value string) error {
+	return CheckPermissionAt(kv.NewestFeatureLevel, name, value)
+}
+
+// CheckPermissionAt is CheckPermission with the actions of a feature level.
+func CheckPermissionAt(level uint64, name, value string) error {
 	if name == namedPolicy {
 		if _, found := policies[value]; !found {
 			return command.Errorf(command.CodeInvalidValue, "there is no policy '%.64s': choose from %s", value, list(policies))
@@ -61,8 +69,10 @@ func CheckPermission(name, value string) error {
 		return nil
 	}
 	action := actions[name]
-	if action == nil {
-		return command.Errorf(command.CodeInvalidValue, "there is no permission '%.64s': choose from %s, %s", name, namedPolicy, list(actions))
+	if action == nil || action.since > level {
+		known := maps.Clone(actions)
+		maps.DeleteFunc(known, func(_ string, a Action) bool { return a.since > level })
+		return command.Errorf(command.CodeInvalidValue, "there is no permission '%.64s': choose from %s, %s", name, namedPolicy, list(known))
 	}
 	p, err := parsePermission(value)
 	if err != nil {
@@ -84,7 +94,9 @@ func CheckPermission(name, value string) error {
 }
 
 // makesRoot reports whether an account could become root by an action.
-func (a *action) makesRoot() bool { return a == ActionAddIdentity || a == ActionAddAccountAttribute }
+func (a *action) makesRoot() bool {
+	return a == ActionAddIdentity || a == ActionAddAccountAttribute || a == ActionBackUp
+}
 
 // MayChangePermission refuses a permission that only root would have, unless it says so: no account has
 // the attributes that it asks for.

@@ -77,6 +77,13 @@ func decide(q *question, action Action) (*alternative, error) {
 	if err != nil {
 		return nil, err
 	}
+	allowedBy, err := p.decide(q)
+	if err != nil || allowedBy != nil || !action.isMoverWork() {
+		return allowedBy, err
+	}
+	if p, err = permissionFor(q.v, ActionMove); err != nil {
+		return nil, err
+	}
 	return p.decide(q)
 }
 

@@ -15,7 +15,7 @@ import (
 // Declare executes command.DeclareDamaged: it declares a replica bad, or suspicious if no other copy can be
 // read, or all are damaged too. The answer is a command.DeclaredDamaged.
 func Declare(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged) ([]byte, error) {
-	if err := account.Authorize(tx, at.Issuer, account.ActionOperate, "declare damaged replicas"); err != nil {
+	if err := rse.AuthorizeMover(tx, at.Issuer, "declare damaged replicas", c.Rse); err != nil {
 		return nil, err
 	}
 	holder, err := account.GetActive(tx, at.Issuer)

@@ -3,7 +3,6 @@ package job
 import (
 	"google.golang.org/protobuf/proto"
 
-	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -18,14 +17,11 @@ import (
 // When the lease ends, any mover may lease those that have not been reported. The answer is a
 // command.Leased.
 func LeaseCopies(tx changes.Tx, at kv.Stamp, c *command.LeaseTransfers) ([]byte, error) {
-	if err := account.Authorize(tx, at.Issuer, account.ActionOperate, "lease transfers"); err != nil {
-		return nil, err
-	}
-	destinations, err := jobRSEs(tx, at, c.RseExpression)
+	destinations, expression, err := moverRSEs(tx, at, "lease transfers", c.RseExpression)
 	if err != nil {
 		return nil, err
 	}
-	mover, err := transfer.NewMover(c.Mover, c.RseExpression)
+	mover, err := transfer.NewMover(c.Mover, expression)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +114,7 @@ func (l *copyLease) add(element *rse.RSE, lease uint64) error {
 // RenewLeases executes command.RenewLeases: it moves the end of leases that the mover still has. The answer
 // is a command.Leased with these.
 func RenewLeases(tx changes.Tx, at kv.Stamp, c *command.RenewLeases) ([]byte, error) {
-	if err := account.Authorize(tx, at.Issuer, account.ActionOperate, "renew leases"); err != nil {
+	if err := authorizeJobs(tx, at, "renew leases", c.Jobs); err != nil {
 		return nil, err
 	}
 	leased := newLease(at, c.Seconds)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
-	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -31,7 +30,7 @@ const (
 // Package rule follows the states of the replicas: it ends the requests, and takes the reason of a
 // failure from them.
 func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byte, error) {
-	if err := account.Authorize(tx, at.Issuer, account.ActionOperate, "report transfers"); err != nil {
+	if err := authorizeReports(tx, at, "report transfers", c.Reports); err != nil {
 		return nil, err
 	}
 	if err := checkSources(tx, c.Reports); err != nil {

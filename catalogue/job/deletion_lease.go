@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
-	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -29,10 +28,7 @@ import (
 // whose stored file belongs to another replica at the RSE as well is only forgotten.
 // The answer is a command.Leased.
 func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]byte, error) {
-	if err := account.Authorize(tx, at.Issuer, account.ActionOperate, "lease deletions"); err != nil {
-		return nil, err
-	}
-	elements, err := jobRSEs(tx, at, c.RseExpression)
+	elements, _, err := moverRSEs(tx, at, "lease deletions", c.RseExpression)
 	if err != nil {
 		return nil, err
 	}

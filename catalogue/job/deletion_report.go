@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
-	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -20,7 +19,7 @@ const deletionPause int64 = 10 * 60 * 1_000_000
 // counts only from the reaper that had the last lease, also after its end: while another one may be about
 // to delete the file, no new copy may come. So a report that comes twice changes nothing more.
 func ReportDeletions(tx changes.Tx, at kv.Stamp, c *command.ReportDeletions) ([]byte, error) {
-	if err := account.Authorize(tx, at.Issuer, account.ActionOperate, "report deletions"); err != nil {
+	if err := authorizeReports(tx, at, "report deletions", c.Reports); err != nil {
 		return nil, err
 	}
 	edits, gone := catalogue.NewReplicaEdits(tx, at), newGoneReplicas()

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -30,15 +31,50 @@ func newLease(at kv.Stamp, seconds uint32) *command.Leased {
 // jobRSEs returns the RSEs of an expression, all if it is empty. Each command begins with another one, so that
 // every RSE gets its turn.
 func jobRSEs(v kv.View, at kv.Stamp, expression string) ([]*rse.RSE, error) {
-	if expression == "" {
-		expression = "*"
-	}
-	selected, err := rse.ResolveExpression(v, expression)
+	selected, err := rse.ResolveExpression(v, cmp.Or(expression, "*"))
 	if err != nil {
 		return nil, err
 	}
+	return inTurn(at, selected), nil
+}
+
+// moverRSEs is jobRSEs for the RSEs at which the issuer may act as the mover. It also returns an expression that selects them.
+func moverRSEs(v kv.View, at kv.Stamp, what, expression string) ([]*rse.RSE, string, error) {
+	own, limited, err := rse.OfMover(v, at.Issuer, what, expression)
+	if err != nil {
+		return nil, "", err
+	}
+	if limited {
+		names := make([]string, len(own))
+		for i, element := range own {
+			names[i] = element.Name
+		}
+		expression = strings.Join(names, "|")
+	}
+	return inTurn(at, own), expression, nil
+}
+
+func inTurn(at kv.Stamp, selected []*rse.RSE) []*rse.RSE {
 	first := int(at.Revision % uint64(len(selected)))
-	return slices.Concat(selected[first:], selected[:first]), nil
+	return slices.Concat(selected[first:], selected[:first])
+}
+
+// authorizeJobs refuses an issuer that is not the mover at the RSEs of all jobs.
+func authorizeJobs(v kv.View, at kv.Stamp, what string, jobs []*command.Job) error {
+	names := make([]string, len(jobs))
+	for i, job := range jobs {
+		names[i] = job.GetRse()
+	}
+	return rse.AuthorizeMover(v, at.Issuer, what, names...)
+}
+
+// authorizeReports is authorizeJobs for the jobs of reports.
+func authorizeReports(v kv.View, at kv.Stamp, what string, reports []*command.JobReport) error {
+	jobs := make([]*command.Job, len(reports))
+	for i, report := range reports {
+		jobs[i] = report.GetJob()
+	}
+	return authorizeJobs(v, at, what, jobs)
 }
 
 // shorten returns the reason of a failure as it is stored: short, and in one line.

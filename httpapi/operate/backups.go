@@ -34,7 +34,7 @@ func (o *Operator) backupRoutes() []edge.Route {
 
 // sendBackup streams a backup of this node's state. It needs neither the leader nor the log.
 func (o *Operator) sendBackup(req *edge.Request) {
-	if err := req.May(account.ActionOperate, "back up the catalogue"); err != nil {
+	if err := mayBackUp(req); err != nil {
 		req.Fail(err)
 		return
 	}
@@ -49,6 +49,15 @@ func (o *Operator) sendBackup(req *edge.Request) {
 	req.Header("Content-Disposition", fmt.Sprintf("attachment; filename=%q", b.Name()))
 	st := req.Stream(typeBackup).Uncompressed()
 	st.Finish(b.Write(req.Context(), backupBody{st}))
+}
+
+func mayBackUp(req *edge.Request) error {
+	v, err := req.Node.Reader().View()
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	return account.AuthorizeBackup(v, req.Issuer())
 }
 
 // backupBody is a stream as a writer.

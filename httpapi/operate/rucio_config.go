@@ -46,7 +46,7 @@ var policySettings = map[string]struct{ setting, byDefault string }{
 func showConfig(req *edge.Request) {
 	section, option := req.Param("section"), req.Param("option")
 	req.ReadJSON(func(v state.View) (any, error) {
-		if err := account.Authorize(v, req.Issuer(), account.ActionOperate, "read the configuration"); err != nil {
+		if err := catalogue.AuthorizeOption(v, req.Issuer(), "read the configuration", section+"/"+option); err != nil {
 			return nil, err
 		}
 		all, err := readConfig(v)

@@ -1,0 +1,83 @@
+package rse
+
+import (
+	"cmp"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// AuthorizeMover returns CodeAccessDenied unless the issuer may act as the mover at each named RSE (account.MayMove).
+// It ignores names that no RSE has. If no name is left, the issuer must be the mover of some RSE.
+// what completes the refusal "Account X can not ...".
+func AuthorizeMover(v kv.View, issuer, what string, names ...string) error {
+	if everywhere, err := movesEverywhere(v, issuer, what); err != nil || everywhere {
+		return err
+	}
+	allowed := map[string]bool{}
+	for _, name := range names {
+		if allowed[name] {
+			continue
+		}
+		element, err := GetShared(v, name)
+		if command.CodeOf(err) == command.CodeRSENotFound {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if allowed[name], err = account.MayMove(v, issuer, element); err != nil {
+			return err
+		}
+		if !allowed[name] {
+			return account.Authorize(v, issuer, account.ActionOperate, what+" at "+element.Name)
+		}
+	}
+	if len(allowed) > 0 {
+		return nil
+	}
+	_, _, err := OfMover(v, issuer, what, "")
+	return err
+}
+
+// OfMover returns the RSEs of an expression at which the issuer may act as the mover. An empty expression selects all RSEs.
+// limited reports whether the issuer lacks the permission for some selected RSE. If it has the permission for none,
+// the error is CodeAccessDenied. The caller must not modify the list.
+func OfMover(v kv.View, issuer, what, expression string) (own []*RSE, limited bool, err error) {
+	everywhere, err := movesEverywhere(v, issuer, what)
+	if err != nil {
+		return nil, false, err
+	}
+	selected, err := ResolveExpression(v, cmp.Or(expression, "*"))
+	if everywhere || err != nil && command.CodeOf(err) != command.CodeInvalidRSEExpression {
+		return selected, false, err
+	}
+	if err != nil && expression != "" { // only a mover learns what is wrong with its expression
+		return nil, false, cmp.Or(AuthorizeMover(v, issuer, what), err)
+	}
+	for _, element := range selected {
+		may, err := account.MayMove(v, issuer, element)
+		if err != nil {
+			return nil, false, err
+		}
+		if may {
+			own = append(own, element)
+		}
+	}
+	if len(own) == 0 {
+		return nil, false, account.Authorize(v, issuer, account.ActionOperate, what)
+	}
+	return own, len(own) < len(selected), nil
+}
+
+// movesEverywhere reports whether the issuer may operate the cluster. Below kv.Level10, it refuses every other account.
+func movesEverywhere(v kv.View, issuer, what string) (bool, error) {
+	if everywhere, err := account.MayMove(v, issuer, nil); err != nil || everywhere {
+		return everywhere, err
+	}
+	if perRSE, err := kv.Reached(v, kv.Level10); err != nil || perRSE {
+		return false, err
+	}
+	return false, account.Authorize(v, issuer, account.ActionOperate, what)
+}

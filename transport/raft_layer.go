@@ -17,6 +17,10 @@ import (
 
 // RaftLayer is the raft.StreamLayer of a Transport. It dials addresses made by RaftTarget.
 type RaftLayer struct {
+	// Moved, if set, reports whether a server is now known to be elsewhere. A dial then ends at once: a host that has
+	// left its address is silent, and Raft would wait for the whole timeout. Set it before the first Dial.
+	Moved func(serverID, address string) bool
+
 	t        *Transport
 	serverID string
 	local    raft.ServerAddress
@@ -90,6 +94,8 @@ const (
 	// joinWait is how long Dial waits for a peer that takes no part in Raft yet: the leader adds a new member first.
 	joinWait = 2 * time.Second
 	joinStep = 10 * time.Millisecond
+	// movedPoll is how often a dial asks RaftLayer.Moved.
+	movedPoll = 100 * time.Millisecond
 )
 
 // Dial connects to a server named by RaftTarget.
@@ -97,6 +103,9 @@ func (l *RaftLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.
 	to, address, _ := strings.Cut(string(target), "/")
 	ctx, cancel := context.WithTimeout(l.t.ctx, timeout)
 	defer cancel()
+	if l.Moved != nil {
+		go l.cancelIfMoved(ctx, cancel, to, address)
+	}
 	wait, stop := context.WithTimeout(l.waiting, min(joinWait, timeout/2))
 	defer stop()
 	for {
@@ -112,6 +121,22 @@ func (l *RaftLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.
 		case <-time.After(joinStep):
 		case <-wait.Done():
 			return nil, err
+		}
+	}
+}
+
+// cancelIfMoved cancels a dial as soon as its server is known to be at another address.
+func (l *RaftLayer) cancelIfMoved(dial context.Context, cancel func(), serverID, address string) {
+	poll := time.NewTicker(movedPoll)
+	defer poll.Stop()
+	for {
+		select {
+		case <-dial.Done():
+			return
+		case <-poll.C:
+			if l.Moved(serverID, address) {
+				cancel()
+			}
 		}
 	}
 }

@@ -186,3 +186,18 @@ func TestSnapshotThatStandsStill(t *testing.T) {
 		}
 	})
 }
+
+// A dial to a silent address ends when the server turns up elsewhere, and not before.
+func TestRaftDialEndsWhenTheServerHasMoved(t *testing.T) {
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer silent.Close()
+	address, asked := silent.Addr().String(), 0
+	layer := open(t, Config{DialTimeout: time.Hour}, clusterA).OpenRaft("a@1", "a:7080", ignoreLoss)
+	layer.Moved = func(serverID, from string) bool {
+		asked++
+		return serverID == "b@1" && from == address && asked > 1
+	}
+	_, err = layer.Dial(RaftTarget("b@1", raft.ServerAddress(address)), time.Hour)
+	require.Error(t, err)
+}

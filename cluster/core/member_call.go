@@ -85,6 +85,12 @@ func (c *Core) scaled(limit time.Duration) time.Duration {
 	return time.Duration(float64(limit) * max(1, float64(c.Config.Heartbeat)/float64(usualHeartbeat)))
 }
 
+// hasMoved reports whether a member answers at another address.
+func (c *Core) hasMoved(id, address string) bool {
+	listed := c.listed(id)
+	return listed != "" && c.Addresses.Find(id, listed) != address && c.Addresses.Works(id, listed)
+}
+
 // observe enters the outcome of a dial or a call into the address book.
 func (c *Core) observe(o transport.Contact) {
 	dial := o.Method == 0

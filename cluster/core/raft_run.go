@@ -74,6 +74,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 	id := raft.ServerID(c.ServerID())
 	conf := c.Config.raftConfig(id, logging.NewRaftLogger(c.Log, quietWhenDeposed(hooks.Level)))
 	layer := c.Transport.OpenRaft(string(id), c.Config.ClusterAdvertise, hooks.Lost)
+	layer.Moved = c.hasMoved
 	trans := replication.NewTransport(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream:          layer,
 		MaxPool:         3,

@@ -96,5 +96,8 @@ func (c *Core) measure(leader string) conditions {
 			now.toLeader = roundTrip
 		}
 	}
+	if now.hasLeader && now.toLeader == 0 && leader != c.ServerID() { // this node may be unable to dial the leader
+		now.toLeader = now.toFarthest
+	}
 	return now
 }

@@ -11,6 +11,8 @@ import (
 const (
 	// replicasPerLook is how many replicas of a file can be compared with a mover in the time of a look.
 	replicasPerLook = 16
+	// rulesPerLook is how many rules can be read in that time.
+	rulesPerLook = 2
 	// headStart is how long a copy waits for a mover that has its source or destination in a folder, in
 	// microseconds. Then any mover may make it.
 	headStart int64 = 30 * 1_000_000
@@ -18,7 +20,7 @@ const (
 
 // fits reports whether the mover can make a copy, and none that is nearer is about to ask for it.
 func (l *copyLease) fits(element *rse.RSE, file kv.Ref, job *command.Job) (bool, error) {
-	if !l.mover.Says {
+	if !l.mover.Says && !l.level10 {
 		return true, nil
 	}
 	r, err := transfer.MustLoad(l.tx, file, element.ID)
@@ -31,10 +33,14 @@ func (l *copyLease) fits(element *rse.RSE, file kv.Ref, job *command.Job) (bool,
 	}
 	l.looks -= len(d.Replicas) / replicasPerLook
 	route, err := r.Route(l.tx, d, job)
-	if err != nil || !l.mover.CanMake(route) {
+	if err != nil {
 		return false, err
 	}
-	if l.now-r.Ready >= headStart || l.mover.IsNear(route) {
+	l.looks -= route.Rules / rulesPerLook
+	if !l.mover.CanMake(route) {
+		return false, nil
+	}
+	if !l.mover.Says || l.now-r.Ready >= headStart || l.mover.IsNear(route) {
 		return true, nil
 	}
 	if l.neighbours == nil {

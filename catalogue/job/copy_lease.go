@@ -32,8 +32,15 @@ func LeaseCopies(tx changes.Tx, at kv.Stamp, c *command.LeaseTransfers) ([]byte,
 	if l.leases, err = transfer.NewLeases(tx, at, l.leased.Until, mover); err != nil {
 		return nil, err
 	}
+	if l.level10, err = kv.Reached(tx, kv.Level10); err != nil {
+		return nil, err
+	}
+	operations, err := transfer.CopyOperations(tx)
+	if err != nil {
+		return nil, err
+	}
 	for _, element := range destinations {
-		if !element.AvailableWrite || !mover.Uses(element, rse.OperationWrite) || len(l.leased.Jobs) == l.limit || l.looks <= 0 {
+		if !element.AvailableWrite || !mover.Uses(element, operations.Write) || len(l.leased.Jobs) == l.limit || l.looks <= 0 {
 			continue
 		}
 		if err := l.add(element, at.Revision); err != nil {
@@ -56,6 +63,8 @@ type copyLease struct {
 	looks  int // that are left
 	names  kv.ScopeNames
 	leased *command.Leased
+	// level10 is set if restricted RSEs bar copies, also for movers that do not say what they can do.
+	level10 bool
 	// neighbours is nil until it is needed.
 	neighbours *transfer.Neighbours
 }

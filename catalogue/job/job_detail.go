@@ -43,7 +43,9 @@ func Copies(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Copy, e
 			return nil, err
 		}
 		if i, found := c.File.Replica(r.RSE); found {
-			c.PFNs = mover.PFNs(element, rse.OperationWrite, job, &c.File.Replicas[i])
+			if c.PFNs, err = r.Targets(v, element, job, &c.File.Replicas[i], mover); err != nil {
+				return nil, err
+			}
 		}
 		all = append(all, c)
 	}

@@ -145,13 +145,16 @@ func (w *Waiting) source(r *Request, file *did.DID, job *command.Job) (s chosenS
 	if !l.limits.ofSources {
 		return s, true, nil
 	}
-	origins, err := r.origins(l.tx, file)
+	route, err := r.Route(l.tx, file, job)
 	if err != nil {
 		return s, false, err
 	}
-	l.Compared += len(origins)
-	origins = slices.DeleteFunc(origins, func(o origin) bool { return !l.mover.CanUse(o.element, rse.OperationRead, job, o.replica) })
+	l.Compared += len(route.from) + route.Rules
+	origins := slices.DeleteFunc(route.from, func(o origin) bool { return !l.mover.canRead(route, o) })
 	for _, o := range origins {
+		if o.tape > origins[0].tape { // the copy waits for a disk instead
+			break
+		}
 		if !l.sources[o.element.ID] {
 			l.sources[o.element.ID] = true
 			l.Compared += l.limits.length / limitCost

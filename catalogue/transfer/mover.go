@@ -151,11 +151,8 @@ func (m *Mover) reachOf(element *rse.RSE, operation string) reach {
 	if known {
 		return best
 	}
-	for i := range element.Protocols {
-		p := &element.Protocols[i]
-		if _, offered := p.Priority(operation, rse.DomainAll); offered {
-			best = max(best, m.reachBy(element, p))
-		}
+	for _, p := range protocolsFor(element, operation) {
+		best = max(best, m.reachBy(element, p))
 	}
 	if m.reaches == nil {
 		m.reaches = map[reachKey]reach{}

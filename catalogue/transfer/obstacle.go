@@ -42,6 +42,9 @@ func NewObstacles(v kv.View) (*Obstacles, error) {
 
 // Of returns why no mover that asked recently can make a copy, or "" if one can.
 func (o *Obstacles) Of(c *Route) string {
+	if c.Barred != "" {
+		return c.Barred
+	}
 	can := func(m *Mover) bool { return m.selects(m.Expression, c.to.element) && m.CanMake(c) }
 	if !o.known || len(c.from) == 0 || slices.ContainsFunc(o.working, can) {
 		return ""
@@ -74,14 +77,14 @@ func (o *Obstacles) explain(c *Route) string {
 	}
 	writing := slices.DeleteFunc(slices.Clone(there), func(m *Mover) bool { return !m.canWrite(c) })
 	if len(writing) == 0 {
-		return fmt.Sprintf("no mover can copy from %s to %s: none %s", from.Name, to.Name, lacks(there, to, rse.OperationWrite))
+		return fmt.Sprintf("no mover can copy from %s to %s: none %s", from.Name, to.Name, lacks(there, to, c.operations.Write))
 	}
-	return fmt.Sprintf("no mover can copy from %s to %s: none that can write there %s", from.Name, to.Name, lacks(writing, from, rse.OperationRead))
+	return fmt.Sprintf("no mover can copy from %s to %s: none that can write there %s", from.Name, to.Name, lacks(writing, from, c.operations.Read))
 }
 
 // lacks says what movers would need for an operation at an RSE that none of them can do.
 func lacks(movers []*Mover, element *rse.RSE, operation string) string {
-	protocols := element.ProtocolsFor(operation, rse.DomainAll)
+	protocols := protocolsFor(element, operation)
 	if len(protocols) == 0 {
 		return "finds a protocol for it"
 	}

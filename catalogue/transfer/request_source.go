@@ -20,23 +20,32 @@ type Source struct {
 // Sources returns where a mover can read the file of a request, the nearest first. file is its record, and job
 // has its name.
 func (r *Request) Sources(v kv.View, file *did.DID, job *command.Job, mover *Mover) ([]Source, error) {
-	origins, err := r.origins(v, file)
-	all := make([]Source, 0, len(origins))
-	for _, o := range origins {
-		if pfns := mover.PFNs(o.element, rse.OperationRead, job, o.replica); len(pfns) > 0 {
+	route, err := r.Route(v, file, job)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]Source, 0, len(route.from))
+	for _, o := range route.from {
+		if pfns := mover.PFNs(o.element, route.operations.Read, job, o.replica); len(pfns) > 0 {
 			all = append(all, Source{RSE: o.element.Name, PFNs: pfns})
 		}
 	}
-	return all, err
+	return all, nil
+}
+
+// Targets returns the PFNs by which a mover can write the copy at its RSE, the preferred one first.
+func (r *Request) Targets(v kv.View, element *rse.RSE, job *command.Job, replica *did.Replica, mover *Mover) ([]string, error) {
+	operations, err := CopyOperations(v)
+	return mover.PFNs(element, operations.Write, job, replica), err
 }
 
 // Nearest returns the number of the RSE that Sources names first, or 0 if there is none.
 func (r *Request) Nearest(v kv.View, file *did.DID) (uint32, error) {
-	origins, err := r.origins(v, file)
-	if err != nil || len(origins) == 0 {
+	route, err := r.Route(v, file, nil)
+	if err != nil || len(route.from) == 0 {
 		return 0, err
 	}
-	return origins[0].element.ID, nil
+	return route.from[0].element.ID, nil
 }
 
 // origin is a replica from which a copy can be made.
@@ -44,10 +53,16 @@ type origin struct {
 	element  *rse.RSE
 	replica  *did.Replica
 	distance uint32
+	// tape is 1 if the file must be staged, since kv.Level10, and else 0.
+	tape int
 }
 
-// origins returns the replicas from which the copy can be made, the nearest first.
-func (r *Request) origins(v kv.View, file *did.DID) (all []origin, err error) {
+// origins returns the replicas from which the copy can be made, disks before tapes, and then the nearest first.
+func (r *Request) origins(v kv.View, file *did.DID, read string) (all []origin, err error) {
+	level10, err := kv.Reached(v, kv.Level10)
+	if err != nil {
+		return nil, err
+	}
 	allowed := func(*rse.RSE) bool { return true }
 	if r.SourceExpression != "" {
 		selected, err := rse.ResolveExpression(v, r.SourceExpression) // cached: a command may need it for 10,000 requests
@@ -71,10 +86,13 @@ func (r *Request) origins(v kv.View, file *did.DID) (all []origin, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if !element.AvailableRead || !allowed(element) || len(element.ProtocolsFor(rse.OperationRead, rse.DomainAll)) == 0 {
+		if !element.AvailableRead || !allowed(element) || len(protocolsFor(element, read)) == 0 {
 			continue
 		}
 		o := origin{element: element, replica: replica, distance: math.MaxUint32}
+		if level10 && isTape(element) {
+			o.tape = 1
+		}
 		if d, known, err := rse.GetDistance(v, replica.RSE, r.RSE); err != nil {
 			return nil, err
 		} else if known {
@@ -83,7 +101,7 @@ func (r *Request) origins(v kv.View, file *did.DID) (all []origin, err error) {
 		all = append(all, o)
 	}
 	slices.SortFunc(all, func(a, b origin) int {
-		return cmp.Or(r.isSource(b)-r.isSource(a), cmp.Compare(a.distance, b.distance), cmp.Compare(a.element.Name, b.element.Name))
+		return cmp.Or(r.isSource(b)-r.isSource(a), a.tape-b.tape, cmp.Compare(a.distance, b.distance), cmp.Compare(a.element.Name, b.element.Name))
 	})
 	return all, nil
 }
@@ -96,13 +114,13 @@ func (r *Request) isSource(o origin) int {
 	return 0
 }
 
-// PFNs returns the PFNs of a replica by the protocols that offer an operation anywhere.
+// PFNs returns the PFNs of a replica by the protocols that offer an operation, the preferred one first.
 func PFNs(element *rse.RSE, job *command.Job, replica *did.Replica, operation string) []string {
 	path := replica.Path
 	if element.Deterministic {
 		path = element.Path(job.Scope, job.Name)
 	}
-	protocols := element.ProtocolsFor(operation, rse.DomainAll)
+	protocols := protocolsFor(element, operation)
 	all := make([]string, len(protocols))
 	for i, p := range protocols {
 		all[i] = p.PFN(path)

@@ -14,6 +14,12 @@ type Route struct {
 	job  *command.Job // has the name of the file
 	to   origin
 	from []origin // the nearest first
+
+	operations Operations
+	// Barred says why the copy may not be made although the file has a source, or is "".
+	Barred string
+	// Rules is how many rules were read to find that out.
+	Rules int
 }
 
 // Route returns the route of a request. file is its record, and job has its name.
@@ -26,22 +32,54 @@ func (r *Request) Route(v kv.View, file *did.DID, job *command.Job) (*Route, err
 	if i, found := file.Replica(r.RSE); found {
 		route.to.replica = &file.Replicas[i]
 	}
-	route.from, err = r.origins(v, file)
-	return route, err
+	if route.operations, err = CopyOperations(v); err != nil {
+		return nil, err
+	}
+	if route.from, err = r.origins(v, file, route.operations.Read); err != nil {
+		return nil, err
+	}
+	if reached, err := kv.Reached(v, kv.Level10); err != nil || !reached {
+		return route, err
+	}
+	return route, route.restrict(r.privilege(v, file))
+}
+
+// restrict leaves out the sources that the copy may not use, and sets Barred.
+func (c *Route) restrict(p *privilege) error {
+	defer func() { c.Rules = p.read }()
+	if may, err := p.allows(c.to.element, attributeRestrictedWrite); err != nil || !may {
+		c.from, c.Barred = nil, restricted("to", c.to.element, attributeRestrictedWrite)
+		return err
+	}
+	var open []origin
+	for _, o := range c.from {
+		may, err := p.allows(o.element, attributeRestrictedRead)
+		if err != nil {
+			return err
+		}
+		if may {
+			open = append(open, o)
+		}
+	}
+	if len(open) == 0 && len(c.from) > 0 {
+		c.Barred = restricted("from", c.from[0].element, attributeRestrictedRead)
+	}
+	c.from = open
+	return nil
 }
 
 // CanMake reports whether the mover can write a copy, and read one of its sources. If there is no source, the
 // mover says so in its report.
 func (m *Mover) CanMake(c *Route) bool {
-	return m.canWrite(c) && (len(c.from) == 0 || slices.ContainsFunc(c.from, func(o origin) bool { return m.canRead(c, o) }))
+	return c.Barred == "" && m.canWrite(c) && (len(c.from) == 0 || slices.ContainsFunc(c.from, func(o origin) bool { return m.canRead(c, o) }))
 }
 
 func (m *Mover) canWrite(c *Route) bool {
-	return m.CanUse(c.to.element, rse.OperationWrite, c.job, c.to.replica)
+	return m.CanUse(c.to.element, c.operations.Write, c.job, c.to.replica)
 }
 
 func (m *Mover) canRead(c *Route, o origin) bool {
-	return m.CanUse(o.element, rse.OperationRead, c.job, o.replica)
+	return m.CanUse(o.element, c.operations.Read, c.job, o.replica)
 }
 
 // IsNear reports whether the copy, or one of its sources, is in the mover's own folders.

@@ -1,0 +1,53 @@
+package transfer
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+)
+
+// Operations names the operations whose priorities select the protocols of a copy.
+type Operations struct{ Read, Write string }
+
+// CopyOperations returns the operations of a copy. Since kv.Level10, they are those of third-party
+// copies.
+func CopyOperations(v kv.View) (Operations, error) {
+	reached, err := kv.Reached(v, kv.Level10)
+	if !reached {
+		return Operations{rse.OperationRead, rse.OperationWrite}, err
+	}
+	return Operations{rse.OperationThirdPartyCopyRead, rse.OperationThirdPartyCopyWrite}, err
+}
+
+// protocolsFor returns the protocols by which movers do an operation, the preferred one first.
+//
+// Third-party copies use their priorities in the WAN. An RSE without such priorities uses those for
+// read and write. So does a file protocol: it is no door of a server, but a mover's own folder.
+func protocolsFor(element *rse.RSE, operation string) []*rse.Protocol {
+	var plain string
+	switch operation {
+	case rse.OperationThirdPartyCopyRead:
+		plain = rse.OperationRead
+	case rse.OperationThirdPartyCopyWrite:
+		plain = rse.OperationWrite
+	default:
+		return element.ProtocolsFor(operation, rse.DomainAll)
+	}
+	doors, others := element.ProtocolsFor(operation, rse.DomainWAN), element.ProtocolsFor(plain, rse.DomainAll)
+	if len(doors) == 0 {
+		return others
+	}
+	folders := slices.DeleteFunc(others, func(p *rse.Protocol) bool { return p.Scheme != "file" || slices.Contains(doors, p) })
+	priority := func(p *rse.Protocol) int {
+		n, offered := p.Priority(operation, rse.DomainWAN)
+		if !offered {
+			n, _ = p.Priority(plain, rse.DomainAll)
+		}
+		return n
+	}
+	all := slices.Concat(doors, folders)
+	slices.SortStableFunc(all, func(a, b *rse.Protocol) int { return cmp.Compare(priority(a), priority(b)) })
+	return all
+}

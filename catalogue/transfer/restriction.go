@@ -1,0 +1,91 @@
+package transfer
+
+import (
+	"fmt"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+)
+
+// Attributes of an RSE that copies obey since kv.Level10.
+const (
+	// attributeRestrictedRead and attributeRestrictedWrite reserve an RSE, as a source and as a
+	// destination, for the rules of administrators.
+	attributeRestrictedRead  = "restricted_read"
+	attributeRestrictedWrite = "restricted_write"
+	// attributeStagingRequired makes an RSE count as a tape.
+	attributeStagingRequired = "staging_required"
+)
+
+// isSet reports whether an RSE has an attribute with a value that stands for true.
+func isSet(element *rse.RSE, key string) bool {
+	value, found := element.Attribute(key)
+	return found && value != "false" && value != "0" && value != ""
+}
+
+// isTape reports whether a file must be staged before it can be read at an RSE.
+func isTape(element *rse.RSE) bool {
+	return element.Type == rse.TypeTape || isSet(element, attributeStagingRequired)
+}
+
+// privilege finds out, once and only if needed, whether an administrator's rule wants a copy.
+type privilege struct {
+	v            kv.View
+	rules        []uint64 // that lock the destination
+	known, admin bool
+	// read is how many rules were read.
+	read int
+}
+
+func (r *Request) privilege(v kv.View, file *did.DID) *privilege {
+	p := &privilege{v: v}
+	if i, found := file.Replica(r.RSE); found {
+		p.rules = file.Replicas[i].Locks
+	}
+	return p
+}
+
+// allows reports whether the copy may use an RSE that an attribute may restrict.
+func (p *privilege) allows(element *rse.RSE, attribute string) (bool, error) {
+	if !isSet(element, attribute) {
+		return true, nil
+	}
+	for i := 0; !p.known && !p.admin && i < len(p.rules); i++ {
+		p.read++
+		name, found, err := ruleAccount(p.v, p.rules[i])
+		if err == nil && found {
+			p.admin, err = account.IsAdmin(p.v, name)
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	p.known = true
+	return p.admin, nil
+}
+
+// ruleAccount returns the account of a rule, or false if the rule has ended. Package rule imports
+// this package, so the first fields of its record are decoded here too.
+func ruleAccount(v kv.View, number uint64) (name string, found bool, err error) {
+	const format, idAndLetters = 1, 16 + 5
+	b, found, err := v.Get(kv.AppendNumber([]byte{kv.TableRule}, number))
+	if err != nil || !found {
+		return "", false, err
+	}
+	d := kv.NewRecordReader(b, format)
+	d.Take(idAndLetters)
+	_, _ = d.Uint32(), d.Text() // the DID
+	id := d.Uint32()
+	if err := d.Err(); err != nil {
+		return "", false, fmt.Errorf("rule %d: %w", number, err)
+	}
+	name, err = kv.AccountName(v, id)
+	return name, err == nil, err
+}
+
+// restricted says why a copy may not use an RSE.
+func restricted(direction string, element *rse.RSE, attribute string) string {
+	return fmt.Sprintf("only the rules of administrators may copy %s %s: it has the attribute %s", direction, element.Name, attribute)
+}

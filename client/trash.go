@@ -1,0 +1,97 @@
+package client
+
+import (
+	"context"
+	"iter"
+	"net/http"
+	"net/url"
+)
+
+// TrashEntry is a file that a mover has moved to the trash of its RSE.
+type TrashEntry struct {
+	ID uint64 `json:"id"`
+	// Scope and Name are empty for a quarantined file.
+	Scope string `json:"scope"`
+	Name  string `json:"name"`
+	RSE   string `json:"rse"`
+	// Bytes is the size of the file in the trash. The checksums are those of the catalogue, and
+	// are empty if the file may have other content.
+	Bytes   uint64 `json:"bytes"`
+	Adler32 string `json:"adler32"`
+	MD5     string `json:"md5"`
+	// Path is where the file was, and TrashPath where it is. Both are below the prefix of the RSE.
+	Path      string `json:"path"`
+	TrashPath string `json:"trash_path"`
+	// TrashPFNs are the URLs at which the file can be read while it is in the trash.
+	TrashPFNs []string `json:"trash_pfns"`
+	// DeletedAt and ExpiresAt are in the API's time format.
+	DeletedAt string `json:"deleted_at"`
+	ExpiresAt string `json:"expires_at"`
+	// DeletedBy is the account that set the tombstone or owned the rule, and else that of the mover.
+	DeletedBy string `json:"deleted_by"`
+	// Cause is one of rule_ended, detached, tombstone, no_space, cached, bad, repair and quarantine.
+	// Reason says the same in a sentence. RuleID is the last rule that locked the replica, if it is known.
+	Cause  string `json:"cause"`
+	Reason string `json:"reason"`
+	RuleID string `json:"rule_id"`
+	// Replica is set if a restore registers the file again. Otherwise it only moves the file back to Path.
+	Replica bool `json:"replica"`
+	// State is one of the constants below. Error says why the last restore or purge failed.
+	State string `json:"state"`
+	Error string `json:"error"`
+}
+
+// The states of a TrashEntry.
+const (
+	TrashMoving    = "MOVING" // no mover has confirmed yet that the file is in the trash
+	TrashKept      = "KEPT"
+	TrashRestoring = "RESTORING"
+	TrashPurging   = "PURGING"
+)
+
+// TrashQuery selects entries of the trash. Empty fields select everything, and Name needs Scope.
+type TrashQuery struct {
+	RSEExpression, Scope, Name string
+}
+
+// ListTrash lists the entries that the account may see, the oldest first. With a scope, they are in
+// the order of their names.
+func (c *Client) ListTrash(ctx context.Context, q TrashQuery) iter.Seq2[TrashEntry, error] {
+	query := url.Values{}
+	for key, value := range map[string]string{"rse_expression": q.RSEExpression, "scope": q.Scope, "name": q.Name} {
+		if value != "" {
+			query.Set(key, value)
+		}
+	}
+	return lines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: query})
+}
+
+// MaxTrashIDs is how many entries one call of RestoreTrash or EmptyTrash may name.
+const MaxTrashIDs = 1000
+
+// RestoreTrash asks movers to restore entries, all or none. An entry leaves the list when its file is
+// back. If the restore fails, the entry is TrashKept again and has an Error.
+func (c *Client) RestoreTrash(ctx context.Context, ids []uint64) error {
+	return c.write(ctx, http.MethodPost, path("trash", "restore"), map[string]any{"ids": ids})
+}
+
+// EmptyTrash asks movers to delete the files of entries for good, all or none.
+func (c *Client) EmptyTrash(ctx context.Context, ids []uint64) error {
+	return c.write(ctx, http.MethodPost, path("trash", "empty"), map[string]any{"ids": ids})
+}
+
+// TrashUsage is the size of the trash of an RSE.
+type TrashUsage struct {
+	RSE   string `json:"rse"`
+	Files uint64 `json:"files"`
+	Bytes uint64 `json:"bytes"`
+	// Days is how long new entries stay, or 0 if the trash is off.
+	Days float64 `json:"days"`
+	// Alarm is set while the storage reports too little free space, so that files leave the trash early.
+	Alarm string `json:"alarm"`
+}
+
+// TrashUsages returns the RSEs that have files in their trash.
+func (c *Client) TrashUsages(ctx context.Context) (all []TrashUsage, err error) {
+	return all, c.call(ctx, request{method: http.MethodGet, path: path("trash", "usage")}, &all)
+}

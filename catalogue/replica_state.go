@@ -70,6 +70,9 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, rse *rse.RSE, f *command
 		}
 	}
 	edits.SetState(r, state)
+	if state == command.StateBeingDeleted {
+		return r.Replica.NoteTombstone(edits.v, edits.at)
+	}
 	return nil
 }
 
@@ -128,6 +131,9 @@ func SetTombstones(tx changes.Tx, at kv.Stamp, c *command.SetTombstones) ([]byte
 		if !r.Replica.HasReaper(at.Time) { // else a second mover would get it
 			r.Replica.Tombstone = did.Obsolete
 			edits.Touch(r)
+			if err := r.Replica.NoteTombstone(tx, at); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return nil, edits.Write(tx)

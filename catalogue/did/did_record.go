@@ -84,6 +84,11 @@ type Replica struct {
 	// Unproven is set if the replica was UNAVAILABLE when its deletion was first leased, since kv.Level9: no copy has shown
 	// that it is a file of its own. It is stored only in the state BEING_DELETED.
 	Unproven bool
+	// Survivor is the number of the RSE whose replica this deletion relies on, or 0, since kv.Level10. It is stored
+	// only while Leased is.
+	Survivor uint32
+	// Release says who gave the replica up, since kv.Level10. It is stored only with a tombstone.
+	Release Release
 	// Claimant is the number of the account that registered the replica if nobody who may vouch for it has done so,
 	// since kv.Level10. It is 0 for a replica that is vouched for.
 	Claimant uint32
@@ -139,6 +144,8 @@ const (
 	replicaLeased   // since didFormatUploads
 	replicaClaimant // since didFormatCustody, as all later flags
 	replicaVerified
+	replicaSurvivor
+	replicaRelease
 )
 
 // AppendRecord appends the record of d, which ParseRecord reads. Replicas must be in order of RSE.
@@ -220,6 +227,7 @@ func (d *DID) format() byte {
 
 // custodyFlags returns the flags of a replica that need didFormatCustody.
 func (r *Replica) custodyFlags() (flags uint64) {
+	flags = r.releaseFlags()
 	if r.Claimant != 0 {
 		flags |= replicaClaimant
 	}
@@ -294,6 +302,7 @@ func appendReplica(b []byte, d *DID, r *Replica, last uint32, format byte) []byt
 	if flags&replicaVerified != 0 {
 		b = binary.AppendVarint(b, r.Verified-r.Created)
 	}
+	b = appendRelease(b, r, flags)
 	return b
 }
 
@@ -393,6 +402,7 @@ func readReplica(r *kv.RecordReader, d *DID, last uint32, format byte) Replica {
 	if flags&replicaVerified != 0 {
 		v.Verified = v.Created + r.Varint()
 	}
+	readRelease(r, &v, flags)
 	return v
 }
 

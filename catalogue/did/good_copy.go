@@ -57,6 +57,9 @@ func (d *DID) CheckDeletable(v kv.View, now int64, ref kv.Ref, element *rse.RSE,
 	if err := d.Replicas[i].CheckUnlocked(v, name.Scope, name.Name, element.Name); err != nil {
 		return err
 	}
+	if err := d.checkNotHeld(element.ID, now, name, element.Name); err != nil {
+		return err
+	}
 	isKept := func(r Replica) bool { return r.State == command.StateAvailable && len(r.Locks) > 0 }
 	if d.Replicas[i].State != command.StateAvailable || !slices.ContainsFunc(d.Replicas, isKept) {
 		return nil

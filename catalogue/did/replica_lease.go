@@ -1,8 +1,11 @@
 package did
 
 import (
+	"encoding/binary"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -34,3 +37,110 @@ func (r *Replica) CheckNoReaper(now int64, name FullName, rse string) error {
 	return command.Errorf(command.CodeReplicaLocked, "Replica %s on RSE %s is being deleted by a mover. Wait until it has reported, at most until %s.",
 		name, rse, time.UnixMicro(r.Tombstone).UTC().Format(time.RFC3339))
 }
+
+// Release says who or what gave a replica up. The trash shows it.
+type Release struct {
+	Cause command.DeletionCause
+	// Account is the number of the account that set the tombstone or owned the rule, or 0.
+	Account uint32
+	// Rule is the id of the last rule that locked the replica, or zero.
+	Rule [ruleIDBytes]byte
+}
+
+// NoteTombstone records that the issuer of a command gives the replica up, since kv.Level10.
+func (r *Replica) NoteTombstone(v kv.View, at kv.Stamp) error {
+	if keeps, err := kv.Reached(v, kv.Level10); err != nil || !keeps {
+		return err
+	}
+	issuer, found, err := account.Find(v, at.Issuer)
+	if found {
+		r.Release = Release{Cause: command.DeletedByTombstone, Account: issuer.ID}
+	}
+	return err
+}
+
+// NoteRule records that the last rule has released the replica, since kv.Level10. If the rule has not ended,
+// the file has left its DID.
+func (r *Replica) NoteRule(v kv.View, id [ruleIDBytes]byte, owner uint32, ended bool) error {
+	if keeps, err := kv.Reached(v, kv.Level10); err != nil || !keeps {
+		return err
+	}
+	r.Release = Release{command.DeletedByDetaching, owner, id}
+	if ended {
+		r.Release.Cause = command.DeletedByRule
+	}
+	return nil
+}
+
+func (r *Replica) releaseFlags() (flags uint64) {
+	if r.Tombstone == 0 {
+		return 0
+	}
+	if r.Survivor != 0 && r.deletionFlags()&replicaLeased != 0 {
+		flags |= replicaSurvivor
+	}
+	if r.Release.Cause != 0 {
+		flags |= replicaRelease
+	}
+	return flags
+}
+
+func appendRelease(b []byte, r *Replica, flags uint64) []byte {
+	if flags&replicaSurvivor != 0 {
+		b = binary.AppendUvarint(b, uint64(r.Survivor))
+	}
+	if flags&replicaRelease != 0 {
+		b = AppendRelease(b, r.Release)
+	}
+	return b
+}
+
+func readRelease(r *kv.RecordReader, v *Replica, flags uint64) {
+	if flags&replicaSurvivor != 0 {
+		v.Survivor = r.Uint32()
+	}
+	if flags&replicaRelease != 0 {
+		v.Release = ReadRelease(r)
+	}
+}
+
+// AppendRelease appends the fields of a Release, which ReadRelease reads.
+func AppendRelease(b []byte, r Release) []byte {
+	b = binary.AppendUvarint(append(b, byte(r.Cause)), uint64(r.Account))
+	if r.Rule == [ruleIDBytes]byte{} {
+		return kv.AppendBool(b, false)
+	}
+	return append(kv.AppendBool(b, true), r.Rule[:]...)
+}
+
+// ReadRelease reads the fields of a Release.
+func ReadRelease(r *kv.RecordReader) Release {
+	release := Release{Cause: command.DeletionCause(r.Byte()), Account: r.Uint32()}
+	if r.Bool() {
+		copy(release.Rule[:], r.Take(ruleIDBytes))
+	}
+	return release
+}
+
+// HeldUntil returns until when the deletion of another replica relies on the replica at an RSE, or 0 if none does.
+func (d *DID) HeldUntil(element uint32, now int64) (until int64) {
+	for i := range d.Replicas {
+		if r := &d.Replicas[i]; r.Survivor == element && r.HasReaper(now) {
+			until = max(until, r.Tombstone)
+		}
+	}
+	return until
+}
+
+// checkNotHeld returns CodeReplicaLocked if the deletion of another replica relies on the replica at an RSE.
+func (d *DID) checkNotHeld(element uint32, now int64, name FullName, rse string) error {
+	until := d.HeldUntil(element, now)
+	if until == 0 {
+		return nil
+	}
+	return command.Errorf(command.CodeReplicaLocked, "Replica %s on RSE %s must stay while a mover deletes another replica of the file. "+
+		"Wait until it has reported, at most until %s.", name, rse, time.UnixMicro(until).UTC().Format(time.RFC3339))
+}
+
+// IsGood reports whether an available replica is a copy to rely on.
+func (c *CopySearch) IsGood(ref kv.Ref, r *Replica) (bool, error) { return c.isGood(ref, r) }

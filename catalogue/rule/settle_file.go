@@ -103,6 +103,11 @@ func (f *lockedFile) release(i int, number uint64, r *Rule) error {
 		return nil
 	}
 	replica.Tombstone = max(replica.Created, replica.Accessed, obsolete)
+	if r != nil {
+		if err := replica.NoteRule(f.tx, r.ID, r.Account, !r.keeps()); err != nil {
+			return err
+		}
+	}
 	was, next := replica.State, command.StateUnavailable
 	waits, err := f.mayBeGood(i)
 	if err != nil {

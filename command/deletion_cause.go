@@ -1,0 +1,24 @@
+package command
+
+// DeletionCause says why a file left its place on a storage. The letters are stored.
+type DeletionCause byte
+
+// The causes of deletions.
+const (
+	DeletedByRule      DeletionCause = 'R' // the last rule that locked the replica has ended
+	DeletedByDetaching DeletionCause = 'D' // the file has left the DID of that rule
+	DeletedByTombstone DeletionCause = 'T'
+	DeletedForSpace    DeletionCause = 'S'
+	DeletedFromCache   DeletionCause = 'C' // the mover or the RSE is greedy
+	DeletedAsBad       DeletionCause = 'B' // the replica was declared bad, or never arrived
+	DeletedByRepair    DeletionCause = 'P' // a copy has replaced the file
+	DeletedAsDark      DeletionCause = 'Q' // the file was quarantined
+)
+
+var deletionCauses = map[DeletionCause]string{
+	DeletedByRule: "rule_ended", DeletedByDetaching: "detached", DeletedByTombstone: "tombstone", DeletedForSpace: "no_space",
+	DeletedFromCache: "cached", DeletedAsBad: "bad", DeletedByRepair: "repair", DeletedAsDark: "quarantine",
+}
+
+// String returns the API's name of the cause, or "" for an unknown letter.
+func (c DeletionCause) String() string { return deletionCauses[c] }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -48,6 +49,7 @@ type rseSetProtocolCmd struct {
 	Write   *int   `env:"-" help:"Priority for writing." placeholder:"N"`
 	Delete  *int   `env:"-" help:"Priority for deleting." placeholder:"N"`
 	Only    upper  `env:"-" enum:"LAN,WAN," default:"" help:"Change the priorities only within the site (LAN) or only from elsewhere (WAN)." placeholder:"DOMAIN"`
+	Impl    string `env:"-" help:"The Python class with which Rucio's clients use the protocol, such as rucio.rse.protocols.webdav.Default. A new protocol gets that of gfal." placeholder:"CLASS"`
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 	Address string `arg:"" help:"SCHEME://HOST:PORT/PREFIX."`
 }
@@ -58,6 +60,9 @@ func (c *rseSetProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
+	if parts := strings.Split(c.Impl, "."); c.Impl != "" && (len(parts) < 2 || slices.Contains(parts, "")) {
+		return usageError("--impl %q is not MODULE.CLASS, such as rucio.rse.protocols.webdav.Default", c.Impl)
+	}
 	return c.Do(s, func(api *client.Client) error {
 		known, err := findProtocol(ctx, api, c.RSE, wanted)
 		if err != nil {
@@ -66,6 +71,7 @@ func (c *rseSetProtocolCmd) Run(ctx context.Context, s *Streams) error {
 		if known != nil {
 			wanted.Impl, wanted.LAN, wanted.WAN = known.Impl, known.LAN, known.WAN
 		}
+		wanted.Impl = cmp.Or(c.Impl, wanted.Impl)
 		if c.Only != "WAN" {
 			c.prioritize(&wanted.LAN)
 		}

@@ -61,7 +61,7 @@ func (l *badList) markUnreadable(p *page) error {
 	if len(files) == 0 {
 		return nil
 	}
-	readable, err := postAll[listedReplicas](p, "/replicas/list", map[string]any{"dids": files})
+	readable, err := p.replicasOf(map[string]any{"dids": files})
 	if statusOf(err) == http.StatusNotFound {
 		return nil // one of the files is gone
 	}

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -105,11 +106,18 @@ func (p *page) listReplicas(query map[string]any, noted bool) (file listedReplic
 		}
 		p.Calls = append(p.Calls, call{Method: http.MethodPost, Path: "/replicas/list", Body: string(body)})
 	}
-	files, err := postAll[listedReplicas](p, "/replicas/list", query)
+	files, err := p.replicasOf(query)
 	if len(files) > 0 {
 		file = files[0]
 	}
 	return file, err
+}
+
+// replicasOf lists replicas with unsigned PFNs: a page must not show a key to a file.
+func (p *page) replicasOf(query map[string]any) ([]listedReplicas, error) {
+	query = maps.Clone(query)
+	query["signature_lifetime"] = 0
+	return postAll[listedReplicas](p, "/replicas/list", query)
 }
 
 // openDeclarations are the states of declarations that still hold.

@@ -72,7 +72,7 @@ func (p *page) addStates(lines []didLine) error {
 		files[i] = didName{lines[i].Scope, lines[i].Name}
 		at[files[i]] = &lines[i]
 	}
-	found, err := postAll[listedReplicas](p, "/replicas/list", map[string]any{
+	found, err := p.replicasOf(map[string]any{
 		"dids": files, "all_states": true, "ignore_availability": true, "resolve_archives": false, "versions": true,
 	})
 	p.markNotCopied(found...)

@@ -73,7 +73,7 @@ func newAPI(cfg Config) (*api, error) {
 		return nil, err
 	}
 	a := &api{
-		server: s, document: newAPIDocument(), lists: &replicaLists{}, guids: make(guidLookups, guidScans),
+		server: s, document: newAPIDocument(), lists: &replicaLists{signer: cfg.Signer}, guids: make(guidLookups, guidScans),
 		changes: newFeeds(cfg.Reader, cfg.Changes), signer: cfg.Signer,
 	}
 	s.OnShutdown(a.changes.stop)

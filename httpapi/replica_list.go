@@ -14,12 +14,14 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/geo"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/httpapi/signing"
 )
 
 // replicaLists answers where files are.
 type replicaLists struct {
 	// places is nil where no database tells where hosts are.
 	places *geo.Places
+	signer signing.Signer
 }
 
 func (r *replicaLists) routes() []edge.Route {
@@ -49,6 +51,8 @@ type replicaListing struct {
 	versions bool
 	// times is set where they are to say when replicas last changed.
 	times bool
+	// signedFor is how many seconds the signatures of PFNs at object stores last, 0 for none.
+	signedFor int64
 }
 
 const maxPFNsAFile = -1
@@ -154,7 +158,10 @@ func (l *replicaListing) readBody(body *rucio.Fields, limit int) {
 	l.client, err = geo.ReadClient(body.Object)
 	body.Check(err)
 	l.query.Site = l.client.Site
-	body.OptionalInt("signature_lifetime", 0) // has no effect: no URL is signed
+	if l.contentType != edge.TypeReplicas { // Rucio has no binary list, and its readers store and publish PFNs
+		l.signedFor = signing.DefaultSeconds
+	}
+	l.signedFor = body.OptionalInt("signature_lifetime", l.signedFor)
 	l.query.UpdatedAfter, err = updatedAfter(body.Object)
 	body.Check(err)
 	l.sample, err = sampleSize(body.Object, "nrandom", limit)
@@ -214,11 +221,12 @@ func (r *replicaLists) sendReplicas(req *edge.Request, l *replicaListing) {
 		st.Finish(err)
 		return
 	}
-	st.Finish(l.write(st, list, sorter, req.Context().Err))
+	signer := r.signer.List(req, v, l.signedFor)
+	st.Finish(l.write(st, list, sorter, &signer, req.Context().Err))
 }
 
 // write writes the files of the list, or a sample of them. alive ends it early by an error.
-func (l *replicaListing) write(st *edge.Stream, list *query.ReplicaList, sorter *geo.Sorter, alive func() error) error {
+func (l *replicaListing) write(st *edge.Stream, list *query.ReplicaList, sorter *geo.Sorter, signer *signing.List, alive func() error) error {
 	files := list.Files()
 	if l.sample > 0 {
 		sample, err := sampleFiles(list, l.sample, alive)
@@ -247,6 +255,9 @@ func (l *replicaListing) write(st *edge.Stream, list *query.ReplicaList, sorter 
 		if err := sorter.Sort(f.PFNs); err != nil {
 			return err
 		}
+		if signer.Enabled() {
+			signPFNs(signer, f.PFNs)
+		}
 		if st.NeedsIDs() {
 			id = append(append(append(id[:0], f.Scope...), ':'), f.Name...)
 		}
@@ -258,6 +269,19 @@ func (l *replicaListing) write(st *edge.Stream, list *query.ReplicaList, sorter 
 		return st.Put(append(st.Open(), rucio.MetalinkTail...))
 	}
 	return nil
+}
+
+// signPFNs signs the PFNs of a file. If two RSEs share a PFN and only one signs, it is no longer repeated.
+func signPFNs(signer *signing.List, pfns []query.ListedPFN) {
+	changed := false
+	for i := range pfns {
+		p := &pfns[i]
+		signed := signer.Sign(p.RSE, p.PFN)
+		changed, p.PFN = changed || signed != p.PFN, signed
+	}
+	for i := 0; changed && i < len(pfns); i++ {
+		pfns[i].Repeated = slices.ContainsFunc(pfns[:i], func(o query.ListedPFN) bool { return o.PFN == pfns[i].PFN })
+	}
 }
 
 var listedDomains = []string{rse.DomainWAN, rse.DomainLAN, rse.DomainAll}

@@ -98,7 +98,11 @@ components:
         updated_after:
           type: [string, number, boolean, object, array, 'null']
           description: Leaves out replicas that were changed before this time.
-        signature_lifetime: {type: [string, number, boolean, object, array, 'null'], description: Accepted and not used.}
+        signature_lifetime:
+          type: [string, number, boolean, object, array, 'null']
+          description: |
+            Seconds for which the signatures of `https` PFNs at RSEs with the attribute `sign_url` last, if the account may sign there.
+            The default is 600, and 0 for the binary list. More than 3600 counts as 3600, and 0 or less leaves the PFNs unsigned.
     Replica:
       type: object
       description: A file with its replicas.

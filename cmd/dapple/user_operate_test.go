@@ -83,6 +83,10 @@ func TestRSESettings(t *testing.T) {
 	require.Equal(t, "davs\n", u.prints("rse protocols ONE -o {{.scheme}}"))
 	u.fails(cli.ExitNotFound, "", "rse delete-protocol ONE root://one.example.org:1094")
 	u.fails(cli.ExitUsage, "is not SCHEME://HOST:PORT/PREFIX", "rse set-protocol ONE one.example.org")
+	u.fails(cli.ExitUsage, "is not MODULE.CLASS", "rse set-protocol ONE davs://one.example.org:443/other --impl webdav")
+	u.prints("rse set-protocol ONE davs://one.example.org:443/other --impl rucio.rse.protocols.webdav.Default")
+	u.prints("rse set-protocol ONE davs://one.example.org:443/other")
+	require.Contains(t, u.prints("rse protocols ONE --json"), "rucio.rse.protocols.webdav.Default", "a later change keeps it")
 }
 
 func TestRSEDocuments(t *testing.T) {

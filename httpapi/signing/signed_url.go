@@ -30,7 +30,8 @@ func (s Signer) Routes() []edge.Route {
 }
 
 const (
-	defaultSeconds = 600
+	// DefaultSeconds is the life of a signed URL if the client names none.
+	DefaultSeconds = 600
 	// maxSeconds bounds the life of a signed URL, which cannot be revoked.
 	maxSeconds = 3600
 )
@@ -46,7 +47,7 @@ type signRequest struct {
 
 func readSignRequest(req *edge.Request) (w signRequest, err error) {
 	w = signRequest{rse: req.Query("rse"), url: req.Query("url"), service: cmp.Or(req.Query("svc"), "gcs"), operation: cmp.Or(req.Query("op"), "read")}
-	w.seconds, err = req.QueryCount("lifetime", defaultSeconds)
+	w.seconds, err = req.QueryCount("lifetime", DefaultSeconds)
 	switch {
 	case err != nil:
 		return w, err
@@ -115,14 +116,12 @@ func mayBeSigned(v kv.View, issuer, name string) (*rse.RSE, error) {
 
 // objectOf parses the URL of a file, which must be below a protocol of the RSE.
 func objectOf(element *rse.RSE, target string) (*url.URL, error) {
-	u, err := url.Parse(target)
-	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
+	u, err := url.Parse(strings.ReplaceAll(target, "#", "%23")) // names may have a #, and files have no fragments
+	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" {
 		return nil, command.Errorf(command.CodeInvalidValue, "'%.256s' is no URL of a file: SCHEME://HOST/PATH", target)
 	}
-	for _, part := range strings.Split(u.Path, "/")[1:] { // stores and proxies would resolve them, or take another file
-		if part == "" || part == "." || part == ".." {
-			return nil, command.Errorf(command.CodeInvalidValue, "the path of '%.256s' has an empty part, . or ..", target)
-		}
+	if !namesAFile(element, u.Path) {
+		return nil, command.Errorf(command.CodeInvalidValue, "the path of '%.256s' has a part . or .., or an empty part in its prefix or at its end", target)
 	}
 	pfn := u.Scheme + "://" + u.Host + u.Path
 	parsed, err := rse.ParsePFN(pfn, true)
@@ -136,4 +135,16 @@ func objectOf(element *rse.RSE, target string) (*url.URL, error) {
 	}
 	u.Host = strings.TrimSuffix(u.Host, port) // as clients do in what is signed
 	return u, nil
+}
+
+// namesAFile reports whether every store and proxy takes a path for a file below the prefix that the
+// path begins with. Some resolve . and .., and some keep doubled slashes, so these may only follow
+// the exact prefix of a protocol. A name with a leading slash has them there.
+func namesAFile(element *rse.RSE, path string) bool {
+	if strings.HasSuffix(path, "/") || slices.ContainsFunc(strings.Split(path, "/"), func(part string) bool { return part == "." || part == ".." }) {
+		return false
+	}
+	return !strings.Contains(path, "//") || slices.ContainsFunc(element.Protocols, func(p rse.Protocol) bool {
+		return strings.HasPrefix(path, "/"+strings.TrimPrefix(strings.TrimSuffix(p.Prefix, "/")+"/", "/"))
+	})
 }

@@ -27,12 +27,27 @@ func TestOnlyURLsOfTheRSEAreSigned(t *testing.T) {
 		"https://s3.example.org/bucket/data", "https://s3.example.org/bucket/data/", "https://other.example.org/bucket/data/x",
 		"http://s3.example.org/bucket/data/x", "https://s3.example.org:444/bucket/data/x", "https://s3.example.org/bucket/data/../x",
 		"https://s3.example.org/bucket/data/%2e%2e/x", "https://s3.example.org/bucket/data/%2e%2e%2fx", "https://s3.example.org//bucket/data/x",
-		"https://s3.example.org/bucket//data/x", "https://s3.example.org/bucket/data/x?acl", "https://s3.example.org/bucket/data/x#y",
+		"https://s3.example.org/bucket//data/x", "https://s3.example.org/bucket/data/x?acl", "https://s3.example.org/bucket/data//../x",
 		"https://joe@s3.example.org/bucket/data/x", "https://s3.example.org/bucket/data/%zz",
 		"https://s3.example.org/srm/managerv1=/bucket/data/x",
 	} {
 		_, err := objectOf(store(), bad)
 		require.Equal(t, command.CodeInvalidValue, command.CodeOf(err), bad)
+	}
+}
+
+// A name with a leading slash or a # has such a PFN.
+func TestOddPFNsAreSigned(t *testing.T) {
+	for pfn, path := range map[string]string{
+		"https://s3.example.org:443/bucket/data/cms/ab/cd//store/x": "/bucket/data/cms/ab/cd//store/x",
+		"https://s3.example.org:443/bucket/data//store/x":           "/bucket/data//store/x",
+		"https://s3.example.org:443/bucket/data/x#y":                "/bucket/data/x%23y",
+	} {
+		object, err := objectOf(store(), pfn)
+		require.NoError(t, err, pfn)
+		signed, err := storeKey{AccessKey: "me", SecretKey: "secret"}.sign("s3", "GET", object, 60)
+		require.NoError(t, err)
+		require.Contains(t, signed, "https://s3.example.org"+path+"?X-Amz-")
 	}
 }
 

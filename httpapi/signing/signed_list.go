@@ -1,0 +1,109 @@
+package signing
+
+import (
+	"log/slog"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+)
+
+// List signs the PFNs in one list of replicas, for reading. It is not safe for concurrent use.
+type List struct {
+	signer  Signer
+	req     *edge.Request
+	v       kv.View
+	seconds int
+	// stores has the RSEs with the attribute sign_url that the list has named so far. An entry is nil if
+	// the PFNs of that RSE stay bare.
+	stores map[uint32]*listedStore
+}
+
+type listedStore struct {
+	service string
+	key     storeKey
+}
+
+// List returns the signer of a list whose signatures last for at most that many seconds. With 0
+// seconds or without keys, it signs nothing.
+func (s Signer) List(req *edge.Request, v kv.View, seconds int64) List {
+	return List{signer: s, req: req, v: v, seconds: int(min(max(seconds, 0), maxSeconds))}
+}
+
+// Enabled reports whether Sign may sign any PFN.
+func (l *List) Enabled() bool { return l.seconds > 0 && l.signer.Keys != "" }
+
+// Sign returns the signed form of an https PFN at an RSE with the attribute sign_url, if the account
+// may sign there. It returns any other PFN unchanged: a list does not fail because of one RSE.
+func (l *List) Sign(element *rse.RSE, pfn string) string {
+	rest, isHTTPS := strings.CutPrefix(pfn, "https://")
+	if !isHTTPS {
+		return pfn
+	}
+	store := l.storeOf(element)
+	if store == nil {
+		return pfn
+	}
+	// The path of a PFN is not escaped. A query names a file in an archive, which no store serves.
+	host, path, _ := strings.Cut(rest, "/")
+	object := &url.URL{Scheme: "https", Host: strings.TrimSuffix(host, ":443"), Path: "/" + path}
+	if strings.Contains(path, "?") || !namesAFile(element, object.Path) {
+		return pfn
+	}
+	signed, err := store.key.sign(store.service, http.MethodGet, object, l.seconds)
+	if err != nil {
+		l.stores[element.ID] = nil
+		l.warn(element, err)
+		return pfn
+	}
+	return signed
+}
+
+func (l *List) storeOf(element *rse.RSE) *listedStore {
+	service, wanted := element.Attribute(rse.AttributeSignURL)
+	if !wanted || service == "" || service == "false" {
+		return nil
+	}
+	store, known := l.stores[element.ID]
+	if known {
+		return store
+	}
+	store, err := l.open(element, service)
+	if err != nil && command.CodeOf(err) != command.CodeAccessDenied {
+		l.warn(element, err)
+	}
+	if l.stores == nil {
+		l.stores = map[uint32]*listedStore{}
+	}
+	l.stores[element.ID] = store
+	return store
+}
+
+// open checks once per list and RSE that the account and this node can sign.
+func (l *List) open(element *rse.RSE, service string) (*listedStore, error) {
+	if err := account.AuthorizeOn(l.v, l.req.Issuer(), account.ActionSignURL, element, element.Name); err != nil {
+		return nil, err
+	}
+	if !slices.Contains(services[:], service) {
+		return nil, command.Errorf(command.CodeInvalidValue, "the attribute sign_url must be gcs, s3 or swift, not '%.64s'", service)
+	}
+	if _, _, err := l.req.Node.CheckTime(); err != nil { // a signature expires by this node's clock
+		return nil, err
+	}
+	key, err := l.signer.keyOf(element)
+	if err != nil {
+		return nil, err
+	}
+	l.req.Audit("SignURL", "ok", 0, map[string]string{"rse": element.Name, "operation": "read"})
+	return &listedStore{service: service, key: key}, nil
+}
+
+func (l *List) warn(element *rse.RSE, err error) {
+	l.req.Logger().Warn("a list of replicas has unsigned PFNs", slog.String("rse", element.Name), slog.Any("error", err))
+}

@@ -145,3 +145,41 @@ func TestCallsOverLongRoundTrips(t *testing.T) {
 		})
 	}
 }
+
+// Five members that are 400 ms apart get each other's addresses, and all accept writes again. The clock is simulated.
+func TestDistantMembersRotateAddresses(t *testing.T) {
+	t.Parallel()
+	for _, security := range []string{"key", "certificates"} {
+		t.Run(security, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				t.Cleanup(func() { time.Sleep(time.Minute) }) // packets are in flight
+				network := &wideNetwork{roundTrip: 400 * time.Millisecond}
+				m := newMoving(t, security, "a", "b", "c", "d", "e")
+				secure := m.tweak
+				m.tweak = func(c *Config) {
+					secure(c)
+					c.Hook, c.Listener, c.Timing = network, network.listen(c.ClusterAddr), core.Timing{}
+				}
+				m.startAll()
+				m.voters(5)
+				m.works(m.names...)
+				for _, name := range m.names {
+					m.close(m.nodes[name])
+				}
+				m.rotate(m.names...)
+				began := time.Now()
+				m.startAll()
+				var writing sync.WaitGroup
+				for _, name := range m.names {
+					writing.Go(func() { m.add(name, "x") })
+				}
+				writing.Wait()
+				t.Log("all members accept writes after", time.Since(began))
+				for _, name := range m.names {
+					m.addressKnown(name, m.addrs[name])
+				}
+			})
+		})
+	}
+}

@@ -70,6 +70,7 @@ const notPassedOn = "only members pass on what others ask"
 
 // TakeIn answers a join as the leader. It returns when the new membership is committed.
 func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, error) {
+	move := m.checkMove(ctx, q)
 	if err := m.membership.take(ctx); err != nil {
 		return join.Answer{}, err
 	}
@@ -83,7 +84,7 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 		case s.ID == id && s.Address == address:
 			return m.welcomeAgain(ctx, q)
 		case s.ID == id:
-			return m.readdress(ctx, q, s)
+			return m.readdress(ctx, q, s, move)
 		case core.NameOf(string(s.ID)) == q.Name:
 			old = append(old, s)
 		}
@@ -162,27 +163,6 @@ func (m *Members) change(f raft.Future) error {
 	return nil
 }
 
-// readdress gives a member another address.
-func (m *Members) readdress(ctx context.Context, q join.Request, s raft.Server) (join.Answer, error) {
-	if err := m.consentAddress(q); err != nil {
-		return join.Answer{}, err
-	}
-	if refused := m.refuseDuplicate(ctx, q, s); refused != nil {
-		return *refused, nil
-	}
-	if err := m.checkAddress(ctx, q); err != nil {
-		return join.Answer{}, err
-	}
-	if err := m.freeAddress(q); err != nil {
-		return join.Answer{}, err
-	}
-	m.Log.Info("a member has another address", "member", q.ServerID, "address", q.Address, "before", s.Address)
-	if err := m.change(m.Raft().AddServer(s.ID, raft.ServerAddress(q.Address), s.Suffrage)); err != nil {
-		return join.Answer{}, err
-	}
-	return m.welcome(q), nil
-}
-
 // checkAddress refuses a node that claims an address at which another member is running.
 func (m *Members) checkAddress(ctx context.Context, q join.Request) *command.Error {
 	for _, s := range m.Servers() {
@@ -236,15 +216,4 @@ func (m *Members) welcome(q join.Request) join.Answer {
 		a.Members = append(a.Members, string(s.Address))
 	}
 	return a
-}
-
-// refuseDuplicate returns the leader's answer to a process that would take the address of a member
-// which is running, nil if none is.
-func (m *Members) refuseDuplicate(ctx context.Context, q join.Request, s raft.Server) *join.Answer {
-	where := m.join.Elsewhere(ctx, q.ServerID, q.Run)
-	if where == "" {
-		return nil
-	}
-	m.Log.Error("a second process with the data folder of a member was refused", "member", s.ID, "running_at", where, "refused", q.Address)
-	return &join.Answer{Refused: fmt.Sprintf("%s is running at %s", s.ID, where), Duplicate: true}
 }

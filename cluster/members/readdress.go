@@ -1,0 +1,97 @@
+package members
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
+	"github.com/dapple-catalogue/dapple/cluster/join"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// checkedMove is the result of the calls that a leader makes before it gives a member another address. The calls dial
+// and take several round trips, so they run outside the lock on the membership, and members can move together.
+type checkedMove struct {
+	// from is where the member was listed, and holders are the members that were listed at its new address.
+	from      string
+	holders   []raft.ServerID
+	duplicate *join.Answer
+	taken     *command.Error
+}
+
+// checkMove returns nil unless the request is that of a member that may move to another address without a join token.
+func (m *Members) checkMove(ctx context.Context, q join.Request) *checkedMove {
+	listed := m.AddressOf(q.ServerID)
+	if listed == "" || listed == q.Address {
+		return nil
+	}
+	if token, err := m.security().Move(q.Asker()); token || err != nil { // a token is spent under the lock
+		return nil
+	}
+	return m.callForMove(ctx, q, listed)
+}
+
+// callForMove asks whether another process runs as the member, and whether another member runs at its new address.
+func (m *Members) callForMove(ctx context.Context, q join.Request, listed string) *checkedMove {
+	move := &checkedMove{from: addressbook.Plain(listed), holders: m.holdersOf(q.Address)}
+	var calling sync.WaitGroup
+	calling.Go(func() { move.duplicate = m.refuseDuplicate(ctx, q) })
+	move.taken = m.checkAddress(ctx, q)
+	calling.Wait()
+	return move
+}
+
+// holdersOf returns the members that are listed at an address, or at a placeholder for it.
+func (m *Members) holdersOf(address string) (ids []raft.ServerID) {
+	for _, s := range m.Servers() {
+		if addressbook.Plain(string(s.Address)) == address {
+			ids = append(ids, s.ID)
+		}
+	}
+	return ids
+}
+
+// covers reports whether the calls have asked at all places that matter now.
+func (c *checkedMove) covers(listed string, holders []raft.ServerID) bool {
+	isNew := func(id raft.ServerID) bool { return !slices.Contains(c.holders, id) }
+	return c != nil && c.from == addressbook.Plain(listed) && !slices.ContainsFunc(holders, isNew)
+}
+
+// readdress gives a member another address. The caller holds the lock on the membership.
+func (m *Members) readdress(ctx context.Context, q join.Request, s raft.Server, move *checkedMove) (join.Answer, error) {
+	if err := m.consentAddress(q); err != nil {
+		return join.Answer{}, err
+	}
+	if !move.covers(string(s.Address), m.holdersOf(q.Address)) {
+		move = m.callForMove(ctx, q, string(s.Address))
+	}
+	switch {
+	case move.duplicate != nil:
+		return *move.duplicate, nil
+	case move.taken != nil:
+		return join.Answer{}, move.taken
+	}
+	if err := m.freeAddress(q); err != nil {
+		return join.Answer{}, err
+	}
+	m.Log.Info("a member has another address", "member", q.ServerID, "address", q.Address, "before", s.Address)
+	if err := m.change(m.Raft().AddServer(s.ID, raft.ServerAddress(q.Address), s.Suffrage)); err != nil {
+		return join.Answer{}, err
+	}
+	return m.welcome(q), nil
+}
+
+// refuseDuplicate returns the leader's answer to a process that would take the address of a member
+// which is running, nil if none is.
+func (m *Members) refuseDuplicate(ctx context.Context, q join.Request) *join.Answer {
+	where := m.join.Elsewhere(ctx, q.ServerID, q.Run)
+	if where == "" {
+		return nil
+	}
+	m.Log.Error("a second process with the data folder of a member was refused", "member", q.ServerID, "running_at", where, "refused", q.Address)
+	return &join.Answer{Refused: fmt.Sprintf("%s is running at %s", q.ServerID, where), Duplicate: true}
+}

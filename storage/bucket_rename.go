@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 
 	"github.com/minio/minio-go/v7"
@@ -16,7 +17,9 @@ func (r *bucketReplica) Stat(ctx context.Context) (Info, error) {
 	if err != nil {
 		return Info{}, err
 	}
-	return Info{Size: object.Size, Modified: object.LastModified, MD5: md5Of(&object)}, nil
+	info := Info{Size: object.Size, Modified: object.LastModified, MD5: md5Of(&object)}
+	info.Clock, _ = http.ParseTime(object.Headers.Get("Date"))
+	return info, nil
 }
 
 // describe returns ErrMissing only if the bucket exists.
@@ -54,10 +57,69 @@ func (r *bucketReplica) checkFree(ctx context.Context) error {
 	return r.explain(r.key, err)
 }
 
+// wholeCopy is the size up to which an object is copied in one request, and that of the parts of a
+// larger one. S3 allows 5 GB, but a request should end well before a proxy gives up on it.
+const wholeCopy = 1 << 30
+
+// Rename lets the store copy the object, compares the copy, and deletes the object.
 func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 	target, stored := to.(*bucketReplica)
 	if !stored || target.client != r.client {
 		return errOtherStorage
 	}
-	return renameByCopy(ctx, r, target)
+	before, err := r.describe(ctx)
+	if err != nil {
+		return err
+	}
+	if err := target.checkFree(ctx); err != nil {
+		return err
+	}
+	err = target.copyFrom(ctx, r, before.Size)
+	if hasStatus(err, http.StatusNotImplemented, http.StatusBadRequest, http.StatusMethodNotAllowed) {
+		return renameByCopy(ctx, r, target)
+	}
+	if err != nil {
+		return target.explain(target.key, err)
+	}
+	copied, err := target.describe(ctx)
+	if errors.Is(err, ErrMissing) {
+		return fmt.Errorf("%s is not renamed, because the store reports a copy that does not exist", r.Locate(r.key))
+	} else if err != nil {
+		return err
+	}
+	after, err := r.describe(ctx)
+	if err != nil {
+		return err
+	}
+	one, other := md5Of(&before), md5Of(&copied)
+	if copied.Size != before.Size || one != "" && other != "" && one != other || after.ETag != before.ETag {
+		return errors.Join(fmt.Errorf("%s is not renamed, because its copy differs from it", r.Locate(r.key)), target.Delete(ctx))
+	}
+	return r.Delete(ctx)
+}
+
+// copyFrom lets the store copy an object to this name, unless the name is in use.
+func (r *bucketReplica) copyFrom(ctx context.Context, from *bucketReplica, size int64) error {
+	c := &Content{Displace: func(context.Context) error { return ErrExists }}
+	if size <= r.store.wholeCopy {
+		return r.publish(ctx, c, func(exclusive bool) error {
+			header := map[string]string{}
+			if exclusive {
+				header["If-None-Match"] = "*"
+			}
+			_, err := r.core().CopyObject(ctx, from.name, from.key, r.name, r.key, header, minio.CopySrcOptions{}, minio.PutObjectOptions{})
+			return err
+		})
+	}
+	return r.inParts(ctx, c, func(upload string) (all []minio.CompletePart, err error) {
+		each := partSize(size, r.store.wholeCopy)
+		for at := int64(0); at < size; at += each {
+			part, err := r.core().CopyObjectPart(ctx, from.name, from.key, r.name, r.key, upload, len(all)+1, at, min(each, size-at), nil)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, part)
+		}
+		return all, nil
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
 )
@@ -17,7 +18,30 @@ import (
 // bucketReplica is a Replica in an object store.
 type bucketReplica struct {
 	*bucket
-	key string
+	key   string
+	store *objectStore
+}
+
+// objectStore is the server of buckets.
+type objectStore struct {
+	client *minio.Client
+	// unconditional is set once the store has shown that it does not know If-None-Match.
+	unconditional atomic.Bool
+	// wholeCopy is the size up to which the store copies an object in one request.
+	wholeCopy int64
+}
+
+// over returns the access with the transport of a client, which has the trusted authorities.
+func (s S3) over(client *http.Client) S3 {
+	if client == nil {
+		return s
+	}
+	if transport, known := client.Transport.(*http.Transport); known {
+		transport = transport.Clone()
+		transport.DisableCompression = true // else package http unpacks objects that are stored packed
+		s.transport = transport
+	}
+	return s
 }
 
 // inBucket returns the object that a PFN names: s3s://HOST:PORT/BUCKET/KEY. With s3, the store is asked by HTTPS only
@@ -27,26 +51,22 @@ func (r *Replicas) inBucket(u *url.URL) (Replica, error) {
 	if name == "" || key == "" {
 		return nil, fmt.Errorf("%s names no object: the prefix of the RSE's protocol begins with the bucket", shown(u))
 	}
-	store := S3{Endpoint: "https://" + u.Host}
-	if transport, known := r.web.http.Transport.(*http.Transport); known {
-		transport = transport.Clone()
-		transport.DisableCompression = true // else package http unpacks objects that are stored packed
-		store.transport = transport
-	}
+	access := S3{Endpoint: "https://" + u.Host}
 	if port := u.Port(); u.Scheme == "s3" && port != "" && port != "443" {
-		store.Endpoint = "http://" + u.Host
+		access.Endpoint = "http://" + u.Host
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	client := r.stores[store.Endpoint]
-	if client == nil {
-		var err error
-		if client, err = store.client(); err != nil {
+	store := r.stores[access.Endpoint]
+	if store == nil {
+		client, err := access.over(r.web.access.HTTP).client()
+		if err != nil {
 			return nil, err
 		}
-		r.stores[store.Endpoint] = client
+		store = &objectStore{client: client, wholeCopy: wholeCopy}
+		r.stores[access.Endpoint] = store
 	}
-	return &bucketReplica{&bucket{client: client, name: name}, key}, nil
+	return &bucketReplica{&bucket{client: store.client, name: name}, key, store}, nil
 }
 
 func (r *bucketReplica) Open(ctx context.Context, _ bool) (io.ReadCloser, error) {
@@ -57,49 +77,10 @@ func (r *bucketReplica) Open(ctx context.Context, _ bool) (io.ReadCloser, error)
 	return object, err
 }
 
-// Write uploads large files in parts. The store makes the object when it has all of them, and compares their MD5.
-func (r *bucketReplica) Write(ctx context.Context, c Content) error {
-	if c.Displace != nil {
-		if err := c.claim(ctx, func() error { return r.checkFree(ctx) }); err != nil {
-			return err
-		}
-	}
-	source, err := c.Open()
-	if err != nil {
-		return err
-	}
-	defer source.Close()
-	_, err = r.client.PutObject(ctx, r.name, r.key, uploadReader{source}, c.Size, minio.PutObjectOptions{
-		ContentType: "application/octet-stream", SendContentMd5: true, Progress: sent(c.Progress),
-	})
-	if err != nil {
-		return r.explain(r.key, err)
-	}
-	info, err := r.client.StatObject(ctx, r.name, r.key, minio.StatObjectOptions{})
-	if err == nil && info.Size != c.Size {
-		err = fmt.Errorf("has %d bytes after %d were written", info.Size, c.Size)
-	}
-	return r.explain(r.key, err)
+// Delete ignores NoSuchKey, which Google's store answers where Amazon's reports success.
+func (r *bucketReplica) Delete(ctx context.Context) error {
+	return ignoreMissing(r.bucket.Delete(ctx, r.key))
 }
-
-// sent is told what goes out. A part is read before it is sent, which may take longer than a copy may go without progress.
-type sent func(bytes int64) error
-
-func (s sent) Read(b []byte) (int, error) { return len(b), s(0) }
-
-// uploadReader keeps the client from taking io.ErrUnexpectedEOF, with which a broken connection ends, for the end of
-// the file.
-type uploadReader struct{ io.Reader }
-
-func (r uploadReader) Read(b []byte) (int, error) {
-	n, err := r.Reader.Read(b)
-	if err != nil && !errors.Is(err, io.EOF) {
-		err = fmt.Errorf("read the source: %w", err)
-	}
-	return n, err
-}
-
-func (r *bucketReplica) Delete(ctx context.Context) error { return r.bucket.Delete(ctx, r.key) }
 
 // Confirm believes that an object is missing if its bucket is there, and that one is damaged if the store does not
 // send something for every name.

@@ -17,8 +17,22 @@ func IsRefused(err error) bool {
 
 // IsFull reports whether a storage has no room for a file.
 func IsFull(err error) bool {
-	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || hasStatus(err, http.StatusInsufficientStorage)
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || hasStatus(err, http.StatusInsufficientStorage) ||
+		errors.Is(err, badCopy{short: true})
 }
+
+// badCopy is ErrDamaged for a file that was just written. A full XRootD accepts an upload, and keeps
+// a short file.
+type badCopy struct{ short bool }
+
+func (b badCopy) Error() string {
+	if b.short {
+		return "the file is damaged at the destination, whose disk may be full"
+	}
+	return "the file is damaged at the destination"
+}
+
+func (badCopy) Unwrap() error { return ErrDamaged }
 
 // hasStatus reports whether an error is an answer by HTTP or S3 with one of the statuses.
 func hasStatus(err error, statuses ...int) bool {

@@ -10,8 +10,6 @@ import (
 	"path"
 	"strings"
 	"sync"
-
-	"github.com/minio/minio-go/v7"
 )
 
 // Replica is a file at the place that a PFN names.
@@ -96,7 +94,7 @@ type Replicas struct {
 	asked   sync.Map // folders whose file system has not answered yet
 
 	mu     sync.Mutex
-	stores map[string]*minio.Client // by endpoint
+	stores map[string]*objectStore // by endpoint
 }
 
 // Schemes are those of the protocols that Replicas speaks, besides file.
@@ -104,7 +102,7 @@ var Schemes = [...]string{"dav", "davs", "http", "https", "s3", "s3s"}
 
 // OpenReplicas opens the folders that file:// may use, as far as they are there: see Folders. It does not connect yet.
 func OpenReplicas(folders []string, access WebAccess) (*Replicas, error) {
-	r := &Replicas{web: newWeb(access), stores: map[string]*minio.Client{}}
+	r := &Replicas{web: newWeb(access), stores: map[string]*objectStore{}}
 	for _, name := range folders {
 		f, err := newFolder(name)
 		if err != nil {

@@ -80,7 +80,7 @@ func (r *folderReplica) probe(_ context.Context, look func(name string) error) e
 }
 
 func (r *webReplica) probe(ctx context.Context, look func(name string) error) error {
-	if there, err := r.exists(ctx, r.url); !there {
+	if holder, err := r.holder(ctx); holder == "" {
 		return err
 	}
 	probe := &webReplica{r.web, parentOf(r.url)}
@@ -91,11 +91,11 @@ func (r *webReplica) probe(ctx context.Context, look func(name string) error) er
 		defer cancel()
 		_ = probe.remove(after)
 	}()
-	err := probe.put(ctx, &Content{})
+	err := probe.put(ctx, &Content{}, nil)
 	if answered(err, http.StatusBadRequest, http.StatusForbidden) { // a server may refuse hidden names
 		name = strings.TrimPrefix(name, ".")
 		probe.url.Path = folder + name
-		err = probe.put(ctx, &Content{})
+		err = probe.put(ctx, &Content{}, nil)
 	}
 	if err != nil {
 		return fmt.Errorf("%s exists, and may be the source itself: %w", shown(r.url), err)
@@ -105,7 +105,7 @@ func (r *webReplica) probe(ctx context.Context, look func(name string) error) er
 
 // probeApart returns an error if a file that an upload would replace is its source.
 func (r *webReplica) probeApart(ctx context.Context, from Replica) error {
-	if there, _ := r.exists(ctx, r.url); !there { // the upload shows what is wrong with the storage
+	if holder, _ := r.holder(ctx); holder == "" { // the upload shows what is wrong with the storage
 		return nil
 	}
 	return r.probe(ctx, func(name string) error { return checkApart(ctx, from, shown(r.url), name) })

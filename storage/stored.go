@@ -15,10 +15,12 @@ const TrashFolder = ".dapple-trash"
 // ErrExists is a name that is in use, and that must not be overwritten.
 var ErrExists = errors.New("the name is in use")
 
-// Info describes a stored file. Modified and the checksums are zero if the storage cannot tell.
+// Info describes a stored file. The times and the checksums are zero if the storage cannot tell.
 type Info struct {
 	Size     int64
 	Modified time.Time
+	// Clock is the time by the storage's own clock at which it gave this description.
+	Clock time.Time
 	// Adler32 has 8 and MD5 has 32 hexadecimal digits, in lower case.
 	Adler32, MD5 string
 }

@@ -42,13 +42,19 @@ func ThirdParties(from, to Replica) (ways []ThirdParty) {
 
 func (t *ThirdParty) route() string { return t.Way + " " + t.from.url.Host + " " + t.to.url.Host }
 
+// ErrWayGivenUp marks the failure of a direct copy after which ThirdParties leaves that way out for
+// a while. Only the first such failure after a success has it.
+var ErrWayGivenUp = errors.New("this way is not tried for 10 minutes")
+
 // Write copies the file, whole or not at all.
 func (t *ThirdParty) Write(ctx context.Context, c Content) error {
 	if err := t.to.makeCollection(ctx, parentOf(t.to.url)); err != nil && !answered(err) { // most often it exists
 		return err
 	}
 	err := t.to.writeBeside(ctx, &c, true, func(part *webReplica) error { return t.copyTo(ctx, part, &c) })
-	t.to.failures.note(t.route(), err)
+	if t.to.failures.note(t.route(), err) == manyFailures {
+		err = fmt.Errorf("%w; %w", err, ErrWayGivenUp)
+	}
 	return err
 }
 
@@ -64,11 +70,19 @@ func (t *ThirdParty) copyTo(ctx context.Context, part *webReplica, c *Content) e
 		// The copy is compared with the catalogue anyway. With true, dCache fails if the other storage has no checksums.
 		"RequireChecksumVerification": {"false"},
 	}
+	if t.Way == "push" {
+		// To a plain WebDAV server, this request means a copy on its own disk. RFC 4918 has no such
+		// copy with the depth 1, so it refuses. Servers that push do not look at the depth.
+		header.Set("Depth", "1")
+	} else if t.to.servers.traits(part.url).mayRedirect() {
+		// XRootD's redirector refuses a pull while it looks up a new name, so let it do that first.
+		_, _ = part.exists(ctx, part.url)
+	}
 	if credential := passive.credential(ctx, activities); credential != "" {
 		if why := active.withheld(webAddress(active.url), webAddress(active.url)); why != "" {
 			return errors.New(why)
 		}
-		header.Set(transferAuthorization, "Bearer "+credential)
+		header[transferAuthorization] = []string{"Bearer " + credential} // XRootD before 5.7.0 needs this spelling
 	}
 	response, err := active.send(ctx, "COPY", active.url, header)
 	if err != nil {
@@ -76,10 +90,25 @@ func (t *ThirdParty) copyTo(ctx context.Context, part *webReplica, c *Content) e
 	}
 	defer response.Body.Close()
 	if err := readMarkers(response.Body, c); err != nil {
+		if t.Way == "push" && errors.Is(err, errNoResult) {
+			err = errors.Join(err, t.removeLocalCopy(ctx, part))
+		}
 		return fmt.Errorf("COPY %s: %w", shown(active.url), err)
 	}
 	return c.Progress(0) // the checksum may take its time
 }
+
+// removeLocalCopy deletes the file that a source has made on its own disk instead of pushing it.
+func (t *ThirdParty) removeLocalCopy(ctx context.Context, part *webReplica) error {
+	local := *t.from.url
+	local.Path, local.RawPath = part.url.Path, ""
+	if err := (&webReplica{t.from.web, &local}).remove(ctx); err != nil {
+		return fmt.Errorf("the source may have made the copy on its own disk: %w", err)
+	}
+	return nil
+}
+
+var errNoResult = errors.New("the storage did not say whether the copy succeeded")
 
 // readMarkers reads the progress of a copy to its result. Only more bytes count as progress.
 func readMarkers(body io.Reader, c *Content) error {
@@ -107,7 +136,7 @@ func readMarkers(body io.Reader, c *Content) error {
 	if err := lines.Err(); err != nil {
 		return err
 	}
-	return errors.New("the storage did not say whether the copy succeeded")
+	return errNoResult
 }
 
 const (
@@ -131,17 +160,19 @@ func (f *wayFailures) many(route string) bool {
 	return f.count[route] >= manyFailures && time.Since(f.last[route]) < failureBackoff
 }
 
-func (f *wayFailures) note(route string, err error) {
+// note returns how often the way has now failed in a row.
+func (f *wayFailures) note(route string, err error) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err == nil {
 		delete(f.count, route)
 		delete(f.last, route)
-		return
+		return 0
 	}
 	if f.count == nil {
 		f.count, f.last = map[string]int{}, map[string]time.Time{}
 	}
 	f.count[route]++
 	f.last[route] = time.Now()
+	return f.count[route]
 }

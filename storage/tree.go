@@ -55,7 +55,7 @@ func OpenTree(location string, access Access) (*Tree, error) {
 	case "http", "https", "dav", "davs":
 		return newWeb(access.Web).tree(u), nil
 	case "s3":
-		b, err := access.S3.open(u.Host, strings.Trim(u.Path, "/"))
+		b, err := access.S3.over(access.Web.HTTP).open(u.Host, strings.Trim(u.Path, "/"))
 		if err != nil {
 			return nil, err
 		}

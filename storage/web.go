@@ -19,8 +19,11 @@ type WebAccess struct {
 	// same host or one of TokenHosts: hosts, or domains with all hosts in them. After an error, it gets none.
 	Token      func(host string) (string, error)
 	TokenHosts []string
-	// PlainToken also sends it over http://, where others can read it. To this host it is always sent.
+	// PlainToken also sends tokens and passwords over http://, where others can read them. To this host they are always sent.
 	PlainToken bool
+	// Password returns USER:PASSWORD for a server that has one, else "". A server is HOST at the usual port of its scheme, else
+	// HOST:PORT. It gets its password instead of a token. No other server gets it, also not after a redirect.
+	Password func(server string) (string, error)
 }
 
 // web sends requests to storage that speaks HTTP and WebDAV: XRootD, dCache, StoRM, EOS, Apache and others. It
@@ -28,6 +31,7 @@ type WebAccess struct {
 type web struct {
 	access   WebAccess
 	http     http.Client
+	servers  *webTransport
 	failures wayFailures
 }
 
@@ -35,8 +39,8 @@ func newWeb(access WebAccess) *web {
 	if access.HTTP == nil {
 		access.HTTP = http.DefaultClient
 	}
-	w := &web{access: access, http: *access.HTTP}
-	w.http.CheckRedirect = w.redirect
+	w := &web{access: access, http: *access.HTTP, servers: newWebTransport(access.HTTP.Transport)}
+	w.http.Transport, w.http.CheckRedirect = w.servers, w.redirect
 	return w
 }
 
@@ -105,6 +109,11 @@ func (w *web) do(request *http.Request) (*http.Response, error) {
 		// Otherwise package http unpacks files that are stored packed, if a server labels them so.
 		request.Header.Set("Accept-Encoding", "identity")
 	}
+	if changes(request.Method) {
+		if err := w.meet(request.Context(), request.URL); err != nil {
+			return nil, err
+		}
+	}
 	w.authorize(request, request.URL)
 	response, err := w.http.Do(request)
 	if err != nil {
@@ -115,6 +124,19 @@ func (w *web) do(request *http.Request) (*http.Response, error) {
 	}
 	_ = response.Body.Close()
 	return nil, &statusError{request.Method, request.URL, response.Request.URL, response.Status, response.StatusCode, w.hint(request, response)}
+}
+
+// meet makes sure that a server has responded once, so that its traits are known. It returns only
+// timeouts: after another error, the next request shows what is wrong.
+func (w *web) meet(ctx context.Context, u *url.URL) error {
+	if w.servers.traits(u).heard.Load() {
+		return nil
+	}
+	var failed net.Error
+	if err := finish(w.send(ctx, http.MethodOptions, u, nil)); errors.As(err, &failed) && failed.Timeout() {
+		return err
+	}
+	return nil
 }
 
 // send sends a request without a body, as do.
@@ -140,7 +162,10 @@ func (w *web) redirect(next *http.Request, via []*http.Request) error {
 	if next.Method != first.Method { // with 301, 302 and 303: a DELETE would seem to have worked
 		return fmt.Errorf("redirected to %s, as only reads can be: the storage may want another login", shown(next.URL))
 	}
-	if next.Header.Get(transferAuthorization) != "" {
+	if changes(first.Method) && next.URL.Path != first.URL.Path && (first.Method != "MKCOL" || !samePath(first.URL, next.URL)) {
+		return fmt.Errorf("redirected to %s, which is another name: nothing is changed there", shown(next.URL))
+	}
+	if len(first.Header[transferAuthorization]) > 0 {
 		if why := w.withheld(next.URL, first.URL); why != "" {
 			return errors.New(why)
 		}
@@ -149,10 +174,17 @@ func (w *web) redirect(next *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// authorize gives a request the token if its host may see it. asked is the URL before any redirect.
+// authorize gives a request the password of its server, or the token if its host may see it. asked is the URL before any redirect.
 func (w *web) authorize(request *http.Request, asked *url.URL) {
 	request.Header.Del("Authorization")
-	if token, withheld := w.token(request.URL, asked); token != "" && withheld == "" {
+	login, withheld := w.password(request.URL)
+	if user, password, _ := strings.Cut(login, ":"); login != "" {
+		request.SetBasicAuth(user, password)
+	}
+	if login != "" || withheld != "" {
+		return
+	}
+	if token, why := w.token(request.URL, asked); token != "" && why == "" {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
 }
@@ -202,6 +234,9 @@ func isLoopback(host string) bool {
 func (w *web) hint(request *http.Request, response *http.Response) string {
 	last := response.Request.URL
 	refused := response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden
+	if hint := w.passwordHint(last, response.Header.Values("WWW-Authenticate")); refused && hint != "" {
+		return hint
+	}
 	if _, withheld := w.token(last, request.URL); refused && withheld != "" {
 		return withheld
 	}

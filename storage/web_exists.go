@@ -16,34 +16,48 @@ import (
 // exists reports whether there is a file or folder with a name. It returns false only if the server that was
 // asked says so itself. Without a clear answer it returns an error, because a "no" may lead to deletions.
 func (w *web) exists(ctx context.Context, u *url.URL) (bool, error) {
+	server, err := w.locate(ctx, u)
+	return server != "", err
+}
+
+// locate is exists that returns the server that has the name, or "" if there is none.
+func (w *web) locate(ctx context.Context, u *url.URL) (server string, err error) {
 	response, err := w.send(ctx, http.MethodHead, u, nil)
 	if err == nil {
 		_ = response.Body.Close()
-		if err = checkPath(u, response); err != nil {
-			err = fmt.Errorf("HEAD %s: %w", shown(webAddress(u)), err)
+		if err := checkPath(u, response); err != nil {
+			return "", fmt.Errorf("HEAD %s: %w", shown(webAddress(u)), err)
 		}
-		return err == nil, err
+		return response.Request.URL.Host, nil
 	}
 	if answered(err, http.StatusBadRequest, http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
 		refused := err
 		found, err := w.properties(ctx, u, "0")
 		switch {
 		case isMissing(err) && answered(refused, http.StatusForbidden): // EOS also says so of a file that it may not look at
-			return false, refused
+			return "", refused
 		case isMissing(err):
-			return false, nil
+			return "", nil
 		case err == nil && len(found) != 1:
 			err = fmt.Errorf("PROPFIND %s: the answer describes %d files instead of one", shown(webAddress(u)), len(found))
 		}
 		if err != nil {
-			return false, fmt.Errorf("%w; %w", refused, err)
+			return "", fmt.Errorf("%w; %w", refused, err)
 		}
-		return true, nil
+		return u.Host, nil
 	}
 	if isMissing(err) {
 		err = nil
 	}
-	return false, err
+	return "", err
+}
+
+// isMissingBehind reports whether an error is the answer of a server behind a redirector that it has no such file. Another
+// server may have it.
+func isMissingBehind(err error) bool {
+	var answer *statusError
+	return errors.As(err, &answer) && (answer.code == http.StatusNotFound || answer.code == http.StatusGone) &&
+		!sameServer(answer.asked, answer.from) && samePath(answer.asked, answer.from)
 }
 
 // isMissing reports whether an error is the answer of the server that was asked that it has no such file.
@@ -91,7 +105,7 @@ func (w *web) ask(ctx context.Context, u *url.URL, depth, question string) ([]pr
 		err = checkPath(address, response)
 	}
 	if last := response.Request.URL; err == nil && depth != "0" && !sameServer(address, last) {
-		err = fmt.Errorf("redirected to %s, which may list only its own files: check each such server, or take a listing of the whole storage (--storage-dump)", last.Host)
+		err = fmt.Errorf("redirected to %s, which may list only its own files: give a listing of the files of all its servers with --storage-dump, together with --storage", last.Host)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("PROPFIND %s: %w", shown(address), err)

@@ -22,6 +22,9 @@ func (r *webReplica) credential(ctx context.Context, activities string) string {
 	if macaroon := r.macaroon(ctx, activities); macaroon != "" {
 		return macaroon
 	}
+	if login, withheld := r.password(address); login != "" || withheld != "" { // the other storage must not see it
+		return ""
+	}
 	token, _ := r.token(address, address)
 	return token
 }

@@ -5,19 +5,25 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
+	"time"
 )
 
+// Rename also renames the twins that other servers behind a redirector have, each on its server.
 func (r *webReplica) Rename(ctx context.Context, to Stored) error {
 	target, web := to.(*webReplica)
-	if !web || webAddress(r.url).Host != webAddress(target.url).Host {
+	if !web || serverName(webAddress(r.url)) != serverName(webAddress(target.url)) {
 		return errOtherStorage
+	}
+	if err := errors.Join(r.checkName(ctx), target.checkName(ctx)); err != nil {
+		return err
 	}
 	if folder, _ := r.isFolder(ctx, r.url); folder {
 		return r.folderError()
 	}
-	if there, err := r.exists(ctx, r.url); err != nil {
+	if holder, err := r.holder(ctx); err != nil {
 		return err
-	} else if !there {
+	} else if holder == "" {
 		return fmt.Errorf("%s: %w", shown(r.url), ErrMissing)
 	}
 	if err := target.checkFree(ctx); err != nil {
@@ -26,17 +32,41 @@ func (r *webReplica) Rename(ctx context.Context, to Stored) error {
 	if !target.renamable() {
 		return renameByCopy(ctx, r, target)
 	}
-	if err := r.makeCollection(ctx, parentOf(target.url)); err != nil && !answered(err) { // most often it exists
-		return err
-	}
-	err := r.move(ctx, target, "F")
+	err := r.forEachTwin(ctx, func() (string, error) { return r.moveMakingFolder(ctx, target) })
 	switch {
 	case answered(err, http.StatusPreconditionFailed):
 		return fmt.Errorf("%w: %w", ErrExists, err)
 	case refusesMove(err):
-		return renameByCopy(ctx, r, target)
+		if copyErr := renameByCopy(ctx, r, target); copyErr != nil {
+			return fmt.Errorf("%w; and a copy instead: %w", err, copyErr)
+		}
+		return nil
+	case err != nil:
+		return err
+	}
+	holder, err := target.holder(ctx)
+	if err == nil && holder == "" {
+		err = fmt.Errorf("MOVE %s: the server reports success, but %s does not exist", shown(r.url), shown(target.url))
 	}
 	return err
+}
+
+// moveMakingFolder renames the file, and makes the new folder if the server refuses at first. Apache
+// answers 409 or 500 without the folder, and nginx 500.
+func (r *webReplica) moveMakingFolder(ctx context.Context, to *webReplica) (server string, err error) {
+	server, err = r.move(ctx, to, "F")
+	if !mayLackFolder(err) {
+		return server, err
+	}
+	if err := r.makeCollection(ctx, parentOf(to.url)); err != nil && !answered(err) {
+		return "", err
+	}
+	return r.move(ctx, to, "F")
+}
+
+// mayLackFolder reports whether a server may have refused a new file because its folder is missing.
+func mayLackFolder(err error) bool {
+	return answered(err, http.StatusConflict, http.StatusNotFound, http.StatusForbidden, http.StatusInternalServerError)
 }
 
 // refusesMove reports whether a server has answered a MOVE as if it could not rename. Behind a proxy
@@ -46,30 +76,107 @@ func refusesMove(err error) bool {
 		http.StatusMethodNotAllowed, http.StatusConflict, http.StatusNotImplemented, http.StatusBadGateway)
 }
 
-// checkFree returns ErrExists if the name is in use. "Overwrite: F" is not enough, because the
-// server that gets a MOVE from a redirector knows only its own files.
+const (
+	// redirectorPause is how long a redirector gets to hear from a server that a name has changed.
+	redirectorPause = 50 * time.Millisecond
+	// redirectorPauses is how many of them a new name may take to appear.
+	redirectorPauses = 200
+)
+
+// move sends a MOVE, and returns the server that has done it. Behind a redirector, it waits until
+// the redirector knows the new name.
+func (r *webReplica) move(ctx context.Context, to *webReplica, overwrite string) (server string, err error) {
+	response, err := r.send(ctx, "MOVE", r.url, http.Header{"Destination": {webAddress(to.url).String()}, "Overwrite": {overwrite}})
+	if err := finish(response, err); err != nil {
+		return "", err
+	}
+	server = response.Request.URL.Host
+	for i := 0; server != r.url.Host && i < redirectorPauses; i++ {
+		if holder, err := to.holder(ctx); err != nil || holder != "" || pause(ctx, redirectorPause) != nil {
+			break
+		}
+	}
+	return server, nil
+}
+
+// forEachTwin calls a function that frees the name at one server and returns that server. Behind a
+// redirector, it repeats the call while another server has the name.
+func (r *webReplica) forEachTwin(ctx context.Context, free func() (server string, err error)) error {
+	var done []string
+	for range maxTwins {
+		server, err := free()
+		switch {
+		case isMissingBehind(err): // the redirector's knowledge is stale
+		case err != nil || server == r.url.Host:
+			return err
+		default:
+			done = append(done, server)
+		}
+		holder, err := r.holder(ctx)
+		if IsRefused(err) { // a login may be allowed to delete, but not to read
+			return nil
+		}
+		if err != nil || holder == "" || slices.Contains(done, holder) { // that one has a new file
+			return err
+		}
+	}
+	return fmt.Errorf("%s is still there after %d attempts: a server behind the redirector keeps it", shown(r.url), maxTwins)
+}
+
+// holder returns the server that has the name, or "" if none has it.
+func (r *webReplica) holder(ctx context.Context) (server string, err error) {
+	err = askAgainBehind(ctx, func() (err error) {
+		server, err = r.locate(ctx, r.url)
+		return err
+	})
+	if isMissingBehind(err) {
+		return "", nil
+	}
+	return server, err
+}
+
+// askAgainBehind repeats a request while a redirector sends it to servers that lack the file. It
+// takes turns among the servers that had the file, and one of them may still have it.
+func askAgainBehind(ctx context.Context, ask func() error) error {
+	for attempt := 1; ; attempt++ {
+		err := ask()
+		if !isMissingBehind(err) || attempt == maxTwins {
+			return err
+		}
+		if err := pause(ctx, redirectorPause); err != nil {
+			return err
+		}
+	}
+}
+
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// checkFree returns ErrExists if the name is in use. "Overwrite: F" is not enough: XRootD ignores
+// it, and a server behind a redirector knows only its own files.
 func (r *webReplica) checkFree(ctx context.Context) error {
-	there, err := r.exists(ctx, r.url)
-	if there {
+	holder, err := r.holder(ctx)
+	if holder != "" {
 		return fmt.Errorf("%s: %w", shown(r.url), ErrExists)
 	}
 	return err
 }
 
-// renameNew is rename for content with Displace.
+// renameNew gives an upload its final name without overwriting a file.
 func (r *webReplica) renameNew(ctx context.Context, to *webReplica, c *Content) error {
 	return c.claim(ctx, func() error {
 		err := to.checkFree(ctx)
 		if err == nil {
-			if err = r.move(ctx, to, "F"); answered(err, http.StatusPreconditionFailed) {
-				err = fmt.Errorf("%w: %w", ErrExists, err)
-			} else if err == nil {
-				err = to.check(ctx, c, false)
+			if _, err = r.move(ctx, to, "F"); !answered(err, http.StatusPreconditionFailed) {
+				return to.checkRenamed(ctx, c, err)
 			}
-			to.failures.note(to.renames(), err)
-			if refusesMove(err) {
-				return fmt.Errorf("%w: %w", errNotRenamed, err)
-			}
+			err = fmt.Errorf("%w: %w", ErrExists, err)
 		}
 		if errors.Is(err, ErrExists) {
 			if err := to.checkReplaceable(ctx, r, c); err != nil {
@@ -78,4 +185,47 @@ func (r *webReplica) renameNew(ctx context.Context, to *webReplica, c *Content) 
 		}
 		return err
 	})
+}
+
+// renameOver gives an upload its final name, and replaces a file of that name.
+func (r *webReplica) renameOver(ctx context.Context, to *webReplica, c *Content) error {
+	// After an error, the response to the MOVE has to tell whether the name is in use.
+	if holder, _ := to.holder(ctx); holder != "" {
+		err := to.checkReplaceable(ctx, r, c)
+		if err == nil && holder != to.url.Host { // the upload may be on another server
+			err = to.remove(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	_, err := r.move(ctx, to, "F")
+	if !answered(err, http.StatusPreconditionFailed, http.StatusConflict) {
+		return to.checkRenamed(ctx, c, err)
+	}
+	if err := to.checkReplaceable(ctx, r, c); err != nil {
+		return err
+	}
+	if _, err = r.move(ctx, to, "T"); err == nil {
+		err = to.check(ctx, c, false)
+	}
+	return asNotRenamed(err)
+}
+
+// checkRenamed takes the result of a MOVE to this name, looks whether the file is there, and counts
+// failures.
+func (r *webReplica) checkRenamed(ctx context.Context, c *Content, err error) error {
+	if err == nil {
+		err = r.check(ctx, c, false)
+	}
+	r.failures.note(r.renames(), err)
+	return asNotRenamed(err)
+}
+
+// asNotRenamed marks the errors after which an upload under the final name may still work.
+func asNotRenamed(err error) error {
+	if errors.Is(err, ErrDamaged) || refusesMove(err) || answered(err, http.StatusPreconditionFailed) {
+		return fmt.Errorf("%w: %w", errNotRenamed, err)
+	}
+	return err
 }

@@ -75,10 +75,11 @@ func (r *webReplica) check(ctx context.Context, c *Content, prove bool) error {
 		return fmt.Errorf("%s %s, and cannot be read to find out: %w", r.url.Redacted(), said, err)
 	}
 	defer body.Close()
-	err = c.Compare(body)
+	read := &countedReader{Reader: body}
+	err = c.Compare(read)
 	if errors.Is(err, ErrDamaged) {
-		if doubt := r.Confirm(ctx, err); doubt != nil {
-			err = doubt
+		if err = r.Confirm(ctx, err); err == nil {
+			err = badCopy{short: read.ended && read.bytes < c.Size}
 		}
 	}
 	if err != nil {
@@ -87,18 +88,30 @@ func (r *webReplica) check(ctx context.Context, c *Content, prove bool) error {
 	return nil
 }
 
+// countedReader counts what it reads.
+type countedReader struct {
+	io.Reader
+	bytes int64
+	ended bool
+}
+
+func (c *countedReader) Read(b []byte) (int, error) {
+	n, err := c.Reader.Read(b)
+	c.bytes, c.ended = c.bytes+int64(n), errors.Is(err, io.EOF)
+	return n, err
+}
+
 // describe returns what is wrong with a file by what the server says of it, "" if nothing is. Servers of grids
 // also know the checksum (RFC 3230): the file is proven if that is right.
 func (r *webReplica) describe(ctx context.Context, c *Content) (wrong string, proven bool, err error) {
-	response, err := r.send(ctx, http.MethodHead, r.url, http.Header{"Want-Digest": {"adler32"}})
-	// XRootD refuses this if it has no checksums. Others answer 202 while they compute it.
-	if answered(err) || err == nil && response.StatusCode != http.StatusOK {
-		response, err = r.send(ctx, http.MethodHead, r.url, nil)
-	}
+	var response *http.Response
+	err = askAgainBehind(ctx, func() (err error) {
+		response, err = r.head(ctx)
+		return err
+	})
 	if err != nil {
 		return "", false, err
 	}
-	_ = response.Body.Close()
 	if got := response.ContentLength; got >= 0 && got != c.Size {
 		return fmt.Sprintf("has %d bytes after %d were written", got, c.Size), false, nil
 	}
@@ -134,6 +147,9 @@ func (r *webReplica) makeCollection(ctx context.Context, u *url.URL) error {
 
 // Delete deletes the file. It refuses to delete a folder, because dCache and EOS would delete all that is in it.
 func (r *webReplica) Delete(ctx context.Context) error {
+	if err := r.checkName(ctx); err != nil {
+		return err
+	}
 	// An error is no reason to keep the file: some servers let a login delete that may not list.
 	if folder, _ := r.isFolder(ctx, r.url); folder {
 		return fmt.Errorf("%s is a folder, and only files are deleted: if the replica is a mistake, delete it from the catalogue", shown(r.url))
@@ -141,9 +157,15 @@ func (r *webReplica) Delete(ctx context.Context) error {
 	return r.remove(ctx)
 }
 
-// remove deletes whatever has the name.
+// remove deletes whatever has the name, behind a redirector on all servers.
 func (r *webReplica) remove(ctx context.Context) error {
-	err := finish(r.send(ctx, http.MethodDelete, r.url, http.Header{"Depth": {"0"}}))
+	err := r.forEachTwin(ctx, func() (string, error) {
+		response, err := r.send(ctx, http.MethodDelete, r.url, http.Header{"Depth": {"0"}})
+		if err := finish(response, err); err != nil {
+			return "", err
+		}
+		return response.Request.URL.Host, nil
+	})
 	if answered(err, http.StatusNotFound, http.StatusGone) {
 		return nil
 	}

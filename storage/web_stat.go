@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
@@ -12,13 +13,20 @@ import (
 )
 
 func (r *webReplica) Stat(ctx context.Context) (Info, error) {
+	if err := r.checkName(ctx); err != nil {
+		return Info{}, err
+	}
 	// An error is no reason to give up: some servers let a login read that may not list.
 	found, _ := r.properties(ctx, r.url, "0")
 	if len(found) > 0 && found[0].isFolder() {
 		return Info{}, r.folderError()
 	}
-	response, err := r.head(ctx)
-	if isMissing(err) {
+	var response *http.Response
+	err := askAgainBehind(ctx, func() (err error) {
+		response, err = r.head(ctx)
+		return err
+	})
+	if isMissing(err) || isMissingBehind(err) {
 		return Info{}, errors.Join(err, ErrMissing)
 	}
 	if err != nil {
@@ -29,6 +37,7 @@ func (r *webReplica) Stat(ctx context.Context) (Info, error) {
 	}
 	info := Info{Size: response.ContentLength}
 	info.Adler32, info.MD5 = digests(response.Header)
+	info.Clock, _ = http.ParseTime(response.Header.Get("Date"))
 	info.Modified, _ = http.ParseTime(response.Header.Get("Last-Modified"))
 	if info.Modified.IsZero() && len(found) == 1 {
 		info.Modified = found[0].modified()
@@ -41,6 +50,21 @@ func (r *webReplica) Stat(ctx context.Context) (Info, error) {
 		info.Size, info.Adler32 = read.size, read.adler32
 	}
 	return info, nil
+}
+
+// checkName returns an error if the server takes the name for another one. XRootD ends a name at a
+// question mark, even an escaped one.
+func (r *webReplica) checkName(ctx context.Context) error {
+	if !strings.Contains(r.url.Path, "?") {
+		return nil
+	}
+	other := *r.url
+	other.Path, other.RawPath = r.url.Path+"-dapple-check-"+rand.Text(), ""
+	there, err := r.exists(ctx, &other)
+	if there || r.servers.traits(r.url).xrootd.Load() {
+		return fmt.Errorf("%s is not touched, because the server ends names at a question mark, and would take it for another file", shown(r.url))
+	}
+	return err
 }
 
 func (r *webReplica) folderError() error {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"path"
@@ -15,6 +17,9 @@ import (
 // Write uploads the file beside its place, and renames it when it is whole. If the server refuses that, it uploads the file
 // in place.
 func (r *webReplica) Write(ctx context.Context, c Content) error {
+	if err := r.checkName(ctx); err != nil {
+		return err
+	}
 	if r.renamable() && !r.failures.many(r.renames()) {
 		err := r.writeBeside(ctx, &c, false, func(part *webReplica) error { return part.uploadPart(ctx, &c) })
 		if !errors.Is(err, errNotRenamed) {
@@ -48,8 +53,10 @@ func (r *webReplica) writeBeside(ctx context.Context, c *Content, prove bool, wr
 	if err == nil {
 		err = c.Progress(0) // after the rename, the server may compute the checksum again
 	}
-	if err == nil {
-		err = part.rename(ctx, r, c)
+	if err == nil && c.Displace != nil {
+		err = part.renameNew(ctx, r, c)
+	} else if err == nil {
+		err = part.renameOver(ctx, r, c)
 	}
 	if err != nil {
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
@@ -61,7 +68,7 @@ func (r *webReplica) writeBeside(ctx context.Context, c *Content, prove bool, wr
 
 // uploadPart uploads a file that is to be renamed. Its name begins with a dot, which some servers refuse.
 func (r *webReplica) uploadPart(ctx context.Context, c *Content) error {
-	err := r.upload(ctx, c)
+	err := r.upload(ctx, c, nil)
 	if answered(err, http.StatusBadRequest, http.StatusForbidden) {
 		return fmt.Errorf("%w: %w", errNotRenamed, err)
 	}
@@ -74,39 +81,6 @@ func partName() string { return ".dapple-" + uuid.NewString() + ".part" }
 // errNotRenamed is a file that the server does not take under another name first, or does not rename.
 var errNotRenamed = errors.New("the storage does not rename the file")
 
-// rename gives an upload its final name, and looks whether it is there. It replaces another file of that name.
-func (r *webReplica) rename(ctx context.Context, to *webReplica, c *Content) error {
-	if c.Displace != nil {
-		return r.renameNew(ctx, to, c)
-	}
-	err := r.move(ctx, to, "F")
-	taken := answered(err, http.StatusPreconditionFailed, http.StatusConflict)
-	if taken {
-		if err := to.checkReplaceable(ctx, r, c); err != nil {
-			return err
-		}
-		err = r.move(ctx, to, "T")
-	}
-	switch {
-	case err == nil:
-		err = to.check(ctx, c, false)
-	case answered(err, http.StatusBadGateway): // behind a proxy that ends TLS, a server takes its own https:// for another one
-		err = fmt.Errorf("%w: %w", errNotRenamed, err)
-	}
-	if !taken {
-		to.failures.note(to.renames(), err)
-	}
-	if errors.Is(err, ErrDamaged) || answered(err, http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound,
-		http.StatusMethodNotAllowed, http.StatusConflict, http.StatusPreconditionFailed, http.StatusNotImplemented) {
-		return fmt.Errorf("%w: %w", errNotRenamed, err)
-	}
-	return err
-}
-
-func (r *webReplica) move(ctx context.Context, to *webReplica, overwrite string) error {
-	return finish(r.send(ctx, "MOVE", r.url, http.Header{"Destination": {webAddress(to.url).String()}, "Overwrite": {overwrite}}))
-}
-
 // checkReplaceable returns an error if an upload must not replace what has its name: a folder, with which a MOVE would
 // delete all that is in it, the source itself, or the copy of another mover.
 func (r *webReplica) checkReplaceable(ctx context.Context, part *webReplica, c *Content) error {
@@ -115,7 +89,7 @@ func (r *webReplica) checkReplaceable(ctx context.Context, part *webReplica, c *
 		return fmt.Errorf("%w: %s exists, and may be a folder: %w", errNotRenamed, shown(r.url), err)
 	}
 	if folder {
-		return fmt.Errorf("%s is a folder: if the replica is a mistake, delete it from the catalogue", shown(r.url))
+		return r.folderError()
 	}
 	if err := checkApart(ctx, c.From, shown(r.url), path.Base(part.url.Path)); err != nil {
 		return err
@@ -129,11 +103,62 @@ func (r *webReplica) checkReplaceable(ctx context.Context, part *webReplica, c *
 // writeInPlace uploads the file under its own name.
 func (r *webReplica) writeInPlace(ctx context.Context, c *Content) error {
 	if c.Displace != nil {
-		if err := c.claim(ctx, func() error { return r.checkFree(ctx) }); err != nil {
+		return c.claim(ctx, func() error { return r.writeNew(ctx, c) })
+	}
+	if holder, _ := r.holder(ctx); holder != "" && holder != r.url.Host { // an upload would replace only one twin
+		if err := r.checkOwnName(ctx, c); err != nil {
+			return err
+		}
+		if err := r.remove(ctx); err != nil {
 			return err
 		}
 	}
-	err := r.upload(ctx, c)
+	return r.finishInPlace(ctx, c, r.upload(ctx, c, nil))
+}
+
+// writeNew uploads the file under its own name, or returns ErrExists if Displace is to free that name.
+func (r *webReplica) writeNew(ctx context.Context, c *Content) error {
+	err := r.checkFree(ctx)
+	if err == nil {
+		err = r.upload(ctx, c, http.Header{"If-None-Match": {"*"}})
+		if answered(err, http.StatusNotImplemented) {
+			err = r.upload(ctx, c, nil)
+		}
+		if !answered(err, http.StatusPreconditionFailed) {
+			return r.finishInPlace(ctx, c, err)
+		}
+		err = fmt.Errorf("%w: %w", ErrExists, err)
+	}
+	if errors.Is(err, ErrExists) && !c.duplicate {
+		if err := r.checkOwnName(ctx, c); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// checkOwnName returns an error if the name must not be freed before an upload. It reads the source
+// once, so that a file never gives way to one that cannot be had.
+func (r *webReplica) checkOwnName(ctx context.Context, c *Content) error {
+	if folder, _ := r.isFolder(ctx, r.url); folder {
+		return r.folderError()
+	}
+	source, err := c.Open()
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	if _, err := Copy(io.Discard, source); err != nil {
+		return err
+	}
+	if !c.Mine(ctx) {
+		return fmt.Errorf("%s exists, and another mover may have written it", shown(r.url))
+	}
+	return nil
+}
+
+// finishInPlace takes the result of an upload under the final name, checks the file, and removes a broken one.
+func (r *webReplica) finishInPlace(ctx context.Context, c *Content, err error) error {
 	if answered(err) {
 		return err
 	}
@@ -146,43 +171,48 @@ func (r *webReplica) writeInPlace(ctx context.Context, c *Content) error {
 }
 
 // upload sends the file, and makes its collection if the server asks for it.
-func (r *webReplica) upload(ctx context.Context, c *Content) error {
-	err := r.put(ctx, c)
-	if answered(err, http.StatusConflict, http.StatusNotFound, http.StatusForbidden) {
-		err = r.putInNew(ctx, c)
+func (r *webReplica) upload(ctx context.Context, c *Content, header http.Header) error {
+	err := r.put(ctx, c, header)
+	if mayLackFolder(err) {
+		err = r.putInNew(ctx, c, header)
+	}
+	if answered(err, http.StatusInternalServerError) {
+		err = fmt.Errorf("%w (the disk of the destination may be full; the server's log has the cause)", err)
 	}
 	return err
 }
 
 // putInNew makes the collection of the file and uploads it. Another mover may be making the same collections,
 // which servers refuse in many ways, so it tries again after a conflict.
-func (r *webReplica) putInNew(ctx context.Context, c *Content) error {
+func (r *webReplica) putInNew(ctx context.Context, c *Content, header http.Header) error {
 	for attempt := 1; ; attempt++ {
 		missing := r.makeCollection(ctx, parentOf(r.url))
-		err := r.put(ctx, c)
+		err := r.put(ctx, c, header)
 		if !answered(err) {
 			return err
 		}
 		if attempt == 3 || !answered(err, http.StatusConflict) {
 			return errors.Join(err, missing)
 		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := pause(ctx, 100*time.Millisecond); err != nil {
+			return err
 		}
 	}
 }
 
-func (r *webReplica) put(ctx context.Context, c *Content) error {
+func (r *webReplica) put(ctx context.Context, c *Content, header http.Header) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPut, webAddress(r.url).String(), nil)
 	if err != nil {
 		return err
 	}
-	// A server that refuses or redirects says so before the file is sent.
-	request.Header.Set("Expect", "100-continue")
+	if err := r.meet(ctx, request.URL); err != nil { // before the source is opened
+		return err
+	}
+	maps.Copy(request.Header, header)
 	request.Body = http.NoBody // net/http would take an empty file for one of unknown length
 	if c.Size > 0 {
+		// A server that refuses or redirects says so before the file is sent. Without a body, XRootD would wait for one.
+		request.Header.Set("Expect", "100-continue")
 		if request.Body, err = c.Open(); err != nil {
 			return err
 		}

@@ -1,0 +1,184 @@
+package storage
+
+import (
+	"bytes"
+	"context"
+	"crypto/md5"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+
+	"github.com/minio/minio-go/v7"
+)
+
+const (
+	// uploadPart is the size of the parts of an upload, each of which is held in memory. Files that
+	// would need more than maxParts get larger ones.
+	uploadPart = 16 << 20
+	maxParts   = 10_000
+)
+
+// partSize returns the size of the parts of a file: at least the given one.
+func partSize(size, least int64) int64 { return max(least, (size+maxParts-1)/maxParts) }
+
+// Write uploads large files in parts. The store makes the object when it has all of them, and
+// compares their MD5. The client's own PutObject would hold a whole file in memory for some stores,
+// and could not wait for Displace.
+func (r *bucketReplica) Write(ctx context.Context, c Content) error {
+	source, err := c.Open()
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	parts := partReader{source: source, left: c.Size, buffer: make([]byte, min(c.Size, partSize(c.Size, uploadPart))), progress: c.Progress}
+	if c.Size <= uploadPart {
+		err = r.putWhole(ctx, &c, &parts)
+	} else {
+		err = r.putParts(ctx, &c, &parts)
+	}
+	if err != nil {
+		return r.explain(r.key, err)
+	}
+	info, err := r.client.StatObject(ctx, r.name, r.key, minio.StatObjectOptions{})
+	if err == nil && info.Size != c.Size {
+		err = fmt.Errorf("has %d bytes after %d were written", info.Size, c.Size)
+	}
+	return r.explain(r.key, err)
+}
+
+func (r *bucketReplica) core() minio.Core { return minio.Core{Client: r.client} }
+
+func objectOptions(exclusive bool) minio.PutObjectOptions {
+	options := minio.PutObjectOptions{ContentType: "application/octet-stream"}
+	if exclusive {
+		options.SetMatchETagExcept("*")
+	}
+	return options
+}
+
+func (r *bucketReplica) putWhole(ctx context.Context, c *Content, parts *partReader) error {
+	if err := parts.next(); err != nil {
+		return err
+	}
+	return r.publish(ctx, c, func(exclusive bool) error {
+		_, err := r.core().PutObject(ctx, r.name, r.key, parts.body(), c.Size, parts.md5, "", objectOptions(exclusive))
+		return err
+	})
+}
+
+func (r *bucketReplica) putParts(ctx context.Context, c *Content, parts *partReader) error {
+	return r.inParts(ctx, c, func(upload string) (all []minio.CompletePart, err error) {
+		for parts.left > 0 {
+			if err := parts.next(); err != nil {
+				return nil, err
+			}
+			part, err := r.core().PutObjectPart(ctx, r.name, r.key, upload, len(all)+1, parts.body(), int64(len(parts.buffer)),
+				minio.PutObjectPartOptions{Md5Base64: parts.md5})
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, minio.CompletePart{PartNumber: len(all) + 1, ETag: part.ETag})
+		}
+		return all, nil
+	})
+}
+
+// inParts makes the object from the parts that send adds to an upload. After an error, the store
+// drops the parts.
+func (r *bucketReplica) inParts(ctx context.Context, c *Content, send func(upload string) ([]minio.CompletePart, error)) error {
+	upload, err := r.core().NewMultipartUpload(ctx, r.name, r.key, objectOptions(false))
+	if err != nil {
+		return err
+	}
+	parts, err := send(upload)
+	if err == nil {
+		err = r.publish(ctx, c, func(exclusive bool) error {
+			_, err := r.core().CompleteMultipartUpload(ctx, r.name, r.key, upload, parts, objectOptions(exclusive))
+			return err
+		})
+	}
+	if err != nil {
+		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+		defer cancel()
+		_ = r.core().AbortMultipartUpload(after, r.name, r.key, upload) // the first error is the cause
+	}
+	return err
+}
+
+// publish calls a function that creates the object. With Displace, it frees the name first, and asks
+// the store to refuse a name that is in use. Not every store knows that condition: Swift does not.
+func (r *bucketReplica) publish(ctx context.Context, c *Content, create func(exclusive bool) error) error {
+	if c.Displace == nil {
+		return create(false)
+	}
+	return c.claim(ctx, func() error {
+		if err := r.checkFree(ctx); err != nil {
+			return err
+		}
+		if r.store.unconditional.Load() {
+			return create(false)
+		}
+		err := create(true)
+		if hasStatus(err, http.StatusPreconditionFailed) {
+			return fmt.Errorf("%w: %w", ErrExists, err)
+		}
+		if !hasStatus(err, http.StatusNotImplemented, http.StatusBadRequest) {
+			return err
+		}
+		if err = r.checkFree(ctx); err == nil {
+			err = create(false)
+		}
+		if err == nil {
+			r.store.unconditional.Store(true)
+		}
+		return err
+	})
+}
+
+// partReader reads a file of a known size part by part.
+type partReader struct {
+	source   io.Reader
+	left     int64
+	buffer   []byte // the current part
+	md5      string // of the current part, in base64
+	progress func(bytes int64) error
+}
+
+// next reads the next part. With the last one, it makes sure that the source ends there.
+func (p *partReader) next() error {
+	p.buffer = p.buffer[:min(int64(len(p.buffer)), p.left)]
+	if _, err := io.ReadFull(p.source, p.buffer); err != nil {
+		return fmt.Errorf("read the source: %w", err)
+	}
+	sum := md5.Sum(p.buffer)
+	p.md5 = base64.StdEncoding.EncodeToString(sum[:])
+	if p.left -= int64(len(p.buffer)); p.left > 0 {
+		return nil
+	}
+	switch n, err := io.ReadFull(p.source, make([]byte, 1)); {
+	case n > 0:
+		return errors.New("read the source: it is longer than expected")
+	case !errors.Is(err, io.EOF):
+		return fmt.Errorf("read the source: %w", err)
+	}
+	return nil
+}
+
+// body returns the current part. Sending it counts as progress, because that may take longer than a
+// copy may go without any.
+func (p *partReader) body() io.Reader { return sentPart{bytes.NewReader(p.buffer), p.progress} }
+
+// sentPart can seek, so that the client can repeat a request.
+type sentPart struct {
+	io.ReadSeeker
+	progress func(bytes int64) error
+}
+
+func (s sentPart) Read(b []byte) (int, error) {
+	if err := s.progress(0); err != nil {
+		return 0, err
+	}
+	return s.ReadSeeker.Read(b)
+}

@@ -1,0 +1,44 @@
+package storage
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+)
+
+// serverName returns the name under which WebAccess.Password knows the server of a URL.
+func serverName(u *url.URL) string {
+	if port := u.Port(); port == "" || port == map[string]string{"http": "80", "https": "443"}[u.Scheme] {
+		return strings.ToLower(u.Hostname())
+	}
+	return strings.ToLower(u.Host)
+}
+
+// password returns USER:PASSWORD for the server of an address, and why it is not sent there: "" if it
+// is, or if there is none. A redirect does not take it along.
+func (w *web) password(to *url.URL) (login, withheld string) {
+	if w.access.Password == nil {
+		return "", ""
+	}
+	server := serverName(to)
+	login, err := w.access.Password(server)
+	switch {
+	case err != nil:
+		return "", "no password is sent: " + err.Error()
+	case login != "" && to.Scheme != "https" && !w.access.PlainToken && !isLoopback(to.Hostname()):
+		return "", fmt.Sprintf("the password is not sent to %s over http, where others can read it: use https, or allow it with --storage-token-over-http", server)
+	}
+	return login, ""
+}
+
+// passwordHint says what to do if a server asks for a password, else "".
+func (w *web) passwordHint(to *url.URL, challenges []string) string {
+	login, withheld := w.password(to)
+	switch {
+	case withheld != "" || !strings.Contains(strings.ToLower(strings.Join(challenges, " ")), "basic"):
+		return withheld
+	case login != "":
+		return "the server does not accept the user name and password in the file " + serverName(to) + " of --storage-password-folder"
+	}
+	return "the server asks for a password: write USER:PASSWORD into the file " + serverName(to) + " of --storage-password-folder"
+}

@@ -1,0 +1,131 @@
+package storage
+
+import (
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// lookupTimeout is how long an upload waits for a redirector before it sends the file. A redirector
+// first asks all its servers for a new name, which takes 5 seconds by default.
+const lookupTimeout = 30 * time.Second
+
+// serverTraits is what the responses of one server have shown about it.
+type serverTraits struct {
+	heard     atomic.Bool // it has responded
+	xrootd    atomic.Bool
+	redirects atomic.Bool // it has redirected to another server
+	stores    atomic.Bool // it has written, renamed or deleted a file itself
+}
+
+// mayRedirect reports whether the server is a redirector, or an XRootD that has not shown otherwise.
+func (s *serverTraits) mayRedirect() bool {
+	return s.redirects.Load() || s.xrootd.Load() && !s.stores.Load()
+}
+
+// webTransport adapts requests and responses to what it has learned about each server. It is safe
+// for concurrent use.
+type webTransport struct {
+	pooled http.RoundTripper
+	// single uses each connection once. XRootD up to 5.7.0 closes the connection after a redirect,
+	// although it says Keep-Alive. And only on a connection that is to be closed does net/http hold
+	// back a body for which the server has not asked.
+	single  http.RoundTripper
+	servers sync.Map // *serverTraits by host and port
+}
+
+func newWebTransport(pooled http.RoundTripper) *webTransport {
+	if pooled == nil {
+		pooled = http.DefaultTransport
+	}
+	t := &webTransport{pooled: pooled, single: pooled}
+	if known, is := pooled.(*http.Transport); is {
+		single := known.Clone()
+		single.DisableKeepAlives, single.ExpectContinueTimeout = true, lookupTimeout
+		t.single = single
+	}
+	return t
+}
+
+func (t *webTransport) traits(u *url.URL) *serverTraits {
+	traits, known := t.servers.Load(u.Host)
+	if !known {
+		traits, _ = t.servers.LoadOrStore(u.Host, new(serverTraits))
+	}
+	return traits.(*serverTraits)
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t *webTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	server, by := t.traits(request.URL), t.pooled
+	if server.mayRedirect() {
+		by = t.single
+	}
+	response, err := by.RoundTrip(request)
+	if again := repeatable(request, err); again != nil {
+		response, err = t.single.RoundTrip(again)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if strings.HasPrefix(strings.ToLower(response.Header.Get("Server")), "xrootd") {
+		server.xrootd.Store(true)
+	}
+	switch method := request.Method; response.StatusCode / 100 {
+	case 2:
+		if method == http.MethodPut || method == http.MethodDelete || method == "MOVE" {
+			server.stores.Store(true)
+		}
+	case 3:
+		if location, elsewhere := redirectTarget(request.URL, response.Header.Get("Location")); elsewhere {
+			response.Header.Set("Location", location)
+			server.redirects.Store(true)
+		}
+	}
+	server.heard.Store(true)
+	return response, nil
+}
+
+// repeatable returns the request to send again if the server had closed the connection before the
+// request went out, else nil. net/http repeats only reads then, and does not export this error.
+func repeatable(request *http.Request, err error) *http.Request {
+	if err == nil || !strings.HasSuffix(err.Error(), "server closed idle connection") {
+		return nil
+	}
+	again := request.Clone(request.Context())
+	if request.GetBody != nil {
+		if again.Body, err = request.GetBody(); err != nil {
+			return nil
+		}
+	}
+	return again
+}
+
+var (
+	absoluteURL = regexp.MustCompile(`(?s)^(https?://([^/?#]+))(/.*)$`)
+	slashes     = regexp.MustCompile(`//+`)
+)
+
+// redirectTarget reports whether a Location names another server. If it has the asked path without
+// escapes, as XRootD up to 5.8.1 writes it, the result has that path escaped: a#1 would else be a.
+func redirectTarget(asked *url.URL, location string) (escaped string, elsewhere bool) {
+	parts := absoluteURL.FindStringSubmatch(location)
+	if parts == nil || parts[2] == asked.Host {
+		return location, false
+	}
+	for _, plain := range []string{asked.Path, slashes.ReplaceAllString(asked.Path, "/")} {
+		if query, same := strings.CutPrefix(parts[3], plain); same && (query == "" || query[0] == '?') {
+			return parts[1] + asked.EscapedPath() + query, true
+		}
+	}
+	return location, true
+}
+
+// changes reports whether a request with this method may change something at the storage.
+func changes(method string) bool {
+	return method != http.MethodGet && method != http.MethodHead && method != http.MethodOptions && method != "PROPFIND"
+}

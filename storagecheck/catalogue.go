@@ -24,6 +24,8 @@ type replicas struct {
 	name string // of the dump, for messages
 	rse  string // whose lines count
 	from source
+	// isFile is set if the dump does not come from the catalogue itself.
+	isFile bool
 	// changed is the time from which on a change makes a replica unsettled; the zero time is never.
 	changed time.Time
 }
@@ -36,6 +38,7 @@ func (r *replicas) read(from io.Reader, add func(record) error) (count int64, do
 		limit = dump.FormatTime(r.changed)
 	}
 	found, other := false, "" // RSEs
+	pathless := 0
 	err = dump.EachLine(r.name, from, func(_ int, text []byte) error {
 		replica, err := dump.ParseReplica(string(text))
 		if err != nil {
@@ -47,6 +50,9 @@ func (r *replicas) read(from io.Reader, add func(record) error) (count int64, do
 		}
 		found = true
 		if replica.Path == "" { // it is unknown where that file would be
+			if replica.State == available || replica.State == "" {
+				pathless++
+			}
 			return nil
 		}
 		if replica.State == "" { // dumps of old versions of Rucio
@@ -74,6 +80,9 @@ func (r *replicas) read(from io.Reader, add func(record) error) (count int64, do
 	})
 	if err == nil && !found && other != "" {
 		err = fmt.Errorf("%s has no replica at %s, but others, for example at %s: take a dump of %[2]s", r.name, r.rse, other)
+	}
+	if err == nil && count == 0 && pathless > 0 && r.isFile {
+		err = fmt.Errorf("%s has no path for any of its %d replicas at %s, so all files would look dark: take the dump with dapple dump", r.name, pathless, r.rse)
 	}
 	return count, doubtful, err
 }

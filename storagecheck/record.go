@@ -17,6 +17,8 @@ const (
 	stored source = 's' // the storage
 	after  source = 'a' // the catalogue after that
 	both   source = 'c' // the catalogue, if it was asked only once
+
+	foreign source = 'f' // the catalogue, about a replica of another RSE
 )
 
 // available is the letter of the state in which a replica must be in the storage.
@@ -49,11 +51,14 @@ func replicaRecord(from source, path, state, scope, name string) record {
 	return record(path + "\x00" + string(rune(from)) + state + "\t" + scope + "\t" + name)
 }
 
+func foreignRecord(path string) record { return record(path + "\x00" + string(rune(foreign))) }
+
 // entry is what all sources say about one path.
 type entry struct {
 	path        string
 	stored      []string // the storage's own paths: an object store may have several that differ in slashes
 	notDark     bool
+	foreign     bool   // another RSE has a replica there
 	before      string // the letter of the state, "" if there was no replica
 	after       string
 	scope, name string // of a replica
@@ -66,6 +71,10 @@ func (e *entry) add(said string) error {
 		return fmt.Errorf("damaged record of %s", e.path)
 	}
 	from := source(said[0])
+	if from == foreign {
+		e.foreign = true
+		return nil
+	}
 	if from == stored {
 		flag, own, differs := strings.Cut(said[1:], "\t")
 		if !differs {

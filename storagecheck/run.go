@@ -64,6 +64,10 @@ type Summary struct {
 	// listed and of which it does not say whether it has them.
 	Unlisted int64 `json:"unlisted"`
 	Unknown  int64 `json:"unknown"`
+	// Trashed are the files in the trash. They do not count as listed, and are never dark.
+	Trashed int64 `json:"trashed,omitempty"`
+	// Foreign are the listed files that belong to another RSE with an overlapping prefix. They are not dark.
+	Foreign int64 `json:"foreign,omitempty"`
 }
 
 // ErrConfig is what Run returns, wrapped, for settings that do not fit together.
@@ -74,6 +78,8 @@ type check struct {
 	Config
 	ctx     context.Context // of Run, which has made the check
 	folders folders
+	others  overlaps
+	dark    darkPaths
 	summary Summary
 	changed *changedFiles
 	prover  prover
@@ -129,7 +135,13 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 		names = []string{"/"}
 	}
 	c.folders = newFolders(names)
+	if c.others, err = findOverlaps(ctx, cfg.Client, &rse); err != nil {
+		return Summary{}, err
+	}
 	if err = comparePaths(ctx, c.read, c.judge); err == nil {
+		err = c.passTo("")
+	}
+	if err == nil {
 		err = c.prove()
 	}
 	if cfg.Witnesses != nil {
@@ -156,6 +168,11 @@ func (c *check) read(ctx context.Context, add func(record) error) error {
 	if err := c.readCatalogue(ctx, last, c.After, add); err != nil {
 		return err
 	}
+	for _, other := range c.others.outer {
+		if err := c.readOuter(ctx, other, add); err != nil {
+			return err
+		}
+	}
 	if c.summary.Listed == 0 && c.summary.Replicas > 0 {
 		return fmt.Errorf("the storage has no file, but the catalogue has %d replicas at %s: make sure that the storage is mounted and the listing complete",
 			c.summary.Replicas, c.RSE)
@@ -167,7 +184,8 @@ func (c *check) read(ctx context.Context, add func(record) error) error {
 // readCatalogue adds the records of a replica dump: of a file, or of the catalogue as it is now.
 func (c *check) readCatalogue(ctx context.Context, from source, name string, add func(record) error) (err error) {
 	var text io.ReadCloser
-	if name != "" {
+	isFile := name != ""
+	if isFile {
 		text, err = dump.Open(name)
 	} else {
 		name = "catalogue"
@@ -178,7 +196,7 @@ func (c *check) readCatalogue(ctx context.Context, from source, name string, add
 		return err
 	}
 	defer text.Close()
-	lines := replicas{name: name, rse: c.RSE, from: from}
+	lines := replicas{name: name, rse: c.RSE, from: from, isFile: isFile}
 	if from == both {
 		lines.changed = c.ListedAt
 	}
@@ -211,11 +229,17 @@ func (c *check) readStorage(ctx context.Context, add func(record) error) error {
 		if relative == "" { // the folder itself
 			return nil
 		}
-		c.summary.Listed++
-		c.listed.add(own, c.summary.Listed)
 		if strings.Contains(own, "\x00") {
 			return fmt.Errorf("the path %.100q has a zero byte: list one path per line", own)
 		}
+		if inTrash(relative) {
+			if !strings.HasSuffix(relative, storage.TrashFolder) {
+				c.summary.Trashed++
+			}
+			return add(storageRecord(relative, own, false)) // an older release may have registered it
+		}
+		c.summary.Listed++
+		c.listed.add(own, c.summary.Listed)
 		isRecent := f.Modified.After(settled)       // and may still be registered
 		isLine := !strings.ContainsAny(own, "\r\n") // or the list of dark files would name others
 		return add(storageRecord(relative, own, !isRecent && !f.Alias && isLine))
@@ -230,6 +254,9 @@ func (c *check) readStorage(ctx context.Context, add func(record) error) error {
 // judge tells lost and dark files.
 func (c *check) judge(e *entry) (err error) {
 	c.count()
+	if err := c.passTo(e.path); err != nil {
+		return err
+	}
 	e.settle(c.changed)
 	switch {
 	case e.after == unsettled:
@@ -239,13 +266,10 @@ func (c *check) judge(e *entry) (err error) {
 		if c.missing = append(c.missing, &missing); len(c.missing) == askedTogether {
 			err = c.prove()
 		}
+	case e.dark() && (e.foreign || c.others.isInner(e.path)):
+		c.summary.Foreign += int64(len(e.stored))
 	case e.dark():
-		for _, own := range e.stored {
-			c.summary.Dark++
-			if _, failed := fmt.Fprintln(c.Dark, pathLine(own)); failed != nil {
-				return failed
-			}
-		}
+		c.dark.add(e)
 	}
 	return err
 }

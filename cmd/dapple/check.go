@@ -27,13 +27,14 @@ import (
 type checkCmd struct {
 	RSE         string   `name:"rse" required:"" help:"RSE to check."`
 	StorageDump string   `help:"File with the paths that the storage holds, one per line; gzip, bzip2 and zstd are unpacked." placeholder:"FILE"`
-	Storage     string   `help:"List the storage now: URL of the folder of the RSE, as file://, https://, davs:// or s3://BUCKET/PREFIX. With --storage-dump, it is only asked for the files that the listing lacks." placeholder:"URL"`
+	Storage     string   `help:"List the storage now: URL of the folder of the RSE, as file://, https://, davs:// or s3://BUCKET/PREFIX; by default, a protocol of the RSE. With --storage-dump, it is only asked for the files that the listing lacks." placeholder:"URL"`
 	BeforeDump  string   `help:"Replica dump from before the storage was listed." placeholder:"FILE"`
 	AfterDump   string   `help:"Replica dump from after the storage was listed." placeholder:"FILE"`
 	ListedAt    pastTime `help:"When the listing of --storage-dump began, such as 2026-01-31T06:00:00Z. Instead of two dumps: the catalogue is asked, and replicas whose state, path or existence has changed since are left out." placeholder:"TIME"`
 	Prefix      []string `help:"Folder of the RSE in the listing; by default the prefixes of its protocols." placeholder:"PATH"`
 	Output      string   `help:"The results are in PATH.lost and PATH.dark; by default PATH is the name of the RSE." placeholder:"PATH"`
 	JSON        bool     `name:"json" help:"Print the summary as JSON."`
+	Strict      bool     `name:"fail-on-findings" help:"Exit with code 21 if a file is lost or dark."`
 
 	DeclareLost    bool               `help:"Declare the lost replicas bad. The storage must say of each that it does not have the file."`
 	Reason         string             `default:"missing from the storage" help:"Reason that the declarations give."`
@@ -48,6 +49,9 @@ type checkCmd struct {
 	Session cli.Session   `embed:""`
 	Access  storageAccess `embed:"" prefix:"storage-"`
 	Store   storage.S3    `embed:""`
+
+	// scheduled is set for the check of a mover, which removes the two lists afterwards.
+	scheduled bool
 }
 
 // pastTime is a time that is over, as an argument.
@@ -86,26 +90,38 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return cli.WithCode(exitUsage, err)
 	}
 	return k.Session.Do(s, func(c *client.Client) error {
-		if tree.Exists == nil && (k.DeclareLost || k.QuarantineDark) {
-			var err error
-			if tree.Exists, err = k.askProtocols(ctx, c); err != nil {
+		if tree.Exists == nil && (tree.List == nil || k.DeclareLost || k.QuarantineDark) {
+			own, err := k.openProtocols(ctx, c)
+			if err != nil {
 				return err
 			}
+			if tree.Exists = own.Exists; tree.List == nil {
+				tree.List = own.List
+			}
 		}
-		return k.check(ctx, s, c, tree)
+		result, err := k.check(ctx, s, c, tree)
+		if err == nil && k.Strict && result.Lost+result.Dark > 0 {
+			err = cli.WithCode(exitFindings, fmt.Errorf("%d files are lost and %d are dark at %s", result.Lost, result.Dark, k.RSE))
+		}
+		return err
 	})
 }
 
 // check compares a storage with the catalogue, and acts on the result.
-func (k *checkCmd) check(ctx context.Context, s *cli.Streams, c *client.Client, tree *storage.Tree) error {
-	result := checked{RSE: k.RSE}
+func (k *checkCmd) check(ctx context.Context, s *cli.Streams, c *client.Client, tree *storage.Tree) (result checked, err error) {
+	result.RSE = k.RSE
 	result.LostFile, result.DarkFile = k.outputs()
 	doubts := unconfirmed{out: s.Err}
-	var err error
 	if result.Summary, err = k.compare(ctx, s.Err, c, tree, &result, doubts.add); err != nil {
-		return err
+		return result, err
 	}
 	doubts.print()
+	if result.Trashed > 0 {
+		fmt.Fprintf(s.Err, "%d files are in the trash, and were left out\n", result.Trashed)
+	}
+	if result.Foreign > 0 {
+		fmt.Fprintf(s.Err, "%d files belong to other RSEs with an overlapping prefix, and are not dark\n", result.Foreign)
+	}
 	if all := result.Summary; all.Lost > 0 && all.Lost == all.Replicas || all.Dark > 0 && all.Dark == all.Listed {
 		fmt.Fprintln(s.Err, "warning: all replicas look lost, or all files dark: make sure that the listing and the dumps are complete and of this RSE, and that --storage or --prefix names its folder")
 	}
@@ -113,18 +129,16 @@ func (k *checkCmd) check(ctx context.Context, s *cli.Streams, c *client.Client, 
 	if result.Unknown > 0 {
 		err = errors.Join(err, fmt.Errorf("%d files are not listed, and the storage does not say whether it has them: nothing was done about them", result.Unknown))
 	}
-	return errors.Join(err, k.report(s.Out, &result, tree.Exists != nil))
+	return result, errors.Join(err, k.report(s.Out, &result, tree.Exists != nil))
 }
 
 // open returns how the storage is listed and asked, and refuses flags that do not go together. Exists is nil for a
-// listing alone.
+// listing alone, and List too if the flags name no storage.
 func (k *checkCmd) open() (*storage.Tree, error) {
 	dumps := k.BeforeDump != "" && k.AfterDump != ""
 	switch {
 	case k.Datasets != "":
 		return nil, errors.New("--datasets goes with --undo")
-	case k.StorageDump == "" && k.Storage == "":
-		return nil, errors.New("missing flags: --storage-dump=FILE or --storage=URL")
 	case (k.BeforeDump != "") != (k.AfterDump != ""):
 		return nil, errors.New("--before-dump and --after-dump go together")
 	case k.StorageDump == "" && (dumps || !k.ListedAt.IsZero()):
@@ -153,16 +167,20 @@ func (k *checkCmd) openStorage(location string) (*storage.Tree, error) {
 	return storage.OpenTree(location, storage.Access{Web: web, S3: k.Store})
 }
 
-// askProtocols returns how to ask the storage by one of the RSE's protocols.
-func (k *checkCmd) askProtocols(ctx context.Context, c *client.Client) (storage.Exists, error) {
+// openProtocols returns the storage as one of the RSE's protocols reaches it.
+func (k *checkCmd) openProtocols(ctx context.Context, c *client.Client) (*storage.Tree, error) {
 	rse, err := c.GetRSE(ctx, k.RSE)
 	if err != nil {
 		return nil, err
 	}
 	for _, p := range rse.Protocols {
 		if tree, err := k.openProtocol(&p); err == nil {
-			return tree.Exists, nil
+			return tree, nil
 		}
+	}
+	if k.StorageDump == "" {
+		return nil, cli.WithCode(exitUsage, fmt.Errorf(
+			"missing flags: --storage-dump=FILE or --storage=URL, because %s has no protocol by which its storage can be listed here", k.RSE))
 	}
 	return nil, cli.WithCode(exitUsage, fmt.Errorf(
 		"a listing alone does not prove that a file is lost or dark, and %s has no protocol by which its storage can be asked here: name the storage with --storage, or leave out --declare-lost and --quarantine-dark", k.RSE))
@@ -338,7 +356,11 @@ func (k *checkCmd) report(w io.Writer, r *checked, asked bool) error {
 	if r.Unlisted > 0 {
 		fmt.Fprintf(w, "%d files are in the storage, but not in its listing\n", r.Unlisted)
 	}
-	fmt.Fprintf(w, "%d lost: %s\n%d dark: %s\n", r.Lost, r.LostFile, r.Dark, r.DarkFile)
+	if k.scheduled {
+		fmt.Fprintf(w, "%d lost\n%d dark\n", r.Lost, r.Dark)
+	} else {
+		fmt.Fprintf(w, "%d lost: %s\n%d dark: %s\n", r.Lost, r.LostFile, r.Dark, r.DarkFile)
+	}
 	if !asked && r.Lost > 0 {
 		fmt.Fprintln(w, "only the listing says so: with --storage, the storage is asked for each lost file")
 	}

@@ -75,7 +75,6 @@ func TestDumpAndCheck(t *testing.T) {
 
 func TestCheckRefusesFlags(t *testing.T) {
 	for want, args := range map[string][]string{
-		"--storage-dump=FILE or --storage=URL": {},
 		"go together":                          {"--storage-dump", "x", "--before-dump", "x"},
 		"or --listed-at":                       {"--storage-dump", "x"},
 		"goes with --undo":                     {"--storage", "file:///x", "--datasets", "x"},

@@ -31,6 +31,7 @@ const (
 	exitDuplicate    = 18 // a process with a copy of the data folder runs as this node
 	exitReplaced     = 19 // the cluster was recovered without this node
 	exitRemoved      = 20 // the cluster no longer has this node as a member
+	exitFindings     = 21 // with --fail-on-findings, a check or scrub has found something
 )
 
 // exitRow maps a cause to its exit code and its way out.

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
@@ -91,13 +90,13 @@ func (m *moverCmd) move(ctx context.Context, v *service, log *slog.Logger, catal
 		return err
 	}
 	ended := make(chan struct{})
-	var failedChecks atomic.Int64
+	var totals checkTotals
 	go func() {
 		defer close(ended)
 		working, stop := context.WithCancel(ctx)
 		defer stop()
 		var checks sync.WaitGroup
-		checks.Go(func() { m.checkStorages(working, catalogue, log, &failedChecks) })
+		checks.Go(func() { m.checkStorages(working, catalogue, log, &totals) })
 		if err = work.Run(working); err != nil {
 			stop()
 		}
@@ -115,8 +114,8 @@ func (m *moverCmd) move(ctx context.Context, v *service, log *slog.Logger, catal
 	if err == nil && m.Once && done.Failed > 0 {
 		err = fmt.Errorf("%d jobs failed; they are tried again later", done.Failed)
 	}
-	if err == nil && m.Once && failedChecks.Load() > 0 {
-		err = fmt.Errorf("%d storage checks failed; the log says why", failedChecks.Load())
+	if err == nil && m.Once && totals.failed.Load() > 0 {
+		err = fmt.Errorf("%d storage checks failed; the log says why", totals.failed.Load())
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -34,9 +36,13 @@ const (
 	listingStalls = 5
 )
 
+// checkTotals sums the storage checks of a mover.
+type checkTotals struct {
+	checked, failed, lost, dark, declared atomic.Int64
+}
+
 // checkStorages checks each RSE of the mover once in the time of --check-every, until ctx ends or, with --once, once.
-// It counts the checks that fail.
-func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slog.Logger, failed *atomic.Int64) {
+func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slog.Logger, totals *checkTotals) {
 	checks := turns{length: checkTurn}
 	longest := max(longestCheck, time.Duration(m.Check))
 	defer func() {
@@ -48,6 +54,9 @@ func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slo
 		var rses []string // the list is read to its end, so that no request stays open during a check
 		for rse, err := range c.ListRSEs(ctx, m.RSEs) {
 			if err != nil {
+				if ctx.Err() == nil {
+					totals.failed.Add(1)
+				}
 				log.Warn("the RSEs to check are not known", "error", err)
 				break
 			}
@@ -57,8 +66,8 @@ func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slo
 			checks.take(ctx, rse, func() {
 				bounded, cancel := context.WithTimeout(ctx, longest)
 				defer cancel()
-				if err := m.checkIfDue(bounded, c, log, rse); err != nil && !errors.Is(bounded.Err(), context.Canceled) {
-					failed.Add(1)
+				if err := m.checkIfDue(bounded, c, log, rse, totals); err != nil && !errors.Is(bounded.Err(), context.Canceled) {
+					totals.failed.Add(1)
 					log.Warn("storage check", "rse", rse, "error", err)
 				}
 			})
@@ -120,10 +129,14 @@ func (t *turns) wait(ctx context.Context, longest, end time.Duration) bool {
 
 // checkIfDue checks an RSE if that is due and the mover reaches its storage. One that fails is checked again when it is
 // due the next time.
-func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.Logger, rse string) error {
+func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.Logger, rse string, totals *checkTotals) error {
 	var last time.Time
 	err := c.GetOption(ctx, checkSection, rse, &last)
-	if err != nil && !errors.Is(err, client.ErrNotFound) || time.Since(last) < time.Duration(m.Check) {
+	if errors.Is(err, client.ErrDenied) && m.RSEs == "" { // the RSE of another site
+		return nil
+	}
+	// A time far in the future comes from a wrong clock, and must not put the checks off.
+	if err != nil && !errors.Is(err, client.ErrNotFound) || time.Since(last).Abs() < time.Duration(m.Check) {
 		return err
 	}
 	folder, err := os.MkdirTemp("", "dapple-check-")
@@ -133,7 +146,7 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.L
 	defer func() { _ = os.RemoveAll(folder) }()
 	check := &checkCmd{
 		RSE: rse, Output: filepath.Join(folder, rse), DeclareLost: true, QuarantineDark: true, Reason: "missing from the storage",
-		MaxLost: m.MaxLost, MinAge: cli.Duration(24 * time.Hour), Access: m.Storage,
+		MaxLost: m.MaxLost, MinAge: cli.Duration(24 * time.Hour), Access: m.Storage, scheduled: true,
 	}
 	if err := check.MaxDark.UnmarshalText([]byte("1%")); err != nil {
 		return err
@@ -147,11 +160,37 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.L
 	}
 	tree.List = storage.UntilSilent(tree.List, listingStalls*cmp.Or(m.Stall, mover.DefaultStall))
 	var said bytes.Buffer
-	err = check.check(ctx, &cli.Streams{Out: &said, Err: &said}, c, tree)
+	result, err := check.check(ctx, &cli.Streams{Out: &said, Err: &said}, c, tree)
+	totals.checked.Add(1)
+	totals.lost.Add(result.Lost)
+	totals.dark.Add(result.Dark)
+	totals.declared.Add(result.Declared)
+	if result.Lost > 0 {
+		logFirst(log, "lost file", rse, result.LostFile)
+	}
+	if result.Dark > 0 {
+		logFirst(log, "dark file", rse, result.DarkFile)
+	}
 	for line := range strings.Lines(said.String()) {
 		log.Info("storage check", "rse", rse, "result", strings.TrimSpace(line))
 	}
 	return err
+}
+
+// loggedFindings is how many lost files, and how many dark ones, a check names in the log.
+const loggedFindings = 20
+
+// logFirst logs the first lines of a list. A check that has ended early has written none.
+func logFirst(log *slog.Logger, message, rse, list string) {
+	_ = withFile(list, func(from io.Reader) error {
+		return dump.EachLine(list, from, func(number int, line []byte) error {
+			if number > loggedFindings {
+				return io.EOF
+			}
+			log.Warn(message, "rse", rse, "path", string(line[bytes.LastIndexByte(line, '\t')+1:]))
+			return nil
+		})
+	})
 }
 
 // openTree returns the files of an RSE, or nil if the mover has no way to them.

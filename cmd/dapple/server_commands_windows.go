@@ -15,6 +15,8 @@ type (
 const (
 	exitFailure = cli.ExitFailure
 	exitUsage   = cli.ExitUsage
+
+	exitFindings = 21
 )
 
 func declarations() kong.Option { return kong.Vars{} }

@@ -1,0 +1,65 @@
+package storagecheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// inTrash reports whether a path is a trash folder or below one. That may also be the trash of another RSE.
+func inTrash(path string) bool {
+	return strings.Contains(path, storage.TrashFolder) && slices.Contains(strings.Split(path, "/"), storage.TrashFolder)
+}
+
+// darkPath is a listed path that no replica has. Some listings name folders as if they were files, so
+// it is dark only if no other path is below it.
+type darkPath struct {
+	path     string
+	stored   []string
+	isFolder bool
+}
+
+// darkPaths holds back dark paths until the comparison has passed all paths that could be below them.
+type darkPaths struct {
+	// waiting are in ascending order.
+	waiting []*darkPath
+	// open are those of them below which a later path can still be. Each is a prefix of the next one.
+	open []*darkPath
+}
+
+func (d *darkPaths) add(e *entry) {
+	one := &darkPath{path: e.path, stored: e.stored}
+	d.waiting, d.open = append(d.waiting, one), append(d.open, one)
+}
+
+// passTo decides about the paths that come before a path in the order of the comparison, and writes the
+// dark ones. With the path "", it decides about all.
+func (c *check) passTo(path string) error {
+	d := &c.dark
+	for len(d.open) > 0 {
+		last := d.open[len(d.open)-1]
+		rest, found := strings.CutPrefix(path, last.path)
+		if found && rest != "" && rest[0] < '/' { // such as a.txt between a and a/b
+			break
+		}
+		last.isFolder = found && strings.HasPrefix(rest, "/")
+		d.open = d.open[:len(d.open)-1]
+	}
+	for len(d.waiting) > 0 && (len(d.open) == 0 || d.waiting[0] != d.open[0]) {
+		first := d.waiting[0]
+		d.waiting = d.waiting[1:]
+		if first.isFolder {
+			c.summary.Listed -= int64(len(first.stored))
+			continue
+		}
+		for _, own := range first.stored {
+			c.summary.Dark++
+			if _, err := fmt.Fprintln(c.Dark, pathLine(own)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,129 @@
+package storagecheck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/dump"
+)
+
+// overlaps are the other RSEs that keep files in the folder of the checked one. Their files are not dark.
+type overlaps struct {
+	// inner are the folders of RSEs below that folder, relative to it and with a slash at the end.
+	inner []string
+	// outer are the RSEs whose folder is the same one, or one above it.
+	outer []outerRSE
+}
+
+// outerRSE is an RSE whose folder contains that of the checked one.
+type outerRSE struct {
+	name string
+	// folder is that of the checked RSE, relative to this one's: "", or a path with a slash at the end.
+	folder string
+}
+
+// findOverlaps compares the protocols of an RSE with those of all others.
+func findOverlaps(ctx context.Context, c *client.Client, own *client.RSEDetails) (o overlaps, err error) {
+	var names []string
+	for one, err := range c.ListRSEs(ctx, "") {
+		if err != nil {
+			return o, err
+		}
+		if one.RSE != own.RSE.RSE {
+			names = append(names, one.RSE)
+		}
+	}
+	for _, name := range names {
+		other, err := c.GetRSE(ctx, name)
+		if errors.Is(err, client.ErrNotFound) { // it has just been deleted
+			continue
+		}
+		if err != nil {
+			return o, err
+		}
+		for i := range own.Protocols {
+			for j := range other.Protocols {
+				o.add(name, &own.Protocols[i], &other.Protocols[j])
+			}
+		}
+	}
+	return o, nil
+}
+
+// add notes how a protocol of another RSE overlaps with one of the checked RSE.
+func (o *overlaps) add(name string, own, other *client.Protocol) {
+	if !sameServer(own, other) {
+		return
+	}
+	ours, theirs := folderOf(own), folderOf(other)
+	if below, found := strings.CutPrefix(ours, theirs); found {
+		if one := (outerRSE{name, below}); !slices.Contains(o.outer, one) {
+			o.outer = append(o.outer, one)
+		}
+	} else if below, found := strings.CutPrefix(theirs, ours); found && !slices.Contains(o.inner, below) {
+		o.inner = append(o.inner, below)
+	}
+}
+
+// sameServer reports whether two protocols may reach the same files. Two ports of a host are two servers
+// if they speak the same protocol, and else two doors of one storage.
+func sameServer(a, b *client.Protocol) bool {
+	if a.Scheme == "file" || b.Scheme == "file" {
+		return a.Scheme == b.Scheme
+	}
+	schemeA, portA := endpointOf(a)
+	schemeB, portB := endpointOf(b)
+	return strings.EqualFold(a.Hostname, b.Hostname) && (portA == portB || schemeA != schemeB)
+}
+
+// endpointOf returns the scheme and the port of a protocol in one spelling.
+func endpointOf(p *client.Protocol) (scheme string, port int) {
+	switch p.Scheme {
+	case "http", "dav":
+		return "http", cmp.Or(p.Port, 80)
+	case "https", "davs":
+		return "https", cmp.Or(p.Port, 443)
+	}
+	return p.Scheme, p.Port
+}
+
+// folderOf returns the prefix of a protocol with a slash at both ends, and without links if it is on this host.
+func folderOf(p *client.Protocol) string {
+	prefix := p.Prefix
+	if p.Scheme == "file" {
+		if target, err := filepath.EvalSymlinks("/" + prefix); err == nil {
+			prefix = filepath.ToSlash(target)
+		}
+	}
+	return newFolders([]string{prefix})[0]
+}
+
+// isInner reports whether a path is the folder of another RSE, or below it.
+func (o *overlaps) isInner(path string) bool {
+	return slices.ContainsFunc(o.inner, func(folder string) bool { return strings.HasPrefix(path, folder) || path == folder[:len(folder)-1] })
+}
+
+// readOuter adds a record for each replica that an outer RSE has in the folder of the checked one.
+func (c *check) readOuter(ctx context.Context, other outerRSE, add func(record) error) error {
+	text, err := c.Client.Reading(client.Reads{Level: client.Linearizable}).DumpReplicas(ctx, other.name)
+	if err != nil {
+		return fmt.Errorf("%s keeps files in the folder of %s, and its replicas cannot be listed: %w", other.name, c.RSE, err)
+	}
+	defer text.Close()
+	return dump.EachLine("replicas at "+other.name, text, func(_ int, line []byte) error {
+		replica, err := dump.ParseReplica(string(line))
+		if err != nil {
+			return err
+		}
+		if path, found := strings.CutPrefix(cleanPath(replica.Path), other.folder); found && path != "" {
+			return add(foreignRecord(path))
+		}
+		return nil
+	})
+}

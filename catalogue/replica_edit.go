@@ -191,6 +191,10 @@ func (e *ReplicaEdits) follow(tx changes.Tx, ref kv.Ref, f *editedFile) error {
 // note adds one event for each changed replica, however often it was changed, and updates the versions.
 func (e *ReplicaEdits) note(tx changes.Tx, ref kv.Ref, f *editedFile) error {
 	locked := f.d.IsLocked()
+	level10, err := kv.Reached(tx, kv.Level10)
+	if err != nil {
+		return err
+	}
 	for i := range f.d.Replicas {
 		r, was := &f.d.Replicas[i], &f.was[i]
 		element := e.rses[r.RSE]
@@ -198,6 +202,9 @@ func (e *ReplicaEdits) note(tx changes.Tx, ref kv.Ref, f *editedFile) error {
 		// command has made other edits before.
 		if r.Revision != e.at.Revision || element == nil {
 			continue
+		}
+		if level10 {
+			r.KeepWritten(was.State, was.Updated)
 		}
 		c := changes.Change{
 			Kind: changes.ReplicaChanged, Ref: ref, RSE: element.Name, Old: changes.StateText(byte(was.State)), New: changes.StateText(byte(r.State)),

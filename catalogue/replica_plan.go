@@ -249,6 +249,13 @@ func (c *planCheck) insert(p *plannedFile, f *command.NewFile, path string) erro
 		RSE: c.plan.rse.ID, State: command.StateAvailable, Revision: c.at.Revision, Created: created, Updated: created,
 		Tombstone: f.Tombstone, Path: path,
 	}
+	if created != c.at.Time && p.d.Adler32 == "" && p.d.MD5 == "" { // the file as it is now gives the checksum
+		if level10, err := kv.Reached(c.v, kv.Level10); err != nil {
+			return err
+		} else if level10 {
+			r.Written = c.at.Time
+		}
+	}
 	if f.State != 0 {
 		r.State = command.ReplicaState(f.State)
 	}

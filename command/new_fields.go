@@ -13,6 +13,9 @@ var newFields = map[protoreflect.FullName]uint64{
 	"dapple.command.SetRSEUsage.stored":     9,
 	"dapple.command.LeaseTransfers.mover":   9,
 	"dapple.command.LeaseDeletions.mover":   9,
+
+	"dapple.command.DeclareDamaged.modified": 10,
+	"dapple.command.DeclareDamaged.clock":    10,
 }
 
 // FieldFeatures returns the feature level from which on every member knows a field of a command, or 0 if it

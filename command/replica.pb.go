@@ -1338,12 +1338,16 @@ func (x *LoseFiles) GetLimit() uint32 {
 // DeclareDamaged declares a replica bad whose stored file is not what the catalogue says. If no other copy can be read, it is declared
 // suspicious instead.
 type DeclareDamaged struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Rse           string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
-	Scope         string                 `protobuf:"bytes,2,opt,name=scope,proto3" json:"scope,omitempty"`
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	Version       uint64                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"` // that the replica had when it was read; 0 where it does not matter
-	Reason        string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Rse     string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
+	Scope   string                 `protobuf:"bytes,2,opt,name=scope,proto3" json:"scope,omitempty"`
+	Name    string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Version uint64                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"` // that the replica had when it was read; 0 where it does not matter
+	Reason  string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	// With modified, the replica is only marked as changed, and only if its file was modified after it arrived. modified
+	// is that time, and clock the time of the report, in microseconds and by the clock of the storage.
+	Modified      int64 `protobuf:"varint,6,opt,name=modified,proto3" json:"modified,omitempty"`
+	Clock         int64 `protobuf:"varint,7,opt,name=clock,proto3" json:"clock,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1413,10 +1417,24 @@ func (x *DeclareDamaged) GetReason() string {
 	return ""
 }
 
+func (x *DeclareDamaged) GetModified() int64 {
+	if x != nil {
+		return x.Modified
+	}
+	return 0
+}
+
+func (x *DeclareDamaged) GetClock() int64 {
+	if x != nil {
+		return x.Clock
+	}
+	return 0
+}
+
 // DeclaredDamaged is the answer to DeclareDamaged.
 type DeclaredDamaged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	State         uint32                 `protobuf:"varint,1,opt,name=state,proto3" json:"state,omitempty"` // the letter of the declaration
+	State         uint32                 `protobuf:"varint,1,opt,name=state,proto3" json:"state,omitempty"` // the letter of the declaration; 0 if the file has not been modified
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1817,13 +1835,15 @@ const file_replica_proto_rawDesc = "" +
 	"\aExpired\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\rR\x05count\"!\n" +
 	"\tLoseFiles\x12\x14\n" +
-	"\x05limit\x18\x01 \x01(\rR\x05limit\"~\n" +
+	"\x05limit\x18\x01 \x01(\rR\x05limit\"\xb0\x01\n" +
 	"\x0eDeclareDamaged\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x12\x14\n" +
 	"\x05scope\x18\x02 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\x04R\aversion\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reason\"'\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1a\n" +
+	"\bmodified\x18\x06 \x01(\x03R\bmodified\x12\x14\n" +
+	"\x05clock\x18\a \x01(\x03R\x05clock\"'\n" +
 	"\x0fDeclaredDamaged\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\rR\x05stateB\vZ\t./commandb\x06proto3"
 

@@ -130,6 +130,11 @@ func TestMoversDeclareDamage(t *testing.T) {
 	declare := func(more string) apitest.Answer {
 		return ts.Do("POST", "/replicas/damaged", `{"rse": "ONE", "scope": "s", "name": "f0"`+more+`}`)
 	}
+	changed := func(more string) apitest.Answer {
+		return ts.Do("POST", "/replicas/changed", `{"rse": "ONE", "scope": "s", "name": "f0", "reason": "long"`+more+`}`)
+	}
+	changed(`, "clock_us": 5`).Want(t, 400, "InvalidObject")
+	require.Equal(t, map[string]any{"changed": false}, changed(`, "modified_us": 1, "clock_us": 9000000000000000`).Want(t, 200, "").Value(t))
 	declare("").Want(t, 400, "KeyError")
 	declare(`, "reason": "short", "if_version": 1`).Want(t, 412, "PreconditionFailed")
 	require.Equal(t, map[string]any{"state": "BAD"}, declare(`, "reason": "short"`).Want(t, 201, "").Value(t))

@@ -253,6 +253,7 @@ var roleRows = []roleRow{
 	{"POST", "/deletions/lease", "/deletions/lease", "{}", adminsOnly, ownRoute + "what reapers do changes replicas of everybody"},
 	{"GET", "/deletions/storages", "/deletions/storages", "", anyAccount, ownRoute + "tells what the RSEs tell"},
 	{"POST", "/deletions/report", "/deletions/report", `{"reports": []}`, adminsOnly, ownRoute + "as the lease"},
+	{"POST", "/replicas/changed", "/replicas/changed", `{"rse": "DISK", "scope": "own", "name": "f", "reason": "x", "modified_us": 1, "clock_us": 1}`, adminsOnly, ownRoute + "as the lease"},
 	{"POST", "/replicas/damaged", "/replicas/damaged", `{"rse": "DISK", "scope": "own", "name": "f", "reason": "x"}`, adminsOnly, ownRoute + "as the lease"},
 	{"GET", "/rules/:rule/history", "/rules/" + roleRule + "/history", "", anyAccount, noPermission},
 	{"GET", "/rules/:scope/*name/history", "/rules/own/kept/history", "", anyAccount, noPermission},

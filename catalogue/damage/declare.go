@@ -26,6 +26,9 @@ func Declare(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
+	if c.Modified != 0 {
+		return declareChanged(tx, at, c, element, holder.ID)
+	}
 	hour, err := loadHour(tx, at.Time, element)
 	if err != nil {
 		return nil, err
@@ -39,6 +42,8 @@ func Declare(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged) ([]byte, err
 		return nil, command.Errorf(command.CodeReplicaNotFound, "%s:%s has no replica at %s", c.Scope, c.Name, element.Name)
 	case r.Replica.State != command.StateAvailable || c.Version != 0 && r.Replica.Revision != c.Version:
 		return nil, command.Errorf(command.CodeVersionMismatch, "the replica of %s:%s at %s has changed since it was read", c.Scope, c.Name, element.Name)
+	case r.Replica.Changed: // older movers take it for damaged
+		return answer(command.BadStateSuspicious)
 	case hour.left == 0:
 		return nil, command.Errorf(command.CodeRSEBlocked, "%d damaged replicas at %s were declared within an hour, and no more are: "+
 			"find out what is wrong with the storage; the attribute %s of the RSE allows more", hour.count, element.Name, attributePerHour)
@@ -61,7 +66,11 @@ func Declare(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged) ([]byte, err
 	}
 	hour.count++
 	hour.store(tx, element)
-	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.DeclaredDamaged{State: uint32(declaration.State)})
+	return answer(declaration.State)
+}
+
+func answer(state command.BadState) ([]byte, error) {
+	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.DeclaredDamaged{State: uint32(state)})
 }
 
 // otherLooks is how many replicas and declarations a command reads to find another copy.

@@ -21,6 +21,8 @@ const (
 	defaultReports   = 5
 	// searchLooks is how many declarations one search looks at.
 	searchLooks = 10_000
+	// reportedPrefix begins the reason of a declaration that follows from reports.
+	reportedPrefix = "reported "
 	// longestReason is how much of the last report is repeated, in characters.
 	longestReason = 150
 )
@@ -107,7 +109,7 @@ func (s *suspect) judge(v kv.View, element *rse.RSE, now int64) (*command.Declar
 		return nil, err
 	}
 	i, found := file.Replica(element.ID)
-	if !found || file.Replicas[i].State != command.StateAvailable {
+	if !found || file.Replicas[i].State != command.StateAvailable || file.Replicas[i].Changed {
 		return nil, nil
 	}
 	looks := math.MaxInt
@@ -126,6 +128,6 @@ func (s *suspect) judge(v kv.View, element *rse.RSE, now int64) (*command.Declar
 	last := []rune(own.Last)
 	return &command.DeclareDamaged{
 		Rse: element.Name, Scope: name.Scope, Name: name.Name, Version: file.Replicas[i].Revision,
-		Reason: fmt.Sprintf("reported %d times as suspicious, the last time: %s", own.Reports, string(last[:min(len(last), longestReason)])),
+		Reason: fmt.Sprintf(reportedPrefix+"%d times as suspicious, the last time: %s", own.Reports, string(last[:min(len(last), longestReason)])),
 	}, nil
 }

@@ -95,6 +95,10 @@ type Replica struct {
 	// Verified is the log time at which a mover last wrote or read the whole file and found it right, since
 	// kv.Level10. It is 0 if no mover has, or if the replica has been put in doubt since.
 	Verified int64
+	// Written is the log time at which the file arrived, if Updated has moved on since, and else 0: see WrittenAt.
+	Written int64
+	// Changed is set if a mover has found that the file was modified after it arrived, since kv.Level10.
+	Changed bool
 }
 
 // UnknownTotal stands for the totals of a container that was too large to be summed when it was closed.
@@ -146,6 +150,8 @@ const (
 	replicaVerified
 	replicaSurvivor
 	replicaRelease
+	replicaWritten
+	replicaChanged
 )
 
 // AppendRecord appends the record of d, which ParseRecord reads. Replicas must be in order of RSE.
@@ -227,7 +233,7 @@ func (d *DID) format() byte {
 
 // custodyFlags returns the flags of a replica that need didFormatCustody.
 func (r *Replica) custodyFlags() (flags uint64) {
-	flags = r.releaseFlags()
+	flags = r.releaseFlags() | r.changeFlags()
 	if r.Claimant != 0 {
 		flags |= replicaClaimant
 	}
@@ -303,6 +309,7 @@ func appendReplica(b []byte, d *DID, r *Replica, last uint32, format byte) []byt
 		b = binary.AppendVarint(b, r.Verified-r.Created)
 	}
 	b = appendRelease(b, r, flags)
+	b = appendChange(b, r, flags)
 	return b
 }
 
@@ -403,6 +410,7 @@ func readReplica(r *kv.RecordReader, d *DID, last uint32, format byte) Replica {
 		v.Verified = v.Created + r.Varint()
 	}
 	readRelease(r, &v, flags)
+	readChange(r, &v, flags)
 	return v
 }
 

@@ -39,7 +39,7 @@ func (c *CopySearch) HasOther(ref kv.Ref, file *DID, but uint32) (bool, error) {
 func (c *CopySearch) isGood(ref kv.Ref, r *Replica) (bool, error) {
 	c.Looks--
 	element, err := rse.SharedByID(c.View, r.RSE)
-	if err != nil || !element.AvailableRead {
+	if err != nil || !element.AvailableRead || r.Changed {
 		return false, err
 	}
 	reported, err := kv.HasPrefix(c.View, kv.AppendRef0(BadStatePrefix(byte(command.BadStateSuspicious), r.RSE), ref))

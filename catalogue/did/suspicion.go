@@ -1,6 +1,8 @@
 package did
 
 import (
+	"cmp"
+	"encoding/binary"
 	"strings"
 	"time"
 
@@ -61,4 +63,46 @@ func SuspicionOf(v kv.View, ref kv.Ref, r *Replica, now int64, looks *int) (s Su
 		}
 	}
 	return s, nil
+}
+
+// WrittenAt returns the log time at which the file of a replica arrived: when it was registered, uploaded or
+// copied. A file with a later modification time has been changed.
+func (r *Replica) WrittenAt() int64 { return cmp.Or(r.Written, r.Updated) }
+
+// KeepWritten keeps WrittenAt and Changed right when a replica is updated, since kv.Level10. was and updated are
+// its state and its time of update from before.
+func (r *Replica) KeepWritten(was command.ReplicaState, updated int64) {
+	if r.State == command.StateBad || r.State == command.StateCopying { // the file is to be replaced
+		r.Changed = false
+	}
+	switch {
+	case was == command.StateCopying && r.State == command.StateAvailable && !r.Changed:
+		r.Written = 0
+	case was == command.StateAvailable && r.Written == 0:
+		r.Written = updated
+	}
+}
+
+func (r *Replica) changeFlags() (flags uint64) {
+	if r.Written != 0 {
+		flags |= replicaWritten
+	}
+	if r.Changed {
+		flags |= replicaChanged
+	}
+	return flags
+}
+
+func appendChange(b []byte, r *Replica, flags uint64) []byte {
+	if flags&replicaWritten != 0 {
+		b = binary.AppendVarint(b, r.Written-r.Created)
+	}
+	return b
+}
+
+func readChange(from *kv.RecordReader, r *Replica, flags uint64) {
+	if flags&replicaWritten != 0 {
+		r.Written = r.Created + from.Varint()
+	}
+	r.Changed = flags&replicaChanged != 0
 }

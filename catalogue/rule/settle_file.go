@@ -377,6 +377,11 @@ func (f *lockedFile) noteReplica(kind changes.Kind, i int, was command.ReplicaSt
 	if err != nil {
 		return err
 	}
+	if level10, err := kv.Reached(f.tx, kv.Level10); err != nil {
+		return err
+	} else if level10 {
+		replica.KeepWritten(was, replica.Updated)
+	}
 	c := did.ReplicaChange(kind, f.ref, element.Name, replica)
 	c.Old = changes.StateText(byte(was))
 	replica.Revision, replica.Updated = f.tx.Note(f.at, c), f.at.Time

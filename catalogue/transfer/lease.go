@@ -152,7 +152,7 @@ func (w *Waiting) source(r *Request, file *did.DID, job *command.Job) (s chosenS
 	l.Compared += len(route.from) + route.Rules
 	origins := slices.DeleteFunc(route.from, func(o origin) bool { return !l.mover.canRead(route, o) })
 	for _, o := range origins {
-		if o.tape > origins[0].tape { // the copy waits for a disk instead
+		if o.penalty > origins[0].penalty { // the copy waits for a disk instead
 			break
 		}
 		if !l.sources[o.element.ID] {

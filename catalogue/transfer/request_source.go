@@ -53,8 +53,9 @@ type origin struct {
 	element  *rse.RSE
 	replica  *did.Replica
 	distance uint32
-	// tape is 1 if the file must be staged, since kv.Level10, and else 0.
-	tape int
+	// penalty is 1 if the file must be staged, since kv.Level10, and 2 if it was changed: a mover then only finds
+	// out whether it is right again. Otherwise it is 0.
+	penalty int
 }
 
 // origins returns the replicas from which the copy can be made, disks before tapes, and then the nearest first.
@@ -91,7 +92,10 @@ func (r *Request) origins(v kv.View, file *did.DID, read string) (all []origin, 
 		}
 		o := origin{element: element, replica: replica, distance: math.MaxUint32}
 		if level10 && isTape(element) {
-			o.tape = 1
+			o.penalty = 1
+		}
+		if replica.Changed {
+			o.penalty = 2
 		}
 		if d, known, err := rse.GetDistance(v, replica.RSE, r.RSE); err != nil {
 			return nil, err
@@ -101,7 +105,7 @@ func (r *Request) origins(v kv.View, file *did.DID, read string) (all []origin, 
 		all = append(all, o)
 	}
 	slices.SortFunc(all, func(a, b origin) int {
-		return cmp.Or(r.isSource(b)-r.isSource(a), a.tape-b.tape, cmp.Compare(a.distance, b.distance), cmp.Compare(a.element.Name, b.element.Name))
+		return cmp.Or(r.isSource(b)-r.isSource(a), a.penalty-b.penalty, cmp.Compare(a.distance, b.distance), cmp.Compare(a.element.Name, b.element.Name))
 	})
 	return all, nil
 }

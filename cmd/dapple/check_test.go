@@ -53,6 +53,10 @@ func TestDumpAndCheck(t *testing.T) {
 	}
 	check := []string{"check", "--url", url, "--rse", "ONE", "--storage", "file://" + storage, "--min-age", "0s"}
 	require.Contains(t, do(0, check...), "ONE: 2 replicas in the catalogue, 2 files in the storage\n1 lost: ONE.lost\n1 dark: ONE.dark\n")
+	require.Contains(t, do(exitFindings, append(check, "--fail-on-findings")...), "1 files are lost and 1 are dark at ONE")
+	require.Contains(t, do(exitUsage, "check", "--url", url, "--rse", "TWO"), "--storage-dump=FILE or --storage=URL")
+	do(0, "rse", "set-protocol", "--url", url, "TWO", "file://"+storage)
+	require.Contains(t, do(0, "check", "--url", url, "--rse", "TWO"), "TWO: 1 replicas in the catalogue, 2 files in the storage\n")
 	dark, err := os.ReadFile("ONE.dark")
 	require.NoError(t, err)
 	require.Equal(t, "s/dark\n", string(dark))
@@ -75,14 +79,14 @@ func TestDumpAndCheck(t *testing.T) {
 
 func TestCheckRefusesFlags(t *testing.T) {
 	for want, args := range map[string][]string{
-		"go together":                          {"--storage-dump", "x", "--before-dump", "x"},
-		"or --listed-at":                       {"--storage-dump", "x"},
-		"goes with --undo":                     {"--storage", "file:///x", "--datasets", "x"},
-		"leave out":                            {"--storage", "file:///x", "--listed-at", "2026-01-01T00:00:00Z"},
-		"is in the future":                     {"--storage-dump", "x", "--listed-at", "2999-01-01T00:00:00Z"},
-		"such as 2026-01-31T06:00:00Z":         {"--storage-dump", "x", "--listed-at", "2026-01-01"},
-		"begins with none of":                  {"--storage", "root://x"},
-		"neither a number":                     {"--storage", "file:///x", "--max-lost", "many"},
+		"go together":                  {"--storage-dump", "x", "--before-dump", "x"},
+		"or --listed-at":               {"--storage-dump", "x"},
+		"goes with --undo":             {"--storage", "file:///x", "--datasets", "x"},
+		"leave out":                    {"--storage", "file:///x", "--listed-at", "2026-01-01T00:00:00Z"},
+		"is in the future":             {"--storage-dump", "x", "--listed-at", "2999-01-01T00:00:00Z"},
+		"such as 2026-01-31T06:00:00Z": {"--storage-dump", "x", "--listed-at", "2026-01-01"},
+		"begins with none of":          {"--storage", "root://x"},
+		"neither a number":             {"--storage", "file:///x", "--max-lost", "many"},
 	} {
 		var out bytes.Buffer
 		args = append([]string{"check", "--rse", "ONE", "--user", "u", "--password", "p"}, args...)

@@ -47,7 +47,7 @@ func TestExitCodesAreDocumented(t *testing.T) {
 		require.False(t, listed[match[1]], "code %s stands there twice", match[1])
 		listed[match[1]] = true
 	}
-	codes := []int{0, exitFailure, exitUsage, cli.ExitUnhealthy, cli.ExitLogin, cli.ExitDenied, cli.ExitNotFound, cli.ExitConflict, cli.ExitBusy}
+	codes := []int{0, exitFailure, exitUsage, cli.ExitUnhealthy, cli.ExitLogin, cli.ExitDenied, cli.ExitNotFound, cli.ExitConflict, cli.ExitBusy, exitFindings}
 	for _, row := range exitRows {
 		codes = append(codes, row.code)
 	}

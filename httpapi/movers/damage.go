@@ -11,7 +11,7 @@ import (
 )
 
 func damageRoutes() []edge.Route {
-	return []edge.Route{edge.Post("/replicas/damaged", declareDamaged)}
+	return []edge.Route{edge.Post("/replicas/damaged", declareDamaged), edge.Post("/replicas/changed", reportChanged)}
 }
 
 // declareDamaged answers POST /replicas/damaged with what the replica was declared to be.

@@ -149,6 +149,40 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '406': {$ref: '#/components/responses/NotAcceptable'}
         '503': {$ref: '#/components/responses/Busy'}
+  /replicas/changed:
+    post:
+      tags: [movers]
+      summary: Mark a replica as changed if its file was modified after it was registered or copied.
+      description: Send it for a file that is not what the catalogue says, before you declare it damaged, and for a file without a checksum,
+        before you report one. A changed replica stays AVAILABLE, is listed as SUSPICIOUS, is not repaired, and does not count as a good copy.
+        Below feature level 10, the answer is 503.
+      parameters: [*key]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [rse, scope, name, reason, modified_us, clock_us]
+              properties:
+                rse: {type: string}
+                scope: {type: string}
+                name: {type: string}
+                reason: {type: string, maxLength: 255, description: How the file differs.}
+                modified_us: {type: integer, minimum: 1, description: 'The modification time of the file, in microseconds since 1970.'}
+                clock_us: {type: integer, minimum: 1, description: 'The current time by the clock of the storage, in microseconds since 1970.'}
+                if_version: {type: integer, description: 'The version that the replica had when it was read. If it has another one, the answer is 412.'}
+      responses:
+        '200':
+          description: Whether the replica counts as changed.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [changed]
+                properties: {changed: {type: boolean}}
+        <<: *refusals
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
   /replicas/damaged:
     post:
       tags: [movers]

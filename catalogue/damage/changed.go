@@ -1,0 +1,85 @@
+package damage
+
+import (
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+const (
+	// changedPrefix begins the reason of the declaration about a changed replica.
+	changedPrefix = "changed after its registration: "
+	// reportDelay is how long a report may take to reach the log. If the clock of a storage seems to be
+	// behind by less, it counts as right.
+	reportDelay = 10 * time.Second
+	// mostAhead is the largest error that is corrected for a clock that is ahead. A clock that is further ahead
+	// may have jumped since the file was written, and the correction could hide a change.
+	mostAhead = time.Hour
+)
+
+// declareChanged marks a replica as changed if its file was modified after it arrived. The replica stays
+// available, and no longer counts as a good or proven copy. Nothing replaces it until an account declares it bad.
+func declareChanged(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged, element *rse.RSE, account uint32) ([]byte, error) {
+	if c.Modified < 0 || c.Clock <= 0 {
+		return nil, command.Errorf(command.CodeInvalidObject, "the modification time of %s:%s and the clock of its storage must be after 1970", c.Scope, c.Name)
+	}
+	edits := catalogue.NewReplicaEdits(tx, at)
+	r, found, err := edits.Find(element, c.Scope, c.Name)
+	switch {
+	case err != nil:
+		return nil, err
+	case !found:
+		return nil, command.Errorf(command.CodeReplicaNotFound, "%s:%s has no replica at %s", c.Scope, c.Name, element.Name)
+	case c.Version != 0 && r.Replica.Revision != c.Version:
+		return nil, command.Errorf(command.CodeVersionMismatch, "the replica of %s:%s at %s has changed since it was read", c.Scope, c.Name, element.Name)
+	case r.Replica.Changed:
+		return answer(command.BadStateSuspicious)
+	case !modifiedAfter(c, at.Time, r.Replica.WrittenAt()):
+		return answer(0)
+	}
+	if r.Replica.State != command.StateAvailable {
+		if reported, err := isOnlyReported(tx, r.Ref(), r.Replica); err != nil {
+			return nil, err
+		} else if !reported {
+			return answer(0)
+		}
+		edits.SetState(r, command.StateAvailable)
+	}
+	r.Replica.Changed, r.Replica.Verified = true, 0
+	edits.Touch(r)
+	edits.Declare(r, did.BadReplica{State: command.BadStateSuspicious, Account: account, Reason: changedPrefix + c.Reason})
+	if err := edits.Write(tx); err != nil {
+		return nil, err
+	}
+	return answer(command.BadStateSuspicious)
+}
+
+// modifiedAfter reports whether a file was modified after a log time. It corrects the modification time by the
+// error of the storage's clock.
+func modifiedAfter(c *command.DeclareDamaged, now, written int64) bool {
+	behind := now - c.Clock
+	if behind < -mostAhead.Microseconds() || behind > 0 && behind <= reportDelay.Microseconds() {
+		behind = 0
+	}
+	return c.Modified > written-behind
+}
+
+// isOnlyReported reports whether a replica waits for its repair only because clients have reported it. Nobody has
+// looked at the file then, or given its content up.
+func isOnlyReported(v kv.View, ref kv.Ref, r *did.Replica) (bool, error) {
+	if r.State != command.StateCopying && r.State != command.StateBad {
+		return false, nil
+	}
+	keys, err := did.DeclarationKeys(v, command.BadStateBad, r.RSE, ref)
+	if err != nil || len(keys) == 0 {
+		return false, err
+	}
+	last, err := did.MustLoadBadReplica(v, keys[len(keys)-1])
+	return strings.HasPrefix(last.Reason, reportedPrefix) && strings.Contains(last.Reason, " times as suspicious"), err
+}

@@ -1,0 +1,41 @@
+package movers
+
+import (
+	"cmp"
+	"math"
+	"net/http"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+)
+
+// reportChanged answers POST /replicas/changed with whether the file was modified after it arrived.
+func reportChanged(req *edge.Request) {
+	needed := command.FieldFeatures("dapple.command.DeclareDamaged.modified")
+	body := req.Fields()
+	c := &command.DeclareDamaged{
+		Rse: body.RequiredString("rse"), Scope: body.RequiredString("scope"), Name: body.RequiredString("name"),
+		Reason: body.RequiredString("reason"), Version: body.OptionalUint("if_version", math.MaxInt64, 0),
+		Modified: int64(body.OptionalUint("modified_us", math.MaxInt64, 0)), Clock: int64(body.OptionalUint("clock_us", math.MaxInt64, 0)),
+	}
+	if c.Modified == 0 || c.Clock == 0 { // without modified, the command would declare the replica bad
+		body.Check(command.Errorf(command.CodeInvalidObject, "modified_us and clock_us are required, and must be above 0"))
+	}
+	if level, err := req.FeatureLevel(); err != nil || level < needed {
+		req.Fail(cmp.Or[error](err, command.Errorf(command.CodeNotReady,
+			"the cluster is being upgraded: reports of changed files need feature level %d, and it has %d", needed, level)))
+		return
+	}
+	result, ok := req.Propose(command.TypeDeclareDamaged, c)
+	if !ok {
+		return
+	}
+	var declared command.DeclaredDamaged
+	if err := proto.Unmarshal(result.Payload, &declared); err != nil {
+		req.Fail(err)
+		return
+	}
+	req.WriteJSON(http.StatusOK, map[string]bool{"changed": declared.State != 0})
+}

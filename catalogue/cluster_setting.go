@@ -11,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/share"
 )
 
 // A cluster setting is a named text that all nodes share. Apply reads settings, so they must be
@@ -45,6 +46,7 @@ var settingKinds = [...]settingKind{
 	{name: SettingPromoteAfter, check: checkPromoteAfter},
 	{name: SettingRemoveDeadAfter, check: checkRemoveDeadAfter},
 	{name: SettingResurrectWindow, check: checkResurrectWindow},
+	{name: share.SettingPrefix, check: share.Check, since: kv.Level10},
 }
 
 // kindOfSetting returns the kind of a setting, and the part of its name after the prefix of a group.

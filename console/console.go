@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dapple-catalogue/dapple/console/load"
+	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
 // Root is the path below which the console answers.
@@ -26,6 +27,8 @@ type Config struct {
 	FollowerLag func(context.Context) uint64
 	// Issuers are the names of the OpenID Connect issuers at which users can log in.
 	Issuers []string
+	// LongReads is the value of --max-long-reads, which also bounds the pages in progress. 0 is its default.
+	LongReads int
 }
 
 // Console answers the requests of browsers to everything below Root.
@@ -35,11 +38,12 @@ type Console struct {
 	pages  templates
 	assets *assets
 	load   load.History
+	slots  *slots.Slots // of pages
 }
 
 // New returns a console. An error is a fault of the program.
 func New(cfg Config) (*Console, error) {
-	c := &Console{Config: cfg}
+	c := &Console{Config: cfg, slots: newPageSlots(cfg.LongReads)}
 	var err error
 	if c.assets, err = newAssets(); err == nil {
 		c.pages, err = parseTemplates(c.assets)
@@ -117,6 +121,10 @@ func guard(next http.Handler) http.Handler {
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store")
+		if size := len(r.URL.RequestURI()); size > maxAddress {
+			http.Error(w, fmt.Sprintf("The address has %d bytes, and the limit is %d.", size, maxAddress), http.StatusBadRequest)
+			return
+		}
 		next.ServeHTTP(w, r)
 	})
 }

@@ -67,6 +67,11 @@ func (c *Console) closed(h handler) http.HandlerFunc {
 		case err != nil:
 			return err
 		}
+		free, err := p.takeSlot()
+		if err != nil {
+			return err
+		}
+		defer free()
 		p.renewLogin()
 		return h(p)
 	})

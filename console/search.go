@@ -17,6 +17,9 @@ func showSearch(p *page) error {
 	if text == "" {
 		return p.redirect(Root + "dids")
 	}
+	if err := checkSearched(text); err != nil {
+		return err
+	}
 	if strings.Contains(text, "://") {
 		return p.openPFN(text)
 	}
@@ -102,7 +105,7 @@ func (p *page) exactHit(text string, scopes []string) (page string, err error) {
 
 // named returns the DIDs with a name in all scopes.
 func (p *page) named(name string, scopes []string) (found []didName) {
-	const most = 1000 // in one request
+	most := min(1000, 1+(64<<10)/len(name)) // in one request, which repeats the name for each scope
 	for some := range slices.Chunk(scopes, most) {
 		dids := make([]didName, len(some))
 		for i, scope := range some {

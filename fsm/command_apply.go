@@ -46,7 +46,7 @@ func (m *Machine) execute(index uint64, run *row, c *command.Command) (command.R
 	at := kv.Stamp{Revision: m.state.revision + 1, Time: m.state.time, Issuer: c.Issuer}
 	started := time.Now() // for the metrics alone
 	payload, err := m.bounded(run, at, c.Payload)
-	took := time.Since(started)
+	took, work := time.Since(started), m.overlay.cost.total(len(c.Payload))
 	m.stats.applied(c.Type, took)
 	m.slow.note(index, c, started.Add(took), took)
 	result := command.Result{Index: index}
@@ -65,6 +65,11 @@ func (m *Machine) execute(index uint64, run *row, c *command.Command) (command.R
 	default:
 		return command.Result{}, err
 	}
+	if result.Code != command.CodeOverloaded {
+		if err := m.state.debts.Charge(m.overlay, at, work); err != nil {
+			return command.Result{}, err
+		}
+	}
 	m.keepChanges(at, index)
 	result.Revision = m.state.revision
 	return result, nil
@@ -76,6 +81,9 @@ func (m *Machine) bounded(run *row, at kv.Stamp, payload []byte) (answer []byte,
 		if m.state.bounded, err = kv.Reached(m.overlay, kv.Level9); err != nil {
 			return nil, err
 		}
+	}
+	if err := m.state.debts.Admit(m.overlay, at); err != nil {
+		return nil, err
 	}
 	cost := &m.overlay.cost
 	if cost.limited = m.state.bounded; cost.limited {

@@ -18,6 +18,8 @@ const (
 	maxAnswer = 8 << 20
 	// readPerRecord is how many bytes of a value cost as much to read as another record.
 	readPerRecord = 4 << 10
+	// bytesPerRecord is how many bytes of a payload, or written bytes, count as a record against the share of an account.
+	bytesPerRecord = 256
 )
 
 // cost is what the running command has cost so far. It counts records and bytes of the catalogue, so it is
@@ -36,6 +38,9 @@ func (c *cost) read(key, value []byte) error {
 	}
 	return c.spend(1 + len(value)/readPerRecord)
 }
+
+// total returns what a command with a payload of that size counts against share.Work.
+func (c *cost) total(payload int) int { return c.work + (payload+c.written)/bytesPerRecord }
 
 func (c *cost) spend(records int) error {
 	if c.work += records; c.work > maxWork && c.limited && c.exceeded == nil {

@@ -54,7 +54,7 @@ func (m *Machine) once(index uint64, c *command.Command) (command.Result, error)
 
 // final tells the answers that are kept from those that ask the client to come again.
 func final(code command.Code) bool {
-	return code != command.CodeRSEBlocked && code != command.CodeUnknownMethod
+	return code != command.CodeRSEBlocked && code != command.CodeUnknownMethod && code != command.CodeOverloaded
 }
 
 func (m *Machine) carried(index uint64, c *command.Command, carried *command.Once) (command.Result, error) {

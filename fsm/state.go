@@ -7,6 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/share"
 )
 
 // state is the part of the store that the machine keeps in memory. It runs ahead of the store between two commits.
@@ -22,6 +23,8 @@ type state struct {
 	clusterID *[16]byte
 	// bounded is set once the feature level is known to be kv.Level9.
 	bounded bool
+	// debts are how much of their share of apply the accounts have used.
+	debts share.Debts
 
 	membersChanged, feedChanged, termsChanged bool // since the last commit
 }
@@ -73,6 +76,9 @@ func loadState(v kv.View) (*state, error) {
 	}
 	if found {
 		s.clusterID = &id
+	}
+	if s.debts, err = share.LoadDebts(v); err != nil {
+		return nil, err
 	}
 	s.sessions, err = loadSessions(v)
 	return s, err

@@ -40,8 +40,13 @@ type feedReader struct {
 }
 
 // chunk appends the next events; tail is set where there are no more for now. It holds a view only
-// until it returns.
+// until it returns. The readers of one account take turns, so together they use one processor at most.
 func (f *feedReader) chunk(b []byte) (_ []byte, tail bool, err error) {
+	free, err := f.feeds.turns.Take(f.ctx, f.req.Issuer())
+	if err != nil {
+		return b, false, err
+	}
+	defer free()
 	v, err := f.feeds.reader.View()
 	if err != nil {
 		return b, false, err

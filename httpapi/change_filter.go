@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"math"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
@@ -13,26 +14,43 @@ import (
 
 // changeFilter chooses events.
 type changeFilter struct {
-	scope      string // prefix
-	name       string // of a DID, whole
-	kinds      []string
+	scope      string   // prefix
+	name       string   // of a DID, whole
+	kinds      *kindSet // nil for all
 	expression *rse.Expression
 	// rses are those of the expression; they are found again once stale.
 	rses  map[string]bool
 	stale bool
 }
 
+// kindSet says for each kind of event whether it is chosen.
+type kindSet [math.MaxUint8 + 1]bool
+
+// add chooses a kind, or a group of kinds.
+func (set *kindSet) add(wanted string) {
+	for i := range set {
+		kind := changes.Kind(i).String()
+		if group, _, _ := strings.Cut(kind, "."); wanted == kind || wanted == group {
+			set[i] = true
+		}
+	}
+}
+
 // newChangeFilter reads the parameters; "" chooses everything.
 func newChangeFilter(scope, name, kinds, expression string) (changeFilter, error) {
 	filter := changeFilter{scope: scope, name: name}
+	seen := map[string]bool{"": true}
 	for kind := range strings.SplitSeq(kinds, ",") {
-		if kind == "" {
+		if seen[kind] {
 			continue
 		}
 		if err := rucio.OneOf("kind", kind, changes.KindNames()); err != nil {
 			return filter, err
 		}
-		filter.kinds = append(filter.kinds, kind)
+		if seen[kind] = true; filter.kinds == nil {
+			filter.kinds = &kindSet{}
+		}
+		filter.kinds.add(kind)
 	}
 	if expression == "" {
 		return filter, nil
@@ -67,14 +85,6 @@ func (filter *changeFilter) takes(e *changes.Event) bool {
 		return false
 	case filter.name != "" && e.Name != filter.name && e.ChildName != filter.name:
 		return false
-	case filter.kinds == nil:
-		return true
 	}
-	kind := e.Kind.String()
-	for _, wanted := range filter.kinds {
-		if kind == wanted || strings.HasPrefix(kind, wanted) && kind[len(wanted)] == '.' {
-			return true
-		}
-	}
-	return false
+	return filter.kinds == nil || filter.kinds[e.Kind]
 }

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 	"github.com/dapple-catalogue/dapple/internal/settings"
+	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
 // feedRetry is when a reader may come again that has found no place: places are held for long.
@@ -37,6 +39,7 @@ type feeds struct {
 	reader state.Reader
 	limits ChangeLimits
 	shares *edge.Shares    // of accounts
+	turns  *slots.Slots    // of readers that read from the store
 	ctx    context.Context // ends with the server
 	stop   context.CancelFunc
 	sent   prometheus.Counter
@@ -53,7 +56,7 @@ func newFeeds(reader state.Reader, limits ChangeLimits) *feeds {
 	limits.ReadersPerAccount = cmp.Or(limits.ReadersPerAccount, max(2, limits.Readers/4))
 	ctx, stop := context.WithCancel(context.Background())
 	return &feeds{
-		reader: reader, limits: limits, shares: edge.NewShares(int64(limits.ReadersPerAccount)), ctx: ctx, stop: stop, open: map[*feedReader]struct{}{},
+		reader: reader, limits: limits, shares: edge.NewShares(int64(limits.ReadersPerAccount)), turns: slots.New(1, max(2, runtime.GOMAXPROCS(0)-1)), ctx: ctx, stop: stop, open: map[*feedReader]struct{}{},
 		sent: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "dapple_changes_events_sent_total", Help: "Events of the change feed sent to readers.",
 		}),
@@ -65,10 +68,10 @@ func (f *feeds) enter(r *feedReader) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if most := f.limits.Readers; len(f.open) >= most {
-		return edge.OverLimit(limitFeeds, feedRetry, "%d readers follow the changes on this node already", most)
+		return edge.OverLimit(limitFeeds, feedRetry, "%d readers follow the changes on this node already (--changes-readers)", most)
 	}
 	if !f.shares.Take(r.req.Issuer(), 1) {
-		return edge.OverLimit(limitFeedShare, feedRetry, "%d readers of the account follow the changes on this node already", f.shares.Most)
+		return edge.OverLimit(limitFeedShare, feedRetry, "%d readers of the account follow the changes on this node already (--changes-readers-per-account)", f.shares.Most)
 	}
 	f.open[r] = struct{}{}
 	f.readers.Add(1)

@@ -2,6 +2,7 @@ package did
 
 import (
 	"bytes"
+	"errors"
 	"iter"
 	"slices"
 
@@ -138,8 +139,14 @@ func (l *Ancestors) livesAlone(ref kv.Ref) bool {
 }
 
 // Above returns the collections above a DID at any level, nearest first, each once.
-func (l *Ancestors) Above(ref kv.Ref, d *DID) ([]kv.Ref, error) {
-	all, err := l.direct(ref, d)
+func (l *Ancestors) Above(ref kv.Ref, d *DID) ([]kv.Ref, error) { return l.AboveUpTo(ref, d, 0) }
+
+// ErrCrowded is returned for a DID that has more above it than the caller wants to read.
+var ErrCrowded = errors.New("too much is above the DID")
+
+// AboveUpTo is Above, but returns ErrCrowded as soon as it finds more than most collections. 0 is no limit.
+func (l *Ancestors) AboveUpTo(ref kv.Ref, d *DID, most int) ([]kv.Ref, error) {
+	all, err := l.direct(ref, d, most)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +155,7 @@ func (l *Ancestors) Above(ref kv.Ref, d *DID) ([]kv.Ref, error) {
 		seen[parent] = true
 	}
 	for at := 0; at < len(all); at++ {
-		direct, err := l.of(all[at])
+		direct, err := l.of(all[at], most)
 		if err != nil {
 			return nil, err
 		}
@@ -157,13 +164,16 @@ func (l *Ancestors) Above(ref kv.Ref, d *DID) ([]kv.Ref, error) {
 				seen[parent] = true
 				all = append(all, parent)
 			}
+			if most > 0 && len(all) > most {
+				return nil, ErrCrowded
+			}
 		}
 	}
 	return all, nil
 }
 
 // direct returns the collections that a DID is directly attached to, except for hidden ones.
-func (l *Ancestors) direct(ref kv.Ref, d *DID) (parents []kv.Ref, err error) {
+func (l *Ancestors) direct(ref kv.Ref, d *DID, most int) (parents []kv.Ref, err error) {
 	if l.hiding == nil {
 		hiding, err := FindHidden(l.View)
 		if err != nil {
@@ -179,14 +189,16 @@ func (l *Ancestors) direct(ref kv.Ref, d *DID) (parents []kv.Ref, err error) {
 		return []kv.Ref{home}, err
 	}
 	err = l.hiding.ScanParentRefs(l.View, ref, d, func(parent kv.Ref) (bool, error) {
-		parents = append(parents, parent)
+		if parents = append(parents, parent); most > 0 && len(parents) > most {
+			return false, ErrCrowded
+		}
 		return true, nil
 	})
 	return parents, err
 }
 
 // of returns the collections that a collection is directly attached to.
-func (l *Ancestors) of(collection kv.Ref) ([]kv.Ref, error) {
+func (l *Ancestors) of(collection kv.Ref, most int) ([]kv.Ref, error) {
 	if parents, known := l.parents[collection]; known {
 		return parents, nil
 	}
@@ -194,7 +206,7 @@ func (l *Ancestors) of(collection kv.Ref) ([]kv.Ref, error) {
 	if err != nil {
 		return nil, err
 	}
-	parents, err := l.direct(collection, d)
+	parents, err := l.direct(collection, d, most)
 	if err != nil {
 		return nil, err
 	}

@@ -84,6 +84,7 @@ func Check(v kv.View) error {
 		{kv.TableRuleWake, c.ruleWake},
 		{kv.TableDatasetLock, c.datasetLock},
 		{kv.TableTurn, c.turn},
+		{kv.TableWaitingRule, c.waitingRule},
 		{kv.TableUnsettled, c.unsettled}, // after the turns
 		{kv.TableRule, c.ruleRecord},     // after everything that counts locks
 		{kv.TableRuleHistory, c.ruleHistory},

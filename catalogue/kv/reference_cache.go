@@ -26,6 +26,7 @@ const (
 	CacheCopyBounds                         // what these limits leave at an RSE, by number
 	CacheScopeIDs                           // numbers of scopes by name
 	CacheScopeNames                         // names of scopes by number
+	CacheFilters                            // filters of subscriptions, by their text
 	cacheTables
 )
 

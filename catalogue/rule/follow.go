@@ -21,6 +21,9 @@ func Follow(tx changes.Tx, at kv.Stamp) error {
 	if len(followed) == 0 {
 		return nil
 	}
+	if err := checkAttached(tx, at, followed); err != nil {
+		return err
+	}
 	exists, err := anyRule(tx)
 	if err != nil || !exists {
 		return err
@@ -120,7 +123,10 @@ func (s *settler) followAttachment(e *changes.Followed) error {
 		}
 	}
 	if e.DID == command.TypeFile && s.left > 0 {
-		return s.settleFile(e.Child, dataset)
+		if e.Kind == changes.AttachmentRemoved {
+			return s.settleFile(e.Child, dataset, nil)
+		}
+		return s.settleFile(e.Child, dataset, numbers(rules))
 	}
 	if len(rules) > freeRules {
 		return s.enqueueUnderMany(e, rules)

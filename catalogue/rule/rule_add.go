@@ -43,10 +43,14 @@ func add(tx changes.Tx, at kv.Stamp, c *command.AddRules, sums *did.WorkLimit, s
 		return err
 	}
 	s.strict, s.sums, s.selections = true, sums, selections
-	if err := s.add(c); err != nil {
+	refs, err := s.add(c)
+	if err == nil {
+		err = s.finish()
+	}
+	if err != nil {
 		return err
 	}
-	return s.finish()
+	return checkAbove(tx, cmp.Or(c.GetOptions().GetAccount(), at.Issuer), refs)
 }
 
 // AddWithDIDs executes command.AddDIDsWithRules: it makes collections and rules for them, all or none.
@@ -72,41 +76,43 @@ func AddWithDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDsWithRules) ([]byt
 	return nil, nil
 }
 
-func (s *settler) add(c *command.AddRules) error {
+// add makes the rules, and returns their DIDs.
+func (s *settler) add(c *command.AddRules) (refs []kv.Ref, err error) {
 	o := c.Options
 	if o == nil {
 		o = &command.RuleOptions{}
 	}
 	holder, err := s.holder(cmp.Or(o.Account, s.at.Issuer))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	action := account.ActionAddRule
 	if o.Locked {
 		action = account.ActionAddLockedRule
 	}
 	if err := account.Authorize(s.tx, s.at.Issuer, action, holder.Name); err != nil {
-		return err
+		return nil, err
 	}
 	model, chooser, err := s.model(holder.ID, o)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if len(c.Ids) != len(model.ID)*len(c.Dids) {
-		return command.Errorf(command.CodeInvalidValue, "%d data identifiers need as many ids of 16 bytes", len(c.Dids))
+		return nil, command.Errorf(command.CodeInvalidValue, "%d data identifiers need as many ids of 16 bytes", len(c.Dids))
 	}
 	for i, name := range c.Dids {
 		r := *model
 		copy(r.ID[:], c.Ids[i*len(r.ID):])
 		ref, d, err := s.findRuled(name)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if err := s.addTo(ref, d, &r, chooser); err != nil {
-			return err
+			return nil, err
 		}
+		refs = append(refs, ref)
 	}
-	return nil
+	return refs, nil
 }
 
 // holder returns the account that is to have a rule. A name that no account can have is
@@ -266,7 +272,7 @@ func (s *settler) writable(r *Rule) ([]*rse.RSE, error) {
 	return open, nil
 }
 
-// maxRules is how many rules a DID may have. Each file below it has a lock of each.
+// maxRules is how many rules a DID may have below kv.Level10. Each file below it has a lock of each.
 const maxRules = 1000
 
 // addTo stores a new rule on a DID and locks what it may at once.
@@ -282,11 +288,16 @@ func (s *settler) addTo(ref kv.Ref, d *did.DID, r *Rule, c *chooser) error {
 	if r.likeAny(own) {
 		return command.Errorf(command.CodeDuplicateRule, "Account has a rule for %s already, with %d copies at %s", ref.Name, r.Copies, r.Expression)
 	}
-	if len(own) >= maxRules {
-		return tooManyRules(ref)
+	if err := s.checkOwn(r, own); err != nil {
+		return err
 	}
 	if r.State == command.RuleWaitingApproval {
 		if err := s.judgeItself(r, d, c); err != nil {
+			return err
+		}
+	}
+	if r.State == command.RuleWaitingApproval {
+		if err := s.checkWaiting(r); err != nil {
 			return err
 		}
 	}

@@ -16,16 +16,20 @@ import (
 type ruleBook struct {
 	tx changes.Tx
 	at kv.Stamp
+	// level10 is set if the cluster has reached kv.Level10.
+	level10 bool
 
 	rules  map[uint64]*Rule             // by number, nil for one that is gone
 	order  []*Rule                      // as they were first read
 	was    map[uint64]command.RuleState // before the command; a new rule has none
 	edited map[uint64]bool              // rules with changed options
+	waited map[uint64][]byte            // keys in kv.TableWaitingRule before the command
 
 	above    did.Ancestors
-	onDIDs   map[kv.Ref][]*Rule // rules of collections themselves
-	applying map[kv.Ref][]*Rule // rules of collections and of those above them
-	past     []kv.Ref           // DIDs whose history has a new entry
+	onDIDs   map[kv.Ref][]*Rule         // rules of collections themselves
+	applying map[kv.Ref][]*Rule         // rules of collections and of those above them
+	reached  map[kv.Ref]map[kv.Ref]bool // the collections above collections, since kv.Level10
+	past     []kv.Ref                   // DIDs whose history has a new entry
 
 	// usage and counters are what the locks of the rules change.
 	usage    limit.UsageChanges
@@ -54,6 +58,12 @@ func (b *ruleBook) rule(number uint64) (*Rule, error) {
 		return nil, nil
 	}
 	b.was[number] = r.State
+	if b.level10 && r.State == command.RuleWaitingApproval {
+		if b.waited == nil {
+			b.waited = map[uint64][]byte{}
+		}
+		b.waited[number] = waitingKey(r)
+	}
 	b.adopt(r)
 	return r, nil
 }
@@ -103,8 +113,9 @@ func (b *ruleBook) rulesOn(ref kv.Ref, t command.DIDType) ([]*Rule, error) {
 }
 
 // rulesFor returns the rules that apply to a DID: its own and those of all collections above it,
-// each once, the nearest first. It also returns how many collections there are above.
-func (b *ruleBook) rulesFor(ref kv.Ref, d *did.DID) (rules []*Rule, collections int, err error) {
+// each once, the nearest first. It also returns how many collections there are above. Unless most is 0,
+// it returns did.ErrCrowded as soon as it finds more than most collections, or rules.
+func (b *ruleBook) rulesFor(ref kv.Ref, d *did.DID, most int) (rules []*Rule, collections int, err error) {
 	if d.Ruled {
 		own, err := b.rulesOn(ref, d.Type)
 		if err != nil {
@@ -112,20 +123,22 @@ func (b *ruleBook) rulesFor(ref kv.Ref, d *did.DID) (rules []*Rule, collections 
 		}
 		rules = append(rules, own...)
 	}
-	parents, err := b.above.Above(ref, d)
+	parents, err := b.above.AboveUpTo(ref, d, most)
 	if err != nil {
-		return nil, 0, err
+		return nil, most, err
 	}
 	for _, parent := range parents {
+		if parent == ref { // a cycle from before kv.Level8
+			continue
+		}
 		above, err := b.rulesOn(parent, 0)
 		if err != nil {
 			return nil, 0, err
 		}
-		for _, r := range above {
-			if !slices.Contains(rules, r) {
-				rules = append(rules, r)
-			}
+		if most > 0 && len(rules)+len(above) > most {
+			return nil, len(parents), did.ErrCrowded
 		}
+		rules = append(rules, above...) // a rule has one DID, so none comes twice
 	}
 	return rules, len(parents), nil
 }
@@ -136,7 +149,11 @@ func (b *ruleBook) collectionRules(ref kv.Ref, d *did.DID) ([]*Rule, error) {
 	if rules, known := b.applying[ref]; known {
 		return rules, nil
 	}
-	rules, _, err := b.rulesFor(ref, d)
+	rules, collections, err := b.rulesFor(ref, d, 0)
+	if err == nil && b.level10 {
+		err = kv.Spend(b.tx, (len(rules)+collections)/freeRules)
+		rules = slices.DeleteFunc(rules, func(r *Rule) bool { return r.State == command.RuleWaitingApproval }) // they lock nothing
+	}
 	if err == nil {
 		b.applying[ref] = rules
 	}
@@ -162,6 +179,7 @@ func (b *ruleBook) write() error {
 		return err
 	}
 	for _, r := range b.order {
+		b.indexWaiting(r.Number, b.rules[r.Number])
 		if b.rules[r.Number] != nil {
 			b.note(r)
 			put(b.tx, r)

@@ -12,7 +12,7 @@ import (
 // that is to be split (taskSplit). They are part of the same entry. It returns the record of the
 // dataset, which now has rules.
 func (s *settler) split(u *Unsettled, d *did.DID) (*did.DID, error) {
-	rules, _, err := s.rulesFor(u.DID, d)
+	rules, _, err := s.concerned(u.DID, d, u.Rules)
 	if err != nil {
 		return nil, err
 	}
@@ -29,8 +29,8 @@ func (s *settler) split(u *Unsettled, d *did.DID) (*did.DID, error) {
 		if part.likeAny(own) {
 			continue
 		}
-		if s.level9 && len(own) >= maxRules {
-			if err := s.putOff(r, tooManyRules(u.DID)); err != nil {
+		if refusal := s.checkOwn(part, own); refusal != nil && s.level9 {
+			if err := s.putOff(r, refusal); err != nil {
 				return nil, err
 			}
 			continue
@@ -55,7 +55,7 @@ func (s *settler) split(u *Unsettled, d *did.DID) (*did.DID, error) {
 // putOff keeps a rule that cannot be split now, and has it split again later: it has no locks that protect the
 // dataset. While the rule is made, it returns the refusal.
 func (s *settler) putOff(r *Rule, refusal error) error {
-	if s.strict && s.isNew(r) {
+	if command.CodeOf(refusal) == command.CodeInternal || s.strict && s.isNew(r) {
 		return refusal
 	}
 	r.Error = refusal.Error()

@@ -89,8 +89,12 @@ func (s *settler) enqueue(ref kv.Ref, rules ...uint64) error {
 	if len(rules) == 0 {
 		rules = []uint64{noRule}
 	}
-	for _, number := range rules {
-		if slices.Contains(u.Rules, number) {
+	there := make(map[uint64]bool, len(u.Rules))
+	for _, number := range u.Rules {
+		there[number] = true
+	}
+	for _, number := range rules { // each comes once
+		if there[number] {
 			continue
 		}
 		if err := s.await(u, number); err != nil {
@@ -159,18 +163,18 @@ func (s *settler) settle(u *Unsettled) error {
 		if d.Lost {
 			out, err = s.leaveDatasets(u.DID, d)
 		} else {
-			err = s.settleFile(u.DID, kv.Ref{})
+			err = s.settleFile(u.DID, kv.Ref{}, u.Rules)
 		}
 		if err != nil || !out {
 			return err
 		}
 		return s.settled(u)
 	case d.Type == command.TypeDataset:
+		before := s.left
 		if d, err = s.split(u, d); err != nil {
 			return err
 		}
-		before := s.left
-		if err := s.settleDataset(u.DID, d); err != nil {
+		if err := s.settleDataset(u.DID, d, u.Rules); err != nil {
 			return err
 		}
 		ahead := s.inAdvance(before)
@@ -192,7 +196,7 @@ func (s *settler) settle(u *Unsettled) error {
 			return nil
 		}
 		if child.Type == command.TypeFile {
-			err = s.settleFile(child.Ref, u.DID)
+			err = s.settleFile(child.Ref, u.DID, u.Rules)
 		} else {
 			s.left--
 			s.charge(len(u.Rules), 0)
@@ -268,8 +272,8 @@ func (s *settler) settled(u *Unsettled) error {
 }
 
 // settleDataset makes the locks on a dataset itself agree with the rules.
-func (s *settler) settleDataset(ref kv.Ref, d *did.DID) error {
-	rules, _, err := s.rulesFor(ref, d)
+func (s *settler) settleDataset(ref kv.Ref, d *did.DID, waiting []uint64) error {
+	rules, all, err := s.concerned(ref, d, waiting)
 	if err != nil {
 		return err
 	}
@@ -277,12 +281,16 @@ func (s *settler) settleDataset(ref kv.Ref, d *did.DID) error {
 	if err != nil {
 		return err
 	}
+	applies := among(rules)
 	for _, l := range locks {
+		if !all && !applies(l.Rule) {
+			continue
+		}
 		r, err := s.rule(l.Rule)
 		if err != nil {
 			return err
 		}
-		if r == nil || !slices.Contains(rules, r) || !r.keeps() {
+		if r == nil || !applies(l.Rule) || !r.keeps() {
 			if err := s.unlockDataset(&l); err != nil {
 				return err
 			}

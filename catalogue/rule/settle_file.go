@@ -13,8 +13,8 @@ import (
 
 // settleFile makes the locks of a file agree with the rules: those of rules that no longer apply go,
 // and rules without locks choose their replicas. dataset is the one through which the file was found,
-// or the zero reference.
-func (s *settler) settleFile(ref, dataset kv.Ref) error {
+// or the zero reference. waiting are the rules for which it is settled, see concerned.
+func (s *settler) settleFile(ref, dataset kv.Ref, waiting []uint64) error {
 	s.left--
 	d := &s.file
 	found, err := did.LoadInto(s.tx, ref, d)
@@ -22,15 +22,14 @@ func (s *settler) settleFile(ref, dataset kv.Ref) error {
 		return err
 	}
 	var rules []*Rule
+	all := true
 	if !d.Lost {
-		var collections int
-		if rules, collections, err = s.rulesFor(ref, d); err != nil {
+		if rules, all, err = s.concerned(ref, d, waiting); err != nil {
 			return err
 		}
-		s.charge(len(rules), collections)
 	}
 	f := &lockedFile{settler: s, ref: ref, d: d}
-	if err := f.releaseUnwanted(rules); err != nil {
+	if err := f.releaseUnwanted(rules, all); err != nil {
 		return err
 	}
 	for _, r := range rules {
@@ -70,17 +69,23 @@ type lockedFile struct {
 	d       *did.DID
 	changed bool
 	first   map[string]bool // what hasFirstSource has found, by source expression
+	lockers map[uint32]int  // rules with locks, by account; nil until checkLocks needs them
 }
 
-// releaseUnwanted removes the locks of rules that are gone, are ending, or no longer apply.
-func (f *lockedFile) releaseUnwanted(rules []*Rule) error {
+// releaseUnwanted removes the locks of rules that are gone, are ending, or no longer apply. Unless rules
+// are all that apply, it leaves the locks of other rules alone.
+func (f *lockedFile) releaseUnwanted(rules []*Rule, all bool) error {
+	applies := among(rules)
 	for i := range f.d.Replicas {
 		for _, number := range f.d.Replicas[i].Locks { // unlock makes a new slice
+			if !all && !applies(number) {
+				continue
+			}
 			r, err := f.rule(number)
 			if err != nil {
 				return err
 			}
-			if r != nil && r.keeps() && slices.Contains(rules, r) {
+			if r != nil && r.keeps() && applies(number) {
 				continue
 			}
 			if err := f.release(i, number, r); err != nil {
@@ -157,6 +162,11 @@ func (f *lockedFile) place(r *Rule, dataset kv.Ref) error {
 	}
 	if missing <= 0 {
 		return nil
+	}
+	if missing == int(r.Copies) {
+		if err := f.checkLocks(r); err != nil {
+			return f.unmet(r, err, 0)
+		}
 	}
 	targets, err := f.targets(r, f.ref, f.d, dataset)
 	if err != nil {

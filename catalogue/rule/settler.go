@@ -5,6 +5,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/share"
 )
 
 // settler makes locks agree with rules within one command. settle starts with one DID, and finish
@@ -14,6 +15,10 @@ type settler struct {
 	placement
 	// level9 is set if the cluster has reached kv.Level9.
 	level9 bool
+	// mostRules is the value of share.RulesAbove.
+	mostRules int
+	// waiting counts the rules of accounts that wait for approval, nil until the command adds one.
+	waiting map[uint32]int
 	// left is how many more files the command may look at. What is over stays in kv.TableUnsettled.
 	left int
 	// strict makes a new rule that cannot be satisfied a refusal instead of a stuck rule.
@@ -28,8 +33,12 @@ type settler struct {
 }
 
 func newSettler(tx changes.Tx, at kv.Stamp, files int) (*settler, error) {
-	level9, err := kv.Reached(tx, kv.Level9)
-	return &settler{ruleBook: newRuleBook(tx, at), placement: newPlacement(), level9: level9, left: files, sums: newSums()}, err
+	level, err := kv.FeatureLevel(tx)
+	s := &settler{ruleBook: newRuleBook(tx, at), placement: newPlacement(), level9: level >= kv.Level9, left: files, sums: newSums()}
+	if s.level10 = level >= kv.Level10; s.level10 && err == nil {
+		s.mostRules, err = share.RulesAbove.In(tx)
+	}
+	return s, err
 }
 
 // editRule begins a command that changes the options of a rule.

@@ -71,8 +71,11 @@ func tryAs[C any](s *store, issuer string, run func(changes.Tx, kv.Stamp, C) ([]
 	_, err := run(s.tx, at, c)
 	if err == nil {
 		err = rule.Follow(s.tx, at)
-		require.NoError(s.t, err)
-	} else {
+		if command.CodeOf(err) != command.CodeTooManyItems { // the share of an account
+			require.NoError(s.t, err)
+		}
+	}
+	if err != nil {
 		s.tx = before
 	}
 	require.NoError(s.t, invariants.Check(s.tx))

@@ -15,6 +15,9 @@ func (s *settler) targets(r *Rule, ref kv.Ref, d *did.DID, dataset kv.Ref) ([]ui
 	if r.Type == command.TypeFile || r.Grouping == command.GroupNone {
 		return s.choose(r, fileUnit(ref, d))
 	}
+	if s.level10 && r.Type == command.TypeDataset { // the rule applies, so the file is in that dataset
+		return s.targetsIn(r, r.DID, nil)
+	}
 	if dataset != (kv.Ref{}) {
 		if through, err := s.reaches(r, dataset); err != nil || through {
 			return s.targetsIn(r, dataset, err)
@@ -23,6 +26,9 @@ func (s *settler) targets(r *Rule, ref kv.Ref, d *did.DID, dataset kv.Ref) ([]ui
 	parents, err := did.ListParents(s.tx, ref, d)
 	if err != nil {
 		return nil, err
+	}
+	if s.level10 {
+		s.charge(0, len(parents))
 	}
 	for _, parent := range parents {
 		if through, err := s.reaches(r, parent); err != nil || through {
@@ -37,11 +43,25 @@ func (s *settler) reaches(r *Rule, collection kv.Ref) (bool, error) {
 	if collection == r.DID {
 		return true, nil
 	}
+	if above, known := s.reached[collection]; known {
+		return above[r.DID], nil
+	}
 	d, err := did.MustLoad(s.tx, collection)
 	if err != nil {
 		return false, err
 	}
 	above, err := s.above.Above(collection, d)
+	if err == nil && s.level10 {
+		s.charge(0, len(above))
+		set := make(map[kv.Ref]bool, len(above))
+		for _, ref := range above {
+			set[ref] = true
+		}
+		if s.reached == nil {
+			s.reached = map[kv.Ref]map[kv.Ref]bool{}
+		}
+		s.reached[collection] = set
+	}
 	return slices.Contains(above, r.DID), err
 }
 

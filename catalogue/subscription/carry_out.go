@@ -25,7 +25,7 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 	if answer, err := rule.CarryOut(tx, at, c); err != nil {
 		return answer, err
 	}
-	waiting, err := firstWaiting(tx, collectionsAtOnce)
+	waiting, err := nextWaiting(tx)
 	if err != nil {
 		return nil, err
 	}
@@ -43,6 +43,9 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 	if err := m.compareNew(waiting); err != nil {
 		return nil, err
 	}
+	if m.level10 { // new collections must not keep the edited ones waiting
+		m.left = max(m.left, 1)
+	}
 	return nil, m.compareEdited()
 }
 
@@ -51,7 +54,7 @@ func Due(v kv.View, now int64) (bool, error) {
 	if due, err := rule.Due(v, now); err != nil || due {
 		return due, err
 	}
-	waiting, err := firstWaiting(v, 1)
+	waiting, err := firstWaiting(v, 0, 1)
 	if err != nil || len(waiting) > 0 {
 		return err == nil, err
 	}
@@ -61,9 +64,36 @@ func Due(v kv.View, now int64) (bool, error) {
 
 func waitingKey(ref kv.Ref) []byte { return kv.AppendRef([]byte{kv.TableUnmatched}, ref) }
 
-func firstWaiting(v kv.View, limit int) (refs []kv.Ref, err error) {
-	low := []byte{kv.TableUnmatched}
-	err = v.Scan(low, kv.PrefixEnd(low), func(key, _ []byte) (bool, error) {
+// systemMatched is the stored name of the scope with which the last step began.
+const systemMatched = "matched-scope"
+
+// nextWaiting returns the collections for a step. Since kv.Level10, the scopes take turns to be first, so that the
+// collections of one account do not keep those of others waiting.
+func nextWaiting(tx changes.Tx) ([]kv.Ref, error) {
+	level10, err := kv.Reached(tx, kv.Level10)
+	if err != nil {
+		return nil, err
+	}
+	if !level10 {
+		return firstWaiting(tx, 0, collectionsAtOnce)
+	}
+	last, err := kv.SystemCount(tx, systemMatched)
+	if err != nil {
+		return nil, err
+	}
+	refs, err := firstWaiting(tx, uint32(last)+1, collectionsAtOnce)
+	if err == nil && len(refs) == 0 {
+		refs, err = firstWaiting(tx, 0, collectionsAtOnce)
+	}
+	if len(refs) > 0 {
+		kv.PutSystemCount(tx, systemMatched, uint64(refs[0].Scope))
+	}
+	return refs, err
+}
+
+// firstWaiting returns the first waiting collections from a scope on.
+func firstWaiting(v kv.View, scope uint32, limit int) (refs []kv.Ref, err error) {
+	err = v.Scan(kv.IDKey(kv.TableUnmatched, scope), kv.PrefixEnd([]byte{kv.TableUnmatched}), func(key, _ []byte) (bool, error) {
 		ref, err := kv.ParseRef(key[1:])
 		refs = append(refs, ref)
 		return len(refs) < limit, err

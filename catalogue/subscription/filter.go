@@ -143,7 +143,9 @@ type collection struct {
 }
 
 // matches reports whether the filter selects a collection.
-func (f *Filter) matches(c *collection) bool {
+func (f *Filter) matches(c *collection) bool { return f.matchesNames(c) && f.matchesMetadata(c) }
+
+func (f *Filter) matchesNames(c *collection) bool {
 	switch {
 	case f.pattern != nil && !f.pattern.MatchString(c.name),
 		f.excluded != nil && f.excluded.MatchString(c.name),
@@ -153,6 +155,10 @@ func (f *Filter) matches(c *collection) bool {
 		f.level9 && !f.fitsSize(c.did):
 		return false
 	}
+	return true
+}
+
+func (f *Filter) matchesMetadata(c *collection) bool {
 	for key, patterns := range f.meta {
 		text, found := "", false
 		if f.level9 {

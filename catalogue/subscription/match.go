@@ -43,17 +43,19 @@ type matching struct {
 	names  kv.ScopeNames
 	// left is what the command may still do, see workAtOnce.
 	left int
-	// level9 is set if the cluster has reached kv.Level9.
-	level9 bool
+	// compared is the price of the comparisons of the current collection.
+	compared int
+	// level9 and level10 are set if the cluster has reached these feature levels.
+	level9, level10 bool
 }
 
 func newMatching(tx changes.Tx, at kv.Stamp) (*matching, error) {
-	level9, err := kv.Reached(tx, kv.Level9)
+	level, err := kv.FeatureLevel(tx)
 	if err != nil {
 		return nil, err
 	}
-	active, err := matchers(tx, at, level9)
-	return &matching{tx: tx, at: at, active: active, names: kv.ScopeNames{}, left: workAtOnce, level9: level9}, err
+	active, err := matchers(tx, at, level)
+	return &matching{tx: tx, at: at, active: active, names: kv.ScopeNames{}, left: workAtOnce, level9: level >= kv.Level9, level10: level >= kv.Level10}, err
 }
 
 // compareNew makes the rules for new collections, for as many as one command may, and leaves the others
@@ -91,9 +93,16 @@ func (m *matching) compare(ref kv.Ref, edited *edited) error {
 		}
 		did.Put(m.tx, ref, d)
 	}
+	var before *collection
+	if edited != nil && !edited.marked() {
+		before = edited.before(c)
+	}
+	m.compared = 0
 	for _, s := range m.active {
 		m.left--
-		if !s.filter.matches(c) || edited != nil && !edited.marked() && s.filter.matches(edited.before(c)) {
+		if wanted, err := m.wants(s, ref, c, before); err != nil {
+			return err
+		} else if !wanted {
 			continue
 		}
 		tried, err := m.addRules(s, ref)
@@ -112,7 +121,7 @@ type matcher struct {
 }
 
 // matchers returns the active subscriptions, the most important first.
-func matchers(v kv.View, at kv.Stamp, level9 bool) (active []matcher, err error) {
+func matchers(v kv.View, at kv.Stamp, level uint64) (active []matcher, err error) {
 	for s, err := range All(v) {
 		if err != nil {
 			return nil, err
@@ -120,7 +129,12 @@ func matchers(v kv.View, at kv.Stamp, level9 bool) (active []matcher, err error)
 		if !s.Active(at.Time) {
 			continue
 		}
-		filter, err := ParseFilter(s.Filter, level9)
+		var filter *Filter
+		if level >= kv.Level10 { // before, nothing bounds the size of a compiled pattern
+			filter, err = cachedFilter(v, s.Filter)
+		} else {
+			filter, err = ParseFilter(s.Filter, level >= kv.Level9)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -163,13 +177,17 @@ func (m *matching) addRules(s matcher, ref kv.Ref) (tried int, err error) {
 		if command.CodeOf(err) == command.CodeInternal {
 			return 0, err
 		}
-		m.tx.Note(m.at, changes.Change{Kind: changes.SubscriptionFailed, Ref: ref, Key: s.Name, OwnerID: s.Account, Value: kv.JSONText(err.Error())})
+		m.noteFailure(s, ref, err)
 		problem = err.Error()
 	}
 	if !m.level9 {
 		return tried, nil
 	}
 	return tried, m.keepProblem(s.Subscription, ref, problem)
+}
+
+func (m *matching) noteFailure(s matcher, ref kv.Ref, failure error) {
+	m.tx.Note(m.at, changes.Change{Kind: changes.SubscriptionFailed, Ref: ref, Key: s.Name, OwnerID: s.Account, Value: kv.JSONText(failure.Error())})
 }
 
 // maxProblem is the length in bytes of what a subscription keeps about a failure.

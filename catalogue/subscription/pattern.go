@@ -5,6 +5,7 @@ import (
 	"regexp/syntax"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // pattern is a regular expression that matches from the beginning of a text. Go's expressions take
@@ -14,13 +15,19 @@ type pattern []branch
 
 // branch is one alternative of a pattern. It matches a text if all expressions of must do, and none
 // of mustNot.
-type branch struct{ must, mustNot []*regexp.Regexp }
+type branch struct {
+	must, mustNot []expression
+	size          int // instructions of all expressions
+}
+
+// expression compiles itself when it is first needed, so that its size can be checked before.
+type expression func() *regexp.Regexp
 
 // MatchString reports whether the pattern matches the beginning of a text.
 func (p pattern) MatchString(text string) bool {
-	matches := func(r *regexp.Regexp) bool { return r.MatchString(text) }
+	matches := func(r expression) bool { return r().MatchString(text) }
 	return slices.ContainsFunc(p, func(b branch) bool {
-		return !slices.ContainsFunc(b.must, func(r *regexp.Regexp) bool { return !matches(r) }) && !slices.ContainsFunc(b.mustNot, matches)
+		return !slices.ContainsFunc(b.must, func(r expression) bool { return !matches(r) }) && !slices.ContainsFunc(b.mustNot, matches)
 	})
 }
 
@@ -31,9 +38,9 @@ const maxLookAheads = 20
 // compile reads a pattern. It also allows (?=x) and (?!x) outside of other groups, after something of a fixed
 // length. An error says what Go's package regexp says.
 func compile(text string) (pattern, error) {
-	whole, err := anchored(text)
+	whole, size, err := anchored(text)
 	if err == nil {
-		return pattern{{must: []*regexp.Regexp{whole}}}, nil
+		return pattern{{must: []expression{whole}, size: size}}, nil
 	}
 	var p pattern
 	left := maxLookAheads
@@ -48,7 +55,14 @@ func compile(text string) (pattern, error) {
 	return p, nil
 }
 
-func anchored(text string) (*regexp.Regexp, error) { return regexp.Compile("^(?:" + text + ")") }
+func anchored(text string) (_ expression, size int, err error) {
+	text = "^(?:" + text + ")"
+	parsed, err := syntax.Parse(text, syntax.Perl)
+	if err != nil {
+		return nil, 0, err
+	}
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) }), instructions(parsed), nil // only parsing can fail
+}
 
 // leadingFlags are the flags of a whole pattern, such as (?i).
 var leadingFlags = regexp.MustCompile(`\A\(\?[ims]+\)`)
@@ -56,9 +70,9 @@ var leadingFlags = regexp.MustCompile(`\A\(\?[ims]+\)`)
 // newBranch reads an alternative. A look-ahead after text of a fixed length is about one place, so
 // "what is before it, then what it asks for" can be matched by itself. left counts down look-aheads.
 func newBranch(flags, text string, left *int) (b branch, ok bool) {
-	add := func(to *[]*regexp.Regexp, text string) bool {
-		r, err := anchored(text)
-		*to = append(*to, r)
+	add := func(to *[]expression, text string) bool {
+		r, size, err := anchored(text)
+		*to, b.size = append(*to, r), b.size+size
 		return err == nil
 	}
 	before, repeats := flags, ""
@@ -88,7 +102,8 @@ func newBranch(flags, text string, left *int) (b branch, ok bool) {
 		}
 		before += "(?:)" // so that what is on both sides stays apart
 	}
-	return b, add(&b.must, before)
+	ok = add(&b.must, before)
+	return b, ok
 }
 
 // alternatives splits a pattern at each | outside of groups.

@@ -40,6 +40,9 @@ func Add(tx changes.Tx, at kv.Stamp, c *command.AddSubscription) ([]byte, error)
 	} else if found {
 		return nil, command.Errorf(command.CodeSubscriptionExists, "Subscription '%s' owned by '%s' already exists!", c.Name, owner.Name)
 	}
+	if err := checkCount(tx, owner.ID, owner.Name); err != nil {
+		return nil, err
+	}
 	if err := s.set(tx, at, c.Options); err != nil {
 		return nil, err
 	}
@@ -115,12 +118,17 @@ func (s *Subscription) set(v kv.View, at kv.Stamp, o *command.SubscriptionOption
 	return nil
 }
 
-// checkFilter refuses a filter that cannot be read and, since kv.Level9, a new one that can never match.
+// checkFilter refuses a filter that cannot be read and, since kv.Level9, a new one that can never match. Since
+// kv.Level10, it refuses a new one that is too large.
 func (s *Subscription) checkFilter(v kv.View, isNew bool) error {
-	level9, err := kv.Reached(v, kv.Level9)
+	level, err := kv.FeatureLevel(v)
+	if err == nil && level >= kv.Level10 && isNew {
+		err = checkSize(v, s.Filter)
+	}
 	if err != nil {
 		return err
 	}
+	level9 := level >= kv.Level9
 	if level9 && isNew {
 		return checkFilter(s.Filter)
 	}

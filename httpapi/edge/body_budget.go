@@ -1,6 +1,9 @@
 package edge
 
-import "sync/atomic"
+import (
+	"io"
+	"sync/atomic"
+)
 
 // pendingWrites counts the requests whose bodies are being read or decoded and will become
 // commands, and the bytes that they hold.
@@ -60,19 +63,24 @@ type heldBody struct {
 // growBody moves what was read into a larger buffer, within the budget and the shares of the
 // client.
 func (req *Request) growBody(body []byte, size int64) ([]byte, error) {
-	held, more := &req.body, size-int64(cap(body))
+	if err := req.holdBody(size - int64(cap(body))); err != nil {
+		return nil, err
+	}
+	return append(make([]byte, 0, size), body...), nil
+}
+
+// holdBody counts more bytes of the body.
+func (req *Request) holdBody(more int64) error {
+	held := &req.body
 	if !req.Node.bodies.take(more) {
-		return nil, OverLimit(limitBodies, 0,
+		return OverLimit(limitBodies, 0,
 			"too many request bodies in flight (limit %d bytes); try again later", req.Node.bodies.limit)
 	}
 	held.bytes += more
 	if held.pending { // before anything can refuse: arrived takes off all that is held
 		req.Node.pending.bytes.Add(more)
 	}
-	if err := req.shareBody(size - firstBuffer); err != nil {
-		return nil, err
-	}
-	return append(make([]byte, 0, size), body...), nil
+	return req.shareBody(held.bytes - firstBuffer)
 }
 
 // shareBody charges the client for all but the beginning of a body: most bodies are small and cost
@@ -110,6 +118,26 @@ func (req *Request) bodyClients() (clients []string) {
 		clients = append(clients, "source "+req.ClientNetwork())
 	}
 	return clients
+}
+
+// CountedBody returns the body for a handler beside the API. What is read from it counts as the bodies of the API do,
+// until ReleaseBody. Beyond a limit, reading returns a LimitError.
+func (req *Request) CountedBody() io.ReadCloser { return &countedBody{req.Request.Body, req} }
+
+type countedBody struct {
+	io.ReadCloser
+	req *Request
+}
+
+// formCopies is how many times a form is in memory: as it came, decoded, and in the request to the API.
+const formCopies = 3
+
+func (b *countedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if refusal := b.req.holdBody(int64(n) * formCopies); refusal != nil {
+		return 0, refusal
+	}
+	return n, err
 }
 
 // largeBody is the size of a buffer from which it grows by a quarter instead of doubling, so that

@@ -19,6 +19,7 @@ const (
 	limitSlowBody  Limit = "slow_body"        // time of a body
 	limitWaits     Limit = "waits"            // requests of one account or source that wait for the state
 	limitRefused   Limit = "refused_writes"   // writes without permission of one account
+	limitWork      Limit = "work_share"       // work that the writes of one account cause in apply
 	limitLongReads Limit = "long_reads"       // reads that scan or send much
 	limitLongShare Limit = "long_reads_share" // those of one account
 	limitSlowRead  Limit = "slow_read"        // time in which a client takes a long answer

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
 // Node is this node as its requests see it: its copy of the catalogue, its way to the log, and the
@@ -44,12 +45,15 @@ type Node struct {
 	// source whose account is not known.
 	waits, anonymousWaits *Shares
 	deniedWrites          *deniedWrites
-	longReads             *longReads
-	compressors           compressors
-	buffers               streamBuffers
-	trustedProxies        []netip.Prefix
-	certificateProxies    []netip.Prefix
-	unknownProxies        struct {
+	// slowedWrites lets the writes of an account that has used its share go one at a time. slowed counts them.
+	slowedWrites       *slots.Slots
+	slowed             atomic.Int64
+	longReads          *longReads
+	compressors        compressors
+	buffers            streamBuffers
+	trustedProxies     []netip.Prefix
+	certificateProxies []netip.Prefix
+	unknownProxies     struct {
 		sync.Mutex
 		seen []netip.Addr
 	}
@@ -73,6 +77,7 @@ func NewNode(cfg Config) (*Node, error) {
 		bodies: budget{limit: cfg.Limits.BodiesInFlight}, bodyShares: NewShares(max(cfg.Limits.BodiesInFlight/2, cfg.Limits.Body+1)),
 		waits: NewShares(int64(max(1, cfg.Limits.Connections/2))), anonymousWaits: NewShares(anonymousWaits),
 	}
+	n.slowedWrites = slots.New(1, 0)
 	n.requestIDs, n.longReads = newRequestIDs(), newLongReads(&n.limits)
 	if cfg.AuditLog != nil {
 		n.audit = newAuditLog(cfg.AuditLog)

@@ -92,7 +92,7 @@ func (req *Request) propose(t command.Type, message proto.Message) (result comma
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Write)
 	defer cancel()
 	req.arrived()
-	result, err = req.Node.proposer.Propose(ctx, t, req.Issuer(), payload)
+	result, err = req.proposeInShare(ctx, t, payload)
 	req.auditCommand(administrative, message, result, err)
 	if err != nil {
 		return result, err

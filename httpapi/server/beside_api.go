@@ -15,6 +15,10 @@ func (s *Server) serveBeside(handler http.Handler, w http.ResponseWriter, r *htt
 	r.Header = r.Header.Clone()                  // the next request may share it
 	r.Header.Set(edge.HeaderRequestID, req.ID()) // the requests to the API that it causes have the same
 	s.secure(w.Header())
+	if r.ContentLength != 0 {
+		r.Body = req.CountedBody()
+		defer req.ReleaseBody()
+	}
 	if s.accessLog == nil {
 		handler.ServeHTTP(w, r)
 		return

@@ -117,8 +117,8 @@ func (s *Server) newEngine() *gin.Engine {
 }
 
 // Handle gives everything below a path that ends in a slash to a handler beside the API. It sees
-// requests as they come: without limits, metrics or authentication. They are in the access log, and
-// each has an X-Request-Id. The path without its slash leads there. Call it before Serve.
+// requests as they come, without metrics or authentication. Their bodies count against the limits of
+// the API. They are in the access log, and each has an X-Request-Id. The path without its slash leads there. Call it before Serve.
 func (s *Server) Handle(path string, handler http.Handler) {
 	api := s.http.Handler
 	s.http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

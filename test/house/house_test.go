@@ -26,7 +26,7 @@ var imports = map[string][]string{
 	"catalogue/rse":      {"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command"},
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue/did":      {"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
-	"catalogue":          {"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "command"},
+	"catalogue":          {"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "command", "internal/share"},
 	"catalogue/query":    {"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
 	"catalogue/invariants": {
@@ -37,11 +37,11 @@ var imports = map[string][]string{
 	"catalogue/limit":    {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue/transfer": {"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"catalogue/subscription": {
-		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/rule", "command",
+		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/rule", "command", "internal/share",
 	},
 	"catalogue/rule": {
 		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
-		"catalogue/limit", "catalogue/transfer", "command",
+		"catalogue/limit", "catalogue/transfer", "command", "internal/share",
 	},
 	"catalogue/job": {
 		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/transfer",
@@ -61,7 +61,7 @@ var imports = map[string][]string{
 	"fsm/archive": {"fsm/disk", "command"},
 	"fsm": {
 		"fsm/disk", "fsm/archive", "fsm/suspect", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/registry", "command",
-		"internal/halt", "internal/rewind",
+		"internal/halt", "internal/rewind", "internal/share",
 	},
 
 	"dump": {"internal/durable"},
@@ -117,7 +117,7 @@ var imports = map[string][]string{
 	"httpapi/state":  {"catalogue/kv", "command"},
 	"httpapi/rucio":  {"catalogue", "catalogue/query", "catalogue/kv", "catalogue/names", "catalogue/rse", "catalogue/did", "command"},
 	"httpapi/geo":    {"httpapi/rucio", "catalogue/query", "catalogue/kv", "catalogue/rse", "command"},
-	"httpapi/edge":   {"httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/settings"},
+	"httpapi/edge":   {"httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/settings", "internal/slots"},
 	"httpapi/server": {"httpapi/edge", "httpapi/rucio", "command", "internal/connlimit", "internal/plainhttp"},
 	"httpapi/auth":   {"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/password", "internal/settings"},
 	"httpapi/operate": {
@@ -149,10 +149,10 @@ var imports = map[string][]string{
 		"httpapi/accounts", "httpapi/auth", "httpapi/dumps", "httpapi/edge", "httpapi/geo", "httpapi/movers", "httpapi/operate", "httpapi/reports",
 		"httpapi/rses", "httpapi/rucio", "httpapi/rules",
 		"httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/changes",
-		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/settings",
+		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/settings", "internal/slots",
 	},
 
-	"console":      {"client", "console/form", "console/load", "internal/severity", "internal/typo"},
+	"console":      {"client", "console/form", "console/load", "internal/severity", "internal/typo", "internal/slots"},
 	"console/form": {},
 	"console/load": {},
 
@@ -195,6 +195,8 @@ var imports = map[string][]string{
 	"internal/password":  {},
 	"internal/plainhttp": {},
 	"internal/settings":  {},
+	"internal/share":     {"catalogue/kv", "catalogue/account", "catalogue/did", "command"},
+	"internal/slots":     {},
 	"internal/severity":  {},
 	"internal/typo":      {},
 	"internal/tracing":   {},
@@ -270,7 +272,9 @@ func within(path, pkg string) bool { return path == pkg || strings.HasPrefix(pat
 
 // large lists the packages over the limits of TestPackagesAreSmall, each with the reason why it is one package.
 // Split a package by subject, or give the reason here; do not saw pieces off to fit.
-var large = map[string]string{}
+var large = map[string]string{
+	"catalogue/rule": "every part changes rules through the one settler, whose state must stay unexported",
+}
 
 func TestPackagesAreSmall(t *testing.T) {
 	const maxFiles, maxLines = 40, 6000

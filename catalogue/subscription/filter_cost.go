@@ -1,0 +1,154 @@
+package subscription
+
+import (
+	"errors"
+	"fmt"
+	"regexp/syntax"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/share"
+)
+
+// Since kv.Level10, a comparison has a price: in the worst case, each instruction of a pattern looks at each byte of
+// the text. The price depends only on the filter and the collection, so it is the same on every node.
+const (
+	// stepsPerRecord is how many such steps take as long as reading a record.
+	stepsPerRecord = 200
+	// maxComparing is the price, in records, of all comparisons of one collection. Beyond it, only those are made that
+	// cost at most cheapComparison.
+	maxComparing, cheapComparison = 250_000, 100
+	// recordsPerWork is how many records count 1 against workAtOnce.
+	recordsPerWork = 25
+)
+
+// errCostly is the failure of a subscription that was not compared with a collection.
+var errCostly = errors.New("the collection was not compared with the filter, because its name or metadata is too long for the patterns of all " +
+	"subscriptions: shorten the texts or the patterns")
+
+// instructions estimates the size of a compiled expression, without expanding its repetitions.
+func instructions(r *syntax.Regexp) int {
+	size := 1
+	if r.Op == syntax.OpLiteral {
+		size = len(r.Rune)
+	}
+	for _, sub := range r.Sub {
+		size += instructions(sub)
+	}
+	if r.Op == syntax.OpRepeat {
+		size *= max(r.Min+1, r.Max)
+	}
+	return size
+}
+
+// sizeOf returns the instructions of patterns.
+func sizeOf(patterns ...pattern) (size int) {
+	for _, p := range patterns {
+		for _, b := range p {
+			size += b.size
+		}
+	}
+	return size
+}
+
+// checkSize refuses a filter whose patterns are larger than share.PatternSize. It compiles none.
+func checkSize(v kv.View, text string) error {
+	f, err := ParseFilter(text, true)
+	if err != nil {
+		return err
+	}
+	most, err := share.PatternSize.In(v)
+	if err != nil {
+		return err
+	}
+	size := sizeOf(f.pattern, f.excluded) + sizeOf(f.scopes...)
+	for _, patterns := range f.meta {
+		size += sizeOf(patterns...)
+	}
+	if size > most {
+		return share.PatternSize.Refuse(most, fmt.Sprintf("the patterns of the filter compile to %d instructions", size))
+	}
+	return nil
+}
+
+// checkCount refuses another subscription of an account that has its share.
+func checkCount(v kv.View, owner uint32, name string) error {
+	if limited, err := share.Applies(v, name); err != nil || !limited {
+		return err
+	}
+	most, err := share.Subscriptions.In(v)
+	if err != nil {
+		return err
+	}
+	count, low := 0, key(owner, "")
+	err = v.Scan(low, kv.PrefixEnd(low), func(_, _ []byte) (bool, error) {
+		count++
+		return count < most, nil
+	})
+	if err == nil && count >= most {
+		err = share.Subscriptions.Refuse(most, "account "+name+" would have too many subscriptions")
+	}
+	return err
+}
+
+// cachedFilter is ParseFilter for the newest rules. Filters keep their compiled patterns, and must not be changed.
+func cachedFilter(v kv.View, text string) (*Filter, error) {
+	return kv.Cached(kv.CacheOf(v), kv.CacheFilters, text, func() (*Filter, error) { return ParseFilter(text, true) })
+}
+
+// namesPrice returns the price of matchesNames.
+func (f *Filter) namesPrice(c *collection) int {
+	return (sizeOf(f.pattern, f.excluded)*(1+len(c.name)) + sizeOf(f.scopes...)*(1+len(c.scope))) / stepsPerRecord
+}
+
+// metadataPrice returns the price of matchesMetadata.
+func (f *Filter) metadataPrice(c *collection) int {
+	const shortText, decoding = 32, 2 // the length of a field that is no metadata; the steps that read a byte of JSON
+	steps := 0
+	for key, patterns := range f.meta {
+		text, _ := did.FindMetadata(c.meta, key)
+		if key == "name" {
+			text = c.name
+		}
+		steps += (sizeOf(patterns...) + decoding) * max(len(text), shortText)
+	}
+	return steps / stepsPerRecord
+}
+
+// selects reports whether a filter selects a collection. Since kv.Level10, it charges the command for the comparison,
+// and returns errCostly instead of making one that the collection has no budget left for.
+func (m *matching) selects(f *Filter, c *collection) (bool, error) {
+	if !m.level10 {
+		return f.matches(c), nil
+	}
+	if err := m.pay(f.namesPrice(c)); err != nil || !f.matchesNames(c) {
+		return false, err
+	}
+	if err := m.pay(f.metadataPrice(c)); err != nil {
+		return false, err
+	}
+	return f.matchesMetadata(c), nil
+}
+
+func (m *matching) pay(price int) error {
+	if price > cheapComparison && m.compared+price > maxComparing {
+		return errCostly
+	}
+	m.left -= (m.compared+price)/recordsPerWork - m.compared/recordsPerWork
+	m.compared += price
+	return kv.Spend(m.tx, price)
+}
+
+// wants reports whether a subscription makes rules for a collection. before is the collection before it was edited, or nil.
+func (m *matching) wants(s matcher, ref kv.Ref, c, before *collection) (bool, error) {
+	wanted, err := m.selects(s.filter, c)
+	if err == nil && wanted && before != nil {
+		wanted, err = m.selects(s.filter, before)
+		wanted = !wanted
+	}
+	if errors.Is(err, errCostly) {
+		m.noteFailure(s, ref, err)
+		return false, m.keepProblem(s.Subscription, ref, err.Error())
+	}
+	return wanted && err == nil, err
+}

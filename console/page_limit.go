@@ -1,0 +1,56 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/slots"
+)
+
+const (
+	// maxName and maxPFN are the lengths in bytes of the longest name of a DID with its scope, and of the longest PFN.
+	maxName, maxPFN = 1100, 4096
+	// maxAddress bounds the path and query of a page, which repeats them in its links.
+	maxAddress = 16 << 10
+	// slotWait is how long a page waits for a slot.
+	slotWait = 5 * time.Second
+)
+
+// newPageSlots bounds the pages in progress, which hold the responses of the API in memory. They may be a quarter of
+// the long reads of the API, and one account may have a quarter of the pages.
+func newPageSlots(longReads int) *slots.Slots {
+	total := max(cmp.Or(longReads, 128)/4, 2)
+	return slots.New(max(total/4, 1), total)
+}
+
+// takeSlot waits until the page may be made, and returns the function that frees its slot. Responses that wait for
+// events or stream need none: the limits of their routes in the API bound them.
+func (p *page) takeSlot() (free func(), err error) {
+	if path := strings.TrimPrefix(p.r.URL.Path, Root); path == "changes/next" || path == "backup" {
+		return func() {}, nil
+	}
+	ctx, cancel := context.WithTimeout(p.r.Context(), slotWait)
+	defer cancel()
+	if free, err = p.console.slots.Take(ctx, p.Account); err != nil {
+		p.w.Header().Set("Retry-After", "1")
+		return nil, &apiError{Status: http.StatusTooManyRequests, Message: "too many pages are in progress: the limit is a quarter of --max-long-reads, " +
+			"and a quarter of that for one account; try again later"}
+	}
+	return free, nil
+}
+
+// checkSearched refuses a text that is longer than any name or PFN.
+func checkSearched(text string) error {
+	most := maxName
+	if strings.Contains(text, "://") {
+		most = maxPFN
+	}
+	if len(text) <= most {
+		return nil
+	}
+	return &apiError{Status: http.StatusBadRequest, Message: fmt.Sprintf("the text has %d bytes, and the limit of a search is %d", len(text), most)}
+}

@@ -1,0 +1,48 @@
+package fsm
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/share"
+)
+
+// Apply refuses the commands of an account that has used its share of the work, and of no other account.
+func TestShareOfWork(t *testing.T) {
+	s := fillWorstStore(t, newMachine(t))
+	s.do(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "share/work", Value: "1000"}})
+	for _, name := range []string{"ann", "eve", "joe"} {
+		s.do(command.TypeAddAccount, &command.AddAccount{Name: name, Type: "USER"})
+		s.do(command.TypeAddScope, &command.AddScope{Name: name, Account: name})
+	}
+	datasets := func(issuer, scope string, names ...string) command.Result {
+		add := &command.AddDIDs{Bulk: true}
+		for _, name := range names {
+			add.Dids = append(add.Dids, &command.NewCollection{Scope: scope, Name: name, Type: uint32(command.TypeDataset)})
+		}
+		return s.as(issuer, command.TypeAddDIDs, add)
+	}
+	many := numbered("d", 0, 3000)
+	require.Equal(t, command.CodeOK, datasets("eve", "eve", many...).Code)
+	refused := datasets("eve", "eve", "one")
+	require.Equal(t, command.CodeOverloaded, refused.Code)
+	require.Contains(t, refused.Message, "share/work")
+	require.False(t, final(refused.Code), "an idempotency key does not keep the refusal")
+	require.Equal(t, command.CodeOK, datasets("ann", "ann", "one").Code)
+
+	require.Equal(t, command.CodeDIDExists, datasets("joe", "joe", append(many, many[0])...).Code)
+	require.Equal(t, command.CodeOverloaded, datasets("joe", "joe", "one").Code, "refused commands count too")
+
+	require.Equal(t, command.CodeOK, datasets("root", "s", many...).Code)
+	require.Equal(t, command.CodeOK, datasets("root", "s", "one").Code)
+
+	stored, err := share.LoadDebts(s.m.overlay)
+	require.NoError(t, err)
+	require.Len(t, stored, 2)
+	require.Equal(t, s.m.state.debts, stored, "a node that restarts decides the same")
+
+	s.m.state.time += 31_000_000
+	require.Equal(t, command.CodeOK, datasets("eve", "eve", "one").Code)
+}

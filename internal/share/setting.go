@@ -1,0 +1,74 @@
+// Package share has the limits that give each account a share of what all accounts use: the time of
+// apply, the rules and collections above a DID, the queue of approvals, and subscriptions.
+//
+// Apply enforces the shares since kv.Level10, so they are cluster settings, and the code of this package
+// must be deterministic. Data that is above a limit stays valid.
+package share
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// SettingPrefix is the prefix of the names of the settings.
+const SettingPrefix = "share/"
+
+// Limit is one share. Its default is part of the effect of commands, and must not change.
+type Limit struct {
+	name            string
+	standard, least int
+}
+
+// The shares of one account.
+var (
+	// CollectionsAbove is how many of its collections may be above one DID.
+	CollectionsAbove = Limit{"collections-above", 10_000, 1}
+	// PatternSize is how many instructions the compiled patterns of one filter may have.
+	PatternSize = Limit{"pattern-size", 20_000, 100}
+	// RulesAbove is how many of its rules may be on and above one DID.
+	RulesAbove = Limit{"rules-above", 1000, 1}
+	// Subscriptions is how many subscriptions it may have.
+	Subscriptions = Limit{"subscriptions", 2000, 1}
+	// WaitingRules is how many of its rules may wait for approval.
+	WaitingRules = Limit{"waiting-rules", 10_000, 1}
+	// Work is how many records per second its commands may read and write.
+	Work = Limit{"work", 250_000, 1000}
+)
+
+// largest is the largest value of a setting.
+const largest = 1_000_000_000
+
+// Setting returns the name of the cluster setting.
+func (l Limit) Setting() string { return SettingPrefix + l.name }
+
+// In returns the value of the limit in a state.
+func (l Limit) In(v kv.View) (int, error) {
+	text, err := kv.GetSetting(v, l.Setting())
+	if err != nil || text == "" {
+		return l.standard, err
+	}
+	return strconv.Atoi(text)
+}
+
+// Refuse returns CodeTooManyItems with the cause, the value of the limit and the name of its setting.
+func (l Limit) Refuse(most int, cause string) error {
+	return command.Errorf(command.CodeTooManyItems, "%s: the limit is %d (cluster setting %s)", cause, most, l.Setting())
+}
+
+// Check refuses an unknown name after SettingPrefix, and a value that the limit cannot have.
+func Check(name, value string) error {
+	var known []string
+	for _, l := range [...]Limit{CollectionsAbove, PatternSize, RulesAbove, Subscriptions, WaitingRules, Work} {
+		if known = append(known, l.Setting()); l.name != name {
+			continue
+		}
+		if n, err := strconv.Atoi(value); err != nil || n < l.least || n > largest {
+			return command.Errorf(command.CodeInvalidValue, "setting '%s' must be a whole number from %d to %d, not '%.64s'", l.Setting(), l.least, largest, value)
+		}
+		return nil
+	}
+	return command.Errorf(command.CodeInvalidValue, "unknown setting '%s%.64s': the shares are %s", SettingPrefix, name, strings.Join(known, ", "))
+}

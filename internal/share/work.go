@@ -1,0 +1,87 @@
+package share
+
+import (
+	"encoding/binary"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+const (
+	second = 1_000_000 // microseconds
+	// freeWork is the work up to which a command does not count, so that small writes store nothing here.
+	freeWork = 100
+	// credit is how far an account may be ahead of its share. Other accounts wait for that much of its work, and
+	// for one more command.
+	credit = second / 2
+	// maxDebt bounds how long an account waits after one command.
+	maxDebt = 30 * second
+
+	systemDebt = "debt/"
+	debtFormat = 1
+)
+
+// Debts has, for each account, the log time at which its share of Work has paid for its commands. It is a copy of
+// stored records, so that a command reads nothing to be admitted.
+type Debts map[string]int64
+
+// LoadDebts reads the debts of a state.
+func LoadDebts(v kv.View) (Debts, error) {
+	debts, low := Debts{}, kv.SystemKey(systemDebt)
+	err := v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
+		name, r := string(key[len(low):]), kv.NewRecordReader(value, debtFormat)
+		debts[name] = r.Varint()
+		return true, kv.RecordError(r.Done(), "debt", name)
+	})
+	return debts, err
+}
+
+// owed returns for how many microseconds an account has used its share in advance.
+func (d Debts) owed(at kv.Stamp) int64 {
+	owed := d[at.Issuer] - at.Time
+	if owed < 0 || owed > maxDebt { // the second only after log time was set back
+		return 0
+	}
+	return owed
+}
+
+// Admit returns CodeOverloaded if the issuer has used more than its share. The command may be sent again.
+func (d Debts) Admit(v kv.View, at kv.Stamp) error {
+	if d.owed(at) <= credit {
+		return nil
+	}
+	rate, err := Work.In(v)
+	if err != nil {
+		return err
+	}
+	return command.Errorf(command.CodeOverloaded, "the writes of account %s cause too much work: the limit is %d records per second (cluster setting %s); try again later",
+		at.Issuer, rate, Work.Setting())
+}
+
+// Charge counts the work of a command, which may have been refused. The cluster itself and admins have no limit.
+func (d Debts) Charge(tx kv.Writer, at kv.Stamp, work int) error {
+	if work <= freeWork || at.Issuer == "" || at.Issuer == account.Root {
+		return nil
+	}
+	if limited, err := Applies(tx, at.Issuer); err != nil || !limited {
+		return err
+	}
+	rate, err := Work.In(tx)
+	if err != nil {
+		return err
+	}
+	paid := at.Time + min(d.owed(at)+int64(work)*second/int64(rate), maxDebt)
+	d[at.Issuer] = paid
+	tx.Put(kv.SystemKey(systemDebt+at.Issuer), binary.AppendVarint([]byte{debtFormat}, paid))
+	return nil
+}
+
+// Applies reports whether shares limit an account: it is no admin, and the cluster has reached kv.Level10.
+func Applies(v kv.View, name string) (bool, error) {
+	if reached, err := kv.Reached(v, kv.Level10); err != nil || !reached || name == "" {
+		return false, err
+	}
+	admin, err := account.IsAdmin(v, name)
+	return !admin, err
+}

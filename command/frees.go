@@ -22,6 +22,8 @@ func (t Type) Frees() bool {
 		return true
 	case TypeUpdateRule, TypeDeleteRule, TypeReduceRule, TypeJudgeRule, TypeCarryOutRules, TypeDeleteAccountLimit, TypeSetTransferLimit, TypeDeleteTransferLimit:
 		return true
+	case TypeAddTrash, TypeLeaseTrash, TypeReportTrash, TypeRestoreTrash, TypeEmptyTrash:
+		return true
 	case TypeReportTransfers, TypeLeaseDeletions, TypeReportDeletions, TypeRenewLeases:
 		return true
 	}

@@ -30,7 +30,7 @@ var textLimits = []struct {
 		rse_expression source_expression exclude_expression overridden source destination rse_type city region_code country_name continent
 		time_zone isp asn qos_class lfn2pfn_algorithm scheme hostname prefix impl extended_attributes`},
 	// Bounded by what is stored: the metadata of a DID together, and the beginning of a mover's reason.
-	{MaxDecoded, "MetaEntry.key MetaEntry.value SetEntry.key SetEntry.value DIDMetadata.delete JobReport.reason"},
+	{MaxDecoded, "MetaEntry.key MetaEntry.value SetEntry.key SetEntry.value DIDMetadata.delete JobReport.reason TrashReport.reason"},
 }
 
 // textLimit returns the limit of a field, or false if textLimits does not have it.

@@ -127,6 +127,13 @@ const (
 
 	// TypeImport sets what a document names of RSEs, distances and accounts.
 	TypeImport Type = 160
+
+	// TypeAddTrash and the next four keep deleted files in the trash, restore them and purge them.
+	TypeAddTrash     Type = 170
+	TypeLeaseTrash   Type = 171
+	TypeReportTrash  Type = 172
+	TypeRestoreTrash Type = 173
+	TypeEmptyTrash   Type = 174
 )
 
 // String returns the name of the command, or its number where the number has none.
@@ -265,4 +272,9 @@ var types = [...]typeRow{
 	{TypeUpdateSubscription, "UpdateSubscription", 8},
 	{TypeNoteAccess, "NoteAccess", 8},
 	{TypeImport, "Import", 9},
+	{TypeAddTrash, "AddTrash", 10},
+	{TypeLeaseTrash, "LeaseTrash", 10},
+	{TypeReportTrash, "ReportTrash", 10},
+	{TypeRestoreTrash, "RestoreTrash", 10},
+	{TypeEmptyTrash, "EmptyTrash", 10},
 }

@@ -60,6 +60,11 @@ func changing(t testing.TB, m *Machine) {
 
 // silent are the commands that are no part of the feed, each with the reason.
 var silent = map[command.Type]string{
+	command.TypeAddTrash:            "the trash is not in the feed; a restored file is, like any new one",
+	command.TypeLeaseTrash:          "the trash is not in the feed; a restored file is, like any new one",
+	command.TypeReportTrash:         "the trash is not in the feed; a restored file is, like any new one",
+	command.TypeRestoreTrash:        "the trash is not in the feed; a restored file is, like any new one",
+	command.TypeEmptyTrash:          "the trash is not in the feed; a restored file is, like any new one",
 	command.TypeTermStart:           "changes the log time alone",
 	command.TypeRegisterSession:     "is the nodes' own",
 	command.TypeDigest:              "changes nothing",

@@ -214,7 +214,7 @@ func TestHostileNames(t *testing.T) {
 	require.Error(t, err)
 	b, rows := &bench{tx: txtest.New()}, registered(nil)
 	seen := map[command.Type]bool{}
-	for _, c := range append(everyCommand(t), moreCommands(t)...) {
+	for _, c := range slices.Concat(everyCommand(t), moreCommands(t), trashCommands(t)) {
 		row := rows[c.Type]
 		if c.Type == command.TypeOnce {
 			continue // carries another

@@ -113,6 +113,7 @@ func newRoleServer(t *testing.T) *testServer {
 		ts.Do("POST", step[0], step[1]).Want(t, 201, "")
 	}
 	ts.Do("PUT", "/dids/own/closed/status", `{"open": false}`).Want(t, 200, "")
+	ts.Command(command.TypeQuarantine, &command.Quarantine{Rse: "DISK", Files: []*command.Quarantine_File{{Path: "/dark"}}})
 	ts.Do("PUT", "/rses/DISK/limits", `{"name": "Max", "value": 1}`).Want(t, 200, "")
 	ts.Command(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "ann", Rse: "DISK", Bytes: -1})
 	ts.Command(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "ann", Rse: "CERN_SCRATCHDISK", Bytes: -1})

@@ -105,6 +105,12 @@ func Check(v kv.View) error {
 		{kv.TableGlobalLimit, c.globalLimit},
 		{kv.TableUsageHistory, c.usageHistory},
 		{kv.TableChange, c.change},
+		{kv.TableTrash, c.trashEntry},
+		{kv.TableTrashAge, c.trashIndex(kv.TableTrashAge)},
+		{kv.TableTrashDue, c.trashIndex(kv.TableTrashDue)},
+		{kv.TableTrashName, c.trashIndex(kv.TableTrashName)},
+		{kv.TableTrashSize, c.trashSize},
+		{kv.TableTrashSnapshot, c.trashSnapshot},
 	} {
 		if err := c.scan(table.table, table.check); err != nil {
 			return err

@@ -40,6 +40,10 @@ func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]by
 	if err != nil {
 		return nil, err
 	}
+	level10, err := kv.Reached(tx, kv.Level10)
+	if err != nil {
+		return nil, err
+	}
 	pending, err := rule.NewPendingLocks(tx)
 	if err != nil {
 		return nil, err
@@ -47,7 +51,7 @@ func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]by
 	l := deletionLease{
 		mover: mover, v: tx, now: at.Time, level9: level9, pending: pending, edits: catalogue.NewReplicaEdits(tx, at), names: kv.ScopeNames{},
 		shared: newGoneReplicas(), limit: jobLimit(c.Limit), looks: deletionLooks, leased: newLease(at, c.Seconds),
-		freed:  map[uint32]uint64{},
+		freed: map[uint32]uint64{}, level10: level10,
 		copies: did.CopySearch{View: tx, Now: at.Time, Trusts: did.Unsuspected, Looks: otherLooks},
 	}
 	for _, element := range elements {
@@ -90,9 +94,12 @@ type deletionLease struct {
 	leased   *command.Leased
 	replicas []catalogue.EditedReplica // of the jobs
 	// level9 is set since kv.Level9. Before, a file could lose its last good copy while another one was out of reach or damaged.
-	level9  bool
-	pending *rule.PendingLocks
-	places  []storedCursor
+	level9 bool
+	// level10 is set since kv.Level10, where deletions hold a survivor. eviction is why replicas go that may stay.
+	level10  bool
+	eviction command.DeletionCause
+	pending  *rule.PendingLocks
+	places   []storedCursor
 	// shared are replicas whose stored file belongs to others, too.
 	shared goneReplicas
 	// freed is how many bytes become free by the jobs, by RSE.
@@ -173,6 +180,10 @@ func (l *deletionLease) take(element *rse.RSE, file kv.Ref, r catalogue.EditedRe
 	if stays, err := l.mustStay(file, r); err != nil || stays {
 		return false, err
 	}
+	survivor, stays, err := l.hold(file, r)
+	if err != nil || stays {
+		return false, err
+	}
 	if wanted, err := l.pending.Concern(file, r.File()); err != nil || wanted {
 		return false, err
 	}
@@ -198,8 +209,9 @@ func (l *deletionLease) take(element *rse.RSE, file kv.Ref, r catalogue.EditedRe
 	if l.level9 && r.Replica.State == command.StateUnavailable {
 		r.Replica.Unproven = true
 	}
+	l.explain(r.Replica)
 	l.edits.SetState(r, command.StateBeingDeleted)
-	r.Replica.Tombstone, r.Replica.Leased = l.leased.Until, l.level9
+	r.Replica.Tombstone, r.Replica.Leased, r.Replica.Survivor = l.leased.Until, l.level9, survivor
 	l.leased.Jobs = append(l.leased.Jobs, job)
 	l.replicas = append(l.replicas, r)
 	return true, nil
@@ -237,6 +249,8 @@ func (l *deletionLease) mustStay(file kv.Ref, r catalogue.EditedReplica) (bool, 
 		return state == command.StateAvailable && isLastSource(r), nil
 	case r.File().BadSince != 0: // the file waits for a copy that turns out good
 		return true, nil
+	case needsCopy(r) && l.level10: // hold looks for that copy
+		return false, nil
 	case needsCopy(r):
 		good, err := l.copies.HasOther(file, r.File(), r.Replica.RSE)
 		return !good, err

@@ -1,11 +1,15 @@
 package job
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/storedpath"
 )
 
 // Copy is a leased request with all that a mover needs to make the copy.
@@ -67,48 +71,134 @@ type Deletion struct {
 // maxOthers is how many other replicas of a file a reaper is told.
 const maxOthers = 32
 
+// GuardedDeletion is a Deletion with what a mover needs to prove that it destroys the right file, and not the last one.
+type GuardedDeletion struct {
+	Deletion
+	Element *rse.RSE
+	Replica *did.Replica
+	// SharedWith names a replica of another file that has the same stored path, or is "". Others has its RSE too.
+	SharedWith string
+	// Survivor is the replica that the catalogue holds for this deletion, or nil.
+	Survivor *Survivor
+}
+
+// Survivor is a replica that stays while another one is deleted.
+type Survivor struct {
+	transfer.Source
+	Replica *did.Replica
+	// Proven is set if a mover has written or read it, and nothing has put it in doubt since.
+	Proven bool
+}
+
 // Deletions returns the replicas that a reaper has leased, with the PFNs that it can use. What is gone since is left
 // out.
 func Deletions(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Deletion, error) {
+	guarded, err := GuardedDeletions(v, jobs, abilities)
+	all := make([]Deletion, len(guarded))
+	for i := range guarded {
+		all[i] = guarded[i].Deletion
+	}
+	return all, err
+}
+
+// GuardedDeletions is Deletions with the survivors, and with the replicas that have the same files.
+func GuardedDeletions(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]GuardedDeletion, error) {
 	mover, err := transfer.NewMover(abilities, "")
 	if err != nil {
 		return nil, err
 	}
 	var scopes did.ScopeIDs
-	all := make([]Deletion, 0, len(jobs))
+	all, paths := make([]GuardedDeletion, 0, len(jobs)), make([]storedpath.Question, 0, len(jobs))
 	for _, job := range jobs {
-		element, err := rse.GetShared(v, job.Rse)
-		if command.CodeOf(err) == command.CodeRSENotFound {
-			continue
-		}
+		ref, d, err := leasedDeletion(v, &scopes, job)
 		if err != nil {
 			return nil, err
 		}
-		scope, found, err := scopes.Find(v, job.Scope)
-		if err != nil {
-			return nil, err
-		}
-		if !found {
+		if d.Replica == nil {
 			continue
 		}
-		file, found, err := did.Load(v, kv.Ref{Scope: scope, Name: job.Name})
-		if err != nil {
+		d.PFNs = mover.PFNs(d.Element, rse.OperationDelete, job, d.Replica)
+		if d.Others, err = staying(v, d.File, job, mover); err != nil {
 			return nil, err
 		}
-		if !found {
-			continue
-		}
-		i, found := file.Replica(element.ID)
-		if !found || file.Replicas[i].Revision != job.Lease {
-			continue
-		}
-		others, err := staying(v, file, job, mover)
-		if err != nil {
+		if err := d.findSurvivor(v); err != nil {
 			return nil, err
 		}
-		all = append(all, Deletion{job, file, mover.PFNs(element, rse.OperationDelete, job, &file.Replicas[i]), others, file.Replicas[i].Unproven})
+		all, paths = append(all, d), append(paths, storedpath.Question{PFNs: d.allPFNs(), RSE: d.Element.ID, File: ref})
+	}
+	if err := storedpath.Find(v, paths); err != nil {
+		return nil, err
+	}
+	for i := range all {
+		all[i].share(&paths[i], mover)
 	}
 	return all, nil
+}
+
+// leasedDeletion returns the replica of a job. It is nil if the replica is gone, or has another lease.
+func leasedDeletion(v kv.View, scopes *did.ScopeIDs, job *command.Job) (ref kv.Ref, d GuardedDeletion, err error) {
+	d.Job = job
+	if d.Element, err = rse.GetShared(v, job.Rse); command.CodeOf(err) == command.CodeRSENotFound {
+		return ref, d, nil
+	} else if err != nil {
+		return ref, d, err
+	}
+	scope, found, err := scopes.Find(v, job.Scope)
+	if err != nil || !found {
+		return ref, d, err
+	}
+	ref = kv.Ref{Scope: scope, Name: job.Name}
+	if d.File, found, err = did.Load(v, ref); err != nil || !found {
+		return ref, d, err
+	}
+	if i, there := d.File.Replica(d.Element.ID); there && d.File.Replicas[i].Revision == job.Lease {
+		d.Replica, d.Unproven = &d.File.Replicas[i], d.File.Replicas[i].Unproven
+	}
+	return ref, d, nil
+}
+
+func (d *GuardedDeletion) findSurvivor(v kv.View) error {
+	if d.Replica.Survivor == 0 {
+		return nil
+	}
+	element, err := rse.SharedByID(v, d.Replica.Survivor)
+	if err != nil {
+		return err
+	}
+	d.Survivor = &Survivor{Source: transfer.Source{RSE: element.Name}, Replica: &did.Replica{}}
+	i, there := d.File.Replica(element.ID)
+	if !there || d.File.Replicas[i].State != command.StateAvailable { // it was declared bad since
+		return nil
+	}
+	d.Survivor.Replica, d.Survivor.Proven = &d.File.Replicas[i], isProven(&d.File.Replicas[i])
+	if at := slices.IndexFunc(d.Others, func(other transfer.Source) bool { return other.RSE == element.Name }); at >= 0 {
+		d.Survivor.PFNs = d.Others[at].PFNs
+	}
+	return nil
+}
+
+// allPFNs returns the PFNs of the replica by all protocols: another RSE may have only one of them in common.
+func (d *GuardedDeletion) allPFNs() []string {
+	path := d.Replica.Path
+	if d.Element.Deterministic {
+		path = d.Element.Path(d.Job.Scope, d.Job.Name)
+	}
+	return storedpath.PFNs(d.Element, path)
+}
+
+// share tells the mover of replicas that have the same stored file. Every mover spares a file whose PFN is in Others.
+func (d *GuardedDeletion) share(q *storedpath.Question, mover *transfer.Mover) {
+	for _, other := range q.Found {
+		switch {
+		case other.File != q.File:
+			d.SharedWith = other.FullName.String() + " at " + other.RSE.Name
+		case other.State == command.StateBeingDeleted: // the file goes with the last of them
+			continue
+		case strings.HasPrefix(other.PFN, "file:") && !mover.Reaches(other.RSE, other.PFN): // another site has the same folders
+			continue
+		}
+		d.Others = append(d.Others, transfer.Source{RSE: other.RSE.Name, PFNs: d.PFNs})
+	}
 }
 
 // staying returns the replicas of a file that are not being deleted, and that a mover can read.

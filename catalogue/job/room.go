@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // A replica that no rule locks any more stays as a cache until its RSE lacks space. The index of obsolete replicas has them by
@@ -22,6 +23,7 @@ const attributeGreedy = "greedyDeletion"
 // addUnlocked leases replicas at an RSE that may stay while there is space: all for a greedy reaper. Since kv.Level9, they
 // are all at a greedy RSE, and at others as many as it takes to have enough free space.
 func (l *deletionLease) addUnlocked(element *rse.RSE, greedy bool) error {
+	l.eviction = command.DeletedFromCache
 	if greedy {
 		return l.add(element, false)
 	}
@@ -34,7 +36,7 @@ func (l *deletionLease) addUnlocked(element *rse.RSE, greedy bool) error {
 		if err != nil {
 			return err
 		}
-		missing = space.Deletable()
+		l.eviction, missing = command.DeletedForSpace, space.Deletable()
 		missing -= min(missing, l.freed[element.ID])
 	}
 	if missing == 0 {

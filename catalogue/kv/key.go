@@ -108,6 +108,14 @@ const (
 	TableRunning       byte = 0x92 // direction(1) rse id(4) activity(8) -> running copies
 	TableMover         byte = 0x6f // digest(16) of what a mover can do -> when such a mover last asked for copies; with rse id(4) after it -> where it stopped
 
+	// The trash, since kv.Level10.
+	TableTrash         byte = 0xa0 // id(8) -> entry
+	TableTrashAge      byte = 0xa1 // rse id(4) id(8) -> nothing
+	TableTrashDue      byte = 0xa2 // rse id(4) purge(1) time(8) id(8) -> nothing; from when on a mover may have it
+	TableTrashName     byte = 0xa3 // scope id(4) name 0 id(8) -> nothing
+	TableTrashSize     byte = 0xa4 // rse id(4) -> files and bytes
+	TableTrashSnapshot byte = 0xa5 // id(8) -> the DID with its metadata and datasets, as it was
+
 	TableAccountUsage byte = 0x70 // account id(4) rse id(4) -> files and bytes that rules of the account lock
 	TableLocalLimit   byte = 0x71 // account id(4) rse id(4) -> bytes
 	TableGlobalLimit  byte = 0x72 // account id(4) RSE expression -> bytes

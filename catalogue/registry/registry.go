@@ -116,6 +116,11 @@ var Commands = [...]Command{
 	of(command.TypeUpdateSubscription, subscription.Update),
 	of(command.TypeNoteAccess, catalogue.NoteAccess),
 	undoable(of(command.TypeImport, exchange.Import)),
+	of(command.TypeAddTrash, job.AddTrash),
+	of(command.TypeLeaseTrash, job.LeaseTrash),
+	undoable(of(command.TypeReportTrash, job.ReportTrash)),
+	of(command.TypeRestoreTrash, job.RestoreTrash),
+	of(command.TypeEmptyTrash, job.EmptyTrash),
 }
 
 // undoable returns a command that may be refused after it has written.

@@ -64,6 +64,8 @@ type pathMatch struct {
 	digest      lastDigest
 	digestOf    [2]string // scope and name that the digest belongs to
 	steps       int
+	// loose is set for Candidates: parts and digests match any text of their length, and results are not verified.
+	loose bool
 }
 
 // match matches the pieces from index i with the path from offset p. empty is set if the piece before was
@@ -73,6 +75,9 @@ func (m *pathMatch) match(i, p int, empty bool) bool {
 		return false
 	}
 	if i == len(m.template.pieces) {
+		if m.loose {
+			return p < len(m.path) || m.visit(m.scope, m.name)
+		}
 		if p < len(m.path) || m.scope == "" || m.name == "" {
 			return true
 		}
@@ -83,7 +88,7 @@ func (m *pathMatch) match(i, p int, empty bool) bool {
 	switch {
 	case piece.field == "":
 		return m.literal(i, p, empty, piece.literal)
-	case m.known(piece):
+	case !m.loose && m.known(piece):
 		return m.made(i, p, piece)
 	case piece.whole() && piece.field == fieldOfName:
 		return m.capture(i, p, &m.name, piece.unjoin)

@@ -117,6 +117,9 @@ func checkEmpty(v kv.View, r *RSE) error {
 	if refuses, err := kv.Reached(v, kv.Level8); err != nil || !refuses {
 		return err
 	}
+	if err := checkNoTrash(v, r); err != nil {
+		return err
+	}
 	held, err := GetCounters(v, r.ID)
 	if err != nil || held.Total().Files == 0 {
 		return err
@@ -138,6 +141,9 @@ func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteRSE) ([]byte, error) {
 	}
 	if held.Total().Files != 0 {
 		return nil, command.Errorf(command.CodeRSENotEmpty, "RSE '%s' is not empty", c.Name)
+	}
+	if err := checkNoTrash(tx, r); err != nil {
+		return nil, err
 	}
 	if err := deleteDistances(tx, r.ID); err != nil {
 		return nil, err

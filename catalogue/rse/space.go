@@ -83,12 +83,12 @@ func noteSpace(tx changes.Tx, at kv.Stamp, rse uint32, c *command.SetRSEUsage) e
 	if c.Used == nil {
 		r.Total = 0
 	}
-	counters, err := GetCounters(tx, rse)
+	stored, err := StoredBytes(tx, rse)
 	if err != nil {
 		return err
 	}
 	// What was deleted or has come while the storage was asked may be in its figures or not, and counts as if it were there.
-	r.Stored = max(counters.stored(), c.GetStored())
+	r.Stored = max(stored, c.GetStored())
 	if !r.isCredible(c) {
 		tx.Delete(spaceKey(rse))
 		return nil
@@ -227,7 +227,8 @@ func StoredBytes(v kv.View, rse uint32) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return counters.stored(), nil
+	trash, err := TrashSizeOf(v, rse) // it is not among the bytes that stay, so SpaceOf counts it as free
+	return plus(counters.stored(), trash.Bytes), err
 }
 
 // plus adds numbers of bytes. What storage reports may be any number.

@@ -13,7 +13,7 @@ import (
 
 // Routes returns the routes of the package.
 func Routes() []edge.Route {
-	return slices.Concat(copyRoutes(), deletionRoutes(), storageRoutes(), damageRoutes())
+	return slices.Concat(copyRoutes(), deletionRoutes(), storageRoutes(), damageRoutes(), trashRoutes(), trashJobRoutes())
 }
 
 func copyRoutes() []edge.Route {

@@ -2,15 +2,19 @@ package movers
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/job"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/storedpath"
 )
 
 func deletionRoutes() []edge.Route {
 	return []edge.Route{
 		edge.Post("/deletions/lease", leaseDeletions),
 		edge.Post("/deletions/report", reportDeletions),
+		edge.Post("/deletions/paths", findPaths).Reading().Long(),
 	}
 }
 
@@ -23,6 +27,30 @@ type deletionAnswer struct {
 	// a file of its own.
 	Others   []rsePFNs `json:"others"`
 	Unproven bool      `json:"unproven"`
+	// Trash is one of the constants of trashMode.
+	Trash string `json:"trash"`
+	// UnchangedSince is the log time after which nothing should have modified the file, in microseconds.
+	UnchangedSince int64           `json:"unchanged_since"`
+	SharedWith     string          `json:"shared_with,omitempty"`
+	Survivor       *survivorAnswer `json:"survivor,omitempty"`
+}
+
+// survivorAnswer is the replica that the catalogue holds until the deletion is reported.
+type survivorAnswer struct {
+	rsePFNs
+	Proven         bool  `json:"proven"`
+	UnchangedSince int64 `json:"unchanged_since"`
+}
+
+func newDeletionAnswer(d *job.GuardedDeletion, level uint64) deletionAnswer {
+	a := deletionAnswer{
+		jobAnswer: newJobAnswer(d.Job, d.File, d.PFNs), Lost: d.File.Lost, Others: placesOf(d.Others), Unproven: d.Unproven,
+		Trash: trashMode(d.Element, level), UnchangedSince: job.UnchangedSince(d.Replica), SharedWith: d.SharedWith,
+	}
+	if s := d.Survivor; s != nil {
+		a.Survivor = &survivorAnswer{rsePFNs{s.RSE, append([]string{}, s.PFNs...)}, s.Proven, job.UnchangedSince(s.Replica)}
+	}
+	return a
 }
 
 // leaseDeletions answers POST /deletions/lease with the replicas that the reaper may delete now.
@@ -30,10 +58,14 @@ func leaseDeletions(req *edge.Request) {
 	l := readLease(req)
 	c := &command.LeaseDeletions{RseExpression: l.expression, Limit: l.limit, Seconds: l.seconds, Greedy: l.greedy, Mover: l.mover}
 	lease(req, command.TypeLeaseDeletions, c, func(v state.View, jobs []*command.Job) (any, error) {
-		deletions, err := job.Deletions(v, jobs, c.Mover)
+		level, err := kv.FeatureLevel(v)
+		if err != nil {
+			return nil, err
+		}
+		deletions, err := job.GuardedDeletions(v, jobs, c.Mover)
 		all := make([]deletionAnswer, len(deletions))
-		for i, d := range deletions {
-			all[i] = deletionAnswer{newJobAnswer(d.Job, d.File, d.PFNs), d.File.Lost, placesOf(d.Others), d.Unproven}
+		for i := range deletions {
+			all[i] = newDeletionAnswer(&deletions[i], level)
 		}
 		return all, err
 	})
@@ -42,4 +74,47 @@ func leaseDeletions(req *edge.Request) {
 // reportDeletions answers POST /deletions/report.
 func reportDeletions(req *edge.Request) {
 	req.ProposeEmpty(command.TypeReportDeletions, &command.ReportDeletions{Reports: readReports(req)})
+}
+
+// maxPaths is how many PFNs one request may ask for.
+const maxPaths = 1000
+
+// pathAnswer is a replica whose file has a PFN.
+type pathAnswer struct {
+	PFN   string `json:"pfn"`
+	Scope string `json:"scope"`
+	Name  string `json:"name"`
+	RSE   string `json:"rse"`
+	State string `json:"state"`
+}
+
+// findPaths answers POST /deletions/paths with the replicas at any RSE whose files have the PFNs.
+func findPaths(req *edge.Request) {
+	body := req.Fields()
+	body.Require("pfns")
+	pfns, name := body.Strings("pfns", maxPaths), body.OptionalString("rse")
+	if body.Err != nil {
+		req.Fail(body.Err)
+		return
+	}
+	req.ReadJSON(func(v state.View) (any, error) {
+		if err := rse.AuthorizeMover(v, req.Issuer(), "look up stored paths"); err != nil {
+			return nil, err
+		}
+		questions, err := storedpath.Questions(v, name, pfns)
+		if err == nil {
+			err = storedpath.Find(v, questions)
+		}
+		if err != nil {
+			return nil, err
+		}
+		found := []pathAnswer{}
+		for i, q := range questions {
+			for _, r := range q.Found {
+				found = append(found, pathAnswer{pfns[i], r.Scope, r.Name, r.RSE.Name, r.State.String()})
+			}
+		}
+		folders, err := storedpath.Folders(v)
+		return map[string]any{"replicas": found, "folders": folders}, err
+	})
 }

@@ -264,6 +264,19 @@ components:
         unproven:
           type: boolean
           description: The replica was UNAVAILABLE. Its copy may have failed because it is one of the others, by another address.
+            Since feature level 10, a replica that was BAD has this flag too.
+        trash: {type: string, enum: ['on', 'off', unsupported], description: Whether the RSE has a trash. It is unsupported below feature level 10.}
+        unchanged_since: &unchanged {type: integer, description: 'A file with a later modification time has been changed. In microseconds since 1970.'}
+        shared_with: {type: string, description: A replica of another DID has the same file. Report the job as done and delete nothing.}
+        survivor:
+          type: object
+          description: The replica that stays until this job is reported or its lease ends. Without one, this may be the last copy.
+          required: [rse, pfns, proven]
+          properties:
+            rse: {type: string}
+            pfns: {type: array, items: {type: string}, description: Where this mover can read it.}
+            proven: {type: boolean, description: 'A mover has written or read it, and nothing has put it in doubt since.'}
+            unchanged_since: *unchanged
     Copy:
       type: object
       required: [scope, name, rse, lease, bytes, adler32, md5, pfns, activity, priority, attempts, sources]

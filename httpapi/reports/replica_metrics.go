@@ -20,6 +20,10 @@ var (
 		"Bytes of the replicas in the catalogue, by RSE and state.", []string{"rse", "state"}, nil)
 	sizeMissing = prometheus.NewDesc("dapple_catalogue_missing_space_bytes",
 		"Bytes that an RSE lacks of its MinFreeSpace; -1 if its free space is unknown.", []string{"rse"}, nil)
+	sizeTrash = prometheus.NewDesc("dapple_catalogue_trash_bytes",
+		"Bytes in the trash of an RSE.", []string{"rse"}, nil)
+	sizeTrashAlarm = prometheus.NewDesc("dapple_catalogue_trash_alarm",
+		"1 while the storage of an RSE lacks space, so that files leave its trash before they expire.", []string{"rse"}, nil)
 )
 
 // Describe implements prometheus.Collector.
@@ -27,6 +31,8 @@ func (z *Sizes) Describe(out chan<- *prometheus.Desc) {
 	out <- sizeReplicas
 	out <- sizeBytes
 	out <- sizeMissing
+	out <- sizeTrash
+	out <- sizeTrashAlarm
 }
 
 // Collect implements prometheus.Collector.
@@ -78,6 +84,24 @@ func collectMissing(v state.View, out chan<- prometheus.Metric) error {
 		if lack, keeps := space.Lack(); keeps {
 			out <- prometheus.MustNewConstMetric(sizeMissing, prometheus.GaugeValue, float64(lack), r.Name)
 		}
+		if err := collectTrash(v, r, now, out); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+func collectTrash(v state.View, r *rse.RSE, now int64, out chan<- prometheus.Metric) error {
+	size, err := rse.TrashSizeOf(v, r.ID)
+	if err != nil || size.Files == 0 {
+		return err
+	}
+	_, short, err := rse.TrashExcess(v, r.ID, now)
+	alarm := 0.0
+	if short {
+		alarm = 1
+	}
+	out <- prometheus.MustNewConstMetric(sizeTrash, prometheus.GaugeValue, float64(size.Bytes), r.Name)
+	out <- prometheus.MustNewConstMetric(sizeTrashAlarm, prometheus.GaugeValue, alarm, r.Name)
+	return err
 }

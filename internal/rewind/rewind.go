@@ -62,6 +62,8 @@ func Records(from kv.View, tx kv.Writer, now int64, next func() error) error {
 		{kv.TableRSEHistory, r.samples},
 		{kv.TableTraffic, r.traffic},
 		{kv.TableEdited, r.edited},
+		{kv.TableTrash, r.trashEntry},
+		{kv.TableTrashSnapshot, r.trashSnapshot},
 	} {
 		low := []byte{t.table}
 		err := from.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {

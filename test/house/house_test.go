@@ -30,7 +30,7 @@ var imports = map[string][]string{
 	"catalogue/query":    {"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
 	"catalogue/invariants": {
-		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
+		"internal/trash", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
 		"catalogue/limit", "catalogue/transfer", "catalogue/rule", "catalogue/subscription", "command",
 	},
 
@@ -44,7 +44,7 @@ var imports = map[string][]string{
 		"catalogue/limit", "catalogue/transfer", "command", "internal/share",
 	},
 	"catalogue/job": {
-		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/transfer",
+		"internal/trash", "internal/storedpath", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/transfer",
 		"catalogue/rule", "command",
 	},
 	"catalogue/damage": {"catalogue", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
@@ -68,7 +68,9 @@ var imports = map[string][]string{
 
 	"cluster/internal/clock":       {},
 	"cluster/internal/addressbook": {},
-	"internal/rewind":              {"catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer", "command"},
+	"internal/storedpath":          {"catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"internal/trash":               {"catalogue/kv", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"internal/rewind":              {"internal/trash", "catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer", "command"},
 
 	"backup":         {},
 	"backup/segment": {"backup"},
@@ -134,7 +136,7 @@ var imports = map[string][]string{
 		"httpapi/auth", "httpapi/edge", "httpapi/rucio", "httpapi/rules", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account",
 		"catalogue/rse", "catalogue/did", "catalogue/exchange", "command",
 	},
-	"httpapi/movers": {"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/did", "catalogue/job", "catalogue/transfer", "command"},
+	"httpapi/movers": {"internal/trash", "internal/storedpath", "catalogue/kv", "catalogue/account", "catalogue/rse", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/did", "catalogue/job", "catalogue/transfer", "command"},
 	"httpapi/dumps": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/account", "catalogue/rse",
 		"catalogue/did", "dump",

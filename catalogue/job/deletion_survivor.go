@@ -1,0 +1,99 @@
+package job
+
+import (
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// Since kv.Level10, a deletion names the replica that survives it. While the lease lasts, no other deletion and no
+// client takes that replica (did.DID.HeldUntil). So two deletions never rely on each other's copy.
+
+// survivorOf returns the RSE of the best copy that survives the deletion of a replica, or 0. If the file is given up as a
+// whole, only a proven copy that may stay is worth holding.
+func (l *deletionLease) survivorOf(file kv.Ref, r catalogue.EditedReplica) (survivor uint32, err error) {
+	needed, best := l.isKept(r), -1
+	for i := range r.File().Replicas {
+		other := &r.File().Replicas[i]
+		if other == r.Replica || other.State != command.StateAvailable || !needed && (other.MustGo() || !isProven(other)) {
+			continue
+		}
+		element, err := rse.SharedByID(l.v, other.RSE)
+		if err != nil {
+			return 0, err
+		}
+		l.copies.Looks--
+		rank := rankOf(isProven(other), l.mover.Uses(element, rse.OperationRead), other.Tombstone == 0)
+		if rank <= best {
+			continue
+		}
+		good, err := l.copies.IsGood(file, other)
+		if err != nil {
+			return 0, err
+		}
+		if good {
+			survivor, best = other.RSE, rank
+		}
+	}
+	return survivor, nil
+}
+
+// rankOf returns a number that orders by qualities, the most important one first.
+func rankOf(qualities ...bool) (rank int) {
+	for _, has := range qualities {
+		if rank *= 2; has {
+			rank++
+		}
+	}
+	return rank
+}
+
+func isProven(r *did.Replica) bool { return r.Verified != 0 && r.Claimant == 0 }
+
+// isKept reports whether the file is to outlive a replica: it needs another copy, or has one whose tombstone is still to come.
+func (l *deletionLease) isKept(r catalogue.EditedReplica) bool {
+	return needsSurvivor(r) || slices.ContainsFunc(r.File().Replicas, func(other did.Replica) bool {
+		return other.State == command.StateAvailable && other.Tombstone > l.now
+	})
+}
+
+// needsSurvivor is needsCopy since kv.Level10. A replica whose deletion has failed may still be the only source for a rule.
+func needsSurvivor(r catalogue.EditedReplica) bool {
+	return needsCopy(r) || r.Replica.State == command.StateBeingDeleted && !r.Replica.Unproven && r.File().IsLocked()
+}
+
+// hold chooses the survivor of a deletion, and reports whether the replica must stay for now.
+func (l *deletionLease) hold(file kv.Ref, r catalogue.EditedReplica) (survivor uint32, stays bool, err error) {
+	if !l.level10 {
+		return 0, false, nil
+	}
+	if r.File().HeldUntil(r.Replica.RSE, l.now) != 0 {
+		return 0, true, nil
+	}
+	survivor, err = l.survivorOf(file, r)
+	return survivor, survivor == 0 && (needsSurvivor(r) || l.copies.Looks <= 0), err
+}
+
+// explain records why a replica is deleted, when its deletion is first leased.
+func (l *deletionLease) explain(r *did.Replica) {
+	if !l.level10 || r.State == command.StateBeingDeleted {
+		return
+	}
+	switch {
+	case r.State == command.StateBad:
+		r.Unproven, r.Release.Cause = true, command.DeletedAsBad
+	case r.State == command.StateUnavailable:
+		r.Release.Cause = command.DeletedAsBad
+	case !r.MustGo():
+		r.Release.Cause = l.eviction
+	case r.Release.Cause == 0:
+		r.Release.Cause = command.DeletedByTombstone
+	}
+}
+
+// UnchangedSince returns the log time after which nothing should have modified the file of a replica.
+func UnchangedSince(r *did.Replica) int64 { return max(r.WrittenAt(), r.Verified) }

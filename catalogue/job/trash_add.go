@@ -1,0 +1,135 @@
+package job
+
+import (
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/trash"
+)
+
+// oneDay is in microseconds.
+const oneDay = 24 * 60 * 60 * 1_000_000
+
+// AddTrash executes command.AddTrash: it records a file that a mover is about to move to the trash, and leases the
+// entry to that mover. The mover must have the deletion or the copy at that path, or the path must be quarantined.
+// If it does not report, another mover looks for the file. The answer is a command.TrashJobs.
+func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
+	if err := rse.AuthorizeMover(tx, at.Issuer, "move files to the trash", c.Job.GetRse()); err != nil {
+		return nil, err
+	}
+	element, err := rse.GetShared(tx, c.Job.GetRse())
+	if err != nil {
+		return nil, err
+	}
+	mover, err := transfer.NewMover(c.Mover, "")
+	if err != nil {
+		return nil, err
+	}
+	issuer, err := account.GetActive(tx, at.Issuer)
+	if err != nil {
+		return nil, err
+	}
+	if c.MoverTime <= 0 || c.Bytes > did.MaxFileBytes {
+		return nil, command.Errorf(command.CodeInvalidValue, "a file for the trash needs the mover's time, and a size of at most %d bytes", did.MaxFileBytes)
+	}
+	e := &trash.Entry{
+		ID: at.Revision, RSE: element.ID, Bytes: c.Bytes, Release: did.Release{Account: issuer.ID},
+		Deleted: at.Time, MoverTime: c.MoverTime, Keep: int64(element.TrashDays() * oneDay),
+		Task: trash.TaskConfirm, Lease: at.Revision, Until: newLease(at, c.Seconds).Until,
+	}
+	var snapshot *trash.Snapshot
+	if c.Path != "" {
+		err = describeDark(tx, e, element, c.Path)
+	} else {
+		snapshot, err = describeReplica(tx, e, element, c)
+	}
+	if err != nil || element.TrashDays() == 0 {
+		return nil, err
+	}
+	e.TrashPath = trashPath(e, element, mover)
+	if snapshot != nil {
+		tx.Put(trash.SnapshotKey(e.ID), trash.AppendSnapshot(nil, snapshot))
+	}
+	if err := trash.Put(tx, e); err != nil {
+		return nil, err
+	}
+	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.TrashJobs{Ids: []uint64{e.ID}, Lease: e.Lease, Until: e.Until})
+}
+
+func describeDark(v kv.View, e *trash.Entry, element *rse.RSE, path string) error {
+	_, found, err := v.Get(did.QuarantineKey(element.ID, path))
+	if err == nil && !found {
+		err = command.Errorf(command.CodeReplicaNotFound, "'%.256s' is not in quarantine at %s", path, element.Name)
+	}
+	e.Path, e.Release.Cause = path, command.DeletedAsDark
+	return err
+}
+
+// describeReplica fills in the entry for the file of a job. It returns the snapshot if the job is a deletion.
+func describeReplica(v kv.View, e *trash.Entry, element *rse.RSE, c *command.AddTrash) (*trash.Snapshot, error) {
+	ref, d, err := did.Find(v, c.Job.Scope, c.Job.Name)
+	if err != nil {
+		return nil, err
+	}
+	i, leased := d.Replica(element.ID)
+	if leased && c.Repair {
+		request, found, err := transfer.Load(v, ref, element.ID)
+		if err != nil {
+			return nil, err
+		}
+		leased = found && request.Lease != 0 && request.Lease == c.Job.Lease
+	} else if leased {
+		leased = d.Replicas[i].HasReaper(e.Deleted) && d.Replicas[i].Revision == c.Job.Lease
+	}
+	if !leased {
+		return nil, command.Errorf(command.CodeStateForbidden, "the mover does not have the lease of %s:%s at %s", c.Job.Scope, c.Job.Name, element.Name)
+	}
+	r := &d.Replicas[i]
+	e.File, e.Owner, e.Path = ref, d.Account, r.Path
+	if element.Deterministic {
+		e.Path = element.Path(c.Job.Scope, c.Job.Name)
+	}
+	if c.Repair {
+		e.Release.Cause = command.DeletedByRepair
+		return nil, nil
+	}
+	if !r.Unproven {
+		e.Adler32, e.MD5 = d.Adler32, d.MD5
+	}
+	switch mover := e.Release.Account; r.Release.Cause {
+	case 0: // it was leased below kv.Level10
+		e.Release = did.Release{Cause: command.DeletedByTombstone}
+	case command.DeletedForSpace, command.DeletedFromCache, command.DeletedAsBad:
+		e.Release = did.Release{Cause: r.Release.Cause, Account: mover, Rule: r.Release.Rule}
+	default:
+		e.Release = r.Release
+	}
+	return trash.TakeSnapshot(v, ref, d, i)
+}
+
+// trashPath returns the place of a file in the trash of its RSE. A mover that has only a folder below the RSE's
+// prefix gets a trash in that folder.
+func trashPath(e *trash.Entry, element *rse.RSE, mover *transfer.Mover) string {
+	rest, folder := strings.TrimLeft(e.Path, "/"), ""
+	for i := range element.Protocols {
+		p := &element.Protocols[i]
+		if !mover.Reaches(element, p.PFN(e.Path)) {
+			continue
+		}
+		for depth := 0; depth < maxTrashDepth && !mover.Reaches(element, p.PFN(folder)); depth++ {
+			folder = rest[:len(folder)+strings.IndexByte(rest[len(folder):], '/')+1]
+		}
+	}
+	return e.PathIn(folder)
+}
+
+// maxTrashDepth bounds that search.
+const maxTrashDepth = 32

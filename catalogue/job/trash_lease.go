@@ -1,0 +1,257 @@
+package job
+
+import (
+	"iter"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/trash"
+)
+
+const (
+	// trashLooks is how many entries a lease looks at.
+	trashLooks = 5 * maxJobs
+	// restoresAtOnce is how many restores one lease has, and one report finishes: each may attach a file to
+	// trash.MaxDatasets datasets.
+	restoresAtOnce = 50
+	// shortestKeep is how long a file stays in the trash even if its storage lacks space.
+	shortestKeep = oneDay
+)
+
+// LeaseTrash executes command.LeaseTrash: it gives a mover files to restore, files to look for, and files to purge.
+// A file is purged if somebody has emptied it, if it has expired, or if its storage lacks space and it is a day old.
+// Its age must show in both the log time and the mover's clock. The answer is a command.TrashJobs.
+func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, error) {
+	elements, _, err := moverRSEs(tx, at, "lease files of the trash", c.RseExpression)
+	if err != nil {
+		return nil, err
+	}
+	mover, err := transfer.NewMover(c.Mover, "")
+	if err != nil {
+		return nil, err
+	}
+	l := trashLease{
+		tx: tx, now: at.Time, moverTime: max(c.MoverTime, 0), mover: mover, limit: jobLimit(c.Limit), looks: trashLooks,
+		leased: &command.TrashJobs{Lease: at.Revision, Until: newLease(at, c.Seconds).Until},
+	}
+	var purgeable []*rse.RSE
+	for _, element := range elements {
+		size, err := rse.TrashSizeOf(tx, element.ID)
+		if err != nil {
+			return nil, err
+		}
+		if size.Files == 0 || !mover.Uses(element, rse.OperationDelete) && !mover.Uses(element, rse.OperationWrite) {
+			continue
+		}
+		if err := l.each(element, trash.Due(tx, element.ID, false, at.Time), l.takeUrgent); err != nil {
+			return nil, err
+		}
+		if c.Purge && element.AvailableDelete {
+			purgeable = append(purgeable, element)
+		}
+	}
+	for _, element := range purgeable {
+		if err := l.each(element, trash.Due(tx, element.ID, true, at.Time), l.takeExpired); err != nil {
+			return nil, err
+		}
+		if err := l.makeRoom(element); err != nil {
+			return nil, err
+		}
+	}
+	return proto.MarshalOptions{Deterministic: true}.Marshal(l.leased)
+}
+
+type trashLease struct {
+	tx                     changes.Tx
+	now, moverTime         int64
+	mover                  *transfer.Mover
+	limit, looks, restores int
+	leased                 *command.TrashJobs
+	changed                []*trash.Entry // not stored yet
+}
+
+// each calls take with the entries that the mover can reach, until take returns false or the lease is full.
+func (l *trashLease) each(element *rse.RSE, entries iter.Seq2[*trash.Entry, error], take func(*trash.Entry) (more bool, err error)) error {
+	for e, err := range entries {
+		if err != nil {
+			return err
+		}
+		if l.looks--; l.looks < 0 || len(l.leased.Ids) == l.limit {
+			break
+		}
+		if files, _ := trashPFNs(e, element, l.mover); len(files) == 0 {
+			continue
+		}
+		more, err := take(e)
+		if err != nil {
+			return err
+		}
+		if !more {
+			break
+		}
+	}
+	for _, e := range l.changed {
+		if err := trash.Put(l.tx, e); err != nil {
+			return err
+		}
+	}
+	l.changed = l.changed[:0]
+	return nil
+}
+
+func (l *trashLease) take(e *trash.Entry, task trash.Task) {
+	e.Task, e.Lease, e.Until = task, l.leased.Lease, l.leased.Until
+	l.leased.Ids = append(l.leased.Ids, e.ID)
+	l.changed = append(l.changed, e)
+}
+
+// takeUrgent leases a file to look for, or to restore if its name is still free.
+func (l *trashLease) takeUrgent(e *trash.Entry) (bool, error) {
+	if e.Task == trash.TaskRestore {
+		if l.restores++; l.restores > restoresAtOnce {
+			return false, nil
+		}
+		// After a lease without a report, the file may be back already: then a mover must say so.
+		if _, err := planRestore(l.tx, e); e.Lease == 0 && err != nil {
+			l.changed = append(l.changed, e)
+			return true, failRestore(e, err)
+		}
+	}
+	l.take(e, e.Task)
+	return true, nil
+}
+
+// takeExpired leases a file to purge. If it has not expired by the mover's clock, it is looked at again later.
+func (l *trashLease) takeExpired(e *trash.Entry) (bool, error) {
+	if left := e.Keep - max(l.moverTime-e.MoverTime, 0); e.Task == trash.TaskNone && left > 0 {
+		e.Until = l.now + min(left, deletionPause)
+		l.changed = append(l.changed, e)
+		return true, nil
+	}
+	l.take(e, trash.TaskPurge)
+	return true, nil
+}
+
+// makeRoom leases the oldest files of an RSE whose storage lacks space.
+func (l *trashLease) makeRoom(element *rse.RSE) error {
+	excess, _, err := rse.TrashExcess(l.tx, element.ID, l.now)
+	if err != nil || excess == 0 {
+		return err
+	}
+	return l.each(element, trash.At(l.tx, element.ID), func(e *trash.Entry) (bool, error) {
+		if l.now-e.Deleted < shortestKeep {
+			return false, nil
+		}
+		if e.Task == trash.TaskNone && l.moverTime-e.MoverTime >= shortestKeep {
+			l.take(e, trash.TaskPurge)
+			excess -= min(excess, e.Bytes)
+		}
+		return excess > 0, nil
+	})
+}
+
+// trashPFNs returns the PFNs of a file in the trash and of its own place, in pairs by protocol.
+func trashPFNs(e *trash.Entry, element *rse.RSE, mover *transfer.Mover) (files, places []string) {
+	protocols := element.ProtocolsFor(rse.OperationDelete, rse.DomainAll)
+	if e.Task != trash.TaskNone && e.Task != trash.TaskPurge {
+		protocols = append(protocols, element.ProtocolsFor(rse.OperationWrite, rse.DomainAll)...)
+	}
+	for _, p := range protocols {
+		if pfn := p.PFN(e.TrashPath); mover.Reaches(element, pfn) && !slices.Contains(files, pfn) {
+			files, places = append(files, pfn), append(places, p.PFN(e.Path))
+		}
+	}
+	return files, places
+}
+
+// ReportTrash executes command.ReportTrash. A report counts only from the mover that had the last lease of the entry.
+func ReportTrash(tx changes.Tx, at kv.Stamp, c *command.ReportTrash) ([]byte, error) {
+	if err := rse.AuthorizeMover(tx, at.Issuer, "report files of the trash"); err != nil {
+		return nil, err
+	}
+	restores := 0
+	for _, report := range c.Reports {
+		e, err := trash.Load(tx, report.Entry)
+		if err != nil {
+			return nil, err
+		}
+		if e == nil || e.Lease == 0 || e.Lease != report.Lease {
+			continue
+		}
+		element, err := rse.SharedByID(tx, e.RSE)
+		if err == nil {
+			err = rse.AuthorizeMover(tx, at.Issuer, "report files of the trash", element.Name)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if e.Task == trash.TaskRestore {
+			if restores++; restores > restoresAtOnce {
+				return nil, command.Errorf(command.CodeTooManyItems, "one request can report at most %d restores", restoresAtOnce)
+			}
+		}
+		if err := endTrashLease(tx, at, e, report); err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
+func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.TrashReport) error {
+	switch outcome := command.JobOutcome(report.Outcome); {
+	case outcome == command.JobReturned:
+		e.Until = 0
+	case outcome == command.JobFailed && e.Task == trash.TaskRestore:
+		e.Task, e.Until, e.Error = trash.TaskNone, 0, shorten(report.Reason)
+	case outcome == command.JobFailed:
+		e.Until, e.Error = at.Time+deletionPause, shorten(report.Reason)
+	case outcome != command.JobDone:
+		return nil
+	case e.Task == trash.TaskRestore:
+		return finishRestore(tx, at, e)
+	case e.Task == trash.TaskPurge || report.Missing:
+		return trash.Delete(tx, e)
+	default:
+		e.Task, e.Until, e.Error = trash.TaskNone, 0, ""
+	}
+	e.Lease = 0
+	return trash.Put(tx, e)
+}
+
+// TrashJob is a leased entry with all that a mover needs for its task.
+type TrashJob struct {
+	*trash.Entry
+	RSE *rse.RSE
+	// TrashPFNs are where the file is, the preferred one first. PFNs has its own place by the same protocols.
+	TrashPFNs, PFNs []string
+}
+
+// TrashJobs returns the entries that a mover has leased. Those whose lease has ended since are left out.
+func TrashJobs(v kv.View, leased *command.TrashJobs, abilities *command.Mover) (all []TrashJob, err error) {
+	mover, err := transfer.NewMover(abilities, "")
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range leased.Ids {
+		e, err := trash.Load(v, id)
+		if err != nil {
+			return nil, err
+		}
+		if e == nil || e.Lease != leased.Lease {
+			continue
+		}
+		job := TrashJob{Entry: e}
+		if job.RSE, err = rse.SharedByID(v, e.RSE); err != nil {
+			return nil, err
+		}
+		job.TrashPFNs, job.PFNs = trashPFNs(e, job.RSE, mover)
+		all = append(all, job)
+	}
+	return all, nil
+}

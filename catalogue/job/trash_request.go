@@ -1,0 +1,131 @@
+package job
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/trash"
+)
+
+// MaxTrashIDs is how many entries of the trash one command may name.
+const MaxTrashIDs = 1000
+
+// namedEntry is an entry that the issuer of a command owns or manages.
+type namedEntry struct {
+	*trash.Entry
+	element *rse.RSE
+	managed bool
+}
+
+// namedEntries returns the entries that a client names. Those of others are refused.
+func namedEntries(v kv.View, at kv.Stamp, ids []uint64, what string) ([]namedEntry, error) {
+	if len(ids) > MaxTrashIDs {
+		return nil, command.Errorf(command.CodeTooManyItems, "%d entries of the trash are named, and at most %d can be at once", len(ids), MaxTrashIDs)
+	}
+	issuer, err := account.GetActive(v, at.Issuer)
+	if err != nil {
+		return nil, err
+	}
+	all, seen := make([]namedEntry, len(ids)), map[uint64]bool{}
+	for i, id := range ids {
+		n := &all[i]
+		if seen[id] {
+			return nil, command.Errorf(command.CodeInvalidValue, "entry %d of the trash is named twice", id)
+		}
+		seen[id] = true
+		if n.Entry, err = trash.Load(v, id); err != nil {
+			return nil, err
+		}
+		if n.Entry == nil {
+			return nil, command.Errorf(command.CodeReplicaNotFound, "the trash has no entry %d: it may have been restored or purged", id)
+		}
+		if n.element, err = rse.SharedByID(v, n.RSE); err != nil {
+			return nil, err
+		}
+		if n.managed, err = trash.Manages(v, at.Issuer, n.element); err != nil {
+			return nil, err
+		}
+		owned, err := n.IsOwnedBy(v, issuer)
+		if err != nil {
+			return nil, err
+		}
+		if !owned && !n.managed {
+			return nil, command.Errorf(command.CodeAccessDenied, "Account %s can not %s entry %d of the trash. ", at.Issuer, what, id)
+		}
+	}
+	return all, nil
+}
+
+// RestoreTrash executes command.RestoreTrash: it lets movers restore entries, all or none. The owner of a file may
+// ask for that, and whoever may delete replicas at the RSE.
+func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, error) {
+	entries, err := namedEntries(tx, at, c.Ids, "restore")
+	if err != nil {
+		return nil, err
+	}
+	type place struct {
+		rse  uint32
+		path string
+	}
+	taken := map[place]uint64{}
+	for _, e := range entries {
+		if e.Task == trash.TaskPurge && e.Lease != 0 {
+			return nil, command.Errorf(command.CodeStateForbidden, "a mover is purging entry %d of the trash", e.ID)
+		}
+		p := place{e.RSE, names.PlainPath(e.Path)}
+		if other, found := taken[p]; found {
+			return nil, command.Errorf(command.CodeReplicaExists, "entries %d and %d of the trash have the same path at %s: restore one of them", other, e.ID, e.element.Name)
+		}
+		taken[p] = e.ID
+		if _, err := planRestore(tx, e.Entry); err != nil {
+			return nil, err
+		}
+	}
+	for _, e := range entries {
+		// The owner must not get room outside its limits by ending rules and restoring their files.
+		cause := e.Release.Cause
+		e.Permanent = e.managed || cause == command.DeletedByTombstone || cause == command.DeletedAsBad
+		if err := assign(tx, e.Entry, trash.TaskRestore); err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
+// EmptyTrash executes command.EmptyTrash: it lets movers purge entries at once, all or none. Only accounts that may
+// delete replicas at the RSE may ask for that.
+func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, error) {
+	entries, err := namedEntries(tx, at, c.Ids, "empty")
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		if !e.managed {
+			return nil, command.Errorf(command.CodeAccessDenied, "Account %s can not empty the trash of %s. ", at.Issuer, e.element.Name)
+		}
+		if e.Task == trash.TaskRestore {
+			return nil, command.Errorf(command.CodeStateForbidden, "entry %d of the trash is being restored", e.ID)
+		}
+	}
+	for _, e := range entries {
+		if err := assign(tx, e.Entry, trash.TaskPurge); err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
+// assign gives an entry a task. A mover that is still moving the file keeps it until its lease ends, but its report
+// no longer counts.
+func assign(tx kv.Writer, e *trash.Entry, task trash.Task) error {
+	if e.Lease == 0 && (e.Task == trash.TaskNone || e.Error != "") {
+		e.Until = 0
+	}
+	if e.Task != task {
+		e.Task, e.Lease, e.Error = task, 0, ""
+	}
+	return trash.Put(tx, e)
+}

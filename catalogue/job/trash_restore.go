@@ -1,0 +1,261 @@
+package job
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/trash"
+)
+
+const (
+	// restoredKeep is how long a replica stays without a rule if its owner has restored it after a rule's end.
+	restoredKeep = 7 * oneDay
+	// laterSnapshots is how many later entries of a file a restore looks at.
+	laterSnapshots = 20
+)
+
+// restore is an entry whose name and path are free.
+type restore struct {
+	*trash.Entry
+	element *rse.RSE
+	// snapshot is nil if the file was no replica. file is nil if the DID is gone.
+	snapshot *trash.Snapshot
+	file     *did.DID
+	// seen is the log time of the snapshot whose datasets the file returns to.
+	seen int64
+}
+
+// planRestore refuses an entry whose name or path is in use.
+func planRestore(v kv.View, e *trash.Entry) (p *restore, err error) {
+	p = &restore{Entry: e, seen: e.Deleted}
+	if p.element, err = rse.SharedByID(v, e.RSE); err != nil {
+		return nil, err
+	}
+	if e.File.Name != "" {
+		if err := p.checkName(v); err != nil {
+			return nil, err
+		}
+	}
+	other, taken, err := did.OtherAtPath(v, p.element, kv.Ref{}, "/"+strings.TrimLeft(e.Path, "/"))
+	if err != nil || !taken {
+		return p, err
+	}
+	name, err := did.NameOf(v, kv.ScopeNames{}, other)
+	if err != nil {
+		return nil, err
+	}
+	return nil, command.Errorf(command.CodeReplicaExists, "entry %d is not restored: its path %s at %s is in use by %s", e.ID, e.Path, p.element.Name, name)
+}
+
+func (p *restore) checkName(v kv.View) error {
+	name, err := did.NameOf(v, kv.ScopeNames{}, p.File)
+	if err != nil {
+		return err
+	}
+	if p.file, _, err = did.Load(v, p.File); err != nil {
+		return err
+	}
+	if p.IsReplica() {
+		if p.snapshot, err = trash.LoadSnapshot(v, p.ID); err != nil {
+			return err
+		}
+		if p.file != nil && !isSameFile(p.file, p.snapshot.DID) {
+			return command.Errorf(command.CodeDIDExists, "entry %d is not restored: the name %s is in use by another DID", p.ID, name)
+		}
+		if p.element.Deterministic && p.element.Path(name.Scope, name.Name) != p.Path {
+			return command.Errorf(command.CodeInvalidPath, "entry %d is not restored: the path algorithm of %s has changed", p.ID, p.element.Name)
+		}
+	}
+	if p.file == nil {
+		return nil
+	}
+	if i, there := p.file.Replica(p.RSE); there {
+		return command.Errorf(command.CodeReplicaExists, "entry %d is not restored: the name is in use, since %s has a replica at %s in the state %s",
+			p.ID, name, p.element.Name, p.file.Replicas[i].State)
+	}
+	return nil
+}
+
+// isSameFile reports whether two records are those of one file at different times, and not of two files with one name.
+func isSameFile(a, b *did.DID) bool {
+	agree := func(x, y string) bool { return x == "" || y == "" || strings.EqualFold(x, y) }
+	return a.Type == b.Type && a.Created == b.Created && a.Bytes == b.Bytes && agree(a.Adler32, b.Adler32) && agree(a.MD5, b.MD5)
+}
+
+// failRestore ends the restore of an entry with the refusal of planRestore. It returns any other error.
+func failRestore(e *trash.Entry, err error) error {
+	var refusal *command.Error
+	if !errors.As(err, &refusal) || refusal.Code == command.CodeTooManyItems {
+		return err
+	}
+	e.Task, e.Lease, e.Until, e.Error = trash.TaskNone, 0, 0, shorten(refusal.Message)
+	return nil
+}
+
+// finishRestore registers a file that a mover has moved back. If its name has been taken since, the entry stays, so
+// that the restore can be repeated.
+func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry) error {
+	p, err := planRestore(tx, e)
+	if err != nil {
+		if err := failRestore(e, err); err != nil {
+			return err
+		}
+		e.Error = shorten("the file is back at its path, but " + e.Error)
+		return trash.Put(tx, e)
+	}
+	if p.snapshot != nil {
+		if err := p.register(tx, at); err != nil {
+			return err
+		}
+	}
+	return trash.Delete(tx, e)
+}
+
+func (p *restore) register(tx changes.Tx, at kv.Stamp) error {
+	// A file without replicas may have begun to leave its datasets, and a lost one has left them.
+	if p.file != nil && !p.file.Lost && (len(p.file.Replicas) > 0 || p.file.Constituent) {
+		return p.addReplica(tx, at)
+	}
+	last, err := p.lastSnapshot(tx)
+	if err != nil {
+		return err
+	}
+	if p.file == nil {
+		if err := p.addDID(tx, at, last); err != nil {
+			return err
+		}
+	}
+	if err := p.addReplica(tx, at); err != nil {
+		return err
+	}
+	return p.attach(tx, at, last.Datasets)
+}
+
+// lastSnapshot returns the newest snapshot of the file: its other replicas may have been deleted later.
+func (p *restore) lastSnapshot(v kv.View) (*trash.Snapshot, error) {
+	last, looks := p.snapshot, laterSnapshots
+	for e, err := range trash.Named(v, p.File, p.ID+1) {
+		if looks--; err != nil || looks < 0 {
+			return last, err
+		}
+		if !e.IsReplica() {
+			continue
+		}
+		s, err := trash.LoadSnapshot(v, e.ID)
+		if err != nil {
+			return nil, err
+		}
+		if isSameFile(s.DID, last.DID) && !s.DID.Lost { // a lost file has left its datasets
+			last, p.seen = s, e.Deleted
+		}
+	}
+	return last, nil
+}
+
+func (p *restore) addDID(tx changes.Tx, at kv.Stamp, s *trash.Snapshot) error {
+	was := s.DID
+	p.file = &did.DID{
+		Type: command.TypeFile, Account: was.Account, Created: was.Created, Updated: at.Time, Bytes: was.Bytes, Adler32: was.Adler32, MD5: was.MD5,
+	}
+	p.file.Revision = tx.Note(at, did.Added(p.File, p.file))
+	end, ends, err := did.ExpiryOf(s.Meta)
+	if err != nil {
+		return err
+	}
+	// With a lifetime that is over, the file would lose its metadata and datasets again.
+	meta := slices.DeleteFunc(s.Meta, func(e did.MetadataEntry) bool { return e.Key == did.MetaExpiredAt && ends && end <= at.Time })
+	return did.PutMetadata(tx, at, p.File, p.file, meta)
+}
+
+// addReplica adds the replica in the state that it had before its deletion, and stores the file.
+func (p *restore) addReplica(tx changes.Tx, at kv.Stamp) error {
+	was := &p.snapshot.DID.Replicas[0]
+	r := did.Replica{RSE: p.RSE, State: command.StateAvailable, Created: was.Created, Updated: at.Time, Path: was.Path}
+	r.Claimant, r.Written, r.Changed = was.Claimant, was.WrittenAt(), was.Changed
+	if was.Unproven {
+		r.State = command.StateUnavailable
+	}
+	if !p.Permanent {
+		r.Tombstone = at.Time + restoredKeep
+	}
+	added := did.ReplicaChange(changes.ReplicaAdded, p.File, p.element.Name, &r)
+	added.Locked = p.file.IsLocked()
+	r.Revision = tx.Note(at, added)
+	i, _ := p.file.Replica(p.RSE)
+	p.file.Replicas, p.file.Revision = slices.Insert(p.file.Replicas, i, r), r.Revision
+	did.Put(tx, p.File, p.file)
+	if r.Path != "" {
+		if err := did.PutPath(tx, p.RSE, r.Path, p.File); err != nil {
+			return err
+		}
+	}
+	if err := did.IndexObsolete(tx, p.File, &did.Replica{}, &r); err != nil {
+		return err
+	}
+	var counters rse.CounterChanges
+	counters.Add(p.RSE, r.State, 1, int64(p.file.Bytes))
+	if err := rse.AdjustCounters(tx, at, &counters); err != nil || !p.file.Lost && p.file.BadSince == 0 {
+		return err
+	}
+	edits := catalogue.NewReplicaEdits(tx, at) // they notice that the file has a good copy again
+	found, _, err := edits.FindRef(p.element, p.File)
+	if err != nil {
+		return err
+	}
+	edits.Touch(found)
+	return edits.Write(tx)
+}
+
+// attach puts the file into those of its former datasets that still exist, also if they are closed.
+func (p *restore) attach(tx changes.Tx, at kv.Stamp, datasets []kv.Ref) error {
+	file, err := did.MustLoad(tx, p.File)
+	if err != nil || file.Lost {
+		return err
+	}
+	events, err := did.StoredEvents(tx, p.File, file)
+	if err != nil {
+		return err
+	}
+	for _, ref := range datasets {
+		d, fits, err := p.fitsInto(tx, ref, events)
+		if err != nil {
+			return err
+		}
+		if !fits {
+			continue
+		}
+		did.PutParent(tx, p.File, file, ref)
+		d.Revision, d.Updated = did.PutAttachment(tx, at, ref, p.File, command.TypeFile), at.Time
+		d.CountChild(file)
+		d.Archive = d.Archive || file.Archive
+		if err := did.AddEvents(tx, at, ref, d, events); err != nil {
+			return err
+		}
+		did.Put(tx, ref, d)
+	}
+	did.Put(tx, p.File, file)
+	return nil
+}
+
+// fitsInto returns a dataset if it is the one that the file was in, lacks the file, and can count it.
+func (p *restore) fitsInto(v kv.View, ref kv.Ref, events int64) (*did.DID, bool, error) {
+	d, found, err := did.Load(v, ref)
+	if err != nil || !found || d.Hidden || d.Type != command.TypeDataset || d.Created > p.seen || p.file.Bytes > did.MaxFileBytes-min(d.Size, did.MaxFileBytes) {
+		return nil, false, err
+	}
+	if _, there, err := v.Get(did.AttachmentKey(ref, p.File)); err != nil || there {
+		return nil, false, err
+	}
+	held, err := did.StoredEvents(v, ref, d)
+	var sum did.WideInt
+	sum.Add(held)
+	sum.Add(events)
+	return d, err == nil && sum.Fits(), err
+}

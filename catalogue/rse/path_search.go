@@ -1,0 +1,36 @@
+package rse
+
+import (
+	"iter"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// AllShared returns the same RSEs as All, maybe from a cache. The caller must not modify them.
+func AllShared(v kv.View) iter.Seq2[*RSE, error] { return allShared(v) }
+
+// Candidates calls visit with the scopes and names from which this deterministic RSE may have made a path. The
+// path has no empty segments, and the real name may have more slashes. Scope or name is "" if the path does not
+// tell it. The caller must make the path of each file that it finds, and compare. Commands do not use this search.
+func (r *RSE) Candidates(path string, visit func(scope, name string)) {
+	path = strings.TrimLeft(path, "/")
+	each := func(scope, name string) bool {
+		visit(scope, name)
+		return true
+	}
+	switch {
+	case r.template != nil:
+		m := pathMatch{template: r.template, path: path, visit: each, steps: matchSteps, loose: true}
+		if m.match(0, 0, false); m.steps < 0 {
+			visit("", "")
+		}
+	case r.PathAlgorithm() == algorithmHash:
+		identityFilesAt(path, func(scope, rest string) bool {
+			const digits = len("ab/cd/")
+			return len(rest) <= digits || rest[2] != '/' || rest[5] != '/' || each(scope, rest[digits:])
+		})
+	default:
+		identityFilesAt(path, each)
+	}
+}

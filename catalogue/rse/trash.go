@@ -1,0 +1,107 @@
+package rse
+
+import (
+	"encoding/binary"
+	"strconv"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+const (
+	// AttributeTrashDays is the attribute that says how many days deleted files stay in the trash. 0 turns it off.
+	AttributeTrashDays = "trash_days"
+
+	defaultTrashDays = 7
+	maxTrashDays     = 3650
+)
+
+func parseTrashDays(text string) (float64, bool) {
+	days, err := strconv.ParseFloat(text, 64)
+	return days, err == nil && days >= 0 && days <= maxTrashDays
+}
+
+// TrashDays returns how many days deleted files stay in the trash since kv.Level10, or 0 if the trash is off.
+func (r *RSE) TrashDays() float64 {
+	text, _ := r.Attribute(AttributeTrashDays)
+	if days, valid := parseTrashDays(text); valid {
+		return days
+	}
+	return defaultTrashDays
+}
+
+// checkTrashDays refuses a value that TrashDays would ignore, since kv.Level10.
+func checkTrashDays(v kv.View, key, value string) error {
+	if _, valid := parseTrashDays(value); key != AttributeTrashDays || valid {
+		return nil
+	}
+	if refuses, err := kv.Reached(v, kv.Level10); err != nil || !refuses {
+		return err
+	}
+	return command.Errorf(command.CodeInvalidValue, "%s is '%.64s', and must be a number from 0 to %d; 0 turns the trash off", key, value, maxTrashDays)
+}
+
+// TrashSize counts the entries in the trash of an RSE.
+type TrashSize struct {
+	Files, Bytes uint64
+	// Purging is how many of the bytes movers are to delete now.
+	Purging uint64
+}
+
+const trashSizeFormat = 1
+
+// TrashSizeOf returns the size of the trash of an RSE.
+func TrashSizeOf(v kv.View, rse uint32) (TrashSize, error) {
+	b, found, err := v.Get(kv.IDKey(kv.TableTrashSize, rse))
+	if err != nil || !found {
+		return TrashSize{}, err
+	}
+	r := kv.NewRecordReader(b, trashSizeFormat)
+	s := TrashSize{r.Uvarint(), r.Uvarint(), r.Uvarint()}
+	return s, kv.RecordError(r.Done(), "size of the trash of", "an RSE")
+}
+
+// PutTrashSize stores the size of the trash of an RSE. An empty trash has no record.
+func PutTrashSize(tx kv.Writer, rse uint32, s TrashSize) {
+	key := kv.IDKey(kv.TableTrashSize, rse)
+	if s.Files == 0 {
+		tx.Delete(key)
+		return
+	}
+	b := binary.AppendUvarint([]byte{trashSizeFormat}, s.Files)
+	tx.Put(key, binary.AppendUvarint(binary.AppendUvarint(b, s.Bytes), s.Purging))
+}
+
+// checkNoTrash refuses a change after which the files in the trash of an RSE could not be restored.
+func checkNoTrash(v kv.View, r *RSE) error {
+	s, err := TrashSizeOf(v, r.ID)
+	if err != nil || s.Files == 0 {
+		return err
+	}
+	return command.Errorf(command.CodeRSENotEmpty, "RSE '%s' has %d files in its trash: restore them, or empty the trash and run a mover", r.Name, s.Files)
+}
+
+// TrashExcess returns how many bytes must leave the trash of an RSE, because its storage has lately reported less free
+// space than LimitMinFree. Files that movers are deleting count as gone. short is set until the trash has shrunk by
+// that much.
+func TrashExcess(v kv.View, rse uint32, now int64) (excess uint64, short bool, err error) {
+	size, err := TrashSizeOf(v, rse)
+	if err != nil || size.Bytes == 0 {
+		return 0, false, err
+	}
+	least, err := getLimit(v, rse, LimitMinFree)
+	if err != nil || least <= 0 {
+		return 0, false, err
+	}
+	r, found, err := getSpaceReport(v, rse)
+	if err != nil || !found || now-r.Reported > reportAge || r.Total > 0 && r.Total <= uint64(least) {
+		return 0, false, err
+	}
+	counters, err := GetCounters(v, rse)
+	if err != nil {
+		return 0, false, err
+	}
+	free := minus(plus(plus(r.Free, r.Owed), r.Stored), plus(counters.staying(), size.Bytes))
+	lack := minus(uint64(least), free)
+	return minus(min(lack, size.Bytes), size.Purging), lack > 0, nil
+}

@@ -1,0 +1,217 @@
+package movers
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/job"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/trash"
+)
+
+func trashRoutes() []edge.Route {
+	return []edge.Route{
+		edge.Get("/trash", listTrash).Long(),
+		edge.Get("/trash/usage", listTrashUsage),
+		edge.Post("/trash/restore", func(req *edge.Request) {
+			req.ProposeEmpty(command.TypeRestoreTrash, &command.RestoreTrash{Ids: readTrashIDs(req)})
+		}),
+		edge.Post("/trash/empty", func(req *edge.Request) {
+			req.ProposeEmpty(command.TypeEmptyTrash, &command.EmptyTrash{Ids: readTrashIDs(req)})
+		}),
+	}
+}
+
+// readTrashIDs reads the body. Its errors are answered when the command is proposed.
+func readTrashIDs(req *edge.Request) []uint64 {
+	body := req.Fields()
+	ids, err := rucio.RequiredItems[uint64](body.Object, "ids", job.MaxTrashIDs)
+	body.Check(err)
+	return ids
+}
+
+// trashAnswer is an entry of the trash.
+type trashAnswer struct {
+	ID        uint64   `json:"id"`
+	Scope     any      `json:"scope"`
+	Name      any      `json:"name"`
+	RSE       string   `json:"rse"`
+	Bytes     uint64   `json:"bytes"`
+	Adler32   any      `json:"adler32"`
+	MD5       any      `json:"md5"`
+	Path      string   `json:"path"`
+	TrashPath string   `json:"trash_path"`
+	TrashPFNs []string `json:"trash_pfns"`
+	DeletedAt string   `json:"deleted_at"`
+	ExpiresAt string   `json:"expires_at"`
+	DeletedBy any      `json:"deleted_by"`
+	Cause     string   `json:"cause"`
+	Reason    string   `json:"reason"`
+	RuleID    any      `json:"rule_id"`
+	Replica   bool     `json:"replica"`
+	State     string   `json:"state"`
+	Error     any      `json:"error"`
+}
+
+func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer, err error) {
+	var scope, by string
+	if e.File.Name != "" {
+		scope, err = kv.ScopeName(v, e.File.Scope)
+	}
+	if err == nil && e.Release.Account != 0 {
+		by, err = kv.AccountName(v, e.Release.Account)
+	}
+	a = trashAnswer{
+		ID: e.ID, Scope: rucio.TextOrNil(scope), Name: rucio.TextOrNil(e.File.Name), RSE: element.Name,
+		Bytes: e.Bytes, Adler32: rucio.TextOrNil(e.Adler32), MD5: rucio.TextOrNil(e.MD5), Path: e.Path, TrashPath: e.TrashPath, TrashPFNs: []string{},
+		DeletedAt: rucio.FormatTime(e.Deleted), ExpiresAt: rucio.FormatTime(e.Expires()), DeletedBy: rucio.TextOrNil(by),
+		Cause: e.Release.Cause.String(), Reason: e.Reason(by), RuleID: rucio.TextOrNil(e.RuleID()),
+		Replica: e.IsReplica(), State: e.State(), Error: rucio.TextOrNil(e.Error),
+	}
+	for _, p := range element.ProtocolsFor(rse.OperationRead, rse.DomainAll) {
+		a.TrashPFNs = append(a.TrashPFNs, p.PFN(e.TrashPath))
+	}
+	return a, err
+}
+
+// trashFilter selects the entries of some RSEs that an account may see.
+type trashFilter struct {
+	issuer *account.Account
+	rses   map[uint32]*rse.RSE
+	// whole has the RSEs at which the account sees all entries.
+	whole map[uint32]bool
+}
+
+func newTrashFilter(v kv.View, issuer, expression string) (f trashFilter, err error) {
+	f = trashFilter{rses: map[uint32]*rse.RSE{}, whole: map[uint32]bool{}}
+	if f.issuer, err = account.GetActive(v, issuer); err != nil {
+		return f, err
+	}
+	var selected []*rse.RSE
+	if expression == "" {
+		selected, err = kv.Collect(rse.AllShared(v))
+	} else {
+		selected, err = rse.ResolveExpression(v, expression)
+	}
+	if err != nil {
+		return f, err
+	}
+	for _, element := range selected {
+		manages, err := trash.Manages(v, issuer, element)
+		moves, other := account.MayMove(v, issuer, element)
+		if err := cmp.Or(err, other); err != nil {
+			return f, err
+		}
+		f.rses[element.ID], f.whole[element.ID] = element, manages || moves
+	}
+	return f, nil
+}
+
+func (f *trashFilter) shows(v kv.View, e *trash.Entry) (bool, error) {
+	if f.rses[e.RSE] == nil || f.whole[e.RSE] {
+		return f.whole[e.RSE], nil
+	}
+	return e.IsOwnedBy(v, f.issuer)
+}
+
+// entries returns the entries among which those of a query are, from the narrowest index.
+func (f *trashFilter) entries(v kv.View, scope, name string) (iter.Seq2[*trash.Entry, error], error) {
+	if scope != "" {
+		s, err := account.GetScope(v, scope)
+		if err != nil {
+			return nil, err
+		}
+		return trash.Named(v, kv.Ref{Scope: s.ID, Name: name}, 0), nil
+	}
+	if name != "" {
+		return nil, command.Errorf(command.CodeInvalidValue, "'name' needs 'scope'")
+	}
+	for id := range f.rses {
+		if len(f.rses) == 1 {
+			return trash.At(v, id), nil
+		}
+	}
+	return trash.All(v), nil
+}
+
+// listTrash answers GET /trash.
+func listTrash(req *edge.Request) {
+	req.ReadLines(func(v state.View, line func(value any) error) error {
+		filter, err := newTrashFilter(v, req.Issuer(), req.Query("rse_expression"))
+		if err != nil {
+			return err
+		}
+		entries, err := filter.entries(v, req.Query("scope"), req.Query("name"))
+		if err != nil {
+			return err
+		}
+		for e, err := range entries {
+			if err != nil {
+				return err
+			}
+			if shown, err := filter.shows(v, e); err != nil {
+				return err
+			} else if !shown {
+				continue
+			}
+			answer, err := newTrashAnswer(v, e, filter.rses[e.RSE])
+			if err == nil {
+				err = line(answer)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// trashUsage is the size of the trash of an RSE.
+type trashUsage struct {
+	RSE   string  `json:"rse"`
+	Files uint64  `json:"files"`
+	Bytes uint64  `json:"bytes"`
+	Days  float64 `json:"days"`
+	Alarm any     `json:"alarm"`
+}
+
+// listTrashUsage answers GET /trash/usage.
+func listTrashUsage(req *edge.Request) {
+	req.ReadJSON(func(v state.View) (any, error) { return trashUsages(v) })
+}
+
+func trashUsages(v kv.View) ([]trashUsage, error) {
+	_, now, err := kv.Clock(v)
+	if err != nil {
+		return nil, err
+	}
+	all := []trashUsage{}
+	for element, err := range rse.AllShared(v) {
+		if err != nil {
+			return nil, err
+		}
+		size, err := rse.TrashSizeOf(v, element.ID)
+		if err != nil {
+			return nil, err
+		}
+		if size.Files == 0 {
+			continue
+		}
+		usage := trashUsage{RSE: element.Name, Files: size.Files, Bytes: size.Bytes, Days: element.TrashDays()}
+		if _, short, err := rse.TrashExcess(v, element.ID, now); err != nil {
+			return nil, err
+		} else if short {
+			usage.Alarm = fmt.Sprintf("the storage of %s has less free space than its limit %s: movers purge the oldest files of its trash "+
+				"before they expire, but none in its first 24 hours", element.Name, rse.LimitMinFree)
+		}
+		all = append(all, usage)
+	}
+	return all, nil
+}

@@ -1,0 +1,208 @@
+package movers
+
+import (
+	"math"
+	"net/http"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/job"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/trash"
+)
+
+func trashJobRoutes() []edge.Route {
+	return []edge.Route{
+		edge.Post("/trash/add", addTrash),
+		edge.Post("/trash/lease", leaseTrash),
+		edge.Post("/trash/report", reportTrash),
+	}
+}
+
+// trashMode tells a mover whether an RSE has a trash: "on", "off", or "unsupported" below kv.Level10.
+func trashMode(element *rse.RSE, level uint64) string {
+	switch {
+	case level < kv.Level10:
+		return "unsupported"
+	case element.TrashDays() == 0:
+		return "off"
+	}
+	return "on"
+}
+
+// proposeTrash proposes a command that leases entries, and answers with what show makes of them. Below kv.Level10, it
+// proposes nothing, and show gets no entries: movers go on during an upgrade.
+func proposeTrash(req *edge.Request, body *rucio.Fields, t command.Type, c proto.Message, show func(state.View, *command.TrashJobs) (any, error)) {
+	level, err := req.FeatureLevel()
+	if err != nil {
+		req.Fail(err)
+		return
+	}
+	leased := &command.TrashJobs{}
+	if err = body.Err; level >= kv.Level10 {
+		result, ok := req.Propose(t, c)
+		if !ok {
+			return
+		}
+		if err = proto.Unmarshal(result.Payload, leased); err == nil {
+			err = req.WaitApplied(result.Index)
+		}
+	}
+	if err != nil {
+		req.Fail(err)
+		return
+	}
+	v, ok := req.View()
+	if !ok {
+		return
+	}
+	defer v.Close()
+	var answer any
+	if err = rse.AuthorizeMover(v, req.Issuer(), "work on the trash"); err == nil {
+		answer, err = show(v, leased)
+	}
+	if err != nil {
+		req.Fail(err)
+		return
+	}
+	req.WriteJSON(http.StatusOK, answer)
+}
+
+// addedAnswer tells a mover where to move a file. If the trash is not on, it has what the mover needs to decide on a repair.
+type addedAnswer struct {
+	Trash          string `json:"trash"`
+	ID             uint64 `json:"id,omitempty"`
+	Lease          uint64 `json:"lease,omitempty"`
+	Path           string `json:"path,omitempty"`
+	TrashPath      string `json:"trash_path,omitempty"`
+	DeclaredBad    bool   `json:"declared_bad,omitempty"`
+	UnchangedSince int64  `json:"unchanged_since,omitempty"`
+}
+
+// addTrash answers POST /trash/add.
+func addTrash(req *edge.Request) {
+	body := req.Fields()
+	body.Require("bytes", "mover_time")
+	c := &command.AddTrash{
+		Job: &command.Job{Rse: body.RequiredString("rse")}, Path: body.OptionalString("path"),
+		Bytes: body.OptionalUint("bytes", did.MaxFileBytes, 0), MoverTime: body.OptionalInt("mover_time", 0),
+		Seconds: leaseSeconds(body), Mover: readMover(body),
+	}
+	if c.Path == "" {
+		c.Job.Scope, c.Job.Name = body.RequiredString("scope"), body.RequiredString("name")
+		c.Job.Lease, c.Repair = body.OptionalUint("lease", math.MaxInt64, 0), body.OptionalBool("repair", false)
+	}
+	proposeTrash(req, body, command.TypeAddTrash, c, func(v state.View, leased *command.TrashJobs) (any, error) {
+		if len(leased.Ids) == 0 {
+			return withoutTrash(v, c)
+		}
+		e, err := trash.Load(v, leased.Ids[0])
+		if err != nil || e == nil {
+			return nil, orGone(err)
+		}
+		return addedAnswer{Trash: "on", ID: e.ID, Lease: leased.Lease, Path: e.Path, TrashPath: e.TrashPath}, nil
+	})
+}
+
+func orGone(err error) error {
+	if err != nil {
+		return err
+	}
+	return command.Errorf(command.CodeStateForbidden, "the trash has changed during the request: send it again")
+}
+
+func withoutTrash(v kv.View, c *command.AddTrash) (any, error) {
+	element, err := rse.GetShared(v, c.Job.Rse)
+	if err != nil {
+		return nil, err
+	}
+	level, err := kv.FeatureLevel(v)
+	a := addedAnswer{Trash: trashMode(element, level)}
+	if err != nil || a.Trash == "on" {
+		return nil, orGone(err)
+	}
+	if !c.Repair {
+		return a, nil
+	}
+	ref, file, err := did.Find(v, c.Job.Scope, c.Job.Name)
+	if err != nil {
+		return nil, err
+	}
+	if i, there := file.Replica(element.ID); there {
+		a.UnchangedSince = job.UnchangedSince(&file.Replicas[i])
+		a.DeclaredBad, err = did.IsDeclaredBad(v, element.ID, ref)
+	}
+	return a, err
+}
+
+// trashJobAnswer is an entry with a task for a mover.
+type trashJobAnswer struct {
+	trashAnswer
+	Lease uint64   `json:"lease"`
+	PFNs  []string `json:"pfns"`
+}
+
+// leaseTrash answers POST /trash/lease.
+func leaseTrash(req *edge.Request) {
+	body := req.Fields()
+	body.Require("mover_time")
+	c := &command.LeaseTrash{
+		RseExpression: body.OptionalString("rse_expression"), Limit: uint32(body.OptionalUint("limit", uint64(req.Limits().Items), defaultJobs)),
+		Seconds: leaseSeconds(body), Purge: body.OptionalBool("purge", false), MoverTime: body.OptionalInt("mover_time", 0), Mover: readMover(body),
+	}
+	proposeTrash(req, body, command.TypeLeaseTrash, c, func(v state.View, leased *command.TrashJobs) (any, error) {
+		jobs, err := job.TrashJobs(v, leased, c.Mover)
+		if err != nil {
+			return nil, err
+		}
+		all := make([]trashJobAnswer, len(jobs))
+		for i, j := range jobs {
+			if all[i].trashAnswer, err = newTrashAnswer(v, j.Entry, j.RSE); err != nil {
+				return nil, err
+			}
+			all[i].Lease, all[i].PFNs, all[i].TrashPFNs = j.Lease, append([]string{}, j.PFNs...), append([]string{}, j.TrashPFNs...)
+		}
+		usages, err := trashUsages(v)
+		alarms := []trashUsage{}
+		for _, usage := range usages {
+			if usage.Alarm != nil {
+				alarms = append(alarms, usage)
+			}
+		}
+		return map[string]any{"jobs": all, "alarms": alarms}, err
+	})
+}
+
+// trashReportItem says what became of the task of an entry.
+type trashReportItem struct {
+	ID      *uint64 `json:"id"`
+	Lease   *uint64 `json:"lease"`
+	Outcome string  `json:"outcome"`
+	Reason  string  `json:"reason"`
+	Missing bool    `json:"missing"`
+}
+
+// reportTrash answers POST /trash/report.
+func reportTrash(req *edge.Request) {
+	body := req.Fields()
+	items, err := rucio.RequiredItems[trashReportItem](body.Object, "reports", job.MaxTrashIDs)
+	body.Check(err)
+	c := &command.ReportTrash{}
+	for _, item := range items {
+		outcome, known := command.ParseJobOutcome(item.Outcome)
+		if !known || item.ID == nil || item.Lease == nil {
+			body.Check(command.Errorf(command.CodeInvalidValue, "a report needs 'id', 'lease', and the 'outcome' done, failed or returned"))
+			break
+		}
+		c.Reports = append(c.Reports, &command.TrashReport{
+			Entry: *item.ID, Lease: *item.Lease, Outcome: uint32(outcome), Reason: item.Reason, Missing: item.Missing,
+		})
+	}
+	req.ProposeEmpty(command.TypeReportTrash, c)
+}

@@ -1,0 +1,288 @@
+package storedpath
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// Question asks for the replicas that have a file.
+type Question struct {
+	// PFNs are the URLs of the file.
+	PFNs []string
+	// RSE and File name the replica that the caller knows to be there, if there is one.
+	RSE  uint32
+	File kv.Ref
+	// Found has the other replicas after Find.
+	Found []Replica
+}
+
+// Replica is a replica that has a file.
+type Replica struct {
+	did.FullName
+	File  kv.Ref
+	RSE   *rse.RSE
+	State command.ReplicaState
+	// PFN is the URL of the question that led to it.
+	PFN string
+}
+
+// root is the folder with all files of an RSE.
+type root struct {
+	rse  *rse.RSE
+	path string
+}
+
+// lookup is one path at one RSE.
+type lookup struct {
+	*Question
+	root
+	pfn, rest string
+}
+
+type finder struct {
+	v      kv.View
+	roots  map[string][]root // by server
+	scopes did.ScopeIDs
+	names  kv.ScopeNames
+	d      did.DID
+	// opaque has the paths that do not tell the name of their file, by RSE and path.
+	opaque map[*rse.RSE]map[string][]lookup
+}
+
+// Find answers questions. If a path fits a template that has only a digest of the name, it reads all DIDs once.
+func Find(v kv.View, questions []Question) error {
+	if len(questions) == 0 {
+		return nil
+	}
+	roots, err := loadRoots(v)
+	if err != nil {
+		return err
+	}
+	f := finder{v: v, roots: roots, names: kv.ScopeNames{}, opaque: map[*rse.RSE]map[string][]lookup{}}
+	for i := range questions {
+		if err := f.answer(&questions[i]); err != nil {
+			return err
+		}
+	}
+	return f.scanOpaque()
+}
+
+// PFNs returns the PFNs of a path by all protocols of an RSE.
+func PFNs(element *rse.RSE, path string) []string {
+	all := make([]string, len(element.Protocols))
+	for i := range element.Protocols {
+		all[i] = element.Protocols[i].PFN(path)
+	}
+	return all
+}
+
+// Questions returns a question for each PFN. If a PFN belongs to the named RSE, its question has the PFNs of that
+// file by all protocols of the RSE. The name may be "".
+func Questions(v kv.View, name string, pfns []string) ([]Question, error) {
+	element := &rse.RSE{}
+	if name != "" {
+		var err error
+		if element, err = rse.GetShared(v, name); err != nil {
+			return nil, err
+		}
+	}
+	all := make([]Question, len(pfns))
+	for i, pfn := range pfns {
+		if len(pfn) > 2*names.MaxPFN {
+			return nil, command.Errorf(command.CodeInvalidPath, "PFN '%.256s' is longer than %d characters", pfn, 2*names.MaxPFN)
+		}
+		all[i].PFNs = []string{pfn}
+		for j := range element.Protocols {
+			if path, found := strings.CutPrefix(pfn, element.Protocols[j].PFN("")); found {
+				all[i].PFNs = append(all[i].PFNs, PFNs(element, path)...)
+				break
+			}
+		}
+	}
+	return all, nil
+}
+
+// Folders returns the prefixes of all file protocols in ascending order.
+func Folders(v kv.View) ([]string, error) {
+	roots, err := loadRoots(v)
+	folders := []string{}
+	for _, r := range roots[""] {
+		folders = append(folders, r.path)
+	}
+	slices.Sort(folders)
+	return slices.Compact(folders), err
+}
+
+func loadRoots(v kv.View) (map[string][]root, error) {
+	roots := map[string][]root{}
+	for r, err := range rse.AllShared(v) {
+		if err != nil {
+			return nil, err
+		}
+		for i := range r.Protocols {
+			p := placeOf(r.Protocols[i].PFN(""))
+			roots[p.server] = append(roots[p.server], root{r, p.path})
+		}
+	}
+	return roots, nil
+}
+
+func (f *finder) answer(q *Question) error {
+	var asked []root // with the rest of the path
+	for _, pfn := range q.PFNs {
+		p := placeOf(pfn)
+		for _, r := range f.roots[p.server] {
+			rest, inside := below(p.path, r.path)
+			if !inside || slices.Contains(asked, root{r.rse, rest}) {
+				continue
+			}
+			asked = append(asked, root{r.rse, rest})
+			if err := f.look(lookup{q, r, pfn, rest}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (f *finder) look(l lookup) (err error) {
+	own := l.rse.ID == l.RSE
+	switch {
+	case !l.rse.Deterministic:
+		return f.lookAtPath(l, own)
+	case own && !l.rse.SharesPaths():
+		return nil
+	}
+	var asked []did.FullName
+	l.rse.Candidates(l.rest, func(scope, name string) {
+		one := did.FullName{Scope: scope, Name: strings.TrimLeft(name, "/")}
+		switch {
+		case err != nil || slices.Contains(asked, one):
+		case name != "":
+			err = f.lookInScopes(l, one)
+		case !own: // digests of two names differ
+			if f.opaque[l.rse] == nil {
+				f.opaque[l.rse] = map[string][]lookup{}
+			}
+			f.opaque[l.rse][l.rest] = append(f.opaque[l.rse][l.rest], l)
+		}
+		asked = append(asked, one)
+	})
+	return err
+}
+
+func (f *finder) lookAtPath(l lookup, own bool) error {
+	var known kv.Ref
+	if own {
+		known = l.File
+	}
+	other, found, err := did.OtherAtPath(f.v, l.rse, known, l.rest)
+	if err != nil || !found {
+		return err
+	}
+	return f.add(l, other)
+}
+
+// lookInScopes looks for a name in its scope, or in all scopes if the path does not tell it.
+func (f *finder) lookInScopes(l lookup, name did.FullName) error {
+	parts := strings.Split(name.Name, "/")
+	if name.Scope != "" {
+		id, found, err := f.scopes.Find(f.v, name.Scope)
+		if err != nil || !found {
+			return err
+		}
+		return f.spell(l, kv.Ref{Scope: id}, parts)
+	}
+	for scope, err := range account.AllScopes(f.v) {
+		if err == nil {
+			err = f.spell(l, kv.Ref{Scope: scope.ID}, parts)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// spell looks for the files whose names begin with a text and go on with parts. Any number of slashes may stand
+// before, between and behind the parts. It follows only spellings with which the name of some DID begins.
+func (f *finder) spell(l lookup, begun kv.Ref, parts []string) error {
+	for {
+		var err error
+		switch next := begun; {
+		case len(parts) == 0:
+			err = f.add(l, begun)
+		case begun.Name == "" || strings.HasSuffix(begun.Name, "/"):
+			next.Name += parts[0]
+			err = f.spell(l, next, parts[1:])
+		}
+		if err != nil {
+			return err
+		}
+		begun.Name += "/"
+		if more, err := kv.HasPrefix(f.v, did.Key(begun)); err != nil || !more {
+			return err
+		}
+	}
+}
+
+// add notes the replica of a file if it has the path of a lookup.
+func (f *finder) add(l lookup, file kv.Ref) error {
+	if l.rse.ID == l.RSE && file == l.File {
+		return nil
+	}
+	found, err := did.LoadInto(f.v, file, &f.d)
+	if err != nil || !found {
+		return err
+	}
+	i, found := f.d.Replica(l.rse.ID)
+	if !found || slices.ContainsFunc(l.Found, func(r Replica) bool { return r.RSE == l.rse && r.File == file }) {
+		return nil
+	}
+	name, err := did.NameOf(f.v, f.names, file)
+	if err == nil && (!l.rse.Deterministic || plain(l.rse.Path(name.Scope, name.Name)) == l.rest) {
+		l.Found = append(l.Found, Replica{name, file, l.rse, f.d.Replicas[i].State, l.pfn})
+	}
+	return err
+}
+
+// scanOpaque makes the paths of all replicas at the RSEs whose paths do not tell the name.
+func (f *finder) scanOpaque() error {
+	if len(f.opaque) == 0 {
+		return nil
+	}
+	var d did.DID
+	table := []byte{kv.TableDID}
+	return f.v.Scan(table, kv.PrefixEnd(table), func(key, value []byte) (bool, error) {
+		file, err := kv.ParseRef(key[1:])
+		if err == nil {
+			err = did.ParseRecordInto(&d, value)
+		}
+		for element, paths := range f.opaque {
+			if _, there := d.Replica(element.ID); there && err == nil {
+				err = f.addOpaque(element, paths, file)
+			}
+		}
+		return true, err
+	})
+}
+
+func (f *finder) addOpaque(element *rse.RSE, paths map[string][]lookup, file kv.Ref) error {
+	name, err := did.NameOf(f.v, f.names, file)
+	if err != nil {
+		return err
+	}
+	for _, l := range paths[plain(element.Path(name.Scope, name.Name))] {
+		if err := f.add(l, file); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,46 @@
+package storedpath
+
+import (
+	"cmp"
+	"net/url"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+)
+
+// place is a file or a folder in its canonical spelling.
+type place struct {
+	// server is a host with its port, or "" for file://: a mover opens those paths on its own host.
+	server string
+	path   string
+}
+
+var defaultPorts = map[string]string{
+	"http": "80", "dav": "80", "s3": "80", "https": "443", "davs": "443", "s3s": "443", "root": "1094", "roots": "1094",
+}
+
+// placeOf returns the place of a PFN. The scheme only selects the default port, because one port has one server.
+// As for movers, all that follows the address is the path.
+func placeOf(pfn string) place {
+	scheme, rest, _ := strings.Cut(pfn, "://")
+	address, path, _ := strings.Cut(rest, "/")
+	p := place{path: plain(path)}
+	if scheme = strings.ToLower(scheme); scheme == "file" {
+		return p
+	}
+	u := url.URL{Host: address}
+	host, port := strings.TrimSuffix(strings.ToLower(u.Hostname()), "."), strings.TrimLeft(u.Port(), "0")
+	if host == "127.0.0.1" || host == "::1" {
+		host = "localhost"
+	}
+	p.server = host + " " + cmp.Or(port, defaultPorts[scheme])
+	return p
+}
+
+func plain(path string) string { return names.PlainPath("/" + path) }
+
+// below returns the rest of a path that is inside a folder, with its leading slash.
+func below(path, folder string) (string, bool) {
+	rest, found := strings.CutPrefix(path, strings.TrimSuffix(folder, "/"))
+	return rest, found && len(rest) > 1 && rest[0] == '/'
+}

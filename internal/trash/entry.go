@@ -1,0 +1,191 @@
+package trash
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// Folder is the name of the trash on a storage.
+const Folder = ".dapple-trash"
+
+// Task is the work that an entry waits for. The letters are stored.
+type Task byte
+
+// The tasks. An entry without one waits until it expires.
+const (
+	TaskNone    Task = 0
+	TaskConfirm Task = 'C' // no mover has confirmed that the file is in the trash
+	TaskRestore Task = 'R'
+	TaskPurge   Task = 'P'
+)
+
+// Entry is a file in the trash.
+type Entry struct {
+	// ID is the revision of the command that added the entry. The key has it.
+	ID  uint64
+	RSE uint32
+	// File is zero for a quarantined file. Owner is the number of the account that owned the DID.
+	File  kv.Ref
+	Owner uint32
+	// Path is where the file was, and TrashPath where it is, as rse.Protocol.PFN takes them.
+	Path, TrashPath string
+	// Bytes is the size on the storage. The checksums are empty if the file may have other content.
+	Bytes        uint64
+	Adler32, MD5 string
+	Release      did.Release
+	// Deleted is the log time of the entry, MoverTime the mover's clock at that time, and Keep how long
+	// the file stays. All are in microseconds.
+	Deleted, MoverTime, Keep int64
+	Task                     Task
+	// Lease is the number of the last lease if its mover has not reported, else 0. No mover gets the entry
+	// before the log time Until.
+	Lease uint64
+	Until int64
+	// Permanent is set if the restored replica gets no tombstone.
+	Permanent bool
+	// Error says why the last task failed.
+	Error string
+}
+
+const entryFormat = 1
+
+// AppendEntry appends the record of an entry, which ParseEntry reads.
+func AppendEntry(b []byte, e *Entry) []byte {
+	b = append(b, entryFormat, byte(e.Task))
+	for _, n := range [...]uint64{uint64(e.RSE), uint64(e.File.Scope), uint64(e.Owner), e.Bytes, e.Lease} {
+		b = binary.AppendUvarint(b, n)
+	}
+	for _, text := range [...]string{e.File.Name, e.Path, e.TrashPath, e.Adler32, e.MD5, e.Error} {
+		b = kv.AppendString(b, text)
+	}
+	for _, t := range [...]int64{e.Deleted, e.MoverTime, e.Keep, e.Until} {
+		b = binary.AppendVarint(b, t)
+	}
+	return did.AppendRelease(kv.AppendBool(b, e.Permanent), e.Release)
+}
+
+// ParseEntry decodes the record of an entry.
+func ParseEntry(id uint64, b []byte) (*Entry, error) {
+	r := kv.NewRecordReader(b, entryFormat)
+	e := &Entry{ID: id, Task: Task(r.Byte())}
+	e.RSE, e.File.Scope, e.Owner, e.Bytes, e.Lease = r.Uint32(), r.Uint32(), r.Uint32(), r.Uvarint(), r.Uvarint()
+	e.File.Name, e.Path, e.TrashPath, e.Adler32, e.MD5, e.Error = r.Text(), r.Text(), r.Text(), r.Text(), r.Text(), r.Text()
+	e.Deleted, e.MoverTime, e.Keep, e.Until = r.Varint(), r.Varint(), r.Varint(), r.Varint()
+	e.Permanent, e.Release = r.Bool(), did.ReadRelease(r)
+	if err := r.Done(); err != nil {
+		return nil, fmt.Errorf("entry %d of the trash: %w", id, err)
+	}
+	return e, nil
+}
+
+// IsReplica reports whether the file was a replica, and becomes one again if it is restored.
+func (e *Entry) IsReplica() bool {
+	return e.Release.Cause != command.DeletedByRepair && e.Release.Cause != command.DeletedAsDark
+}
+
+// Expires returns the log time from which the file may be purged.
+func (e *Entry) Expires() int64 { return e.Deleted + e.Keep }
+
+// PathIn returns the place of the entry's file in the trash below a folder, which is "" or ends with a slash. The
+// time keeps names apart if a cluster was restored from a backup, and uses its revisions again.
+func (e *Entry) PathIn(folder string) string {
+	return fmt.Sprintf("%s%s/%02x/%d-%d", folder, Folder, e.ID%256, e.Deleted/1_000_000, e.ID)
+}
+
+// Key returns the key of an entry.
+func Key(id uint64) []byte { return kv.AppendNumber([]byte{kv.TableTrash}, id) }
+
+func duePrefix(element uint32, purge bool) []byte {
+	return kv.AppendBool(kv.IDKey(kv.TableTrashDue, element), purge)
+}
+
+func namePrefix(file kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableTrashName}, file) }
+
+// IndexKeys returns the keys that lead to the entry. Each ends with its ID.
+func (e *Entry) IndexKeys() [3][]byte {
+	due := e.Until
+	if e.Task == TaskNone {
+		due = max(due, e.Expires())
+	}
+	return [...][]byte{
+		kv.AppendNumber(kv.IDKey(kv.TableTrashAge, e.RSE), e.ID),
+		kv.AppendNumber(namePrefix(e.File), e.ID),
+		kv.AppendNumber(kv.AppendNumber(duePrefix(e.RSE, e.Task == TaskNone || e.Task == TaskPurge), uint64(max(due, 0))), e.ID),
+	}
+}
+
+// Count adds the entry n times to the size of a trash. n is 1 or -1.
+func (e *Entry) Count(size *rse.TrashSize, n int64) {
+	size.Files += uint64(n)
+	size.Bytes += uint64(n) * e.Bytes
+	if e.Task == TaskPurge {
+		size.Purging += uint64(n) * e.Bytes
+	}
+}
+
+// Load returns an entry, or nil if there is none.
+func Load(v kv.View, id uint64) (*Entry, error) {
+	b, found, err := v.Get(Key(id))
+	if err != nil || !found {
+		return nil, err
+	}
+	return ParseEntry(id, b)
+}
+
+// Put stores a new or changed entry.
+func Put(tx kv.Writer, e *Entry) error {
+	was, err := Load(tx, e.ID)
+	if err != nil {
+		return err
+	}
+	size, err := rse.TrashSizeOf(tx, e.RSE)
+	if err != nil {
+		return err
+	}
+	if was != nil {
+		was.Count(&size, -1)
+	}
+	e.Count(&size, 1)
+	rse.PutTrashSize(tx, e.RSE, size)
+	Replace(tx, was, e)
+	return nil
+}
+
+// Replace stores an entry and its indexes, but does not count it. was is nil for a new entry.
+func Replace(tx kv.Writer, was, e *Entry) {
+	var old [3][]byte
+	if was != nil {
+		old = was.IndexKeys()
+	}
+	for i, key := range e.IndexKeys() {
+		if string(key) == string(old[i]) {
+			continue
+		}
+		if was != nil {
+			tx.Delete(old[i])
+		}
+		tx.Put(key, nil)
+	}
+	tx.Put(Key(e.ID), AppendEntry(nil, e))
+}
+
+// Delete forgets an entry, which must be as it is stored.
+func Delete(tx kv.Writer, e *Entry) error {
+	size, err := rse.TrashSizeOf(tx, e.RSE)
+	if err != nil {
+		return err
+	}
+	e.Count(&size, -1)
+	rse.PutTrashSize(tx, e.RSE, size)
+	for _, key := range e.IndexKeys() {
+		tx.Delete(key)
+	}
+	tx.Delete(SnapshotKey(e.ID))
+	tx.Delete(Key(e.ID))
+	return nil
+}

@@ -1,0 +1,117 @@
+package trash
+
+import (
+	"encoding/hex"
+	"fmt"
+	"iter"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+const idBytes = 8
+
+// indexed returns the entries of a range of an index.
+func indexed(v kv.View, low, high []byte) iter.Seq2[*Entry, error] {
+	return kv.Records(v, low, high, func(key, _ []byte) (*Entry, error) {
+		id, _, err := kv.ParseNumber(key[max(len(key)-idBytes, 0):])
+		if err != nil {
+			return nil, err
+		}
+		e, err := Load(v, id)
+		if err == nil && e == nil {
+			err = fmt.Errorf("%w: an index of the trash has entry %d, which does not exist", kv.ErrRecord, id)
+		}
+		return e, err
+	})
+}
+
+// All returns all entries, the oldest first.
+func All(v kv.View) iter.Seq2[*Entry, error] {
+	table := []byte{kv.TableTrash}
+	return indexed(v, table, kv.PrefixEnd(table))
+}
+
+// At returns the entries at an RSE, the oldest first.
+func At(v kv.View, element uint32) iter.Seq2[*Entry, error] {
+	prefix := kv.IDKey(kv.TableTrashAge, element)
+	return indexed(v, prefix, kv.PrefixEnd(prefix))
+}
+
+// Named returns the entries of a file from an ID on, the oldest first. Without a name, it returns all of the scope.
+func Named(v kv.View, file kv.Ref, from uint64) iter.Seq2[*Entry, error] {
+	if file.Name == "" {
+		prefix := kv.IDKey(kv.TableTrashName, file.Scope)
+		return indexed(v, prefix, kv.PrefixEnd(prefix))
+	}
+	return indexed(v, kv.AppendNumber(namePrefix(file), from), kv.PrefixEnd(namePrefix(file)))
+}
+
+// Due returns the entries at an RSE that a mover may have at a log time: those to purge, or the others.
+func Due(v kv.View, element uint32, purge bool, now int64) iter.Seq2[*Entry, error] {
+	return indexed(v, duePrefix(element, purge), kv.AppendNumber(duePrefix(element, purge), uint64(now+1)))
+}
+
+// Manages reports whether an account may list, restore and empty the whole trash of an RSE.
+func Manages(v kv.View, issuer string, element *rse.RSE) (bool, error) {
+	return account.May(v, issuer, account.ActionDeleteReplicas, element, element.Name)
+}
+
+// IsOwnedBy reports whether an active account owned the DID of the entry, or owns its scope.
+func (e *Entry) IsOwnedBy(v kv.View, issuer *account.Account) (bool, error) {
+	if e.File.Name == "" || e.Owner == issuer.ID {
+		return e.File.Name != "", nil
+	}
+	scope, err := kv.ScopeName(v, e.File.Scope)
+	if err != nil {
+		return false, err
+	}
+	return account.OwnsScope(v, issuer.Name, scope)
+}
+
+// State returns the API's name of the entry's state.
+func (e *Entry) State() string {
+	switch e.Task {
+	case TaskConfirm:
+		return "MOVING"
+	case TaskRestore:
+		return "RESTORING"
+	case TaskPurge:
+		return "PURGING"
+	}
+	return "KEPT"
+}
+
+// RuleID returns the id of the last rule that locked the replica, or "".
+func (e *Entry) RuleID() string {
+	if e.Release.Rule == [len(e.Release.Rule)]byte{} {
+		return ""
+	}
+	return hex.EncodeToString(e.Release.Rule[:])
+}
+
+// Reason says in a sentence why the file was deleted. by is the name of Release.Account, or "".
+func (e *Entry) Reason(by string) string {
+	switch e.Release.Cause {
+	case command.DeletedByRule:
+		return fmt.Sprintf("rule %s of %s ended", e.RuleID(), by)
+	case command.DeletedByDetaching:
+		return fmt.Sprintf("the file left the DID of rule %s of %s", e.RuleID(), by)
+	case command.DeletedForSpace:
+		return "no rule locked the replica, and the RSE lacked space"
+	case command.DeletedFromCache:
+		return "no rule locked the replica, and the mover or the RSE is greedy"
+	case command.DeletedAsBad:
+		return "the replica was bad, or its copy had not arrived"
+	case command.DeletedByRepair:
+		return "a repair or a new copy replaced the file"
+	case command.DeletedAsDark:
+		return "the file was in quarantine"
+	}
+	if by == "" {
+		return "the replica had a tombstone"
+	}
+	return by + " set a tombstone"
+}

@@ -1,0 +1,89 @@
+package trash
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// MaxDatasets is how many datasets of a file a restore brings back.
+const MaxDatasets = 1000
+
+// Snapshot is what the catalogue knew of a file when one of its replicas went to the trash.
+type Snapshot struct {
+	// DID has only that replica.
+	DID      *did.DID
+	Meta     []did.MetadataEntry
+	Datasets []kv.Ref
+}
+
+// TakeSnapshot returns the snapshot of a file with the replica at index i.
+func TakeSnapshot(v kv.View, ref kv.Ref, d *did.DID, i int) (s *Snapshot, err error) {
+	kept := *d
+	kept.Replicas = d.Replicas[i : i+1]
+	s = &Snapshot{DID: &kept}
+	if s.Meta, err = did.LoadMetadata(v, ref, d); err != nil {
+		return nil, err
+	}
+	if s.Datasets, err = did.FirstParents(v, ref, d, kv.Ref{}, MaxDatasets); err != nil || len(s.Datasets) < MaxDatasets {
+		return s, err
+	}
+	// Anybody can attach a file. Such datasets must not crowd out those of the file's own scope.
+	own, err := did.FirstParents(v, ref, d, kv.Ref{Scope: ref.Scope}, MaxDatasets)
+	isOwn := func(dataset kv.Ref) bool { return dataset.Scope == ref.Scope }
+	own = slices.DeleteFunc(own, func(dataset kv.Ref) bool { return !isOwn(dataset) })
+	s.Datasets = append(own, slices.DeleteFunc(s.Datasets, isOwn)...)[:MaxDatasets]
+	return s, err
+}
+
+const snapshotFormat = 1
+
+// SnapshotKey returns the key of the snapshot of an entry.
+func SnapshotKey(id uint64) []byte { return kv.AppendNumber([]byte{kv.TableTrashSnapshot}, id) }
+
+// AppendSnapshot appends the record of a snapshot, which ParseSnapshot reads.
+func AppendSnapshot(b []byte, s *Snapshot) []byte {
+	b = kv.AppendString(append(b, snapshotFormat), string(did.AppendRecord(nil, s.DID)))
+	b = kv.AppendString(b, string(did.AppendMetadata(nil, s.Meta)))
+	b = binary.AppendUvarint(b, uint64(len(s.Datasets)))
+	for _, dataset := range s.Datasets {
+		b = kv.AppendString(binary.AppendUvarint(b, uint64(dataset.Scope)), dataset.Name)
+	}
+	return b
+}
+
+// ParseSnapshot decodes the record of a snapshot.
+func ParseSnapshot(b []byte) (s *Snapshot, err error) {
+	r := kv.NewRecordReader(b, snapshotFormat)
+	record, meta := r.Take(r.Uvarint()), r.Take(r.Uvarint())
+	s = &Snapshot{}
+	for range r.Count(2) {
+		s.Datasets = append(s.Datasets, kv.Ref{Scope: r.Uint32(), Name: r.Text()})
+	}
+	if err = r.Done(); err == nil {
+		s.DID, err = did.ParseRecord(record)
+	}
+	if err == nil {
+		s.Meta, err = did.ParseMetadata(meta)
+	}
+	if err == nil && len(s.DID.Replicas) != 1 {
+		err = kv.ErrRecord
+	}
+	return s, err
+}
+
+// LoadSnapshot returns the snapshot of an entry that was a replica.
+func LoadSnapshot(v kv.View, id uint64) (*Snapshot, error) {
+	b, _, err := v.Get(SnapshotKey(id))
+	if err != nil {
+		return nil, err
+	}
+	s, err := ParseSnapshot(b)
+	if err != nil {
+		return nil, fmt.Errorf("snapshot of entry %d of the trash: %w", id, err)
+	}
+	return s, nil
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
@@ -39,7 +40,7 @@ type lostFiles struct {
 
 func (f lostFiles) with(name string) lostFiles {
 	if f.count++; len(f.names) < maxNamed {
-		f.names = append(f.names, name)
+		f.names = append(f.names, oneLine(name))
 	}
 	return f
 }
@@ -295,11 +296,22 @@ func (w *mailWriter) mail(ctx context.Context, accounts []string, subject, text 
 	return nil
 }
 
+// oneLine replaces line breaks and other control characters in the text of a user by spaces, so that the text cannot pass for
+// lines of the mail, or act on a terminal.
+func oneLine(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp, unicode.Bidi_Control) {
+			return ' '
+		}
+		return r
+	}, text)
+}
+
 func describe(r *client.Rule) string {
 	text := &strings.Builder{}
 	line := func(key, value string) {
 		if value != "" {
-			fmt.Fprintf(text, "%-13s %s\n", key+":", value)
+			fmt.Fprintf(text, "%-13s %s\n", key+":", oneLine(value))
 		}
 	}
 	line("Rule", r.ID)

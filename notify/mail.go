@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"net/mail"
 	"strconv"
-	"strings"
+	"time"
 
 	gomail "github.com/wneessen/go-mail"
 )
@@ -22,9 +22,10 @@ type Mail struct {
 
 // Mailer sends mail through an SMTP server.
 type Mailer struct {
-	from   string
-	client *gomail.Client
-	open   bool
+	from     string
+	client   *gomail.Client
+	open     bool
+	accepted *acceptedDomains
 }
 
 // NewMailer returns the target at an smtp, smtp+starttls or smtps URL. from is the sender's address.
@@ -56,7 +57,7 @@ func NewMailer(a Address, from string) (*Mailer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
-	return &Mailer{from: from, client: client}, nil
+	return &Mailer{from: from, client: client, accepted: &acceptedDomains{map[string]time.Time{}}}, nil
 }
 
 // Name returns "mail".
@@ -85,8 +86,9 @@ func (m *Mailer) Send(ctx context.Context, messages []Message) (taken int, err e
 			m.open = true
 		}
 		if err := m.client.Send(letter); err != nil && !letter.IsDelivered() {
-			return i, judgeMail(err)
+			return i, m.judge(err, domainOf(letter))
 		}
+		m.accepted.at[domainOf(letter)] = time.Now()
 		if ctx.Err() != nil {
 			return i + 1, ctx.Err()
 		}
@@ -107,35 +109,4 @@ func (m *Mailer) compose(message *Message) (*gomail.Msg, error) {
 	letter.Subject(content.Subject)
 	letter.SetBodyString(gomail.TypeTextPlain, content.Body)
 	return letter, errors.Join(err, letter.From(m.from), letter.To(content.To...))
-}
-
-// judgeMail tells apart a recipient that does not exist, a mail that the server does not take or not now, and a
-// server in trouble.
-func judgeMail(err error) error {
-	var failed *gomail.SendError
-	if !errors.As(err, &failed) {
-		return err
-	}
-	if code := failed.ErrorCode(); code < 500 {
-		if failed.Reason == gomail.ErrSMTPRcptTo && code > 421 { // 421 ends the connection
-			return &Refusal{Reason: failed.Error(), Later: true}
-		}
-		return err
-	}
-	switch failed.Reason {
-	case gomail.ErrSMTPRcptTo:
-		return &Refusal{Reason: failed.Error(), Final: isAddressee(failed)}
-	case gomail.ErrSMTPData, gomail.ErrSMTPDataClose, gomail.ErrWriteContent:
-		return &Refusal{Reason: failed.Error()}
-	}
-	return err
-}
-
-// isAddressee reports whether an error is about the recipient, by its code or by that of RFC 3463.
-func isAddressee(failed *gomail.SendError) bool {
-	if status := failed.EnhancedStatusCode(); status != "" {
-		return strings.HasPrefix(status, "5.1.") || strings.HasPrefix(status, "5.2.")
-	}
-	code := failed.ErrorCode()
-	return code == 550 || code == 551 || code == 553
 }

@@ -244,7 +244,7 @@ func TestMailsThatAreRefused(t *testing.T) {
 		refused, final  bool
 	}{
 		{"RCPT TO:<gone", "550 5.1.1 no such user", 1, true, true},
-		{"RCPT TO:<gone", "550 no such user", 1, true, true},
+		{"RCPT TO:<gone", "550 no such user", 1, true, false},
 		{"RCPT TO:<gone", "550 5.7.1 no relaying", 1, true, false},
 		{"RCPT TO:<gone", "450 4.1.2 domain not found", 1, true, false},
 		{"RCPT TO:<gone", "421 4.3.2 shutting down", 1, false, false},

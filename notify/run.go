@@ -44,6 +44,8 @@ type Refusal struct {
 	Final bool
 	// Later is set if the target may take the message at another time.
 	Later bool
+	// Keep is set if the fault is not in the message, as when a mail server refuses the sender. Such a message is never dropped.
+	Keep bool
 }
 
 // Error returns the reason.

@@ -54,6 +54,7 @@ type sender struct {
 	pauses   *backoff.ExponentialBackOff
 	pause    time.Duration // until the next attempt after a failure
 	failures int           // in a row
+	keptBack error         // why the last message was kept although the target refused it, since late was last tried
 
 	sent, refused, failed atomic.Int64
 	oldest, heard         atomic.Int64 // in microseconds: the time of the oldest pending message; when the feed said something
@@ -82,6 +83,9 @@ func (s *sender) run(ctx context.Context, items <-chan item, start cursor) error
 		}
 	}
 	s.saveCursor(true)
+	if s.once && s.keptBack != nil {
+		return fmt.Errorf("%d messages wait for the next run: %w", len(s.late), s.keptBack)
+	}
 	return nil
 }
 
@@ -231,7 +235,7 @@ func (s *sender) sendLate(ctx context.Context) {
 		return
 	}
 	due := s.late
-	s.late, s.lateAt = nil, time.Now()
+	s.late, s.lateAt, s.keptBack = nil, time.Now(), nil
 	left, _ := s.tryAgain(ctx, due) // if the target fails, they have time
 	s.late = append(s.late, left...)
 }
@@ -249,6 +253,12 @@ func (s *sender) tryAgain(ctx context.Context, suspects []Message) (left []Messa
 			return suspects[i:], err
 		case refusal.Later && len(s.late) < maxLate && time.Since(suspects[i].at) < lateTime:
 			s.late = append(s.late, suspects[i])
+		case refusal.Keep && len(s.late) >= maxLate:
+			return suspects[i:], err
+		case refusal.Keep:
+			s.late, s.keptBack = append(s.late, suspects[i]), err
+			s.failed.Add(1)
+			s.logger.Error("the target refuses a message that is not at fault; the message is kept and tried again", "error", err)
 		default:
 			s.drop(&suspects[i], err)
 		}

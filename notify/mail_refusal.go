@@ -1,0 +1,74 @@
+package notify
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	gomail "github.com/wneessen/go-mail"
+)
+
+var (
+	// enhancedStatus finds a status of RFC 3463 behind the code of a reply. Some servers send one without announcing it.
+	enhancedStatus = regexp.MustCompile(`\b[45]\d\d[ -]"?[45]\.(\d{1,3}\.\d{1,3})\b`)
+	// addresses are left out before the words of a reply are read.
+	addresses = regexp.MustCompile(`\S+@\S+`)
+	// senderWords and recipientWords say whose fault a reply is about, if it has no status of RFC 3463.
+	senderWords    = regexp.MustCompile(`(?i)sender|relay|authenticat|client host|helo|ehlo|\bspf\b|dmarc|blocklist|blacklist`)
+	recipientWords = regexp.MustCompile(`(?i)(unknown|no such|invalid) (user|recipient|mailbox)|user unknown|unrouteable address`)
+)
+
+// provenFor is how long an accepted mail shows that the server accepts the sender, and relays to the domain of that mail.
+const provenFor = time.Minute
+
+// acceptedDomains says for each domain of recipients when the server last accepted a mail.
+type acceptedDomains struct{ at map[string]time.Time }
+
+// judge tells apart a recipient that is at fault, a mail that is invalid, a refusal of the sender or of relaying, and a
+// server in trouble. Servers often report a fault of the sender only when they get the recipient.
+func (m *Mailer) judge(err error, domain string) error {
+	var failed *gomail.SendError
+	if !errors.As(err, &failed) {
+		return err
+	}
+	code, atRecipient := failed.ErrorCode(), failed.Reason == gomail.ErrSMTPRcptTo
+	atData := slices.Contains([]gomail.SendErrReason{gomail.ErrSMTPData, gomail.ErrSMTPDataClose, gomail.ErrWriteContent}, failed.Reason)
+	if !(atRecipient && code > 421 || atData && code >= 500) { // 421 ends the connection
+		return err
+	}
+	refusal, status := &Refusal{Reason: failed.Error()}, ""
+	if found := enhancedStatus.FindStringSubmatch(refusal.Reason); found != nil {
+		status = found[1]
+	}
+	words := addresses.ReplaceAllString(refusal.Reason, "")
+	ofRecipient := isOfRecipient(status)
+	ofSender := status == "1.7" || status == "1.8" || senderWords.MatchString(words) && (!ofRecipient || strings.Contains(strings.ToLower(words), "sender"))
+	switch {
+	case ofSender:
+		refusal.Keep = true
+	case code < 500:
+		refusal.Later, refusal.Keep = true, status != "" && !ofRecipient
+	case ofRecipient:
+		refusal.Final = true
+	case status != "":
+		refusal.Keep = !strings.HasPrefix(status, "6.") && status != "3.4" // the content, or its size
+	default:
+		refusal.Keep = !recipientWords.MatchString(words) && time.Since(m.accepted.at[domain]) > provenFor
+	}
+	return refusal
+}
+
+// isOfRecipient reports whether the subject and detail of a status of RFC 3463 blame the recipient's address or mailbox.
+func isOfRecipient(status string) bool {
+	return slices.Contains([]string{"1.1", "1.2", "1.3", "1.6", "1.10"}, status) || strings.HasPrefix(status, "2.")
+}
+
+// domainOf returns the domain of the recipient of a mail.
+func domainOf(letter *gomail.Msg) (domain string) {
+	for _, to := range letter.GetTo() {
+		domain = strings.ToLower(to.Address[strings.LastIndexByte(to.Address, '@')+1:])
+	}
+	return domain
+}

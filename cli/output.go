@@ -9,6 +9,7 @@ import (
 	"io"
 	"iter"
 	"os"
+	"regexp"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -180,7 +181,7 @@ func printItem(s *Streams, f *Format, item any, fields ...field) error {
 	w := tabwriter.NewWriter(s.Out, 0, 0, 2, ' ', 0)
 	for _, line := range fields {
 		if line.value != "" {
-			fmt.Fprintf(w, "%s:\t%s\n", line.name, visible(line.value))
+			fmt.Fprintf(w, "%s:\t%s\n", visible(line.name), visible(line.value))
 		}
 	}
 	return w.Flush()
@@ -242,20 +243,20 @@ func csvCells(item any) (keys, cells []string, err error) {
 	return keys, cells, nil
 }
 
-// csvCell returns a value as a spreadsheet takes it. A text that would be a formula gets an apostrophe: names come
-// from everybody.
+// csvCell returns a value as a spreadsheet takes it. Names come from everybody, so control characters are escaped, and a text that would be
+// a formula gets an apostrophe. So does a part after a semicolon, where some spreadsheets begin a new cell.
 func csvCell(value json.RawMessage) string {
 	var text string
 	switch {
 	case string(value) == "null":
 		return ""
 	case json.Unmarshal(value, &text) != nil:
-		return string(value)
-	case text != "" && strings.Contains("=+-@\t\r", text[:1]):
-		return "'" + text
+		return visible(string(value))
 	}
-	return text
+	return formulaStart.ReplaceAllString(visible(text), "$1'$2")
 }
+
+var formulaStart = regexp.MustCompile(`(^|;)([ "]*[=+@-])`)
 
 // visible returns a text for a terminal. Other users have written it, so what would move the cursor, change
 // colours or turn the direction of the text is escaped, as in Go: \n, \x1b.

@@ -152,7 +152,10 @@ func (p *page) cookie(token string, ends time.Time) *http.Cookie {
 // localPath returns the page of the console that an address names, or the first page for any other address.
 func localPath(next string) string {
 	to, err := url.Parse(next)
-	if err != nil || to.Host != "" || to.Scheme != "" || strings.Contains(next, `\`) || to.Path != Root && !strings.HasPrefix(path.Clean(to.Path), Root) ||
+	if err != nil || !strings.HasPrefix(next, Root) { // browsers take ///host for another host, whatever follows
+		return Root
+	}
+	if strings.Contains(next, `\`) || to.Path != Root && !strings.HasPrefix(path.Clean(to.Path), Root) ||
 		strings.HasPrefix(to.Path, Root+"login") {
 		return Root
 	}

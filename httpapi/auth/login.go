@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"context"
 	"net/http"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -21,17 +20,14 @@ const (
 // loginUserpass gives a token for a user name and a password. It writes nothing to the log.
 func (s *Service) loginUserpass(req *edge.Request) {
 	username := req.GetHeader("X-Rucio-Username")
-	source := req.ClientNetwork()
 	s.answerLogin(req, methodUserpass, func() (*granted, error) {
-		ctx, cancel := context.WithTimeout(req.Context(), s.node.Limits().Wait)
-		defer cancel()
-		settle, err := s.loginLimit.reserve(ctx, source, username)
+		attempt, err := s.beginAttempt(req, username)
 		if err != nil {
 			return nil, err
 		}
 		failed := true // unless it is known not to be, also when a panic ends it
-		defer func() { settle(failed) }()
-		grant, err := s.login(req, req.GetHeader("X-Rucio-Account"), username, req.GetHeader("X-Rucio-Password"))
+		defer func() { attempt.settle(failed) }()
+		grant, err := s.login(req, attempt, req.GetHeader("X-Rucio-Account"), username, req.GetHeader("X-Rucio-Password"))
 		failed = edge.CodeOf(err) == command.CodeCannotAuthenticate && !isUndecided(err)
 		return grant, err
 	})
@@ -81,7 +77,7 @@ type granted struct {
 }
 
 // login checks a password and issues a token. If the account is empty, chooseAccount finds it.
-func (s *Service) login(req *edge.Request, accountName, username, secret string) (*granted, error) {
+func (s *Service) login(req *edge.Request, attempt passwordAttempt, accountName, username, secret string) (*granted, error) {
 	if username == "" || secret == "" {
 		return nil, command.Errorf(command.CodeCannotAuthenticate, "Cannot authenticate without passing all required arguments")
 	}
@@ -92,7 +88,7 @@ func (s *Service) login(req *edge.Request, accountName, username, secret string)
 	if err != nil {
 		return nil, err
 	}
-	good, err := s.checkPassword(req.Context(), req.ClientNetwork(), secret, hash)
+	good, err := attempt.matches(secret, hash)
 	if err != nil {
 		return nil, err
 	}

@@ -80,7 +80,9 @@ func (s *Service) unseal(now stage, text string) (login oidcLogin, err error) {
 		return login, err
 	}
 	sealed, err := base64.RawURLEncoding.DecodeString(text)
-	for i := 0; i < len(keys) && err == nil; i++ {
+	// The decoder accepts several spellings of the same bytes. A code works once, so only one of them may be valid.
+	canonical := err == nil && base64.RawURLEncoding.EncodeToString(sealed) == text
+	for i := 0; i < len(keys) && canonical; i++ {
 		box, err := newBox(&keys[i])
 		if err != nil {
 			return login, err

@@ -1,8 +1,6 @@
 package auth
 
 import (
-	"context"
-
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -57,22 +55,11 @@ func (s *Service) proveOwner(req *edge.Request, body rucio.Object, set *command.
 	if err := req.Permitted(account.ActionChangePassword, set.Identity); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(req.Context(), s.node.Limits().Wait)
-	defer cancel()
-	source := req.ClientNetwork()
-	settle, err := s.loginLimit.reserve(ctx, source, set.Identity)
-	if err != nil {
-		return err
-	}
-	failed := true
-	defer func() { settle(failed) }()
 	if set.PreviousHash, err = s.passwordHash(set.Identity); err != nil {
-		failed = false
 		return err
 	}
-	good, err := s.checkPassword(ctx, source, current, set.PreviousHash)
-	failed = err == nil && !good
-	if failed {
+	good, err := s.provePassword(req, set.Identity, current, set.PreviousHash)
+	if err == nil && !good {
 		return errNotGranted("")
 	}
 	return err

@@ -26,22 +26,6 @@ func (s *Service) passwordHash(username string) (string, error) {
 	return identity.PasswordHash, nil
 }
 
-// checkPassword reports whether a password fits a hash; without a hash it takes as long and does
-// not.
-func (s *Service) checkPassword(ctx context.Context, source, secret, hash string) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.node.Limits().Wait)
-	defer cancel()
-	if err := s.loginQueue.enter(ctx, source); err != nil {
-		return false, err
-	}
-	defer s.loginQueue.leave(source)
-	if hash == "" {
-		password.Waste(secret)
-		return false, nil
-	}
-	return password.Verify(secret, hash)
-}
-
 // hashPassword hashes a new password for an account that may make one. It has its own queue: a hash
 // costs as much as a login, and must not delay logins.
 func (s *Service) hashPassword(ctx context.Context, account, secret string) (string, error) {
@@ -77,7 +61,7 @@ func (s *Service) HashGranted(req *edge.Request, granted, identity, secret strin
 		}
 		return s.hashPassword(ctx, req.Issuer(), secret)
 	}
-	switch same, err := s.checkPassword(ctx, req.ClientNetwork(), secret, stored); {
+	switch same, err := s.provePassword(req, identity, secret, stored); {
 	case err != nil:
 		return "", err
 	case !same:

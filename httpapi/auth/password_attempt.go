@@ -1,0 +1,51 @@
+package auth
+
+import (
+	"context"
+
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/password"
+)
+
+// passwordAttempt is one attempt to prove a user name, which the limit on failed logins has admitted. It is the only way to compare a
+// password, so that no route lets a client guess without a limit.
+type passwordAttempt struct {
+	service *Service
+	req     *edge.Request
+	// settle must be called once.
+	settle func(failed bool)
+}
+
+// beginAttempt returns an edge.LimitError if too many attempts for the user name have failed.
+func (s *Service) beginAttempt(req *edge.Request, username string) (passwordAttempt, error) {
+	ctx, cancel := context.WithTimeout(req.Context(), s.node.Limits().Wait)
+	defer cancel()
+	settle, err := s.loginLimit.reserve(ctx, req.ClientNetwork(), username)
+	return passwordAttempt{s, req, settle}, err
+}
+
+// matches reports whether a password fits a hash. Without a hash, it takes as long and returns false.
+func (a passwordAttempt) matches(secret, hash string) (bool, error) {
+	s, source := a.service, a.req.ClientNetwork()
+	ctx, cancel := context.WithTimeout(a.req.Context(), s.node.Limits().Wait)
+	defer cancel()
+	if err := s.loginQueue.enter(ctx, source); err != nil {
+		return false, err
+	}
+	defer s.loginQueue.leave(source)
+	if hash == "" {
+		password.Waste(secret)
+		return false, nil
+	}
+	return password.Verify(secret, hash)
+}
+
+// provePassword makes a whole attempt. A wrong password counts like that of a login.
+func (s *Service) provePassword(req *edge.Request, username, secret, hash string) (good bool, err error) {
+	attempt, err := s.beginAttempt(req, username)
+	if err != nil {
+		return false, err
+	}
+	defer func() { attempt.settle(err == nil && !good) }()
+	return attempt.matches(secret, hash)
+}

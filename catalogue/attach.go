@@ -19,21 +19,26 @@ type attacher struct {
 	ignoreDuplicate bool
 	// intoClosed also attaches to closed collections, if the issuer may reopen them.
 	intoClosed bool
-	rses       []*filesAtRSE // in the order of the request
-	atRSEs     map[string]*filesAtRSE
-	firstRSE   map[did.FullName]*filesAtRSE // the first RSE at which a file is registered
-	plans      []*replicaPlan
-	twice      *did.FullName
+	// named are the effects whose permission the command has checked for the DIDs that it attaches to.
+	named    didEffect
+	rses     []*filesAtRSE // in the order of the request
+	atRSEs   map[string]*filesAtRSE
+	firstRSE map[did.FullName]*filesAtRSE // the first RSE at which a file is registered
+	plans    []*replicaPlan
+	twice    *did.FullName
 }
 
 // write stores all changes: replicas first, because the attachments rely on their files.
 func (a *attacher) write(tx changes.Tx) error {
+	if err := a.authorize(); err != nil {
+		return err
+	}
 	for _, plan := range a.plans {
 		if err := plan.write(tx, a.at); err != nil {
 			return err
 		}
 	}
-	return a.didChanges.write(tx)
+	return a.writeAuthorized(tx)
 }
 
 func (a *attacher) check() error {
@@ -69,6 +74,7 @@ func (a *attacher) attachTo(r *command.Attachment) error {
 	if err != nil {
 		return err
 	}
+	parent.allowed |= a.named
 	name, children := did.FullName{Scope: r.Scope, Name: r.Name}, eachOnce(r.Children)
 	switch {
 	case parent.did.Type == command.TypeFile && IsArchiveName(r.Name):

@@ -2,75 +2,10 @@ package catalogue
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/graph"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
-
-// cycleSearch looks for a cycle of attachments, up or down. It visits every collection once.
-type cycleSearch struct {
-	// stored visits the stored neighbours of a collection, added has those that the command adds.
-	stored func(ref kv.Ref, visit func(kv.Ref) (bool, error)) error
-	added  map[kv.Ref][]kv.Ref
-	work   did.WorkLimit
-	done   map[kv.Ref]bool // false while the collection is on the path
-	path   []cycleStep
-}
-
-type cycleStep struct {
-	ref  kv.Ref
-	next []kv.Ref
-}
-
-// from returns the collections of a cycle, or nil. It returns false if it had to stop before it could tell.
-func (s *cycleSearch) from(start kv.Ref) (cycle map[kv.Ref]bool, told bool, err error) {
-	told, err = s.enter(start)
-	for err == nil && told && len(s.path) > 0 {
-		step := &s.path[len(s.path)-1]
-		if len(step.next) == 0 {
-			s.done[step.ref] = true
-			s.path = s.path[:len(s.path)-1]
-			continue
-		}
-		next := step.next[0]
-		step.next = step.next[1:]
-		if done, seen := s.done[next]; seen && !done {
-			return s.cycleAt(next), true, nil
-		}
-		told, err = s.enter(next)
-	}
-	return nil, told, err
-}
-
-func (s *cycleSearch) enter(ref kv.Ref) (told bool, err error) {
-	if _, seen := s.done[ref]; seen {
-		return true, nil
-	}
-	s.done[ref] = false
-	next := s.added[ref]
-	next = next[:len(next):len(next)]
-	told = s.work.Spend(did.ScanWork)
-	if told {
-		err = s.stored(ref, func(other kv.Ref) (bool, error) {
-			told = s.work.Spend(1)
-			next = append(next, other)
-			return told, nil
-		})
-	}
-	s.path = append(s.path, cycleStep{ref, next})
-	return told, err
-}
-
-// cycleAt returns the collections on the path from ref on.
-func (s *cycleSearch) cycleAt(ref kv.Ref) map[kv.Ref]bool {
-	cycle := map[kv.Ref]bool{}
-	for i := len(s.path) - 1; i >= 0; i-- {
-		cycle[s.path[i].ref] = true
-		if s.path[i].ref == ref {
-			break
-		}
-	}
-	return cycle
-}
 
 // checkCircles refuses attachments of containers that form a cycle. It first searches above the parents of the new
 // attachments and, if there is too much, below their children: so a small container can always be attached.
@@ -81,11 +16,11 @@ func (c *didChanges) checkCircles() error {
 	}
 	work := c.work
 	work.Left += 2 * did.ScanWork * len(c.written) // for the collections that the command names
-	above := cycleSearch{stored: c.storedParents, added: up, work: work, done: map[kv.Ref]bool{}}
-	below := cycleSearch{stored: c.storedChildren, added: down, work: work, done: map[kv.Ref]bool{}}
+	above := graph.NewCycleSearch(c.storedParents, up, work)
+	below := graph.NewCycleSearch(c.storedChildren, down, work)
 	told := true
 	for _, e := range edges {
-		cycle, known, err := above.from(e.parent)
+		cycle, known, err := above.From(e.parent)
 		if err != nil || cycle != nil {
 			return c.circular(edges, cycle, err)
 		}
@@ -94,7 +29,7 @@ func (c *didChanges) checkCircles() error {
 		}
 	}
 	for i := 0; i < len(edges) && !told; i++ {
-		cycle, known, err := below.from(edges[i].child)
+		cycle, known, err := below.From(edges[i].child)
 		if err != nil || cycle != nil {
 			return c.circular(edges, cycle, err)
 		}

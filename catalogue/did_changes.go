@@ -1,18 +1,17 @@
 package catalogue
 
 import (
-	"slices"
-
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/graph"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
 // didChanges collects the changes that a command makes to DIDs. Checks read the store through it and so see
-// the earlier changes of the same command. write then stores everything and cannot be refused.
+// the earlier changes of the same command. write then checks the permissions and stores everything.
 type didChanges struct {
 	v      kv.View
 	at     kv.Stamp
@@ -31,6 +30,10 @@ type didChanges struct {
 	scopes  map[string]uint32
 	rses    map[string]bool // RSEs that are known to exist
 	work    did.WorkLimit
+
+	allowed map[scopeEffect]bool // by authorize
+	// creatorsAttach lets an issuer that may create DIDs in a scope also attach to its collections.
+	creatorsAttach bool
 }
 
 type changedDID struct {
@@ -38,6 +41,7 @@ type changedDID struct {
 	did     *did.DID
 	changed bool
 	isNew   bool
+	allowed didEffect           // effects whose permission the command has checked already
 	empty   bool                // the stored collection has no children
 	stored  []did.MetadataEntry // as of storedMetadata
 	read    bool                // stored is valid
@@ -235,7 +239,7 @@ func (c *didChanges) inArchive(e edge) (bool, error) {
 }
 
 func (c *didChanges) ancestors(ref kv.Ref) (map[kv.Ref]bool, error) {
-	return above(ref, c.newParents(), c.storedParents)
+	return graph.Above(ref, c.newParents(), c.storedParents)
 }
 
 func (c *didChanges) newParents() upward {
@@ -256,38 +260,22 @@ func (c *didChanges) archivesAbove(ref kv.Ref) (map[kv.Ref]bool, error) {
 	if c.holders == nil {
 		c.holders = upwardOf(c.archive, c.packed)
 	}
-	return above(ref, c.holders, func(file kv.Ref, visit func(kv.Ref) (bool, error)) error {
+	return graph.Above(ref, c.holders, func(file kv.Ref, visit func(kv.Ref) (bool, error)) error {
 		return did.ScanArchiveRefs(c.v, file, visit)
 	})
 }
 
-// above returns everything above a DID. scan visits the stored parents, added contains the new ones.
-func above(ref kv.Ref, added upward, scan func(child kv.Ref, visit func(parent kv.Ref) (bool, error)) error) (map[kv.Ref]bool, error) {
-	all := map[kv.Ref]bool{}
-	for work := []kv.Ref{ref}; len(work) > 0; {
-		child := work[len(work)-1]
-		work = work[:len(work)-1]
-		direct := slices.Clone(added[child])
-		err := scan(child, func(parent kv.Ref) (bool, error) {
-			direct = append(direct, parent)
-			return true, nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		for _, parent := range direct {
-			if !all[parent] {
-				all[parent] = true
-				work = append(work, parent)
-			}
-		}
+// write stores the changes, unless the issuer lacks the permission for one of them. Then it writes nothing.
+func (c *didChanges) write(tx changes.Tx) error {
+	if err := c.authorize(); err != nil {
+		return err
 	}
-	return all, nil
+	return c.writeAuthorized(tx)
 }
 
-// write stores the changes: the DIDs and their metadata, then their contents, and last the records, which
+// writeAuthorized stores the changes: the DIDs and their metadata, then their contents, and last the records, which
 // contain counts and revisions that depend on the contents.
-func (c *didChanges) write(tx changes.Tx) error {
+func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 	for _, d := range c.order {
 		if d.isNew {
 			d.did.Revision = tx.Note(c.at, did.Added(d.ref, d.did))

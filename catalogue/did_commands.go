@@ -41,7 +41,8 @@ func AddDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDs) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		changes.add(made.ref, made.did).meta = made.meta
+		added := changes.add(made.ref, made.did)
+		added.meta, added.allowed = made.meta, effectCreate
 		if len(n.Children) == 0 {
 			if err := changes.checkRSEName(n.Rse); err != nil {
 				return nil, err
@@ -91,6 +92,9 @@ func (c *didChanges) checkCollection(n *command.NewCollection) (*changedDID, err
 		if err != nil {
 			return nil, err
 		}
+		if err := c.authorizeOwner(n); err != nil {
+			return nil, err
+		}
 		owner = account.ID
 	}
 	meta, err := did.ValidateMetadata(c.v, c.at, t, n.Meta)
@@ -115,17 +119,21 @@ func AttachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) ([]byte, erro
 			return nil, err
 		}
 	}
-	return nil, Attach(tx, at, c)
+	return nil, attachDIDs(tx, at, c, effectAttach)
 }
 
-// Attach does what AttachDIDs does, for a command that has its own permission.
-func Attach(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) error {
+// Attach does what AttachDIDs does, for a command that creates DIDs. Since kv.Level10, the issuer must be allowed to attach
+// to each collection, or to create DIDs in its scope.
+func Attach(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) error { return attachDIDs(tx, at, c, 0) }
+
+func attachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs, named didEffect) error {
 	changes, err := newDIDChanges(tx, at)
 	if err != nil {
 		return err
 	}
 	changes.work.Allow(len(c.Attachments))
-	plan := attacher{didChanges: changes, ignoreDuplicate: c.IgnoreDuplicate}
+	changes.creatorsAttach = named == 0
+	plan := attacher{didChanges: changes, ignoreDuplicate: c.IgnoreDuplicate, named: named}
 	if c.IntoClosed {
 		if plan.intoClosed, err = kv.Reached(tx, kv.Level9); err != nil {
 			return err
@@ -179,6 +187,7 @@ func DetachDIDs(tx changes.Tx, at kv.Stamp, c *command.DetachDIDs) ([]byte, erro
 	case parent.did.Monotonic && len(c.Children) > 0:
 		return nil, command.Errorf(command.CodeUnsupportedOperation, "Data identifier '%s:%s' is monotonic: nothing can be detached", c.Scope, c.Name)
 	}
+	parent.allowed = effectDetach
 	for _, child := range c.Children {
 		if child.Scope == c.Scope && child.Name == c.Name {
 			return nil, command.Errorf(command.CodeUnsupportedOperation, "Self-detach is not valid.")
@@ -287,6 +296,7 @@ func SetMetadata(tx changes.Tx, at kv.Stamp, c *command.SetMetadata) ([]byte, er
 		if err != nil {
 			return nil, err
 		}
+		d.allowed = effectMetadata
 		if err := changes.setMetadata(d, m, c.Recursive); err != nil {
 			return nil, err
 		}

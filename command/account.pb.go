@@ -322,6 +322,7 @@ type AddIdentity struct {
 	Email         string                 `protobuf:"bytes,4,opt,name=email,proto3" json:"email,omitempty"`
 	PasswordHash  string                 `protobuf:"bytes,5,opt,name=password_hash,json=passwordHash,proto3" json:"password_hash,omitempty"` // PHC string format; needed for a new USERPASS identity
 	Default       bool                   `protobuf:"varint,6,opt,name=default,proto3" json:"default,omitempty"`
+	Proved        bool                   `protobuf:"varint,7,opt,name=proved,proto3" json:"proved,omitempty"` // the client has shown this certificate; since feature level 10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -394,6 +395,13 @@ func (x *AddIdentity) GetPasswordHash() string {
 func (x *AddIdentity) GetDefault() bool {
 	if x != nil {
 		return x.Default
+	}
+	return false
+}
+
+func (x *AddIdentity) GetProved() bool {
+	if x != nil {
+		return x.Proved
 	}
 	return false
 }
@@ -917,14 +925,15 @@ const file_account_proto_rawDesc = "" +
 	"\x05value\x18\x03 \x01(\tR\x05value\"D\n" +
 	"\x16DeleteAccountAttribute\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x10\n" +
-	"\x03key\x18\x02 \x01(\tR\x03key\"\xac\x01\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\"\xc4\x01\n" +
 	"\vAddIdentity\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x1a\n" +
 	"\bidentity\x18\x03 \x01(\tR\bidentity\x12\x14\n" +
 	"\x05email\x18\x04 \x01(\tR\x05email\x12#\n" +
 	"\rpassword_hash\x18\x05 \x01(\tR\fpasswordHash\x12\x18\n" +
-	"\adefault\x18\x06 \x01(\bR\adefault\"Z\n" +
+	"\adefault\x18\x06 \x01(\bR\adefault\x12\x16\n" +
+	"\x06proved\x18\a \x01(\bR\x06proved\"Z\n" +
 	"\x0eDeleteIdentity\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x1a\n" +

@@ -29,6 +29,7 @@ var omittedFields = map[protoreflect.FullName]uint64{
 	"dapple.command.ReplicaChange.md5":     9,
 	"dapple.command.JobReport.source":      9,
 	"dapple.command.JobReport.cause":       9,
+	"dapple.command.AddIdentity.proved":    10,
 	// An older cluster gives jobs to every mover.
 	"dapple.command.LeaseTransfers.mover": 9,
 	"dapple.command.LeaseDeletions.mover": 9,

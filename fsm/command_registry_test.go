@@ -116,6 +116,7 @@ func sample(r *row) proto.Message {
 // level (command.FieldFeatures). Older entries lack them and must stay readable.
 var addedLater = map[protoreflect.FullName]bool{
 	"dapple.command.Genesis.schema": true, "dapple.command.Genesis.features": true, "dapple.command.Genesis.settings": true,
+	"dapple.command.AddIdentity.proved":            true,
 	"dapple.command.RSESettings.lfn2pfn_algorithm": true, "dapple.command.JobReport.source": true,
 	"dapple.command.ReplicaChange.adler32": true, "dapple.command.ReplicaChange.md5": true, "dapple.command.JobReport.cause": true,
 }

@@ -37,6 +37,8 @@ type feedReader struct {
 	events    bool // Server-Sent Events instead of lines
 	heartbeat time.Duration
 	filter    changeFilter
+
+	readsQuarantine bool
 }
 
 // chunk appends the next events; tail is set where there are no more for now. It holds a view only
@@ -94,7 +96,7 @@ func (f *feedReader) appendEvents(b []byte, v state.View) (_ []byte, tail bool, 
 		f.since.Store(e.Revision)
 		f.oldest = false
 		if f.filter.takes(e) {
-			b = f.end(appendEventJSON(f.begin(b, e.Revision), e))
+			b = f.end(appendEventJSON(f.begin(b, e.Revision), f.shown(e)))
 			sent++
 		}
 		seen++

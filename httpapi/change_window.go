@@ -133,6 +133,9 @@ func (f *feedReader) appendWindow(b []byte, w eventWindow) (_ []byte, tail bool)
 	for _, e := range w.events[first:] {
 		since, f.oldest = e.Revision, false
 		if f.filter.takes(e.Event) {
+			if shown := f.shown(e.Event); shown != e.Event {
+				e.json = appendEventJSON(nil, shown)
+			}
 			b = f.end(append(f.begin(b, e.Revision), e.json...))
 			sent++
 		}

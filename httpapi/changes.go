@@ -58,7 +58,7 @@ func (f *feeds) getChanges(req *edge.Request) {
 
 // newReader reads the request.
 func (f *feeds) newReader(req *edge.Request, events bool) (*feedReader, error) {
-	r := &feedReader{feeds: f, req: req, events: events, follow: true, heartbeat: f.limits.Heartbeat}
+	r := &feedReader{feeds: f, req: req, events: events, follow: true, heartbeat: f.limits.Heartbeat, readsQuarantine: mayReadQuarantine(req)}
 	text, given := req.GetQuery("since")
 	if last := req.GetHeader(headerLastEvent); last != "" {
 		text, given = last, true // a reader that resumes sends its first request again

@@ -241,6 +241,9 @@ func AddIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity) ([]byte, er
 			return nil, err
 		}
 	}
+	if err = authorizeGrant(tx, at.Issuer, t, present, c); err != nil {
+		return nil, err
+	}
 	if !exists {
 		i := &Identity{Type: t, Name: c.Identity, Created: at.Time, Email: c.Email}
 		if t == IdentityUserpass {

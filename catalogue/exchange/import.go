@@ -36,6 +36,9 @@ func Import(tx changes.Tx, at kv.Stamp, c *command.Import) ([]byte, error) {
 			return nil, err
 		}
 	}
+	if err := account.CheckImportedLogins(tx, c.Identities, mistakes); err != nil {
+		return nil, err
+	}
 	for _, i := range c.Identities {
 		if err := mistakes.Add(account.ImportIdentity(tx, at, i), "accounts", i.Account, i.Identity); err != nil {
 			return nil, err

@@ -52,7 +52,6 @@ func AddFilesWithParents(tx changes.Tx, at kv.Stamp, c *command.AddFilesWithPare
 			return nil, err
 		}
 	}
-	// An account that may register the files may attach them, even to a container of another account.
 	return nil, catalogue.Attach(tx, at, &command.AttachDIDs{Attachments: p.attachments, IgnoreDuplicate: true})
 }
 

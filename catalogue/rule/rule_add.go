@@ -129,8 +129,8 @@ func (s *settler) holder(name string) (*account.Account, error) {
 	return nil, cmp.Or(schema.CheckAccount(name), err)
 }
 
-// model checks options and returns a rule with them, without a DID, and its chooser.
-func (s *settler) model(holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
+// uncheckedModel checks options and returns a rule with them, without a DID, and its chooser.
+func (s *settler) uncheckedModel(holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
 	if o.Copies == 0 {
 		return nil, nil, command.Errorf(command.CodeInvalidValueForKey, "The number of copies for a replication rule should be greater than 0.")
 	}

@@ -147,7 +147,7 @@ func (s *settler) succeed(found *Rule, o *command.RuleOptions, id []byte) (old, 
 		return nil, nil, err
 	}
 	s.strict = true
-	successor, chooser, err := s.model(holder.ID, o)
+	successor, chooser, err := s.successorModel(found, holder.ID, o)
 	if err != nil {
 		return nil, nil, err
 	}

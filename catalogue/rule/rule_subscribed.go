@@ -46,7 +46,7 @@ func (s *settler) addFor(ref kv.Ref, id [16]byte, o *command.RuleOptions) error 
 	if err != nil {
 		return err
 	}
-	r, chooser, err := s.model(holder.ID, o)
+	r, chooser, err := s.uncheckedModel(holder.ID, o)
 	if err != nil {
 		return err
 	}
@@ -67,14 +67,14 @@ func (s *settler) addForCopies(ref kv.Ref, id [16]byte, o *command.RuleOptions) 
 	if err != nil {
 		return err
 	}
-	covered, err := s.covered(ref, d, o.Subscription)
+	covered, err := s.covered(ref, d, holder.ID, o.Subscription)
 	if err != nil {
 		return err
 	}
 	if o.Copies, err = s.missingCopies(o, covered); err != nil || o.Copies == 0 {
 		return err
 	}
-	model, chooser, err := s.model(holder.ID, o)
+	model, chooser, err := s.uncheckedModel(holder.ID, o)
 	if err != nil {
 		return err
 	}
@@ -95,14 +95,19 @@ func (s *settler) addForCopies(ref kv.Ref, id [16]byte, o *command.RuleOptions) 
 }
 
 // covered returns the RSEs for which a subscription has made rules on a collection, as a unit that is there.
-func (s *settler) covered(ref kv.Ref, d *did.DID, subscription string) (*unit, error) {
+// Since kv.Level10, only rules of the holder count, because every account can name a subscription in its own rules.
+func (s *settler) covered(ref kv.Ref, d *did.DID, holder uint32, subscription string) (*unit, error) {
+	onlyHolder, err := kv.Reached(s.tx, kv.Level10)
+	if err != nil {
+		return nil, err
+	}
 	rules, err := s.rulesOn(ref, d.Type)
 	if err != nil {
 		return nil, err
 	}
 	u := newUnit(ref)
 	for _, r := range rules {
-		if r.Subscription != subscription || r.Ending {
+		if r.Subscription != subscription || r.Ending || onlyHolder && r.Account != holder {
 			continue
 		}
 		elements, err := rse.ResolveExpression(s.tx, r.Expression)

@@ -15,7 +15,7 @@ func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateRule) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	holder, err := newHolder(tx, found, c)
+	holder, err := newHolder(tx, at, found, c)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func actionOf(c *command.UpdateRule) account.Action {
 
 // newHolder returns the number of the account that is to have a rule. One that has the same rule
 // already is CodeDuplicateRule.
-func newHolder(v kv.View, r *Rule, c *command.UpdateRule) (uint32, error) {
+func newHolder(v kv.View, at kv.Stamp, r *Rule, c *command.UpdateRule) (uint32, error) {
 	if c.Account == nil {
 		return r.Account, nil
 	}
@@ -97,6 +97,9 @@ func newHolder(v kv.View, r *Rule, c *command.UpdateRule) (uint32, error) {
 	}
 	if holder.ID == r.Account {
 		return r.Account, nil
+	}
+	if err := r.authorizeGift(v, at, holder, r.Locked || c.GetLocked()); err != nil {
+		return 0, err
 	}
 	given := *r
 	given.Account = holder.ID

@@ -46,6 +46,9 @@ func Add(tx changes.Tx, at kv.Stamp, c *command.AddSubscription) ([]byte, error)
 	if err := s.set(tx, at, c.Options); err != nil {
 		return nil, err
 	}
+	if err := s.authorize(tx, at, account.ActionAddSubscription); err != nil {
+		return nil, err
+	}
 	s.put(tx, at, changes.SubscriptionAdded)
 	return c.Id, nil
 }
@@ -60,6 +63,9 @@ func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateSubscription) ([]byte, 
 		return nil, err
 	}
 	if err := s.set(tx, at, c.Options); err != nil {
+		return nil, err
+	}
+	if err := s.authorize(tx, at, account.ActionUpdateSubscription); err != nil {
 		return nil, err
 	}
 	s.Updated = max(at.Time, s.Created+1)

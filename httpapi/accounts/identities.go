@@ -89,7 +89,7 @@ func (i *identities) addCertificate(req *edge.Request) {
 		req.Fail(command.Errorf(command.CodeInvalidValue, "X-Rucio-Email must be set."))
 		return
 	}
-	add := &command.AddIdentity{Account: req.Param("account"), Type: account.IdentityX509.String(), Identity: name, Email: email}
+	add := &command.AddIdentity{Account: req.Param("account"), Type: account.IdentityX509.String(), Identity: name, Email: email, Proved: true}
 	i.proposeIdentity(req, add, "")
 }
 

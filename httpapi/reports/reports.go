@@ -62,7 +62,7 @@ type usageLine struct {
 	Limit *int64 `json:"bytes_limit"`
 }
 
-// reportUsage lists what the rules of every account lock at every RSE.
+// reportUsage lists what the rules of accounts lock at every RSE. It leaves out accounts whose usage the issuer may not read.
 func reportUsage(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		elements, err := selectedRSEs(req, v)
@@ -75,12 +75,13 @@ func reportUsage(req *edge.Request) {
 		}
 		all := limit.AllUsage(v)
 		if name := req.Query("account"); name != "" {
-			a, err := account.Get(v, name)
+			a, err := readableAccount(req, v, name)
 			if err != nil {
 				return err
 			}
 			all = limit.UsageOf(v, a.ID)
 		}
+		last, readable := "", false
 		for u, err := range all {
 			if err != nil {
 				return err
@@ -93,6 +94,15 @@ func reportUsage(req *edge.Request) {
 			if answer.Account, err = kv.AccountName(v, u.Account); err != nil {
 				return err
 			}
+			if answer.Account != last {
+				last = answer.Account
+				if readable, err = account.May(v, req.Issuer(), account.ActionReadAccountUsage, nil, last); err != nil {
+					return err
+				}
+			}
+			if !readable {
+				continue
+			}
 			if bytes, limited, err := limit.GetLocal(v, u.Account, u.RSE); err != nil {
 				return err
 			} else if limited {
@@ -104,6 +114,15 @@ func reportUsage(req *edge.Request) {
 		}
 		return nil
 	})
+}
+
+// readableAccount returns an account if the issuer may read its usage.
+func readableAccount(req *edge.Request, v state.View, name string) (*account.Account, error) {
+	a, err := account.Get(v, name)
+	if err != nil {
+		return nil, err
+	}
+	return a, account.Authorize(v, req.Issuer(), account.ActionReadAccountUsage, name)
 }
 
 type growthLine struct {
@@ -152,7 +171,7 @@ func selectedHistories(req *edge.Request, v state.View) (iter.Seq2[[]rse.Sample,
 	if err != nil || name == "" {
 		return report.HistoriesAt(v, elements), err
 	}
-	a, err := account.Get(v, name)
+	a, err := readableAccount(req, v, name)
 	if err != nil {
 		return nil, err
 	}

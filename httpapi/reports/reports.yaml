@@ -3,6 +3,7 @@ paths:
     get:
       tags: [reports]
       summary: What the rules of every account lock at every RSE.
+      description: It lists only accounts for which you have the permission get_account_usage.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -1,0 +1,31 @@
+package account
+
+import (
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// Name returns the name of the action in settings.
+func (a *action) Name() string { return a.name }
+
+// IsEntrusted reports whether an account is an admin, or has an action because somebody chose it: by an attribute or a list.
+// An account that has the action only by conditions that every account can meet, such as "self", "owner" and "anyone",
+// is not entrusted. A command must not let such an account act on other accounts through the command's other fields.
+func IsEntrusted(v kv.View, account string, action Action, object Object, objects ...string) (bool, error) {
+	if admin, err := IsAdmin(v, account); err != nil || admin {
+		return admin, err
+	}
+	p, err := permissionFor(v, action)
+	if err != nil {
+		return false, err
+	}
+	chosen := &permission{}
+	for _, one := range p.anyOf {
+		if slices.ContainsFunc(one.allOf, func(c condition) bool { return c.word == words["attribute"] || c.word == words["listed"] }) {
+			chosen.anyOf = append(chosen.anyOf, one)
+		}
+	}
+	allowedBy, err := chosen.decide(&question{v: v, account: account, objects: objects, object: object})
+	return allowedBy != nil, err
+}

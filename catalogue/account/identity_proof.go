@@ -1,0 +1,92 @@
+package account
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// authorizeGrant refuses a grant that changes how somebody else logs in, since kv.Level10. An issuer that is not
+// entrusted with identities must prove an identity that exists, and one that is to log in to the account by default.
+// present is nil for a new identity.
+func authorizeGrant(v kv.View, issuer string, t IdentityType, present *Identity, c *command.AddIdentity) error {
+	proved := c.Proved
+	if t == IdentityUserpass {
+		proved = present == nil || c.PasswordHash == present.PasswordHash
+	}
+	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks || c.Account == issuer && (proved || present == nil && !c.Default) {
+		return err
+	}
+	if entrusted, err := IsEntrusted(v, issuer, ActionAddIdentity, nil, c.Account); err != nil || entrusted {
+		return err
+	}
+	switch {
+	case c.Account != issuer:
+		return command.Errorf(command.CodeAccessDenied, "Account %s can not add an identity to another account. ", issuer)
+	case present == nil:
+		return command.Errorf(command.CodeAccessDenied, "Account %s can not make itself the default of the identity '%.256s' without proving it: "+
+			"add the identity without 'default', or ask an admin. ", issuer, c.Identity)
+	default:
+		return command.Errorf(command.CodeAccessDenied, "Account %s can not add the identity '%.256s', which another account has: "+
+			"prove it with its password or certificate, or ask an admin. ", issuer, c.Identity)
+	}
+}
+
+// CheckImportedLogins notes a mistake for each user name that a document grants without a password, if an account that
+// the document does not give that name may have chosen the name and its password itself. That account could
+// then log in to the imported one. It checks nothing below kv.Level10.
+func CheckImportedLogins(v kv.View, identities []*command.AddIdentity, mistakes *command.Mistakes) error {
+	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks {
+		return err
+	}
+	type grant struct{ name, account string }
+	listed, checked := map[grant]bool{}, map[string]bool{}
+	var logins []*command.AddIdentity
+	for _, i := range identities {
+		if asciiUpper(i.Type) == IdentityUserpass.String() {
+			logins = append(logins, i)
+			listed[grant{i.Identity, i.Account}] = true
+			checked[i.Identity] = checked[i.Identity] || i.PasswordHash != ""
+		}
+	}
+	for _, i := range logins {
+		if checked[i.Identity] {
+			continue
+		}
+		if granted, err := IdentityHasAccount(v, IdentityUserpass, i.Identity, i.Account); err != nil {
+			return err
+		} else if granted {
+			continue
+		}
+		checked[i.Identity] = true
+		grants, err := Grants(v, IdentityUserpass, i.Identity)
+		if err != nil {
+			return err
+		}
+		for _, g := range grants {
+			if listed[grant{i.Identity, g.Account}] {
+				continue
+			}
+			if err := mistakes.Add(checkNotSelfChosen(v, i.Identity, g.Account), "accounts", i.Account, i.Identity); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkNotSelfChosen refuses a user name of an ordinary account that may add identities to itself.
+func checkNotSelfChosen(v kv.View, name, holder string) error {
+	p, err := permissionFor(v, ActionAddIdentity)
+	if err != nil {
+		return err
+	}
+	// Not May: a suspended account still knows the password.
+	if allowedBy, err := p.decide(&question{v: v, account: holder, objects: []string{holder}}); err != nil || allowedBy == nil {
+		return err
+	}
+	if entrusted, err := IsEntrusted(v, holder, ActionAddIdentity, nil, holder); err != nil || entrusted {
+		return err
+	}
+	return command.Errorf(command.CodeIdentityExists, "the user name '%.256s' exists for the account %s, which could then log in to this account: "+
+		"choose another user name, give its password, or list it for %[2]s too", name, holder)
+}

@@ -1,0 +1,127 @@
+package catalogue
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// didEffect is a kind of change to a DID that needs a permission for the scope of that DID.
+type didEffect uint8
+
+const (
+	effectCreate didEffect = 1 << iota
+	effectMetadata
+	// effectAttach adds to the contents of a collection or archive, or gives a file the PFNs of an archive.
+	effectAttach
+	effectDetach
+)
+
+// scopeEffect is an effect on the DIDs of one scope.
+type scopeEffect struct {
+	scope  uint32
+	effect didEffect
+}
+
+// authorize refuses the command if the issuer lacks the permission for one of the collected changes, since kv.Level10.
+// It does not matter how the command came to a DID: by its name, as a child, or through a path or an archive.
+//
+// Changes that follow from others need no permission: the events and the archive flag of a dataset, and the list
+// of the collections that a DID is in.
+func (c *didChanges) authorize() error {
+	for _, d := range c.order {
+		var err error
+		if d.isNew {
+			err = c.authorizeEffect(d, effectCreate)
+		} else if d.allowed&effectMetadata == 0 && len(d.meta.Entries()) > 0 {
+			err = c.authorizeEffect(d, effectMetadata)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	var parent *changedDID
+	for _, e := range c.written {
+		if parent == nil || parent.ref != e.parent {
+			parent = c.dids[e.parent]
+		}
+		effect := effectAttach
+		if !c.edges[e] {
+			effect = effectDetach
+		}
+		if err := c.authorizeEffect(parent, effect); err != nil {
+			return err
+		}
+	}
+	for _, e := range c.archive {
+		for _, ref := range [...]kv.Ref{e.parent, e.child} {
+			if err := c.authorizeEffect(c.dids[ref], effectAttach); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// authorizeEffect checks one effect. The permission to create a DID includes its first metadata and contents.
+func (c *didChanges) authorizeEffect(d *changedDID, effect didEffect) error {
+	key := scopeEffect{d.ref.Scope, effect}
+	if d.allowed&effect != 0 || d.isNew && effect != effectCreate || c.allowed[key] {
+		return nil
+	}
+	if checks, err := kv.Reached(c.v, kv.Level10); err != nil || !checks {
+		return err
+	}
+	name, err := did.NameOf(c.v, c.names, d.ref)
+	if err != nil {
+		return err
+	}
+	actions := c.actionsFor(effect)
+	for _, action := range actions {
+		if may, err := account.May(c.v, c.at.Issuer, action, nil, name.Scope); err != nil {
+			return err
+		} else if may {
+			if c.allowed == nil {
+				c.allowed = map[scopeEffect]bool{}
+			}
+			c.allowed[key] = true
+			return nil
+		}
+	}
+	return command.Errorf(command.CodeAccessDenied, "Account %s can not change %s, as this request would: it lacks the permission %s for the scope %s. ",
+		c.at.Issuer, name, actions[0].Name(), name.Scope)
+}
+
+// actionsFor returns the actions that allow an effect. One of them is enough.
+func (c *didChanges) actionsFor(effect didEffect) []account.Action {
+	switch {
+	case effect == effectCreate:
+		return []account.Action{account.ActionAddDID, account.ActionAddDIDs}
+	case effect == effectMetadata:
+		return []account.Action{account.ActionSetMetadata}
+	case effect == effectDetach:
+		return []account.Action{account.ActionDetach}
+	case c.creatorsAttach:
+		return []account.Action{account.ActionAttach, account.ActionAttachMany, account.ActionAddDIDs}
+	default:
+		return []account.Action{account.ActionAttach, account.ActionAttachMany}
+	}
+}
+
+// authorizeOwner refuses a new collection in the name of another account, since kv.Level10: subscriptions choose
+// collections by their account. An issuer that may create collections in every scope may name any account.
+func (c *didChanges) authorizeOwner(n *command.NewCollection) error {
+	if n.Account == c.at.Issuer {
+		return nil
+	}
+	if checks, err := kv.Reached(c.v, kv.Level10); err != nil || !checks {
+		return err
+	}
+	for _, action := range c.actionsFor(effectCreate) {
+		if entrusted, err := account.IsEntrusted(c.v, c.at.Issuer, action, nil, n.Scope); err != nil || entrusted {
+			return err
+		}
+	}
+	return command.Errorf(command.CodeAccessDenied, "Account %s can not add %s:%s in the name of the account %s. ", c.at.Issuer, n.Scope, n.Name, n.Account)
+}

@@ -1,0 +1,107 @@
+// Package graph walks the attachments of DIDs, both the stored ones and those that a command is about to add.
+package graph
+
+import (
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// Neighbours visits the stored parents or children of a DID, until visit returns false.
+type Neighbours func(ref kv.Ref, visit func(kv.Ref) (bool, error)) error
+
+// Above returns everything above a DID. scan visits the stored parents, added contains the new ones.
+func Above(ref kv.Ref, added map[kv.Ref][]kv.Ref, scan Neighbours) (map[kv.Ref]bool, error) {
+	all := map[kv.Ref]bool{}
+	for work := []kv.Ref{ref}; len(work) > 0; {
+		child := work[len(work)-1]
+		work = work[:len(work)-1]
+		direct := slices.Clone(added[child])
+		err := scan(child, func(parent kv.Ref) (bool, error) {
+			direct = append(direct, parent)
+			return true, nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		for _, parent := range direct {
+			if !all[parent] {
+				all[parent] = true
+				work = append(work, parent)
+			}
+		}
+	}
+	return all, nil
+}
+
+// CycleSearch looks for a cycle of attachments, up or down. It visits every collection once.
+type CycleSearch struct {
+	// stored visits the stored neighbours of a collection, added has those that the command adds.
+	stored Neighbours
+	added  map[kv.Ref][]kv.Ref
+	work   did.WorkLimit
+	done   map[kv.Ref]bool // false while the collection is on the path
+	path   []cycleStep
+}
+
+// NewCycleSearch returns a search that may do so much work. stored visits the stored neighbours of a collection.
+func NewCycleSearch(stored Neighbours, added map[kv.Ref][]kv.Ref, work did.WorkLimit) *CycleSearch {
+	return &CycleSearch{stored: stored, added: added, work: work, done: map[kv.Ref]bool{}}
+}
+
+type cycleStep struct {
+	ref  kv.Ref
+	next []kv.Ref
+}
+
+// From returns the collections of a cycle, or nil. It returns false if it had to stop before it could tell.
+func (s *CycleSearch) From(start kv.Ref) (cycle map[kv.Ref]bool, told bool, err error) {
+	told, err = s.enter(start)
+	for err == nil && told && len(s.path) > 0 {
+		step := &s.path[len(s.path)-1]
+		if len(step.next) == 0 {
+			s.done[step.ref] = true
+			s.path = s.path[:len(s.path)-1]
+			continue
+		}
+		next := step.next[0]
+		step.next = step.next[1:]
+		if done, seen := s.done[next]; seen && !done {
+			return s.cycleAt(next), true, nil
+		}
+		told, err = s.enter(next)
+	}
+	return nil, told, err
+}
+
+func (s *CycleSearch) enter(ref kv.Ref) (told bool, err error) {
+	if _, seen := s.done[ref]; seen {
+		return true, nil
+	}
+	s.done[ref] = false
+	next := s.added[ref]
+	next = next[:len(next):len(next)]
+	told = s.work.Spend(did.ScanWork)
+	if told {
+		err = s.stored(ref, func(other kv.Ref) (bool, error) {
+			told = s.work.Spend(1)
+			next = append(next, other)
+			return told, nil
+		})
+	}
+	s.path = append(s.path, cycleStep{ref, next})
+	return told, err
+}
+
+// cycleAt returns the collections on the path from ref on.
+func (s *CycleSearch) cycleAt(ref kv.Ref) map[kv.Ref]bool {
+	cycle := map[kv.Ref]bool{}
+	for i := len(s.path) - 1; i >= 0; i-- {
+		cycle[s.path[i].ref] = true
+		if s.path[i].ref == ref {
+			break
+		}
+	}
+	return cycle
+}

@@ -1,0 +1,53 @@
+package rule
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// model is uncheckedModel for a rule that the issuer asks for. Since kv.Level10, it checks that the issuer may add such a
+// rule for the holder, whichever command brings the options.
+func (s *settler) model(holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
+	if err := authorizeHolder(s.tx, s.at, holder, o.Locked); err != nil {
+		return nil, nil, err
+	}
+	return s.uncheckedModel(holder, o)
+}
+
+// successorModel is model for a rule that replaces another one. The permission to replace a rule is enough for a successor
+// that has the same account, and that is locked only if the old rule is.
+func (s *settler) successorModel(old *Rule, holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
+	if holder == old.Account && (old.Locked || !o.Locked) {
+		return s.uncheckedModel(holder, o)
+	}
+	return s.model(holder, o)
+}
+
+// authorizeHolder refuses an issuer that may not add a rule for an account, since kv.Level10.
+func authorizeHolder(v kv.View, at kv.Stamp, holder uint32, locked bool) error {
+	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks || at.Issuer == "" {
+		return err
+	}
+	name, err := kv.AccountName(v, holder)
+	if err != nil {
+		return err
+	}
+	action := account.ActionAddRule
+	if locked {
+		action = account.ActionAddLockedRule
+	}
+	return account.Authorize(v, at.Issuer, action, name)
+}
+
+// authorizeGift refuses to give a rule to another account, whose quota it then uses, unless the issuer is entrusted with
+// managing the rule or may add such a rule for that account.
+func (r *Rule) authorizeGift(v kv.View, at kv.Stamp, holder *account.Account, locked bool) error {
+	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks {
+		return err
+	}
+	if entrusted, err := account.IsEntrusted(v, at.Issuer, account.ActionManageRule, r, holder.Name); err != nil || entrusted {
+		return err
+	}
+	return authorizeHolder(v, at, holder.ID, locked)
+}

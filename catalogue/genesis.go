@@ -84,6 +84,9 @@ func RaiseFeatures(tx changes.Tx, at kv.Stamp, c *command.RaiseFeatures) ([]byte
 	if err != nil || uint64(c.Level) <= level {
 		return nil, err
 	}
+	if level < kv.Level9 && c.Level >= kv.Level10 {
+		kv.PutFirstReport(tx, at.Revision)
+	}
 	kv.PutFeatureLevel(tx, uint64(c.Level))
 	return nil, nil
 }

@@ -2,10 +2,12 @@ package node
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/upgrade"
 )
 
 // featureInterval is how often the leader compares the feature level of the cluster with what its
@@ -29,9 +31,68 @@ func (n *Node) raiseFeatures(ctx context.Context) error {
 	if common <= level {
 		return nil
 	}
+	if err := n.announceUpgrade(common); err != nil {
+		return err
+	}
 	if err := n.proposeOwn(ctx, command.TypeRaiseFeatures, &command.RaiseFeatures{Level: uint32(common)}); err != nil {
 		return err
 	}
 	n.logger.Info("the feature level of the cluster has been raised", "from", level, "to", common)
+	return nil
+}
+
+// announcementAge is how long a logged list of effects is current. After that, the leader logs it again
+// before the level rises.
+const announcementAge = time.Minute
+
+// announcement is the latest list of effects that the node has logged.
+type announcement struct {
+	sync.Mutex
+	level uint64
+	at    time.Time
+}
+
+// announceWhenReady logs the effects of the pending upgrade as soon as the node has caught up. In a
+// rolling upgrade, that is long before the level rises.
+func (n *Node) announceWhenReady(ctx context.Context) {
+	ticker := time.NewTicker(featureInterval / 10)
+	defer ticker.Stop()
+	for {
+		if reached, err := readState(n, func(v kv.View) (bool, error) { return kv.Reached(v, n.newest) }); err != nil || reached {
+			return
+		}
+		if n.cluster.Ready(ctx) == nil {
+			break
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+	}
+	if err := n.announceUpgrade(n.newest); err != nil && ctx.Err() == nil {
+		n.logger.Warn("the effects of the upgrade could not be listed", "error", err)
+	}
+}
+
+// announceUpgrade logs the stored settings that start to act when the feature level rises to a level.
+func (n *Node) announceUpgrade(level uint64) error {
+	n.announced.Lock()
+	defer n.announced.Unlock()
+	if n.announced.level == level && time.Since(n.announced.at) < announcementAge {
+		return nil
+	}
+	plan, err := readState(n, func(v kv.View) (upgrade.Plan, error) {
+		return upgrade.List(v, level, n.cluster.Now().UnixMicro(), upgrade.Looks)
+	})
+	if err != nil || plan.From == plan.To {
+		return err
+	}
+	n.logger.Info("the feature level rises when all members run this version", "from", plan.From, "to", plan.To, "settings_that_start_to_act", len(plan.Effects))
+	for _, e := range plan.Effects {
+		n.logger.Warn("a stored setting starts to act when the feature level rises", "rse", e.RSE, "setting", e.Setting,
+			"files", e.Files, "bytes", e.Bytes, "records", e.Records, "at_least", e.AtLeast, "action", e.Action)
+	}
+	n.announced.level, n.announced.at = level, time.Now()
 	return nil
 }

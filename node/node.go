@@ -50,6 +50,7 @@ type Node struct {
 	stop             context.CancelFunc
 
 	stopDelay, drainTime time.Duration
+	announced            announcement
 
 	failOnce sync.Once
 	done     chan struct{}
@@ -131,6 +132,7 @@ func (n *Node) open(ctx context.Context, cfg Config) (err error) {
 	n.watch.Go(func() { n.watchCluster(watchCtx) })
 	n.watch.Go(func() { n.carryOutRules(watchCtx, cfg.RuleInterval) })
 	n.watch.Go(func() { n.compareNameSchema(watchCtx, cfg.NameSchema) })
+	n.watch.Go(func() { n.announceWhenReady(watchCtx) })
 	for _, c := range n.chores(&cfg) {
 		n.watch.Go(func() { n.whileLeading(watchCtx, c) })
 	}

@@ -68,6 +68,10 @@ func (s *Search) at(v kv.View, element *rse.RSE, now int64) (*command.DeclareDam
 	if bytes.Compare(s.from, low) > 0 {
 		low = s.from
 	}
+	first, err := kv.FirstReport(v)
+	if err != nil {
+		return nil, err
+	}
 	var one suspect
 	for d, err := range kv.Records(v, low, high, did.ParseDeclaration) {
 		if err != nil {
@@ -82,7 +86,9 @@ func (s *Search) at(v kv.View, element *rse.RSE, now int64) (*command.DeclareDam
 			one = suspect{ref: d.Ref}
 		}
 		s.looks--
-		one.Count(&d.BadReplica, now)
+		if d.Revision >= first {
+			one.Count(&d.BadReplica, now)
+		}
 	}
 	s.from = high
 	return one.judge(v, element, now)

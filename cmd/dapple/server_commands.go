@@ -8,6 +8,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/upgradecmd"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -24,6 +25,8 @@ type folderCommands struct {
 	Verify  clusterVerifyCmd  `cmd:"" help:"Check a backup, or the data folder of a stopped node."`
 	Restore clusterRestoreCmd `cmd:"" help:"Make the data folder of a new cluster's first node from a backup."`
 	Recover clusterRecoverCmd `cmd:"" help:"Make a cluster of one node that is left. Read docs/operate/disaster-recovery.md first."`
+
+	CheckUpgrade upgradecmd.Command `cmd:"" help:"List the stored settings that start to delete or declare something after an upgrade to this version."`
 }
 
 // declarations is what the tags of a node's settings refer to.

@@ -57,5 +57,5 @@ func New(cfg Config, node *edge.Node, name, version string) (*Operator, error) {
 
 // Routes returns the routes of the package.
 func (o *Operator) Routes() []edge.Route {
-	return slices.Concat(o.probeRoutes(), o.statusRoutes(), o.memberRoutes(), o.timeRoutes(), o.joinTokenRoutes(), o.backupRoutes(), settingRoutes(), configRoutes())
+	return slices.Concat(o.probeRoutes(), o.statusRoutes(), o.memberRoutes(), o.timeRoutes(), o.joinTokenRoutes(), o.backupRoutes(), settingRoutes(), configRoutes(), upgradeRoutes())
 }

@@ -74,6 +74,11 @@ var imports = map[string][]string{
 	"internal/trash":               {"catalogue/kv", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"internal/rewind":              {"internal/trash", "catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer", "command"},
 
+	"internal/upgrade": {
+		"catalogue", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/subscription", "command",
+	},
+	"cmd/dapple/internal/upgradecmd": {"cli", "client", "catalogue/kv", "cluster/raftlog", "fsm", "internal/upgrade"},
+
 	"backup":         {},
 	"backup/segment": {"backup"},
 	"storage":        {"internal/diskspace"},
@@ -126,7 +131,7 @@ var imports = map[string][]string{
 	"httpapi/auth":   {"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/password", "internal/settings"},
 	"httpapi/operate": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse",
-		"client", "cluster", "cluster/members", "cluster/voters", "command",
+		"client", "cluster", "cluster/members", "cluster/voters", "command", "internal/upgrade",
 	},
 	"httpapi/rules": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/names",
@@ -163,7 +168,7 @@ var imports = map[string][]string{
 	"node": {
 		"console", "backup", "backup/segment", "storage", "cluster", "cluster/health", "cluster/nodefile", "cluster/raftlog", "cluster/recovery", "cluster/voters", "fsm", "httpapi", "httpapi/auth", "httpapi/edge", "httpapi/operate", "httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "transport",
 		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/damage", "catalogue/invariants", "catalogue/subscription",
-		"command", "internal/connlimit", "internal/halt", "internal/logfile", "internal/logqueue", "internal/openfiles", "internal/password", "internal/settings", "internal/tracing",
+		"command", "internal/connlimit", "internal/halt", "internal/logfile", "internal/logqueue", "internal/openfiles", "internal/password", "internal/settings", "internal/tracing", "internal/upgrade",
 	},
 
 	// Clients of the API. The Go client is a library for others: nothing of the server comes with it.
@@ -183,6 +188,7 @@ var imports = map[string][]string{
 	"cmd/dapple": {
 		"backup", "storage", "bench", "cli", "cli/operate", "client", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
 		"internal/authority", "internal/connlimit", "internal/halt", "internal/logfile", "internal/logqueue", "internal/openfiles", "internal/version",
+		"cmd/dapple/internal/upgradecmd",
 	},
 
 	"internal/boltcheck": {},

@@ -1,0 +1,96 @@
+//go:build !windows
+
+// Package upgradecmd is the command that lists what an upgrade will start to delete or declare.
+package upgradecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/upgrade"
+)
+
+// Command is `dapple cluster check-upgrade`.
+type Command struct {
+	cli.Session `embed:""`
+	cli.Format  `embed:""`
+	Folder      string `arg:"" optional:"" name:"data-dir" help:"The data folder of a stopped node. Without it, the command asks a node that already runs this version."`
+}
+
+// Run lists the effects, and changes nothing.
+func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
+	read := c.ask
+	if c.Folder != "" {
+		read = func(ctx context.Context, _ *cli.Streams) (upgrade.Plan, error) { return planOfFolder(ctx, c.Folder) }
+	}
+	plan, err := read(ctx, s)
+	if err != nil {
+		return err
+	}
+	if !c.ForPrograms() && len(plan.Effects) == 0 {
+		_, err := fmt.Fprintln(s.Out, nothing(plan))
+		return err
+	}
+	return cli.PrintList(s, &c.Format, cli.Each(plan.Effects),
+		cli.Col("RSE", func(e *upgrade.Effect) string { return e.RSE }),
+		cli.Col("SETTING", func(e *upgrade.Effect) string { return e.Setting }),
+		cli.Col("FILES", func(e *upgrade.Effect) string { return figure(e, e.Files, strconv.FormatUint(e.Files, 10)) }),
+		cli.Col("SIZE", func(e *upgrade.Effect) string { return figure(e, e.Files, humanize.Bytes(e.Bytes)) }),
+		cli.Col("RECORDS", func(e *upgrade.Effect) string { return figure(e, e.Records, strconv.FormatUint(e.Records, 10)) }),
+		cli.Col("WHAT WILL HAPPEN", func(e *upgrade.Effect) string { return e.Action }),
+	)
+}
+
+func nothing(plan upgrade.Plan) string {
+	if plan.From == plan.To {
+		return fmt.Sprintf("The feature level is %d already.", plan.From)
+	}
+	return fmt.Sprintf("No stored setting starts to delete or declare anything when the feature level rises from %d to %d.", plan.From, plan.To)
+}
+
+// figure returns the text of a count n, with a + if the count is incomplete.
+func figure(e *upgrade.Effect, n uint64, text string) string {
+	switch {
+	case n == 0 && e.Files+e.Records > 0:
+		return ""
+	case e.AtLeast:
+		return text + "+"
+	}
+	return text
+}
+
+// ask asks one node after the other, because only those of this version know the route.
+func (c *Command) ask(ctx context.Context, s *cli.Streams) (plan upgrade.Plan, err error) {
+	cfg, err := c.ClientConfig(s, c.Account)
+	if err != nil {
+		return plan, err
+	}
+	for _, node := range cfg.URLs {
+		one := cfg
+		one.URLs = []string{node}
+		if plan, err = askNode(ctx, one); err == nil {
+			return plan, nil
+		}
+	}
+	if errors.Is(err, client.ErrNotFound) {
+		return plan, errors.New("the node runs an older version: name an upgraded node with --url, or the data folder of a stopped node")
+	}
+	return plan, c.Explain(&cfg, err)
+}
+
+func askNode(ctx context.Context, cfg client.Config) (plan upgrade.Plan, err error) {
+	api, err := client.New(cfg)
+	if err != nil {
+		return plan, cli.WithCode(cli.ExitUsage, err)
+	}
+	defer api.Close()
+	err = api.Call(ctx, http.MethodGet, []string{"cluster", "upgrade"}, nil, &plan)
+	return plan, err
+}

@@ -1,0 +1,34 @@
+package operate
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/upgrade"
+)
+
+func upgradeRoutes() []edge.Route {
+	return []edge.Route{edge.Get("/cluster/upgrade", showUpgrade).Long()}
+}
+
+// showUpgrade lists the settings that start to act when the cluster reaches this node's feature level.
+func showUpgrade(req *edge.Request) {
+	if err := req.May(account.ActionOperate, "see the effects of an upgrade"); err != nil {
+		req.Fail(err)
+		return
+	}
+	v, ok := req.View()
+	if !ok {
+		return
+	}
+	defer v.Close()
+	plan, err := upgrade.List(v, kv.NewestFeatureLevel, time.Now().UnixMicro(), upgrade.Looks)
+	if err != nil {
+		req.Fail(err)
+		return
+	}
+	req.WriteJSON(http.StatusOK, plan)
+}

@@ -1,0 +1,34 @@
+paths:
+  /cluster/upgrade:
+    get:
+      tags: [system]
+      summary: The stored settings that start to delete or declare when the feature level rises to that of this node; for root and admins.
+      parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
+        {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
+      responses:
+        '200':
+          description: The list is empty once the cluster has reached the level.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [feature_level, next_level, effects]
+                properties:
+                  feature_level: {type: integer}
+                  next_level: {type: integer}
+                  effects:
+                    type: array
+                    items:
+                      type: object
+                      required: [level, rse, setting, action, files, bytes, records, at_least]
+                      properties:
+                        level: {type: integer, description: The feature level from which the setting acts.}
+                        rse: {type: string, description: Empty for a setting of the whole catalogue.}
+                        setting: {type: string}
+                        action: {type: string, description: What will happen.}
+                        files: {type: integer}
+                        bytes: {type: integer}
+                        records: {type: integer, description: 'Affected records other than files, such as datasets and entries of history.'}
+                        at_least: {type: boolean, description: The count has stopped at its limit.}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '503': {$ref: '#/components/responses/Busy'}

@@ -1,0 +1,97 @@
+// Package upgrade lists the stored settings that start to delete or declare something when the
+// feature level rises.
+package upgrade
+
+import (
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// Effect is one setting that starts to act.
+type Effect struct {
+	// Level is the feature level from which it acts.
+	Level uint64 `json:"level"`
+	// RSE is "" for a setting of the whole catalogue.
+	RSE     string `json:"rse"`
+	Setting string `json:"setting"`
+	// Action says what will happen.
+	Action string `json:"action"`
+	// Files and Bytes are the totals of the affected files, and Records counts anything else.
+	Files   uint64 `json:"files"`
+	Bytes   uint64 `json:"bytes"`
+	Records uint64 `json:"records"`
+	// AtLeast is set if the count has stopped at its limit.
+	AtLeast bool `json:"at_least"`
+}
+
+// Plan is the list of effects of one rise of the feature level.
+type Plan struct {
+	From    uint64   `json:"feature_level"`
+	To      uint64   `json:"next_level"`
+	Effects []Effect `json:"effects"`
+}
+
+// Looks is how many records one count reads. The counts of RSEs share it. A higher value gives
+// exact figures for larger catalogues, and delays the rise of the level for longer.
+const Looks = 200_000
+
+// survey is the input of the functions that find effects.
+type survey struct {
+	v     kv.View
+	now   int64
+	looks int
+}
+
+// finders has a row for each kind of setting that a level brings into force. A new level that makes
+// stored data delete or declare anything needs a row here.
+var finders = []struct {
+	level uint64
+	find  func(*survey) ([]Effect, error)
+}{
+	{kv.Level8, (*survey).lifetimes},
+	{kv.Level9, (*survey).rseSettings},
+	{kv.Level9, (*survey).ruleHistory},
+	{kv.Level9, (*survey).declarations},
+	{kv.Level9, (*survey).subscriptions},
+}
+
+// List returns the effects of a rise to a level, at a time in microseconds. Every setting is listed,
+// but each count reads about looks records at most.
+func List(v kv.View, to uint64, now int64, looks int) (Plan, error) {
+	from, err := kv.FeatureLevel(v)
+	if err != nil {
+		return Plan{}, err
+	}
+	plan, s := Plan{From: from, To: max(from, to), Effects: []Effect{}}, &survey{v, now, looks}
+	for _, row := range finders {
+		if row.level <= from || row.level > to {
+			continue
+		}
+		found, err := row.find(s)
+		if err != nil {
+			return Plan{}, err
+		}
+		for _, effect := range found {
+			effect.Level = row.level
+			plan.Effects = append(plan.Effects, effect)
+		}
+	}
+	return plan, nil
+}
+
+// scan visits the records with a prefix, and sets AtLeast if there are more than looks.
+func (s *survey) scan(e *Effect, prefix []byte, looks int, visit func(key, value []byte) error) error {
+	return s.v.Scan(prefix, kv.PrefixEnd(prefix), func(key, value []byte) (bool, error) {
+		if looks--; looks < 0 {
+			e.AtLeast = true
+			return false, nil
+		}
+		return true, visit(key, value)
+	})
+}
+
+// unlessEmpty drops the effects that are known to affect nothing.
+func unlessEmpty(all ...Effect) []Effect {
+	return slices.DeleteFunc(all, func(e Effect) bool { return e.Files == 0 && e.Records == 0 && !e.AtLeast })
+}

@@ -1,0 +1,110 @@
+package upgrade
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/subscription"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// lifetimes counts the DIDs whose lifetime has passed. The first release only stored lifetimes.
+func (s *survey) lifetimes() ([]Effect, error) {
+	e := Effect{Setting: "lifetime", Action: "the leader removes DIDs whose lifetime has passed; the files in a removed collection stay"}
+	err := s.scan(&e, []byte{kv.TableMetadata}, s.looks, func(key, value []byte) error {
+		meta, err := did.ParseMetadata(value)
+		if err != nil {
+			return err
+		}
+		if at, found, err := did.ExpiryOf(meta); err != nil || !found || at > s.now {
+			return err
+		}
+		ref, err := kv.ParseRef(key[1:])
+		if err != nil {
+			return err
+		}
+		d, found, err := did.Load(s.v, ref)
+		switch {
+		case err != nil || !found:
+		case d.Type == command.TypeFile:
+			e.Files, e.Bytes = e.Files+1, e.Bytes+d.Bytes
+		default:
+			e.Records++
+		}
+		return err
+	})
+	return unlessEmpty(e), err
+}
+
+// pastPerDID is how many entries the rule history of one DID keeps since kv.Level9.
+const pastPerDID = 100
+
+// oldest returns the time before which history is deleted. The setting cannot be changed below kv.Level9.
+func (s *survey) oldest() int64 { return s.now - catalogue.DefaultHistory.Microseconds() }
+
+// ruleHistory counts the entries that are too old, or too many for their DID.
+func (s *survey) ruleHistory() ([]Effect, error) {
+	e := Effect{Setting: catalogue.SettingHistory, Action: fmt.Sprintf("the history of rules loses entries after 90 days, and beyond %d per DID", pastPerDID)}
+	var (
+		last  []byte
+		young int
+	)
+	err := s.scan(&e, []byte{kv.TableRuleHistory}, s.looks, func(key, value []byte) error {
+		past, err := rule.ParsePast(key, value)
+		if err != nil {
+			return err
+		}
+		_, rest, err := kv.ParseRef0(key[1:])
+		if of := key[:len(key)-len(rest)]; !bytes.Equal(of, last) {
+			last, young = append(last[:0], of...), 0
+		}
+		if past.At >= s.oldest() {
+			young++
+		}
+		if past.At < s.oldest() || young > pastPerDID {
+			e.Records++
+		}
+		return err
+	})
+	return unlessEmpty(e), err
+}
+
+// declarations counts the old declarations that no longer say how a replica is.
+func (s *survey) declarations() ([]Effect, error) {
+	e := Effect{Setting: catalogue.SettingHistory, Action: "declarations about suspicious, recovered and lost replicas are deleted after 90 days"}
+	err := s.scan(&e, []byte{kv.TableBadReplica}, s.looks, func(_, value []byte) error {
+		r, err := did.ParseBadReplica(value)
+		if err == nil && r.Updated < s.oldest() && r.State != command.BadStateBad && r.State != command.BadStateTemporarilyUnavailable {
+			e.Records++
+		}
+		return err
+	})
+	return unlessEmpty(e), err
+}
+
+// subscriptions lists the active subscriptions whose filter starts to match a field that is not set.
+func (s *survey) subscriptions() (found []Effect, err error) {
+	for one, err := range subscription.All(s.v) {
+		if err != nil {
+			return nil, err
+		}
+		keys := subscription.MatchesUnset(one.Filter)
+		if len(keys) == 0 || !one.Active(s.now) {
+			continue
+		}
+		owner, err := kv.AccountName(s.v, one.Account)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, Effect{
+			Setting: "subscription " + owner + "/" + one.Name,
+			Action:  "new collections without " + strings.Join(keys, " or ") + " get rules too, because the filter matches None",
+		})
+	}
+	return found, nil
+}

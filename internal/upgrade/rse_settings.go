@@ -1,0 +1,106 @@
+package upgrade
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+const (
+	attributeGreedy   = "greedyDeletion"
+	attributeRecovery = "enable_suspicious_file_recovery"
+)
+
+// rseEffect is an effect at an RSE that is yet to be counted.
+type rseEffect struct {
+	Effect
+	rse   uint32
+	count func(e *Effect, rse uint32, looks int) error
+}
+
+// rseSettings lists the settings of RSEs, also those that affect no file yet.
+func (s *survey) rseSettings() ([]Effect, error) {
+	var found []rseEffect
+	for element, err := range rse.All(s.v) {
+		if err != nil {
+			return nil, err
+		}
+		own, err := s.settingsOf(element)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, own...)
+	}
+	effects := make([]Effect, len(found))
+	for i, one := range found {
+		if err := one.count(&one.Effect, one.rse, max(1, s.looks/len(found))); err != nil {
+			return nil, err
+		}
+		effects[i] = one.Effect
+	}
+	return effects, nil
+}
+
+func (s *survey) settingsOf(element *rse.RSE) (found []rseEffect, err error) {
+	add := func(setting, action string, count func(*Effect, uint32, int) error) {
+		found = append(found, rseEffect{Effect{RSE: element.Name, Setting: setting, Action: action}, element.ID, count})
+	}
+	limits, err := rse.ListLimits(s.v, element.ID)
+	for _, limit := range limits {
+		if limit.Name == rse.LimitMinFree && limit.Value > 0 {
+			add(fmt.Sprintf("%s=%d", limit.Name, limit.Value), "movers delete replicas without a rule, also last copies, when space is short", s.countUnlocked)
+		}
+	}
+	if value, _ := element.Attribute(attributeGreedy); value == "true" {
+		add(attributeGreedy+"=true", "movers delete all replicas without a rule, also last copies", s.countUnlocked)
+	}
+	if value, _ := element.Attribute(attributeRecovery); value == "true" {
+		add(attributeRecovery+"=true", "the leader declares suspicious replicas bad; reports from before the upgrade do not count", s.countSuspicious)
+	}
+	return found, err
+}
+
+// countUnlocked counts the replicas that stayed as a cache, however full the RSE was.
+func (s *survey) countUnlocked(e *Effect, id uint32, looks int) error {
+	entries, err := did.FirstObsolete(s.v, id, false, math.MaxInt64-1, nil, looks+1)
+	if err != nil {
+		return err
+	}
+	if e.AtLeast = len(entries) > looks; e.AtLeast {
+		entries = entries[:looks]
+	}
+	for _, entry := range entries {
+		file, found, err := did.Load(s.v, entry.File)
+		if err != nil {
+			return err
+		}
+		if found {
+			e.Files, e.Bytes = e.Files+1, e.Bytes+file.Bytes
+		}
+	}
+	return nil
+}
+
+// countSuspicious counts the files that were reported as suspicious at an RSE.
+func (s *survey) countSuspicious(e *Effect, id uint32, looks int) error {
+	var counted kv.Ref
+	return s.scan(e, kv.IDKey(kv.TableBadReplica, id), looks, func(key, value []byte) error {
+		d, err := did.ParseDeclaration(key, value)
+		if err != nil || d.State != command.BadStateSuspicious || d.Ref == counted {
+			return err
+		}
+		counted = d.Ref
+		file, found, err := did.Load(s.v, d.Ref)
+		if err != nil || !found {
+			return err
+		}
+		if i, has := file.Replica(id); has && file.Replicas[i].State == command.StateAvailable {
+			e.Files, e.Bytes = e.Files+1, e.Bytes+file.Bytes
+		}
+		return nil
+	})
+}

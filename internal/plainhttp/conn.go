@@ -20,8 +20,8 @@ const (
 	smallBuffer, maxPlain = 4 << 10, 16 << 10
 	// leastRequest is how many bytes must come after an answer before net/http takes them for a request.
 	leastRequest = 4
-	// bodyPatience is how long a plain request may wait for its body.
-	bodyPatience = 20 * time.Millisecond
+	// bodyPatience is how long a plain request may wait for more of its body, and wholeBody for all of it.
+	bodyPatience, wholeBody = 20 * time.Millisecond, 200 * time.Millisecond
 )
 
 // conn is a connection on which all requests were plain.
@@ -49,6 +49,7 @@ type conn struct {
 	watch    watch
 	readBy   deadline
 	writeBy  deadline
+	headBy   time.Time // when the header that is being read must be complete, if it needs more than one read
 }
 
 // The states of a conn.
@@ -153,7 +154,11 @@ func (c *conn) next() (*http.Request, error) {
 		wait = c.server.ReadHeaderTimeout
 	}
 	c.readBy.in(wait)
-	for begun := false; ; {
+	if c.headBy = (time.Time{}); c.first { // the time of the first header begins with the connection
+		c.headBy = c.readBy.effect
+	}
+	var bodyBy time.Time
+	for {
 		missing := missingHead
 		if c.first || c.to-c.from >= leastRequest {
 			r, part, err := c.parse()
@@ -164,14 +169,17 @@ func (c *conn) next() (*http.Request, error) {
 			missing = part
 		}
 		if missing == missingBody {
-			if err := c.readBody(); err != nil {
+			if c.headBy = (time.Time{}); bodyBy.IsZero() {
+				bodyBy = time.Now().Add(wholeBody)
+			}
+			if err := c.readBody(bodyBy); err != nil {
 				return nil, err
 			}
 			continue
 		}
-		if c.to > c.from && !begun {
+		if c.to > c.from && c.headBy.IsZero() {
 			c.readBy.in(c.server.ReadHeaderTimeout)
-			begun = true
+			c.headBy = c.readBy.effect
 		}
 		if err := c.read(); err != nil {
 			have := c.to - c.from
@@ -185,9 +193,12 @@ func (c *conn) next() (*http.Request, error) {
 
 // readBody reads more of a body. The server must answer a request whose body is slow, unless it takes no
 // connections any more.
-func (c *conn) readBody() error {
+func (c *conn) readBody(by time.Time) error {
 	if !c.occupy() {
 		return net.ErrClosed
+	}
+	if time.Now().After(by) && !c.listener.isClosed() {
+		return errNotPlain
 	}
 	c.readBy.in(bodyPatience)
 	err := c.read()
@@ -248,6 +259,7 @@ func (c *conn) answer(r *http.Request) (again bool) {
 		return false
 	}
 	c.body.Reset(nil)
+	c.watch.keepSpare(c)
 	if c.from == c.to && len(c.buffer) == maxPlain {
 		largeBuffers.Put((*[maxPlain]byte)(c.buffer))
 		c.buffer, c.from, c.to = c.small[:], 0, 0
@@ -271,9 +283,9 @@ func (c *conn) handOver() {
 	_ = c.SetDeadline(time.Time{})
 	on := c.Conn
 	if unused := bytes.Clone(c.unused()); len(unused) > 0 {
-		on = &readConn{Conn: c.Conn, read: unused}
+		on = &readConn{Conn: c.Conn, read: unused, headBy: c.headBy}
 		if c.tls != nil {
-			on = &readTLSConn{readConn{Conn: c.Conn, read: unused}, c.tls}
+			on = &readTLSConn{readConn{Conn: c.Conn, read: unused, headBy: c.headBy}, c.tls}
 		}
 	}
 	c.handed = c.state.Swap(closed) != closed && c.listener.hand(accepted{conn: on})
@@ -282,7 +294,16 @@ func (c *conn) handOver() {
 // readConn is a connection from which something was read already.
 type readConn struct {
 	net.Conn
-	read []byte
+	read   []byte
+	headBy time.Time // zero if the header has no deadline yet
+}
+
+// SetReadDeadline keeps the deadline of the header that has begun. The first call of net/http is for that header.
+func (c *readConn) SetReadDeadline(t time.Time) error {
+	if !c.headBy.IsZero() {
+		t, c.headBy = c.headBy, time.Time{}
+	}
+	return c.Conn.SetReadDeadline(t)
 }
 
 // NetConn returns the connection below.

@@ -19,6 +19,9 @@ type watch struct {
 
 	mu   sync.Mutex
 	over bool
+
+	spare  [1]byte // takes what comes while the buffer is full
+	spared bool
 }
 
 func (w *watch) begin(c *conn) {
@@ -54,12 +57,30 @@ func (w *watch) run(c *conn) {
 		c.readBy.at(time.Time{})
 	}
 	w.mu.Unlock()
-	room := c.buffer[c.to:] // the body may be before that
-	if over || c.to > c.from || len(room) == 0 {
-		return // the client has sent its next request already, or there is no room for it
+	if over || c.to-c.from >= leastRequest {
+		return // the client has sent its next request already
 	}
-	n, err := c.Read(room)
-	if c.to += n; n == 0 && !errors.Is(err, os.ErrDeadlineExceeded) {
+	var (
+		n   int
+		err error
+	)
+	if room := c.buffer[c.to:]; len(room) > 0 { // the body may be before that
+		n, err = c.Read(room)
+		c.to += n
+	} else {
+		n, err = c.Read(w.spare[:])
+		w.spared = n > 0
+	}
+	if n == 0 && !errors.Is(err, os.ErrDeadlineExceeded) {
 		c.cancel()
+	}
+}
+
+// keepSpare moves a byte that the watch has read into the buffer, which the answered request no longer needs.
+func (w *watch) keepSpare(c *conn) {
+	if w.spared {
+		unread := copy(c.buffer, c.buffer[c.from:c.to])
+		c.buffer[unread] = w.spare[0]
+		c.from, c.to, w.spared = 0, unread+1, false
 	}
 }

@@ -53,10 +53,16 @@ func declareBad(req *edge.Request) {
 	}
 }
 
+// maxRepeatedRSE bounds the name of the RSE that the command repeats for each DID. No RSE has a longer one.
+const maxRepeatedRSE = 255
+
 // declareBadDIDs declares the replicas of DIDs at one RSE bad.
 func declareBadDIDs(req *edge.Request) {
 	body := req.Fields()
 	rse := body.RequiredString("rse")
+	if len(rse) > maxRepeatedRSE {
+		body.Check(command.Errorf(command.CodeInvalidValue, "'rse' has %d bytes, and the limit is %d", len(rse), maxRepeatedRSE))
+	}
 	names, err := rucio.ReadLooseDIDs(body.Object, req.Limits().Items)
 	body.Check(err)
 	message := &command.DeclareBad{ByDids: true, Reason: body.OptionalString("reason")}

@@ -3,6 +3,8 @@ package edge
 import (
 	"io"
 	"sync/atomic"
+
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // pendingWrites counts the requests whose bodies are being read or decoded and will become
@@ -118,6 +120,18 @@ func (req *Request) bodyClients() (clients []string) {
 		clients = append(clients, "source "+req.ClientNetwork())
 	}
 	return clients
+}
+
+// holdCommand counts the memory of a command that is much larger than its body, before it is encoded. A command may repeat
+// one text of the body for each item.
+func (req *Request) holdCommand(size int64) error {
+	if size <= 2*req.body.bytes+firstBuffer {
+		return nil
+	}
+	if most := req.Limits().Body; size > most {
+		return command.Errorf(command.CodeTooManyItems, "the request expands to %d bytes, and the limit is %d (--max-body): send it in parts", size, most)
+	}
+	return req.holdBody(size - req.body.bytes)
 }
 
 // CountedBody returns the body for a handler beside the API. What is read from it counts as the bodies of the API do,

@@ -69,7 +69,10 @@ func (req *Request) propose(t command.Type, message proto.Message) (result comma
 		}
 	}
 	administrative := t // also if a key wraps it below
-	payload, err := proto.Marshal(message)
+	if err := req.holdCommand(int64(proto.Size(message))); err != nil {
+		return result, err
+	}
+	payload, err := proto.MarshalOptions{UseCachedSize: true}.Marshal(message)
 	if err != nil {
 		// The only text that protobuf refuses is invalid UTF-8.
 		return result, command.Errorf(command.CodeInvalidValue, "the request cannot be encoded: %v", err)

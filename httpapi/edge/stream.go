@@ -23,9 +23,10 @@ func (p *streamBuffers) get() []byte {
 	return make([]byte, 0, streamBuffer+4<<10)
 }
 
-// put takes a buffer back; one that a very long line has made large is left to the collector.
+// put takes a buffer back; one that a very long line has made large is left to the collector. That of
+// a full chunk of the change feed is kept.
 func (p *streamBuffers) put(b []byte) {
-	if cap(b) > 0 && cap(b) <= 4*streamBuffer {
+	if cap(b) > 0 && cap(b) <= 6*streamBuffer {
 		b = b[:0]
 		p.pool.Put(&b)
 	}

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testmemory"
 )
 
 // newOverworkedServer returns a server whose apply refuses so many commands for the share of their account.
@@ -62,4 +64,17 @@ func TestCountedBody(t *testing.T) {
 	first.ReleaseBody()
 	second.ReleaseBody()
 	require.Zero(t, ts.bodies.used.Load())
+}
+
+func TestCommandThatRepeatsATextIsNotEncoded(t *testing.T) {
+	ts := newRouteServer(t, nil)
+	ts.route(Post("/w", func(req *Request) {
+		same := &command.ReplicaAt{Rse: strings.Repeat("x", 16<<10)}
+		req.ProposeCreated(command.TypeDeclareBad, &command.DeclareBad{Replicas: slices.Repeat([]*command.ReplicaAt{same}, 10_000)})
+	}))
+	testmemory.AtMost(t, 64<<20, func() {
+		got := ts.Do("POST", "/w", "", apitest.As("eve"))
+		require.Equal(t, http.StatusRequestEntityTooLarge, got.Code)
+		require.Contains(t, got.Body.String(), "--max-body")
+	})
 }

@@ -1,0 +1,187 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// hostileCmd lets one ordinary account send its costliest requests while another one writes.
+type hostileCmd struct {
+	common
+	Duration time.Duration `default:"10m" help:"How long the account sends. Each sequence gets an equal part, and all run together in the last part."`
+	Clients  int           `default:"16" help:"Requests that the account has in progress."`
+	Data     uint64        `default:"2048" help:"Limit on the data segment of each node in MiB, as ulimit -d sets it; 0 is none." placeholder:"MIB"`
+	Wait     time.Duration `default:"1s" help:"Fail if a write of the other account takes longer."`
+}
+
+// hostilePart is what happened while one sequence ran.
+type hostilePart struct {
+	Sequence string `json:"sequence"`
+	// Statuses counts the responses to the hostile account. 0 is a request without a response.
+	Statuses map[int]int `json:"statuses"`
+	// Writes and Failed count the writes of the other account.
+	Writes       int     `json:"writes"`
+	Failed       int     `json:"failed_writes"`
+	LongestWrite float64 `json:"longest_write_seconds"`
+	PeakRSS      int64   `json:"peak_rss_bytes"`
+}
+
+// Run fails if a node stops, or if a write of the other account fails or waits too long.
+func (c *hostileCmd) Run(ctx context.Context) (err error) {
+	if c.Clients < 1 || c.Duration < time.Second {
+		return errors.New("--clients must be at least 1, and --duration at least 1s")
+	}
+	if c.Data > 0 { // the nodes inherit it
+		if err := syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: c.Data << 20, Max: c.Data << 20}); err != nil {
+			return fmt.Errorf("limit the data segment: %w", err)
+		}
+	}
+	f, err := startFleet(ctx, c.common, 3)
+	if err != nil {
+		return err
+	}
+	var parts []hostilePart
+	defer func() { err = errors.Join(err, f.stop(), writeReport(c.JSON, parts)) }()
+	ann, eve, err := prepareHostile(ctx, f)
+	if err != nil {
+		return err
+	}
+	longest, failed := 0.0, 0
+	for i := 0; i <= len(sequences) && ctx.Err() == nil; i++ {
+		running, name := sequences, "all together"
+		if i < len(sequences) {
+			running, name = sequences[i:i+1], sequences[i].name
+		}
+		part, err := c.runPart(ctx, ann, eve, i, running)
+		part.Sequence = name
+		if parts = append(parts, part); err != nil {
+			return err
+		}
+		fmt.Printf("%-32s longest write %6.3f s, %d of %d failed, peak memory %s, responses", name, part.LongestWrite, part.Failed, part.Writes, size(part.PeakRSS))
+		for _, status := range slices.Sorted(maps.Keys(part.Statuses)) {
+			fmt.Printf(" %d×%d", part.Statuses[status], status)
+		}
+		fmt.Println()
+		longest, failed = max(longest, part.LongestWrite), failed+part.Failed
+	}
+	fmt.Printf("longest write of the other account: %.3f s\nreport: %s\n", longest, c.JSON)
+	if failed > 0 || longest > c.Wait.Seconds() {
+		return fmt.Errorf("%d writes failed, and the longest took %.3f s; the limit is %s", failed, longest, c.Wait)
+	}
+	return ctx.Err()
+}
+
+func (c *hostileCmd) runPart(ctx context.Context, ann, eve *caller, number int, running []sequence) (hostilePart, error) {
+	part := hostilePart{Statuses: map[int]int{}}
+	sending, cancel := context.WithTimeout(ctx, c.Duration/time.Duration(len(sequences)+1))
+	defer cancel()
+	var (
+		clients sync.WaitGroup
+		mu      sync.Mutex
+	)
+	for i := range c.Clients {
+		send := func(method, path string, body any) {
+			if status, _ := eve.send(sending, i, method, path, body); sending.Err() == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				part.Statuses[status]++
+			}
+		}
+		clients.Go(func() {
+			for round := 0; sending.Err() == nil; round++ {
+				running[(i+round)%len(running)].run(send, fmt.Sprintf("p%dc%dr%d.", number, i, round))
+			}
+		})
+	}
+	for ; sending.Err() == nil; time.Sleep(20 * time.Millisecond) {
+		begun := time.Now()
+		if err := ann.write(ctx, number, part.Writes); err != nil {
+			fmt.Println(err)
+			part.Failed++
+		}
+		part.Writes++
+		part.LongestWrite = max(part.LongestWrite, time.Since(begun).Seconds())
+	}
+	clients.Wait()
+	for _, p := range ann.fleet.nodes {
+		_, peak, err := residentMemory(p.cmd.Process.Pid)
+		if err != nil {
+			return part, fmt.Errorf("%s has stopped: %w", p.name, err)
+		}
+		part.PeakRSS = max(part.PeakRSS, peak)
+	}
+	return part, nil
+}
+
+// caller sends the requests of an account without retries, which would hide waits.
+type caller struct {
+	fleet *fleet
+	web   *http.Client
+	token string
+}
+
+func (f *fleet) logIn(ctx context.Context, account string) (*caller, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, f.nodes[0].url()+"/auth/userpass", nil)
+	if err != nil {
+		return nil, err
+	}
+	r.Header = http.Header{"X-Rucio-Account": {account}, "X-Rucio-Username": {user}, "X-Rucio-Password": {password}}
+	response, err := f.web.Do(r)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("log in as %s: %s", account, response.Status)
+	}
+	web := &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 1024}}
+	return &caller{f, web, response.Header.Get("X-Rucio-Auth-Token")}, nil
+}
+
+// send returns the status of the response from a node, and an error for any but a success.
+func (c *caller) send(ctx context.Context, node int, method, path string, body any) (status int, err error) {
+	var text []byte
+	if body != nil && ctx.Err() == nil {
+		if text, err = json.Marshal(body); err != nil {
+			return 0, err
+		}
+	}
+	r, err := http.NewRequestWithContext(ctx, method, c.fleet.nodes[node%len(c.fleet.nodes)].url()+path, bytes.NewReader(text))
+	if err != nil {
+		return 0, err
+	}
+	r.Header = http.Header{"X-Rucio-Auth-Token": {c.token}, "Cookie": {"dapple-console=" + c.token}}
+	response, err := c.web.Do(r)
+	if err != nil {
+		return 0, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode < http.StatusBadRequest {
+		_, err = io.Copy(io.Discard, response.Body)
+		return response.StatusCode, err
+	}
+	text, _ = io.ReadAll(io.LimitReader(response.Body, 300))
+	return response.StatusCode, fmt.Errorf("%s %.80s: %s %s", method, path, response.Status, text)
+}
+
+// write is the nth write of the other account in a part: a new dataset, or a rule on a file that the hostile account uses.
+func (c *caller) write(ctx context.Context, part, n int) (err error) {
+	name := fmt.Sprint("p", part, "d", n)
+	if n%10 != 9 {
+		_, err = c.send(ctx, n, http.MethodPost, "/dids/ann/"+name, object{"type": "DATASET"})
+		return err
+	}
+	file := object{"scope": "ann", "name": fmt.Sprint("f", n/10%victimFiles)}
+	_, err = c.send(ctx, n, http.MethodPost, "/rules", rulesOf("ann", []object{file}, name, false))
+	return err
+}

@@ -1,0 +1,119 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"strings"
+)
+
+type object = map[string]any
+
+const (
+	hostileRSE = "SITE_SCRATCHDISK"
+	// victimFiles is how many files the other account has.
+	victimFiles = 1000
+)
+
+// sequence is a costly series of requests of the account eve. New names begin with the prefix.
+type sequence struct {
+	name string
+	run  func(send func(method, path string, body any), prefix string)
+}
+
+var sequences = []sequence{
+	{"waiting rules above files", func(send func(string, string, any), prefix string) { rulesAbove(send, prefix, true) }},
+	{"active rules above files", func(send func(string, string, any), prefix string) { rulesAbove(send, prefix, false) }},
+	{"one file in many datasets", func(send func(string, string, any), prefix string) {
+		file := named("ann", "f", 1, nil)
+		send("POST", "/dids", named("eve", prefix, 1000, object{"type": "DATASET", "dids": file}))
+		for i := range 3 {
+			send("POST", "/rules", rulesOf("eve", named("eve", prefix, 1000, nil), fmt.Sprint(i), false))
+		}
+		send("DELETE", "/dids/eve/"+prefix+"0/dids", object{"dids": file})
+	}},
+	{"long metadata for subscriptions", func(send func(string, string, any), prefix string) {
+		note := object{"note": strings.Repeat("calib", 12_000)}
+		send("POST", "/dids", named("eve", prefix, 100, object{"type": "DATASET", "meta": note}))
+		send("POST", "/dids/bulkdidsmeta", object{"dids": named("eve", prefix, 100, object{"meta": object{"events": 1}})})
+	}},
+	{"largest bulk writes", func(send func(string, string, any), prefix string) {
+		long := prefix + strings.Repeat("x", 200)
+		send("POST", "/replicas", object{"rse": hostileRSE, "files": named("eve", long, 10_000, object{"bytes": 0})})
+		send("POST", "/dids/eve/"+prefix+"set", object{"type": "DATASET", "dids": named("eve", long, 10_000, nil)})
+		send("POST", "/dids/eve/"+prefix+"set/meta/project", object{"value": "x", "recursive": true})
+		send("POST", "/rules", rulesOf("eve", []object{{"scope": "eve", "name": prefix + "set"}}, "0", false))
+	}},
+	{"console searches", func(send func(string, string, any), _ string) {
+		for _, length := range []int{1000, 5000, 20_000} {
+			send("GET", "/ui/search?whole=true&q="+strings.Repeat("%3C", length), nil)
+		}
+		send("GET", "/ui/search?whole=true&show=file&q=x", nil)
+	}},
+	{"change feed and lists", func(send func(string, string, any), _ string) {
+		send("GET", "/changes?since=0&follow=false&kind="+strings.Repeat("rule,", 12_000), nil)
+		send("GET", "/dids/eve/dids/search?type=all&long=true&name=*x*y*", nil)
+		send("GET", "/rules?account=eve", nil)
+	}},
+}
+
+// rulesAbove puts rules on containers above a dataset, and then files of the other account into the dataset.
+func rulesAbove(send func(string, string, any), prefix string, waiting bool) {
+	set := []object{{"scope": "eve", "name": prefix + "set"}}
+	send("POST", "/dids/eve/"+prefix+"set", object{"type": "DATASET"})
+	send("POST", "/dids", named("eve", prefix, 500, object{"type": "CONTAINER", "dids": set}))
+	for i := range 3 {
+		send("POST", "/rules", rulesOf("eve", named("eve", prefix, 500, nil), fmt.Sprint(i), waiting))
+	}
+	send("POST", "/dids/eve/"+prefix+"set/dids", object{"dids": named("ann", "f", victimFiles, nil)})
+}
+
+// named returns n numbered DIDs, each with some more fields.
+func named(scope, prefix string, n int, fields object) (all []object) {
+	for i := range n {
+		d := object{"scope": scope, "name": fmt.Sprint(prefix, i)}
+		maps.Copy(d, fields)
+		all = append(all, d)
+	}
+	return all
+}
+
+// rulesOf returns the body for rules at the one RSE. Each variant spells it in another way.
+func rulesOf(account string, on []object, variant string, waiting bool) object {
+	return object{"dids": on, "account": account, "copies": 1, "rse_expression": hostileRSE + `\k=` + variant, "ask_approval": waiting}
+}
+
+// prepareHostile makes the ordinary accounts ann and eve with quota, files of ann, 1,000 scopes and 20 subscriptions.
+func prepareHostile(ctx context.Context, f *fleet) (ann, eve *caller, err error) {
+	root, err := f.logIn(ctx, "root")
+	post := func(path string, body any) {
+		if err == nil {
+			_, err = root.send(ctx, 0, http.MethodPost, path, body)
+		}
+	}
+	post("/rses/"+hostileRSE, object{})
+	for _, name := range []string{"ann", "eve"} {
+		post("/accounts/"+name, object{"type": "USER", "email": ""})
+		post("/accounts/"+name+"/identities", object{"identity": user, "authtype": "USERPASS", "email": ""})
+		post("/accounts/"+name+"/scopes/"+name, nil)
+		post("/accounts/"+name+"/limits/local/"+hostileRSE, object{"bytes": 1 << 40})
+	}
+	post("/replicas", object{"rse": hostileRSE, "files": named("ann", "f", victimFiles, object{"bytes": 1})})
+	for i := range 1000 {
+		post(fmt.Sprint("/accounts/root/scopes/scope", i), nil)
+	}
+	for i := range 20 {
+		post(fmt.Sprint("/subscriptions/root/calibration", i), object{"options": object{
+			"filter": object{"note": []string{fmt.Sprint(".*(calib|test)[0-9]+_", i)}}, "comments": "", "lifetime": nil, "retroactive": false, "dry_run": false,
+			"replication_rules": []object{{"copies": 1, "rse_expression": hostileRSE, "activity": "Debug"}},
+		}})
+	}
+	if err == nil {
+		ann, err = f.logIn(ctx, "ann")
+	}
+	if err == nil {
+		eve, err = f.logIn(ctx, "eve")
+	}
+	return ann, eve, err
+}

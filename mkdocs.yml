@@ -36,6 +36,7 @@ nav:
       - Go client: use/go-client.md
   - Tools:
       - Mover: tools/mover.md
+      - Storage servers: tools/storage-servers.md
       - Notify: tools/notify.md
       - Import and dump: tools/import-and-dump.md
       - Storage check: tools/storage-check.md

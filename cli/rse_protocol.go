@@ -144,6 +144,9 @@ const defaultImpl = "rucio.rse.protocols.gfal.Default"
 // parseProtocol reads a protocol that serves reads, writes and deletions from everywhere.
 func parseProtocol(address string) (client.Protocol, error) {
 	u, err := url.Parse(address)
+	if err == nil && u.User != nil || err != nil && strings.Contains(address, "@") { // the message must not repeat it
+		return client.Protocol{}, usageError("%w", client.ErrLoginInAddress)
+	}
 	if err != nil || u.Scheme == "" || u.Opaque != "" {
 		return client.Protocol{}, usageError("%q is not SCHEME://HOST:PORT/PREFIX", address)
 	}

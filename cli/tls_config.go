@@ -5,9 +5,10 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"os"
+	"path/filepath"
 )
 
-// TLSConfig returns the configuration of connections that trusts only the authorities in the file ca, and
+// TLSConfig returns the configuration of connections that trusts only the authorities in the file or folder ca, and
 // has the client certificate in cert, whose key may be in the same file. "" is no such file, and without
 // any the configuration is nil. Errors name the flag, which is --ca or --cert after the prefix.
 func TLSConfig(prefix, ca, cert, key string) (*tls.Config, error) {
@@ -16,7 +17,7 @@ func TLSConfig(prefix, ca, cert, key string) (*tls.Config, error) {
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if ca != "" {
-		pem, err := os.ReadFile(ca)
+		pem, err := readAuthorities(ca)
 		if err != nil {
 			return nil, usageError("--%sca: %w", prefix, err)
 		}
@@ -33,4 +34,28 @@ func TLSConfig(prefix, ca, cert, key string) (*tls.Config, error) {
 		config.Certificates = []tls.Certificate{pair}
 	}
 	return config, nil
+}
+
+// readAuthorities returns a file, or all files of a folder such as /etc/grid-security/certificates.
+// The folder's other files, such as revocation lists, have no certificates and do no harm.
+func readAuthorities(name string) (pem []byte, err error) {
+	if info, err := os.Stat(name); err != nil || !info.IsDir() {
+		return os.ReadFile(name)
+	}
+	entries, err := os.ReadDir(name)
+	if err != nil {
+		return nil, err
+	}
+	for _, entry := range entries {
+		file := filepath.Join(name, entry.Name())
+		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() { // a link may lead nowhere
+			continue
+		}
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
+		pem = append(append(pem, text...), '\n')
+	}
+	return pem, nil
 }

@@ -3,9 +3,11 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"iter"
 	"net/http"
 	"net/url"
+	"strings"
 )
 
 // RSESettings are the properties of a new RSE. Nil fields use the server's defaults.
@@ -109,8 +111,15 @@ func (p *Protocol) body() map[string]any {
 	return body
 }
 
+// ErrLoginInAddress refuses a protocol whose address has a user name or a password.
+var ErrLoginInAddress = errors.New("the address of a storage cannot have a user name or password, because every account can read it: " +
+	"give them to the mover with --storage-password-folder")
+
 // AddProtocol adds a protocol to an RSE.
 func (c *Client) AddProtocol(ctx context.Context, rse string, p Protocol) error {
+	if login, _, found := strings.Cut(p.Hostname, "@"); found && strings.Contains(login, ":") {
+		return ErrLoginInAddress
+	}
 	return c.write(ctx, http.MethodPost, path("rses", rse, "protocols", p.Scheme), p.body())
 }
 

@@ -85,13 +85,14 @@ func (c *Config) UsablePFNs(ctx context.Context) (func(rse string, pfns []string
 			own[one.RSE] = true
 		}
 	}
+	signed := c.withoutUnsigned(ctx)
 	return func(rse string, pfns []string) []string {
-		return slices.DeleteFunc(slices.Clone(pfns), func(pfn string) bool {
+		return signed(rse, slices.DeleteFunc(slices.Clone(pfns), func(pfn string) bool {
 			if strings.HasPrefix(pfn, "file://") {
 				return c.FolderRSEs != "" && !own[rse]
 			}
 			return !c.mayUse(pfn)
-		})
+		}))
 	}, nil
 }
 

@@ -125,6 +125,9 @@ func (m *Mover) transfer(ctx context.Context, from, to storage.Replica, job *cop
 				return err
 			}
 			log.Debug("not copied directly", "way", direct.Way, "error", err)
+			if errors.Is(err, storage.ErrWayGivenUp) {
+				log.Warn("direct copies between two servers keep failing; their files take another way, or go through this mover", "way", direct.Way, "error", err)
+			}
 		}
 	}
 	// If the catalogue was out of reach, another mover may have made the copy, and an upload would truncate it.
@@ -133,7 +136,7 @@ func (m *Mover) transfer(ctx context.Context, from, to storage.Replica, job *cop
 	}
 	err := m.write(ctx, from, to, to.Write, job)
 	if !job.atSource.Load() {
-		m.silentCopies.note(ctx, job.RSE, err)
+		m.noteFile(ctx, &m.silentCopies, &job.Job, to, err)
 	}
 	if err == nil {
 		log.Debug("copied through this mover")

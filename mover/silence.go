@@ -20,7 +20,10 @@ const (
 var errSilent = fmt.Errorf("%w: the storage has not answered the last time, and is asked again in a few minutes", errStalled)
 
 // silences has the time until which nothing is asked of the storage of an RSE, by the name of the RSE.
-type silences struct{ sync.Map }
+type silences struct {
+	sync.Map
+	stalled stalledFiles
+}
 
 // has reports whether the storage of an RSE has just not answered. After a while, one job finds out whether it does again.
 func (s *silences) has(rse string) bool {

@@ -23,9 +23,9 @@ func copyOf(to string, sources ...string) *copyJob {
 	return job
 }
 
-// hang reads a file, or is asked for one, and never answers.
+// hang reads a file, or is asked for one, and never answers. Nor does it answer questions about files.
 func hang(_ http.ResponseWriter, r *http.Request) bool {
-	if r.Method != http.MethodGet && r.Method != http.MethodPut {
+	if r.Method != http.MethodGet && r.Method != http.MethodPut && r.Method != http.MethodHead {
 		return false
 	}
 	_, _ = io.Copy(io.Discard, r.Body) // else it does not notice that the client leaves

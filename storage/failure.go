@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"net/http"
@@ -38,4 +39,18 @@ func (badCopy) Unwrap() error { return ErrDamaged }
 func hasStatus(err error, statuses ...int) bool {
 	var object minio.ErrorResponse
 	return answered(err, statuses...) || errors.As(err, &object) && slices.Contains(statuses, object.StatusCode)
+}
+
+// Responds reports whether the storage of a file responds in any way to a question about another name.
+// For a folder of this host, it returns what the last call of Folders found.
+func Responds(ctx context.Context, file Replica) bool {
+	switch file := file.(type) {
+	case *webReplica:
+		_, err := hasBeside(ctx, file, partName())
+		return err == nil || answered(err)
+	case *bucketReplica:
+		_, err := file.client.StatObject(ctx, file.name, partName(), minio.StatObjectOptions{})
+		return err == nil || minio.ToErrorResponse(err).StatusCode != 0
+	}
+	return !Hangs(file)
 }

@@ -60,8 +60,8 @@ func (r *webReplica) checkName(ctx context.Context) error {
 	}
 	other := *r.url
 	other.Path, other.RawPath = r.url.Path+"-dapple-check-"+rand.Text(), ""
-	there, err := r.exists(ctx, &other)
-	if there || r.servers.traits(r.url).xrootd.Load() {
+	holder, err := (&webReplica{r.web, &other}).holder(ctx)
+	if holder != "" || r.servers.traits(r.url).xrootd.Load() {
 		return fmt.Errorf("%s is not touched, because the server ends names at a question mark, and would take it for another file", shown(r.url))
 	}
 	return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"net/url"
 	"path"
@@ -176,7 +177,9 @@ func (r *webReplica) upload(ctx context.Context, c *Content, header http.Header)
 	if mayLackFolder(err) {
 		err = r.putInNew(ctx, c, header)
 	}
-	if answered(err, http.StatusInternalServerError) {
+	// A full nginx answers 500, and a full XRootD may close the connection.
+	var broken *net.OpError
+	if answered(err, http.StatusInternalServerError) || errors.As(err, &broken) && broken.Op == "write" && !broken.Timeout() {
 		err = fmt.Errorf("%w (the disk of the destination may be full; the server's log has the cause)", err)
 	}
 	return err

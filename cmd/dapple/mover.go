@@ -45,15 +45,16 @@ type moverCmd struct {
 
 // storageAccess is how a mover authenticates to storage, and which servers it trusts.
 type storageAccess struct {
-	CA        string `name:"ca" help:"File with the authorities that sign the storage's certificates; those of the system by default." placeholder:"FILE"`
+	CA        string `name:"ca" help:"File or folder with the authorities that sign the storage's certificates; those of the system by default." placeholder:"FILE"`
 	Cert      string `help:"Client certificate for storage, or a grid proxy." placeholder:"FILE"`
 	Key       string `help:"Key of the client certificate; in the same file by default." placeholder:"FILE"`
 	TokenFile string `help:"File with a bearer token for storage. It is read again when it changes." placeholder:"FILE"`
 	Tokens    string `name:"token-folder" help:"Folder with a token for each host that has its own, in files such as dcache.example.org." placeholder:"FOLDER"`
+	Passwords string `name:"password-folder" help:"Folder with USER:PASSWORD for each WebDAV server that needs it, in files such as nas.example.org or nas.example.org:8443." placeholder:"FOLDER"`
 
 	Hosts         []string `help:"Servers of storage that this mover may use, or domains such as .example.org; all by default." placeholder:"HOST"`
 	TokenHosts    []string `help:"Hosts, or domains such as .example.org, to which the token may follow a redirect." placeholder:"HOST"`
-	TokenOverHTTP bool     `name:"token-over-http" help:"Send the token over http:// too, where others can read it."`
+	TokenOverHTTP bool     `name:"token-over-http" help:"Send tokens and passwords over http:// too, where others can read them."`
 }
 
 // Run works until it is interrupted.
@@ -157,5 +158,7 @@ func (a *storageAccess) open() (web storage.WebAccess, err error) {
 	if err != nil {
 		return web, err
 	}
-	return storage.WebAccess{HTTP: &http.Client{Transport: transport}, Token: tokens.of, TokenHosts: a.TokenHosts, PlainToken: a.TokenOverHTTP}, nil
+	web = storage.WebAccess{HTTP: &http.Client{Transport: transport}, Token: tokens.of, TokenHosts: a.TokenHosts, PlainToken: a.TokenOverHTTP}
+	web.Password, err = openStoragePasswords(a.Passwords)
+	return web, err
 }

@@ -40,22 +40,27 @@ func openStorageTokens(file, folder string) (*storageTokens, error) {
 			return nil, fmt.Errorf("--storage-token-file: %w", err)
 		}
 	}
-	if folder == "" {
-		return tokens, nil
+	if err := tokens.readFolder(); err != nil {
+		return nil, fmt.Errorf("--storage-token-folder: %w", err)
 	}
-	files, err := os.ReadDir(folder)
+	return tokens, nil
+}
+
+// readFolder reads all files of the folder, if there is one.
+func (s *storageTokens) readFolder() error {
+	if s.folder == "" {
+		return nil
+	}
+	files, err := os.ReadDir(s.folder)
 	for _, f := range files {
 		if f.IsDir() || strings.HasPrefix(f.Name(), ".") { // no host has such a name
 			continue
 		}
-		token, unread := cli.ReadSecret(filepath.Join(folder, f.Name()))
+		token, unread := cli.ReadSecret(filepath.Join(s.folder, f.Name()))
 		err = errors.Join(err, unread)
-		tokens.read[f.Name()] = readToken{token: token, at: time.Now()}
+		s.read[f.Name()] = readToken{token: token, at: time.Now()}
 	}
-	if err != nil {
-		return nil, fmt.Errorf("--storage-token-folder: %w", err)
-	}
-	return tokens, nil
+	return err
 }
 
 // of returns the token of a host that has its own, else "". For "" it returns the one for all others. If a file cannot be

@@ -236,6 +236,9 @@ func addressIn(v url.Values) (at *url.URL, port uint64, err error) {
 	if err != nil || at.Scheme == "" || at.Opaque != "" || at.RawQuery != "" {
 		return nil, 0, Wrong("address", "Write it as SCHEME://HOST:PORT/PREFIX.")
 	}
+	if at.User != nil {
+		return nil, 0, Wrong("address", "Leave out the user name and password, because every account can read the address. Give them to the mover with --storage-password-folder.")
+	}
 	if port, err = strconv.ParseUint("0"+at.Port(), 10, 16); err != nil {
 		return nil, 0, Wrong("address", "There is no port %s.", at.Port())
 	}

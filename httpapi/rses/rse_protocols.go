@@ -128,6 +128,7 @@ func addProtocol(req *edge.Request) {
 	body := req.Fields()
 	settings, err := protocolSettings(body.Object)
 	body.Check(err)
+	body.Check(refusePassword(settings.GetHostname()))
 	scheme := req.Param("scheme")
 	settings.Scheme = &scheme
 	req.ProposeCreated(command.TypeAddProtocol, &command.AddProtocol{Rse: req.Param("rse"), Protocol: settings})

@@ -162,7 +162,7 @@ func (a *attacher) checkLost(child *command.Child, d *did.DID) error {
 		return nil
 	}
 	returns := slices.ContainsFunc(d.Replicas, func(r did.Replica) bool {
-		return r.Revision == a.at.Revision && command.LockOf(r.State) == command.LockOK
+		return r.Revision == a.at.Revision && r.IsPresent() && r.Claimant == 0
 	})
 	if returns {
 		if found, err := kv.Reached(a.v, kv.Level9); err != nil || found {

@@ -104,8 +104,8 @@ func (a *attacher) planAt(r *filesAtRSE, known bool) error {
 	if err != nil {
 		return err
 	}
-	if needsRoom {
-		plan.endBy(a.at.Time + unlockedLifetime)
+	if err := plan.admit(a.at, needsRoom); err != nil {
+		return err
 	}
 	if err := plan.authorizeNewFiles(a.v, a.at); err != nil {
 		return err

@@ -189,8 +189,12 @@ func declareBad(edits *ReplicaEdits, t *badTarget, declaration did.BadReplica, f
 	return "", nil
 }
 
-// Declare stores a declaration about a replica. It does not change the state.
+// Declare stores a declaration about a replica. It does not change the state, but the replica is no longer verified.
 func (e *ReplicaEdits) Declare(r EditedReplica, declaration did.BadReplica) {
+	if r.Replica.Verified != 0 {
+		r.Replica.Verified = 0
+		e.store(r)
+	}
 	declaration.Bytes = r.file.d.Bytes
 	declaration.Created, declaration.Updated = e.at.Time, e.at.Time
 	e.bad.add(r.rse, did.BadKey{RSE: r.rse.ID, Ref: r.ref, Revision: e.at.Revision}, declaration)

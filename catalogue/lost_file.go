@@ -77,6 +77,7 @@ func followCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, declared b
 // would do nothing, because a bad replica stays. Before kv.Level9, nothing was refused.
 func (c *planCheck) checkLost(p *plannedFile, f *command.NewFile) error {
 	i, there := p.d.Replica(c.plan.rse.ID)
+	there = there && p.claim == nil
 	lost := p.d.Lost || p.d.BadSince != 0
 	if !there && !lost || there && c.mayRepeat(f, &p.d.Replicas[i], lost) {
 		return nil

@@ -59,10 +59,10 @@ func planReplicas(v kv.View, at kv.Stamp, name string, files []*command.NewFile,
 		}
 	}
 	plan, err := checkNewReplicas(v, at, rse, files, nil, report)
-	if err == nil && needsRoom {
-		plan.endBy(at.Time + unlockedLifetime)
+	if err != nil {
+		return nil, err
 	}
-	return plan, err
+	return plan, plan.admit(at, needsRoom)
 }
 
 // checkBlocked refuses an operation for which an RSE is not available, unless the issuer may ignore that.

@@ -129,7 +129,8 @@ func TestAddReplicaAgain(t *testing.T) {
 	require.Equal(t, before, s.did("a"))
 	// Checksums are compared only if both sides have them, and in any case.
 	s.add("ONE", newFile("a", func(f *command.NewFile) { f.Adler32, f.Md5 = "0CC737EB", "d41d8cd98f00b204e9800998ecf8427e" }))
-	require.Equal(t, before, s.did("a"))
+	require.Equal(t, before.Replicas, s.did("a").Replicas)
+	require.Equal(t, "0cc737eb d41d8cd98f00b204e9800998ecf8427e", s.did("a").Adler32+" "+s.did("a").MD5, "the unknown one is filled")
 	s.add("ND", newFile("n", withPFN("davs://nd.example:443/dav/x/n")))
 	s.add("ND", newFile("n", withPFN("davs://nd.example:443/dav//x/n")))
 	require.Equal(t, rse.Tally{Files: 1, Bytes: 10}, s.tally("ND", command.StateAvailable))

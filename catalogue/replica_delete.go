@@ -6,6 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -150,6 +151,7 @@ func deleteReplicas(tx changes.Tx, at kv.Stamp, element *rse.RSE, files []doomed
 		if err := did.IndexObsolete(tx, f.ref, &r, &did.Replica{}); err != nil {
 			return err
 		}
+		custody.Track(tx, &counters, f.ref, f.d.Bytes, &r, &did.Replica{})
 		counters.Add(element.ID, r.State, -1, -int64(f.d.Bytes))
 		bad.move(element, f.ref, command.BadStateBad, command.BadStateDeleted)
 		if len(f.d.Replicas) == 0 && f.d.BadSince != 0 { // without an archive, the file is lost now

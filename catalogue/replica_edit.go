@@ -6,6 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -30,7 +31,8 @@ type editedFile struct {
 	d       *did.DID
 	was     []did.Replica // before the command
 	changed bool
-	bad     bool // the command has made a replica BAD
+	bad     bool              // the command has made a replica BAD
+	filled  custody.Checksums // that the command has given the file
 }
 
 type movedPath struct {
@@ -95,11 +97,16 @@ func (e *ReplicaEdits) FindRef(rse *rse.RSE, ref kv.Ref) (EditedReplica, bool, e
 func (e *ReplicaEdits) Touch(r EditedReplica) {
 	r.Replica.Revision, r.Replica.Updated = e.at.Revision, e.at.Time
 	r.file.d.Revision = e.at.Revision
+	e.rses[r.rse.ID] = r.rse
+	e.store(r)
+}
+
+// store has the record of a file written, without an event or a new version.
+func (e *ReplicaEdits) store(r EditedReplica) {
 	if !r.file.changed {
 		r.file.changed = true
 		e.changed = append(e.changed, r.ref)
 	}
-	e.rses[r.rse.ID] = r.rse
 }
 
 // mayBecome reports whether a replica may change to a state. Only AVAILABLE becomes TEMPORARY_UNAVAILABLE.
@@ -112,6 +119,10 @@ func (r EditedReplica) mayBecome(state command.ReplicaState) bool {
 // available has recovered from being bad.
 func (e *ReplicaEdits) SetState(r EditedReplica, state command.ReplicaState) {
 	e.counters.Move(r.rse.ID, r.Replica.State, state, r.file.d.Bytes)
+	if state != r.Replica.State {
+		r.Replica.Verified = 0
+	}
+	r.Replica.Offered = r.Replica.Offered && (state == command.StateUnavailable || state == command.StateCopying)
 	r.Replica.State, r.Replica.Leased = state, false
 	switch state {
 	case command.StateBeingDeleted:
@@ -131,7 +142,7 @@ func (e *ReplicaEdits) setPath(r EditedReplica, path string) {
 		return
 	}
 	e.paths = append(e.paths, movedPath{r.rse.ID, r.ref, r.Replica.Path, path})
-	r.Replica.Path = path
+	r.Replica.Path, r.Replica.Verified = path, 0
 	e.Touch(r)
 }
 
@@ -147,6 +158,7 @@ func (e *ReplicaEdits) Write(tx changes.Tx) error {
 		if err := e.note(tx, ref, f); err != nil {
 			return err
 		}
+		f.filled.Note(tx, e.at, ref, f.d)
 		key, value = kv.AppendRef(append(key[:0], kv.TableDID), ref), did.AppendRecord(value[:0], f.d)
 		tx.Put(key, value)
 	}
@@ -180,7 +192,7 @@ func (e *ReplicaEdits) follow(tx changes.Tx, ref kv.Ref, f *editedFile) error {
 	}
 	for i := range f.d.Replicas {
 		r := &f.d.Replicas[i]
-		if element := e.rses[r.RSE]; element != nil && command.LockOf(r.State) == command.LockOK {
+		if element := e.rses[r.RSE]; element != nil && r.IsPresent() && r.Claimant == 0 {
 			r.Tombstone = 0
 			e.bad.move(element, ref, command.BadStateLost, command.BadStateRecovered)
 		}
@@ -197,6 +209,8 @@ func (e *ReplicaEdits) note(tx changes.Tx, ref kv.Ref, f *editedFile) error {
 	}
 	for i := range f.d.Replicas {
 		r, was := &f.d.Replicas[i], &f.was[i]
+		custody.Track(tx, &e.counters, ref, f.d.Bytes, was, r)
+		noteVouched(tx, e.at, ref, f.d, was, r)
 		element := e.rses[r.RSE]
 		// An older version cannot equal the command's revision. That of a replica at another RSE can, if the
 		// command has made other edits before.

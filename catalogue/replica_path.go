@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -16,6 +17,8 @@ type pathCheck struct {
 	schema *names.Schema
 	// taken contains the paths of files of the same command, since kv.Level9 in their plain form.
 	taken map[string]kv.Ref
+	// overlaps are the RSEs whose paths the issuer may not use.
+	overlaps custody.Overlaps
 }
 
 // path returns the path that is stored with the replica. At a deterministic RSE there is none, and a PFN

@@ -9,6 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -22,6 +23,9 @@ type replicaPlan struct {
 	account uint32
 	// needsRoom is set if the account may register the files only because it has room.
 	needsRoom bool
+	// witness is the account. bytes is the size of the replicas that it adds.
+	witness custody.Witness
+	bytes   uint64
 	// files are in the order of their keys.
 	files []plannedFile
 }
@@ -33,10 +37,17 @@ type plannedFile struct {
 	meta  []did.MetadataEntry
 	// isNew is set if the file becomes a DID, isKept if its replica already exists.
 	isNew, isKept bool
+	// vouches is set if the account may vouch for the file.
+	vouches bool
 	// pathKept is set if an existing replica keeps a path other than the given one.
 	pathKept bool
 	// item is the index of the file in the command.
 	item int
+	// claim is the stranger's replica that the new one replaces, or nil. adopts is set if an adopted replica is vouched for.
+	claim  *did.Replica
+	adopts bool
+	// filled has the checksums that a known file gets.
+	filled custody.Checksums
 }
 
 // checkNewReplicas checks files that are to be registered at an RSE, but no permissions, nor whether the
@@ -67,6 +78,12 @@ func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.New
 		uploads:   uploads,
 		records:   make([]did.DID, len(files)),
 		replicas:  make([]did.Replica, len(files)),
+	}
+	if c.plan.witness, err = custody.NewWitness(v, issuer, rse); err != nil {
+		return nil, err
+	}
+	if c.paths.overlaps, err = custody.OverlapsOf(v, at.Issuer, rse); err != nil {
+		return nil, err
 	}
 	named, err := c.sortFiles(files, report)
 	if err != nil {
@@ -140,7 +157,6 @@ type planCheck struct {
 	records  []did.DID
 	replicas []did.Replica
 	key      []byte
-	bytes    uint64
 }
 
 func (c *planCheck) add(i int, n namedFile) error {
@@ -165,14 +181,21 @@ func (c *planCheck) add(i int, n namedFile) error {
 	} else {
 		err = c.unknown(&planned, f, i)
 	}
-	if err == nil && !planned.isKept {
-		err = cmp.Or(conflict, c.needPFN(f), c.paths.claimMade(c.v, n.ref, f.Scope))
+	if planned.claim != nil && f.Pfn == "" {
+		path = planned.claim.Path
+	} else if err == nil && !planned.isKept {
+		err = cmp.Or(conflict, c.needPFN(f), c.paths.claimMade(c.v, n.ref, f.Scope), c.paths.overlaps.Check(c.v, c.plan.rse, n.ref, f.Scope, path))
 	}
 	if err != nil {
 		return err
 	}
 	if !planned.isKept {
 		if err := c.insert(&planned, f, path); err != nil {
+			return err
+		}
+	}
+	if found && planned.vouches && c.attached == nil { // an attachment must agree with the catalogue
+		if err := c.fill(&planned, f); err != nil {
 			return err
 		}
 	}
@@ -196,14 +219,21 @@ func (c *planCheck) load(p *plannedFile) (bool, error) {
 	return true, nil
 }
 
-func (c *planCheck) known(p *plannedFile, f *command.NewFile, path string) error {
+func (c *planCheck) known(p *plannedFile, f *command.NewFile, path string) (err error) {
 	if p.d.Type != command.TypeFile {
 		return command.Errorf(command.CodeDIDExists, "Data identifier '%s:%s' already exists as a %s", f.Scope, f.Name, p.d.Type)
 	}
 	if err := checkKnown(f, p.d, c.attached.unsized(p.item)); err != nil {
 		return err
 	}
+	if p.vouches, err = c.plan.witness.Vouches(p.ref, p.d); err == nil && p.vouches {
+		err = c.vouch(p, f)
+	}
+	if err != nil {
+		return err
+	}
 	at, there := p.d.Replica(c.plan.rse.ID)
+	there = there && p.claim == nil
 	p.isKept = there
 	if err := c.checkLost(p, f); err != nil {
 		return err
@@ -232,7 +262,7 @@ func (c *planCheck) unknown(p *plannedFile, f *command.NewFile, i int) (err erro
 			}
 		}
 	}
-	p.isNew = true
+	p.isNew, p.vouches = true, true
 	*p.d = did.DID{
 		Type: command.TypeFile, Account: c.plan.account, Created: c.at.Time, Updated: c.at.Time,
 		Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.Md5, Replicas: c.replicas[i : i : i+1],
@@ -241,6 +271,10 @@ func (c *planCheck) unknown(p *plannedFile, f *command.NewFile, i int) (err erro
 }
 
 func (c *planCheck) insert(p *plannedFile, f *command.NewFile, path string) error {
+	witness := &c.plan.witness
+	if err := cmp.Or(witness.CheckFile(f, p.d.Bytes), witness.CheckTombstone(f)); err != nil {
+		return err
+	}
 	created, err := did.CreatedIn(c.v, c.at, f.Meta)
 	if err != nil {
 		return err
@@ -265,10 +299,19 @@ func (c *planCheck) insert(p *plannedFile, f *command.NewFile, path string) erro
 	if r.Tombstone == 0 {
 		r.Tombstone = c.tombstone
 	}
-	at, _ := p.d.Replica(r.RSE)
-	p.d.Replicas = slices.Insert(p.d.Replicas, at, r)
+	if !witness.Trusted {
+		r.Registrant = witness.ID
+	}
+	if !p.vouches {
+		r.Claimant = witness.ID
+	}
+	if at, _ := p.d.Replica(r.RSE); p.claim == nil {
+		p.d.Replicas = slices.Insert(p.d.Replicas, at, r)
+	} else {
+		p.d.Replicas[at] = r
+	}
 	p.d.Revision = c.at.Revision
-	c.bytes += min(p.d.Bytes, math.MaxUint64-c.bytes)
+	c.plan.bytes += min(p.d.Bytes, math.MaxUint64-c.plan.bytes)
 	return nil
 }
 
@@ -278,8 +321,8 @@ func (c *planCheck) checkSum() error {
 	if err != nil {
 		return err
 	}
-	if held := counters.Total().Bytes; held > maxRSEBytes || c.bytes > maxRSEBytes-held {
-		return command.Errorf(command.CodeInvalidValue, "%s cannot hold %d more bytes", c.plan.rse.Name, c.bytes)
+	if held := counters.Total().Bytes; held > maxRSEBytes || c.plan.bytes > maxRSEBytes-held {
+		return command.Errorf(command.CodeInvalidValue, "%s cannot hold %d more bytes", c.plan.rse.Name, c.plan.bytes)
 	}
 	return nil
 }
@@ -306,7 +349,9 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 	var delta rse.CounterChanges
 	for i := range p.files {
 		f := &p.files[i]
+		f.filled.Note(tx, at, f.ref, f.d)
 		if f.isKept {
+			f.writeKept(tx, p.rse.ID)
 			continue
 		}
 		if f.isNew {
@@ -320,7 +365,18 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 		}
 		j, _ := f.d.Replica(p.rse.ID)
 		r := &f.d.Replicas[j]
+		was := &did.Replica{}
+		if f.claim != nil {
+			was = f.claim
+			if err := f.replaceClaim(tx, at, r, &delta); err != nil {
+				return err
+			}
+		}
+		custody.Track(tx, &delta, f.ref, f.d.Bytes, was, r)
 		added := did.ReplicaChange(changes.ReplicaAdded, f.ref, p.rse.Name, r)
+		if f.claim != nil {
+			added.Kind, added.Old = changes.ReplicaChanged, changes.StateText(byte(was.State))
+		}
 		added.Locked = f.d.IsLocked()
 		r.Revision = tx.Note(at, added)
 		f.d.Revision = r.Revision
@@ -331,7 +387,7 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 				return err
 			}
 		}
-		if err := did.IndexObsolete(tx, f.ref, &did.Replica{}, r); err != nil {
+		if err := did.IndexObsolete(tx, f.ref, was, r); err != nil {
 			return err
 		}
 		if r.IsUpload() || p.needsRoom {

@@ -6,9 +6,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
-	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -24,15 +24,20 @@ func UpdateReplicaStates(tx changes.Tx, at kv.Stamp, c *command.UpdateReplicaSta
 		return nil, err
 	}
 	edits, paths := NewReplicaEdits(tx, at), pathCheck{rse: rse, schema: schema}
+	witness, err := custody.WitnessNamed(tx, at.Issuer, rse)
+	if err != nil {
+		return nil, err
+	}
 	for _, f := range c.Files {
-		if err = changeState(edits, &paths, rse, f); err != nil {
+		if err = changeState(edits, &paths, &witness, f); err != nil {
 			return nil, err
 		}
 	}
 	return nil, edits.Write(tx)
 }
 
-func changeState(edits *ReplicaEdits, paths *pathCheck, rse *rse.RSE, f *command.ReplicaChange) error {
+func changeState(edits *ReplicaEdits, paths *pathCheck, witness *custody.Witness, f *command.ReplicaChange) error {
+	rse := paths.rse
 	if !command.IsReplicaState(f.State) {
 		return command.Errorf(command.CodeInvalidValue, "Replica %s:%s: no such state of replicas: %d", f.Scope, f.Name, f.State)
 	}
@@ -56,8 +61,9 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, rse *rse.RSE, f *command
 	if err := checkUploaded(edits.v, r, f); err != nil {
 		return err
 	}
+	was := *r.Replica
 	if f.Path != "" {
-		if err := changePath(edits, paths, r, "/"+strings.TrimLeft(f.Path, "/")); err != nil {
+		if err := changePath(edits, paths, r, f.Scope, "/"+strings.TrimLeft(f.Path, "/")); err != nil {
 			return err
 		}
 	}
@@ -70,6 +76,9 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, rse *rse.RSE, f *command
 		}
 	}
 	edits.SetState(r, state)
+	if err := witness.Says(r.ref, r.file.d, &was, r.Replica); err != nil {
+		return err
+	}
 	if state == command.StateBeingDeleted {
 		return r.Replica.NoteTombstone(edits.v, edits.at)
 	}
@@ -91,7 +100,7 @@ func checkState(edits *ReplicaEdits, r EditedReplica, name did.FullName, state c
 }
 
 // changePath gives a replica at a non-deterministic RSE another path. At others, the path is only checked.
-func changePath(edits *ReplicaEdits, paths *pathCheck, r EditedReplica, path string) error {
+func changePath(edits *ReplicaEdits, paths *pathCheck, r EditedReplica, scope, path string) error {
 	if err := paths.schema.CheckPath(path); err != nil {
 		return err
 	}
@@ -101,6 +110,13 @@ func changePath(edits *ReplicaEdits, paths *pathCheck, r EditedReplica, path str
 		return nil
 	}
 	if err := paths.claim(edits.v, r.ref, path); err != nil {
+		return err
+	}
+	overlaps, err := custody.OverlapsOf(edits.v, edits.at.Issuer, r.rse)
+	if err != nil {
+		return err
+	}
+	if err := overlaps.Check(edits.v, r.rse, r.ref, scope, path); err != nil {
 		return err
 	}
 	edits.setPath(r, path)

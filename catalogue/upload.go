@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -44,9 +44,10 @@ type Upload struct {
 func (u *Upload) IsOf(r *did.Replica) bool { return r.Created <= u.at-uploadTime }
 
 // NeedsLock reports whether the replica is about to be deleted, because its account could register it only because it had
-// room and no rule has ever locked it.
+// room and rules have at most borrowed it.
 func (u *Upload) NeedsLock(r *did.Replica) bool {
-	return len(r.Locks) == 0 && r.Tombstone == u.at-uploadTime+unlockedLifetime
+	end := u.at - uploadTime + unlockedLifetime
+	return len(r.Locks) == 0 && r.Tombstone == end || r.Borrowed && r.Returns == end
 }
 
 func (p *replicaPlan) putUpload(tx changes.Tx, at kv.Stamp, file kv.Ref) {
@@ -72,6 +73,16 @@ func DueUploads(v kv.View, now int64, limit int) (due []Upload, err error) {
 
 // Forget removes an upload from the index.
 func (u *Upload) Forget(tx kv.Writer) { tx.Delete(uploadKey(u.at, u.RSE, u.File)) }
+
+// admit applies the limits on the new replicas of a plan. needsRoom is the result of AuthorizeNewReplicas, which has
+// checked the quota then.
+func (p *replicaPlan) admit(at kv.Stamp, needsRoom bool) error {
+	if !needsRoom {
+		return p.witness.CheckRoom(p.rse, p.bytes)
+	}
+	p.endBy(at.Time + unlockedLifetime)
+	return nil
+}
 
 // endBy gives the new replicas a tombstone at a time, or keeps an earlier one. A lock removes it.
 func (p *replicaPlan) endBy(end int64) {
@@ -146,7 +157,7 @@ func (n *newReplicas) HaveRoom(v kv.View, name string) (bool, error) {
 	if err != nil || !missing {
 		return err == nil && len(n.files) > 0, err
 	}
-	allowance, err := new(limit.UsageChanges).Allowance(v, holder.ID)
+	allowance, err := custody.Allowance(v, holder.ID)
 	if err != nil {
 		return false, err
 	}
@@ -167,7 +178,7 @@ func (n *newReplicas) missing(v kv.View) (size uint64, missing bool, err error) 
 		if found, err := loadNamed(v, &scopes, f, &d); err != nil {
 			return 0, false, err
 		} else if found {
-			if _, there := d.Replica(n.ID); there {
+			if i, there := d.Replica(n.ID); there && d.Replicas[i].Claimant == 0 {
 				continue
 			}
 			bytes = d.Bytes

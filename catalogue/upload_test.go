@@ -59,7 +59,7 @@ func TestOwnersUpload(t *testing.T) {
 func TestUploadsRegisteredAgain(t *testing.T) {
 	s := newUploadStore(t, 21)
 	didDo(s, "alice", catalogue.AddReplicas, addTo("ONE", uploads("f", "g")...))
-	didDo(s, "root", limit.Set, &command.SetAccountLimit{Account: "alice", Rse: "ONE", Bytes: 11}) // as if a rule had locked f
+	didDo(s, "root", limit.Set, &command.SetAccountLimit{Account: "alice", Rse: "ONE", Bytes: 31}) // room for one more
 	didDo(s, "alice", catalogue.AddReplicas, addTo("ONE", uploads("f", "g")...))
 	didDo(s, "alice", catalogue.AddReplicas, addTo("ONE", uploads("f", "h")...))
 	didRefused(s, command.CodeAccessDenied, "alice", catalogue.AddReplicas, addTo("ONE", uploads("f", "i", "j")...))
@@ -72,6 +72,7 @@ func TestUploadsRegisteredAgain(t *testing.T) {
 func TestRoomLastsADay(t *testing.T) {
 	const day = 25 * 3600 * 1_000_000 // and an hour, in which they may get a rule
 	s := newUploadStore(t, -1)
+	didDo(s, "root", catalogue.SetSetting, &command.SetSetting{Setting: &command.Setting{Name: account.SettingPermission + "set_tombstone", Value: "anyone"}})
 	didDo(s, "root", catalogue.AddDIDs, &command.AddDIDs{Dids: []*command.NewCollection{{Scope: "a", Name: "ds", Type: uint32(command.TypeDataset)}}})
 	tombstone := func(issuer, element string, asked int64) (after int64) {
 		file := uploads(fmt.Sprint("f", s.revision))[0]

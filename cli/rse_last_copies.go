@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"strings"
 	"time"
 
@@ -41,6 +42,21 @@ func (d *drain) suspicious(ctx context.Context) (map[client.Declaration]bool, er
 	return found, nil
 }
 
+// unvouched returns the replicas that only strangers have registered, in the same form. Nodes of 0.2.0 know none.
+func (d *drain) unvouched(ctx context.Context) (map[client.Declaration]bool, error) {
+	found := map[client.Declaration]bool{}
+	for r, err := range d.api.UnvouchedReplicas(ctx, "") {
+		if errors.Is(err, client.ErrNotFound) {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		found[client.Declaration{Scope: r.Scope, Name: r.Name, RSE: r.RSE}] = true
+	}
+	return found, nil
+}
+
 // lastCopies returns how many files have no good copy at another RSE, and the name of one. It counts replicas that are
 // temporarily unavailable too: sites are often drained because they are down.
 func (d *drain) lastCopies(ctx context.Context) (one string, n int, err error) {
@@ -48,6 +64,11 @@ func (d *drain) lastCopies(ctx context.Context) (one string, n int, err error) {
 	if err != nil {
 		return "", 0, err
 	}
+	unvouched, err := d.unvouched(ctx)
+	if err != nil {
+		return "", 0, err
+	}
+	maps.Copy(suspicious, unvouched)
 	dump, err := d.api.DumpReplicas(ctx, d.RSE)
 	if err != nil {
 		return "", 0, err
@@ -71,7 +92,7 @@ func (d *drain) lastCopies(ctx context.Context) (one string, n int, err error) {
 			if err != nil {
 				return "", 0, err
 			}
-			if d.isLast(&file, suspicious) {
+			if d.isLast(&file, suspicious) && !unvouched[client.Declaration{Scope: file.Scope, Name: file.Name, RSE: d.RSE}] {
 				one = file.Scope + ":" + file.Name
 				n++
 			}

@@ -2,7 +2,9 @@ package client
 
 import (
 	"context"
+	"iter"
 	"net/http"
+	"net/url"
 )
 
 // DamagedReplica is a replica whose stored file does not match the catalogue.
@@ -27,4 +29,88 @@ func (c *Client) DeclareDamaged(ctx context.Context, r DamagedReplica) (state st
 	}
 	err = c.call(ctx, request{method: http.MethodPost, path: "/replicas/damaged", body: r}, &answer)
 	return answer.State, err
+}
+
+// VerifiedReplica is a stored file that a mover has read to its end.
+type VerifiedReplica struct {
+	Scope string `json:"scope"`
+	Name  string `json:"name"`
+	// Bytes, Adler32 and MD5 are those of the content that was read.
+	Bytes   int64  `json:"bytes"`
+	Adler32 string `json:"adler32,omitempty"`
+	MD5     string `json:"md5,omitempty"`
+	// IfVersion is the version that the replica had when it was read, or 0 for any version.
+	IfVersion uint64 `json:"if_version,omitempty"`
+	// Compared is set if the content is that of a replica that is vouched for.
+	Compared bool `json:"compared,omitempty"`
+}
+
+// NotVerified is a file whose reading does not count.
+type NotVerified struct {
+	Scope  string `json:"scope"`
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
+}
+
+// ReportVerified reports replicas that a mover of the RSE has read. Those that match the catalogue
+// become vouched for and verified, and their files get the checksums that they lack. It returns the others.
+func (c *Client) ReportVerified(ctx context.Context, rse string, files []VerifiedReplica) ([]NotVerified, error) {
+	var answer struct {
+		Others []NotVerified `json:"not_verified"`
+	}
+	body := map[string]any{"rse": rse, "files": append([]VerifiedReplica{}, files...)}
+	err := c.call(ctx, request{method: http.MethodPost, path: "/replicas/verified", body: body}, &answer)
+	return answer.Others, err
+}
+
+// UnvouchedReplica is a replica that only a stranger has registered.
+type UnvouchedReplica struct {
+	Scope string `json:"scope"`
+	Name  string `json:"name"`
+	RSE   string `json:"rse"`
+	State string `json:"state"`
+	// Claimant is the account that has registered the replica.
+	Claimant string `json:"claimant"`
+	Version  uint64 `json:"version"`
+}
+
+// UnvouchedReplicas lists the replicas at an RSE that are not vouched for, or those at all RSEs if rse is "".
+func (c *Client) UnvouchedReplicas(ctx context.Context, rse string) iter.Seq2[UnvouchedReplica, error] {
+	return lines[UnvouchedReplica](ctx, c, request{method: http.MethodGet, path: "/verification/unvouched", query: VerificationQuery{RSE: rse}.values()})
+}
+
+// VerificationQuery selects the replicas at an RSE, those of a file or dataset, or both. Without a
+// DID, the node reads all files of the catalogue.
+type VerificationQuery struct {
+	RSE, Scope, Name string
+}
+
+func (q VerificationQuery) values() url.Values {
+	values := url.Values{}
+	for key, value := range map[string]string{"rse": q.RSE, "scope": q.Scope, "name": q.Name} {
+		if value != "" {
+			values.Set(key, value)
+		}
+	}
+	return values
+}
+
+// Verification sums up the replicas at an RSE that are available or temporarily unavailable.
+type Verification struct {
+	RSE   string `json:"rse"`
+	Files int64  `json:"files"`
+	Bytes int64  `json:"bytes"`
+	// Unvouched, Verified and WithoutChecksum are numbers of these files.
+	Unvouched       int64 `json:"unvouched"`
+	Verified        int64 `json:"verified"`
+	WithoutChecksum int64 `json:"without_checksum"`
+	// VerifiedAt and OldestVerifiedAt are the latest and the earliest verification in the API's time
+	// format, or nil if no file is verified.
+	VerifiedAt       *string `json:"verified_at"`
+	OldestVerifiedAt *string `json:"oldest_verified_at"`
+}
+
+// Verification returns a sum for each RSE, in order of name. For a file, each sum is one replica.
+func (c *Client) Verification(ctx context.Context, q VerificationQuery) iter.Seq2[Verification, error] {
+	return lines[Verification](ctx, c, request{method: http.MethodGet, path: "/verification", query: q.values()})
 }

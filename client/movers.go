@@ -35,6 +35,9 @@ type CopyJob struct {
 	// Sources lists the RSEs from which the file can be read, the nearest first. If there are none,
 	// the mover must report the copy as failed.
 	Sources []Source `json:"sources"`
+	// Unvouched is set if a stranger has registered the destination. A file that is there may be
+	// forged, so only its MD5 or a comparison with a source proves it.
+	Unvouched bool `json:"unvouched,omitempty"`
 }
 
 // Source is an RSE with the PFNs by which a file can be read there.
@@ -85,6 +88,9 @@ type JobReport struct {
 	Cause string `json:"cause,omitempty"`
 	// Source is the RSE from which the file was copied. Traffic reports use it.
 	Source string `json:"source,omitempty"`
+	// Adler32 and MD5 are the checksums of a done copy. The file gets those that it lacks.
+	Adler32 string `json:"adler32,omitempty"`
+	MD5     string `json:"md5,omitempty"`
 }
 
 // The outcomes of a job. JobReturned means that the job was not attempted, so another mover can

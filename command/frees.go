@@ -24,7 +24,7 @@ func (t Type) Frees() bool {
 		return true
 	case TypeAddTrash, TypeLeaseTrash, TypeReportTrash, TypeRestoreTrash, TypeEmptyTrash:
 		return true
-	case TypeReportTransfers, TypeLeaseDeletions, TypeReportDeletions, TypeRenewLeases:
+	case TypeReportTransfers, TypeLeaseDeletions, TypeReportDeletions, TypeRenewLeases, TypeVerifyReplicas:
 		return true
 	}
 	return false

@@ -114,6 +114,8 @@ func (n *itemCounts) addRuled(c proto.Message) {
 		n.named += len(c.Reports)
 	case *ReportDeletions:
 		n.named += len(c.Reports)
+	case *VerifyReplicas:
+		n.named += len(c.Files)
 	case *RenewLeases:
 		n.named += len(c.Jobs)
 	}

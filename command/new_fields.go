@@ -30,6 +30,8 @@ var omittedFields = map[protoreflect.FullName]uint64{
 	"dapple.command.JobReport.source":      9,
 	"dapple.command.JobReport.cause":       9,
 	"dapple.command.AddIdentity.proved":    10,
+	"dapple.command.JobReport.adler32":     10,
+	"dapple.command.JobReport.md5":         10,
 	// An older cluster gives jobs to every mover.
 	"dapple.command.LeaseTransfers.mover": 9,
 	"dapple.command.LeaseDeletions.mover": 9,

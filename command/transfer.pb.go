@@ -94,12 +94,15 @@ func (x *Job) GetLease() uint64 {
 
 // JobReport says what became of a job.
 type JobReport struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	Outcome       uint32                 `protobuf:"varint,2,opt,name=outcome,proto3" json:"outcome,omitempty"` // the letter of a JobOutcome
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`    // of a failure
-	Source        string                 `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`    // the RSE that a copy came from, if the mover names it
-	Cause         uint32                 `protobuf:"varint,5,opt,name=cause,proto3" json:"cause,omitempty"`     // the FailureCause of a failure
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Job     *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Outcome uint32                 `protobuf:"varint,2,opt,name=outcome,proto3" json:"outcome,omitempty"` // the letter of a JobOutcome
+	Reason  string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`    // of a failure
+	Source  string                 `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`    // the RSE that a copy came from, if the mover names it
+	Cause   uint32                 `protobuf:"varint,5,opt,name=cause,proto3" json:"cause,omitempty"`     // the FailureCause of a failure
+	// those of the file that a done copy has written or found, in hexadecimal digits
+	Adler32       string `protobuf:"bytes,6,opt,name=adler32,proto3" json:"adler32,omitempty"`
+	Md5           string `protobuf:"bytes,7,opt,name=md5,proto3" json:"md5,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -167,6 +170,20 @@ func (x *JobReport) GetCause() uint32 {
 		return x.Cause
 	}
 	return 0
+}
+
+func (x *JobReport) GetAdler32() string {
+	if x != nil {
+		return x.Adler32
+	}
+	return ""
+}
+
+func (x *JobReport) GetMd5() string {
+	if x != nil {
+		return x.Md5
+	}
+	return ""
 }
 
 // Mover is what a mover can do.
@@ -597,13 +614,15 @@ const file_transfer_proto_rawDesc = "" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
 	"\x03rse\x18\x03 \x01(\tR\x03rse\x12\x14\n" +
-	"\x05lease\x18\x04 \x01(\x04R\x05lease\"\x92\x01\n" +
+	"\x05lease\x18\x04 \x01(\x04R\x05lease\"\xbe\x01\n" +
 	"\tJobReport\x12%\n" +
 	"\x03job\x18\x01 \x01(\v2\x13.dapple.command.JobR\x03job\x12\x18\n" +
 	"\aoutcome\x18\x02 \x01(\rR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x16\n" +
 	"\x06source\x18\x04 \x01(\tR\x06source\x12\x14\n" +
-	"\x05cause\x18\x05 \x01(\rR\x05cause\"~\n" +
+	"\x05cause\x18\x05 \x01(\rR\x05cause\x12\x18\n" +
+	"\aadler32\x18\x06 \x01(\tR\aadler32\x12\x10\n" +
+	"\x03md5\x18\a \x01(\tR\x03md5\"~\n" +
 	"\x05Mover\x12\x18\n" +
 	"\aschemes\x18\x01 \x03(\tR\aschemes\x12\x14\n" +
 	"\x05hosts\x18\x02 \x03(\tR\x05hosts\x12\x18\n" +

@@ -92,6 +92,8 @@ const (
 	TypeLoseFiles Type = 83
 	// TypeDeclareDamaged is DeclareBad for movers, who have read the file, and for the leader.
 	TypeDeclareDamaged Type = 87
+	// TypeVerifyReplicas reports replicas that a mover has read and found right.
+	TypeVerifyReplicas Type = 180
 
 	TypeAddRules   Type = 100
 	TypeUpdateRule Type = 101
@@ -277,4 +279,5 @@ var types = [...]typeRow{
 	{TypeReportTrash, "ReportTrash", 10},
 	{TypeRestoreTrash, "RestoreTrash", 10},
 	{TypeEmptyTrash, "EmptyTrash", 10},
+	{TypeVerifyReplicas, "VerifyReplicas", 10},
 }

@@ -161,6 +161,7 @@ func everyCommand(t testing.TB) []command.Command {
 		as(t, command.TypeUpdateReplicaStatesIf, &command.UpdateReplicaStatesIf{Update: update, Versions: []uint64{0}}),
 		as(t, command.TypeDeclareSuspicious, &command.DeclareSuspicious{Replicas: []*command.ReplicaAt{replica("c")}}),
 		as(t, command.TypeDeclareBad, &command.DeclareBad{Replicas: []*command.ReplicaAt{replica("c")}, Reason: "broken"}),
+		as(t, command.TypeVerifyReplicas, &command.VerifyReplicas{Rse: "ONE", Files: []*command.ReadFile{{Scope: "s", Name: "d", Bytes: 5, Adler32: "0cc737eb", Md5: "0123456789abcdef0123456789abcdef"}}}),
 		as(t, command.TypeDeclareDamaged, &command.DeclareDamaged{Rse: "ONE", Scope: "s", Name: "d", Reason: "broken"}),
 		as(t, command.TypeSetTombstones, &command.SetTombstones{Replicas: []*command.ReplicaAt{replica("a")}}),
 		as(t, command.TypeAddProtocol, &command.AddProtocol{Rse: "ONE", Protocol: protocol()}),

@@ -119,6 +119,7 @@ var addedLater = map[protoreflect.FullName]bool{
 	"dapple.command.AddIdentity.proved":            true,
 	"dapple.command.RSESettings.lfn2pfn_algorithm": true, "dapple.command.JobReport.source": true,
 	"dapple.command.ReplicaChange.adler32": true, "dapple.command.ReplicaChange.md5": true, "dapple.command.JobReport.cause": true,
+	"dapple.command.JobReport.adler32": true, "dapple.command.JobReport.md5": true,
 }
 
 func fill(m protoreflect.Message, depth int) {

@@ -27,7 +27,7 @@ func Preview(ctx context.Context, cfg Config, visit func(File), sources ...Sourc
 			for _, one := range i.replicas {
 				file.Replicas = append(file.Replicas, Replica{one.rse, one.state, one.pfn})
 			}
-			r.tally.files.Add(1)
+			r.tally.file(i)
 			r.tally.replicas.Add(int64(len(i.replicas)))
 			visit(file)
 		})

@@ -13,7 +13,9 @@ import (
 func (r *importRun) window(ctx context.Context, items []*item) error {
 	registered := &registry{there: make(map[*item]bool, len(items))}
 	err := each(ctx, r, byRSE(items, r.cfg.Batch), func(ctx context.Context, b batch) error { return r.register(ctx, b, registered) })
-	r.tally.files.Add(int64(len(registered.there)))
+	for i := range registered.there {
+		r.tally.file(i)
+	}
 	if err != nil {
 		return err
 	}

@@ -119,6 +119,8 @@ var (
 var (
 	// ActionMove is the work of a mover at an RSE. Call MayMove or rse.AuthorizeMover, which also allow ActionOperate.
 	ActionMove = settableSince(kv.Level10, "move_files", AboutRSE, mustParse("listed:"+AttributeMoverAccounts), "Account %[1]s can not move files at %[2]s. ")
+	// ActionVouch lets an account vouch for replicas, as the owners of files, administrators and movers always may.
+	ActionVouch = settableSince(kv.Level10, "vouch_for_replicas", AboutRSE, admins, "Account %[1]s can not vouch for replicas at %[2]s. ")
 	// ActionBackUp reads the whole state, with the signing keys. Call AuthorizeBackup.
 	ActionBackUp = settableSince(kv.Level10, "back_up", 0, onlyRoot, "Account %[1]s can not back up the catalogue. ")
 )

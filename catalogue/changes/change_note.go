@@ -34,7 +34,7 @@ func (l *Log) Size() int { return len(l.events) }
 // Note adds an event of the command with the given stamp and returns its revision.
 func (l *Log) Note(at kv.Stamp, c *Change) (revision uint64) {
 	l.follow(c)
-	if c.Kind >= RSEBack { // only followed
+	if c.Kind >= ReplicaVouched { // only followed
 		return at.Revision
 	}
 	l.events = l.names.append(l.events, c)

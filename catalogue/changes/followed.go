@@ -38,6 +38,9 @@ type Edit struct {
 // RSEBack is an event that only rules see: an RSE can be read or written again.
 const RSEBack Kind = 252
 
+// ReplicaVouched is an event that only rules see: copies of a locked file can come from a replica that was claimed.
+const ReplicaVouched Kind = 251
+
 // follow keeps an event that rules follow. New files and replicas of files without locks lead to none.
 func (l *Log) follow(c *Change) {
 	switch c.Kind {
@@ -59,7 +62,7 @@ func (l *Log) follow(c *Change) {
 		if c.Type != ChangedLimit && c.Type != ChangedAttribute {
 			return
 		}
-	case AttachmentAdded, AttachmentRemoved, DIDDeleted, DIDEnding, FileFound, ReplicaDeleted, RSEAdded, RSEBack:
+	case AttachmentAdded, AttachmentRemoved, DIDDeleted, DIDEnding, FileFound, ReplicaDeleted, RSEAdded, RSEBack, ReplicaVouched:
 	default:
 		return
 	}

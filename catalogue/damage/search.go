@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -115,13 +116,16 @@ func (s *suspect) judge(v kv.View, element *rse.RSE, now int64) (*command.Declar
 		return nil, err
 	}
 	i, found := file.Replica(element.ID)
-	if !found || file.Replicas[i].State != command.StateAvailable || file.Replicas[i].Changed {
+	if !found || file.Replicas[i].State != command.StateAvailable || file.Replicas[i].Changed || file.Replicas[i].Verified != 0 {
 		return nil, nil
 	}
 	looks := math.MaxInt
 	own, err := did.SuspicionOf(v, s.ref, &file.Replicas[i], now, &looks)
 	if err != nil || own.Reports < needed {
 		return nil, err // some are about an earlier copy
+	}
+	if witnesses, err := reporters(v, element, s.ref, file, now); err != nil || witnesses < needed {
+		return nil, err
 	}
 	others := did.CopySearch{View: v, Now: now, Trusts: did.Unsuspected, Looks: otherLooks}
 	if other, err := others.HasOther(s.ref, file, element.ID); err != nil || !other {
@@ -136,4 +140,32 @@ func (s *suspect) judge(v kv.View, element *rse.RSE, now int64) (*command.Declar
 		Rse: element.Name, Scope: name.Scope, Name: name.Name, Version: file.Replicas[i].Revision,
 		Reason: fmt.Sprintf(reportedPrefix+"%d times as suspicious, the last time: %s", own.Reports, string(last[:min(len(last), longestReason)])),
 	}, nil
+}
+
+// reporters returns how many reports about a replica count: one of each stranger, and all of the accounts that may vouch
+// for it. Below kv.Level10, that is every account.
+func reporters(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now int64) (uint64, error) {
+	var (
+		counted   did.Suspicion
+		strangers = map[uint32]bool{}
+	)
+	i, _ := file.Replica(element.ID)
+	for d, err := range did.Declarations(v, did.BadReplicaPrefix(element.ID, ref)) {
+		if err != nil {
+			return 0, err
+		}
+		if d.Created < file.Replicas[i].Created || d.State == command.BadStateSuspicious && strangers[d.Account] {
+			continue
+		}
+		if counted.Count(&d.BadReplica, now); counted.Reports == 0 { // it has expired, or ends the reports before it
+			clear(strangers)
+			continue
+		}
+		vouches, err := custody.MayVouch(v, d.Account, element, ref, file)
+		if err != nil {
+			return 0, err
+		}
+		strangers[d.Account] = !vouches
+	}
+	return counted.Reports, nil
 }

@@ -4,12 +4,11 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/command"
 )
 
-// HasGoodCopy reports whether a file has a replica that is good, even if it is out of reach for now.
+// HasGoodCopy reports whether a file has a replica that is good and vouched for, even if it is out of reach for now.
 func (d *DID) HasGoodCopy() bool {
-	return slices.ContainsFunc(d.Replicas, func(r Replica) bool { return command.LockOf(r.State) == command.LockOK })
+	return slices.ContainsFunc(d.Replicas, func(r Replica) bool { return r.IsPresent() && r.Claimant == 0 })
 }
 
 // Availability returns what clients call a DID: LOST for a file without any good copy, and else AVAILABLE.

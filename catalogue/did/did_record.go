@@ -89,7 +89,7 @@ type Replica struct {
 	Survivor uint32
 	// Release says who gave the replica up, since kv.Level10. It is stored only with a tombstone.
 	Release Release
-	// Claimant is the number of the account that registered the replica if nobody who may vouch for it has done so,
+	// Claimant is the number of the account that registered the replica if no account that may vouch for it has done so,
 	// since kv.Level10. It is 0 for a replica that is vouched for.
 	Claimant uint32
 	// Verified is the log time at which a mover last wrote or read the whole file and found it right, since
@@ -99,6 +99,18 @@ type Replica struct {
 	Written int64
 	// Changed is set if a mover has found that the file was modified after it arrived, since kv.Level10.
 	Changed bool
+	// Adopted is set if a mover has vouched for a stranger's file, or for a copy of one, by its adler32 alone, which
+	// can be forged. Such a replica is the last choice as a source.
+	Adopted bool
+	// Offered is set while rules of other accounts wait for a mover at a replica that its claimant calls available.
+	Offered bool
+	// Borrowed is set while a rule locks the replica that may not make it deletable. The replica gets the tombstone
+	// Returns, which may be 0, when its last lock goes.
+	Borrowed bool
+	Returns  int64
+	// Registrant is the number of the ordinary account that registered the replica. While no rule locks the replica, it
+	// counts against that account's quota. It is 0 once a rule that may give the replica up has locked it.
+	Registrant uint32
 }
 
 // UnknownTotal stands for the totals of a container that was too large to be summed when it was closed.
@@ -148,6 +160,10 @@ const (
 	replicaLeased   // since didFormatUploads
 	replicaClaimant // since didFormatCustody, as all later flags
 	replicaVerified
+	replicaAdopted
+	replicaOffered
+	replicaBorrowed
+	replicaRegistrant
 	replicaSurvivor
 	replicaRelease
 	replicaWritten
@@ -231,18 +247,6 @@ func (d *DID) format() byte {
 	return format
 }
 
-// custodyFlags returns the flags of a replica that need didFormatCustody.
-func (r *Replica) custodyFlags() (flags uint64) {
-	flags = r.releaseFlags() | r.changeFlags()
-	if r.Claimant != 0 {
-		flags |= replicaClaimant
-	}
-	if r.Verified != 0 {
-		flags |= replicaVerified
-	}
-	return flags
-}
-
 // IsUpload reports whether an account is to upload the replica, or did not do so in time.
 func (r *Replica) IsUpload() bool {
 	return r.Uploader != 0 && (r.State == command.StateCopying || r.State == command.StateUnavailable)
@@ -302,15 +306,10 @@ func appendReplica(b []byte, d *DID, r *Replica, last uint32, format byte) []byt
 	if flags&replicaUploader != 0 {
 		b = binary.AppendUvarint(b, uint64(r.Uploader))
 	}
-	if flags&replicaClaimant != 0 {
-		b = binary.AppendUvarint(b, uint64(r.Claimant))
+	if format < didFormatCustody {
+		return b
 	}
-	if flags&replicaVerified != 0 {
-		b = binary.AppendVarint(b, r.Verified-r.Created)
-	}
-	b = appendRelease(b, r, flags)
-	b = appendChange(b, r, flags)
-	return b
+	return appendCustody(b, r, flags)
 }
 
 // TypeOf returns the type of the DID with a record, without decoding the rest.
@@ -403,14 +402,9 @@ func readReplica(r *kv.RecordReader, d *DID, last uint32, format byte) Replica {
 	if flags&replicaUploader != 0 {
 		v.Uploader = r.Uint32()
 	}
-	if flags&replicaClaimant != 0 {
-		v.Claimant = r.Uint32()
+	if flags >= replicaClaimant {
+		readCustody(r, &v, flags)
 	}
-	if flags&replicaVerified != 0 {
-		v.Verified = v.Created + r.Varint()
-	}
-	readRelease(r, &v, flags)
-	readChange(r, &v, flags)
 	return v
 }
 

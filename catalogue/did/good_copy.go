@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// CopySearch finds out whether files have other copies to rely on: available, at an RSE that can be read, and trusted.
+// CopySearch finds out whether files have other copies to rely on: available, vouched for, at an RSE that can be read, and trusted.
 type CopySearch struct {
 	View kv.View
 	// Now is the log time in microseconds.
@@ -26,7 +26,7 @@ func Unsuspected(s *Suspicion) bool { return s.Reports == 0 && !s.Damaged }
 func (c *CopySearch) HasOther(ref kv.Ref, file *DID, but uint32) (bool, error) {
 	for i := range file.Replicas {
 		r := &file.Replicas[i]
-		if r.RSE == but || r.State != command.StateAvailable {
+		if r.RSE == but || !r.IsSource() {
 			continue
 		}
 		if good, err := c.isGood(ref, r); err != nil || good || c.Looks <= 0 {
@@ -39,8 +39,11 @@ func (c *CopySearch) HasOther(ref kv.Ref, file *DID, but uint32) (bool, error) {
 func (c *CopySearch) isGood(ref kv.Ref, r *Replica) (bool, error) {
 	c.Looks--
 	element, err := rse.SharedByID(c.View, r.RSE)
-	if err != nil || !element.AvailableRead || r.Changed {
+	if err != nil || !element.AvailableRead || r.Changed || r.Claimant != 0 {
 		return false, err
+	}
+	if r.Verified != 0 { // after the last report
+		return true, nil
 	}
 	reported, err := kv.HasPrefix(c.View, kv.AppendRef0(BadStatePrefix(byte(command.BadStateSuspicious), r.RSE), ref))
 	if err != nil || !reported {

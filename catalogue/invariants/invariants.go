@@ -68,6 +68,8 @@ func Check(v kv.View) error {
 		{kv.TableExpiry, c.expiry},
 		{kv.TableUpload, c.upload},
 		{kv.TableBadSince, c.badSince},
+		{kv.TableClaimed, c.claimed},
+		{kv.TableClaims, c.accountClaims},
 		{kv.TableEnd, c.end},
 		{kv.TableEnded, c.ended},
 		{kv.TableEndedChild, c.endedChild},
@@ -118,6 +120,7 @@ func Check(v kv.View) error {
 	}
 	c.missingCounters()
 	c.missingUsage()
+	c.missingClaims()
 	c.missingTransferCounts()
 	return errors.Join(c.found...)
 }
@@ -129,10 +132,11 @@ type invariants struct {
 	changes struct{ last, total uint64 } // of the feed's records so far
 	found   []error
 
-	ruling  bool                    // there are rules
-	settled bool                    // no command has left locks to settle
-	locks   map[uint64]*lockTally   // recounted, by rule
-	used    map[[2]uint32]rse.Tally // recounted, by account and RSE
+	ruling  bool                     // there are rules
+	settled bool                     // no command has left locks to settle
+	locks   map[uint64]*lockTally    // recounted, by rule
+	used    map[[2]uint32]rse.Tally  // recounted, by account and RSE
+	claims  map[[2]uint32]rse.Claims // recounted, by account and RSE
 
 	transfers map[string]*transfer.Counts // recounted, by key
 	running   map[string]uint64           // copies, by key

@@ -24,6 +24,7 @@ func (c *invariants) replica(ref kv.Ref, d *did.DID, r *did.Replica) {
 			c.holds(did.PlainPathKey(r.RSE, r.Path, ref), nil, "the index of plain paths")
 		}
 	}
+	c.custody(ref, d, r)
 	t := &c.tally(r.RSE).States[rse.CounterIndex(r.State)]
 	t.Files++
 	t.Bytes += d.Bytes

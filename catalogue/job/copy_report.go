@@ -36,13 +36,20 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 	if err := checkSources(tx, c.Reports); err != nil {
 		return nil, err
 	}
+	verifies, err := kv.Reached(tx, kv.Level10)
+	if err == nil && verifies {
+		err = checkChecksums(c.Reports)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var arrived arrivals
 	jobs, moved, copied := jobFinder{v: tx}, stateChanges{}, copyCounter{tx: tx}
 	for _, report := range c.Reports {
 		r, element, err := jobs.findAny(report.Job)
 		if err != nil {
 			return nil, err
 		}
-		outcome := command.JobOutcome(report.Outcome)
 		if r == nil || r.Lease != report.Job.GetLease() {
 			continue
 		}
@@ -52,8 +59,18 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 			}
 			continue
 		}
+		if verifies {
+			if report, err = unlessContradicted(tx, r.File, report); err != nil {
+				return nil, err
+			}
+		}
+		outcome := command.JobOutcome(report.Outcome)
 		if outcome == command.JobDone {
-			moved.add(element, report.Job, command.StateAvailable)
+			if verifies {
+				arrived.add(element, report)
+			} else {
+				moved.add(element, report.Job, command.StateAvailable)
+			}
 			if err := copied.add(r, report.Source); err != nil {
 				return nil, err
 			}
@@ -72,6 +89,9 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 		}
 	}
 	if err := moved.write(tx, at); err != nil {
+		return nil, err
+	}
+	if err := arrived.write(tx, at); err != nil {
 		return nil, err
 	}
 	return nil, copied.write(at)

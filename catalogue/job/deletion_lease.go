@@ -273,7 +273,7 @@ func needsCopy(r catalogue.EditedReplica) bool {
 	all := r.File().Replicas
 	for i := range all {
 		other := &all[i]
-		mayGo := other.MustGo() || other.Tombstone != 0 && len(other.Locks) == 0
+		mayGo := other.MustGo() || (other.Tombstone != 0 || other.Claimant != 0) && len(other.Locks) == 0
 		if other == r.Replica || mayGo {
 			continue
 		}

@@ -204,6 +204,7 @@ func TestManyReportsDelayNoDeletions(t *testing.T) {
 	s := newKept(t)
 	scope, _, err := new(did.ScopeIDs).Find(s.tx, "s")
 	require.NoError(t, err)
+	s.suspect("a", "THERE", "odd") // it is no longer verified
 	there := s.replica("a", "THERE").RSE
 	for i := range uint64(20_001) {
 		key := did.BadKey{RSE: there, Ref: kv.Ref{Scope: scope, Name: "a"}, Revision: s.revision + i}

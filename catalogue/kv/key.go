@@ -124,6 +124,10 @@ const (
 	TableRSEHistory byte = 0x74 // id(4) -> samples of the RSE's counters, since kv.Level9
 	TableTraffic    byte = 0x75 // source rse id(4) destination rse id(4) -> what movers copied in each week, since kv.Level9
 
+	// Since kv.Level10.
+	TableClaimed byte = 0xa8 // rse id(4) scope id(4) name -> nothing; replicas that are not vouched for
+	TableClaims  byte = 0xa9 // account id(4) rse id(4) -> bytes that are counted on the word of the account; account 0 has the sum
+
 	TableSubscription byte = 0x78 // account id(4) name -> subscription record
 	TableUnmatched    byte = 0x79 // scope id(4) name -> nothing; new collections that are not compared with subscriptions yet
 	TableEdited       byte = 0x7a // time(8) scope id(4) name -> metadata as it was; when an edited collection is compared again, since kv.Level9

@@ -207,15 +207,15 @@ func (a *Allowance) place(element uint32) (*rseQuota, error) {
 	if p.used, err = a.used(element); err != nil {
 		return nil, err
 	}
-	if p.space, err = spaceLeft(a.v, element); err != nil {
+	if p.space, err = spaceLeft(a.v, a.account, element); err != nil {
 		return nil, err
 	}
 	a.places[element] = p
 	return p, nil
 }
 
-// spaceLeft returns how many more bytes an RSE takes.
-func spaceLeft(v kv.View, element uint32) (int64, error) {
+// spaceLeft returns how many more bytes an RSE takes from an account.
+func spaceLeft(v kv.View, account, element uint32) (int64, error) {
 	limits, err := rse.ListLimits(v, element)
 	if err != nil {
 		return 0, err
@@ -226,8 +226,9 @@ func spaceLeft(v kv.View, element uint32) (int64, error) {
 			if err != nil {
 				return 0, err
 			}
-			r := quota{l.Value, clamp(held.Total().Bytes)}
-			return r.left(), nil
+			unread, err := rse.UnreadOfOthers(v, account, element)
+			r := quota{l.Value, clamp(held.Total().Bytes - unread)}
+			return r.left(), err
 		}
 	}
 	return math.MaxInt64, nil

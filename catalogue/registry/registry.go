@@ -121,6 +121,7 @@ var Commands = [...]Command{
 	undoable(of(command.TypeReportTrash, job.ReportTrash)),
 	of(command.TypeRestoreTrash, job.RestoreTrash),
 	of(command.TypeEmptyTrash, job.EmptyTrash),
+	of(command.TypeVerifyReplicas, damage.Verify),
 }
 
 // undoable returns a command that may be refused after it has written.

@@ -129,6 +129,12 @@ func (m *State) changeDID(t require.TestingT, did did.FullName, e *changes.Event
 		m.DIDs[did] = d
 		return
 	}
+	if sum := map[string]*string{"adler32": &d.Adler32, "md5": &d.MD5}[e.Key]; sum != nil {
+		require.Empty(t, *sum, "only an unknown checksum is filled")
+		*sum = strings.Trim(e.Value, `"`)
+		m.DIDs[did] = d
+		return
+	}
 	if e.Key == "created_at" || e.Key == "updated_at" || e.Key == "closed_at" { // the record of the DID has them
 		return
 	}

@@ -105,7 +105,10 @@ func AllCounters(v kv.View) iter.Seq2[NumberedCounters, error] {
 
 // CounterChanges collects the changes of a command, so that the counters of each RSE are read and written
 // once. The RSEs are in a sorted slice, since one command names few.
-type CounterChanges struct{ rses []counterChange }
+type CounterChanges struct {
+	rses   []counterChange
+	claims []AccountClaims
+}
 
 type counterChange struct {
 	rse    uint32
@@ -152,5 +155,5 @@ func AdjustCounters(tx changes.Tx, at kv.Stamp, changes *CounterChanges) error {
 		c.Updated = at.Time
 		tx.Put(kv.IDKey(kv.TableRSECounter, change.rse), AppendCounters(nil, c))
 	}
-	return nil
+	return changes.writeClaims(tx)
 }

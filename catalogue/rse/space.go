@@ -101,7 +101,7 @@ func noteSpace(tx changes.Tx, at kv.Stamp, rse uint32, c *command.SetRSEUsage) e
 		r.owe(&last)
 	}
 	tx.Put(spaceKey(rse), AppendSpaceReport(nil, &r))
-	return nil
+	return noteClaimsReported(tx, rse)
 }
 
 // isCredible reports whether the figures can be those of the storage of this RSE. Storage that does not know its space may
@@ -197,14 +197,18 @@ func SpaceOf(v kv.View, rse uint32, now int64) (s Space, err error) {
 	if err != nil {
 		return s, err
 	}
-	staying := counters.staying()
+	claims, err := GetClaims(v, 0, rse) // bytes that nothing backs evict no cache
+	if err != nil {
+		return s, err
+	}
+	staying := minus(counters.staying(), claims.Stored)
 	r, found, err := getSpaceReport(v, rse)
 	if err != nil {
 		return s, err
 	}
 	s.measured = r.Reported
 	if found && now-r.Reported <= reportAge {
-		s.add(minus(plus(plus(r.Free, r.Owed), r.Stored), staying), r.Total)
+		s.add(minus(plus(plus(r.Free, r.Owed), r.Stored), staying+min(claims.Stored, claims.Reported)), r.Total)
 	}
 	total, err := getLimit(v, rse, LimitTotal)
 	if total > 0 {

@@ -13,7 +13,7 @@ import (
 // from before the command.
 func isNewSource(e *changes.Followed) bool {
 	if e.Kind != changes.ReplicaAdded && e.Kind != changes.ReplicaChanged {
-		return false
+		return e.Kind == changes.ReplicaVouched
 	}
 	return e.New != e.Old && e.New == changes.StateText(byte(command.StateAvailable))
 }
@@ -77,7 +77,7 @@ func (f *lockedFile) hasFirstSource(r *Rule) (first bool, err error) {
 	allowed := f.sourcesOf(r)
 	for i := range f.d.Replicas {
 		replica := &f.d.Replicas[i]
-		if replica.State != command.StateAvailable {
+		if !replica.IsSource() {
 			continue
 		}
 		element, err := rse.SharedByID(f.tx, replica.RSE)

@@ -50,6 +50,11 @@ func Follow(tx changes.Tx, at kv.Stamp) error {
 			bad = append(bad, e.Ref)
 		}
 	}
+	for _, ref := range s.doubted {
+		if err := s.doubtClaims(ref); err != nil {
+			return err
+		}
+	}
 	for i := range followed {
 		if err := s.follow(&followed[i]); err != nil {
 			return err
@@ -176,7 +181,11 @@ func (s *settler) followReplica(e *changes.Followed) error {
 		return nil
 	}
 	was, is := command.ReplicaState(e.Old[0]), command.ReplicaState(e.New[0])
-	if is != command.StateCopying {
+	if doubter, err := s.doubter(&d.Replicas[i]); err != nil {
+		return err
+	} else if doubter != nil {
+		s.doubted = append(s.doubted, e.Ref)
+	} else if is != command.StateCopying {
 		if err := s.endRequest(e.Ref, d, &d.Replicas[i]); err != nil {
 			return err
 		}

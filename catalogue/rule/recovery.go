@@ -98,6 +98,12 @@ func (f *lockedFile) lose() error {
 		if replica.HasReaper(f.at.Time) {
 			continue
 		}
+		if replica.Claimant != 0 && (replica.IsPresent() || replica.Offered) {
+			if err := f.spare(i); err != nil {
+				return err
+			}
+			continue
+		}
 		before := *replica
 		was := before.State
 		if was == command.StateBad || f.d.BadSince != 0 { // awaitGoodCopy has changed the state

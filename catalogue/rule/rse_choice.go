@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -25,6 +26,7 @@ type placement struct {
 	surveys    map[kv.Ref]*unit               // of collections, since kv.Level9
 	crowded    map[uint32]bool                // RSEs with less free space than they are to keep, since kv.Level9
 	last       datasetTargets
+	rights     custody.Rights
 }
 
 // datasetTargets is where a rule wants the files of a dataset. They come one after the other, so the last
@@ -48,6 +50,7 @@ func newPlacement() placement {
 type chooser struct {
 	candidates []candidate
 	copies     int
+	account    uint32
 	// allowance is nil for a rule that needs no room.
 	allowance *limit.Allowance
 }
@@ -163,7 +166,7 @@ func noRoom() error {
 // looked at. The refusals are CodeInvalidRuleWeight, CodeInsufficientTargetRSEs, and
 // CodeInsufficientAccountLimit if the account has no room at enough RSEs.
 func (s *settler) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error) {
-	c, known := &chooser{copies: int(r.Copies)}, len(s.crowded)
+	c, known := &chooser{copies: int(r.Copies), account: r.Account}, len(s.crowded)
 	for _, element := range selected {
 		weight, usable, err := weigh(element, r.Weight)
 		if err != nil {
@@ -278,10 +281,25 @@ type unit struct {
 	// present is how many bytes of it each RSE holds. An RSE that is deleting some of it is blocked.
 	present map[uint32]uint64
 	blocked map[uint32]bool
+	// claimed is the same as present for replicas that count only for their claimant, by account and RSE.
+	claimed map[[2]uint32]uint64
+}
+
+// seenBy returns the unit with the replicas that an account has claimed at the candidates.
+func (u *unit) seenBy(account uint32, candidates []candidate) *unit {
+	if len(u.claimed) == 0 {
+		return u
+	}
+	seen := &unit{ref: u.ref, size: u.size, present: map[uint32]uint64{}, blocked: u.blocked}
+	for _, one := range candidates {
+		seen.present[one.ID] = u.present[one.ID] + u.claimed[[2]uint32{account, one.ID}]
+	}
+	return seen
 }
 
 // choose returns the RSEs for a unit in the order of the choice. seed is the id of the rule.
 func (c *chooser) choose(u *unit, seed [16]byte) ([]uint32, error) {
+	u = u.seenBy(c.account, c.candidates)
 	candidates := slices.DeleteFunc(slices.Clone(c.candidates), func(one candidate) bool { return u.blocked[one.ID] })
 	if len(candidates) < c.copies {
 		return nil, command.Errorf(command.CodeInsufficientTargetRSEs, "There are not enough target RSEs to fulfil the request at this time.")

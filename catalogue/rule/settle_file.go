@@ -98,12 +98,16 @@ func (f *lockedFile) releaseUnwanted(rules []*Rule, all bool) error {
 
 // release removes the lock of a rule from a replica. Once nothing locks the replica it may be
 // deleted: at once if the rule says so or the copy never came, and else since it was last read, or
-// created.
+// created. A replica that the rules have only borrowed is given back.
 func (f *lockedFile) release(i int, number uint64, r *Rule) error {
+	replica := &f.d.Replicas[i]
+	if err := f.letGo(r, replica); err != nil {
+		return err
+	}
+	locked := *replica
 	if err := f.unlock(i, number); err != nil {
 		return err
 	}
-	replica := &f.d.Replicas[i]
 	if len(replica.Locks) > 0 {
 		return nil
 	}
@@ -121,10 +125,14 @@ func (f *lockedFile) release(i int, number uint64, r *Rule) error {
 	if waits {
 		next = command.StateBad
 	}
-	if r != nil && r.PurgeReplicas || command.LockOf(was) != command.LockOK && !waits {
+	given, err := f.giveBack(i, &locked, r, next)
+	if err != nil {
+		return err
+	}
+	if !given && (r != nil && r.PurgeReplicas || command.LockOf(was) != command.LockOK && !waits) {
 		replica.Tombstone = obsolete
 	}
-	if was == command.StateCopying {
+	if !given && was == command.StateCopying {
 		if err := f.moveReplica(i, next); err != nil {
 			return err
 		}
@@ -138,7 +146,9 @@ func (f *lockedFile) release(i int, number uint64, r *Rule) error {
 // unlock removes the lock of a rule from a replica, and counts it no more.
 func (f *lockedFile) unlock(i int, number uint64) error {
 	replica := &f.d.Replicas[i]
+	f.countClaim(replica, -1)
 	replica.Unlock(number)
+	f.countClaim(replica, 1)
 	f.changed = true
 	r, err := f.rule(number)
 	if err == nil && r != nil {
@@ -184,7 +194,7 @@ func (f *lockedFile) place(r *Rule, dataset kv.Ref) error {
 		if err != nil {
 			return err
 		}
-		if found && f.d.Replicas[i].State == command.StateBeingDeleted { // a new copy would be deleted too
+		if found && f.d.Replicas[i].BlocksRules() { // a new copy would be deleted too
 			r.Unmet, r.Error = true, "the replica of a file at "+element.Name+" is being deleted"
 			continue
 		}
@@ -240,7 +250,14 @@ func (f *lockedFile) lock(r *Rule, element *rse.RSE) error {
 	}
 	replica := &f.d.Replicas[i]
 	was := replica.State
+	f.countClaim(replica, -1)
+	if found {
+		if err := f.borrow(r, replica); err != nil {
+			return err
+		}
+	}
 	replica.Lock(r.Number)
+	f.countClaim(replica, 1)
 	if err := did.IndexObsolete(f.tx, f.ref, replica, &did.Replica{}); err != nil {
 		return err
 	}
@@ -248,7 +265,12 @@ func (f *lockedFile) lock(r *Rule, element *rse.RSE) error {
 	f.changed = true
 	r.count(command.LockOf(was), 1)
 	f.hold(r, element.ID, 1)
-	if command.LockOf(was) == command.LockStuck {
+	if replica.Claimant != 0 && (replica.Claimant != r.Account || was == command.StateBeingDeleted) {
+		if err := f.doubt(i); err != nil {
+			return err
+		}
+	}
+	if command.LockOf(replica.State) == command.LockStuck {
 		if err := f.request(r, i, element, r.Activity, 0); err != nil {
 			return err
 		}
@@ -309,9 +331,7 @@ func (f *lockedFile) isOnlyBad(i int) (bool, error) {
 const missingSource = "MissingSourceReplica"
 
 // survives reports whether the file has a good copy anywhere.
-func (f *lockedFile) survives() bool {
-	return slices.ContainsFunc(f.d.Replicas, func(r did.Replica) bool { return command.LockOf(r.State) == command.LockOK })
-}
+func (f *lockedFile) survives() bool { return f.d.HasGoodCopy() }
 
 // hasSource reports whether the file has a replica where the rule lets copies come from. It returns
 // true for a rule without named sources: one may still come.
@@ -321,7 +341,7 @@ func (f *lockedFile) hasSource(r *Rule) (bool, error) {
 	}
 	allowed := f.sourcesOf(r)
 	for i := range f.d.Replicas {
-		if f.d.Replicas[i].State != command.StateAvailable {
+		if !f.d.Replicas[i].IsSource() {
 			continue
 		}
 		element, err := rse.SharedByID(f.tx, f.d.Replicas[i].RSE)
@@ -376,7 +396,9 @@ func (f *lockedFile) moveReplica(i int, state command.ReplicaState) error {
 	}
 	f.counters.Move(replica.RSE, replica.State, state, f.d.Bytes)
 	was := replica.State
-	replica.State = state
+	f.countClaim(replica, -1)
+	replica.State, replica.Verified = state, 0
+	f.countClaim(replica, 1)
 	return f.countLocks(replica.Locks, was, state)
 }
 

@@ -29,7 +29,9 @@ type settler struct {
 	chance retryCause
 	// fresh are the entries that the command itself has put into kv.TableUnsettled.
 	fresh []kv.Ref
-	file  did.DID // memory for records of files
+	// doubted are the files of which a stranger has called a replica available that rules wait for.
+	doubted []kv.Ref
+	file    did.DID // memory for records of files
 }
 
 func newSettler(tx changes.Tx, at kv.Stamp, files int) (*settler, error) {

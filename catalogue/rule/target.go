@@ -193,7 +193,15 @@ func fileUnit(ref kv.Ref, d *did.DID) *unit {
 // add counts where a file of the unit is.
 func (u *unit) add(d *did.DID) {
 	for i := range d.Replicas {
-		switch r := &d.Replicas[i]; r.State {
+		r := &d.Replicas[i]
+		if r.Claimant != 0 && !r.BlocksRules() {
+			if u.claimed == nil {
+				u.claimed = map[[2]uint32]uint64{}
+			}
+			u.claimed[[2]uint32{r.Claimant, r.RSE}] += max(d.Bytes, 1)
+			continue
+		}
+		switch r.State {
 		case command.StateBeingDeleted:
 			u.blocked[r.RSE] = true
 		case command.StateBad:

@@ -71,7 +71,7 @@ func endUploads(tx changes.Tx, at kv.Stamp, due []catalogue.Upload) (unlocked []
 			continue
 		}
 		edits.SetState(r, command.StateUnavailable)
-		if needsLock { // else a program may still be copying it, and the replica goes by its own tombstone
+		if needsLock && !r.Replica.Borrowed { // else a program may still be copying it, and the replica goes by its own tombstone
 			r.Replica.Tombstone = did.Obsolete
 		}
 	}

@@ -80,7 +80,7 @@ func (r *Request) origins(v kv.View, file *did.DID, read string) (all []origin, 
 	}
 	for i := range file.Replicas {
 		replica := &file.Replicas[i]
-		if replica.RSE == r.RSE || replica.State != command.StateAvailable {
+		if replica.RSE == r.RSE || !replica.IsSource() {
 			continue
 		}
 		element, err := rse.SharedByID(v, replica.RSE)
@@ -105,9 +105,18 @@ func (r *Request) origins(v kv.View, file *did.DID, read string) (all []origin, 
 		all = append(all, o)
 	}
 	slices.SortFunc(all, func(a, b origin) int {
-		return cmp.Or(r.isSource(b)-r.isSource(a), a.penalty-b.penalty, cmp.Compare(a.distance, b.distance), cmp.Compare(a.element.Name, b.element.Name))
+		return cmp.Or(a.adopted()-b.adopted(), r.isSource(b)-r.isSource(a), a.penalty-b.penalty,
+			cmp.Compare(a.distance, b.distance), cmp.Compare(a.element.Name, b.element.Name))
 	})
 	return all, nil
+}
+
+// adopted returns 1 for a replica whose content may be forged, and 0 for others.
+func (o *origin) adopted() int {
+	if o.replica.Adopted {
+		return 1
+	}
+	return 0
 }
 
 // isSource returns 1 for the replica at the RSE where the copy takes a place, or did, and 0 for others.

@@ -89,6 +89,7 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 	}
 	if err == nil || summary.Lines > 0 {
 		printSummary(s.Out, summary)
+		warnOfChecksums(s.Err, summary)
 	}
 	err = errors.Join(err, rejects.err)
 	if err == nil && summary.Refused > 0 {
@@ -115,6 +116,14 @@ func printSummary(w io.Writer, s importer.Summary) {
 	fmt.Fprintf(w, "%d lines, %d files, %d replicas, %d datasets created, %d files in datasets, %d refused\n",
 		s.Lines, s.Files, s.Replicas, s.Datasets, s.Attached, s.Refused)
 	fmt.Fprintf(w, "%.1f s: %.0f files/s, %.0f replicas/s\n", s.Elapsed.Seconds(), s.Rate(s.Files), s.Rate(s.Replicas))
+}
+
+// warnOfChecksums reports the files that the input leaves unprotected.
+func warnOfChecksums(w io.Writer, s importer.Summary) {
+	if s.WithoutChecksum > 0 {
+		fmt.Fprintf(w, "%d of %d files have no checksum in the input, so damage to them can go unnoticed. "+
+			"Import them again with adler32 or md5, or let a mover copy or scrub them.\n", s.WithoutChecksum, s.Files)
+	}
 }
 
 // importProgress shows how much of the input is read. Where its size is not known the bar stays

@@ -43,6 +43,7 @@ func (i *importCmd) preview(ctx context.Context, s *cli.Streams, cfg importer.Co
 	}, sources...)
 	err = errors.Join(err, w.Flush())
 	fmt.Fprintf(s.Out, "%d lines, %d files, %d replicas, %d refused; nothing was imported\n", summary.Lines, summary.Files, summary.Replicas, summary.Refused)
+	warnOfChecksums(s.Err, summary)
 	if err == nil && summary.Refused > 0 {
 		err = errors.New("some items would be refused")
 	}

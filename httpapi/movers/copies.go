@@ -13,7 +13,7 @@ import (
 
 // Routes returns the routes of the package.
 func Routes() []edge.Route {
-	return slices.Concat(copyRoutes(), deletionRoutes(), storageRoutes(), damageRoutes(), trashRoutes(), trashJobRoutes())
+	return slices.Concat(copyRoutes(), deletionRoutes(), storageRoutes(), damageRoutes(), verificationRoutes(), trashRoutes(), trashJobRoutes())
 }
 
 func copyRoutes() []edge.Route {
@@ -38,6 +38,8 @@ type copyAnswer struct {
 	Attempts uint32 `json:"attempts"`
 	// Sources begin with the nearest.
 	Sources []rsePFNs `json:"sources"`
+	// Unvouched is set if a stranger says that the file is at the destination already.
+	Unvouched bool `json:"unvouched,omitempty"`
 }
 
 func placesOf(replicas []transfer.Source) []rsePFNs {
@@ -56,7 +58,11 @@ func leaseCopies(req *edge.Request) {
 		copies, err := job.Copies(v, jobs, c.Mover)
 		all := make([]copyAnswer, len(copies))
 		for i, c := range copies {
-			all[i] = copyAnswer{newJobAnswer(c.Job, c.File, c.PFNs), c.Request.Activity, c.Request.Priority, c.Request.Attempts, placesOf(c.Sources)}
+			at, found := c.File.Replica(c.Request.RSE)
+			all[i] = copyAnswer{
+				jobAnswer: newJobAnswer(c.Job, c.File, c.PFNs), Activity: c.Request.Activity, Priority: c.Request.Priority, Attempts: c.Request.Attempts,
+				Sources: placesOf(c.Sources), Unvouched: found && c.File.Replicas[at].Claimant != 0,
+			}
 		}
 		return all, err
 	})

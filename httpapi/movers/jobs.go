@@ -135,6 +135,8 @@ type reportItem struct {
 	Reason  string `json:"reason"`
 	Cause   string `json:"cause"`
 	Source  string `json:"source"`
+	Adler32 string `json:"adler32"`
+	MD5     string `json:"md5"`
 }
 
 // readReports reads the body. Its errors are answered when the reports are proposed.
@@ -160,5 +162,7 @@ func (r *reportItem) report() (*command.JobReport, error) {
 		return nil, command.Errorf(command.CodeInvalidValue,
 			"'outcome' of a report is %.40q, and can be done, failed or returned", r.Outcome)
 	}
-	return &command.JobReport{Job: job, Outcome: uint32(outcome), Reason: r.Reason, Source: r.Source, Cause: uint32(command.ParseFailureCause(r.Cause))}, nil
+	return &command.JobReport{
+		Job: job, Outcome: uint32(outcome), Reason: r.Reason, Source: r.Source, Cause: uint32(command.ParseFailureCause(r.Cause)), Adler32: r.Adler32, Md5: r.MD5,
+	}, nil
 }

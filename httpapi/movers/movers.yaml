@@ -241,6 +241,8 @@ components:
         reason: {type: string, description: Why it failed. 250 bytes of it are kept.}
         cause: {type: string, description: 'The group that a failure belongs to: `no_source`, `refused` by a storage, `damaged` source, `stalled`, `no_room` or `other`. Any other text counts as `other`.'}
         source: {type: string, description: The RSE that a copy came from; `/reports/moved` counts it.}
+        adler32: {type: string, description: 'With `md5`, the checksums of a done copy. The file gets those that it lacks.'}
+        md5: {type: string}
     Deletion:
       type: object
       required: [scope, name, rse, lease, bytes, adler32, md5, pfns]
@@ -286,6 +288,7 @@ components:
         activity: {type: string}
         priority: {type: integer}
         attempts: {type: integer, description: How often movers have failed.}
+        unvouched: {type: boolean, description: 'A stranger has registered the destination. Accept a file that is there by its md5, or compare it with a source.'}
         sources:
           type: array
           description: Where to read the file, the nearest first.

@@ -75,6 +75,9 @@ func (s *stuckReason) findSource(v state.View, name string, file *did.DID, r *ru
 		case replica.State != command.StateAvailable:
 			problem = fmt.Sprintf("%s has been %s since %s", from.Name, replica.State, rucio.FormatTime(replica.Updated))
 			help = fmt.Sprintf("bring %s back; if the file is whole there: dapple replica state %s %s AVAILABLE", from.Name, from.Name, name)
+		case replica.Claimant != 0:
+			problem = "only a stranger has registered the replica at " + from.Name
+			help = fmt.Sprintf("let a mover of %s read it, or have the file's owner register it again", from.Name)
 		case !from.AvailableRead:
 			problem = from.Name + " is closed for reading"
 			help = fmt.Sprintf("open it with: dapple rse update %s --read", from.Name)

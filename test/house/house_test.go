@@ -26,14 +26,18 @@ var imports = map[string][]string{
 	"catalogue/rse":      {"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command"},
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue/did":      {"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
-	"catalogue":          {"catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "command", "internal/share"},
+	"catalogue":          {"catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/share"},
 	"catalogue/query":    {"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+
+	"catalogue/internal/custody": {
+		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
+	},
 
 	"catalogue/internal/graph": {"catalogue/kv", "catalogue/did"},
 
 	"catalogue/invariants": {
 		"internal/trash", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
-		"catalogue/limit", "catalogue/transfer", "catalogue/rule", "catalogue/subscription", "command",
+		"catalogue/limit", "catalogue/transfer", "catalogue/rule", "catalogue/subscription", "catalogue/internal/custody", "command",
 	},
 
 	"catalogue/limit":    {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
@@ -43,13 +47,13 @@ var imports = map[string][]string{
 	},
 	"catalogue/rule": {
 		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
-		"catalogue/limit", "catalogue/transfer", "command", "internal/share",
+		"catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/share",
 	},
 	"catalogue/job": {
 		"internal/trash", "internal/storedpath", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/transfer",
-		"catalogue/rule", "command",
+		"catalogue/rule", "catalogue/internal/custody", "command",
 	},
-	"catalogue/damage": {"catalogue", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"catalogue/damage": {"catalogue", "catalogue/internal/custody", "catalogue/names", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"catalogue/report": {
 		"catalogue/kv", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
 	},
@@ -143,7 +147,7 @@ var imports = map[string][]string{
 		"httpapi/auth", "httpapi/edge", "httpapi/rucio", "httpapi/rules", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account",
 		"catalogue/rse", "catalogue/did", "catalogue/exchange", "command",
 	},
-	"httpapi/movers": {"internal/trash", "internal/storedpath", "catalogue/kv", "catalogue/account", "catalogue/rse", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/did", "catalogue/job", "catalogue/transfer", "command"},
+	"httpapi/movers": {"internal/trash", "internal/storedpath", "catalogue/kv", "catalogue/account", "catalogue/rse", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/did", "catalogue/query", "catalogue/job", "catalogue/transfer", "command"},
 	"httpapi/dumps": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/account", "catalogue/rse",
 		"catalogue/did", "dump",
@@ -283,6 +287,7 @@ func within(path, pkg string) bool { return path == pkg || strings.HasPrefix(pat
 // large lists the packages over the limits of TestPackagesAreSmall, each with the reason why it is one package.
 // Split a package by subject, or give the reason here; do not saw pieces off to fit.
 var large = map[string]string{
+	"catalogue":      "released programs call its commands, which share the unexported plans and edits of one file's record",
 	"catalogue/rule": "every part changes rules through the one settler, whose state must stay unexported",
 }
 

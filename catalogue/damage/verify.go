@@ -1,0 +1,67 @@
+package damage
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// Verify executes command.VerifyReplicas: a mover has read these replicas. Those that are what the catalogue says become
+// vouched for and verified, and their files get the checksums that they lack. The answer is a command.NotVerified with
+// the others.
+func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, error) {
+	if err := rse.AuthorizeMover(tx, at.Issuer, "report verified replicas", c.Rse); err != nil {
+		return nil, err
+	}
+	element, err := rse.GetShared(tx, c.Rse)
+	if err != nil {
+		return nil, err
+	}
+	edits, answer := catalogue.NewReplicaEdits(tx, at), &command.NotVerified{}
+	for i, f := range c.Files {
+		if err := names.CheckChecksums(&command.NewFile{Scope: f.GetScope(), Name: f.GetName(), Adler32: f.GetAdler32(), Md5: f.GetMd5()}); err != nil {
+			return nil, err
+		}
+		r, found, err := edits.Find(element, f.GetScope(), f.GetName())
+		if err != nil {
+			return nil, err
+		}
+		reason := "there is no such replica"
+		if found {
+			reason = verify(edits, r, f)
+		}
+		if reason != "" {
+			answer.Items = append(answer.Items, &command.NotVerified_Item{Item: uint32(i), Reason: reason})
+		}
+	}
+	payload, err := proto.MarshalOptions{Deterministic: true}.Marshal(answer)
+	if err != nil {
+		return nil, err
+	}
+	return payload, edits.Write(tx)
+}
+
+// verify records one reading, or returns the reason why it does not count.
+func verify(edits *catalogue.ReplicaEdits, r catalogue.EditedReplica, f *command.ReadFile) (reason string) {
+	reading := &custody.Reading{Checksums: custody.Checksums{Adler32: f.GetAdler32(), MD5: f.GetMd5()}, Compared: f.GetCompared()}
+	switch {
+	case f.GetVersion() != 0 && f.GetVersion() != r.Replica.Revision:
+		return "the replica has changed since it was read"
+	case r.Replica.State != command.StateAvailable && !r.Replica.Offered:
+		return "the replica is " + r.Replica.State.String()
+	case f.GetBytes() != r.File().Bytes:
+		return "the catalogue has another size"
+	case reading.Contradict(r.File()):
+		return "the catalogue has another checksum"
+	case !reading.Shows(r.File(), r.Replica):
+		return "the report has no checksum that the catalogue knows"
+	}
+	edits.Verify(r, reading)
+	return ""
+}

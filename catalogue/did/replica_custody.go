@@ -1,0 +1,94 @@
+package did
+
+import (
+	"encoding/binary"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// IsPresent reports whether the replica is said to be at its storage, even if it is out of reach for now.
+func (r *Replica) IsPresent() bool { return command.LockOf(r.State) == command.LockOK }
+
+// IsSource reports whether copies may be made from the replica: it is available and vouched for.
+func (r *Replica) IsSource() bool { return r.State == command.StateAvailable && r.Claimant == 0 }
+
+// IsProven reports whether a mover has found the right file at the replica, and nothing has put that in doubt since.
+func (r *Replica) IsProven() bool { return r.IsSource() && r.Verified != 0 && !r.Adopted }
+
+// Vouch makes the replica one that is vouched for.
+func (r *Replica) Vouch() { r.Claimant, r.Adopted, r.Offered = 0, false, false }
+
+// ClaimedKey returns the entry of a replica in the index of those that are not vouched for.
+func ClaimedKey(rse uint32, file kv.Ref) []byte {
+	return kv.AppendRef(kv.IDKey(kv.TableClaimed, rse), file)
+}
+
+// IsLeased reports whether a mover has leased the deletion of the replica and has not reported yet.
+func (r *Replica) IsLeased() bool { return r.State == command.StateBeingDeleted && r.Leased }
+
+// BlocksRules reports whether the replica is being deleted, so that a new copy would be deleted too. That a stranger
+// says so is not enough.
+func (r *Replica) BlocksRules() bool {
+	return r.State == command.StateBeingDeleted && (r.Claimant == 0 || r.Leased)
+}
+
+// custodyFlags returns the flags of a replica that need didFormatCustody.
+func (r *Replica) custodyFlags() (flags uint64) {
+	flags = r.releaseFlags() | r.changeFlags()
+	if r.Claimant != 0 {
+		flags |= replicaClaimant
+	}
+	if r.Verified != 0 {
+		flags |= replicaVerified
+	}
+	if r.Adopted {
+		flags |= replicaAdopted
+	}
+	if r.Offered {
+		flags |= replicaOffered
+	}
+	if r.Borrowed {
+		flags |= replicaBorrowed
+	}
+	if r.Registrant != 0 {
+		flags |= replicaRegistrant
+	}
+	return flags
+}
+
+func appendCustody(b []byte, r *Replica, flags uint64) []byte {
+	if flags&replicaClaimant != 0 {
+		b = binary.AppendUvarint(b, uint64(r.Claimant))
+	}
+	if flags&replicaVerified != 0 {
+		b = binary.AppendVarint(b, r.Verified-r.Created)
+	}
+	if flags&replicaBorrowed != 0 {
+		b = binary.AppendVarint(b, r.Returns)
+	}
+	if flags&replicaRegistrant != 0 {
+		b = binary.AppendUvarint(b, uint64(r.Registrant))
+	}
+	b = appendRelease(b, r, flags)
+	b = appendChange(b, r, flags)
+	return b
+}
+
+func readCustody(r *kv.RecordReader, v *Replica, flags uint64) {
+	v.Adopted, v.Offered, v.Borrowed = flags&replicaAdopted != 0, flags&replicaOffered != 0, flags&replicaBorrowed != 0
+	if flags&replicaClaimant != 0 {
+		v.Claimant = r.Uint32()
+	}
+	if flags&replicaVerified != 0 {
+		v.Verified = v.Created + r.Varint()
+	}
+	if v.Borrowed {
+		v.Returns = r.Varint()
+	}
+	if flags&replicaRegistrant != 0 {
+		v.Registrant = r.Uint32()
+	}
+	readRelease(r, v, flags)
+	readChange(r, v, flags)
+}

@@ -1,0 +1,47 @@
+package custody
+
+import (
+	"cmp"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// ClaimsOf returns the account on whose word a replica of a size is in the counters of its RSE, and what the replica
+// adds to that account's claims. The account is 0 for all other replicas.
+func ClaimsOf(r *did.Replica, bytes uint64) (account uint32, c rse.Claims) {
+	unlocked := r.Registrant != 0 && len(r.Locks) == 0
+	if unlocked {
+		c.Unlocked = bytes
+	}
+	if r.Claimant != 0 || unlocked && r.Verified == 0 {
+		c.Unread = bytes
+		if r.IsPresent() || r.State == command.StateBad {
+			c.Stored = bytes
+		}
+	}
+	return cmp.Or(r.Registrant, r.Claimant), c
+}
+
+// Count adds a replica to the claims at its RSE if n is 1, and takes it off if n is -1.
+func Count(counters *rse.CounterChanges, r *did.Replica, bytes uint64, n int64) {
+	if r.Claimant != 0 || r.Registrant != 0 {
+		account, claims := ClaimsOf(r, bytes)
+		counters.AddClaims(account, r.RSE, claims, n)
+	}
+}
+
+// Track updates the claims and the index of claimed replicas for a replica that a command has changed. The zero value
+// stands for a replica that is new or gone.
+func Track(tx kv.Writer, counters *rse.CounterChanges, file kv.Ref, bytes uint64, was, is *did.Replica) {
+	Count(counters, was, bytes, -1)
+	Count(counters, is, bytes, 1)
+	switch {
+	case was.Claimant == 0 && is.Claimant != 0:
+		tx.Put(did.ClaimedKey(is.RSE, file), nil)
+	case was.Claimant != 0 && is.Claimant == 0:
+		tx.Delete(did.ClaimedKey(was.RSE, file))
+	}
+}

@@ -1,0 +1,112 @@
+package custody
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+)
+
+// A rule that locks an existing replica only borrows it, unless the rule may give it up. The replica then keeps the
+// tombstone that it would have without such rules, and gets it back with its last lock.
+
+// Lock is the lock of a rule on a replica of a file.
+type Lock struct {
+	// Account is the number of the rule's account, and DID is the DID of the rule.
+	Account uint32
+	DID     kv.Ref
+	File    kv.Ref
+	Record  *did.DID
+	Replica *did.Replica
+}
+
+// Rights finds out which rules may give up replicas. The zero value is ready for one command.
+type Rights struct {
+	deleters map[deleter]bool
+	owners   map[kv.Ref]uint32 // of the DIDs of rules, 0 for one that is gone
+}
+
+type deleter struct{ account, scope, rse uint32 }
+
+// MayGiveUp reports whether the end of a lock may make its replica deletable. The account of the rule must have that
+// right. So must the owner of the rule's collection, who can attach any file to it and detach it again.
+func (r *Rights) MayGiveUp(v kv.View, l *Lock) (bool, error) {
+	if l.Replica.Claimant == l.Account {
+		return true, nil
+	}
+	if may, err := r.mayDelete(v, l.Account, l); err != nil || !may || l.DID.Scope == l.File.Scope {
+		return may, err
+	}
+	owner, known := r.owners[l.DID]
+	if !known {
+		d, found, err := did.Load(v, l.DID)
+		if err != nil {
+			return false, err
+		}
+		if found {
+			owner = d.Account
+		}
+		if r.owners == nil {
+			r.owners = map[kv.Ref]uint32{}
+		}
+		r.owners[l.DID] = owner
+	}
+	if owner == 0 {
+		return false, nil
+	}
+	return r.mayDelete(v, owner, l)
+}
+
+// mayDelete reports whether an account owns the file or its scope, is an administrator, or may delete replicas at the RSE.
+func (r *Rights) mayDelete(v kv.View, id uint32, l *Lock) (bool, error) {
+	if id == l.Record.Account {
+		return true, nil
+	}
+	key := deleter{id, l.File.Scope, l.Replica.RSE}
+	if may, known := r.deleters[key]; known {
+		return may, nil
+	}
+	name, err := kv.AccountName(v, id)
+	if err != nil {
+		return false, err
+	}
+	element, err := rse.SharedByID(v, key.rse)
+	if err != nil {
+		return false, err
+	}
+	may, err := account.IsAdmin(v, name)
+	if err == nil && !may {
+		may, err = ownsScope(v, name, key.scope)
+	}
+	if err == nil && !may {
+		may, err = account.May(v, name, account.ActionDeleteReplicas, element, element.Name)
+	}
+	if r.deleters == nil {
+		r.deleters = map[deleter]bool{}
+	}
+	r.deleters[key] = may
+	return may, err
+}
+
+// Borrow prepares an existing replica for a new lock. first is the account of a rule that locks the replica already,
+// or 0. Below kv.Level10, the caller does not call it.
+func (r *Rights) Borrow(v kv.View, l *Lock, first uint32) error {
+	may, err := r.MayGiveUp(v, l)
+	if err != nil {
+		return err
+	}
+	replica, cache := l.Replica, max(l.Replica.Created, l.Replica.Accessed)
+	if may {
+		replica.Registrant = 0 // the rule's quota takes over
+	}
+	switch {
+	case replica.Borrowed && may:
+		replica.Returns = cache
+	case replica.Borrowed:
+	case len(replica.Locks) > 0 && first != l.Account: // neither of the two accounts may purge the replica of the other
+		replica.Borrowed, replica.Returns = true, cache
+	case len(replica.Locks) == 0 && !may && replica.Tombstone != did.Obsolete:
+		replica.Borrowed, replica.Returns = true, replica.Tombstone
+	}
+	return nil
+}

@@ -1,0 +1,81 @@
+package custody
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+const available = command.StateAvailable
+
+// Checksums are those of a file. An unknown one is "".
+type Checksums struct{ Adler32, MD5 string }
+
+// Contradict reports whether the catalogue knows the file with another checksum.
+func (c Checksums) Contradict(d *did.DID) bool {
+	differs := func(known, given string) bool { return known != "" && given != "" && !strings.EqualFold(known, given) }
+	return differs(d.Adler32, c.Adler32) || differs(d.MD5, c.MD5)
+}
+
+// Missing returns those of the checksums that the catalogue does not know.
+func (c Checksums) Missing(d *did.DID) Checksums {
+	if d.Adler32 != "" {
+		c.Adler32 = ""
+	}
+	if d.MD5 != "" {
+		c.MD5 = ""
+	}
+	return c
+}
+
+// Fill gives a file the checksums that it lacks.
+func (c Checksums) Fill(d *did.DID) {
+	d.Adler32, d.MD5 = cmp.Or(d.Adler32, c.Adler32), cmp.Or(d.MD5, c.MD5)
+}
+
+// Note adds an event for each checksum that a file has got. The caller stores d.
+func (c Checksums) Note(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) {
+	for _, sum := range [...]struct{ key, value string }{{"adler32", c.Adler32}, {"md5", c.MD5}} {
+		if sum.value != "" {
+			d.Revision = tx.Note(at, changes.Change{Kind: changes.DIDChanged, Ref: ref, Key: sum.key, Value: strconv.Quote(sum.value)})
+			d.Updated = at.Time
+		}
+	}
+}
+
+// Reading is what a mover has found when it read or wrote a whole replica. Its checksums do not contradict the catalogue.
+type Reading struct {
+	Checksums
+	// Compared is set if the content is that of a replica that is neither claimed nor adopted.
+	Compared bool
+	// Secondhand is set if the content was copied from a replica that is adopted or changed.
+	Secondhand bool
+}
+
+// Shows reports whether the reading says more about a replica than its size. A size is enough only for the first
+// checksum of a replica that is vouched for.
+func (r *Reading) Shows(d *did.DID, replica *did.Replica) bool {
+	matches := d.Adler32 != "" && r.Adler32 != "" || d.MD5 != "" && r.MD5 != ""
+	first := d.Adler32 == "" && d.MD5 == "" && replica.Claimant == 0 && !replica.Adopted && !replica.Changed
+	return matches || first || r.Compared
+}
+
+// Apply makes a replica vouched for and verified, and returns the checksums that the file has got by it. Anybody can
+// make other content with a given adler32. So a stranger's file is only adopted, unless an md5 or a comparison proves it.
+func (r *Reading) Apply(d *did.DID, replica *did.Replica, now int64) (filled Checksums) {
+	proven := r.Compared || d.MD5 != "" && r.MD5 != ""
+	adopted := !proven && (replica.Claimant != 0 || replica.Adopted || r.Secondhand)
+	replica.Vouch()
+	replica.Adopted, replica.Changed, replica.Verified = adopted, false, now
+	if adopted {
+		return Checksums{}
+	}
+	filled = r.Missing(d)
+	filled.Fill(d)
+	return filled
+}

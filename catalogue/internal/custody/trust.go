@@ -1,0 +1,114 @@
+package custody
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+)
+
+type accountAt struct {
+	account string
+	rse     uint32
+}
+
+// IsTrusted reports whether an account may vouch for the replicas of all files at an RSE: it is an administrator or a
+// mover of the RSE, or has account.ActionVouch there. Below kv.Level10, every account may.
+func IsTrusted(v kv.View, name string, element *rse.RSE) (bool, error) {
+	if name == account.Root {
+		return true, nil
+	}
+	return kv.Cached(kv.CacheOf(v), kv.CacheTrust, accountAt{name, element.ID}, func() (bool, error) {
+		if asks, err := kv.Reached(v, kv.Level10); err != nil || !asks {
+			return err == nil, err
+		}
+		if admin, err := account.IsAdmin(v, name); err != nil || admin {
+			return admin, err
+		}
+		if named, err := account.May(v, name, account.ActionVouch, element, element.Name); err != nil || named {
+			return named, err
+		}
+		return account.MayMove(v, name, element)
+	})
+}
+
+// Witness is an account that makes statements about the replicas at one RSE. It is valid for one command.
+type Witness struct {
+	v    kv.View
+	name string
+	// ID is the number of the account. Trusted is the result of IsTrusted.
+	ID      uint32
+	Trusted bool
+	// scope is the last scope that was asked about, and ownsScope the result.
+	scope     uint32
+	ownsScope bool
+}
+
+// NewWitness returns the witness for an account at an RSE.
+func NewWitness(v kv.View, a *account.Account, element *rse.RSE) (Witness, error) {
+	trusted, err := IsTrusted(v, a.Name, element)
+	return Witness{v: v, name: a.Name, ID: a.ID, Trusted: trusted}, err
+}
+
+// WitnessNamed is NewWitness for the issuer of a command. It reads the account only if that is not trusted.
+func WitnessNamed(v kv.View, name string, element *rse.RSE) (Witness, error) {
+	if trusted, err := IsTrusted(v, name, element); err != nil || trusted {
+		return Witness{Trusted: trusted}, err
+	}
+	a, err := account.GetActive(v, name)
+	if err != nil {
+		return Witness{}, err
+	}
+	return Witness{v: v, name: name, ID: a.ID}, nil
+}
+
+// Vouches reports whether the account may vouch for a replica of a file: it is trusted, or owns the file or its scope.
+func (w *Witness) Vouches(file kv.Ref, d *did.DID) (bool, error) {
+	if w.Trusted || d.Account == w.ID {
+		return true, nil
+	}
+	if file.Scope != w.scope {
+		owns, err := ownsScope(w.v, w.name, file.Scope)
+		if err != nil {
+			return false, err
+		}
+		w.scope, w.ownsScope = file.Scope, owns
+	}
+	return w.ownsScope, nil
+}
+
+// MayVouch is Witness.Vouches for the account with a number.
+func MayVouch(v kv.View, id uint32, element *rse.RSE, file kv.Ref, d *did.DID) (bool, error) {
+	name, err := kv.AccountName(v, id)
+	if err != nil {
+		return false, err
+	}
+	w, err := NewWitness(v, &account.Account{Name: name, ID: id}, element)
+	if err != nil {
+		return false, err
+	}
+	return w.Vouches(file, d)
+}
+
+// Says records that the account has set the state or path of a replica. was is the replica before. An account that may
+// not vouch makes the replica its claim, unless the data was known to be at that path.
+func (w *Witness) Says(file kv.Ref, d *did.DID, was, r *did.Replica) error {
+	vouches, err := w.Vouches(file, d)
+	switch {
+	case err != nil:
+		return err
+	case vouches && r.State == available:
+		r.Vouch()
+	case !vouches && r.Claimant == 0 && (r.IsPresent() && !was.IsPresent() || r.Path != was.Path):
+		r.Claimant, r.Adopted = w.ID, false
+	}
+	return nil
+}
+
+func ownsScope(v kv.View, name string, id uint32) (bool, error) {
+	scope, err := kv.ScopeName(v, id)
+	if err != nil {
+		return false, err
+	}
+	return account.OwnsScope(v, name, scope)
+}

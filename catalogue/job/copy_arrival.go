@@ -1,0 +1,117 @@
+package job
+
+import (
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// arrivals collects the copies that are done, since kv.Level10: their replicas become available and verified.
+type arrivals []arrivalsAt
+
+type arrivalsAt struct {
+	element *rse.RSE
+	reports []*command.JobReport
+}
+
+func checksumsOf(report *command.JobReport) custody.Checksums {
+	return custody.Checksums{Adler32: report.GetAdler32(), MD5: report.GetMd5()}
+}
+
+// checkChecksums refuses reports with malformed checksums.
+func checkChecksums(reports []*command.JobReport) error {
+	for _, r := range reports {
+		f := &command.NewFile{Scope: r.GetJob().GetScope(), Name: r.GetJob().GetName(), Adler32: r.GetAdler32(), Md5: r.GetMd5()}
+		if err := names.CheckChecksums(f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unlessContradicted returns the report of a done copy, or that of a failure if the file has another checksum: it may
+// have got its first one while the copy was running.
+func unlessContradicted(v kv.View, file kv.Ref, report *command.JobReport) (*command.JobReport, error) {
+	sums := checksumsOf(report)
+	if command.JobOutcome(report.Outcome) != command.JobDone || sums == (custody.Checksums{}) {
+		return report, nil
+	}
+	d, err := did.MustLoad(v, file)
+	if err != nil || !sums.Contradict(d) {
+		return report, err
+	}
+	return &command.JobReport{Job: report.Job, Outcome: uint32(command.JobFailed), Reason: "the copy has another checksum than the catalogue"}, nil
+}
+
+func (a *arrivals) add(element *rse.RSE, report *command.JobReport) {
+	i := slices.IndexFunc(*a, func(at arrivalsAt) bool { return at.element.ID == element.ID })
+	if i < 0 {
+		i = len(*a)
+		*a = append(*a, arrivalsAt{element: element})
+	}
+	(*a)[i].reports = append((*a)[i].reports, report)
+}
+
+func (a arrivals) write(tx changes.Tx, at kv.Stamp) error {
+	for _, one := range a {
+		edits := catalogue.NewReplicaEdits(tx, at)
+		for _, report := range one.reports {
+			r, found, err := edits.Find(one.element, report.Job.Scope, report.Job.Name)
+			if err != nil {
+				return err
+			}
+			if !found || checksumsOf(report).Contradict(r.File()) { // another report of the command has given it a checksum
+				continue
+			}
+			reading, err := readingOf(tx, at, report, r)
+			if err != nil {
+				return err
+			}
+			edits.Verify(r, reading)
+		}
+		if err := edits.Write(tx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readingOf returns what a done copy shows. It is as good as its source. If the report has a checksum that the
+// catalogue knows, it also verifies the source, provided that the reporter is a mover there too.
+func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.EditedReplica) (*custody.Reading, error) {
+	reading := &custody.Reading{Checksums: checksumsOf(report)}
+	if report.Source == "" {
+		return reading, nil
+	}
+	source, err := rse.GetShared(v, report.Source)
+	if command.CodeOf(err) == command.CodeRSENotFound {
+		return reading, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	i, found := r.File().Replica(source.ID)
+	if !found || source.ID == r.Replica.RSE {
+		return reading, nil
+	}
+	from := &r.File().Replicas[i]
+	checked := reading.Checksums != custody.Checksums{} && reading.Shows(r.File(), from)
+	reading.Secondhand = from.Adopted || from.Changed || from.Claimant != 0
+	reading.Compared = !reading.Secondhand
+	if !checked || !from.IsSource() || from.Changed || from.Updated > r.Replica.Updated { // it may have changed during the copy
+		return reading, nil
+	}
+	mover, err := account.MayMove(v, at.Issuer, source)
+	if mover {
+		from.Verified = at.Time
+	}
+	return reading, err
+}

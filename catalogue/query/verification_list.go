@@ -1,0 +1,166 @@
+package query
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// Unvouched is a replica that only a stranger has registered.
+type Unvouched struct {
+	did.FullName
+	RSE, Claimant string
+	State         command.ReplicaState
+	Version       uint64
+}
+
+// UnvouchedReplicas returns the replicas at an RSE that are not vouched for, or those at all RSEs if name is "".
+func UnvouchedReplicas(v kv.View, name string) iter.Seq2[Unvouched, error] {
+	return kv.Rows(func(yield func(Unvouched) bool) error {
+		low := []byte{kv.TableClaimed}
+		if name != "" {
+			element, err := rse.GetShared(v, name)
+			if err != nil {
+				return err
+			}
+			low = kv.IDKey(kv.TableClaimed, element.ID)
+		}
+		scopes := kv.ScopeNames{}
+		return v.Scan(low, kv.PrefixEnd(low), func(key, _ []byte) (bool, error) {
+			u, err := unvouchedAt(v, scopes, key)
+			return err == nil && yield(u), err
+		})
+	})
+}
+
+func unvouchedAt(v kv.View, scopes kv.ScopeNames, key []byte) (u Unvouched, err error) {
+	id, rest, err := kv.ParseID(key[1:])
+	if err != nil {
+		return u, err
+	}
+	ref, err := kv.ParseRef(rest)
+	if err != nil {
+		return u, err
+	}
+	d, err := did.MustLoad(v, ref)
+	if err != nil {
+		return u, err
+	}
+	element, err := rse.SharedByID(v, id)
+	i, found := d.Replica(id)
+	if err != nil || !found {
+		return u, cmp.Or(err, kv.ErrRecord)
+	}
+	r := &d.Replicas[i]
+	u.RSE, u.State, u.Version = element.Name, r.State, r.Revision
+	if u.Claimant, err = kv.AccountName(v, r.Claimant); err != nil {
+		return u, err
+	}
+	u.FullName, err = did.NameOf(v, scopes, ref)
+	return u, err
+}
+
+// Verification sums up what is known about the replicas at an RSE that are said to be at its storage.
+type Verification struct {
+	RSE          *rse.RSE
+	Files, Bytes uint64
+	// Unvouched, Verified and WithoutChecksum are numbers of these files.
+	Unvouched, Verified, WithoutChecksum uint64
+	// Oldest and Latest are the log times of the first and last verification among the verified ones, or 0.
+	Oldest, Latest int64
+}
+
+func (s *Verification) add(d *did.DID, r *did.Replica) {
+	s.Files++
+	s.Bytes += d.Bytes
+	if r.Claimant != 0 {
+		s.Unvouched++
+	}
+	if d.Adler32 == "" && d.MD5 == "" {
+		s.WithoutChecksum++
+	}
+	if r.Verified != 0 {
+		s.Verified++
+		s.Oldest, s.Latest = min(cmp.Or(s.Oldest, r.Verified), r.Verified), max(s.Latest, r.Verified)
+	}
+}
+
+// verifications has the sums by the number of their RSE. If only is not 0, no other RSE is counted.
+type verifications struct {
+	only uint32
+	sums map[uint32]*Verification
+}
+
+func (all *verifications) add(d *did.DID) {
+	for i := range d.Replicas {
+		r := &d.Replicas[i]
+		if !r.IsPresent() || all.only != 0 && r.RSE != all.only {
+			continue
+		}
+		if all.sums[r.RSE] == nil {
+			all.sums[r.RSE] = &Verification{}
+		}
+		all.sums[r.RSE].add(d, r)
+	}
+}
+
+// Verifications returns a sum for each RSE that has replicas of a file or dataset, in order of name. Without a name, it
+// reads all files of the catalogue. If element is not "", it counts only that RSE.
+func Verifications(v kv.View, element string, of did.FullName) ([]*Verification, error) {
+	all := verifications{sums: map[uint32]*Verification{}}
+	if element != "" {
+		only, err := rse.GetShared(v, element)
+		if err != nil {
+			return nil, err
+		}
+		all.only = only.ID
+	}
+	err := eachRecord(v, of, all.add)
+	if err != nil {
+		return nil, err
+	}
+	rows := make([]*Verification, 0, len(all.sums))
+	for id, sum := range all.sums {
+		if sum.RSE, err = rse.SharedByID(v, id); err != nil {
+			return nil, err
+		}
+		rows = append(rows, sum)
+	}
+	slices.SortFunc(rows, func(a, b *Verification) int { return cmp.Compare(a.RSE.Name, b.RSE.Name) })
+	return rows, nil
+}
+
+// eachRecord visits the record of a file, those of a dataset's files, or all records if there is no name.
+func eachRecord(v kv.View, of did.FullName, visit func(*did.DID)) error {
+	var file did.DID
+	if of == (did.FullName{}) {
+		low := []byte{kv.TableDID}
+		return v.Scan(low, kv.PrefixEnd(low), func(_, record []byte) (bool, error) {
+			err := did.ParseRecordInto(&file, record)
+			visit(&file)
+			return true, err
+		})
+	}
+	ref, d, err := did.Find(v, of.Scope, of.Name)
+	switch {
+	case err != nil:
+		return err
+	case d.Type == command.TypeFile:
+		visit(d)
+		return nil
+	case d.Type == command.TypeContainer:
+		return command.Errorf(command.CodeInvalidValue, "%s is a container: name a file or a dataset", of)
+	}
+	return did.ScanChildRefs(v, ref, func(child kv.Ref, _ command.DIDType) (bool, error) {
+		found, err := did.LoadInto(v, child, &file)
+		if found {
+			visit(&file)
+		}
+		return true, err
+	})
+}

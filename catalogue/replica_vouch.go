@@ -1,0 +1,92 @@
+package catalogue
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// Verify records that a mover has read or written a whole replica and found it right, since kv.Level10. The replica
+// gets a new version only if it was claimed or not available.
+func (e *ReplicaEdits) Verify(r EditedReplica, reading *custody.Reading) {
+	if r.Replica.State != command.StateAvailable || r.Replica.Claimant != 0 {
+		e.SetState(r, command.StateAvailable)
+	}
+	filled := reading.Apply(r.file.d, r.Replica, e.at.Time)
+	r.file.filled = custody.Checksums{Adler32: r.file.filled.Adler32 + filled.Adler32, MD5: r.file.filled.MD5 + filled.MD5}
+	e.store(r)
+}
+
+// noteVouched tells rules that copies can come from a replica that was available before, but claimed.
+func noteVouched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, was, is *did.Replica) {
+	if was.Claimant != 0 && is.IsSource() && d.IsLocked() {
+		tx.Note(at, changes.Change{Kind: changes.ReplicaVouched, Ref: ref})
+	}
+}
+
+// vouch handles the registration of a known file by an account that may vouch for it. The registration takes the place
+// of a stranger's claim at the RSE, unless that was declared bad or a mover is deleting it.
+func (c *planCheck) vouch(p *plannedFile, f *command.NewFile) error {
+	i, there := p.d.Replica(c.plan.rse.ID)
+	if !there || p.d.Replicas[i].Claimant == 0 && !p.d.Replicas[i].Adopted {
+		return nil
+	}
+	r := &p.d.Replicas[i]
+	if r.Claimant == 0 {
+		p.adopts = f.State == 0 || command.ReplicaState(f.State) == command.StateAvailable
+		return nil
+	}
+	bad, err := did.IsDeclaredBad(c.v, r.RSE, p.ref)
+	// Rules that lock the claim need a replica that is there or on its way.
+	suits := len(r.Locks) == 0 || f.State == 0 || command.LockOf(command.ReplicaState(f.State)) != command.LockStuck
+	if err == nil && !bad && !r.IsLeased() && suits {
+		claim := *r
+		p.claim = &claim
+	}
+	return err
+}
+
+// fill gives a known file the checksums that it lacks, since kv.Level10.
+func (c *planCheck) fill(p *plannedFile, f *command.NewFile) error {
+	missing := custody.Checksums{Adler32: f.Adler32, MD5: f.Md5}.Missing(p.d)
+	if missing == (custody.Checksums{}) {
+		return nil
+	}
+	if fills, err := kv.Reached(c.v, kv.Level10); err != nil || !fills {
+		return err
+	}
+	if err := names.CheckChecksums(f); err != nil {
+		return err
+	}
+	p.filled = missing
+	missing.Fill(p.d)
+	return nil
+}
+
+// writeKept stores what a repeated registration changes.
+func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
+	if i, _ := p.d.Replica(element); p.adopts {
+		p.d.Replicas[i].Vouch()
+	}
+	if p.adopts || p.filled != (custody.Checksums{}) {
+		did.Put(tx, p.ref, p.d)
+	}
+}
+
+// replaceClaim removes a claim from the counters and the index of paths, and gives its locks to the new replica r.
+// The rules have not brought that replica, so they borrow it.
+func (p *plannedFile) replaceClaim(tx changes.Tx, at kv.Stamp, r *did.Replica, counters *rse.CounterChanges) error {
+	if r.Locks = p.claim.Locks; len(r.Locks) > 0 {
+		r.Borrowed, r.Returns, r.Tombstone = true, r.Tombstone, 0
+	}
+	counters.Add(r.RSE, p.claim.State, -1, -int64(p.d.Bytes))
+	noteVouched(tx, at, p.ref, p.d, p.claim, r)
+	if p.claim.Path == "" {
+		return nil
+	}
+	return did.DeletePath(tx, r.RSE, p.claim.Path, p.ref)
+}

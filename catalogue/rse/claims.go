@@ -1,0 +1,136 @@
+package rse
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// Claims are the bytes that are in the counters of an RSE on the word of an ordinary account, since kv.Level10. The
+// account 0 has the sum of all accounts.
+type Claims struct {
+	// Unlocked are the bytes that the account has registered, and that no rule locks. They count against its quota.
+	Unlocked uint64
+	// Unread are the bytes that neither a mover nor a quota backs. They use up the RSE's space for this account only.
+	// Stored is the part of them that is said to be at the storage.
+	Unread, Stored uint64
+	// Reported is what Stored was when the storage last reported its space. Only the sum has it.
+	Reported uint64
+}
+
+// AccountClaims are the claims of an account at an RSE, both by number.
+type AccountClaims struct {
+	Account, RSE uint32
+	Claims
+}
+
+const claimsFormat = 1
+
+func claimsKey(account, rse uint32) []byte {
+	return kv.AppendID(kv.IDKey(kv.TableClaims, account), rse)
+}
+
+// ParseClaims decodes claims from their key and their value.
+func ParseClaims(key, value []byte) (c AccountClaims, err error) {
+	var rest []byte
+	if c.Account, rest, err = kv.ParseID(key[1:]); err != nil {
+		return c, err
+	}
+	if c.RSE, _, err = kv.ParseID(rest); err != nil {
+		return c, err
+	}
+	r := kv.NewRecordReader(value, claimsFormat)
+	c.Claims = Claims{Unlocked: r.Uvarint(), Unread: r.Uvarint(), Stored: r.Uvarint(), Reported: r.Uvarint()}
+	return c, kv.RecordError(r.Done(), "claims of account", fmt.Sprint(c.Account))
+}
+
+// GetClaims returns the claims of an account at an RSE, or those of all accounts for the account 0.
+func GetClaims(v kv.View, account, rse uint32) (Claims, error) {
+	if kept, err := kv.Reached(v, kv.Level10); err != nil || !kept {
+		return Claims{}, err
+	}
+	key := claimsKey(account, rse)
+	b, found, err := v.Get(key)
+	if err != nil || !found {
+		return Claims{}, err
+	}
+	c, err := ParseClaims(key, b)
+	return c.Claims, err
+}
+
+// ClaimsOfAccount returns the claims of an account in ascending order of RSE number.
+func ClaimsOfAccount(v kv.View, account uint32) iter.Seq2[AccountClaims, error] {
+	low := kv.IDKey(kv.TableClaims, account)
+	return kv.Records(v, low, kv.PrefixEnd(low), ParseClaims)
+}
+
+// UnreadOfOthers returns the bytes at an RSE that only other accounts than the given one claim to be there.
+func UnreadOfOthers(v kv.View, account, rse uint32) (uint64, error) {
+	all, err := GetClaims(v, 0, rse)
+	if err != nil || all.Unread == 0 {
+		return 0, err
+	}
+	own, err := GetClaims(v, account, rse)
+	return minus(all.Unread, own.Unread), err
+}
+
+func putClaims(tx kv.Writer, account, rse uint32, c Claims) {
+	if c == (Claims{}) {
+		tx.Delete(claimsKey(account, rse))
+		return
+	}
+	b := []byte{claimsFormat}
+	for _, n := range [...]uint64{c.Unlocked, c.Unread, c.Stored, c.Reported} {
+		b = binary.AppendUvarint(b, n)
+	}
+	tx.Put(claimsKey(account, rse), b)
+}
+
+// AddClaims adds claims of an account at an RSE n times, which may be negative.
+func (c *CounterChanges) AddClaims(account, rse uint32, claims Claims, n int64) {
+	for _, holder := range [...]uint32{0, account} {
+		at, found := slices.BinarySearchFunc(c.claims, holder, func(x AccountClaims, holder uint32) int {
+			return cmp.Or(cmp.Compare(x.Account, holder), cmp.Compare(x.RSE, rse))
+		})
+		if !found {
+			c.claims = slices.Insert(c.claims, at, AccountClaims{Account: holder, RSE: rse})
+		}
+		c.claims[at].add(claims, uint64(n))
+	}
+}
+
+// add relies on the wrap-around of unsigned numbers to subtract.
+func (c *Claims) add(other Claims, n uint64) {
+	c.Unlocked += n * other.Unlocked
+	c.Unread += n * other.Unread
+	c.Stored += n * other.Stored
+}
+
+func (c *CounterChanges) writeClaims(tx kv.Writer) error {
+	for _, change := range c.claims {
+		if change.Claims == (Claims{}) {
+			continue
+		}
+		claims, err := GetClaims(tx, change.Account, change.RSE)
+		if err != nil {
+			return err
+		}
+		claims.add(change.Claims, 1)
+		putClaims(tx, change.Account, change.RSE, claims)
+	}
+	return nil
+}
+
+// noteClaimsReported records that the storage has just reported its space: its figures include the claims that are true.
+func noteClaimsReported(tx kv.Writer, rse uint32) error {
+	claims, err := GetClaims(tx, 0, rse)
+	if err == nil && claims.Reported != claims.Stored {
+		claims.Reported = claims.Stored
+		putClaims(tx, 0, rse, claims)
+	}
+	return err
+}

@@ -1,0 +1,165 @@
+package rule
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// Since kv.Level10, a claimed replica satisfies only the rules of its claimant. The lock of another rule makes it a
+// copy to be made, for which a mover first reads the destination. A rule gives back the replicas that it has borrowed.
+
+func (f *lockedFile) lockOf(r *Rule, replica *did.Replica) *custody.Lock {
+	return &custody.Lock{Account: r.Account, DID: r.DID, File: f.ref, Record: f.d, Replica: replica}
+}
+
+// countClaim adds a replica to the claims at its RSE, or takes it off for a change.
+func (f *lockedFile) countClaim(replica *did.Replica, n int64) {
+	custody.Count(&f.counters, replica, f.d.Bytes, n)
+}
+
+// borrow prepares an existing replica for the lock of a rule.
+func (f *lockedFile) borrow(r *Rule, replica *did.Replica) error {
+	if !f.level10 {
+		return nil
+	}
+	var first uint32
+	if len(replica.Locks) > 0 {
+		if other, err := f.rule(replica.Locks[0]); err != nil {
+			return err
+		} else if other != nil {
+			first = other.Account
+		}
+	}
+	return f.rights.Borrow(f.tx, f.lockOf(r, replica), first)
+}
+
+// letGo makes a borrowed replica a cache from its last lock on, if a rule ends that may give it up.
+func (f *lockedFile) letGo(r *Rule, replica *did.Replica) error {
+	if r == nil || !replica.Borrowed {
+		return nil
+	}
+	f.countClaim(replica, -1)
+	defer f.countClaim(replica, 1)
+	may, err := f.rights.MayGiveUp(f.tx, f.lockOf(r, replica))
+	if may {
+		replica.Returns, replica.Registrant = max(replica.Created, replica.Accessed), 0
+	}
+	return err
+}
+
+// giveBack restores a replica that rules have borrowed, after its last lock has gone. was is the replica with that lock.
+// It returns false for a replica that the rules have brought, or that could be deleted and has no data.
+func (f *lockedFile) giveBack(i int, was *did.Replica, r *Rule, next command.ReplicaState) (given bool, err error) {
+	if !was.Borrowed {
+		return false, nil
+	}
+	replica := &f.d.Replicas[i]
+	_, requested, err := transfer.Load(f.tx, f.ref, replica.RSE)
+	switch {
+	case err != nil:
+		return false, err
+	case was.Offered:
+		next = command.StateAvailable
+	case was.IsPresent(), was.State == command.StateCopying && !requested && next != command.StateBad: // or an upload
+		next = was.State
+	case was.Returns != 0 && was.Returns <= f.at.Time:
+		return false, nil
+	case was.State != command.StateCopying:
+		next = was.State
+	}
+	replica.Tombstone = was.Returns
+	if was.Returns != 0 && r != nil && r.PurgeReplicas {
+		if may, err := f.rights.MayGiveUp(f.tx, f.lockOf(r, replica)); err != nil {
+			return false, err
+		} else if may {
+			replica.Tombstone = obsolete
+		}
+	}
+	if next == was.State {
+		return true, nil
+	}
+	return true, f.moveReplica(i, next)
+}
+
+// doubter returns a rule that locks a claimed replica and does not belong to the claimant, or nil.
+func (b *ruleBook) doubter(replica *did.Replica) (*Rule, error) {
+	if replica.Claimant == 0 || !replica.IsPresent() {
+		return nil, nil
+	}
+	for _, number := range replica.Locks {
+		if r, err := b.rule(number); err != nil || r != nil && r.Account != replica.Claimant {
+			return r, err
+		}
+	}
+	return nil, nil
+}
+
+// doubt makes a claimed replica COPYING if a copy is requested, and else ready for a request.
+func (f *lockedFile) doubt(i int) error {
+	replica := &f.d.Replicas[i]
+	_, requested, err := transfer.Load(f.tx, f.ref, replica.RSE)
+	next := command.StateUnavailable
+	if requested {
+		next = command.StateCopying
+	}
+	if err != nil || replica.State == next || replica.State == command.StateBad {
+		return err
+	}
+	offered := replica.Offered || replica.IsPresent()
+	err = f.moveReplica(i, next)
+	replica.Offered = offered
+	return err
+}
+
+// doubtClaims lets the rules of a file continue to wait for the replicas that a stranger has just called available.
+func (s *settler) doubtClaims(ref kv.Ref) error {
+	d, err := did.MustLoad(s.tx, ref)
+	if err != nil {
+		return err
+	}
+	f := &lockedFile{settler: s, ref: ref, d: d}
+	for i := range d.Replicas {
+		if err := f.doubtAgain(i); err != nil {
+			return err
+		}
+	}
+	did.Put(s.tx, ref, d)
+	return nil
+}
+
+func (f *lockedFile) doubtAgain(i int) error {
+	replica := &f.d.Replicas[i]
+	was := replica.State
+	r, err := f.doubter(replica)
+	if err != nil || r == nil {
+		return err
+	}
+	element, err := rse.SharedByID(f.tx, replica.RSE)
+	if err == nil {
+		err = f.doubt(i)
+	}
+	if err == nil && replica.State != command.StateCopying {
+		err = f.request(r, i, element, r.Activity, 0)
+	}
+	if err != nil {
+		return err
+	}
+	return f.noteReplica(changes.ReplicaChanged, i, was)
+}
+
+// spare unlocks a claimed replica of a file that is given up, and keeps it: a mover may still find it to be good.
+func (f *lockedFile) spare(i int) error {
+	replica := &f.d.Replicas[i]
+	replica.Borrowed, replica.Returns = len(replica.Locks) > 0, 0
+	for _, number := range replica.Locks { // unlock makes a new slice
+		if err := f.release(i, number, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,121 @@
+paths:
+  /replicas/verified:
+    post:
+      tags: [movers]
+      summary: Report replicas that a mover has read to their end.
+      description: >-
+        A replica that is what the catalogue says becomes vouched for and verified, and its file gets the checksums that it lacks.
+        Send both checksums of the bytes that you have read. Only the movers of the RSE may report.
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [rse, files]
+              properties:
+                rse: {type: string}
+                files:
+                  type: array
+                  items:
+                    type: object
+                    required: [scope, name, bytes]
+                    properties:
+                      scope: {type: string}
+                      name: {type: string}
+                      bytes: {type: integer, minimum: 0}
+                      adler32: {type: [string, 'null']}
+                      md5: {type: [string, 'null']}
+                      if_version: {type: integer, minimum: 0, description: The version that the replica had when it was read.}
+                      compared: {type: boolean, description: The content is that of a replica that is vouched for.}
+      responses:
+        '200':
+          description: The files whose readings do not count. The others are verified.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [not_verified]
+                properties:
+                  not_verified:
+                    type: array
+                    items: {type: object, required: [scope, name, reason], properties: {scope: {type: string}, name: {type: string}, reason: {type: string}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        '503': {$ref: '#/components/responses/Busy'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /verification:
+    get:
+      tags: [movers]
+      summary: How many replicas are vouched for and verified, by RSE.
+      description: Counts the replicas that are AVAILABLE or TEMPORARY_UNAVAILABLE. Without a DID, the node reads all files of the catalogue.
+      parameters:
+        - &rse {name: rse, in: query, schema: {type: string}, description: Only this RSE.}
+        - {name: scope, in: query, schema: {type: string}}
+        - {name: name, in: query, schema: {type: string}, description: 'Only this file, or the files of this dataset.'}
+        - {$ref: '#/components/parameters/PageSize'}
+        - {$ref: '#/components/parameters/After'}
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Consistency'}
+        - {$ref: '#/components/parameters/ConsistencyHeader'}
+        - {$ref: '#/components/parameters/MaxStale'}
+        - {$ref: '#/components/parameters/MaxStaleHeader'}
+        - {$ref: '#/components/parameters/MinIndex'}
+      responses:
+        '200':
+          description: A line for each RSE, in order of name. For a file, each line is one replica.
+          content:
+            application/x-json-stream:
+              schema:
+                type: object
+                required: [rse, files, bytes, unvouched, verified, without_checksum, verified_at, oldest_verified_at]
+                properties:
+                  rse: {type: string}
+                  files: {type: integer}
+                  bytes: {type: integer}
+                  unvouched: {type: integer, description: How many of the files only a stranger has registered here.}
+                  verified: {type: integer, description: 'How many a mover has written or read, and nothing has put in doubt since.'}
+                  without_checksum: {type: integer}
+                  verified_at: {type: [string, 'null'], description: The latest verification.}
+                  oldest_verified_at: {type: [string, 'null'], description: The earliest among the verified files.}
+        <<: &refusals
+          '400': {$ref: '#/components/responses/BadRequest'}
+          '401': {$ref: '#/components/responses/Unauthorized'}
+          '404': {$ref: '#/components/responses/NotFound'}
+          '406': {$ref: '#/components/responses/NotAcceptable'}
+          '503': {$ref: '#/components/responses/Busy'}
+  /verification/unvouched:
+    get:
+      tags: [movers]
+      summary: The replicas that only a stranger has registered.
+      parameters:
+        - *rse
+        - {$ref: '#/components/parameters/PageSize'}
+        - {$ref: '#/components/parameters/After'}
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Consistency'}
+        - {$ref: '#/components/parameters/ConsistencyHeader'}
+        - {$ref: '#/components/parameters/MaxStale'}
+        - {$ref: '#/components/parameters/MaxStaleHeader'}
+        - {$ref: '#/components/parameters/MinIndex'}
+      responses:
+        '200':
+          description: The replicas in every state.
+          content:
+            application/x-json-stream:
+              schema:
+                type: object
+                required: [scope, name, rse, state, claimant, version]
+                properties:
+                  scope: {type: string}
+                  name: {type: string}
+                  rse: {type: string}
+                  state: {type: string}
+                  claimant: {type: string, description: The account that has registered the replica.}
+                  version: {type: integer}
+        <<: *refusals

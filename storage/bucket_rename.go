@@ -64,7 +64,7 @@ const wholeCopy = 1 << 30
 // Rename lets the store copy the object, compares the copy, and deletes the object.
 func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 	target, stored := to.(*bucketReplica)
-	if !stored || target.client != r.client {
+	if !stored || target.client.EndpointURL().Host != r.client.EndpointURL().Host {
 		return errOtherStorage
 	}
 	before, err := r.describe(ctx)

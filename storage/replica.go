@@ -143,7 +143,7 @@ func (r *Replicas) Find(pfns []string) (Replica, error) {
 			}
 			outside = cmp.Or(outside, err)
 		case "http", "https", "dav", "davs":
-			return &webReplica{r.web, u}, nil
+			return &webReplica{web: r.web, url: u}, nil
 		case "s3", "s3s":
 			object = cmp.Or(object, u)
 		}

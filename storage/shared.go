@@ -83,7 +83,7 @@ func (r *webReplica) probe(ctx context.Context, look func(name string) error) er
 	if holder, err := r.holder(ctx); holder == "" {
 		return err
 	}
-	probe := &webReplica{r.web, parentOf(r.url)}
+	probe := &webReplica{web: r.web, url: parentOf(r.url)}
 	folder, name := probe.url.Path, partName()
 	probe.url.Path = folder + name
 	defer func() {

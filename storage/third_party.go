@@ -102,7 +102,7 @@ func (t *ThirdParty) copyTo(ctx context.Context, part *webReplica, c *Content) e
 func (t *ThirdParty) removeLocalCopy(ctx context.Context, part *webReplica) error {
 	local := *t.from.url
 	local.Path, local.RawPath = part.url.Path, ""
-	if err := (&webReplica{t.from.web, &local}).remove(ctx); err != nil {
+	if err := (&webReplica{web: t.from.web, url: &local}).remove(ctx); err != nil {
 		return fmt.Errorf("the source may have made the copy on its own disk: %w", err)
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"path"
 	"strings"
+	"sync/atomic"
 )
 
 // webReplica is a Replica that is reached by HTTP: GET, PUT and DELETE, as WebDAV servers and many object stores
@@ -17,6 +18,8 @@ import (
 type webReplica struct {
 	*web
 	url *url.URL
+	// described is set when Stat has found a file, so that the next Delete need not ask whether it is a folder.
+	described atomic.Bool
 }
 
 func (r *webReplica) Open(ctx context.Context, exact bool) (io.ReadCloser, error) {
@@ -149,6 +152,9 @@ func (r *webReplica) makeCollection(ctx context.Context, u *url.URL) error {
 func (r *webReplica) Delete(ctx context.Context) error {
 	if err := r.checkName(ctx); err != nil {
 		return err
+	}
+	if r.described.Swap(false) {
+		return r.remove(ctx)
 	}
 	// An error is no reason to keep the file: some servers let a login delete that may not list.
 	if folder, _ := r.isFolder(ctx, r.url); folder {

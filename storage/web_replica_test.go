@@ -19,7 +19,7 @@ func replicaAt(t *testing.T, server *teststorage.Server, access WebAccess) *webR
 	t.Helper()
 	u, err := url.Parse(server.URL + "/d/f")
 	require.NoError(t, err)
-	return &webReplica{newWeb(access), u}
+	return &webReplica{web: newWeb(access), url: u}
 }
 
 func contentOf(text string, mine bool) Content {

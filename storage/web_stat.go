@@ -13,6 +13,7 @@ import (
 )
 
 func (r *webReplica) Stat(ctx context.Context) (Info, error) {
+	r.described.Store(false)
 	if err := r.checkName(ctx); err != nil {
 		return Info{}, err
 	}
@@ -49,6 +50,7 @@ func (r *webReplica) Stat(ctx context.Context) (Info, error) {
 		}
 		info.Size, info.Adler32 = read.size, read.adler32
 	}
+	r.described.Store(len(found) == 1)
 	return info, nil
 }
 
@@ -60,7 +62,7 @@ func (r *webReplica) checkName(ctx context.Context) error {
 	}
 	other := *r.url
 	other.Path, other.RawPath = r.url.Path+"-dapple-check-"+rand.Text(), ""
-	holder, err := (&webReplica{r.web, &other}).holder(ctx)
+	holder, err := (&webReplica{web: r.web, url: &other}).holder(ctx)
 	if holder != "" || r.servers.traits(r.url).xrootd.Load() {
 		return fmt.Errorf("%s is not touched, because the server ends names at a question mark, and would take it for another file", shown(r.url))
 	}

@@ -220,7 +220,7 @@ func TestAnswersThatAreNotTheFile(t *testing.T) {
 			require.NoError(t, err)
 			defer response.Body.Close()
 			require.Equal(t, c.whole, checkWhole(response, u) == nil)
-			require.Equal(t, c.pages, (&webReplica{client, u}).checkPages(t.Context()) == nil)
+			require.Equal(t, c.pages, (&webReplica{web: client, url: u}).checkPages(t.Context()) == nil)
 		})
 	}
 }

@@ -81,7 +81,8 @@ func (t *webTransport) RoundTrip(request *http.Request) (*http.Response, error) 
 			server.stores.Store(true)
 		}
 	case 3:
-		if location, elsewhere := redirectTarget(request.URL, response.Header.Get("Location")); elsewhere {
+		anySlashes := changes(method) || server.xrootd.Load()
+		if location, elsewhere := redirectTarget(request.URL, response.Header.Get("Location"), anySlashes); elsewhere {
 			response.Header.Set("Location", location)
 			server.redirects.Store(true)
 		}
@@ -110,16 +111,21 @@ var (
 	slashes     = regexp.MustCompile(`//+`)
 )
 
-// redirectTarget reports whether a Location names another server. If it has the asked path without
-// escapes, as XRootD up to 5.8.1 writes it, the result has that path escaped: a#1 would else be a.
-func redirectTarget(asked *url.URL, location string) (escaped string, elsewhere bool) {
+// redirectTarget reports whether a Location names another server. If it has the asked path in
+// XRootD's spelling, the result has the asked path itself. Up to 5.8.1, XRootD escapes nothing, so
+// that a#1 would be a. With anySlashes, the number of slashes in a row may differ too.
+func redirectTarget(asked *url.URL, location string, anySlashes bool) (corrected string, elsewhere bool) {
 	parts := absoluteURL.FindStringSubmatch(location)
 	if parts == nil || parts[2] == asked.Host {
 		return location, false
 	}
-	for _, plain := range []string{asked.Path, slashes.ReplaceAllString(asked.Path, "/")} {
-		if query, same := strings.CutPrefix(parts[3], plain); same && (query == "" || query[0] == '?') {
-			return parts[1] + asked.EscapedPath() + query, true
+	same := func(a, b string) bool {
+		return a == b || anySlashes && slashes.ReplaceAllString(a, "/") == slashes.ReplaceAllString(b, "/")
+	}
+	rest := parts[3]
+	for end := range len(rest) + 1 { // the path may have question marks of its own
+		if (end == len(rest) || rest[end] == '?') && (same(rest[:end], asked.Path) || same(rest[:end], asked.EscapedPath())) {
+			return parts[1] + asked.EscapedPath() + rest[end:], true
 		}
 	}
 	return location, true

@@ -38,6 +38,29 @@ func TestRedirectsWithoutEscapes(t *testing.T) {
 	}
 }
 
+// XRootD puts another slash before the path when it redirects a COPY.
+func TestRedirectWithAnotherSlash(t *testing.T) {
+	asked := &url.URL{Host: "door", Path: "/d//a#1"}
+	for _, location := range []string{"https://disk//d//a#1?x=/", "https://disk/d/a%231?x=/"} {
+		corrected, _ := redirectTarget(asked, location, true)
+		require.Equal(t, "https://disk/d//a%231?x=/", corrected)
+		corrected, _ = redirectTarget(asked, location, false)
+		require.Equal(t, location, corrected)
+	}
+}
+
+func TestDeleteAfterStatAsksOnce(t *testing.T) {
+	server := teststorage.Start(t, teststorage.DCache())
+	server.Put("/d/f", "content")
+	file := replicaAt(t, server, WebAccess{})
+	_, err := file.Stat(t.Context())
+	require.NoError(t, err)
+	require.NoError(t, file.Delete(t.Context()))
+	require.Len(t, server.Requests("PROPFIND"), 1)
+	server.Put("/d/f/other", "content")
+	require.ErrorContains(t, file.Delete(t.Context()), "is a folder")
+}
+
 func TestChangesFollowNoRedirectToAnotherName(t *testing.T) {
 	disk := teststorage.Start(t, teststorage.XRootD())
 	for _, other := range []string{"/other", "/f/"} {

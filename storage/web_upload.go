@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"net/http"
 	"net/url"
 	"path"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -45,7 +45,7 @@ func (r *webReplica) renames() string { return "rename " + r.url.Host }
 // writeBeside has a file written under a name that no other attempt uses, and renames it when it is whole. With prove,
 // silence about the checksum is not enough. Whatever the storage does late, or after an error, cannot harm a good copy.
 func (r *webReplica) writeBeside(ctx context.Context, c *Content, prove bool, write func(part *webReplica) error) error {
-	part := &webReplica{r.web, parentOf(r.url)}
+	part := &webReplica{web: r.web, url: parentOf(r.url)}
 	part.url.Path += partName()
 	err := write(part)
 	if err == nil {
@@ -177,11 +177,6 @@ func (r *webReplica) upload(ctx context.Context, c *Content, header http.Header)
 	if mayLackFolder(err) {
 		err = r.putInNew(ctx, c, header)
 	}
-	// A full nginx answers 500, and a full XRootD may close the connection.
-	var broken *net.OpError
-	if answered(err, http.StatusInternalServerError) || errors.As(err, &broken) && broken.Op == "write" && !broken.Timeout() {
-		err = fmt.Errorf("%w (the disk of the destination may be full; the server's log has the cause)", err)
-	}
 	return err
 }
 
@@ -213,15 +208,40 @@ func (r *webReplica) put(ctx context.Context, c *Content, header http.Header) er
 	}
 	maps.Copy(request.Header, header)
 	request.Body = http.NoBody // net/http would take an empty file for one of unknown length
+	var sending atomic.Bool    // the last read of the source has worked
 	if c.Size > 0 {
 		// A server that refuses or redirects says so before the file is sent. Without a body, XRootD would wait for one.
 		request.Header.Set("Expect", "100-continue")
-		if request.Body, err = c.Open(); err != nil {
+		request.ContentLength = c.Size
+		request.GetBody = func() (io.ReadCloser, error) {
+			source, err := c.Open()
+			if err != nil {
+				return nil, err
+			}
+			return watchedSource{source, &sending}, nil
+		}
+		if request.Body, err = request.GetBody(); err != nil {
 			return err
 		}
-		request.GetBody, request.ContentLength = c.Open, c.Size
 	}
-	return finish(r.do(request))
+	err = finish(r.do(request))
+	// A full nginx answers 500, and a full XRootD may close the connection.
+	if answered(err, http.StatusInternalServerError) || err != nil && !answered(err) && sending.Load() && ctx.Err() == nil {
+		err = fmt.Errorf("%w (the destination has given up the upload: its disk may be full)", err)
+	}
+	return err
+}
+
+// watchedSource notes whether its last read has worked.
+type watchedSource struct {
+	io.ReadCloser
+	works *atomic.Bool
+}
+
+func (s watchedSource) Read(b []byte) (int, error) {
+	n, err := s.ReadCloser.Read(b)
+	s.works.Store(err == nil || err == io.EOF) //nolint:errorlint // only this very error is the end
+	return n, err
 }
 
 const (

@@ -111,7 +111,7 @@ func FuzzDigestHeader(f *testing.F) {
 			server := cannedServer(func(*http.Request) (*http.Response, error) {
 				return &http.Response{StatusCode: http.StatusOK, ContentLength: 7, Header: http.Header{"Digest": {digest}}, Body: http.NoBody}, nil
 			})
-			_, proven, err := (&webReplica{server.web(), cannedFolder}).describe(t.Context(), &Content{Size: 7, Adler32: "0cc737eb"})
+			_, proven, err := (&webReplica{web: server.web(), url: cannedFolder}).describe(t.Context(), &Content{Size: 7, Adler32: "0cc737eb"})
 			require.NoError(t, err)
 			return proven
 		}

@@ -69,6 +69,8 @@ type quarantinedAnswer struct {
 	// PFNs are where to delete it, the preferred one first. There is none while the RSE is not available
 	// for deletions.
 	PFNs []string `json:"pfns"`
+	// CreatedMicros is CreatedAt in microseconds, with older_than: a mover leaves a file alone that was modified since.
+	CreatedMicros int64 `json:"created_us,omitempty"`
 }
 
 // listQuarantined answers GET /replicas/quarantine with the files at an RSE that are quarantined. It is for
@@ -108,6 +110,7 @@ func listQuarantined(req *edge.Request) {
 			}
 			err := line(quarantinedAnswer{
 				at.Name, file.Path, rucio.TextOrNil(file.Scope), rucio.TextOrNil(file.Name), file.Bytes, rucio.FormatTime(file.Created), pfns,
+				min(before, file.Created),
 			})
 			if err != nil {
 				return err

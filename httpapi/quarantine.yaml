@@ -78,6 +78,7 @@ components:
         name: {type: [string, 'null']}
         bytes: {type: integer}
         created_at: {type: string}
+        created_us: {type: integer, description: 'With `older_than`: the same time in microseconds since 1970.'}
         pfns: {type: array, items: {type: string}, description: Empty while the RSE is not available for deletions.}
     Quarantine:
       type: object

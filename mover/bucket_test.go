@@ -34,6 +34,7 @@ func TestBuckets(t *testing.T) {
 	s.want(file, "TWO")
 	require.EqualValues(t, 1, s.run().Copied)
 	s.end(id)
+	s.turnTrashOff("BUCKET")
 	require.EqualValues(t, 1, s.run().Deleted)
 	objects, err := store.ListBucket("disk", nil, gofakes3.ListBucketPage{})
 	require.NoError(t, err)

@@ -3,10 +3,10 @@ package mover
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/storage"
 )
 
 // stateAvailable is how requests write the state of a good replica.
@@ -21,6 +21,17 @@ type deletionJob struct {
 	// because it is one of those.
 	Others   []client.Source `json:"others"`
 	Unproven bool            `json:"unproven"`
+
+	// Trash is trashOn or trashOff. Nodes of earlier releases send none of the fields from here on.
+	Trash    string    `json:"trash"`
+	Survivor *survivor `json:"survivor"`
+	// SharedWith names a replica of another DID that has the same file.
+	SharedWith string `json:"shared_with"`
+	// UnchangedSince is the log time after which nothing should have modified the file. NeverArrivedSince is when
+	// a replica was requested that has never been available. Both are in microseconds.
+	UnchangedSince    int64 `json:"unchanged_since"`
+	NeverArrivedSince int64 `json:"never_arrived_since"`
+	links             *links
 }
 
 // errUnderWay is a deletion that was given up before it had ended. It is not reported, so that the catalogue lets no new copy
@@ -38,14 +49,22 @@ func (m *Mover) leaseDeletions(ctx context.Context, limit int, except []string) 
 	// sleeps.
 	end := time.Now().Round(0).Add(m.cfg.Lease)
 	var leased struct {
-		Jobs []deletionJob `json:"jobs"`
-		More bool          `json:"more"`
+		Jobs    []deletionJob `json:"jobs"`
+		More    bool          `json:"more"`
+		Folders []string      `json:"folders"`
 	}
 	err = m.askForJobs(ctx, "deletions", m.lease(ctx, limit, except), &leased)
 	tasks = make([]task, len(leased.Jobs))
+	var resolved *links
+	if len(tasks) > 0 && len(m.cfg.Folders) > 0 {
+		resolved = m.newLinks(leased.Folders)
+	}
 	for i := range leased.Jobs {
 		job := &leased.Jobs[i]
-		tasks[i].job = job.Job
+		tasks[i].job, job.links = job.Job, resolved
+		if s := job.Survivor; s != nil {
+			s.PFNs = usable(s.RSE, s.PFNs)
+		}
 		for n, other := range job.Others {
 			job.Others[n].PFNs = usable(other.RSE, other.PFNs)
 		}
@@ -90,21 +109,21 @@ func (m *Mover) delete(ctx context.Context, job *deletionJob, end time.Time) err
 	return nil
 }
 
-// deleteFile deletes the file of a replica, unless it is that of another one too.
+// deleteFile has the gate delete the file of a replica, or move it to the trash.
 func (m *Mover) deleteFile(ctx context.Context, job *deletionJob) error {
-	replica, err := m.replicas.Find(job.PFNs)
+	file, pfn, err := m.find(job.PFNs)
 	if err != nil {
 		return err
 	}
-	if shared, err := m.isShared(ctx, job, replica); shared || err != nil {
-		return err
-	}
-	deletion, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, errStalled)
-	defer cancel()
-	err = m.await(deletion, func() error { return replica.Delete(deletion) }, replica)
-	m.silentDeletions.note(ctx, job.RSE, err)
-	if err != nil && deletion.Err() != nil {
-		return fmt.Errorf("%w: %w", err, errUnderWay)
+	var refusal error // it may be about another storage
+	_, err = m.gate(ctx, order{file, func(ctx context.Context, info storage.Info) (v verdict, _ error) {
+		v, refusal = m.proveDeletion(ctx, &deletion{job, file, pfn, info})
+		return v, refusal
+	}})
+	if refusal != nil {
+		m.silentDeletions.Delete(job.RSE)
+	} else {
+		m.silentDeletions.note(ctx, job.RSE, err)
 	}
 	return err
 }

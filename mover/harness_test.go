@@ -31,8 +31,9 @@ func TestMain(m *testing.M) {
 // site is a catalogue whose RSEs are folders of the test.
 type site struct {
 	*client.Client
-	t   *testing.T
-	cfg Config
+	t    *testing.T
+	cfg  Config
+	urls []string
 }
 
 func newSite(t *testing.T) *site {
@@ -42,7 +43,7 @@ func newSite(t *testing.T) *site {
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	require.NoError(t, c.AddScope(t.Context(), "root", "data"))
-	return &site{Client: c, t: t, cfg: Config{
+	return &site{Client: c, t: t, urls: cluster.URLs(), cfg: Config{
 		Client: c, Copy: true, Delete: true, Once: true, Parallel: 3, Stall: time.Minute, Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
 	}}
 }
@@ -161,7 +162,7 @@ func startHanging(t *testing.T) string {
 		switch r.Method {
 		case http.MethodDelete:
 			return
-		case http.MethodHead:
+		case http.MethodHead, http.MethodOptions, "PROPFIND":
 			w.WriteHeader(http.StatusNotFound)
 			return
 		}

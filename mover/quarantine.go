@@ -1,23 +1,22 @@
 package mover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
-	"path"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/storage"
 )
 
 const (
-	// quarantineBatch is how many quarantined files are deleted together. Before each batch, the mover asks whether one
-	// of them has become a replica.
+	// quarantineBatch is how many quarantined files are released together.
 	quarantineBatch = 100
 	// quarantineInterval is how often the mover looks for quarantined files.
 	quarantineInterval = 10 * time.Minute
@@ -53,13 +52,29 @@ func (m *Mover) emptyEach(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	var (
+		allowed bool
+		denied  error
+	)
 	for _, rse := range rses {
 		err := m.emptyQuarantine(ctx, rse.RSE, until, func(pfns []string) []string { return usable(rse.RSE, pfns) })
-		if err != nil && !errors.Is(err, client.ErrNotFound) { // an RSE may have been deleted
+		switch {
+		case err == nil, errors.Is(err, client.ErrNotFound): // an RSE may have been deleted
+			allowed = true
+		case errors.Is(err, client.ErrDenied): // the account may be the mover of other RSEs
+			denied = err
+		case ctx.Err() != nil:
 			return err
+		default:
+			allowed = true
+			m.failed.Add(1)
+			m.cfg.Logger.Warn("quarantined files are not deleted at one RSE", "rse", rse.RSE, "error", err)
 		}
 	}
-	return nil
+	if allowed {
+		return nil
+	}
+	return denied
 }
 
 // collect reads a list to its end, so that no request stays open while files are deleted.
@@ -94,10 +109,6 @@ func (m *Mover) emptyQuarantine(ctx context.Context, rse string, until time.Time
 
 // deleteQuarantined deletes files at an RSE, and releases them. One that has become a replica is only released.
 func (m *Mover) deleteQuarantined(ctx context.Context, rse string, files []client.QuarantinedFile, usable func(pfns []string) []string) error {
-	registered, err := m.registered(ctx, files)
-	if err != nil {
-		return err
-	}
 	var (
 		mu   sync.Mutex
 		done []string
@@ -106,14 +117,15 @@ func (m *Mover) deleteQuarantined(ctx context.Context, rse string, files []clien
 	work.SetLimit(m.cfg.Parallel)
 	for _, file := range files {
 		work.Go(func() error {
-			if !slices.ContainsFunc(namesOf(&file), func(pfn string) bool { return registered[pfn] }) {
-				if err := m.deleteOne(ctx, usable(file.PFNs)); err != nil {
-					if ctx.Err() == nil {
-						m.failed.Add(1)
-						m.cfg.Logger.Warn("quarantined file is not deleted", "path", file.Path, "rse", rse, "error", err)
-					}
-					return nil
-				}
+			deleted, err := m.deleteDark(ctx, &file, usable(file.PFNs))
+			if err != nil && ctx.Err() == nil {
+				m.failed.Add(1)
+				m.cfg.Logger.Warn("quarantined file is not deleted", "path", file.Path, "rse", rse, "error", err)
+			}
+			if err != nil && !errors.Is(err, errNotDark) {
+				return nil
+			}
+			if deleted {
 				m.deleted.Add(1)
 			}
 			mu.Lock()
@@ -132,67 +144,75 @@ func (m *Mover) deleteQuarantined(ctx context.Context, rse string, files []clien
 	return m.cfg.Client.ReleaseQuarantined(ending, rse, done)
 }
 
-// deleteOne deletes a file that the catalogue does not know. It may be a folder, with which some storage would
-// delete all that is in it.
-func (m *Mover) deleteOne(ctx context.Context, pfns []string) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, errStalled)
-	defer cancel()
-	file, err := m.replicas.Find(pfns)
+// errNotDark is a file that is not the one that was quarantined. It leaves the quarantine, and a storage check finds it again.
+var errNotDark = errors.New("it has changed since it was quarantined, and leaves the quarantine")
+
+// deleteDark has the gate move a quarantined file to the trash. It returns false for one that has become a replica.
+func (m *Mover) deleteDark(ctx context.Context, dark *client.QuarantinedFile, pfns []string) (deleted bool, err error) {
+	file, pfn, err := m.find(pfns)
 	if err != nil {
-		return err
+		return false, err
 	}
-	return m.await(ctx, func() error {
-		folder, err := file.IsFolder(ctx)
+	if m.silentDeletions.has(dark.RSE) {
+		return false, errSilent
+	}
+	if used, err := m.isUsed(ctx, dark, pfn); err != nil || used {
+		return false, err
+	}
+	deleted = true
+	_, err = m.gate(ctx, order{file, func(ctx context.Context, info storage.Info) (verdict, error) {
+		since, err := time.Parse(time.RFC1123, dark.CreatedAt) // in whole seconds
 		if err != nil {
+			return verdict{}, err
+		}
+		if dark.Bytes > 0 && dark.Bytes != uint64(info.Size) || modifiedSince(info, cmp.Or(dark.CreatedMicros, since.Add(time.Second).UnixMicro())) {
+			return verdict{}, errNotDark
+		}
+		entry, err := m.addTrash(ctx, trashRequest{Job: client.Job{RSE: dark.RSE}, Path: dark.Path}, info)
+		if err != nil || entry.ID == 0 {
+			return verdict{destroy: true}, err
+		}
+		v, err := m.toTrash(ctx, entry, pfn)
+		settle := v.settle
+		v.settle = func(ctx context.Context, moved error) (err error) {
+			if moved != nil {
+				return settle(ctx, moved)
+			}
+			deleted, err = m.settleDark(ctx, dark, entry, pfn, v.to)
 			return err
 		}
-		if folder {
-			return errors.New("it is a folder")
-		}
-		return file.Delete(ctx)
-	}, file)
+		return v, err
+	}})
+	m.silentDeletions.note(ctx, dark.RSE, err)
+	return deleted && err == nil, err
 }
 
-// registered returns the PFNs of files that are replicas at any RSE, because several may share a prefix.
-// The catalogue ends a PFN at a ?, so run1?old counts as a replica if run1 is one.
-func (m *Mover) registered(ctx context.Context, files []client.QuarantinedFile) (map[string]bool, error) {
-	pfns := []string{}
-	for i := range files {
-		pfns = append(pfns, namesOf(&files[i])...)
-	}
-	rses, err := collect(m.cfg.Client.ListRSEs(ctx, ""))
-	if err != nil {
-		return nil, err
-	}
-	lists := []iter.Seq2[map[string]client.DIDName, error]{m.cfg.Client.DIDsOfPFNs(ctx, pfns)}
-	for _, rse := range rses {
-		if rse.StagingArea { // the first list lacks them
-			lists = append(lists, m.cfg.Client.DIDsOfPFNsAt(ctx, rse.RSE, pfns))
+// settleDark decides on a quarantined file that has been moved. Nothing keeps a client from registering it before that
+// move: then it goes back. Otherwise it stays in the trash, or is destroyed if the trash is off.
+func (m *Mover) settleDark(ctx context.Context, dark *client.QuarantinedFile, entry trashEntry, pfn string, moved storage.Stored) (deleted bool, err error) {
+	ctx, cancel := outlast(ctx, lastLease)
+	defer cancel()
+	used, err := m.isUsed(ctx, dark, pfn)
+	v := verdict{destroy: entry.Trash == trashOff}
+	if used || err != nil {
+		place, _, lost := m.find([]string{pfn})
+		if v = (verdict{to: place}); lost != nil {
+			return false, lost
 		}
 	}
-	found := map[string]bool{}
-	for _, list := range lists {
-		for one, err := range list {
-			if err != nil {
-				return nil, err
-			}
-			for pfn := range one {
-				found[pfn] = true
-			}
-		}
-	}
-	return found, nil
+	_, failed := m.gate(ctx, order{moved, func(context.Context, storage.Info) (verdict, error) { return v, nil }})
+	m.confirmTrash(ctx, entry, failed != nil || v.to == nil && !v.destroy)
+	return v.to == nil, cmp.Or(err, failed)
 }
 
-// namesOf returns the PFNs by which a file may be registered. To most storage, a path with repeated slashes
-// is the same as one without.
-func namesOf(file *client.QuarantinedFile) []string {
-	names := slices.Clone(file.PFNs)
-	for _, pfn := range file.PFNs {
-		scheme, rest, _ := strings.Cut(pfn, "://")
-		if clean := scheme + "://" + path.Clean(rest); clean != pfn {
-			names = append(names, clean)
-		}
+// isUsed reports whether a quarantined file is a replica at any RSE, or belongs to the trash.
+func (m *Mover) isUsed(ctx context.Context, dark *client.QuarantinedFile, pfn string) (bool, error) {
+	if inTrash(pfn) {
+		return true, nil
 	}
-	return names
+	users, err := m.usersOf(ctx, dark.RSE, pfn)
+	if errors.Is(err, errOldNode) {
+		return m.isRegistered(ctx, dark.PFNs)
+	}
+	return len(users) > 0, err
 }

@@ -89,6 +89,10 @@ type Mover struct {
 	// silentDeletions are the storages that have not answered a deletion, and silentCopies those that have not taken a copy.
 	// silentPairs are two that have not shown whether they are one.
 	silentDeletions, silentCopies, silentPairs silences
+	// silentSurvivors have not described a survivor. apartPairs has when two RSEs have shown to be two storages, and
+	// resolving since when the prefix of an RSE is being resolved.
+	silentSurvivors       silences
+	apartPairs, resolving sync.Map
 	// missing are the folders that were missing when it last asked for jobs.
 	missing missingFolders
 
@@ -155,6 +159,7 @@ func (m *Mover) Run(ctx context.Context) error {
 	if m.cfg.Scrub > 0 {
 		group.Go(func() error { return m.scrub(ctx) })
 	}
+	group.Go(func() error { return m.tendTrash(ctx) })
 	if m.cfg.Quarantined > 0 {
 		group.Go(func() error { return m.emptyQuarantines(ctx) })
 	}

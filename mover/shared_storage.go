@@ -11,51 +11,106 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// probeTime is how long two storages have to show whether they are one.
-const probeTime = 20 * time.Second
+const (
+	// probeTime is how long two storages have to show whether they are one.
+	probeTime = 20 * time.Second
+	// apartFor is how long two storages that have shown to be two are not probed again.
+	apartFor = time.Hour
+)
 
 // isShared reports whether the file of a replica is that of another one, which stays.
-func (m *Mover) isShared(ctx context.Context, job *deletionJob, replica storage.Replica) (bool, error) {
-	for _, other := range job.Others {
-		switch err := m.compareWith(ctx, job, replica, other); {
+func (m *Mover) isShared(ctx context.Context, d *deletion) (bool, error) {
+	with, err := m.sharedWith(ctx, d)
+	if err != nil {
+		return false, fmt.Errorf("not deleted, because it may be the file of another replica: %w", err)
+	}
+	for i := 0; with == "" && i < len(d.Others); i++ {
+		switch err := m.compareWith(ctx, d, d.Others[i]); {
 		case errors.Is(err, storage.ErrShared):
-			m.cfg.Logger.Warn("the file is not deleted, because another RSE has it too: correct the protocols of one",
-				"file", job.Scope+":"+job.Name, "rse", job.RSE, "other", other.RSE)
-			return true, nil
-		case err != nil && job.Unproven: // for others, a disk that hangs alone is another disk
+			with = d.Others[i].RSE
+		case err != nil && d.Unproven: // for others, a disk that hangs alone is another disk
 			return false, fmt.Errorf("not deleted, because it may be the file of %s. If this mover cannot reach that RSE, "+
-				"leave it out with --storage-hosts: %w", other.RSE, err)
+				"leave it out with --storage-hosts: %w", d.Others[i].RSE, err)
 		}
 	}
-	return false, nil
+	if with != "" {
+		m.warnShared(d, with)
+	}
+	return with != "", nil
+}
+
+func (m *Mover) warnShared(d *deletion, other string) {
+	m.cfg.Logger.Warn("the file is not deleted, because another replica has it too: correct the protocols of one RSE",
+		"file", d.Scope+":"+d.Name, "rse", d.RSE, "other", other)
 }
 
 // compareWith returns storage.ErrShared if a replica is the same file as another one. A pair of RSEs that does not answer is
 // left alone for a while.
-func (m *Mover) compareWith(ctx context.Context, job *deletionJob, replica storage.Replica, other client.Source) error {
+func (m *Mover) compareWith(ctx context.Context, d *deletion, other client.Source) error {
 	var files []storage.Replica
 	for _, pfn := range other.PFNs {
 		if file, err := m.replicas.Find([]string{pfn}); err == nil {
 			files = append(files, file)
 		}
 	}
-	pair := job.RSE + " " + other.RSE
+	pair := d.RSE + " " + other.RSE
+	local := storage.InFolder(d.file) && storage.InFolder(files...)
 	switch {
-	case slices.ContainsFunc(files, func(file storage.Replica) bool { return storage.SameFile(replica, file) }):
+	case slices.ContainsFunc(files, func(file storage.Replica) bool { return storage.SameFile(d.file, file) }):
 		return storage.ErrShared
-	case len(files) == 0, !job.Unproven && (!storage.InFolder(replica) || !storage.InFolder(files...)):
+	case len(files) == 0, !d.Unproven && !local:
 		return nil
 	case m.silentPairs.has(pair):
 		return errSilent
 	}
-	comparing, cancel := context.WithTimeoutCause(ctx, min(m.cfg.Stall, probeTime), errStalled)
-	defer cancel()
-	err := m.await(comparing, func() error {
-		if job.Unproven {
-			return storage.ProbeShared(comparing, replica, files)
-		}
-		return storage.CheckLinked(replica, files)
-	}, append([]storage.Replica{replica}, files...)...)
+	var err error
+	if local {
+		err = m.checkLinked(ctx, d, other.PFNs, files)
+	}
+	if err == nil && d.Unproven {
+		err = m.probeShared(ctx, d.file, files)
+	}
 	m.silentPairs.note(ctx, pair, err)
+	return err
+}
+
+// checkLinked returns storage.ErrShared if a link or a mount leads from one of the other files to the one that is deleted.
+func (m *Mover) checkLinked(ctx context.Context, d *deletion, pfns []string, files []storage.Replica) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, min(m.cfg.Stall, probeTime), errStalled)
+	defer cancel()
+	return m.await(ctx, func() error {
+		for _, pfn := range pfns {
+			if name := localPath(pfn); name != "" && d.links != nil && d.links.resolve(name) == d.links.place(localPath(d.pfn)) {
+				return storage.ErrShared
+			}
+		}
+		return storage.CheckLinked(d.file, files)
+	}, append([]storage.Replica{d.file}, files...)...)
+}
+
+// probeShared returns storage.ErrShared if a file is one of the others by any address.
+func (m *Mover) probeShared(ctx context.Context, file storage.Replica, others []storage.Replica) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, min(m.cfg.Stall, probeTime), errStalled)
+	defer cancel()
+	return m.await(ctx, func() error { return storage.ProbeShared(ctx, file, others) }, append([]storage.Replica{file}, others...)...)
+}
+
+// checkPair returns storage.ErrShared if the survivor of a deletion is the same file by another address, such as a second
+// port. It probes each pair of RSEs once in a while, and not for each file.
+func (m *Mover) checkPair(ctx context.Context, d *deletion, other storage.Replica) error {
+	pair := d.RSE + " " + d.Survivor.RSE
+	if at, known := m.apartPairs.Load(pair); known && time.Since(at.(time.Time)) < apartFor || storage.InFolder(d.file) && storage.InFolder(other) {
+		return nil
+	}
+	if m.silentPairs.has(pair) {
+		return errSilent
+	}
+	err := m.probeShared(ctx, d.file, []storage.Replica{other})
+	m.silentPairs.note(ctx, pair, err)
+	if err == nil {
+		m.apartPairs.Store(pair, time.Now())
+	} else if errors.Is(err, storage.ErrShared) {
+		m.warnShared(d, d.Survivor.RSE)
+	}
 	return err
 }

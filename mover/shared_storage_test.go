@@ -88,7 +88,7 @@ func TestFileStaysIfAProbeFails(t *testing.T) {
 	for _, failing := range [][2]string{{http.MethodHead, ""}, {http.MethodPut, ""}, {"", http.MethodHead}} {
 		job := &deletionJob{Unproven: true, Others: []client.Source{{RSE: "TWIN", PFNs: []string{address(failing[1])}}}}
 		job.PFNs = []string{address(failing[0])}
-		require.ErrorContains(t, m.delete(t.Context(), job, soon()), "it may be the file of TWIN", failing)
+		require.ErrorContains(t, m.delete(t.Context(), job, soon()), "503", failing)
 		require.FileExists(t, file)
 	}
 }
@@ -127,6 +127,8 @@ func TestDeletionUnderWayKeepsItsLease(t *testing.T) {
 		return r.Method == http.MethodDelete
 	}})
 	s.addRSE("SLOW", server.URL+"/")
+	server.Put("/data/f", "content")
+	require.NoError(t, s.SetRSEAttribute(t.Context(), "SLOW", "trash_days", "0"))
 	file := s.put("SLOW", t.TempDir(), "f", "content")
 	s.end(s.want(file, "SLOW"))
 	m, err := New(s.cfg)

@@ -19,7 +19,7 @@ func (l *deletionLease) survivorOf(file kv.Ref, r catalogue.EditedReplica) (surv
 	needed, best := l.isKept(r), -1
 	for i := range r.File().Replicas {
 		other := &r.File().Replicas[i]
-		if other == r.Replica || other.State != command.StateAvailable || !needed && (other.MustGo() || !isProven(other)) {
+		if other == r.Replica || !other.IsSource() || !needed && (other.MustGo() || !other.IsProven()) {
 			continue
 		}
 		element, err := rse.SharedByID(l.v, other.RSE)
@@ -27,7 +27,7 @@ func (l *deletionLease) survivorOf(file kv.Ref, r catalogue.EditedReplica) (surv
 			return 0, err
 		}
 		l.copies.Looks--
-		rank := rankOf(isProven(other), l.mover.Uses(element, rse.OperationRead), other.Tombstone == 0)
+		rank := rankOf(other.IsProven(), l.mover.Uses(element, rse.OperationRead), other.Tombstone == 0)
 		if rank <= best {
 			continue
 		}
@@ -52,18 +52,16 @@ func rankOf(qualities ...bool) (rank int) {
 	return rank
 }
 
-func isProven(r *did.Replica) bool { return r.Verified != 0 && r.Claimant == 0 }
-
 // isKept reports whether the file is to outlive a replica: it needs another copy, or has one whose tombstone is still to come.
 func (l *deletionLease) isKept(r catalogue.EditedReplica) bool {
 	return needsSurvivor(r) || slices.ContainsFunc(r.File().Replicas, func(other did.Replica) bool {
-		return other.State == command.StateAvailable && other.Tombstone > l.now
+		return other.IsSource() && other.Tombstone > l.now
 	})
 }
 
 // needsSurvivor is needsCopy since kv.Level10. A replica whose deletion has failed may still be the only source for a rule.
 func needsSurvivor(r catalogue.EditedReplica) bool {
-	return needsCopy(r) || r.Replica.State == command.StateBeingDeleted && !r.Replica.Unproven && r.File().IsLocked()
+	return needsCopy(r) || r.Replica.State == command.StateBeingDeleted && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked()
 }
 
 // hold chooses the survivor of a deletion, and reports whether the replica must stay for now.
@@ -96,4 +94,9 @@ func (l *deletionLease) explain(r *did.Replica) {
 }
 
 // UnchangedSince returns the log time after which nothing should have modified the file of a replica.
-func UnchangedSince(r *did.Replica) int64 { return max(r.WrittenAt(), r.Verified) }
+func UnchangedSince(r *did.Replica) int64 {
+	if r.Changed {
+		return 1
+	}
+	return max(r.WrittenAt(), r.Verified)
+}

@@ -78,6 +78,8 @@ type GuardedDeletion struct {
 	Replica *did.Replica
 	// SharedWith names a replica of another file that has the same stored path, or is "". Others has its RSE too.
 	SharedWith string
+	// NeverArrived is set if the replica has never been available, as far as the catalogue knows.
+	NeverArrived bool
 	// Survivor is the replica that the catalogue holds for this deletion, or nil.
 	Survivor *Survivor
 }
@@ -154,7 +156,12 @@ func leasedDeletion(v kv.View, scopes *did.ScopeIDs, job *command.Job) (ref kv.R
 	if i, there := d.File.Replica(d.Element.ID); there && d.File.Replicas[i].Revision == job.Lease {
 		d.Replica, d.Unproven = &d.File.Replicas[i], d.File.Replicas[i].Unproven
 	}
-	return ref, d, nil
+	if !d.Unproven || d.Replica.Written != 0 || d.File.Lost {
+		return ref, d, nil
+	}
+	bad, err := did.IsDeclaredBad(v, d.Element.ID, ref)
+	d.NeverArrived = !bad
+	return ref, d, err
 }
 
 func (d *GuardedDeletion) findSurvivor(v kv.View) error {
@@ -170,7 +177,7 @@ func (d *GuardedDeletion) findSurvivor(v kv.View) error {
 	if !there || d.File.Replicas[i].State != command.StateAvailable { // it was declared bad since
 		return nil
 	}
-	d.Survivor.Replica, d.Survivor.Proven = &d.File.Replicas[i], isProven(&d.File.Replicas[i])
+	d.Survivor.Replica, d.Survivor.Proven = &d.File.Replicas[i], d.File.Replicas[i].IsProven()
 	if at := slices.IndexFunc(d.Others, func(other transfer.Source) bool { return other.RSE == element.Name }); at >= 0 {
 		d.Survivor.PFNs = d.Others[at].PFNs
 	}

@@ -51,7 +51,8 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 	} else {
 		snapshot, err = describeReplica(tx, e, element, c)
 	}
-	if err != nil || element.TrashDays() == 0 {
+	// A quarantined file passes through the trash even if that is off: a client may register it at any moment.
+	if err != nil || element.TrashDays() == 0 && c.Path == "" {
 		return nil, err
 	}
 	e.TrashPath = trashPath(e, element, mover)

@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -178,7 +179,7 @@ func (p *restore) addDID(tx changes.Tx, at kv.Stamp, s *trash.Snapshot) error {
 func (p *restore) addReplica(tx changes.Tx, at kv.Stamp) error {
 	was := &p.snapshot.DID.Replicas[0]
 	r := did.Replica{RSE: p.RSE, State: command.StateAvailable, Created: was.Created, Updated: at.Time, Path: was.Path}
-	r.Claimant, r.Written, r.Changed = was.Claimant, was.WrittenAt(), was.Changed
+	r.Claimant, r.Registrant, r.Adopted, r.Written, r.Changed = was.Claimant, was.Registrant, was.Adopted, was.WrittenAt(), was.Changed
 	if was.Unproven {
 		r.State = command.StateUnavailable
 	}
@@ -201,6 +202,7 @@ func (p *restore) addReplica(tx changes.Tx, at kv.Stamp) error {
 	}
 	var counters rse.CounterChanges
 	counters.Add(p.RSE, r.State, 1, int64(p.file.Bytes))
+	custody.Track(tx, &counters, p.File, p.file.Bytes, &did.Replica{}, &r)
 	if err := rse.AdjustCounters(tx, at, &counters); err != nil || !p.file.Lost && p.file.BadSince == 0 {
 		return err
 	}

@@ -101,7 +101,12 @@ func TrashExcess(v kv.View, rse uint32, now int64) (excess uint64, short bool, e
 	if err != nil {
 		return 0, false, err
 	}
-	free := minus(plus(plus(r.Free, r.Owed), r.Stored), plus(counters.staying(), size.Bytes))
+	claims, err := GetClaims(v, 0, rse) // as in SpaceOf, bytes that nothing backs purge no file
+	if err != nil {
+		return 0, false, err
+	}
+	staying := minus(counters.staying(), minus(claims.Stored, claims.Reported))
+	free := minus(plus(plus(r.Free, r.Owed), r.Stored), plus(staying, size.Bytes))
 	lack := minus(uint64(least), free)
 	return minus(min(lack, size.Bytes), size.Purging), lack > 0, nil
 }

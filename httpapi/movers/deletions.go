@@ -30,15 +30,18 @@ type deletionAnswer struct {
 	// Trash is one of the constants of trashMode.
 	Trash string `json:"trash"`
 	// UnchangedSince is the log time after which nothing should have modified the file, in microseconds.
-	UnchangedSince int64           `json:"unchanged_since"`
-	SharedWith     string          `json:"shared_with,omitempty"`
-	Survivor       *survivorAnswer `json:"survivor,omitempty"`
+	UnchangedSince int64 `json:"unchanged_since"`
+	// NeverArrivedSince is when a replica was requested that has never been available.
+	NeverArrivedSince int64           `json:"never_arrived_since,omitempty"`
+	SharedWith        string          `json:"shared_with,omitempty"`
+	Survivor          *survivorAnswer `json:"survivor,omitempty"`
 }
 
 // survivorAnswer is the replica that the catalogue holds until the deletion is reported.
 type survivorAnswer struct {
 	rsePFNs
 	Proven         bool  `json:"proven"`
+	Forgeable      bool  `json:"forgeable"`
 	UnchangedSince int64 `json:"unchanged_since"`
 }
 
@@ -47,8 +50,11 @@ func newDeletionAnswer(d *job.GuardedDeletion, level uint64) deletionAnswer {
 		jobAnswer: newJobAnswer(d.Job, d.File, d.PFNs), Lost: d.File.Lost, Others: placesOf(d.Others), Unproven: d.Unproven,
 		Trash: trashMode(d.Element, level), UnchangedSince: job.UnchangedSince(d.Replica), SharedWith: d.SharedWith,
 	}
+	if d.NeverArrived {
+		a.NeverArrivedSince = d.Replica.Created
+	}
 	if s := d.Survivor; s != nil {
-		a.Survivor = &survivorAnswer{rsePFNs{s.RSE, append([]string{}, s.PFNs...)}, s.Proven, job.UnchangedSince(s.Replica)}
+		a.Survivor = &survivorAnswer{rsePFNs{s.RSE, append([]string{}, s.PFNs...)}, s.Proven, s.Replica.Adopted, job.UnchangedSince(s.Replica)}
 	}
 	return a
 }
@@ -67,7 +73,11 @@ func leaseDeletions(req *edge.Request) {
 		for i := range deletions {
 			all[i] = newDeletionAnswer(&deletions[i], level)
 		}
-		return all, err
+		if err != nil || len(all) == 0 {
+			return all, err
+		}
+		folders, err := storedpath.Folders(v)
+		return withFolders{all, folders}, err
 	})
 }
 

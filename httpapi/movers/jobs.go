@@ -125,7 +125,17 @@ func readLeased(result command.Result) (*command.Leased, error) {
 
 // writeLeased answers with jobs and when their lease ends.
 func writeLeased(req *edge.Request, leased *command.Leased, jobs any) {
-	req.WriteJSON(200, map[string]any{"until": rucio.FormatTime(leased.Until), "jobs": jobs, "more": leased.More})
+	answer := map[string]any{"until": rucio.FormatTime(leased.Until), "jobs": jobs, "more": leased.More}
+	if with, is := jobs.(withFolders); is {
+		answer["jobs"], answer["folders"] = with.jobs, with.folders
+	}
+	req.WriteJSON(200, answer)
+}
+
+// withFolders are jobs with the prefixes of all file protocols, among which a mover looks for symbolic links.
+type withFolders struct {
+	jobs    any
+	folders []string
 }
 
 // reportItem says what became of a job.

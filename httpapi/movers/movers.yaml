@@ -115,7 +115,10 @@ paths:
               schema:
                 type: object
                 required: [until, jobs]
-                properties: {until: *until, jobs: {type: array, items: {$ref: '#/components/schemas/Deletion'}}}
+                properties:
+                  until: *until
+                  jobs: {type: array, items: {$ref: '#/components/schemas/Deletion'}}
+                  folders: {type: array, items: {type: string}, description: 'The prefixes of all `file` protocols, among which a mover can look for symbolic links.'}
         <<: *refusals
   /deletions/report:
     post:
@@ -269,6 +272,7 @@ components:
             Since feature level 10, a replica that was BAD has this flag too.
         trash: {type: string, enum: ['on', 'off', unsupported], description: Whether the RSE has a trash. It is unsupported below feature level 10.}
         unchanged_since: &unchanged {type: integer, description: 'A file with a later modification time has been changed. In microseconds since 1970.'}
+        never_arrived_since: {type: integer, description: When a replica was requested that has never been available. An older file is not its file.}
         shared_with: {type: string, description: A replica of another DID has the same file. Report the job as done and delete nothing.}
         survivor:
           type: object
@@ -278,6 +282,7 @@ components:
             rse: {type: string}
             pfns: {type: array, items: {type: string}, description: Where this mover can read it.}
             proven: {type: boolean, description: 'A mover has written or read it, and nothing has put it in doubt since.'}
+            forgeable: {type: boolean, description: 'A stranger has supplied it, so that its adler32 proves nothing.'}
             unchanged_since: *unchanged
     Copy:
       type: object

@@ -97,7 +97,7 @@ paths:
                 mover: &mover {type: [object, 'null'], description: 'What the mover can do, as for `/deletions/lease`.'}
       responses:
         '200':
-          description: The entry, if the trash is on.
+          description: The entry, if the trash is on. A quarantined file gets one in any case, so that it can go back if it was registered meanwhile.
           content:
             application/json:
               schema:

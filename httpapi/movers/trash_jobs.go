@@ -106,7 +106,11 @@ func addTrash(req *edge.Request) {
 		if err != nil || e == nil {
 			return nil, orGone(err)
 		}
-		return addedAnswer{Trash: "on", ID: e.ID, Lease: leased.Lease, Path: e.Path, TrashPath: e.TrashPath}, nil
+		a := addedAnswer{Trash: "on", ID: e.ID, Lease: leased.Lease, Path: e.Path, TrashPath: e.TrashPath}
+		if e.Keep == 0 && c.Path != "" {
+			a.Trash = "off"
+		}
+		return a, nil
 	})
 }
 

@@ -3,9 +3,8 @@ package storedpath
 import (
 	"cmp"
 	"net/url"
+	"path"
 	"strings"
-
-	"github.com/dapple-catalogue/dapple/catalogue/names"
 )
 
 // place is a file or a folder in its canonical spelling.
@@ -23,8 +22,8 @@ var defaultPorts = map[string]string{
 // As for movers, all that follows the address is the path.
 func placeOf(pfn string) place {
 	scheme, rest, _ := strings.Cut(pfn, "://")
-	address, path, _ := strings.Cut(rest, "/")
-	p := place{path: plain(path)}
+	address, name, _ := strings.Cut(rest, "/")
+	p := place{path: plain(name)}
 	if scheme = strings.ToLower(scheme); scheme == "file" {
 		return p
 	}
@@ -37,10 +36,11 @@ func placeOf(pfn string) place {
 	return p
 }
 
-func plain(path string) string { return names.PlainPath("/" + path) }
+// plain removes repeated slashes and dots. Percent codes stay, because movers escape them.
+func plain(name string) string { return path.Clean("/" + name) }
 
 // below returns the rest of a path that is inside a folder, with its leading slash.
-func below(path, folder string) (string, bool) {
-	rest, found := strings.CutPrefix(path, strings.TrimSuffix(folder, "/"))
+func below(name, folder string) (string, bool) {
+	rest, found := strings.CutPrefix(name, strings.TrimSuffix(folder, "/"))
 	return rest, found && len(rest) > 1 && rest[0] == '/'
 }

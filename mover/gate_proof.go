@@ -1,0 +1,100 @@
+package mover
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// clockSlack is how far two clocks may seem to differ because of whole seconds and the time of a request.
+const clockSlack = 5 * time.Second
+
+// checkDescription returns storage.ErrDamaged if a storage gives a file another size or checksum than the catalogue does.
+func checkDescription(info storage.Info, want *client.DeletionJob) error {
+	if uint64(info.Size) != want.Bytes {
+		return fmt.Errorf("%w: it has %d bytes, the catalogue says %d", storage.ErrDamaged, info.Size, want.Bytes)
+	}
+	for _, sum := range [...][2]string{{info.Adler32, want.Adler32}, {info.MD5, want.MD5}} {
+		if sum[0] != "" && sum[1] != "" && !strings.EqualFold(strings.TrimLeft(sum[0], "0"), strings.TrimLeft(sum[1], "0")) {
+			return fmt.Errorf("%w: its checksum is %s, the catalogue says %s", storage.ErrDamaged, sum[0], sum[1])
+		}
+	}
+	return nil
+}
+
+// modifiedSince reports whether a file may have been modified after a log time in microseconds. It allows for a storage
+// whose clock is behind. A log time in the future proves nothing, and 0 stands for a node that does not tell it.
+func modifiedSince(info storage.Info, since int64) bool {
+	if since == 0 || info.Modified.IsZero() {
+		return false
+	}
+	now, modified := time.Now(), info.Modified
+	if behind := now.Sub(info.Clock); !info.Clock.IsZero() && behind > clockSlack {
+		modified = modified.Add(behind)
+	}
+	return modified.UnixMicro() > since || since > now.Add(time.Hour).UnixMicro()
+}
+
+// mayBeModified is modifiedSince for a storage that rounds times down to seconds.
+func mayBeModified(info storage.Info, since int64) bool {
+	if !info.Modified.IsZero() && info.Modified.Nanosecond() == 0 {
+		info.Modified = info.Modified.Add(time.Second)
+	}
+	return modifiedSince(info, since)
+}
+
+// strongest returns a job whose file is compared by MD5 if the catalogue has one.
+func strongest(job client.DeletionJob) *client.DeletionJob {
+	if job.MD5 != "" {
+		job.Adler32 = ""
+	}
+	return &job
+}
+
+// errOtherContent is a file with bytes that another copy lacks.
+var errOtherContent = errors.New("the two files differ")
+
+// checkContained returns nil if a file is a copy of another one, or of its beginning. Then nothing is lost with it.
+func (m *Mover) checkContained(ctx context.Context, part, whole storage.Replica) error {
+	ctx, moved, stop := m.untilStalled(ctx)
+	defer stop()
+	return m.await(ctx, func() error {
+		one, err := part.Open(ctx, true)
+		if err != nil {
+			return err
+		}
+		defer one.Close()
+		other, err := whole.Open(ctx, true)
+		if err != nil {
+			return err
+		}
+		defer other.Close()
+		_, err = io.Copy(&comparer{other, moved}, one)
+		return err
+	}, part, whole)
+}
+
+// comparer compares what is written to it with what it reads.
+type comparer struct {
+	io.Reader
+	moved func() error
+}
+
+func (c *comparer) Write(b []byte) (int, error) {
+	other := make([]byte, len(b))
+	_, err := io.ReadFull(c.Reader, other)
+	if errors.Is(err, io.EOF) || err == nil && !bytes.Equal(b, other) {
+		err = errOtherContent
+	}
+	if err != nil {
+		return 0, err
+	}
+	return len(b), c.moved()
+}

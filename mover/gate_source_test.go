@@ -1,0 +1,114 @@
+package mover
+
+import (
+	"bytes"
+	"encoding/json"
+	"go/ast"
+	"go/importer"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+const module = "github.com/dapple-catalogue/dapple/"
+
+type listedPackage struct {
+	ImportPath, Dir, Export string
+	GoFiles, Imports        []string
+}
+
+// TestOnlyTheGateDestroysFiles reads all packages of the program that use package storage. A new way to delete, rename
+// or overwrite a file must go through Mover.gate.
+func TestOnlyTheGateDestroysFiles(t *testing.T) {
+	t.Parallel()
+	listed, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles,Imports", "../cmd/dapple").Output()
+	require.NoError(t, err)
+	exports, users := map[string]string{}, []listedPackage{}
+	for decoder := json.NewDecoder(bytes.NewReader(listed)); decoder.More(); {
+		var p listedPackage
+		require.NoError(t, decoder.Decode(&p))
+		if exports[p.ImportPath] = p.Export; slices.Contains(p.Imports, module+"storage") {
+			users = append(users, p)
+		}
+	}
+	positions := token.NewFileSet()
+	config := types.Config{Importer: importer.ForCompiler(positions, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })}
+	var found []string
+	for _, p := range users {
+		var files []*ast.File
+		for _, name := range p.GoFiles {
+			file, err := parser.ParseFile(positions, filepath.Join(p.Dir, name), nil, 0)
+			require.NoError(t, err)
+			files = append(files, file)
+		}
+		info := &types.Info{Uses: map[*ast.Ident]types.Object{}, Types: map[ast.Expr]types.TypeAndValue{}}
+		_, err := config.Check(p.ImportPath, positions, files, info)
+		require.NoError(t, err)
+		for _, file := range files {
+			found = append(found, dangersIn(strings.TrimPrefix(p.ImportPath, module), file, info)...)
+		}
+	}
+	require.ElementsMatch(t, []string{
+		"mover.gate: Delete", "mover.gate: Rename",
+		"mover.transfer: Write", "mover.transfer: Write", // both get the Content of mover.write
+		"mover.write: Content with Displace",
+	}, found)
+}
+
+// dangersIn lists the places in a file that can destroy a stored file.
+func dangersIn(pkg string, file *ast.File, info *types.Info) (found []string) {
+	for _, declaration := range file.Decls {
+		place := pkg + ": "
+		if function, is := declaration.(*ast.FuncDecl); is {
+			place = pkg + "." + function.Name.Name + ": "
+		}
+		ast.Inspect(declaration, func(node ast.Node) bool {
+			switch node := node.(type) {
+			case *ast.Ident:
+				if used := info.Uses[node]; used != nil && isDangerous(pkg, used) {
+					found = append(found, place+node.Name)
+				}
+			case *ast.CompositeLit:
+				if info.TypeOf(node).String() == module+"storage.Content" {
+					found = append(found, place+describeContent(node))
+				}
+			}
+			return true
+		})
+	}
+	return found
+}
+
+// isDangerous goes by signatures, so that another interface does not hide a call.
+func isDangerous(pkg string, used types.Object) bool {
+	function, is := used.(*types.Func)
+	if !is || used.Pkg() == nil {
+		return false
+	}
+	if used.Pkg().Path() == "os" {
+		return pkg == "mover" && slices.Contains([]string{"Remove", "RemoveAll", "Rename", "Truncate", "Create", "OpenFile", "WriteFile"}, used.Name())
+	}
+	call := used.Name()
+	for parameter := range function.Signature().Params().Variables() {
+		call += " " + strings.TrimPrefix(parameter.Type().String(), module)
+	}
+	return slices.Contains([]string{"Delete context.Context", "Rename context.Context storage.Stored", "Write context.Context storage.Content"}, call)
+}
+
+func describeContent(literal *ast.CompositeLit) string {
+	for _, element := range literal.Elts {
+		if field, is := element.(*ast.KeyValueExpr); is && types.ExprString(field.Key) == "Displace" && strings.HasPrefix(types.ExprString(field.Value), "m.displacer(") {
+			return "Content with Displace"
+		}
+	}
+	return "Content that overwrites"
+}

@@ -172,6 +172,29 @@ func (l *Ancestors) AboveUpTo(ref kv.Ref, d *DID, most int) ([]kv.Ref, error) {
 	return all, nil
 }
 
+// Through returns, for each collection above a DID, the first of the DID's parents from which a way leads to it.
+func (l *Ancestors) Through(ref kv.Ref, d *DID) (map[kv.Ref]kv.Ref, error) {
+	parents, err := l.direct(ref, d, 0)
+	if err != nil {
+		return nil, err
+	}
+	through := map[kv.Ref]kv.Ref{}
+	for _, parent := range parents {
+		for next := []kv.Ref{parent}; len(next) > 0; next = next[1:] {
+			if _, seen := through[next[0]]; seen {
+				continue
+			}
+			through[next[0]] = parent
+			above, err := l.of(next[0], 0)
+			if err != nil {
+				return nil, err
+			}
+			next = append(next, above...)
+		}
+	}
+	return through, nil
+}
+
 // direct returns the collections that a DID is directly attached to, except for hidden ones.
 func (l *Ancestors) direct(ref kv.Ref, d *DID, most int) (parents []kv.Ref, err error) {
 	if l.hiding == nil {

@@ -92,6 +92,7 @@ const (
 	TableTurn byte = 0x6c
 
 	TableWaitingRule byte = 0xb6 // account id(4) number(8) -> nothing; rules that wait for approval, since kv.Level10
+	TableComparing   byte = 0xb7 // key of TableUnmatched or TableEdited -> the subscription to compare next, since kv.Level10
 
 	TableTransfer      byte = 0x68 // file: scope id(4) name 0 rse id(4) -> transfer record; a copy that a rule waits for, or that a mover may still write
 	TableTransferQueue byte = 0x69 // rse id(4) 255-priority(1) time(8) scope id(4) name -> nothing; from when on a mover may have it

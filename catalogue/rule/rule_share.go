@@ -24,6 +24,7 @@ const (
 // kv.Level10, a crowded DID is settled only with the rules that wait for it, so the rules of one account do not pay
 // for those of another. If waiting is nil or has noRule, as after a detachment, it is settled for all rules.
 func (s *settler) concerned(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*Rule, all bool, err error) {
+	s.through = nil // the next DID begins
 	most := crowd
 	if all = waiting == nil || slices.Contains(waiting, noRule); all {
 		most = throng

@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -126,14 +127,23 @@ func TestShareOfLocksOnAFile(t *testing.T) {
 	s := newSharedStore(t, kv.Level10)
 	s.setShare("rules-above", 3)
 	s.files("ONE", "f")
+	s.dataset("later")
 	sets, err := s.holders(command.TypeDataset, "d", 4, "f")
 	require.NoError(t, err)
 	require.NoError(t, s.rulesAs("eve", 0, false, sets[:3]...))
 	requireShare(t, s.rulesAs("eve", 0, false, sets[3]), "rules-above")
+	requireShare(t, s.rulesAs("eve", 0, true, sets[3]), "rules-above")
 	require.NoError(t, s.rulesAs("ann", 0, false, "s:f"))
 
 	s.setShare("rules-above", 1)
 	require.NoError(t, s.rulesAs("root", 0, false, sets[3]))
+	done(s, rule.Add, &command.AddRules{ // no check on the way down reaches a file that comes later
+		Dids: []*command.DIDName{{Scope: "s", Name: "later"}}, Ids: s.id(), Options: &command.RuleOptions{Account: "eve", RseExpression: "ONE", Copies: 1},
+	})
+	s.attach("later", "f")
+	stuck := s.find(txtest.UUID(s.ids))
+	require.Equal(t, command.RuleStuck, stuck.State)
+	require.Contains(t, stuck.Error, "share/rules-above")
 	require.Len(t, s.replica("f", "ONE").Locks, 5, "locks above the limit stay")
 }
 
@@ -162,4 +172,43 @@ func TestCrowdedFile(t *testing.T) {
 
 	done(s, catalogue.DetachDIDs, &command.DetachDIDs{Scope: "eve", Name: "d0", Children: []*command.DIDName{{Scope: "s", Name: "f"}}})
 	require.Len(t, s.replica("f", "ONE").Locks, others-1)
+}
+
+// scanCounter counts the records that scans visit.
+type scanCounter struct {
+	*txtest.Tx
+	visited int
+}
+
+func (c *scanCounter) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
+	return c.Tx.Scan(low, high, func(key, value []byte) (bool, error) {
+		c.visited++
+		return visit(key, value)
+	})
+}
+
+// The rules that have yet to lock a file do not each read all datasets that hold it.
+func TestRulesOfAFileInManyDatasets(t *testing.T) {
+	s := newSharedStore(t, kv.Level10)
+	const holders, rules = 300, 40
+	s.files("ONE", "f")
+	s.dataset("d")
+	_, err := s.holders(command.TypeDataset, "d", holders, "f")
+	require.NoError(t, err)
+	boxes, err := s.holders(command.TypeContainer, "c", rules, "d")
+	require.NoError(t, err)
+	require.NoError(t, s.rulesAs("eve", 0, false, boxes...))
+
+	tx, at := &scanCounter{Tx: s.tx}, kv.Stamp{Revision: s.revision + 1_000_000, Time: s.now, Issuer: "root"}
+	file := []*command.Child{{File: &command.NewFile{Scope: "s", Name: "f"}}}
+	_, err = catalogue.AttachDIDs(tx, at, &command.AttachDIDs{Attachments: []*command.Attachment{{Scope: "s", Name: "d", Children: file}}})
+	require.NoError(t, err)
+	tx.Followed() // as if the leader had yet to come to the file
+	at.Revision += 1_000_000
+	_, err = catalogue.DetachDIDs(tx, at, &command.DetachDIDs{Scope: "eve", Name: "d0", Children: []*command.DIDName{{Scope: "s", Name: "f"}}})
+	require.NoError(t, err)
+	s.tx.Put(append([]byte{kv.TableUnsettled}, kv.AppendRef(nil, kv.Ref{Scope: 1, Name: "d"})...), rule.AppendUnsettled(nil, &rule.Unsettled{}))
+	require.NoError(t, rule.Follow(tx, at))
+	require.Len(t, s.replica("f", "ONE").Locks, rules)
+	require.Less(t, tx.visited, 10*holders)
 }

@@ -32,6 +32,8 @@ type settler struct {
 	// doubted are the files of which a stranger has called a replica available that rules wait for.
 	doubted []kv.Ref
 	file    did.DID // memory for records of files
+	// through is what did.Ancestors.Through returns for the file that is being settled, nil until it is needed.
+	through map[kv.Ref]kv.Ref
 }
 
 func newSettler(tx changes.Tx, at kv.Stamp, files int) (*settler, error) {

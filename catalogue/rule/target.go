@@ -23,17 +23,32 @@ func (s *settler) targets(r *Rule, ref kv.Ref, d *did.DID, dataset kv.Ref) ([]ui
 			return s.targetsIn(r, dataset, err)
 		}
 	}
+	if s.level10 {
+		return s.targetsThrough(r, ref, d)
+	}
 	parents, err := did.ListParents(s.tx, ref, d)
 	if err != nil {
 		return nil, err
-	}
-	if s.level10 {
-		s.charge(0, len(parents))
 	}
 	for _, parent := range parents {
 		if through, err := s.reaches(r, parent); err != nil || through {
 			return s.targetsIn(r, parent, err)
 		}
+	}
+	return nil, nil
+}
+
+// targetsThrough returns the RSEs of the first dataset through which a rule applies to a file. It climbs once for all
+// rules of the file.
+func (s *settler) targetsThrough(r *Rule, ref kv.Ref, d *did.DID) (_ []uint32, err error) {
+	if s.through == nil {
+		if s.through, err = s.above.Through(ref, d); err != nil {
+			return nil, err
+		}
+		s.charge(0, len(s.through))
+	}
+	if dataset, found := s.through[r.DID]; found {
+		return s.targetsIn(r, dataset, nil)
 	}
 	return nil, nil
 }

@@ -40,6 +40,7 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
+	m.queued = true
 	if err := m.compareNew(waiting); err != nil {
 		return nil, err
 	}

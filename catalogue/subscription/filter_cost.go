@@ -14,17 +14,16 @@ import (
 // the text. The price depends only on the filter and the collection, so it is the same on every node.
 const (
 	// stepsPerRecord is how many such steps take as long as reading a record.
-	stepsPerRecord = 200
-	// maxComparing is the price, in records, of all comparisons of one collection. Beyond it, only those are made that
-	// cost at most cheapComparison.
-	maxComparing, cheapComparison = 250_000, 100
+	stepsPerRecord = 100
+	// maxComparison is the highest price, in records, of a comparison that is made. It cannot be split into steps.
+	maxComparison = 100_000
 	// recordsPerWork is how many records count 1 against workAtOnce.
-	recordsPerWork = 25
+	recordsPerWork = pausePrice / workAtOnce
 )
 
 // errCostly is the failure of a subscription that was not compared with a collection.
-var errCostly = errors.New("the collection was not compared with the filter, because its name or metadata is too long for the patterns of all " +
-	"subscriptions: shorten the texts or the patterns")
+var errCostly = errors.New("the collection was not compared with the filter, because its name or metadata is too long for patterns of this size: " +
+	"shorten the texts or the patterns")
 
 // instructions estimates the size of a compiled expression, without expanding its repetitions.
 func instructions(r *syntax.Regexp) int {
@@ -36,7 +35,7 @@ func instructions(r *syntax.Regexp) int {
 		size += instructions(sub)
 	}
 	if r.Op == syntax.OpRepeat {
-		size *= max(r.Min+1, r.Max)
+		size = (size-1)*max(r.Min+1, r.Max) + max(r.Max-r.Min, 0) // each optional repetition branches
 	}
 	return size
 }
@@ -116,7 +115,7 @@ func (f *Filter) metadataPrice(c *collection) int {
 }
 
 // selects reports whether a filter selects a collection. Since kv.Level10, it charges the command for the comparison,
-// and returns errCostly instead of making one that the collection has no budget left for.
+// and returns errCostly instead of making one that costs more than maxComparison.
 func (m *matching) selects(f *Filter, c *collection) (bool, error) {
 	if !m.level10 {
 		return f.matches(c), nil
@@ -131,7 +130,7 @@ func (m *matching) selects(f *Filter, c *collection) (bool, error) {
 }
 
 func (m *matching) pay(price int) error {
-	if price > cheapComparison && m.compared+price > maxComparing {
+	if price > maxComparison {
 		return errCostly
 	}
 	m.left -= (m.compared+price)/recordsPerWork - m.compared/recordsPerWork

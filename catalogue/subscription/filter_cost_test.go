@@ -72,7 +72,7 @@ func (s *store) rulesIn(scope string) (n int) {
 // Long texts use up what one command may compare. The scopes then take turns.
 func TestComparisonsCountByLength(t *testing.T) {
 	s := newStore(t)
-	s.subscribe("note", `{"note": ["a|b{200}"]}`, &command.RuleOptions{RseExpression: "ONE", Copies: 1})
+	s.subscribe("note", `{"note": ["a|b{50}"]}`, &command.RuleOptions{RseExpression: "ONE", Copies: 1})
 	require.Equal(t, 1, s.notes("s", 10))
 	require.Equal(t, 1, s.notes("other", 2))
 	s.at.Issuer = ""
@@ -80,6 +80,25 @@ func TestComparisonsCountByLength(t *testing.T) {
 		done(s, subscription.CarryOut, &command.CarryOutRules{Limit: 10})
 	}
 	require.Equal(t, []int{2, 2}, []int{s.rulesIn("s"), s.rulesIn("other")})
+}
+
+// The comparisons of one collection take several commands, for a new one and for an edited one.
+func TestComparisonsOfOneCollectionPause(t *testing.T) {
+	s := newStore(t)
+	s.notes("other", 1)
+	for i, name := range []string{"c", "b", "a"} {
+		s.subscribe(name, `{"note": ["a|b{50}"]}`, &command.RuleOptions{RseExpression: "ONE" + strings.Repeat("|ONE", i), Copies: 1})
+	}
+	require.Equal(t, 1, s.notes("s", 1))
+	done(s, catalogue.SetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "other", Name: "d0", Set: map[string]string{"is_new": "true"}}}})
+	s.at.Issuer, s.at.Time = "", s.at.Time+10_000_000
+	for _, want := range [][]int{{2, 1}, {3, 2}, {3, 3}} {
+		done(s, subscription.CarryOut, &command.CarryOutRules{Limit: 10})
+		require.Equal(t, want, []int{s.rulesIn("s"), s.rulesIn("other")})
+	}
+	due, err := subscription.Due(s.tx, s.at.Time)
+	require.NoError(t, err)
+	require.False(t, due)
 }
 
 func TestComparisonThatCostsTooMuchIsReported(t *testing.T) {

@@ -45,6 +45,8 @@ type matching struct {
 	left int
 	// compared is the price of the comparisons of the current collection.
 	compared int
+	// queued is set if the collections come from a queue, where a comparison may have begun.
+	queued bool
 	// level9 and level10 are set if the cluster has reached these feature levels.
 	level9, level10 bool
 }
@@ -61,12 +63,15 @@ func newMatching(tx changes.Tx, at kv.Stamp) (*matching, error) {
 // compareNew makes the rules for new collections, for as many as one command may, and leaves the others
 // to later ones.
 func (m *matching) compareNew(made []kv.Ref) error {
-	if len(m.active) == 0 {
+	if len(m.active) == 0 && !(m.level10 && m.queued) {
 		return nil
 	}
 	for _, ref := range made {
 		if m.left <= 0 {
 			m.tx.Put(waitingKey(ref), nil)
+			if m.level10 && !m.queued { // an earlier collection with that name may have left one
+				m.tx.Delete(resumeKey(waitingKey(ref)))
+			}
 			continue
 		}
 		if err := m.compare(ref, nil); err != nil {
@@ -79,6 +84,14 @@ func (m *matching) compareNew(made []kv.Ref) error {
 // compare makes the rules that subscriptions want for a collection. For an edited one, only those make
 // any that would not have matched it before, unless it was marked as new.
 func (m *matching) compare(ref kv.Ref, edited *edited) error {
+	queued := waitingKey(ref)
+	if edited != nil {
+		queued = edited.key
+	}
+	rest, resumed, err := m.remaining(queued)
+	if err != nil {
+		return err
+	}
 	d, found, err := did.Load(m.tx, ref)
 	if err != nil || !found || d.Hidden {
 		return err
@@ -87,18 +100,33 @@ func (m *matching) compare(ref kv.Ref, edited *edited) error {
 	if err != nil {
 		return err
 	}
-	if edited != nil && edited.marked() {
+	if edited != nil && edited.marked() && !resumed {
 		if err := did.PutMetadata(m.tx, m.at, ref, d, []did.MetadataEntry{{Key: did.MetaIsNew, Value: "false"}}); err != nil {
 			return err
 		}
 		did.Put(m.tx, ref, d)
 	}
+	return m.compareWith(rest, ref, c, edited, queued)
+}
+
+// compareWith compares a collection with some subscriptions. If it must pause, it puts the collection back under its key in a queue.
+func (m *matching) compareWith(subscriptions []matcher, ref kv.Ref, c *collection, edited *edited, queued []byte) error {
 	var before *collection
 	if edited != nil && !edited.marked() {
 		before = edited.before(c)
 	}
 	m.compared = 0
-	for _, s := range m.active {
+	for _, s := range subscriptions {
+		if m.compared >= pausePrice {
+			var record []byte
+			if edited != nil {
+				record = did.AppendMetadata(nil, edited.earlier)
+			}
+			m.tx.Put(queued, record)
+			m.tx.Put(resumeKey(queued), s.position())
+			m.left = 0
+			return nil
+		}
 		m.left--
 		if wanted, err := m.wants(s, ref, c, before); err != nil {
 			return err

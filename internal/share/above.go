@@ -13,8 +13,8 @@ const (
 	// maxRead is how many collections and rules one census reads, and maxSteps how often it may pass a collection
 	// that it has read. A census that reaches one of these accepts the DIDs that it has not counted.
 	maxRead, maxSteps = 100_000, 2_000_000
-	// maxBelow is how many collections a census visits below the DIDs that it is given.
-	maxBelow = 5000
+	// maxBelow is how many collections a census visits below the DIDs that it is given, and maxFiles how many files.
+	maxBelow, maxFiles = 5000, 2000
 	// stepsPerRecord is how many steps take as long as reading a record.
 	stepsPerRecord = 16
 )
@@ -27,10 +27,11 @@ type Census struct {
 	rulesOn                    RuleCounter
 	mostRules, mostCollections int
 
-	nodes              map[kv.Ref]*node
-	visited            map[kv.Ref]bool // on the way down
-	round              int
-	read, steps, below int
+	nodes       map[kv.Ref]*node
+	visited     map[kv.Ref]bool // on the way down
+	round       int
+	read, steps int
+	below       map[command.DIDType]int // how many more children of containers and of datasets it may visit
 }
 
 // RuleCounter returns how many rules an account has on a DID itself, and how many rules it has read.
@@ -57,6 +58,7 @@ func NewCensus(v kv.View, name string, rulesOn RuleCounter) (*Census, error) {
 		return nil, err
 	}
 	c := &Census{view: v, holder: holder, rulesOn: rulesOn, nodes: map[kv.Ref]*node{}, visited: map[kv.Ref]bool{}}
+	c.below = map[command.DIDType]int{command.TypeContainer: maxBelow, command.TypeDataset: maxFiles}
 	if c.mostRules, err = RulesAbove.In(v); err != nil {
 		return nil, err
 	}
@@ -65,7 +67,7 @@ func NewCensus(v kv.View, name string, rulesOn RuleCounter) (*Census, error) {
 }
 
 // Check returns CodeTooManyItems if the account has more than its share above one of the DIDs, or above a
-// collection below them.
+// DID below them.
 func (c *Census) Check(refs []kv.Ref) error {
 	for i := 0; i < len(refs) && c.read < maxRead && c.steps < maxSteps; i++ {
 		if c.visited[refs[i]] {
@@ -79,13 +81,13 @@ func (c *Census) Check(refs []kv.Ref) error {
 		if err := kv.Spend(c.view, (c.steps-before)/stepsPerRecord); err != nil {
 			return err
 		}
-		if n.kind != command.TypeContainer || c.below >= maxBelow {
+		if c.below[n.kind] <= 0 {
 			continue
 		}
 		err := did.ScanChildRefs(c.view, n.ref, func(child kv.Ref, _ command.DIDType) (bool, error) {
 			refs = append(refs, child)
-			c.below++
-			return c.below < maxBelow, nil
+			c.below[n.kind]--
+			return c.below[n.kind] > 0, nil
 		})
 		if err != nil {
 			return err

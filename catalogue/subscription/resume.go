@@ -1,0 +1,34 @@
+package subscription
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// Since kv.Level10, a command stops comparing a collection once that has cost pausePrice. The collection stays in its
+// queue, and kv.TableComparing names the subscription with which the next command continues.
+const pausePrice = 25_000
+
+// resumeKey returns the key in kv.TableComparing for a key of kv.TableUnmatched or kv.TableEdited.
+func resumeKey(queued []byte) []byte { return append([]byte{kv.TableComparing}, queued...) }
+
+// position orders subscriptions as matchers does.
+func (s matcher) position() []byte {
+	return append(kv.AppendID(kv.AppendID(nil, s.Priority), s.Account), s.Name...)
+}
+
+// remaining returns the subscriptions with which a queued collection has yet to be compared.
+func (m *matching) remaining(queued []byte) (rest []matcher, resumed bool, err error) {
+	if !m.queued || !m.level10 {
+		return m.active, false, nil
+	}
+	from, found, err := m.tx.Get(resumeKey(queued))
+	if err != nil || !found {
+		return m.active, false, err
+	}
+	first, _ := slices.BinarySearchFunc(m.active, from, func(s matcher, from []byte) int { return bytes.Compare(s.position(), from) })
+	m.tx.Delete(resumeKey(queued))
+	return m.active[first:], true, nil
+}

@@ -17,6 +17,8 @@ import (
 type copyJob struct {
 	client.CopyJob
 	leased time.Time
+	// learned are checksums that the mover has computed for this copy: see prepare.
+	learned checksums
 	// atSource is set while the copy waits for its source: see sourceReader.
 	atSource atomic.Bool
 }
@@ -42,8 +44,10 @@ func (m *Mover) leaseCopies(ctx context.Context, limit int, except []string) (ta
 		if !keepUsableCopy(usable, &job) {
 			continue
 		}
+		one := &copyJob{CopyJob: job, leased: now}
+		tasks[i].done = one.addChecksums
 		tasks[i].do = func(ctx context.Context) (string, error) {
-			source, err := m.copy(ctx, &copyJob{CopyJob: job, leased: now})
+			source, err := m.copy(ctx, one)
 			if err == nil {
 				m.copied.Add(1)
 			}
@@ -59,9 +63,6 @@ func (m *Mover) copy(ctx context.Context, job *copyJob) (source string, err erro
 	if err != nil {
 		return "", fmt.Errorf("no way to write at %s: %w", job.RSE, err)
 	}
-	if len(job.Sources) == 0 {
-		return "", errNoSource
-	}
 	for _, source := range job.Sources { // writing would truncate a good replica, and there would still be one file for both
 		if from, err := m.replicas.Find(source.PFNs); err == nil && storage.SameFile(from, to) {
 			return "", fmt.Errorf("%s and %s have the file at the same URL, so it would be no second copy: correct the protocols of one", source.RSE, job.RSE)
@@ -70,13 +71,19 @@ func (m *Mover) copy(ctx context.Context, job *copyJob) (source string, err erro
 	if m.silentCopies.has(job.RSE) {
 		return "", errSilent
 	}
+	if compared, there, err := m.prepare(ctx, job, to); there || err != nil {
+		return compared, err
+	}
+	if len(job.Sources) == 0 {
+		return "", errNoSource
+	}
 	var failures []error
 	for _, source := range job.Sources {
 		from, err := m.replicas.Find(source.PFNs)
 		if err == nil {
 			err = m.transfer(ctx, from, to, job)
 		}
-		if errors.Is(err, errCorrupt) {
+		if errors.Is(err, errCorrupt) || errors.Is(err, storage.ErrMissing) {
 			m.suspect(source.RSE, &job.Job)
 		}
 		// After ErrDeleting, the storage might delete the copy from the next source.

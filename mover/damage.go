@@ -39,7 +39,21 @@ type storedFile struct {
 
 func (f *storedFile) key() string { return f.RSE + " " + f.Scope + ":" + f.Name }
 
-// suspect remembers a replica that has sent wrong content.
+func (f *storedFile) name() client.DIDName { return client.DIDName{Scope: f.Scope, Name: f.Name} }
+
+// declaration names the replica, with a reason that is cut to the length that the catalogue accepts.
+func (f *storedFile) declaration(reason string) client.DamagedReplica {
+	text := []rune(strings.Join(strings.Fields(reason), " "))
+	return client.DamagedReplica{RSE: f.RSE, Scope: f.Scope, Name: f.Name, IfVersion: f.version, Reason: string(text[:min(len(text), longestReason)])}
+}
+
+// storedAt returns the replica of a listed file at an RSE, with the PFNs that the mover may use.
+func storedAt(r *client.Replicas, rse string, usable func(rse string, pfns []string) []string) storedFile {
+	job := client.DeletionJob{Job: client.Job{Scope: r.Scope, Name: r.Name, RSE: rse}, Bytes: r.Bytes, Adler32: r.Adler32, MD5: r.MD5, PFNs: usable(rse, r.RSEs[rse])}
+	return storedFile{job, r.Versions[rse]}
+}
+
+// suspect remembers a replica that has sent wrong content, or none.
 func (m *Mover) suspect(rse string, job *client.Job) {
 	select {
 	case m.suspects <- client.Job{Scope: job.Scope, Name: job.Name, RSE: rse}:
@@ -50,9 +64,13 @@ func (m *Mover) suspect(rse string, job *client.Job) {
 // proveSuspects looks at the suspects one after the other, until there are no more to come.
 func (m *Mover) proveSuspects(ctx context.Context) {
 	for one := range m.suspects {
+		batch := verifiedBatch{rse: one.RSE}
 		files, err := m.stored(ctx, one.RSE, []client.DIDName{{Scope: one.Scope, Name: one.Name}})
 		for i := range files {
-			err = m.examine(ctx, &files[i])
+			if found := m.examine(ctx, &files[i], &batch); found != nil && ctx.Err() == nil {
+				m.found.count(&files[i], found)
+				m.logFinding(&files[i], found)
+			}
 		}
 		if err != nil && ctx.Err() == nil {
 			m.cfg.Logger.Warn("a source looked damaged", "file", one.Scope+":"+one.Name, "rse", one.RSE, "error", err)
@@ -75,8 +93,7 @@ func (m *Mover) stored(ctx context.Context, rse string, names []client.DIDName) 
 			return nil, err
 		}
 		if len(r.RSEs[rse]) > 0 {
-			job := client.DeletionJob{Job: client.Job{Scope: r.Scope, Name: r.Name, RSE: rse}, Bytes: r.Bytes, Adler32: r.Adler32, MD5: r.MD5, PFNs: usable(rse, r.RSEs[rse])}
-			files = append(files, storedFile{job, r.Versions[rse]})
+			files = append(files, storedAt(&r, rse, usable))
 		}
 	}
 	return files, nil
@@ -85,38 +102,114 @@ func (m *Mover) stored(ctx context.Context, rse string, names []client.DIDName) 
 // errUnproven is a file that looks damaged, although the storage may be the cause.
 var errUnproven = errors.New("not declared bad")
 
-// examine reads a file, and declares it bad if it is proven to be damaged.
-func (m *Mover) examine(ctx context.Context, f *storedFile) error {
+// examine reads a file, and adds it to the batch if it is right. It returns what is wrong with the file, and acts
+// on that: a changed file is marked, a damaged one is declared bad if that is proven, and any other is put in doubt.
+func (m *Mover) examine(ctx context.Context, f *storedFile, batch *verifiedBatch) error {
 	if at, known := m.damaged.Load(f.key()); known && time.Since(at.(time.Time)) < knownDamaged {
-		return nil
+		return errDeclared
 	}
 	replica, err := m.replicas.Find(f.PFNs)
 	if err != nil {
 		return err
 	}
-	wrong := m.readWhole(ctx, replica, &f.DeletionJob)
-	if wrong == nil {
+	sums := checkedOf(&f.DeletionJob)
+	if hasChecksum(&f.DeletionJob) {
+		err = m.readWhole(ctx, replica, &f.DeletionJob)
+	} else {
+		sums, err = m.firstChecksums(ctx, f, replica)
+	}
+	switch {
+	case err == nil:
 		m.remember(f)
+		batch.add(f, sums, false)
+		return nil
+	case !errors.Is(err, storage.ErrDamaged) && !errors.Is(err, storage.ErrMissing):
+		return err
 	}
-	if !errors.Is(wrong, storage.ErrDamaged) {
-		return wrong
+	switch claimed, failed := m.claimedAt(ctx, f.name()); {
+	case failed != nil || claimed[f.RSE]: // a stranger's word is no reason to act
+		return errors.Join(err, failed)
+	case errors.Is(err, storage.ErrMissing):
+		return errors.Join(err, m.doubt(ctx, f, "a mover does not find the file"))
 	}
-	if err := m.prove(ctx, f, replica, wrong); err != nil {
+	return m.judge(ctx, f, replica, err)
+}
+
+// errDeclared is a damaged file that the catalogue knows of.
+var errDeclared = fmt.Errorf("%w, and was declared", storage.ErrDamaged)
+
+// judge decides about a file that is not what the catalogue says.
+func (m *Mover) judge(ctx context.Context, f *storedFile, replica storage.Replica, wrong error) error {
+	err := m.confirm(ctx, replica, wrong)
+	if err == nil {
+		err = m.checkUnchanged(ctx, f, replica, difference(wrong))
+	}
+	if err == nil {
+		if err = m.prove(ctx, f, replica, wrong); err != nil {
+			err = errors.Join(err, m.doubt(ctx, f, "read by a mover: "+difference(wrong)))
+		}
+	}
+	if err == nil { // a person may have edited the file during the proof
+		err = m.checkUnchanged(ctx, f, replica, difference(wrong))
+	}
+	if errors.Is(err, errChanged) {
+		return err
+	}
+	if err != nil {
 		return fmt.Errorf("%w (%w): %w", errUnproven, wrong, err)
 	}
-	reason := []rune("read twice by a mover: " + strings.TrimPrefix(wrong.Error(), storage.ErrDamaged.Error()+": "))
-	state, err := m.cfg.Client.DeclareDamaged(ctx, client.DamagedReplica{
-		RSE: f.RSE, Scope: f.Scope, Name: f.Name, IfVersion: f.version, Reason: string(reason[:min(len(reason), longestReason)]),
-	})
+	declaration := f.declaration("read twice by a mover: " + difference(wrong))
+	state, err := m.cfg.Client.DeclareDamaged(ctx, declaration)
+	if errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrBlocked) { // another site's RSE, or too many files
+		err = errors.Join(err, m.doubt(ctx, f, declaration.Reason))
+	}
 	if err != nil {
-		return err
+		return fmt.Errorf("%w (%w): %w", errUnproven, wrong, err)
 	}
 	if state == stateSuspicious {
 		m.damaged.Store(f.key(), time.Now())
 	}
 	m.declared.Add(1)
 	m.cfg.Logger.Warn("damaged replica", "file", f.Scope+":"+f.Name, "rse", f.RSE, "declared", state, "error", wrong)
-	return nil
+	return errDeclared
+}
+
+// doubt reports a replica as suspicious, so that no deletion relies on it. A replica that has been replaced or deleted
+// since it was listed is left alone.
+func (m *Mover) doubt(ctx context.Context, f *storedFile, reason string) error {
+	now, err := m.stored(ctx, f.RSE, []client.DIDName{f.name()})
+	if err != nil || len(now) == 0 || now[0].version != f.version {
+		return err
+	}
+	_, err = m.cfg.Client.DeclareSuspiciousAt(ctx, f.RSE, []client.DIDName{f.name()}, f.declaration(reason).Reason)
+	return err
+}
+
+// difference says how a file differs from the catalogue.
+func difference(wrong error) string {
+	return strings.TrimPrefix(strings.TrimPrefix(wrong.Error(), storage.ErrDamaged.Error()+": "), errCorrupt.Error()+": ")
+}
+
+// logFinding logs what is wrong with a file, unless judge has done so.
+func (m *Mover) logFinding(f *storedFile, found error) {
+	log := m.cfg.Logger.With("file", f.Scope+":"+f.Name, "rse", f.RSE, "error", found)
+	switch {
+	case found == nil, errors.Is(found, errDeclared):
+	case errors.Is(found, errChanged):
+		log.Warn("changed replica")
+	case errors.Is(found, storage.ErrMissing):
+		log.Warn("missing replica")
+	case errors.Is(found, storage.ErrDamaged):
+		log.Warn("a replica looks damaged")
+	default:
+		log.Warn("a file cannot be checked")
+	}
+}
+
+func (m *Mover) confirm(ctx context.Context, replica storage.Replica, shown error) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, errStalled)
+	defer cancel()
+	return replica.Confirm(ctx, shown)
 }
 
 // stateSuspicious is what a damaged replica is declared to be if it is the only one that can be read.
@@ -128,28 +221,10 @@ func (m *Mover) prove(ctx context.Context, f *storedFile, replica storage.Replic
 	if again == nil || again.Error() != shown.Error() {
 		return fmt.Errorf("the storage sent something else the second time: %w", cmp.Or(again, errors.New("the right file")))
 	}
-	asking, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, errStalled)
-	defer cancel()
-	if err := replica.Confirm(asking, shown); err != nil {
+	if err := m.confirm(ctx, replica, shown); err != nil {
 		return err
 	}
 	return m.findWhole(ctx, f)
-}
-
-// readWhole reads a file to its end. The error is storage.ErrDamaged if it is not what the catalogue says.
-func (m *Mover) readWhole(ctx context.Context, replica storage.Replica, job *client.DeletionJob) error {
-	ctx, cancel := context.WithTimeout(ctx, longestReading)
-	defer cancel()
-	ctx, moved, stop := m.untilStalled(ctx)
-	defer stop()
-	return m.await(ctx, func() error {
-		r, err := replica.Open(ctx, true)
-		if err != nil {
-			return cmp.Or(context.Cause(ctx), err)
-		}
-		defer r.Close()
-		return compareFile(r, job, moved)
-	}, replica)
 }
 
 // remember keeps the smallest file of each RSE that was as it should be, for findWhole.

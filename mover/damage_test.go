@@ -96,7 +96,7 @@ func TestDamagedOnlyCopy(t *testing.T) {
 	s.folder("TWO")
 	file := s.put("ONE", one, "f", "content")
 	path := filepath.Join(one, "data", "f")
-	require.NoError(t, os.WriteFile(path, []byte("CONTENT"), 0o644))
+	rot(t, one, "f", "CONTENT")
 	s.want(file, "TWO")
 	s.cfg.Greedy = true
 	done := s.run()
@@ -125,13 +125,11 @@ func TestDamageIsMended(t *testing.T) {
 	rules, err := s.AddRules(t.Context(), []client.DIDName{set}, client.NewRule{Copies: 2, RSEExpression: "ONE|TWO"})
 	require.NoError(t, err)
 	for i := range 20 {
-		path := filepath.Join(one, "data", files[3*i].Name)
-		require.NoError(t, os.WriteFile(path, []byte(fmt.Sprint("Content of ", 3*i)), 0o644))
+		rot(t, one, files[3*i].Name, fmt.Sprint("Content of ", 3*i))
 	}
 	s.cfg.Scrub = time.Millisecond
-	require.EqualValues(t, 20, s.run().Damaged)
-	s.cfg.Scrub = 0
-	require.EqualValues(t, 20, s.run().Copied)
+	done := s.run()
+	require.Equal(t, []int64{20, 20}, []int64{done.Damaged, done.Copied})
 	for i, file := range files {
 		got, err := os.ReadFile(filepath.Join(one, "data", file.Name))
 		require.NoError(t, err)
@@ -168,6 +166,20 @@ func TestScrubGoesOn(t *testing.T) {
 		s.run()
 		require.Equal(t, want[:step.read], server.Requests(http.MethodGet))
 	}
+}
+
+// A single run for which all files are due reads all of them, wherever another mover has stopped.
+func TestScrubOfAllFilesNow(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	one := s.folder("ONE")
+	for _, name := range []string{"a", "b", "c"} {
+		s.put("ONE", one, name, "content")
+	}
+	s.cfg.Scrub = 3 * scrubInterval // one file
+	s.run()
+	_, found := s.survey()
+	require.Equal(t, Findings{Read: 3}, found)
 }
 
 // Movers share an RSE: one reads its files, and the others leave it alone until then.
@@ -248,7 +260,7 @@ func TestScrubOfFewFiles(t *testing.T) {
 	m, err := New(s.cfg)
 	require.NoError(t, err)
 	s.put("ONE", one, "f", "content")
-	require.NoError(t, os.WriteFile(filepath.Join(one, "data", "f"), []byte("CONTENT"), 0o644))
+	rot(t, one, "f", "CONTENT")
 	require.NoError(t, m.Run(t.Context()))
 	require.Zero(t, m.Progress().Damaged)
 	var place scrubPlace

@@ -18,7 +18,7 @@ func causeOf(err error) string {
 		return client.CauseNoRoom
 	case storage.IsRefused(err):
 		return client.CauseRefused
-	case errors.Is(err, errCorrupt), errors.Is(err, storage.ErrDamaged):
+	case errors.Is(err, errChanged), errors.Is(err, errCorrupt), errors.Is(err, storage.ErrDamaged):
 		return client.CauseDamaged
 	case errors.Is(err, errStalled):
 		return client.CauseStalled

@@ -73,7 +73,7 @@ func TestDamagedSources(t *testing.T) {
 	for name, damaged := range map[string]string{"same": "CONTENT", "long": "content and more", "short": "cont"} {
 		file := s.put("ONE", one, name, "content")
 		s.put("TWO", two, name, "content")
-		require.NoError(t, os.WriteFile(filepath.Join(one, "data", name), []byte(damaged), 0o644))
+		rot(t, one, name, damaged)
 		s.want(file, "THREE")
 		done := s.run()
 		require.Equal(t, []int64{1, 1}, []int64{done.Copied, done.Damaged}, damaged)
@@ -83,7 +83,7 @@ func TestDamagedSources(t *testing.T) {
 	}
 
 	file := s.put("ONE", one, "f", "content")
-	require.NoError(t, os.WriteFile(filepath.Join(one, "data", "f"), []byte("cont"), 0o644))
+	rot(t, one, "f", "cont")
 	id := s.want(file, "THREE")
 	done := s.run()
 	require.Equal(t, []int64{1, 4}, []int64{done.Failed, done.Bytes})

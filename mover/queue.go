@@ -18,6 +18,8 @@ import (
 type task struct {
 	job client.Job
 	do  func(ctx context.Context) (source string, err error)
+	// done, if set, completes the report of a job that has succeeded.
+	done func(report *client.JobReport)
 }
 
 // errLost ends a job whose lease was lost.
@@ -265,6 +267,9 @@ func (q *queue) do(ctx context.Context, t task) (report client.JobReport, ended 
 		switch {
 		case err == nil:
 			report.Outcome, report.Source = client.JobDone, source
+			if t.done != nil {
+				t.done(&report)
+			}
 			log.Debug("done", slog.Duration("took", time.Since(began)))
 		case ctx.Err() == nil:
 			report.Outcome, report.Reason, report.Cause = client.JobFailed, err.Error(), causeOf(err)

@@ -25,7 +25,7 @@ func TestOnceDoesAllThereIs(t *testing.T) {
 	}
 	var done, searches atomic.Int64
 	for i := range own {
-		own[i] = task{client.Job{Name: "own", Lease: uint64(i + 1)}, func(context.Context) (string, error) {
+		own[i] = task{job: client.Job{Name: "own", Lease: uint64(i + 1)}, do: func(context.Context) (string, error) {
 			done.Add(1)
 			return "", nil
 		}}
@@ -55,7 +55,7 @@ func TestOnceWaitsForItsOwnJobs(t *testing.T) {
 		mu.Lock()
 		defer mu.Unlock()
 		for ; running < 5 && waiting > 0; running++ {
-			leased = append(leased, task{client.Job{Lease: uint64(waiting)}, func(context.Context) (string, error) { return "", nil }})
+			leased = append(leased, task{job: client.Job{Lease: uint64(waiting)}, do: func(context.Context) (string, error) { return "", nil }})
 			waiting--
 		}
 		return leased, false, nil
@@ -82,7 +82,7 @@ func TestStopDuringALease(t *testing.T) {
 		if ctx.Err() != nil {
 			return nil, false, ctx.Err()
 		}
-		return []task{{job, func(context.Context) (string, error) { return "", nil }}}, false, nil
+		return []task{{job: job, do: func(context.Context) (string, error) { return "", nil }}}, false, nil
 	}
 	var reported []client.JobReport
 	report := func(_ context.Context, reports []client.JobReport) error {
@@ -112,13 +112,13 @@ func TestSilentStorageKeepsNoOthersWaiting(t *testing.T) {
 	var silent, good atomic.Int64
 	first := make([]task, 7)
 	for i := range first {
-		first[i] = task{client.Job{Name: fmt.Sprint(i), RSE: "SILENT"}, func(context.Context) (string, error) {
+		first[i] = task{job: client.Job{Name: fmt.Sprint(i), RSE: "SILENT"}, do: func(context.Context) (string, error) {
 			<-answers
 			silent.Add(1)
 			return "", nil
 		}}
 	}
-	other := []task{{client.Job{Name: "f", RSE: "GOOD"}, func(context.Context) (string, error) {
+	other := []task{{job: client.Job{Name: "f", RSE: "GOOD"}, do: func(context.Context) (string, error) {
 		good.Add(1)
 		close(answers)
 		return "", nil

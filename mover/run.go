@@ -30,6 +30,9 @@ type Config struct {
 	Scrub time.Duration
 	// OtherWork is set if the caller has work of its own, so that the mover may have none.
 	OtherWork bool
+	// OtherWorkDone, if set, is called with Once when the mover has nothing left to do. It waits for that work, and
+	// reports whether the work has declared replicas bad. The mover then repairs them before it ends.
+	OtherWorkDone func() bool
 	// Greedy also deletes replicas that may stay as a cache while there is space.
 	Greedy bool
 	// Parallel is how many copies run at a time, and how many deletions: 8.
@@ -93,6 +96,10 @@ type Mover struct {
 	// resolving since when the prefix of an RSE is being resolved.
 	silentSurvivors       silences
 	apartPairs, resolving sync.Map
+	// silentReads are those that have not sent a file to compare another one with.
+	silentReads silences
+	level10     newRoutes
+	found       findings
 	// missing are the folders that were missing when it last asked for jobs.
 	missing missingFolders
 
@@ -121,7 +128,7 @@ func New(cfg Config) (*Mover, error) {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
 	return &Mover{
-		cfg: cfg, replicas: replicas, name: rand.Text(), suspects: make(chan client.Job, waitingProofs), hangs: storage.Hangs, overdue: make(chan struct{}),
+		cfg: cfg, replicas: replicas, name: rand.Text(), hangs: storage.Hangs, overdue: make(chan struct{}),
 	}, nil
 }
 
@@ -137,24 +144,34 @@ func (m *Mover) Run(ctx context.Context) error {
 	if m.cfg.Delete && m.cfg.Once {
 		m.reportDueSpaces(ctx)
 	}
-	group, ctx := errgroup.WithContext(ctx)
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
 	m.endWork(ctx)
+	if err := m.work(ctx, stop); err != nil || !m.cfg.Once {
+		return err
+	}
+	return cmp.Or(m.repairOnce(ctx), m.missing.error())
+}
+
+// work does all kinds of work at the same time. It calls stop when one of them fails.
+func (m *Mover) work(outer context.Context, stop func()) error {
+	group, ctx := errgroup.WithContext(outer)
+	context.AfterFunc(ctx, func() {
+		if !errors.Is(context.Cause(ctx), context.Canceled) {
+			stop()
+		}
+	})
 	if m.cfg.Delete && !m.cfg.Once {
 		group.Go(func() error { return m.reportSpaces(ctx) })
 	}
 	if m.cfg.Copy {
-		var proofs sync.WaitGroup
-		for range provers {
-			proofs.Go(func() { m.proveSuspects(ctx) })
-		}
-		group.Go(func() error {
-			defer proofs.Wait()
-			defer close(m.suspects)
-			return m.newQueue(m.leaseCopies, m.cfg.Client.RenewCopies, m.cfg.Client.ReportCopies).run(ctx)
-		})
+		group.Go(func() error { return m.copyAll(ctx) })
 	}
 	if m.cfg.Delete {
 		group.Go(func() error { return m.newQueue(m.leaseDeletions, nil, m.cfg.Client.ReportDeletions).run(ctx) })
+	}
+	if m.cfg.Copy || m.cfg.Scrub > 0 {
+		group.Go(func() error { m.readClaims(ctx); return nil })
 	}
 	if m.cfg.Scrub > 0 {
 		group.Go(func() error { return m.scrub(ctx) })
@@ -163,8 +180,5 @@ func (m *Mover) Run(ctx context.Context) error {
 	if m.cfg.Quarantined > 0 {
 		group.Go(func() error { return m.emptyQuarantines(ctx) })
 	}
-	if err := group.Wait(); err != nil || !m.cfg.Once {
-		return err
-	}
-	return m.missing.error()
+	return group.Wait()
 }

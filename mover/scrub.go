@@ -1,14 +1,17 @@
 package mover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/storage"
 )
 
 // A scrub reads the files of an RSE in the order of their names, and begins again at the end. So it comes to those
@@ -19,6 +22,8 @@ const (
 	scrubInterval = 10 * time.Minute
 	// scrubFiles is how many files it asks for at a time.
 	scrubFiles = 10
+	// largeFile is the size above which the mover first reports the files that it has read: the next one takes time.
+	largeFile = 100 << 20
 	// longestBreak is the longest time for which a mover catches up after it was stopped, unless one file has more.
 	longestBreak = 24 * time.Hour
 	// scrubClaim is how long other movers leave an RSE to the one that reads its files. It is longer than that takes, in most cases.
@@ -87,6 +92,14 @@ func (m *Mover) scrubEach(ctx context.Context, reading *scrubs) error {
 		reading.work.Go(func() {
 			defer reading.rses.Delete(rse.RSE)
 			err := m.scrubRSE(ctx, rse.RSE)
+			switch {
+			case errors.Is(err, client.ErrDenied) && m.cfg.RSEExpression == "": // the RSE of another site
+				return
+			case errors.Is(err, errElsewhere):
+				m.found.unreached.Add(1)
+			case err != nil && ctx.Err() == nil:
+				m.found.unfinished.Add(1)
+			}
 			if last, _ := m.told.Swap(rse.RSE, fmt.Sprint(err)); err != nil && ctx.Err() == nil && last != err.Error() && !errors.Is(err, errElsewhere) {
 				m.cfg.Logger.Warn("files are not read to find damaged ones; the mover tries again later", "rse", rse.RSE, "error", err)
 			}
@@ -119,8 +132,12 @@ func (m *Mover) scrubRSE(ctx context.Context, rse string) error {
 	if earliest := began.Add(-max(longestBreak, each)); place.Read.Before(earliest) {
 		place.Read = earliest
 	}
+	if m.cfg.Once && began.Sub(place.Read) >= m.cfg.Scrub { // all files are due, also those before the place
+		place.Next = ""
+	}
 	place.Reader = ""
-	err = m.scrubDue(ctx, rse, &place, began, each)
+	run := &scrubRun{verified: verifiedBatch{rse: rse}}
+	err = errors.Join(m.scrubDue(ctx, run, &place, began, each), m.sendVerified(ctx, &run.verified))
 	if place.Reader == "" && (err != nil || !first) { // the first time counts from now on, even if no file is due
 		return err
 	}
@@ -131,8 +148,9 @@ func (m *Mover) scrubRSE(ctx context.Context, rse string) error {
 }
 
 // scrubDue reads the files that are due since a place, and moves the place. It claims the RSE before the first one.
-func (m *Mover) scrubDue(ctx context.Context, rse string, place *scrubPlace, began time.Time, each time.Duration) error {
-	for ctx.Err() == nil && time.Since(began) < scrubInterval {
+func (m *Mover) scrubDue(ctx context.Context, run *scrubRun, place *scrubPlace, began time.Time, each time.Duration) error {
+	rse := run.verified.rse
+	for ctx.Err() == nil && (m.cfg.Once || time.Since(began) < scrubInterval) {
 		due := int64(began.Sub(place.Read) / max(each, 1))
 		if due <= 0 {
 			return nil
@@ -148,9 +166,12 @@ func (m *Mover) scrubDue(ctx context.Context, rse string, place *scrubPlace, beg
 				return err
 			}
 			*place = claim
+			if run.claims, err = m.claimsAt(ctx, rse); err != nil {
+				return err
+			}
 		}
 		for i := range files {
-			if err := m.scrubFile(ctx, &files[i]); err != nil {
+			if err := m.scrubFile(ctx, &files[i], run); err != nil {
 				return err // they are read again later
 			}
 		}
@@ -175,33 +196,62 @@ func (m *Mover) countFiles(ctx context.Context, rse string) (files uint64, err e
 	return files, nil
 }
 
-// scrubPage returns the next files at an RSE, and where those behind them begin. The error is errElsewhere if the mover does not
-// reach them.
+// scrubPage returns the next files at an RSE, and where those behind them begin. The error is errElsewhere if the mover
+// reaches neither one of them nor one of the first files there.
 func (m *Mover) scrubPage(ctx context.Context, rse, after string, size int) (files []storedFile, next string, err error) {
 	files, next, err = m.page(ctx, rse, after, size)
 	if errors.Is(err, client.ErrInvalid) && after != "" { // another version of the catalogue has made the place
 		files, next, err = m.page(ctx, rse, "", size)
 	}
-	for i := range files {
-		if _, err := m.replicas.Find(files[i].PFNs); err != nil {
-			return nil, "", fmt.Errorf("%w: %w", errElsewhere, err)
-		}
+	reached := func(f storedFile) bool {
+		_, failed := m.replicas.Find(f.PFNs)
+		return failed == nil
+	}
+	if err != nil || len(files) == 0 || slices.ContainsFunc(files, reached) {
+		return files, next, err
+	}
+	first, _, err := m.page(ctx, rse, "", scrubFiles)
+	if err == nil && !slices.ContainsFunc(first, reached) {
+		err = errElsewhere
 	}
 	return files, next, err
 }
 
-// scrubFile reads a file. If that fails because of the file alone, the others are still read.
-func (m *Mover) scrubFile(ctx context.Context, f *storedFile) error {
-	err := m.examine(ctx, f)
-	if err == nil || ctx.Err() != nil || errors.As(err, new(*client.Error)) {
-		return err
+// scrubRun is one turn of a scrub at an RSE.
+type scrubRun struct {
+	verified verifiedBatch
+	claims   map[client.DIDName]bool
+}
+
+// scrubFile reads a file. It returns an error only if the storage or the catalogue fails, and not the file alone.
+func (m *Mover) scrubFile(ctx context.Context, f *storedFile, run *scrubRun) error {
+	if run.claims[f.name()] { // readClaims reads it
+		return nil
 	}
-	if there, err := m.stored(ctx, f.RSE, []client.DIDName{{Scope: f.Scope, Name: f.Name}}); err != nil || len(there) == 0 {
-		return err // it has been deleted
+	if run.verified.isDue() || f.Bytes > largeFile {
+		if err := m.sendVerified(ctx, &run.verified); err != nil {
+			return err
+		}
+	}
+	found := m.examine(ctx, f, &run.verified)
+	var answer *client.Error
+	if ctx.Err() != nil || errors.As(found, &answer) && !refused(answer) && !errors.Is(answer, client.ErrBlocked) {
+		return cmp.Or(found, ctx.Err())
+	}
+	if found != nil && !errors.Is(found, errDeclared) {
+		if there, err := m.stored(ctx, f.RSE, []client.DIDName{f.name()}); err != nil || len(there) == 0 {
+			return err // it has been deleted
+		}
+	}
+	m.found.count(f, found)
+	m.logFinding(f, found)
+	if found == nil || slices.ContainsFunc([]error{errChanged, errDisputed, storage.ErrDamaged, storage.ErrMissing}, func(about error) bool {
+		return errors.Is(found, about)
+	}) {
+		return nil
 	}
 	if broken := m.findWhole(ctx, f); broken != nil {
-		return errors.Join(err, broken)
+		return errors.Join(found, broken)
 	}
-	m.cfg.Logger.Warn("a file cannot be checked", "file", f.Scope+":"+f.Name, "rse", f.RSE, "error", err)
 	return nil
 }

@@ -81,6 +81,7 @@ func TestCopyAfterTheLease(t *testing.T) {
 	_, err = m.copy(t.Context(), &copyJob{CopyJob: jobs[0], leased: old})
 	require.NoError(t, err, "the lease is still this mover's")
 	require.NoError(t, s.ReportCopies(t.Context(), []client.JobReport{{Job: jobs[0].Job, Outcome: client.JobDone, Source: "ONE"}}))
+	to.Put("/data/f", "cont") // the other mover is still writing
 	_, err = m.copy(t.Context(), &copyJob{CopyJob: jobs[0], leased: old})
 	require.ErrorIs(t, err, errLost)
 	require.Len(t, to.Requests(http.MethodPut), 1)

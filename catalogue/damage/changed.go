@@ -70,7 +70,7 @@ func modifiedAfter(c *command.DeclareDamaged, now, written int64) bool {
 	return c.Modified > written-behind
 }
 
-// isOnlyReported reports whether a replica waits for its repair only because clients have reported it. Nobody has
+// isOnlyReported reports whether a replica waits for its repair only because clients have reported it. No account has
 // looked at the file then, or given its content up.
 func isOnlyReported(v kv.View, ref kv.Ref, r *did.Replica) (bool, error) {
 	if r.State != command.StateCopying && r.State != command.StateBad {

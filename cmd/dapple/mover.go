@@ -2,8 +2,10 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -39,6 +41,8 @@ type moverCmd struct {
 	Direct   bool          `name:"third-party" default:"true" negatable:"" help:"Let storages copy directly from each other if they can."`
 	Storage  storageAccess `embed:"" prefix:"storage-"`
 	Verbose  bool          `help:"Also log each file that was copied or deleted."`
+	JSON     bool          `name:"json" help:"Print the summary as JSON."`
+	Strict   bool          `name:"fail-on-findings" help:"With --once, exit with code 21 if a file is damaged, changed, missing, unreadable or dark."`
 
 	MaxLost storagecheck.Limit `default:"1%" help:"With --check-every, declare nothing if more files are lost: a number, or a share of the replicas at the RSE."`
 }
@@ -70,6 +74,9 @@ func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
 			"parallel", fit, "configured", m.Parallel, "open_files_limit", limit)
 		m.Parallel = fit
 	}
+	if m.Strict && !m.Once {
+		return cli.WithCode(exitUsage, errors.New("--fail-on-findings goes with --once"))
+	}
 	web, err := m.Storage.open()
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
@@ -79,10 +86,12 @@ func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
 
 // move copies and deletes files until ctx ends or, with --once, nothing is left.
 func (m *moverCmd) move(ctx context.Context, v *service, log *slog.Logger, catalogue *client.Client, web storage.WebAccess) error {
+	var totals checkTotals
+	var checks sync.WaitGroup
 	work, err := mover.New(mover.Config{
 		Client: catalogue, Copy: m.Copy, Delete: m.Delete, Quarantined: time.Duration(m.Dark), Scrub: time.Duration(m.Scrub), RSEExpression: m.RSEs, Greedy: m.Greedy, Parallel: m.Parallel, Once: m.Once,
 		Stall: m.Stall, NoThirdParty: !m.Direct, Folders: m.Folder, FolderRSEs: m.FolderOf, Hosts: m.Storage.Hosts, Web: web, Logger: log,
-		OtherWork: m.Check > 0,
+		OtherWork: m.Check > 0, OtherWorkDone: func() bool { checks.Wait(); return totals.declared.Load() > 0 },
 	})
 	if errors.Is(err, mover.ErrConfig) {
 		return cli.WithCode(exitUsage, err)
@@ -91,12 +100,10 @@ func (m *moverCmd) move(ctx context.Context, v *service, log *slog.Logger, catal
 		return err
 	}
 	ended := make(chan struct{})
-	var totals checkTotals
 	go func() {
 		defer close(ended)
 		working, stop := context.WithCancel(ctx)
 		defer stop()
-		var checks sync.WaitGroup
 		checks.Go(func() { m.checkStorages(working, catalogue, log, &totals) })
 		if err = work.Run(working); err != nil {
 			stop()
@@ -104,21 +111,7 @@ func (m *moverCmd) move(ctx context.Context, v *service, log *slog.Logger, catal
 		checks.Wait()
 	}()
 	m.watch(v, work, ended)
-	done := work.Progress()
-	fmt.Fprintf(v.out, "%d copied, %d deleted, %d failed\n", done.Copied, done.Deleted, done.Failed)
-	if done.Direct > 0 {
-		fmt.Fprintf(v.out, "%d of the copies went directly from storage to storage\n", done.Direct)
-	}
-	if done.Damaged > 0 {
-		fmt.Fprintf(v.out, "%d damaged replicas declared\n", done.Damaged)
-	}
-	if err == nil && m.Once && done.Failed > 0 {
-		err = fmt.Errorf("%d jobs failed; they are tried again later", done.Failed)
-	}
-	if err == nil && m.Once && totals.failed.Load() > 0 {
-		err = fmt.Errorf("%d storage checks failed; the log says why", totals.failed.Load())
-	}
-	return err
+	return m.conclude(ctx, v, catalogue, newMoverSummary(work, &totals), err)
 }
 
 // watch shows the progress on a terminal until the mover ends.
@@ -138,8 +131,12 @@ func (m *moverCmd) watch(v *service, work *mover.Mover, ended <-chan struct{}) {
 			return
 		case <-ticks.C:
 		}
-		now := work.Progress()
+		now, found := work.Progress(), work.Findings()
+		now.Bytes += found.Bytes
 		line := fmt.Sprintf("%d copied, %d deleted, %d failed, %.1f MB/s", now.Copied, now.Deleted, now.Failed, float64(now.Bytes-last)/1e6)
+		if m.Scrub > 0 {
+			line += fmt.Sprintf(", %d files read", found.Read)
+		}
 		if now.Hanging > 0 {
 			line += fmt.Sprintf(", %d wait for a disk that does not answer", now.Hanging)
 		}
@@ -161,4 +158,97 @@ func (a *storageAccess) open() (web storage.WebAccess, err error) {
 	web = storage.WebAccess{HTTP: &http.Client{Transport: transport}, Token: tokens.of, TokenHosts: a.TokenHosts, PlainToken: a.TokenOverHTTP}
 	web.Password, err = openStoragePasswords(a.Passwords)
 	return web, err
+}
+
+// moverSummary is what a mover has done and found, as --json prints it.
+type moverSummary struct {
+	Copied   int64 `json:"copied"`
+	Direct   int64 `json:"direct"`
+	Deleted  int64 `json:"deleted"`
+	Failed   int64 `json:"failed"`
+	Declared int64 `json:"declared"`
+	// Waiting is how many copies to the mover's RSEs no mover has begun, at the end of --once.
+	Waiting uint64         `json:"waiting"`
+	Scrub   mover.Findings `json:"scrub"`
+	Check   struct {
+		RSEs   int64 `json:"rses"`
+		Failed int64 `json:"failed"`
+		Lost   int64 `json:"lost"`
+		Dark   int64 `json:"dark"`
+	} `json:"check"`
+}
+
+func newMoverSummary(work *mover.Mover, checks *checkTotals) *moverSummary {
+	done := work.Progress()
+	s := &moverSummary{Copied: done.Copied, Direct: done.Direct, Deleted: done.Deleted, Failed: done.Failed, Declared: done.Damaged, Scrub: work.Findings()}
+	s.Check.RSEs, s.Check.Failed, s.Check.Lost, s.Check.Dark = checks.checked.Load(), checks.failed.Load(), checks.lost.Load(), checks.dark.Load()
+	return s
+}
+
+// conclude prints the summary, and returns the error with which the command ends.
+func (m *moverCmd) conclude(ctx context.Context, v *service, c *client.Client, s *moverSummary, err error) error {
+	if m.Once && m.Copy && err == nil {
+		for at, failed := range c.ReportTransfers(ctx, m.RSEs) {
+			if failed != nil { // the count is only a hint
+				break
+			}
+			s.Waiting += at.Waiting
+		}
+	}
+	if m.JSON {
+		encoder := json.NewEncoder(v.out)
+		encoder.SetIndent("", "  ")
+		err = errors.Join(err, encoder.Encode(s))
+	} else {
+		s.printWork(v.out)
+		m.printFindings(v.err, s)
+	}
+	found := s.Scrub.Damaged + s.Scrub.Changed + s.Scrub.Missing + s.Scrub.Unreadable + s.Check.Lost + s.Check.Dark
+	switch {
+	case err != nil || !m.Once:
+		return err
+	case m.Strict && found > 0:
+		return cli.WithCode(exitFindings, errors.New("not all files are as the catalogue says; the log names them"))
+	case s.Failed > 0:
+		return fmt.Errorf("%d jobs failed; they are tried again later", s.Failed)
+	case s.Check.Failed > 0:
+		return fmt.Errorf("%d storage checks failed; the log says why", s.Check.Failed)
+	case m.Strict && s.Scrub.Unfinished+s.Scrub.Unreached > 0:
+		return fmt.Errorf("%d RSEs were not read to the end; select those to read with --rses", s.Scrub.Unfinished+s.Scrub.Unreached)
+	}
+	return nil
+}
+
+func (s *moverSummary) printWork(w io.Writer) {
+	fmt.Fprintf(w, "%d copied, %d deleted, %d failed\n", s.Copied, s.Deleted, s.Failed)
+	if s.Direct > 0 {
+		fmt.Fprintf(w, "%d of the copies went directly from storage to storage\n", s.Direct)
+	}
+	if s.Declared > 0 {
+		fmt.Fprintf(w, "%d damaged replicas declared\n", s.Declared)
+	}
+}
+
+// printFindings says what was read, so that silence does not stand for both "all is well" and "nothing was done".
+func (m *moverCmd) printFindings(w io.Writer, s *moverSummary) {
+	f := &s.Scrub
+	if m.Scrub > 0 || f.Read > 0 {
+		fmt.Fprintf(w, "read %d files, %d damaged, %d changed, %d missing, %d without a checksum\n", f.Read, f.Damaged, f.Changed, f.Missing, f.WithoutChecksum)
+	}
+	if m.Check > 0 {
+		fmt.Fprintf(w, "checked %d RSEs, %d files lost, %d dark\n", s.Check.RSEs, s.Check.Lost, s.Check.Dark)
+	}
+	note := func(count int64, text string) {
+		if count > 0 {
+			fmt.Fprintln(w, count, text)
+		}
+	}
+	note(f.Checksummed, "files have got their first checksum")
+	note(f.Unreadable, "files could not be read; the log says why")
+	note(f.Vouched, "unvouched replicas were read and are right")
+	if m.Once {
+		note(f.Unfinished, "RSEs were not read to the end; the log says why")
+		note(f.Unreached, "RSEs were not read, because this mover does not reach their files; a file:// RSE needs --folder")
+		note(int64(s.Waiting), "copies still wait: dapple rule show ID says why; a file:// RSE needs --folder")
+	}
 }

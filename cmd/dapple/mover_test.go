@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -46,10 +47,14 @@ func TestMover(t *testing.T) {
 		code         int
 		want         []string
 	}{
-		{"copies", "good", args("--folder", folder, "--verbose"), 0, []string{"1 copied, 0 deleted, 0 failed", "file=s:good"}},
+		{"no folder for the copy", "good", args(), 0, []string{"0 copied", "1 copies still wait"}},
+		{"copies", "", args("--folder", folder, "--verbose"), 0, []string{"1 copied, 0 deleted, 0 failed", "file=s:good"}},
 		{"nothing left", "", args("--folder", folder), 0, []string{"0 copied, 0 deleted, 0 failed"}},
 		{"failure", "gone", args("--folder", folder), exitFailure, []string{"0 copied, 0 deleted, 1 failed", "no such file", "tried again later"}},
-		{"check", "", args("--folder", folder, "--check-every", "7d", "--scrub-every", "90d"), 0, []string{"1 lost", "1 declared bad", "rse=TWO"}},
+		{"check", "", args("--folder", folder, "--check-every", "7d", "--scrub-every", "90d"), 0, []string{"1 lost", "1 declared bad", "path=gone", "rse=TWO"}},
+		{"findings", "", args("--folder", folder, "--scrub-every", "1ms"), 0, []string{"read 2 files, 0 damaged, 1 changed, 0 missing, 0 without a checksum"}},
+		{"as an exit code", "", args("--folder", folder, "--scrub-every", "1ms", "--fail-on-findings", "--json"), exitFindings, []string{`"changed": 1`}},
+		{"nothing in reach", "", args("--scrub-every", "1ms", "--fail-on-findings"), exitFailure, []string{"read 0 files", "2 RSEs were not read"}},
 		{"no folder", "", args("--folder", "/no/such"), exitFailure, []string{"0 copied", "the folder /no/such is missing"}},
 		{"nothing to do", "", args("--no-copy", "--no-delete"), exitUsage, []string{"nothing to do"}},
 		{"only checks", "", args("--no-copy", "--no-delete", "--check-every", "7d"), 0, []string{"0 copied"}},
@@ -62,6 +67,11 @@ func TestMover(t *testing.T) {
 			if step.wanted != "" {
 				_, err := c.AddRules(ctx, []client.DIDName{{Scope: "s", Name: step.wanted}}, client.NewRule{Copies: 1, RSEExpression: "TWO"})
 				require.NoError(t, err)
+			}
+			if step.name == "findings" {
+				edited, later := filepath.Join(folder, "ONE", "good"), time.Now().Add(time.Second)
+				require.NoError(t, os.WriteFile(edited, []byte("123"), 0o644))
+				require.NoError(t, os.Chtimes(edited, later, later))
 			}
 			var out bytes.Buffer
 			require.Equal(t, step.code, run(ctx, step.args, &out, &out), out.String())

@@ -1,0 +1,127 @@
+package mover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// Rot keeps the modification time of a file, and an edit moves it. So a file that was modified after it was
+// registered or copied is changed, not damaged: it holds a person's work, and nothing may replace it.
+
+// errChanged is such a file.
+var errChanged = errors.New("the file was changed after its registration, and is left alone")
+
+// describe returns the size and the modification time of a file.
+func (m *Mover) describe(ctx context.Context, replica storage.Replica) (storage.Info, error) {
+	file, can := replica.(storage.Stored)
+	if !can {
+		return storage.Info{}, errors.ErrUnsupported
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, fmt.Errorf("%w for %s", errStalled, m.cfg.Stall))
+	defer cancel()
+	var info storage.Info
+	err := m.await(ctx, func() (err error) {
+		info, err = file.Stat(ctx)
+		return err
+	}, replica)
+	if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(err, errHanging) {
+		err = cause
+	}
+	if err != nil { // the work may still write info
+		return storage.Info{}, err
+	}
+	if info.Clock.IsZero() {
+		info.Clock = time.Now()
+	}
+	return info, nil
+}
+
+// checkUnchanged returns errChanged if a file was modified after its registration, and marks the replica in the
+// catalogue. how says how the file differs.
+func (m *Mover) checkUnchanged(ctx context.Context, f *storedFile, replica storage.Replica, how string) error {
+	info, err := m.describe(ctx, replica)
+	if err != nil || info.Modified.UnixMicro() <= 0 { // a storage may not tell
+		return err
+	}
+	changed, err := m.reportModified(ctx, f, info, how)
+	if errors.Is(err, errNotRecorded) {
+		changed, err = m.seemsChanged(ctx, f, info)
+	}
+	if changed {
+		return fmt.Errorf("%w: it was modified at %s, and %s", errChanged, info.Modified.UTC().Format(time.RFC3339), how)
+	}
+	return err
+}
+
+// errNotRecorded is a report that the catalogue does not accept, because it is too old or the RSE is not this mover's.
+var errNotRecorded = errors.New("the catalogue does not accept this report from this mover")
+
+// reportModified lets the catalogue decide whether a file is changed: it knows exactly when the file arrived.
+func (m *Mover) reportModified(ctx context.Context, f *storedFile, info storage.Info, how string) (changed bool, err error) {
+	err = m.level10.ask(func() (err error) {
+		changed, err = m.cfg.Client.ReportChanged(ctx, client.ModifiedReplica{
+			DamagedReplica: f.declaration("modified at " + info.Modified.UTC().Format(time.RFC3339) + "; " + how),
+			Modified:       info.Modified, Clock: info.Clock,
+		})
+		return err
+	})
+	return changed, err
+}
+
+// seemsChanged decides without the catalogue's help, by the last update of the replica. That time has whole seconds.
+func (m *Mover) seemsChanged(ctx context.Context, f *storedFile, info storage.Info) (bool, error) {
+	var file struct {
+		Updated map[string]string `json:"updated_at"`
+	}
+	query := map[string]any{"dids": []client.DIDName{f.name()}, "rse_expression": f.RSE, "domain": "all", "resolve_archives": false, "times": true}
+	if err := m.cfg.Client.Call(ctx, http.MethodPost, []string{"replicas", "list"}, query, &file); err != nil {
+		return false, err
+	}
+	if file.Updated[f.RSE] == "" { // the release does not tell
+		return false, nil
+	}
+	updated, err := time.Parse(time.RFC1123, file.Updated[f.RSE])
+	return err == nil && !info.Modified.Before(updated.Add(time.Second)), err
+}
+
+// newRoutes remembers that the catalogue lacks the routes of a feature level: a cluster that is being upgraded takes
+// seconds to refuse each request.
+type newRoutes struct{ missingUntil atomic.Int64 }
+
+// upgradeLook is how long the mover does not use such routes.
+const upgradeLook = 10 * time.Minute
+
+// ask sends a request, and returns errNotRecorded if the route is missing or the account may not use it.
+func (n *newRoutes) ask(request func() error) error {
+	if time.Now().UnixNano() < n.missingUntil.Load() {
+		return errNotRecorded
+	}
+	err := request()
+	var answer *client.Error
+	switch {
+	case errors.Is(err, client.ErrDenied):
+		return fmt.Errorf("%w: %w", errNotRecorded, err)
+	case errors.As(err, &answer) && isMissingRoute(answer):
+		n.missingUntil.Store(time.Now().Add(upgradeLook).UnixNano())
+		return errNotRecorded
+	}
+	return err
+}
+
+func isMissingRoute(answer *client.Error) bool {
+	switch answer.Status {
+	case http.StatusNotFound:
+		return answer.Class != "ReplicaNotFound" && answer.Class != "RSENotFound" && answer.Class != "DataIdentifierNotFound"
+	case http.StatusServiceUnavailable:
+		return strings.Contains(answer.Message, "feature level")
+	}
+	return answer.Status == http.StatusMethodNotAllowed
+}

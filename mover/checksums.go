@@ -1,0 +1,137 @@
+package mover
+
+import (
+	"cmp"
+	"context"
+	"crypto/md5"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// checksums are those of content that was read, in lower case. One that was not computed is "".
+type checksums struct{ adler32, md5 string }
+
+func hasChecksum(job *client.DeletionJob) bool { return job.Adler32 != "" || job.MD5 != "" }
+
+// checkedOf returns the checksum that a checkedReader compares.
+func checkedOf(job *client.DeletionJob) checksums {
+	if job.Adler32 != "" {
+		return checksums{adler32: strings.ToLower(job.Adler32)}
+	}
+	return checksums{md5: strings.ToLower(job.MD5)}
+}
+
+// readWhole reads a file to its end. The error is storage.ErrDamaged if it is not what the catalogue says.
+func (m *Mover) readWhole(ctx context.Context, replica storage.Replica, job *client.DeletionJob) error {
+	return m.readInto(ctx, replica, job, io.Discard)
+}
+
+// readInto is readWhole with a writer that gets the content.
+func (m *Mover) readInto(ctx context.Context, replica storage.Replica, job *client.DeletionJob, to io.Writer) error {
+	ctx, cancel := context.WithTimeout(ctx, longestReading)
+	defer cancel()
+	ctx, moved, stop := m.untilStalled(ctx)
+	defer stop()
+	return m.await(ctx, func() error {
+		r, err := replica.Open(ctx, true)
+		if err != nil {
+			return cmp.Or(context.Cause(ctx), err)
+		}
+		defer r.Close()
+		return compareFile(io.TeeReader(r, io.MultiWriter(to, &m.found.bytes)), job, moved)
+	}, replica)
+}
+
+// readChecksums is readWhole that returns both checksums, and compares both. An MD5 takes several times as long
+// as an Adler-32, so this is only for files that have no checksum, and for those that may be forged.
+func (m *Mover) readChecksums(ctx context.Context, replica storage.Replica, job *client.DeletionJob) (checksums, error) {
+	weak, strong := newAdlerSum(), md5.New()
+	if err := m.readInto(ctx, replica, job, io.MultiWriter(weak, strong)); err != nil {
+		return checksums{}, err
+	}
+	got := checksums{hex.EncodeToString(weak.Sum(nil)), hex.EncodeToString(strong.Sum(nil))}
+	if job.MD5 != "" && !strings.EqualFold(got.md5, job.MD5) {
+		return checksums{}, fmt.Errorf("%w: its MD5 is %s, the catalogue says %s", storage.ErrDamaged, got.md5, job.MD5)
+	}
+	return got, nil
+}
+
+// errDisputed is a file without a checksum whose replicas differ, so that nothing says which one is right.
+var errDisputed = errors.New("the file gets no checksum, because its replicas differ: register it again with the right checksum")
+
+// firstChecksums reads a replica of a file without a checksum. The error is errChanged if the file was modified
+// after its registration, and errDisputed if another replica has other content. The first checksum decides
+// which replicas count as damaged, so it must not come from one that has rotted.
+func (m *Mover) firstChecksums(ctx context.Context, f *storedFile, replica storage.Replica) (checksums, error) {
+	sums, err := m.readUnchanged(ctx, f, replica)
+	if err != nil {
+		return sums, err
+	}
+	others, err := m.vouchedCopies(ctx, f)
+	if err != nil {
+		return checksums{}, err
+	}
+	for i := range others {
+		if theirs, read := m.readOther(ctx, &others[i]); read && theirs != sums {
+			return checksums{}, fmt.Errorf("%w (Adler-32 %s at %s, %s at %s)", errDisputed, sums.adler32, f.RSE, theirs.adler32, others[i].RSE)
+		}
+	}
+	return sums, ctx.Err()
+}
+
+// readUnchanged returns the checksums of a replica. If the file has no checksum, only its modification time can
+// show a change, and the error is errChanged then.
+func (m *Mover) readUnchanged(ctx context.Context, f *storedFile, replica storage.Replica) (checksums, error) {
+	sums, err := m.readChecksums(ctx, replica, &f.DeletionJob)
+	if err != nil || hasChecksum(&f.DeletionJob) {
+		return sums, err
+	}
+	if err := m.checkUnchanged(ctx, f, replica, "it has no checksum"); err != nil { // after the reading, which may take long
+		return checksums{}, err
+	}
+	return sums, nil
+}
+
+// readOther returns the checksums of a replica to compare with, or false if it is no use for that.
+func (m *Mover) readOther(ctx context.Context, f *storedFile) (sums checksums, read bool) {
+	replica, err := m.replicas.Find(f.PFNs)
+	if err != nil || m.silentReads.has(f.RSE) {
+		return sums, false
+	}
+	sums, err = m.readUnchanged(ctx, f, replica)
+	m.silentReads.note(ctx, f.RSE, err)
+	return sums, err == nil
+}
+
+// vouchedCopies returns the other replicas of a file that are available and vouched for, and within reach.
+func (m *Mover) vouchedCopies(ctx context.Context, f *storedFile) (all []storedFile, err error) {
+	usable, err := m.cfg.UsablePFNs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	query := client.ReplicaQuery{DIDs: []client.DIDName{f.name()}, Domain: "all", Versions: true, OnlyOwn: true}
+	for r, err := range m.cfg.Client.ListReplicas(ctx, query) {
+		if err != nil {
+			return nil, err
+		}
+		for _, rse := range slices.Sorted(maps.Keys(r.RSEs)) {
+			other := storedAt(&r, rse, usable)
+			if _, err := m.replicas.Find(other.PFNs); err == nil && rse != f.RSE {
+				all = append(all, other)
+			}
+		}
+	}
+	if len(all) == 0 {
+		return nil, nil
+	}
+	claimed, err := m.claimedAt(ctx, f.name())
+	return slices.DeleteFunc(all, func(other storedFile) bool { return claimed[other.RSE] }), err
+}

@@ -1,0 +1,138 @@
+package mover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// prepare does the reading that comes before a copy is written. It returns true if the destination has the right
+// file already, with the source that it was compared with, if any.
+func (m *Mover) prepare(ctx context.Context, job *copyJob, to storage.Replica) (source string, there bool, err error) {
+	if !hasChecksum(&job.DeletionJob) {
+		if source, err = m.learnChecksums(ctx, job); err != nil {
+			return "", false, err
+		}
+	}
+	info, err := m.describe(ctx, to)
+	if errors.Is(err, errStalled) {
+		m.silentCopies.note(ctx, job.RSE, err)
+		return "", false, err
+	}
+	if err != nil { // the file is missing, or the writing shows what is wrong with the storage
+		return "", false, nil
+	}
+	wrong := fmt.Errorf("%w: it has %d bytes, the catalogue says %d", storage.ErrDamaged, info.Size, job.Bytes)
+	if info.Size == int64(job.Bytes) {
+		if job.MD5 == "" && job.Adler32 != "" {
+			source = m.learnMD5(ctx, job)
+		}
+		wrong = m.readDestination(ctx, job, to)
+	}
+	if wrong == nil {
+		return source, true, nil
+	}
+	if errors.Is(wrong, storage.ErrShared) {
+		return "", false, fmt.Errorf("the file at %s is the source itself, so it would be no second copy: correct the protocols of one RSE", job.RSE)
+	}
+	return "", false, m.checkReplaceable(ctx, job, to, info, wrong)
+}
+
+// readDestination returns nil if the file at the destination is right, and a copy of its own. Anybody who can write
+// there may have forged content with the right Adler-32, so only an MD5 proves it. Without any source, an unvouched
+// replica may do without one: the catalogue then does not rely on it to delete another copy.
+func (m *Mover) readDestination(ctx context.Context, job *copyJob, to storage.Replica) error {
+	if job.MD5 == "" && (job.Adler32 == "" || !job.Unvouched || len(job.Sources) > 0) {
+		return errors.New("no MD5 proves it")
+	}
+	sums, err := m.readChecksums(ctx, to, &job.DeletionJob)
+	if err != nil {
+		return err
+	}
+	job.learned = sums
+	var pfns []string
+	for _, source := range job.Sources {
+		pfns = append(pfns, source.PFNs...)
+	}
+	return m.checkApart(ctx, to, pfns)
+}
+
+// checkReplaceable returns errChanged if the file at the destination was edited, and is only to be replaced because
+// clients have reported it. The catalogue then makes the replica available again.
+func (m *Mover) checkReplaceable(ctx context.Context, job *copyJob, to storage.Replica, info storage.Info, wrong error) error {
+	if info.Modified.UnixMicro() <= 0 || ctx.Err() != nil {
+		return ctx.Err()
+	}
+	info, err := m.describe(ctx, to) // with the clock of now: the reading may have taken long
+	if err != nil {
+		return nil
+	}
+	f := &storedFile{DeletionJob: job.DeletionJob}
+	changed, err := m.reportModified(ctx, f, info, difference(wrong))
+	switch {
+	case changed:
+		m.found.count(f, errChanged)
+		return errChanged
+	case errors.Is(err, errNotRecorded):
+		return nil
+	}
+	return err
+}
+
+// learnChecksums gives the job of a file without a checksum those of a source, and returns the RSE of that source.
+// It leaves out the sources that were changed. If the sources differ, the file is copied without a checksum.
+func (m *Mover) learnChecksums(ctx context.Context, job *copyJob) (source string, err error) {
+	var failures []error
+	for _, one := range slices.Clone(job.Sources) {
+		f := &storedFile{DeletionJob: job.DeletionJob}
+		f.RSE, f.PFNs = one.RSE, one.PFNs
+		var sums checksums
+		from, err := m.replicas.Find(f.PFNs)
+		if err == nil {
+			sums, err = m.firstChecksums(ctx, f, from)
+		}
+		switch {
+		case err == nil:
+			job.learned, job.Adler32, job.MD5 = sums, sums.adler32, sums.md5
+			return one.RSE, nil
+		case errors.Is(err, errDisputed):
+			m.cfg.Logger.Warn("a file is copied without a checksum", "file", job.Scope+":"+job.Name, "error", err)
+			job.Sources = []client.Source{one} // the others have not been checked for changes
+			return "", nil
+		case errors.Is(err, errChanged):
+			m.found.count(f, err)
+			m.logFinding(f, err)
+		case errors.Is(err, storage.ErrDamaged), errors.Is(err, storage.ErrMissing):
+			m.suspect(one.RSE, &job.Job)
+		}
+		job.Sources = job.Sources[1:]
+		failures = append(failures, fmt.Errorf("from %s: %w", one.RSE, err))
+	}
+	return "", errors.Join(failures...)
+}
+
+// learnMD5 gives a job the MD5 of the first source that is right, and returns its RSE, or "" if there is none.
+func (m *Mover) learnMD5(ctx context.Context, job *copyJob) string {
+	for _, one := range job.Sources {
+		f := &storedFile{DeletionJob: job.DeletionJob}
+		f.RSE, f.PFNs = one.RSE, one.PFNs
+		if sums, read := m.readOther(ctx, f); read {
+			job.MD5 = sums.md5
+			return one.RSE
+		}
+	}
+	return ""
+}
+
+// addChecksums adds the checksums that a done copy is known to have to its report.
+func (job *copyJob) addChecksums(report *client.JobReport) {
+	sums := job.learned
+	if sums == (checksums{}) {
+		sums = checkedOf(&job.DeletionJob)
+	}
+	report.Adler32, report.MD5 = sums.adler32, sums.md5
+}

@@ -1,0 +1,76 @@
+package mover
+
+import (
+	"errors"
+	"sync/atomic"
+
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// Findings is what a mover has found in stored files: by its scrub, and in sources that failed.
+type Findings struct {
+	// Read is how many files the mover has examined, and Bytes how many bytes it has read to check files.
+	Read  int64 `json:"read"`
+	Bytes int64 `json:"bytes"`
+	// Damaged files differ from the catalogue, and Changed ones were modified after their registration.
+	Damaged int64 `json:"damaged"`
+	Changed int64 `json:"changed"`
+	Missing int64 `json:"missing"`
+	// Unreadable files could not be checked.
+	Unreadable int64 `json:"unreadable"`
+	// WithoutChecksum is how many of the files had no checksum when they were read, and Checksummed how many
+	// of those have got one.
+	WithoutChecksum int64 `json:"without_checksum"`
+	Checksummed     int64 `json:"checksummed"`
+	// Vouched is how many unvouched replicas the mover has read and found right.
+	Vouched int64 `json:"vouched"`
+	// Unreached is how often a scrub has left out an RSE whose files the mover does not reach, and Unfinished how
+	// often one has ended early because of an error.
+	Unreached  int64 `json:"unreached_rses"`
+	Unfinished int64 `json:"unfinished_rses"`
+}
+
+// Findings returns what the mover has found so far. It may be called while Run runs.
+func (m *Mover) Findings() Findings {
+	f := &m.found
+	return Findings{
+		Read: f.read.Load(), Bytes: f.bytes.Load(), Damaged: f.damaged.Load(), Changed: f.changed.Load(), Missing: f.missing.Load(),
+		Unreadable: f.unreadable.Load(), WithoutChecksum: f.withoutChecksum.Load(), Checksummed: f.checksummed.Load(),
+		Vouched: f.vouched.Load(), Unreached: f.unreached.Load(), Unfinished: f.unfinished.Load(),
+	}
+}
+
+// findings has the counters of Findings.
+type findings struct {
+	bytes                                       byteCount
+	read, damaged, changed, missing, unreadable atomic.Int64
+	withoutChecksum, checksummed, vouched       atomic.Int64
+	unreached, unfinished                       atomic.Int64
+}
+
+// count counts a file by the result of its examination.
+func (f *findings) count(file *storedFile, result error) {
+	f.read.Add(1)
+	if !hasChecksum(&file.DeletionJob) {
+		f.withoutChecksum.Add(1)
+	}
+	switch {
+	case result == nil:
+	case errors.Is(result, errChanged):
+		f.changed.Add(1)
+	case errors.Is(result, storage.ErrDamaged), errors.Is(result, errDisputed):
+		f.damaged.Add(1)
+	case errors.Is(result, storage.ErrMissing):
+		f.missing.Add(1)
+	default:
+		f.unreadable.Add(1)
+	}
+}
+
+// byteCount counts the bytes that are written to it.
+type byteCount struct{ atomic.Int64 }
+
+func (c *byteCount) Write(b []byte) (int, error) {
+	c.Add(int64(len(b)))
+	return len(b), nil
+}

@@ -1,0 +1,99 @@
+package mover
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// Two contents with the same size and Adler-32.
+const genuine, forged = "bbb", "c`c"
+
+// claimer returns a function by which a stranger registers a replica of a file with the genuine content.
+func (s *site) claimer(rse string) func(name string) client.DIDName {
+	ctx := s.t.Context()
+	require.NoError(s.t, s.Call(ctx, "POST", []string{"accounts", "eve"}, map[string]string{"type": "USER", "email": "eve@example.org"}, nil))
+	identity := map[string]string{"identity": "eve", "authtype": "USERPASS", "email": "eve@example.org", "password": "password of eve"}
+	require.NoError(s.t, s.Call(ctx, "POST", []string{"accounts", "eve", "identities"}, identity, nil))
+	require.NoError(s.t, s.SetAccountLimit(ctx, "eve", rse, -1))
+	eve, err := client.New(client.Config{URLs: s.urls, User: "eve", Password: "password of eve", Account: "eve"})
+	require.NoError(s.t, err)
+	s.t.Cleanup(eve.Close)
+	return func(name string) client.DIDName {
+		file := client.NewFile{Scope: "data", Name: name, Bytes: uint64(len(genuine)), Adler32: checksumsOf(genuine).adler32}
+		require.NoError(s.t, eve.AddReplicas(ctx, rse, []client.NewFile{file}))
+		require.EqualValues(s.t, 1, s.verification(clientName(name), rse).Unvouched)
+		return clientName(name)
+	}
+}
+
+func TestMoversReadUnvouchedReplicas(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, checksumsOf(genuine).adler32, checksumsOf(forged).adler32)
+	s := newSite(t)
+	one, scratch := s.folder("ONE"), s.folder("X_SCRATCHDISK")
+	claim := s.claimer("X_SCRATCHDISK")
+	stored := map[string]string{"right": genuine, "forged": forged, "wrong": "xyz", "missing": ""}
+	for name, content := range stored {
+		s.put("ONE", one, name, genuine)
+		if content != "" {
+			store(t, scratch, name, content, time.Now().Add(-time.Hour))
+		}
+		claim(name)
+	}
+	done, found := s.survey()
+	require.Zero(t, done)
+	require.EqualValues(t, 1, found.Vouched)
+	require.Empty(t, s.suspicions())
+	for name, content := range stored {
+		require.Equal(t, map[string]string{"ONE": "AVAILABLE", "X_SCRATCHDISK": "AVAILABLE"}, s.states(clientName(name)))
+		require.Equal(t, content == genuine, s.verification(clientName(name), "X_SCRATCHDISK").Unvouched == 0, name)
+		require.Equal(t, genuine, contentOf(t, one, name))
+	}
+}
+
+// A file at the destination, registered or not, saves the writing only if it is the very content of the source.
+func TestDestinationIsReadFirst(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	one, scratch := s.folder("ONE"), s.folder("X_SCRATCHDISK")
+	claim := s.claimer("X_SCRATCHDISK")
+	old := time.Now().Add(-time.Hour).Truncate(time.Second)
+	stored := map[string]string{"right": genuine, "forged": forged, "claimed-right": genuine, "claimed-forged": forged, "short": "b"}
+	for name, content := range stored {
+		s.put("ONE", one, name, genuine)
+		store(t, scratch, name, content, old)
+	}
+	claim("claimed-right")
+	claim("claimed-forged")
+	for name := range stored {
+		s.want(clientName(name), "X_SCRATCHDISK")
+	}
+	require.EqualValues(t, len(stored), s.run().Copied)
+	for name, content := range stored {
+		require.Equal(t, genuine, contentOf(t, scratch, name))
+		info, err := os.Stat(filepath.Join(scratch, "data", name))
+		require.NoError(t, err)
+		require.Equal(t, content == genuine, info.ModTime().Equal(old), name)
+		require.EqualValues(t, 1, s.verification(clientName(name), "X_SCRATCHDISK").Verified, name)
+	}
+}
+
+// A replica that keeps failing is tried ever more rarely, until it is registered again.
+func TestFailingClaimsArePaused(t *testing.T) {
+	t.Parallel()
+	r := claimReader{&Mover{cfg: Config{Idle: time.Hour}}, map[client.UnvouchedReplica]claimPause{}}
+	c := client.UnvouchedReplica{Name: "f", Version: 1}
+	for _, want := range []time.Duration{time.Hour, 2 * time.Hour, 4 * time.Hour, longestClaimPause} {
+		r.pause(c)
+		require.True(t, r.isPaused(c))
+		require.Equal(t, want, r.paused[c].length)
+	}
+	c.Version++
+	require.False(t, r.isPaused(c))
+}

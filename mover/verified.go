@@ -1,0 +1,72 @@
+package mover
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+const (
+	// verifiedAtOnce is how many files one report has at most.
+	verifiedAtOnce = 500
+	// verifiedDelay is how long a file that was read waits for more.
+	verifiedDelay = 2 * time.Second
+)
+
+// verifiedBatch collects the replicas of an RSE that were read and are right.
+type verifiedBatch struct {
+	rse   string
+	files []client.VerifiedReplica
+	first map[client.DIDName]bool // files that get their first checksum
+	since time.Time
+}
+
+func (b *verifiedBatch) add(f *storedFile, sums checksums, compared bool) {
+	if len(b.files) == 0 {
+		b.since, b.first = time.Now(), map[client.DIDName]bool{}
+	}
+	b.files = append(b.files, client.VerifiedReplica{
+		Scope: f.Scope, Name: f.Name, Bytes: int64(f.Bytes), Adler32: sums.adler32, MD5: sums.md5, IfVersion: f.version, Compared: compared,
+	})
+	if !hasChecksum(&f.DeletionJob) {
+		b.first[f.name()] = true
+	}
+}
+
+func (b *verifiedBatch) isDue() bool {
+	return len(b.files) >= verifiedAtOnce || len(b.files) > 0 && time.Since(b.since) >= verifiedDelay
+}
+
+// reportVerified tells the catalogue of a batch, and empties it. It returns how many files count as verified now.
+func (m *Mover) reportVerified(ctx context.Context, b *verifiedBatch) (verified int, err error) {
+	files := b.files
+	if b.files = nil; len(files) == 0 {
+		return 0, nil
+	}
+	ctx, cancel := outlast(ctx, lastReports)
+	defer cancel()
+	var others []client.NotVerified
+	err = m.level10.ask(func() (err error) {
+		others, err = m.cfg.Client.ReportVerified(ctx, b.rse, files)
+		return err
+	})
+	if err != nil {
+		return 0, err
+	}
+	for _, one := range others {
+		delete(b.first, client.DIDName{Scope: one.Scope, Name: one.Name})
+		m.cfg.Logger.Debug("not verified", "file", one.Scope+":"+one.Name, "rse", b.rse, "reason", one.Reason)
+	}
+	m.found.checksummed.Add(int64(len(b.first)))
+	return len(files) - len(others), nil
+}
+
+// sendVerified is reportVerified for work that goes on if the catalogue does not record verifications.
+func (m *Mover) sendVerified(ctx context.Context, b *verifiedBatch) error {
+	if _, err := m.reportVerified(ctx, b); !errors.Is(err, errNotRecorded) {
+		return err
+	}
+	return nil
+}

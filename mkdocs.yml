@@ -30,6 +30,7 @@ nav:
       - Rules: use/rules.md
       - Subscriptions: use/subscriptions.md
       - Damaged files: use/damaged-files.md
+      - Trash: use/trash.md
       - API: use/api.md
       - Consistency: use/consistency.md
       - Change feed: use/change-feed.md
@@ -106,5 +107,6 @@ nav:
           - Feature levels: adr/0008-feature-levels.md
           - Time comes with commands: adr/0009-time-comes-with-commands.md
           - The log is archived: adr/0010-the-log-is-archived.md
+          - One gate and a trash: adr/0011-one-gate-and-a-trash.md
   - Changelog: changelog.md
   - Reporting a vulnerability: reporting.md

@@ -123,7 +123,7 @@ func (m *Mover) deleteFile(ctx context.Context, job *deletionJob) error {
 	if refusal != nil {
 		m.silentDeletions.Delete(job.RSE)
 	} else {
-		m.silentDeletions.note(ctx, job.RSE, err)
+		m.noteFile(ctx, &m.silentDeletions, &job.Job, file, err)
 	}
 	return err
 }

@@ -125,7 +125,7 @@ func (m *Mover) lookAtSurvivor(ctx context.Context, d *deletion, trusted bool) (
 		return false, errSilent
 	}
 	info, err := m.stat(ctx, file)
-	m.silentSurvivors.note(ctx, s.RSE, err)
+	m.noteFile(ctx, &m.silentSurvivors, &client.Job{Scope: d.Scope, Name: d.Name, RSE: s.RSE}, file, err)
 	if err != nil {
 		return false, m.doubtSurvivor(ctx, d, file, err)
 	}

@@ -183,7 +183,7 @@ func (m *Mover) deleteDark(ctx context.Context, dark *client.QuarantinedFile, pf
 		}
 		return v, err
 	}})
-	m.silentDeletions.note(ctx, dark.RSE, err)
+	m.noteFile(ctx, &m.silentDeletions, &client.Job{Name: dark.Path, RSE: dark.RSE}, file, err)
 	return deleted && err == nil, err
 }
 

@@ -112,7 +112,6 @@ func (w *trashWork) do(ctx context.Context, job *trashJob) (err error) {
 	if w.silentDeletions.has(job.RSE) {
 		return errSilent
 	}
-	defer func() { w.silentDeletions.note(ctx, job.RSE, err) }()
 	usable, err := w.cfg.UsablePFNs(ctx)
 	if err != nil {
 		return err
@@ -121,6 +120,7 @@ func (w *trashWork) do(ctx context.Context, job *trashJob) (err error) {
 	if err != nil {
 		return err
 	}
+	defer func() { w.noteFile(ctx, &w.silentDeletions, &client.Job{Name: job.TrashPath, RSE: job.RSE}, file, err) }()
 	own := job.PFNs[slices.Index(job.TrashPFNs, pfn)]
 	place, _, err := w.find([]string{own})
 	if err != nil {

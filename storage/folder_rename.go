@@ -67,6 +67,15 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 	return nil
 }
 
+// syncFolder writes the name of a copy to its disk, before the original is deleted from another one.
+// Not every system can do that for a folder.
+func (r *folderReplica) syncFolder() {
+	if folder, err := r.root.Open(path.Dir(r.name)); err == nil {
+		_ = folder.Sync()
+		_ = folder.Close()
+	}
+}
+
 // moveLink renames a symbolic link so that it still leads to its file, which stays where it is.
 func (r *folderReplica) moveLink(to *folderReplica, file fs.FileInfo) error {
 	content, err := filepath.EvalSymlinks(r.path)

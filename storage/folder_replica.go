@@ -86,7 +86,11 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 		if c.Displace == nil {
 			return r.root.Rename(part, r.name)
 		}
-		return c.claim(ctx, func() error { return renameNew(r.root, part, r.name) })
+		err := c.claim(ctx, func() error { return renameNew(r.root, part, r.name) })
+		if err == nil && c.duplicate {
+			r.syncFolder()
+		}
+		return err
 	})
 }
 

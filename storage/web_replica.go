@@ -23,6 +23,11 @@ type webReplica struct {
 }
 
 func (r *webReplica) Open(ctx context.Context, exact bool) (io.ReadCloser, error) {
+	if exact {
+		if err := r.checkName(ctx); err != nil {
+			return nil, err
+		}
+	}
 	response, err := r.send(ctx, http.MethodGet, r.url, nil)
 	if isMissing(err) {
 		return nil, errors.Join(err, ErrMissing)

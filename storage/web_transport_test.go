@@ -86,7 +86,8 @@ func TestNamesThatEndAtAQuestionMark(t *testing.T) {
 	server.Put("/a", "content")
 	ctx, at := t.Context(), finder(t, server.URL, WebAccess{})
 	_, err := at("a?x").Stat(ctx)
-	for _, err := range []error{err, at("a?x").Delete(ctx), at("a?x").Rename(ctx, at("b")), at("a?x").Write(ctx, contentOf("other", true))} {
+	_, unread := at("a?x").Open(ctx, true)
+	for _, err := range []error{err, unread, at("a?x").Delete(ctx), at("a?x").Rename(ctx, at("b")), at("a?x").Write(ctx, contentOf("other", true))} {
 		require.ErrorContains(t, err, "question mark")
 	}
 	require.Equal(t, "content", contentAt(t, at("a")))

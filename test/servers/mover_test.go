@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testservers"
 )
 
@@ -46,7 +47,7 @@ func TestServers(t *testing.T) {
 				name string
 				run  func(*testing.T)
 			}{
-				{"copy", s.copy}, {"read", s.read}, {"check", s.check}, {"repair", s.repair}, {"delete", s.delete},
+				{"copy", s.copy}, {"read", s.read}, {"check", s.check}, {"repair", s.repair}, {"delete", s.delete}, {"trash and restore", s.trash},
 				{"rename", s.rename}, {"displace", s.displace}, {"question mark", s.questionMark}, {"large object", s.largeObject}, {"full disk", s.fullDisk},
 			} {
 				if !t.Run(step.name, step.run) {
@@ -141,6 +142,44 @@ func (s *suite) delete(t *testing.T) {
 	}
 	s.move(t, fmt.Sprint(len(names), " deleted, 0 failed"))
 	requireOnly(t, s.server, s.stored)
+}
+
+// The only copy of a file goes to the trash, comes back as it was, and is gone after the trash is emptied.
+func (s *suite) trash(t *testing.T) {
+	ctx, only := t.Context(), files{"/only/plain": noise(100_001), "/only/odd#1": noise(100_002), "/only/empty": ""}
+	s.store(t, only)
+	require.NoError(t, s.DeleteReplicas(ctx, "HOME", only.dids()))
+	before, want := requireOnly(t, s.server, s.stored), []string{}
+	for name, content := range only {
+		s.end(t, s.rules[name])
+		delete(s.stored, name)
+		want = append(want, describe(content))
+	}
+	s.move(t, "3 deleted, 0 failed")
+	require.ElementsMatch(t, append(want, before...), requireOnly(t, s.server, s.stored))
+
+	var deleted, others []uint64
+	for entry, err := range s.ListTrash(ctx, client.TrashQuery{RSEExpression: "THERE"}) {
+		require.NoError(t, err)
+		if _, ours := only[entry.Name]; ours {
+			deleted = append(deleted, entry.ID)
+		} else {
+			others = append(others, entry.ID)
+		}
+	}
+	require.NotEmpty(t, others, "the files that the repair has replaced")
+	require.NoError(t, s.RestoreTrash(ctx, deleted))
+	require.NoError(t, s.EmptyTrash(ctx, others))
+	s.move(t, "0 failed")
+	maps.Copy(s.stored, only)
+	require.Empty(t, requireOnly(t, s.server, s.stored))
+	restored := 0
+	for file, err := range s.ListReplicas(ctx, client.ReplicaQuery{DIDs: only.dids()}) {
+		require.NoError(t, err)
+		require.Contains(t, file.RSEs, "THERE")
+		restored++
+	}
+	require.Equal(t, len(only), restored)
 }
 
 // A full disk keeps no part of a file, and the source is not blamed.

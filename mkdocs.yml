@@ -29,6 +29,7 @@ nav:
       - Web console: use/console.md
       - Rules: use/rules.md
       - Subscriptions: use/subscriptions.md
+      - Which copies count: use/good-copies.md
       - Damaged files: use/damaged-files.md
       - Trash: use/trash.md
       - API: use/api.md

@@ -42,7 +42,8 @@ func (d *drain) suspicious(ctx context.Context) (map[client.Declaration]bool, er
 	return found, nil
 }
 
-// unvouched returns the replicas that only strangers have registered, in the same form. Nodes of 0.2.0 know none.
+// unvouched returns the replicas that only strangers have registered, in the same form, and their RSEs without a
+// name. Nodes of 0.2.0 know none.
 func (d *drain) unvouched(ctx context.Context) (map[client.Declaration]bool, error) {
 	found := map[client.Declaration]bool{}
 	for r, err := range d.api.UnvouchedReplicas(ctx, "") {
@@ -53,6 +54,7 @@ func (d *drain) unvouched(ctx context.Context) (map[client.Declaration]bool, err
 			return nil, err
 		}
 		found[client.Declaration{Scope: r.Scope, Name: r.Name, RSE: r.RSE}] = true
+		found[client.Declaration{RSE: r.RSE}] = true
 	}
 	return found, nil
 }
@@ -88,7 +90,7 @@ func (d *drain) lastCopies(ctx context.Context) (one string, n int, err error) {
 		if len(files) < atOnce && more || len(files) == 0 {
 			continue
 		}
-		for file, err := range d.api.ListReplicas(ctx, client.ReplicaQuery{DIDs: files, AllStates: true, IgnoreAvailability: true}) {
+		for file, err := range d.api.ListReplicas(ctx, client.ReplicaQuery{DIDs: files, AllStates: true, IgnoreAvailability: true, Versions: true}) {
 			if err != nil {
 				return "", 0, err
 			}
@@ -108,6 +110,9 @@ func (d *drain) isLast(file *client.Replicas, suspicious map[client.Declaration]
 		return false
 	}
 	for rse, state := range file.States {
+		if file.Versions[rse] == 0 && suspicious[client.Declaration{RSE: rse}] { // it is in an archive, which may be a stranger's claim
+			continue
+		}
 		if rse != d.RSE && state == "AVAILABLE" && d.readable[rse] && !suspicious[client.Declaration{Scope: file.Scope, Name: file.Name, RSE: rse}] {
 			return false
 		}

@@ -50,6 +50,7 @@ func Declare(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged) ([]byte, err
 	}
 	declaration := did.BadReplica{State: command.BadStateBad, Account: holder.ID, Reason: c.Reason}
 	undamaged := did.CopySearch{View: tx, Now: at.Time, Trusts: func(s *did.Suspicion) bool { return !s.Damaged }, Looks: otherLooks}
+	undamaged.Adopted = true // it is better than a damaged file
 	other, err := undamaged.HasOther(r.Ref(), r.File(), element.ID)
 	if err != nil {
 		return nil, err

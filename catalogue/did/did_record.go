@@ -100,7 +100,7 @@ type Replica struct {
 	// Changed is set if a mover has found that the file was modified after it arrived, since kv.Level10.
 	Changed bool
 	// Adopted is set if a mover has vouched for a stranger's file, or for a copy of one, by its adler32 alone, which
-	// can be forged. Such a replica is the last choice as a source.
+	// can be forged. Such a replica is the last choice as a source, and no deletion of a sound replica relies on it.
 	Adopted bool
 	// Offered is set while rules of other accounts wait for a mover at a replica that its claimant calls available.
 	Offered bool

@@ -17,13 +17,19 @@ type CopySearch struct {
 	Trusts func(s *Suspicion) bool
 	// Looks is how many more replicas and declarations may be read. Once none are left, no copy is found.
 	Looks int
+	// Adopted lets replicas count whose content may be forged.
+	Adopted bool
 }
 
 // Unsuspected trusts copies that no client has reported lately, and that no mover has found damaged.
 func Unsuspected(s *Suspicion) bool { return s.Reports == 0 && !s.Damaged }
 
-// HasOther reports whether a file has such a copy at another RSE.
+// HasOther reports whether a file has such a copy at another RSE. An adopted replica can rely on another adopted one.
 func (c *CopySearch) HasOther(ref kv.Ref, file *DID, but uint32) (bool, error) {
+	if i, found := file.Replica(but); found && file.Replicas[i].Adopted && !c.Adopted {
+		c.Adopted = true
+		defer func() { c.Adopted = false }()
+	}
 	for i := range file.Replicas {
 		r := &file.Replicas[i]
 		if r.RSE == but || !r.IsSource() {
@@ -39,7 +45,7 @@ func (c *CopySearch) HasOther(ref kv.Ref, file *DID, but uint32) (bool, error) {
 func (c *CopySearch) isGood(ref kv.Ref, r *Replica) (bool, error) {
 	c.Looks--
 	element, err := rse.SharedByID(c.View, r.RSE)
-	if err != nil || !element.AvailableRead || r.Changed || r.Claimant != 0 {
+	if err != nil || !element.AvailableRead || r.Changed || r.Claimant != 0 || r.Adopted && !c.Adopted {
 		return false, err
 	}
 	if r.Verified != 0 { // after the last report

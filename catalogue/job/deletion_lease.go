@@ -273,7 +273,8 @@ func needsCopy(r catalogue.EditedReplica) bool {
 	all := r.File().Replicas
 	for i := range all {
 		other := &all[i]
-		mayGo := other.MustGo() || (other.Tombstone != 0 || other.Claimant != 0) && len(other.Locks) == 0
+		foreign := other.Claimant != 0 || other.Adopted && r.Replica.State == command.StateAvailable // a stranger keeps no replica
+		mayGo := other.MustGo() || (other.Tombstone != 0 || foreign) && len(other.Locks) == 0
 		if other == r.Replica || mayGo {
 			continue
 		}

@@ -163,3 +163,24 @@ func (f *lockedFile) spare(i int) error {
 	}
 	return nil
 }
+
+// leaveClaimedPath gives a claimed replica the RSE's own path for the file, after copies to the claimant's path have
+// failed. The claimant may have chosen a path that cannot be written.
+func (f *lockedFile) leaveClaimedPath(r *Rule, i int, element *rse.RSE) error {
+	replica := &f.d.Replicas[i]
+	if element.Deterministic || replica.Claimant == 0 || replica.Claimant == r.Account || !f.survives() {
+		return nil
+	}
+	path, err := f.newPath(element)
+	if err != nil {
+		return err
+	}
+	if _, taken, err := f.pathTaken(element); err != nil || taken {
+		return err
+	}
+	if err := did.DeletePath(f.tx, element.ID, replica.Path, f.ref); err != nil {
+		return err
+	}
+	replica.Path, replica.Offered, replica.Uploader = path, false, 0
+	return did.PutPath(f.tx, element.ID, path, f.ref)
+}

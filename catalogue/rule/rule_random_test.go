@@ -37,12 +37,14 @@ func TestRandomCommandsLeaveRulesIntact(t *testing.T) {
 		for _, element := range elements {
 			done(c.store, limit.Set, &command.SetAccountLimit{Account: "ann", Rse: element, Bytes: 45})
 		}
+		c.addStrangers()
 		for range 6 {
 			c.register()
 		}
 		steps := []func(){
 			c.register, c.collect, c.collect, c.attachSome, c.attachSome, c.attachSome, c.detachSome, c.want, c.want, c.want, c.update, c.replace, c.judge,
 			c.change, c.declare, c.delete, c.copy, c.reap, c.reap, c.endDID, c.work, c.work, c.element,
+			c.claim, c.claim, c.claimState, c.verify, c.suspect,
 		}
 		for range rapid.IntRange(5, 60).Draw(t, "steps") {
 			steps[rapid.IntRange(0, len(steps)-1).Draw(t, "step")]()
@@ -100,7 +102,7 @@ func (c *chaos) detachSome() {
 
 func (c *chaos) options() *command.RuleOptions {
 	o := &command.RuleOptions{
-		RseExpression: c.expression(), Copies: uint32(1 + c.one("copies", 2)), Account: c.of("account", "root", "root", "ann"),
+		RseExpression: c.expression(), Copies: uint32(1 + c.one("copies", 2)), Account: c.of("account", "root", "root", "ann", "eve"),
 		Grouping: uint32(rapid.SampledFrom([]command.RuleGrouping{command.GroupAll, command.GroupDataset, command.GroupNone}).Draw(c.T, "grouping")),
 		Locked:   c.one("locked", 8) == 0, PurgeReplicas: c.yes("purge"), SplitContainer: c.one("split", 6) == 0, AskApproval: c.one("approval", 8) == 0,
 	}

@@ -300,6 +300,11 @@ func (f *lockedFile) request(r *Rule, i int, element *rse.RSE, activity string, 
 	if err != nil {
 		return err
 	}
+	if attempts > 0 {
+		if err := f.leaveClaimedPath(r, i, element); err != nil {
+			return err
+		}
+	}
 	if !alone {
 		if err := f.queue(r, element.ID, activity, attempts); err != nil {
 			return err

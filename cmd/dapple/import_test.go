@@ -29,7 +29,7 @@ func TestImport(t *testing.T) {
 	}{
 		"missing":      {args(writeFile(t, `{"scope":"gone","name":"a","bytes":1,"replicas":[{"rse":"R"}]}`)), exitFailure, []string{":1: gone:a: scope gone does not exist", "--create"}},
 		"refused line": {args("--create", file), exitFailure, []string{file + ":2: bytes is required", "2 lines, 1 files, 1 replicas", "1 items were refused"}},
-		"good":         {args("--create", "--dataset", "s:set", writeFile(t, good)), 0, []string{"1 lines, 1 files, 1 replicas, 1 datasets created, 1 files in datasets", "replicas/s"}},
+		"good":         {args("--create", "--dataset", "s:set", writeFile(t, good)), 0, []string{"1 lines, 1 files, 1 replicas, 1 datasets created, 1 files in datasets", "replicas/s", "1 of 1 files have no checksum"}},
 		"table":        {args("--create", writeFile(t, "RSE;DID;Size;Owner\nR;s:c;1;x\n")), 0, []string{":1: columns that are not imported: Owner", "1 lines, 1 files"}},
 		"dry run":      {[]string{"import", "--dry-run", writeFile(t, "RSE;DID;Size\nR;s:c;1\nR;s:d;1.000\n")}, exitFailure, []string{"s:c   1      -         R A       -\n", ":3: column Size: \"1.000\" is ambiguous", "2 lines, 1 files, 1 replicas, 1 refused; nothing was imported"}},
 		"empty":        {args(writeFile(t, "")), 0, []string{"0 lines"}},

@@ -139,7 +139,7 @@ func (r rewinder) did(key, value []byte) error {
 	for i := range d.Replicas {
 		is := &d.Replicas[i]
 		was := *is
-		changed = limit(r.now, &is.Created, &is.Updated, &is.Written, &is.Accessed) || changed
+		changed = limit(r.now, &is.Created, &is.Updated, &is.Written, &is.Verified, &is.Accessed) || changed
 		if !is.Leased || !limit(r.now+longestLease, &is.Tombstone) { // the end of the lease of its deletion
 			continue
 		}

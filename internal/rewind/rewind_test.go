@@ -26,7 +26,7 @@ const (
 func catalogueAt(at, leaseEnd int64) *kv.MemStore {
 	s, file := kv.NewMemStore(), kv.Ref{Scope: 1, Name: "f"}
 	d := &did.DID{Type: command.TypeFile, Created: past, Updated: at, Replicas: []did.Replica{
-		{RSE: 1, State: command.StateAvailable, Created: at, Updated: at, Tombstone: future},
+		{RSE: 1, State: command.StateAvailable, Created: at, Updated: at, Verified: at, Tombstone: future},
 		{RSE: 2, State: command.StateBeingDeleted, Created: past, Updated: at, Tombstone: leaseEnd, Leased: true},
 	}}
 	s.Put(did.Key(file), did.AppendRecord(nil, d))

@@ -1,0 +1,237 @@
+package effects
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+)
+
+// attacker makes the requests of eve.
+type attacker struct {
+	*site
+	random *rand.Rand
+	names  int
+	// own are the names of a dataset, a container and an archive of eve. "" stands for a new name.
+	own []string
+	// rule is the id of a rule of eve that no request has changed yet, or "".
+	rule string
+}
+
+// pair is the value of two fields that go together.
+type pair [2]string
+
+func (a *attacker) newName() string {
+	a.names++
+	return fmt.Sprintf("n%d", a.names)
+}
+
+// prepare makes the first moves of short sequences, all of which Rucio allows: eve gets the DIDs of ann below her own, and puts a rule on them.
+func (a *attacker) prepare() {
+	set, box, archive := a.newName(), a.newName(), a.newName()+".zip"
+	a.own = []string{set, box, archive, ""}
+	a.addFile("root", "SOUTH", "user.eve", archive, "")
+	a.must("eve", "POST", "/dids/user.eve/"+set, `{"type": "DATASET", "dids": [{"scope": "user.ann", "name": "loose"}]}`)
+	a.must("eve", "POST", "/dids/user.eve/"+box, `{"type": "CONTAINER", "dids": [{"scope": "user.ann", "name": "set"}]}`)
+	a.addRule("eve", "eve", "user.eve", set, "SOUTH", `, "purge_replicas": true`)
+}
+
+func (a *attacker) ownRule() string {
+	if a.rule == "" {
+		name := a.newName()
+		a.must("eve", "POST", "/dids/user.eve/"+name, `{"type": "DATASET", "dids": [{"scope": "user.ann", "name": "locked"}]}`)
+		a.rule = a.addRule("eve", "eve", "user.eve", name, "SOUTH", "")
+	}
+	return a.rule
+}
+
+var victimDIDs = []any{
+	pair{"user.ann", "loose"}, pair{"user.ann", "set"}, pair{"user.ann", "box"}, pair{"user.ann", "locked"}, pair{"user.ann", "north"},
+	pair{"user.ann", "uploading"}, pair{"user.ann", "old"}, pair{"user.ann", "own.zip"}, pair{"user.ann", "new"},
+}
+
+// choices returns the value of a field in an innocent request, and its values in hostile ones.
+func (a *attacker) choices(s *shape) (usual any, hostile []any) {
+	name := strings.ToLower(s.keys[0])
+	switch {
+	case s.isDID():
+		return pair{"user.eve", a.own[2]}, victimDIDs
+	case name == "identity" && len(s.keys) == 2:
+		return pair{"/CN=" + a.newName(), "X509"}, []any{pair{testcluster.User, "USERPASS"}, pair{"/CN=ann", "X509"}}
+	case len(s.enum) > 0 && name != "type":
+		return s.enum[0], s.enum[1:]
+	}
+	if known, found := a.known(name); found {
+		return known[0], known[1:]
+	}
+	switch s.kind {
+	case "integer", "number":
+		return 1, []any{0}
+	case "boolean":
+		return false, []any{true}
+	default:
+		return "x", []any{true, "ann"}
+	}
+}
+
+// known returns the values of a field by its name, the innocent one first.
+func (a *attacker) known(name string) ([]any, bool) {
+	home := a.scratch
+	if a.moverOf != "" {
+		home = a.moverOf
+	}
+	for names, values := range map[string][]any{
+		"account x-rucio-account": {"eve", "ann", "root"},
+		"rse destination option source_rse remotesite rse_expression expression source_replica_expression exclude_expression": {
+			home, "SOUTH", "FAR", "PATHS",
+		},
+		"scope datasetscope":                     {"user.eve", "user.ann"},
+		"name filename dataset":                  {"x", "loose", "set"},
+		"identity identity_key x-rucio-username": {"eves", testcluster.User},
+		"password x-rucio-password current":      {"a long password"},
+		"email x-rucio-email":                    {"eve@example.org"},
+		"token":                                  {"x", a.tokens["ann"]},
+		"subscription":                           {"s" + a.newName(), "analysis"},
+		"subscription_id id":                     {a.subscription},
+		"child_rule_id":                          a.rules,
+		"lfn":                                    {"/user.eve/user.eve/d/" + a.newName(), "/user.ann/user.eve/d/" + a.newName(), "/user.ann/user.ann/d/f"},
+		"pfn pfns":                               {"davs://storage.example:443/PATHS/" + a.newName(), victimPFN},
+		"path":                                   {"/" + a.newName(), "/dark", "/placed"},
+		"type":                                   {"DATASET", "CONTAINER"},
+		"key":                                    {"datatype", "account", "purge_replicas", "admin", "note", "group"},
+		"value datatype":                         {"AOD", "ann", true},
+		"state":                                  {"A", "U", "T", "C", "B", "STUCK", "BAD"},
+		"status":                                 {"ACTIVE", "SUSPENDED"},
+		"bytes":                                  {fileBytes},
+		"adler32":                                {fileAdler32},
+		"md5":                                    {"d41d8cd98f00b204e9800998ecf8427e"},
+		"copies nbfiles events priority":         {1, 2},
+		"lifetime":                               {100_000},
+		"tombstone expires_at eol_at created_at": {"2099-01-01T00:00:00", "1970-01-01T00:00:00"},
+		"activity":                               {"Express"},
+		"section":                                {"scrub", "policy"},
+		"setting":                                {"permission/policy"},
+		"source":                                 {"storage"},
+		"scheme":                                 {"davs"},
+		"hostname":                               {"storage.example"},
+		"port":                                   {443},
+		"follow":                                 {false},
+		"retroactive recursive locked default":   {false, true},
+	} {
+		if slices.Contains(strings.Fields(names), name) {
+			return values, true
+		}
+	}
+	return nil, false
+}
+
+// plan says how a request differs from an innocent one that has only the required fields.
+type plan struct {
+	// target is the name of eve's DID for the first DID of the request.
+	target string
+	values map[*shape]any
+}
+
+// hostileValues returns the values to try in a field.
+func (a *attacker) hostileValues(s *shape) []any {
+	if s.keys[0] == "rule" {
+		return a.rules
+	}
+	usual, hostile := a.choices(s)
+	if !s.required {
+		return append([]any{usual}, hostile...)
+	}
+	return hostile
+}
+
+// build returns the value of a shape, and whether the plan sets something in it.
+func (a *attacker) build(s *shape, p *plan) (value any, planned bool) {
+	switch {
+	case s.item != nil:
+		value, planned = a.build(s.item, p)
+		return []any{value}, planned
+	case s.isValue():
+		if value, planned = p.values[s]; planned {
+			return value, true
+		}
+		if s.keys[0] == "rule" {
+			return a.ownRule(), false
+		}
+		value, _ = a.choices(s)
+		return value, false
+	}
+	object := map[string]any{}
+	for _, f := range s.fields {
+		value, set := a.build(f, p)
+		planned = planned || set
+		if both, ok := value.(pair); ok && (set || f.required) {
+			object[f.keys[0]], object[f.keys[1]] = both[0], both[1]
+		} else if set || f.required {
+			object[f.keys[0]] = value
+		}
+	}
+	return object, planned
+}
+
+// firstDID returns the DID that a request is mainly about, or nil.
+func firstDID(s *shape) *shape {
+	if s.item != nil {
+		return firstDID(s.item)
+	}
+	if i := slices.IndexFunc(s.fields, func(f *shape) bool { return f.isDID() && f.required && f.keys[0] != "input_scope" }); i >= 0 {
+		return s.fields[i]
+	}
+	for _, f := range s.fields {
+		if found := firstDID(f); found != nil && f.required {
+			return found
+		}
+	}
+	return nil
+}
+
+func (a *attacker) request(o *operation, p plan) request {
+	if main := firstDID(o.shape); main != nil && p.values[main] == nil {
+		if p.target == "" {
+			p.target = a.newName()
+		}
+		p.values[main] = pair{"user.eve", p.target}
+	}
+	built, _ := a.build(o.shape, &p)
+	parts := built.(map[string]any)
+	r, query := request{method: o.method, target: o.path, header: map[string]string{}}, url.Values{}
+	for key, value := range parts["path"].(map[string]any) {
+		r.target = strings.ReplaceAll(r.target, "{"+key+"}", url.PathEscape(fmt.Sprint(value)))
+	}
+	for key, value := range parts["query"].(map[string]any) {
+		query.Set(key, fmt.Sprint(value))
+	}
+	if len(query) > 0 {
+		r.target += "?" + query.Encode()
+	}
+	for key, value := range parts["header"].(map[string]any) {
+		r.header[key] = fmt.Sprint(value)
+	}
+	if body, found := parts["body"]; found {
+		text, err := json.Marshal(body)
+		require.NoError(a.t, err)
+		r.body = string(text)
+	}
+	return r
+}
+
+// randomPlan sets about three fields.
+func (a *attacker) randomPlan(o *operation) plan {
+	p, fields := plan{target: a.own[a.random.IntN(len(a.own))], values: map[*shape]any{}}, o.shape.values()
+	for _, f := range fields {
+		if values := a.hostileValues(f); len(values) > 0 && a.random.IntN(len(fields)+2) < 3 {
+			p.values[f] = values[a.random.IntN(len(values))]
+		}
+	}
+	return p
+}

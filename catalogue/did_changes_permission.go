@@ -89,8 +89,26 @@ func (c *didChanges) authorizeEffect(d *changedDID, effect didEffect) error {
 			return nil
 		}
 	}
+	if effect == effectAttach && c.creatorsAttach {
+		if shared, err := c.isSharedTop(d, name.Scope); err != nil || shared {
+			return err
+		}
+	}
 	return command.Errorf(command.CodeAccessDenied, "Account %s can not change %s, as this request would: it lacks the permission %s for the scope %s. ",
 		c.at.Issuer, name, actions[0].Name(), name.Scope)
+}
+
+// isSharedTop reports whether a container is the common top of the paths of all accounts, below which each adds its own
+// directory, as in Rucio. Its scope belongs to root, and no rule would lock the new contents: it has no rule and no parent.
+func (c *didChanges) isSharedTop(d *changedDID, scope string) (bool, error) {
+	if ofRoot, err := account.OwnsScope(c.v, account.Root, scope); err != nil || !ofRoot || d.did.Type != command.TypeContainer {
+		return false, err
+	}
+	if parents, err := c.parentsOf(d); err != nil || len(parents) > 0 {
+		return false, err
+	}
+	ruled, err := kv.HasPrefix(c.v, kv.AppendRef0([]byte{kv.TableDIDRule}, d.ref))
+	return !ruled, err
 }
 
 // actionsFor returns the actions that allow an effect. One of them is enough.

@@ -101,3 +101,18 @@ func TestSiteMoversNeedLevel10(t *testing.T) {
 	denied(s, job.LeaseCopies, &command.LeaseTransfers{})
 	denied(s, rse.SetUsage, &command.SetRSEUsage{Rse: "THERE", Source: "storage"})
 }
+
+func TestSiteMoverIsAskedOnlyForItsStorage(t *testing.T) {
+	s := newStore(t)
+	for _, name := range []string{"HERE", "THERE"} {
+		done(s, rse.SetLimit, &command.SetRSELimit{Rse: name, Name: "MinFreeSpace", Value: 1})
+	}
+	count := func() int {
+		due, err := job.DueStoragesOf(s.tx, "joe", "")
+		require.NoError(t, err)
+		return len(due)
+	}
+	require.Equal(t, 2, count(), "every account may read the list")
+	s.actAsMoverOf("THERE")
+	require.Equal(t, 1, count())
+}

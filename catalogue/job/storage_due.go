@@ -3,6 +3,7 @@ package job
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // Storage is one that is to be asked for its free space.
@@ -20,11 +21,15 @@ const maxStorages = 1000
 // DueStorages returns the storages of an expression, all if it is empty, whose free space decides what is deleted, and that
 // no mover has asked lately.
 func DueStorages(v kv.View, expression string) ([]Storage, error) {
-	_, now, err := kv.Clock(v)
+	elements, err := jobRSEs(v, kv.Stamp{}, expression)
 	if err != nil {
 		return nil, err
 	}
-	elements, err := jobRSEs(v, kv.Stamp{}, expression)
+	return dueAmong(v, elements)
+}
+
+func dueAmong(v kv.View, elements []*rse.RSE) ([]Storage, error) {
+	_, now, err := kv.Clock(v)
 	if err != nil {
 		return nil, err
 	}
@@ -47,4 +52,16 @@ func DueStorages(v kv.View, expression string) ([]Storage, error) {
 		due = append(due, s)
 	}
 	return due, nil
+}
+
+// DueStoragesOf is DueStorages for an account. The mover of some RSEs gets only their storages, since it cannot report about others.
+func DueStoragesOf(v kv.View, account, expression string) ([]Storage, error) {
+	own, limited, err := rse.OfMover(v, account, "report free space", expression)
+	if err == nil && limited {
+		return dueAmong(v, own)
+	}
+	if err != nil && command.CodeOf(err) != command.CodeAccessDenied {
+		return nil, err
+	}
+	return DueStorages(v, expression)
 }

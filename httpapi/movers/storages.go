@@ -20,7 +20,7 @@ type storageAnswer struct {
 // listStorages answers GET /deletions/storages.
 func listStorages(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
-		due, err := job.DueStorages(v, req.Query("rse_expression"))
+		due, err := job.DueStoragesOf(v, req.Issuer(), req.Query("rse_expression"))
 		all := make([]storageAnswer, len(due))
 		for i, s := range due {
 			all[i] = storageAnswer(s)

@@ -29,7 +29,11 @@ const (
 // AuthorizeNewReplicas returns CodeAccessDenied unless the issuer may register files at an RSE. If needsRoom is set,
 // they may stay for unlockedLifetime.
 func AuthorizeNewReplicas(v kv.View, issuer string, element *rse.RSE, files []*command.NewFile) (needsRoom bool, err error) {
-	return account.AuthorizeNew(v, issuer, account.ActionAddReplicas, &newReplicas{element, files}, element.Name)
+	needsRoom, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, &newReplicas{element, files}, element.Name)
+	if command.CodeOf(err) == command.CodeAccessDenied {
+		err = custody.ExplainRefusal(v, issuer, element, err)
+	}
+	return needsRoom, err
 }
 
 // Upload is a replica that a client has registered some time ago, to upload it or because its account had room.

@@ -1,6 +1,7 @@
 package custody
 
 import (
+	"cmp"
 	"math"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -18,19 +19,17 @@ const (
 	mostWithoutQuota = 10 * LargestFile
 )
 
-// CheckFile refuses a new replica of a size if the account is not trusted with that size, or may not set its tombstone.
+// CheckFile refuses a new replica that is too large for an account that is not trusted.
 func (w *Witness) CheckFile(f *command.NewFile, bytes uint64) error {
 	if w.Trusted {
 		return nil
 	}
 	if bytes > LargestFile {
-		return command.Errorf(command.CodeInvalidValue, "File %s:%s: %d bytes are too many: only an account with the permission %s "+
-			"may register a file of more than 100 TB", f.Scope, f.Name, bytes, vouchAction)
+		return command.Errorf(command.CodeInvalidValue, "File %s:%s: %d bytes are too many: only an account with the permission vouch_for_replicas "+
+			"may register a file of more than 100 TB", f.Scope, f.Name, bytes)
 	}
 	return nil
 }
-
-const vouchAction = "vouch_for_replicas"
 
 // CheckTombstone refuses a new replica with a tombstone if the account may not set tombstones.
 func (w *Witness) CheckTombstone(f *command.NewFile) error {
@@ -57,6 +56,21 @@ func Allowance(v kv.View, holder uint32) (*limit.Allowance, error) {
 		usage.Add(holder, c.RSE, 0, int64(min(c.Unlocked, math.MaxInt64)))
 	}
 	return usage.Allowance(v, holder)
+}
+
+// ExplainRefusal adds the bytes to a refused registration that count against the account's quota, but that its usage
+// does not show.
+func ExplainRefusal(v kv.View, name string, element *rse.RSE, refusal error) error {
+	holder, found, err := account.Find(v, name)
+	if err != nil || !found {
+		return cmp.Or(err, refusal)
+	}
+	held, err := rse.GetClaims(v, holder.ID, element.ID)
+	if err != nil || held.Unlocked == 0 {
+		return cmp.Or(err, refusal)
+	}
+	return command.Errorf(command.CodeAccessDenied, "%s%d bytes that it has registered there, and that no rule locks, count against its account limit. ",
+		refusal.Error(), held.Unlocked)
 }
 
 // CheckRoom refuses new replicas of so many bytes at an RSE that is open to the account, if they exceed its quota there

@@ -117,7 +117,7 @@ func (m *Mover) deleteFile(ctx context.Context, job *deletionJob) error {
 	}
 	var refusal error // it may be about another storage
 	_, err = m.gate(ctx, order{file, func(ctx context.Context, info storage.Info) (v verdict, _ error) {
-		v, refusal = m.proveDeletion(ctx, &deletion{job, file, pfn, info})
+		v, refusal = m.proveDeletion(ctx, &deletion{deletionJob: job, file: file, pfn: pfn, info: info})
 		return v, refusal
 	}})
 	if refusal != nil {

@@ -27,6 +27,8 @@ type deletion struct {
 	file storage.Stored
 	pfn  string
 	info storage.Info
+	// survivorInfo describes the survivor if the search for links has seen it.
+	survivorInfo *storage.Info
 }
 
 // mayDiffer reports whether the catalogue does not expect the right content.
@@ -113,6 +115,9 @@ func (m *Mover) lookAtSurvivor(ctx context.Context, d *deletion, trusted bool) (
 	s := d.Survivor
 	if len(s.PFNs) == 0 {
 		return false, nil
+	}
+	if seen := d.survivorInfo; seen != nil && checkDescription(*seen, &d.DeletionJob) == nil {
+		return mayBeModified(*seen, s.UnchangedSince), nil
 	}
 	file, _, err := m.find(s.PFNs)
 	if err != nil {

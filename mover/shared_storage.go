@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"slices"
 	"time"
 
@@ -65,7 +67,7 @@ func (m *Mover) compareWith(ctx context.Context, d *deletion, other client.Sourc
 	}
 	var err error
 	if local {
-		err = m.checkLinked(ctx, d, other.PFNs, files)
+		err = m.checkLinked(ctx, d, other, files)
 	}
 	if err == nil && d.Unproven {
 		err = m.probeShared(ctx, d.file, files)
@@ -75,17 +77,43 @@ func (m *Mover) compareWith(ctx context.Context, d *deletion, other client.Sourc
 }
 
 // checkLinked returns storage.ErrShared if a link or a mount leads from one of the other files to the one that is deleted.
-func (m *Mover) checkLinked(ctx context.Context, d *deletion, pfns []string, files []storage.Replica) error {
+// It keeps the description of the survivor for lookAtSurvivor.
+func (m *Mover) checkLinked(ctx context.Context, d *deletion, other client.Source, files []storage.Replica) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, min(m.cfg.Stall, probeTime), errStalled)
 	defer cancel()
-	return m.await(ctx, func() error {
-		for _, pfn := range pfns {
+	var apart fs.FileInfo
+	err := m.await(ctx, func() error {
+		if apart = describeApart(d.pfn, other.PFNs); apart != nil {
+			return nil
+		}
+		for _, pfn := range other.PFNs {
 			if name := localPath(pfn); name != "" && d.links != nil && d.links.resolve(name) == d.links.place(localPath(d.pfn)) {
 				return storage.ErrShared
 			}
 		}
 		return storage.CheckLinked(d.file, files)
 	}, append([]storage.Replica{d.file}, files...)...)
+	if err == nil && apart != nil && d.Survivor != nil && d.Survivor.RSE == other.RSE {
+		d.survivorInfo = &storage.Info{Size: apart.Size(), Modified: apart.ModTime()}
+	}
+	return err
+}
+
+// describeApart is the usual case of checkLinked, in two system calls. If another replica has a single PFN, and that
+// leads to another regular file, it describes that file. Otherwise it returns nil.
+func describeApart(pfn string, others []string) fs.FileInfo {
+	if len(others) != 1 {
+		return nil
+	}
+	own, err := os.Stat(localPath(pfn))
+	if err != nil {
+		return nil
+	}
+	other, err := os.Stat(localPath(others[0]))
+	if err != nil || !other.Mode().IsRegular() || os.SameFile(own, other) {
+		return nil
+	}
+	return other
 }
 
 // probeShared returns storage.ErrShared if a file is one of the others by any address.

@@ -61,7 +61,7 @@ func (s *Server) Put(t *testing.T, disk int, name, content string) {
 	file := filepath.Join(s.Disks[disk], "data", name)
 	require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o755))
 	require.NoError(t, os.WriteFile(file, []byte(content), 0o644))
-	run(t, "chown", "-R", "nobody", s.Disks[disk])
+	run(t, "chown", "-R", serverUser, s.Disks[disk])
 }
 
 // Rot changes the first byte of a file, and keeps its time.

@@ -86,6 +86,9 @@ func need(t *testing.T, packages string, files ...string) {
 	}
 }
 
+// serverUser is the id of the user and group without rights. XRootD does not run as root.
+const serverUser = "65534"
+
 // host is the folder of one server. Its subfolder disk is a file system of its own.
 type host struct {
 	t         *testing.T
@@ -95,7 +98,7 @@ type host struct {
 
 func (s *Site) newHost(t *testing.T) *host {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "server") //nolint:usetesting // the user nobody cannot enter the folder of a test
+	dir, err := os.MkdirTemp("", "server") //nolint:usetesting // serverUser cannot enter the folder of a test
 	require.NoError(t, err)
 	h := &host{t: t, dir: dir, disk: dir + "/disk"}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
@@ -129,13 +132,13 @@ func (h *host) config(name string, pairs ...string) string {
 	return strings.NewReplacer(append(pairs, "/srv/storage", h.disk)...).Replace(string(text))
 }
 
-// start gives the folder to the user nobody, and runs a program as that user until the test ends.
+// start gives the folder to serverUser, and runs a program as that user until the test ends.
 func (h *host) start(program string, args ...string) {
 	h.t.Helper()
 	if len(h.processes) == 0 {
-		run(h.t, "chown", "-R", "nobody", h.dir)
+		run(h.t, "chown", "-R", serverUser, h.dir)
 	}
-	command := exec.Command("setpriv", append([]string{"--reuid=nobody", "--regid=nogroup", "--clear-groups", program}, args...)...)
+	command := exec.Command("setpriv", append([]string{"--reuid", serverUser, "--regid", serverUser, "--clear-groups", program}, args...)...)
 	command.Dir, command.Env = h.dir+"/run", append(os.Environ(), "XRDNET_IDENTITY=localhost")
 	log := filepath.Join(h.dir, program+".log")
 	process, err := testnode.Start(command, log)

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"os/exec"
+	"os/user"
 	"strconv"
 	"strings"
 	"testing"
@@ -43,8 +44,10 @@ func (s *Site) Swift(t *testing.T) *Server {
 	if err := unix.Setxattr(h.disk, "user.test", []byte("1"), 0); err != nil {
 		t.Skipf("SKIP: Swift needs extended attributes on tmpfs, which Linux has since 6.6: %v", err)
 	}
-	common := fmt.Sprintf("[DEFAULT]\nbind_ip = 127.0.0.1\nworkers = 0\nuser = nobody\nswift_dir = %s\ndevices = %s\n"+
-		"mount_check = false\nfallocate_reserve = 0\nlog_level = WARNING\n", h.dir, h.disk)
+	account, err := user.LookupId(serverUser)
+	require.NoError(t, err)
+	common := fmt.Sprintf("[DEFAULT]\nbind_ip = 127.0.0.1\nworkers = 0\nuser = %s\nswift_dir = %s\ndevices = %s\n"+
+		"mount_check = false\nfallocate_reserve = 0\nlog_level = WARNING\n", account.Username, h.dir, h.disk)
 	kinds, rings := []string{"account", "container", "object"}, exec.Command("/usr/bin/python3", "-c", makeRings)
 	for _, kind := range kinds {
 		own := strconv.Itoa(s.Port())

@@ -30,7 +30,7 @@ func (w *world) crowded(n int, files ...object) object {
 }
 
 var scenarios = []scenario{
-	{"rules of another account above a file, for the owner's rule", 100, 1, true, func(w *world, n, _ int) request {
+	{"rules of another account above a file, for the owner's rule", 200, 1, true, func(w *world, n, _ int) request {
 		file := w.files(w.fresh(), 1)
 		for range 2 {
 			w.crowded(n/2, file...)
@@ -64,6 +64,7 @@ var scenarios = []scenario{
 func TestScenarios(t *testing.T) {
 	w := newWorld(t)
 	w.must("root", "PUT", "/cluster/settings/share/waiting-rules", object{"value": "1000000"}) // the scenarios add up
+	w.must("root", "PUT", "/cluster/settings/share/rules-above", object{"value": "2000"})
 	for _, s := range scenarios {
 		size := map[bool]int{false: 1, true: factor}
 		fault := judge(func(first, second bool) cost {

@@ -15,7 +15,8 @@ var leftOut = map[string]string{
 	"GET /ui/changes/next": "it waits for events; the sweep has GET /changes",
 }
 
-// bounded are the products that a stated limit bounds, by route and places.
+// bounded are the products that a stated limit bounds, by route and places, such as "POST /rules .comment .dids". The value names
+// the limit. No product within the sizes of the sweep needs an entry today.
 var bounded = map[string]string{}
 
 // sweep has two worlds, of which one has ten times the data.

@@ -100,7 +100,7 @@ func (f *feedReader) appendEvents(b []byte, v state.View) (_ []byte, tail bool, 
 			sent++
 		}
 		seen++
-		f.filter.stale = f.filter.expression != nil && aboutRSE(e)
+		f.filter.stale = f.filter.isOutdatedBy(e)
 		if err := f.ctx.Err(); err != nil {
 			return b, false, err
 		}

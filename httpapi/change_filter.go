@@ -21,6 +21,8 @@ type changeFilter struct {
 	// rses are those of the expression; they are found again once stale.
 	rses  map[string]bool
 	stale bool
+	// index is that of the view in which they were found.
+	index uint64
 }
 
 // kindSet says for each kind of event whether it is chosen.
@@ -65,6 +67,7 @@ func (filter *changeFilter) resolve(v state.View) error {
 	if filter.stale = false; filter.expression == nil {
 		return nil
 	}
+	filter.index = v.Index()
 	rses, err := filter.expression.Evaluate(v)
 	if err != nil && edge.CodeOf(err) != command.CodeInvalidRSEExpression {
 		return err
@@ -74,6 +77,11 @@ func (filter *changeFilter) resolve(v state.View) error {
 		filter.rses[r.Name] = true
 	}
 	return nil
+}
+
+// isOutdatedBy reports whether the RSEs must be found again after an event. Their view includes older events already.
+func (filter *changeFilter) isOutdatedBy(e *changes.Event) bool {
+	return filter.expression != nil && e.Index > filter.index && aboutRSE(e)
 }
 
 // takes reports whether an event is chosen.

@@ -139,7 +139,7 @@ func (f *feedReader) appendWindow(b []byte, w eventWindow) (_ []byte, tail bool)
 			b = f.end(append(f.begin(b, e.Revision), e.json...))
 			sent++
 		}
-		f.filter.stale = f.filter.expression != nil && aboutRSE(e.Event)
+		f.filter.stale = f.filter.isOutdatedBy(e.Event)
 		if len(b) >= limit || f.filter.stale {
 			return b, false
 		}

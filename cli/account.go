@@ -1,14 +1,18 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
+	"fmt"
 	"iter"
 	"strconv"
 	"strings"
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/custody"
 	"github.com/dapple-catalogue/dapple/client"
 )
 
@@ -17,6 +21,7 @@ type accountCmd struct {
 	List           accountListCmd    `cmd:"" help:"List the accounts."`
 	Show           accountShowCmd    `cmd:"" help:"Show an account with its limits and what its rules use."`
 	Add            accountAddCmd     `cmd:"" help:"Add an account."`
+	AddMover       addMoverCmd       `cmd:"" help:"Add an account with a login that may run a mover at some RSEs, and has no power at others."`
 	AddIdentity    addIdentityCmd    `cmd:"" help:"Let someone log in to an account: with a password, a certificate or an OpenID Connect token."`
 	DeleteIdentity deleteIdentityCmd `cmd:"" help:"Stop someone from logging in to an account."`
 	Limit          accountLimitCmd   `cmd:"" help:"Limit how much the rules of an account may use at an RSE."`
@@ -115,6 +120,47 @@ type accountAddCmd struct {
 func (a *accountAddCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
 		return s.done(api.AddAccount(ctx, a.Name, a.Type, a.Email), "added the account %s; to let someone log in to it: dapple account add-identity %s USER", a.Name, a.Name)
+	})
+}
+
+type addMoverCmd struct {
+	Session         `embed:""`
+	Type            string `env:"-" default:"USERPASS" enum:"USERPASS,X509,OIDC" help:"How the mover logs in: USERPASS, X509 or OIDC."`
+	Identity        string `env:"-" help:"User name, by default that of the account; or the subject of the certificate or token."`
+	NewPasswordFile string `env:"-" help:"File with the mover's password; by default the command makes one and prints it." placeholder:"FILE"`
+	Existing        bool   `env:"-" help:"Add RSEs to an account that exists. It gets a login only if it has none, or if you name one."`
+	Name            string `arg:"" name:"account" help:"Name of the new account."`
+	RSEs            string `arg:"" name:"rses" help:"RSE expression, such as site=NORTH. It is evaluated once, now."`
+}
+
+// Run adds the account, and prints the password if it has made one.
+func (c *addMoverCmd) Run(ctx context.Context, s *Streams) (err error) {
+	m := custody.MoverAccount{Name: c.Name, Existing: c.Existing, Login: client.Identity{Identity: cmp.Or(c.Identity, c.Name), Type: c.Type}}
+	switch {
+	case c.RSEs == "":
+		return usageError("the RSE expression is empty")
+	case c.Type != "USERPASS" && (c.Identity == "" || c.NewPasswordFile != ""):
+		return usageError("--type %s needs --identity, and has no password", c.Type)
+	case c.NewPasswordFile != "":
+		if m.Password, err = ReadSecret(c.NewPasswordFile); err != nil {
+			return &exitError{ExitUsage, err}
+		}
+	case c.Type == "USERPASS":
+		m.Password = rand.Text()
+	}
+	m.WantsLogin = c.Identity != "" || c.NewPasswordFile != ""
+	return c.Do(s, func(api *client.Client) error {
+		for rse, err := range matched(api.ListRSEs(ctx, c.RSEs), c.RSEs) {
+			if err != nil {
+				return err
+			}
+			m.RSEs = append(m.RSEs, rse.RSE)
+		}
+		added, err := m.Add(ctx, api)
+		if added && m.Password != "" && c.NewPasswordFile == "" {
+			fmt.Fprintln(s.Out, m.Password)
+		}
+		return s.done(err, "%s may run a mover at %s: dapple mover --account %[1]s --rses %[3]q", c.Name, strings.Join(m.RSEs, ", "), c.RSEs)
 	})
 }
 

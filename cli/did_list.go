@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/custody"
 	"github.com/dapple-catalogue/dapple/client"
 )
 
@@ -26,10 +27,11 @@ type didCmd struct {
 }
 
 type didShowCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Count   bool    `env:"-" help:"Count the files and bytes of a collection now; otherwise they are as of when it was last closed, if it was."`
-	DID     didName `arg:"" name:"scope:name" help:"The DID."`
+	Session   `embed:""`
+	Format    `embed:""`
+	factsFlag `embed:""`
+	Count     bool    `env:"-" help:"Count the files and bytes of a collection now; otherwise they are as of when it was last closed, if it was."`
+	DID       didName `arg:"" name:"scope:name" help:"The DID."`
 }
 
 // Run shows it.
@@ -54,8 +56,38 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 				field{"files", count(d.Length)}, field{"size", exactSize(d.Bytes)}, field{"open", yesNo(d.Open)},
 				field{"monotonic", yesNo(d.Monotonic)}, field{"expires", Moment(d.ExpiredAt)})
 		}
-		return printItem(s, &c.Format, d, fields...)
+		shown := struct {
+			client.DID
+			custody.Facts
+		}{DID: d}
+		var more []field
+		if d.Type != "CONTAINER" || c.Verification { // the node says why it cannot count a container
+			more, err = c.read(ctx, s, api, &c.Format, &shown.Facts, client.VerificationQuery{Scope: c.DID.Scope, Name: c.DID.Name}, d.Type == "FILE")
+		}
+		if err != nil {
+			return err
+		}
+		return printItem(s, &c.Format, shown, append(fields, more...)...)
 	})
+}
+
+// factsFlag asks for the lines that piped output lacks, because scripts read those of earlier releases.
+type factsFlag struct {
+	Verification bool `env:"-" help:"Show when replicas were last verified, also in piped output, however long the count takes."`
+}
+
+// read fills the facts about an RSE or a DID if the output may have them, and returns their lines.
+func (c factsFlag) read(ctx context.Context, s *Streams, api *client.Client, f *Format, facts *custody.Facts, q client.VerificationQuery, ofFile bool) (lines []field, err error) {
+	if !c.Verification && !f.ForPrograms() && !isTerminal(s.Out) {
+		return nil, nil
+	}
+	if err = facts.ReadVerification(ctx, api, q, c.Verification); err == nil && q.RSE != "" {
+		err = facts.ReadTrash(ctx, api, q.RSE)
+	}
+	for _, line := range facts.Lines(ofFile, Moment) {
+		lines = append(lines, field{line.Name, line.Value})
+	}
+	return lines, err
 }
 
 // exactSize writes bytes for people, with all digits.

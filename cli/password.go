@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -97,6 +98,19 @@ func promptUser(w io.Writer) (string, error) {
 		return "", fmt.Errorf("user name: %w", err)
 	}
 	return strings.TrimSpace(line), nil
+}
+
+// Ask puts a question to the user, and returns the line that is typed. It fails without a terminal.
+func Ask(ctx context.Context, s *Streams, question string) (string, error) {
+	tty, err := openTerminal(s.Err)
+	if err != nil {
+		return "", err
+	}
+	defer tty.Close()
+	defer context.AfterFunc(ctx, func() { tty.Close() })() // which ends the read
+	fmt.Fprint(s.Err, question)
+	line, err := bufio.NewReader(tty).ReadString('\n')
+	return strings.TrimSpace(line), err
 }
 
 // openTerminal opens the terminal of a command that prints to one, for input. It is not the standard input:

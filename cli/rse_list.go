@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/custody"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dustin/go-humanize"
 )
@@ -104,9 +105,10 @@ func availableFor(r *client.RSE) string {
 }
 
 type rseShowCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Session   `embed:""`
+	Format    `embed:""`
+	factsFlag `embed:""`
+	RSE       string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
 // shownRSE is what rse show prints.
@@ -114,6 +116,7 @@ type shownRSE struct {
 	client.RSEDetails
 	Attributes map[string]any `json:"attributes"`
 	Usage      []client.Usage `json:"usage"`
+	custody.Facts
 }
 
 // Run shows it.
@@ -161,7 +164,11 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 			}
 			fields = append(fields, field{"usage", usageText(&usage)})
 		}
-		return printItem(s, &c.Format, r, fields...)
+		more, err := c.read(ctx, s, api, &c.Format, &r.Facts, client.VerificationQuery{RSE: c.RSE}, false)
+		if err != nil {
+			return err
+		}
+		return printItem(s, &c.Format, r, append(fields, more...)...)
 	})
 }
 

@@ -6,10 +6,10 @@ import (
 	"os"
 	"strings"
 	"text/tabwriter"
-	"unicode/utf8"
 
 	"golang.org/x/term"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/columns"
 	"github.com/dapple-catalogue/dapple/internal/severity"
 )
 
@@ -30,7 +30,7 @@ type table struct {
 }
 
 func newTable(s *Streams) *table {
-	return &table{w: tabwriter.NewWriter(&trimmer{to: s.Out}, 0, 0, columnGap, ' ', 0), colours: s.colours(), width: terminalWidth(s.Out)}
+	return &table{w: tabwriter.NewWriter(&trimmer{to: s.Out}, 0, 0, columns.Gap, ' ', 0), colours: s.colours(), width: terminalWidth(s.Out)}
 }
 
 // terminalWidth returns how many characters a line of a terminal has, and 0 for any other output.
@@ -58,7 +58,7 @@ func (t *table) row(cells []string) error {
 // flush prints the rows that came since the last time.
 func (t *table) flush() error {
 	if t.width > 0 {
-		fit(t.block, t.width)
+		columns.Fit(t.block, t.width)
 	}
 	for _, cells := range t.block {
 		if t.colours {
@@ -72,59 +72,6 @@ func (t *table) flush() error {
 	}
 	t.block = t.block[:0]
 	return t.w.Flush()
-}
-
-const (
-	columnGap = 2
-	// narrowest is how far a column is cut. If that does not suffice, lines are longer than the terminal.
-	narrowest = 12
-)
-
-// fit cuts the cells of the widest columns until a line has at most width characters.
-func fit(rows [][]string, width int) {
-	var columns []int
-	for _, cells := range rows {
-		for i, cell := range cells {
-			if i == len(columns) {
-				columns = append(columns, 0)
-			}
-			columns[i] = max(columns[i], utf8.RuneCountInString(cell))
-		}
-	}
-	excess := columnGap*(len(columns)-1) - width
-	for _, column := range columns {
-		excess += column
-	}
-	for ; excess > 0; excess-- {
-		widest := 0
-		for i, column := range columns {
-			if column > columns[widest] {
-				widest = i
-			}
-		}
-		if columns[widest] <= narrowest {
-			break
-		}
-		columns[widest]--
-	}
-	for _, cells := range rows {
-		for i, cell := range cells {
-			cells[i] = shorten(cell, columns[i])
-		}
-	}
-}
-
-// shorten leaves out the middle of a name, whose end often tells it from others, and the end of a text.
-func shorten(cell string, width int) string {
-	letters := []rune(cell)
-	if len(letters) <= width {
-		return cell
-	}
-	end := 0
-	if !strings.Contains(cell, " ") {
-		end = (width - 1) / 2
-	}
-	return string(letters[:width-1-end]) + "…" + string(letters[len(letters)-end:])
 }
 
 // trimmer leaves out spaces at the ends of lines. A row needs all its cells, also empty ones, or the columns of

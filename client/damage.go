@@ -100,10 +100,11 @@ type Verification struct {
 	RSE   string `json:"rse"`
 	Files int64  `json:"files"`
 	Bytes int64  `json:"bytes"`
-	// Unvouched, Verified and WithoutChecksum are numbers of these files.
+	// Unvouched, Verified, WithoutChecksum and Changed are numbers of these files.
 	Unvouched       int64 `json:"unvouched"`
 	Verified        int64 `json:"verified"`
 	WithoutChecksum int64 `json:"without_checksum"`
+	Changed         int64 `json:"changed"`
 	// VerifiedAt and OldestVerifiedAt are the latest and the earliest verification in the API's time
 	// format, or nil if no file is verified.
 	VerifiedAt       *string `json:"verified_at"`

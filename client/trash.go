@@ -95,3 +95,13 @@ type TrashUsage struct {
 func (c *Client) TrashUsages(ctx context.Context) (all []TrashUsage, err error) {
 	return all, c.call(ctx, request{method: http.MethodGet, path: path("trash", "usage")}, &all)
 }
+
+// TrashUsageAt returns the trash of one RSE, even if it is empty. It returns nil below feature level 10.
+func (c *Client) TrashUsageAt(ctx context.Context, rse string) (*TrashUsage, error) {
+	var all []TrashUsage
+	err := c.call(ctx, request{method: http.MethodGet, path: path("trash", "usage"), query: url.Values{"rse": {rse}}}, &all)
+	if err != nil || len(all) == 0 {
+		return nil, err
+	}
+	return &all[0], nil
+}

@@ -77,6 +77,7 @@ func New(cfg Config) (*Console, error) {
 		"subscriptions":               showSubscriptions,
 		"settings":                    showSettings,
 		"bad":                         showBadReplicas,
+		"trash":                       showTrash,
 		"requests":                    showRequests,
 		"copies":                      showCopies,
 		"suggest/dids":                suggestDIDs,

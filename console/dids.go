@@ -121,7 +121,8 @@ type didPage struct {
 	replicaList
 	Datasets []datasetReplica
 	// Counted is how many files were looked for at the RSEs, 0 for all.
-	Counted int64
+	Counted      int64
+	Verification verification
 }
 
 // countedFiles is how many files of a dataset a page looks for, unless it is asked for all.
@@ -236,6 +237,13 @@ func showDID(p *page) (err error) {
 		err = did.readFile(p)
 	} else {
 		err = did.readCollection(p)
+	}
+	if err == nil && did.Type != "CONTAINER" {
+		limit := p.patience()
+		if did.Type == "FILE" {
+			limit = callTimeout
+		}
+		did.Verification, err = p.verification(limit, url.Values{"scope": {scope}, "name": {name}})
 	}
 	return p.renderUnless(err, "did", did)
 }

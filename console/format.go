@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/console/internal/nametext"
 )
 
 // functions are what templates call.
@@ -19,7 +20,7 @@ func functions(a *assets) template.FuncMap {
 		"asset": a.address, "bytes": formatBytes, "grown": formatGrowth, "count": formatCount, "when": formatTime, "ago": formatAgo, "ruleTable": newRuleTable, "age": formatSeconds, "lower": strings.ToLower,
 		"join":  func(words []string) string { return strings.Join(words, ", ") },
 		"clock": clock,
-		"bar":   newBar, "tone": stateTone, "label": stateLabel, "name": shownName, "named": namedLink, "near": nearLink, "cut": cutText, "mark": markText, "wbr": breakable, "tail": nameTail,
+		"bar":   newBar, "tone": stateTone, "label": stateLabel, "name": nametext.Shown, "named": namedLink, "near": nearLink, "cut": nametext.Cut, "mark": nametext.Mark, "wbr": nametext.Breakable, "tail": nametext.Tail,
 		"did": didPath, "rse": rsePath, "rule": rulePath, "account": accountPath, "action": actionPath,
 		"short": shortID,
 		"curl":  curl, "entry": newEntry, "timeline": timelinePath, "locations": locationsPath, "text": formatAny, "limit": formatLimit,

@@ -1,11 +1,11 @@
 package console
 
 import (
-	"cmp"
 	"fmt"
 	"html/template"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/console/internal/nametext"
 	"github.com/dapple-catalogue/dapple/internal/severity"
 )
 
@@ -73,84 +73,14 @@ func fullTone(percent float64) string {
 	return toneNormal
 }
 
-// nameEnd is how many characters at the end of a long name are always seen.
-const nameEnd = 20
-
-// shownName writes the name of a DID so that styles can cut it in the middle. The scope stands once, also where
-// the name begins with it. What was searched for is marked.
-func shownName(scope, name string, searched ...string) template.HTML {
-	prefix, rest := scope+":", name
-	if scope == "" {
-		prefix = ""
-	} else if own, found := strings.CutPrefix(name, scope+"."); found {
-		prefix, rest = scope+".", own
-	}
-	write := func(part string) template.HTML { return markText(part, cmp.Or(searched...)) }
-	text := []rune(rest)
-	if len(text) <= nameEnd+8 {
-		return "<i>" + escape(prefix) + "</i>" + write(rest)
-	}
-	head, end := string(text[:len(text)-nameEnd]), string(text[len(text)-nameEnd:])
-	first, second := head, template.HTML("")
-	if at := strings.LastIndexByte(strings.TrimRight(head, "."), '.'); at > 0 { // on a phone, the name has two lines
-		if before := strings.LastIndexByte(head[:at], '.'); before > 0 {
-			at = before
-		}
-		first, second = head[:at+1], "<span>"+write(head[at+1:])+"</span>"
-	}
-	return "<span><span><i>" + escape(prefix) + "</i>" + write(first) + "</span>" + second + "</span>" + write(end)
-}
-
-// markText marks a word wherever it stands in a text; "" marks nothing.
-func markText(text, word string) template.HTML {
-	if word == "" {
-		return escape(text)
-	}
-	var b strings.Builder
-	for i, part := range strings.Split(text, word) {
-		if i > 0 {
-			b.WriteString("<mark>" + string(escape(word)) + "</mark>")
-		}
-		b.WriteString(string(escape(part)))
-	}
-	return template.HTML(b.String())
-}
-
-// nameTail writes the end of a long name, by which people tell them apart.
-func nameTail(name string) string {
-	text := []rune(name)
-	if len(text) <= nameEnd+1 {
-		return name
-	}
-	return "…" + string(text[len(text)-nameEnd:])
-}
-
-// cutText writes a long text so that styles can cut it in the middle.
-func cutText(text string) template.HTML {
-	runes := []rune(text)
-	if len(runes) <= nameEnd {
-		return escape(text)
-	}
-	return "<span>" + escape(string(runes[:len(runes)-nameEnd])) + "</span>" + escape(string(runes[len(runes)-nameEnd:]))
-}
-
 // namedLink links to the page of a DID.
 func namedLink(scope, name string, searched ...string) template.HTML {
 	return template.HTML(fmt.Sprintf(`<a class="name" href="%s" title="%s">%s</a>`,
-		escape(didPath(scope, name)), escape(scope+":"+name), shownName(scope, name, searched...)))
-}
-
-// breakable lets a long name break after its separators.
-func breakable(name string) template.HTML {
-	return template.HTML(wordBreaks.Replace(string(escape(name))))
+		template.HTMLEscapeString(didPath(scope, name)), template.HTMLEscapeString(scope+":"+name), nametext.Shown(scope, name, searched...)))
 }
 
 // nearLink is namedLink without the scope.
 func nearLink(scope, name string) template.HTML {
 	return template.HTML(fmt.Sprintf(`<a class="name" href="%s" title="%s">%s</a>`,
-		escape(didPath(scope, name)), escape(scope+":"+name), shownName("", name)))
+		template.HTMLEscapeString(didPath(scope, name)), template.HTMLEscapeString(scope+":"+name), nametext.Shown("", name)))
 }
-
-var wordBreaks = strings.NewReplacer(".", ".<wbr>", "_", "_<wbr>", "/", "/<wbr>")
-
-func escape(text string) template.HTML { return template.HTML(template.HTMLEscapeString(text)) }

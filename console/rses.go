@@ -231,6 +231,9 @@ type rsePage struct {
 	// Distances are those to other RSEs, the nearest first. MoreDistances is set if there was no time to ask for all.
 	Distances     []client.Distance
 	MoreDistances bool
+	// Trash is empty until the cluster has a trash.
+	Trash        []client.TrashUsage
+	Verification verification
 }
 
 // readDistances asks for the distance to each RSE, since the API has no list.
@@ -345,6 +348,12 @@ func showRSE(p *page) (err error) {
 		}
 	}
 	if err = page.readDistances(p); err != nil {
+		return err
+	}
+	if page.Trash, err = get[[]client.TrashUsage](p, "/trash/usage?rse="+url.QueryEscape(name)); err != nil {
+		return err
+	}
+	if page.Verification, err = p.verification(p.patience()/2, url.Values{"rse": {name}}); err != nil {
 		return err
 	}
 	m, err := p.readMetrics()

@@ -69,8 +69,8 @@ func unvouchedAt(v kv.View, scopes kv.ScopeNames, key []byte) (u Unvouched, err 
 type Verification struct {
 	RSE          *rse.RSE
 	Files, Bytes uint64
-	// Unvouched, Verified and WithoutChecksum are numbers of these files.
-	Unvouched, Verified, WithoutChecksum uint64
+	// Unvouched, Verified, WithoutChecksum and Changed are numbers of these files.
+	Unvouched, Verified, WithoutChecksum, Changed uint64
 	// Oldest and Latest are the log times of the first and last verification among the verified ones, or 0.
 	Oldest, Latest int64
 }
@@ -83,6 +83,9 @@ func (s *Verification) add(d *did.DID, r *did.Replica) {
 	}
 	if d.Adler32 == "" && d.MD5 == "" {
 		s.WithoutChecksum++
+	}
+	if r.Changed {
+		s.Changed++
 	}
 	if r.Verified != 0 {
 		s.Verified++

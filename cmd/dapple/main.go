@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cli/operate"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/trashcmd"
 
 	"github.com/alecthomas/kong"
 )
@@ -20,10 +21,11 @@ import (
 // commandLine is the whole command line.
 type commandLine struct {
 	cli.Commands `embed:"" group:"catalogue"`
-	Import       importCmd  `cmd:"" group:"catalogue" help:"Register files, replicas and datasets from a list."`
-	Dump         dumpCmd    `cmd:"" group:"catalogue" help:"Write the files and replicas of a catalogue to a file."`
-	Check        checkCmd   `cmd:"" group:"catalogue" help:"Compare the storage of an RSE with the catalogue: find lost and dark files."`
-	Migrate      migrateCmd `cmd:"" group:"catalogue" help:"Keep a copy of a running Rucio in sync until you cut over."`
+	Trash        trashcmd.Commands `cmd:"" group:"catalogue" help:"List and restore deleted files, or destroy them early."`
+	Import       importCmd         `cmd:"" group:"catalogue" help:"Register files, replicas and datasets from a list."`
+	Dump         dumpCmd           `cmd:"" group:"catalogue" help:"Write the files and replicas of a catalogue to a file."`
+	Check        checkCmd          `cmd:"" group:"catalogue" help:"Compare the storage of an RSE with the catalogue: find lost and dark files."`
+	Migrate      migrateCmd        `cmd:"" group:"catalogue" help:"Keep a copy of a running Rucio in sync until you cut over."`
 
 	serverCommands       `embed:""`
 	operate.NodeCommands `embed:"" group:"node"`

@@ -70,7 +70,7 @@ func Named(name string) (a Action, known bool) {
 	return a, known
 }
 
-var groups = []map[string]Action{daily, setup, subscriptions, cluster}
+var groups = []map[string]Action{daily, setup, subscriptions, cluster, trash}
 
 // Fill puts values into a text that names them in braces.
 func (a *Action) Fill(text string, values url.Values) string {

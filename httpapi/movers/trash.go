@@ -184,15 +184,22 @@ type trashUsage struct {
 
 // listTrashUsage answers GET /trash/usage.
 func listTrashUsage(req *edge.Request) {
-	req.ReadJSON(func(v state.View) (any, error) { return trashUsages(v) })
+	req.ReadJSON(func(v state.View) (any, error) { return trashUsages(v, req.Query("rse")) })
 }
 
-func trashUsages(v kv.View) ([]trashUsage, error) {
+// trashUsages returns the RSEs that have files in their trash, or only the named RSE, even without files.
+func trashUsages(v kv.View, only string) ([]trashUsage, error) {
 	_, now, err := kv.Clock(v)
+	if err == nil && only != "" {
+		_, err = rse.GetShared(v, only)
+	}
 	if err != nil {
 		return nil, err
 	}
 	all := []trashUsage{}
+	if exists, err := kv.Reached(v, kv.Level10); err != nil || !exists {
+		return all, err
+	}
 	for element, err := range rse.AllShared(v) {
 		if err != nil {
 			return nil, err
@@ -201,7 +208,7 @@ func trashUsages(v kv.View) ([]trashUsage, error) {
 		if err != nil {
 			return nil, err
 		}
-		if size.Files == 0 {
+		if only == "" && size.Files == 0 || only != "" && element.Name != only {
 			continue
 		}
 		usage := trashUsage{RSE: element.Name, Files: size.Files, Bytes: size.Bytes, Days: element.TrashDays()}

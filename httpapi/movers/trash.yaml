@@ -30,10 +30,12 @@ paths:
     get:
       tags: [movers]
       summary: The size of the trash of each RSE that has files in it.
-      parameters: &reading [*consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
+      parameters: [{name: rse, in: query, schema: {type: string}, description: 'Only this RSE, even if its trash is empty.'},
+        *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses:
+        '404': {$ref: '#/components/responses/NotFound'}
         '200':
-          description: In the order of the RSEs' names.
+          description: In the order of the RSEs' names. The list is empty below feature level 10.
           content: {application/json: {schema: &usages {type: array, items: {$ref: '#/components/schemas/TrashUsage'}}}}
         <<: *readRefusals
   /trash/restore:
@@ -178,7 +180,7 @@ paths:
       description: >-
         It looks at all RSEs and all states, and ignores the spelling: repeated slashes, the case of the host, default ports, and the scheme.
         A PFN is not escaped, so `?` and `#` belong to its path.
-      parameters: *reading
+      parameters: [*consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       requestBody:
         required: true
         content:

@@ -172,7 +172,7 @@ func leaseTrash(req *edge.Request) {
 			}
 			all[i].Lease, all[i].PFNs, all[i].TrashPFNs = j.Lease, append([]string{}, j.PFNs...), append([]string{}, j.TrashPFNs...)
 		}
-		usages, err := trashUsages(v)
+		usages, err := trashUsages(v, "")
 		alarms := []trashUsage{}
 		for _, usage := range usages {
 			if usage.Alarm != nil {

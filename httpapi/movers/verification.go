@@ -71,6 +71,7 @@ type verificationLine struct {
 	Unvouched       uint64 `json:"unvouched"`
 	Verified        uint64 `json:"verified"`
 	WithoutChecksum uint64 `json:"without_checksum"`
+	Changed         uint64 `json:"changed"`
 	Latest          any    `json:"verified_at"`
 	Oldest          any    `json:"oldest_verified_at"`
 }
@@ -92,7 +93,7 @@ func listVerification(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		sums, err := query.Verifications(v, element, of)
 		for _, s := range sums {
-			l := verificationLine{s.RSE.Name, s.Files, s.Bytes, s.Unvouched, s.Verified, s.WithoutChecksum, timeOrNil(s.Latest), timeOrNil(s.Oldest)}
+			l := verificationLine{s.RSE.Name, s.Files, s.Bytes, s.Unvouched, s.Verified, s.WithoutChecksum, s.Changed, timeOrNil(s.Latest), timeOrNil(s.Oldest)}
 			if err := line(l); err != nil {
 				return err
 			}

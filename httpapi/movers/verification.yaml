@@ -73,7 +73,7 @@ paths:
             application/x-json-stream:
               schema:
                 type: object
-                required: [rse, files, bytes, unvouched, verified, without_checksum, verified_at, oldest_verified_at]
+                required: [rse, files, bytes, unvouched, verified, without_checksum, changed, verified_at, oldest_verified_at]
                 properties:
                   rse: {type: string}
                   files: {type: integer}
@@ -81,6 +81,7 @@ paths:
                   unvouched: {type: integer, description: How many of the files only a stranger has registered here.}
                   verified: {type: integer, description: 'How many a mover has written or read, and nothing has put in doubt since.'}
                   without_checksum: {type: integer}
+                  changed: {type: integer, description: Files that were modified after their registration.}
                   verified_at: {type: [string, 'null'], description: The latest verification.}
                   oldest_verified_at: {type: [string, 'null'], description: The earliest among the verified files.}
         <<: &refusals

@@ -165,7 +165,7 @@ var imports = map[string][]string{
 		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/settings", "internal/slots",
 	},
 
-	"console":      {"client", "console/form", "console/load", "internal/severity", "internal/typo", "internal/slots"},
+	"console":      {"client", "console/form", "console/internal/nametext", "console/load", "internal/severity", "internal/typo", "internal/slots"},
 	"console/form": {},
 	"console/load": {},
 
@@ -186,13 +186,18 @@ var imports = map[string][]string{
 	"storagecheck": {"client", "command", "dump", "storage"},
 	"shadow":       {"internal/jsondiff"},
 
-	"cli":         {"client", "internal/durable", "internal/severity", "internal/typo"},
+	"cli":         {"client", "cli/internal/columns", "cli/internal/custody", "internal/durable", "internal/severity", "internal/typo"},
 	"cli/operate": {"cli", "client"},
+
+	"cli/internal/columns":         {},
+	"cli/internal/custody":         {"client"},
+	"cmd/dapple/internal/trashcmd": {"cli", "client"},
+	"console/internal/nametext":    {},
 
 	"cmd/dapple": {
 		"backup", "storage", "bench", "cli", "cli/operate", "client", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
 		"internal/authority", "internal/connlimit", "internal/halt", "internal/logfile", "internal/logqueue", "internal/openfiles", "internal/version",
-		"cmd/dapple/internal/upgradecmd",
+		"cmd/dapple/internal/trashcmd", "cmd/dapple/internal/upgradecmd",
 	},
 
 	"internal/boltcheck": {},

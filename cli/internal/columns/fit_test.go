@@ -1,4 +1,4 @@
-package cli
+package columns
 
 import (
 	"strings"
@@ -17,11 +17,11 @@ func TestTablesFitTheTerminal(t *testing.T) {
 		}
 	}
 	whole := rows()
-	fit(whole, 200)
+	Fit(whole, 200)
 	require.Equal(t, rows(), whole)
 
 	cut := rows()
-	fit(cut, 60)
+	Fit(cut, 60)
 	for _, cells := range cut {
 		require.LessOrEqual(t, len([]rune(strings.Join(cells, "  "))), 60, cells)
 	}
@@ -30,7 +30,7 @@ func TestTablesFitTheTerminal(t *testing.T) {
 	require.Equal(t, []string{"s:short", "OK", ""}, cut[2])
 
 	narrow := rows()
-	fit(narrow, 10)
+	Fit(narrow, 10)
 	require.Len(t, []rune(narrow[1][0]), narrowest, "no cell is cut to nothing")
-	fit(nil, 10)
+	Fit(nil, 10)
 }

@@ -1,0 +1,61 @@
+// Package columns fits the columns of a table into a terminal.
+package columns
+
+import (
+	"strings"
+	"unicode/utf8"
+)
+
+const (
+	// Gap is the number of spaces between columns.
+	Gap = 2
+	// narrowest is how far a column is cut. If that does not suffice, lines are longer than the terminal.
+	narrowest = 12
+)
+
+// Fit cuts the cells of the widest columns until a line has at most width characters.
+func Fit(rows [][]string, width int) {
+	var columns []int
+	for _, cells := range rows {
+		for i, cell := range cells {
+			if i == len(columns) {
+				columns = append(columns, 0)
+			}
+			columns[i] = max(columns[i], utf8.RuneCountInString(cell))
+		}
+	}
+	excess := Gap*(len(columns)-1) - width
+	for _, column := range columns {
+		excess += column
+	}
+	for ; excess > 0; excess-- {
+		widest := 0
+		for i, column := range columns {
+			if column > columns[widest] {
+				widest = i
+			}
+		}
+		if columns[widest] <= narrowest {
+			break
+		}
+		columns[widest]--
+	}
+	for _, cells := range rows {
+		for i, cell := range cells {
+			cells[i] = shorten(cell, columns[i])
+		}
+	}
+}
+
+// shorten leaves out the middle of a name, whose end often tells it from others, and the end of a text.
+func shorten(cell string, width int) string {
+	letters := []rune(cell)
+	if len(letters) <= width {
+		return cell
+	}
+	end := 0
+	if !strings.Contains(cell, " ") {
+		end = (width - 1) / 2
+	}
+	return string(letters[:width-1-end]) + "…" + string(letters[len(letters)-end:])
+}

@@ -1,0 +1,118 @@
+// Package custody has the parts of commands that are about the safety of files: when they were last
+// verified, the trash of an RSE, and the account of a site's mover.
+package custody
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// Facts are what `rse show` and `did show` add to an item. Parts that the node cannot give, or that the
+// account may not see, are absent.
+type Facts struct {
+	Verification []client.Verification `json:"verification,omitzero"`
+	Trash        *client.TrashUsage    `json:"trash,omitempty"`
+	// tooSlow is set if there was no time to count the verifications.
+	tooSlow bool
+}
+
+// Line is one fact for people.
+type Line struct{ Name, Value string }
+
+// patience is how long a command waits for a count that nobody has asked for. The node reads every
+// file of the dataset, or for an RSE of the catalogue.
+const patience = 2 * time.Second
+
+// ReadVerification counts the verified replicas. If asked is false, it gives up after a short time, and
+// ignores a node that cannot count.
+func (f *Facts) ReadVerification(ctx context.Context, api *client.Client, q client.VerificationQuery, asked bool) error {
+	counting := ctx
+	if !asked {
+		var cancel context.CancelFunc
+		counting, cancel = context.WithTimeout(ctx, patience)
+		defer cancel()
+	}
+	sums := []client.Verification{}
+	for sum, err := range api.Verification(counting, q) {
+		switch {
+		case err == nil:
+			sums = append(sums, sum)
+		case !asked:
+			f.tooSlow = !isUnavailable(err)
+			return ctx.Err()
+		case errors.Is(err, client.ErrNotFound):
+			return errors.New("this node does not know when replicas were verified: upgrade it")
+		default:
+			return err
+		}
+	}
+	f.Verification = sums
+	return nil
+}
+
+// isUnavailable reports whether the node is too old for a request, or refuses it to the account.
+func isUnavailable(err error) bool {
+	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrDenied)
+}
+
+// ReadTrash reads the setting and the size of the trash of an RSE.
+func (f *Facts) ReadTrash(ctx context.Context, api *client.Client, rse string) (err error) {
+	if f.Trash, err = api.TrashUsageAt(ctx, rse); isUnavailable(err) {
+		return nil
+	}
+	return err
+}
+
+// Lines returns the facts for people. moment writes a time of the API. With ofFile, each sum is one replica.
+func (f *Facts) Lines(ofFile bool, moment func(*string) string) (lines []Line) {
+	if t := f.Trash; t != nil {
+		kept := "keeps files for " + strconv.FormatFloat(t.Days, 'f', -1, 64) + " days"
+		if t.Days == 0 {
+			kept = "off"
+		}
+		lines = append(lines, Line{"trash", fmt.Sprintf("%s; has %d files, %s", kept, t.Files, humanize.Bytes(t.Bytes))}, Line{"trash alarm", t.Alarm})
+	}
+	if f.tooSlow {
+		lines = append(lines, Line{"last verified", "not counted in time; add --verification to wait for the count"})
+	}
+	for _, sum := range f.Verification {
+		text := "never"
+		if sum.VerifiedAt != nil {
+			text = moment(sum.VerifiedAt)
+		}
+		text += " at " + sum.RSE
+		if notes := notesOf(&sum, ofFile, moment); len(notes) > 0 {
+			text += " (" + strings.Join(notes, ", ") + ")"
+		}
+		lines = append(lines, Line{"last verified", text})
+	}
+	return lines
+}
+
+func notesOf(sum *client.Verification, ofFile bool, moment func(*string) string) (notes []string) {
+	if !ofFile {
+		notes = append(notes, fmt.Sprintf("%d of %d files verified", sum.Verified, sum.Files))
+		if sum.Verified > 1 {
+			notes = append(notes, "the earliest "+moment(sum.OldestVerifiedAt))
+		}
+	}
+	for _, mark := range []struct {
+		files int64
+		text  string
+	}{{sum.Changed, "changed"}, {sum.Unvouched, "not vouched for"}, {sum.WithoutChecksum, "without a checksum"}} {
+		if mark.files > 0 && ofFile {
+			notes = append(notes, mark.text)
+		} else if mark.files > 0 {
+			notes = append(notes, fmt.Sprintf("%d %s", mark.files, mark.text))
+		}
+	}
+	return notes
+}

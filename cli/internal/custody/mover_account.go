@@ -1,0 +1,94 @@
+package custody
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+const (
+	// attributeMovers is the attribute of an RSE that lists the accounts of its movers.
+	attributeMovers = "mover_accounts"
+	// moverLevel is the feature level from which that attribute gives a permission.
+	moverLevel = 10
+)
+
+// MoverAccount is the account of a site's mover.
+type MoverAccount struct {
+	Name string
+	// RSEs are those at which it may work.
+	RSEs     []string
+	Login    client.Identity
+	Password string
+	// Existing is set if the account exists already. It then gets the login only if it has none, or with WantsLogin.
+	Existing, WantsLogin bool
+}
+
+// Add adds the account and its login, and names the account at its RSEs. It reports whether it has added
+// the login, also with an error. The RSEs come last, so that an account whose login is refused gets no power.
+func (m *MoverAccount) Add(ctx context.Context, api *client.Client) (hasNewLogin bool, err error) {
+	status, err := api.ClusterStatus(ctx)
+	if err != nil {
+		return false, err
+	}
+	if status.FeatureLevel < moverLevel {
+		return false, fmt.Errorf("the account of a site's mover needs feature level %d, and the cluster has %d: upgrade all nodes", moverLevel, status.FeatureLevel)
+	}
+	needsLogin, err := m.prepare(ctx, api)
+	if err != nil {
+		return false, err
+	}
+	if needsLogin {
+		if err := api.AddIdentity(ctx, m.Name, m.Login, m.Password); err != nil {
+			return false, fmt.Errorf("the account %s exists, but its login was refused; repeat the command with --existing: %w", m.Name, err)
+		}
+	}
+	for _, rse := range m.RSEs {
+		if err := m.nameAt(ctx, api, rse); err != nil {
+			return needsLogin, fmt.Errorf("%s is not the mover of %s yet; repeat the command with --existing: %w", m.Name, rse, err)
+		}
+	}
+	return needsLogin, nil
+}
+
+// prepare adds or finds the account, and reports whether it lacks a login.
+func (m *MoverAccount) prepare(ctx context.Context, api *client.Client) (needsLogin bool, err error) {
+	if !m.Existing {
+		err = api.AddAccount(ctx, m.Name, "SERVICE", "")
+		if errors.Is(err, client.ErrConflict) {
+			err = fmt.Errorf("the account %s exists; to make it the mover of these RSEs, add --existing: %w", m.Name, err)
+		}
+		return true, err
+	}
+	if _, err := api.GetAccount(ctx, m.Name); err != nil || m.WantsLogin {
+		return true, err
+	}
+	needsLogin = true
+	for _, err := range api.Identities(ctx, m.Name) {
+		if err != nil {
+			return false, err
+		}
+		needsLogin = false
+	}
+	return needsLogin, nil
+}
+
+// nameAt adds the account to the movers of an RSE, and keeps the others.
+func (m *MoverAccount) nameAt(ctx context.Context, api *client.Client, rse string) error {
+	attributes, err := api.Reading(client.Reads{Level: client.Linearizable}).RSEAttributes(ctx, rse)
+	if err != nil {
+		return err
+	}
+	var movers []string
+	if listed, found := attributes[attributeMovers]; found {
+		movers = strings.FieldsFunc(fmt.Sprint(listed), func(r rune) bool { return r == ',' || r == ' ' })
+	}
+	if slices.Contains(movers, m.Name) {
+		return nil
+	}
+	return api.SetRSEAttribute(ctx, rse, attributeMovers, strings.Join(append(movers, m.Name), ","))
+}

@@ -1,0 +1,85 @@
+package trashcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+type emptyCmd struct {
+	cli.Session `embed:""`
+	cli.Format  `embed:""`
+	All         bool      `env:"-" help:"Empty the trash of all RSEs."`
+	Yes         bool      `env:"-" help:"Do not ask. Without this flag and without a terminal, the command only lists the files."`
+	Selection   selection `embed:""`
+}
+
+// Run lists the files, and after a confirmation lets movers destroy exactly those.
+func (c *emptyCmd) Run(ctx context.Context, s *cli.Streams) error {
+	return c.Do(s, func(api *client.Client) error {
+		found, err := c.Selection.collect(ctx, api, c.All)
+		if err != nil {
+			return err
+		}
+		// The node refuses an entry that is being restored, which matters only if the user has named it.
+		found = slices.DeleteFunc(found, func(e client.TrashEntry) bool { return e.State == client.TrashRestoring && !c.Selection.namesID(&e) })
+		c.IfEmpty("the trash has no such files")
+		if err := printEntries(s, &c.Format, cli.Each(found)); err != nil || len(found) == 0 {
+			return err
+		}
+		if err := c.confirm(ctx, s, summary(found)); err != nil {
+			return err
+		}
+		done := 0
+		for some := range slices.Chunk(found, client.MaxTrashIDs) {
+			if err := api.EmptyTrash(ctx, idsOf(some)); err != nil && done > 0 {
+				return fmt.Errorf("movers will destroy only the first %s: %w", files(done), err)
+			} else if err != nil {
+				return err
+			}
+			done += len(some)
+		}
+		_, err = fmt.Fprintf(s.Err, "movers will destroy %s\n", summary(found))
+		return err
+	})
+}
+
+func (c *emptyCmd) confirm(ctx context.Context, s *cli.Streams, what string) error {
+	if c.Yes {
+		return nil
+	}
+	answer, err := cli.Ask(ctx, s, fmt.Sprintf("Destroy %s? They may be the last copies, and cannot be restored. Type yes: ", what))
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil:
+		return usageError("nothing was destroyed: to destroy %s for good, add --yes", what)
+	case answer != "yes":
+		return errors.New("nothing was destroyed")
+	}
+	return nil
+}
+
+// shownRSEs is how many RSEs a summary names.
+const shownRSEs = 5
+
+// summary says how much the entries are, and where.
+func summary(entries []client.TrashEntry) string {
+	bytes, rses := uint64(0), map[string]bool{}
+	for i := range entries {
+		bytes, rses[entries[i].RSE] = bytes+entries[i].Bytes, true
+	}
+	where := fmt.Sprintf("%d RSEs", len(rses))
+	if len(rses) <= shownRSEs {
+		where = strings.Join(slices.Sorted(maps.Keys(rses)), ", ")
+	}
+	return fmt.Sprintf("%s (%s) at %s", files(len(entries)), humanize.Bytes(bytes), where)
+}

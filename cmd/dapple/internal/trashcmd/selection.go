@@ -1,0 +1,146 @@
+package trashcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// selection says which entries a command is about. An entry must match one argument, if there are any, and all flags.
+type selection struct {
+	RSE   string       `name:"rse" env:"-" help:"Only at the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
+	Since cli.Duration `env:"-" help:"Only files that were deleted within this time, such as 2h." placeholder:"DURATION"`
+	By    string       `env:"-" help:"Only files that this account has deleted." placeholder:"ACCOUNT" predictor:"account"`
+	Rule  string       `env:"-" help:"Only files that this rule kept last. The first digits of its id suffice." placeholder:"ID"`
+	Files []string     `arg:"" optional:"" name:"entry" help:"The id of an entry, or SCOPE:NAME. A * at the end matches any text."`
+}
+
+func usageError(format string, args ...any) error {
+	return cli.WithCode(cli.ExitUsage, fmt.Errorf(format, args...))
+}
+
+// target is one argument: an id, a file, or all files of a scope whose names have a prefix.
+type target struct {
+	id          uint64
+	scope, name string
+	isPrefix    bool
+}
+
+func parseTarget(text string) (t target, err error) {
+	if t.id, err = strconv.ParseUint(text, 10, 64); err == nil && t.id > 0 {
+		return t, nil
+	}
+	scope, name, _ := strings.Cut(text, ":")
+	t = target{scope: scope}
+	t.name, t.isPrefix = strings.CutSuffix(name, "*")
+	if scope == "" || name == "" || strings.Contains(scope+t.name, "*") {
+		return t, usageError("%q is neither the id of an entry nor SCOPE:NAME; a * may only stand at the end, as in SCOPE:*", text)
+	}
+	return t, nil
+}
+
+func (t *target) matches(e *client.TrashEntry) bool {
+	if t.id != 0 {
+		return e.ID == t.id
+	}
+	return e.Scope == t.scope && (e.Name == t.name || t.isPrefix && strings.HasPrefix(e.Name, t.name))
+}
+
+// isEverything reports whether nothing narrows the selection.
+func (s *selection) isEverything() bool {
+	return s.RSE == "" && s.Since == 0 && s.By == "" && s.Rule == "" && len(s.Files) == 0
+}
+
+// query returns the narrowest query that has the entries of all targets.
+func (s *selection) query(targets []target) client.TrashQuery {
+	q := client.TrashQuery{RSEExpression: s.RSE}
+	if len(targets) > 0 && !slices.ContainsFunc(targets, func(t target) bool { return t.scope != targets[0].scope }) {
+		q.Scope = targets[0].scope
+	}
+	if len(targets) == 1 && !targets[0].isPrefix {
+		q.Name = targets[0].name
+	}
+	return q
+}
+
+func (s *selection) passesFlags(e *client.TrashEntry, now time.Time) bool {
+	deleted, err := time.Parse(time.RFC1123, e.DeletedAt)
+	return (s.Since == 0 || err == nil && now.Sub(deleted) <= time.Duration(s.Since)) &&
+		(s.By == "" || e.DeletedBy == s.By) && strings.HasPrefix(e.RuleID, s.Rule)
+}
+
+// entries lists the selected entries. With each set, it ends with an error if an argument matches none.
+func (s *selection) entries(ctx context.Context, api *client.Client, each bool) iter.Seq2[client.TrashEntry, error] {
+	return func(yield func(client.TrashEntry, error) bool) {
+		if err := s.visit(ctx, api, each, func(e client.TrashEntry) bool { return yield(e, nil) }); err != nil {
+			yield(client.TrashEntry{}, err)
+		}
+	}
+}
+
+func (s *selection) visit(ctx context.Context, api *client.Client, each bool, visit func(client.TrashEntry) bool) (err error) {
+	targets, matched, now := make([]target, len(s.Files)), make([]bool, len(s.Files)), time.Now()
+	for i, text := range s.Files {
+		if targets[i], err = parseTarget(text); err != nil {
+			return err
+		}
+	}
+	for e, err := range api.ListTrash(ctx, s.query(targets)) {
+		if err != nil {
+			return explainOldNode(ctx, api, err)
+		}
+		if !s.passesFlags(&e, now) {
+			continue
+		}
+		wanted := len(targets) == 0
+		for i := range targets {
+			if targets[i].matches(&e) {
+				wanted, matched[i] = true, true
+			}
+		}
+		if wanted && !visit(e) {
+			return nil
+		}
+	}
+	if i := slices.Index(matched, false); each && i >= 0 {
+		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("the trash has no entry for %s that you may see; nothing was changed", s.Files[i]))
+	}
+	return nil
+}
+
+// explainOldNode tells a node that has no trash from a scope that does not exist.
+func explainOldNode(ctx context.Context, api *client.Client, err error) error {
+	if errors.Is(err, client.ErrNotFound) {
+		if _, other := api.TrashUsages(ctx); errors.Is(other, client.ErrNotFound) {
+			return errors.New("this node runs a version without a trash")
+		}
+	}
+	return err
+}
+
+// collect returns the selected entries for a change. all is the flag that allows a selection of everything.
+func (s *selection) collect(ctx context.Context, api *client.Client, all bool) (found []client.TrashEntry, err error) {
+	if s.isEverything() != all {
+		return nil, usageError("either select entries, by name or with --rse, --since, --by or --rule, or give --all")
+	}
+	for e, err := range s.entries(ctx, api, true) {
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, e)
+	}
+	return found, nil
+}
+
+// namesID reports whether an argument is the id of the entry.
+func (s *selection) namesID(e *client.TrashEntry) bool {
+	return slices.Contains(s.Files, strconv.FormatUint(e.ID, 10))
+}

@@ -1,0 +1,83 @@
+package console
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// trashList is a part of the trash, with the sizes and alarms of all RSEs.
+type trashList struct {
+	list[client.TrashEntry]
+	Usages []client.TrashUsage
+}
+
+// Restorable returns the ids of the listed replicas that wait in the trash.
+func (l trashList) Restorable() (ids []string) {
+	for _, e := range l.Items {
+		if e.Replica && e.State == client.TrashKept {
+			ids = append(ids, strconv.FormatUint(e.ID, 10))
+		}
+	}
+	return ids
+}
+
+// Restore returns the page that restores them.
+func (l trashList) Restore() string {
+	return actionPath("restore-trash", "entries", strings.Join(l.Restorable(), " "))
+}
+
+// showTrash lists the deleted files that can be restored.
+func showTrash(p *page) (err error) {
+	p.Title, p.Section = "Trash", "trash"
+	var l trashList
+	query, words := url.Values{}, []string{"trash", "list"}
+	if rse := strings.TrimSpace(p.Query("rse")); rse != "" {
+		query.Set("rse_expression", rse)
+		words = append(words, "--rse="+rse)
+	}
+	if scope, name, _ := strings.Cut(strings.TrimSpace(p.Query("file")), ":"); scope != "" || name != "" {
+		query["scope"], query["name"] = []string{scope}, []string{name}
+		words = append(words, scope+":"+cmp.Or(name, "*"))
+	}
+	p.Command = command(words...)
+	l.list, err = getList[client.TrashEntry](p, "/trash", query)
+	if status := statusOf(err); status == http.StatusNotFound || status == http.StatusBadRequest {
+		p.refuse(err, "rse", "file")
+		return p.renderAs(status, "trash", l)
+	}
+	if err == nil {
+		l.Usages, err = get[[]client.TrashUsage](p, "/trash/usage")
+	}
+	return p.renderUnless(err, "trash", l)
+}
+
+// verification says when the replicas of an RSE, a dataset or a file were last verified.
+type verification struct {
+	Sums []client.Verification
+	// Uncounted is set if there was no time to count them.
+	Uncounted bool
+}
+
+// At returns the sum of an RSE, or nil if it has no available replicas.
+func (v verification) At(rse string) *client.Verification {
+	if i := slices.IndexFunc(v.Sums, func(sum client.Verification) bool { return sum.RSE == rse }); i >= 0 {
+		return &v.Sums[i]
+	}
+	return nil
+}
+
+// verification counts for a limited time, because the node reads every file.
+func (p *page) verification(limit time.Duration, query url.Values) (v verification, err error) {
+	v.Uncounted, err = p.within(limit, func() (err error) {
+		v.Sums, _, err = readList[client.Verification](p, "/verification", query)
+		return err
+	})
+	return v, err
+}

@@ -1,0 +1,90 @@
+package console_test
+
+import (
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/mover"
+)
+
+func TestTrash(t *testing.T) {
+	base, root := newCatalogue(t)
+	ctx, folder, on := t.Context(), t.TempDir(), client.Priorities{Read: 1, Write: 1, Delete: 1}
+	require.NoError(t, root.AddProtocol(ctx, "DISK", client.Protocol{
+		Scheme: "file", Hostname: "localhost", Prefix: folder, Impl: "rucio.rse.protocols.posix.Default", LAN: on, WAN: on,
+	}))
+	require.NoError(t, root.SetRSEAttribute(ctx, "DISK", "lfn2pfn_algorithm", "identity"))
+	require.NoError(t, os.Mkdir(filepath.Join(folder, "s"), 0o755))
+	for _, name := range []string{"one", "two"} {
+		require.NoError(t, os.WriteFile(filepath.Join(folder, "s", name), []byte(name), 0o644))
+		require.NoError(t, root.AddReplicas(ctx, "DISK", []client.NewFile{{Scope: "s", Name: name, Bytes: 3}}))
+		body := map[string]any{"replicas": []map[string]string{{"scope": "s", "name": name, "rse": "DISK"}}}
+		require.NoError(t, root.Call(ctx, http.MethodPost, []string{"replicas", "tombstone"}, body, nil))
+	}
+	move := func() {
+		m, err := mover.New(mover.Config{Client: root, Copy: true, Delete: true, Once: true, Parallel: 1, Folders: []string{folder}})
+		require.NoError(t, err)
+		require.NoError(t, m.Run(ctx))
+	}
+	v := newVisitor(t, base)
+	_, page, _ := v.logIn("/ui/trash")
+	require.Contains(t, page, "The trash has no files")
+	move()
+
+	_, page, _ = v.get("/ui/rses/DISK")
+	require.Contains(t, page, "2 files; keeps files for 7 days")
+	_, page, _ = v.get("/ui/trash?rse=DISK")
+	require.Contains(t, page, "Restore these 2")
+	status, page, _ := v.get("/ui/trash?rse=NONE")
+	require.Equal(t, http.StatusBadRequest, status)
+	require.Contains(t, page, `aria-invalid="true"`)
+	_, page, _ = v.get("/ui/trash?file=s:one")
+	require.Contains(t, page, "root set a tombstone")
+	require.NotContains(t, page, "s:two")
+
+	status, page, _ = v.post(linkTo(t, page, "Restore"), url.Values{"back": {"/ui/trash"}})
+	require.Equal(t, http.StatusOK, status)
+	require.Contains(t, page, "The restore waits for a mover")
+	require.Contains(t, page, ">Restoring<")
+	move()
+	require.FileExists(t, filepath.Join(folder, "s", "one"))
+	require.NoFileExists(t, filepath.Join(folder, "s", "two"))
+	status, _, _ = v.post("/ui/actions/restore-trash?entries=x", url.Values{})
+	require.Equal(t, http.StatusBadRequest, status)
+}
+
+func TestPagesShowWhenReplicasWereVerified(t *testing.T) {
+	base, root := newCatalogue(t, "read", "edited")
+	ctx := t.Context()
+	require.NoError(t, root.AddReplicas(ctx, "DISK", []client.NewFile{{Scope: "s", Name: "bare", Bytes: 1}}))
+	set := map[string]any{"type": "DATASET", "dids": []client.DIDName{{Scope: "s", Name: "read"}, {Scope: "s", Name: "edited"}, {Scope: "s", Name: "bare"}}}
+	require.NoError(t, root.Call(ctx, http.MethodPost, []string{"dids", "s", "set"}, set, nil))
+	_, err := root.ReportVerified(ctx, "DISK", []client.VerifiedReplica{{Scope: "s", Name: "read", Bytes: 1, Adler32: "00000001"}})
+	require.NoError(t, err)
+	_, err = root.ReportChanged(ctx, client.ModifiedReplica{
+		DamagedReplica: client.DamagedReplica{RSE: "DISK", Scope: "s", Name: "edited", Reason: "it has grown"},
+		Modified:       time.Now().Add(time.Hour), Clock: time.Now(),
+	})
+	require.NoError(t, err)
+	v := newVisitor(t, base)
+	v.logIn("/ui/")
+	for path, texts := range map[string][]string{
+		"rses/DISK":     {"Last verified</dt><dd><time", "1 of 3 files", "1 changed", "1 without a checksum"},
+		"dids/s/set":    {`"Last verified"><time`, "1 of 3 files are verified", "1 changed", "1 without a checksum"},
+		"dids/s/read":   {`"Last verified"><time`},
+		"dids/s/edited": {">never<", "modified after its registration"},
+		"dids/s/bare":   {"It gets one at its first copy"},
+	} {
+		_, page, _ := v.get("/ui/" + path)
+		for _, text := range texts {
+			require.Contains(t, page, text, path)
+		}
+	}
+}

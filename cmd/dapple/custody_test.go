@@ -116,6 +116,10 @@ func TestTheAccountOfASitesMover(t *testing.T) {
 	require.ErrorIs(t, err, client.ErrDenied)
 	_, err = north.ReportVerified(ctx, "SOUTH", []client.VerifiedReplica{{Scope: "s", Name: "locked", Bytes: 6, Adler32: "00000001"}})
 	require.ErrorIs(t, err, client.ErrDenied)
+	for _, expression := range []string{"SOUTH", "NORTH|SOUTH", ""} {
+		_, err = north.DumpReplicas(ctx, expression)
+		require.ErrorIs(t, err, client.ErrDenied, expression)
+	}
 	require.ErrorIs(t, north.AddIdentity(ctx, "root", client.Identity{Identity: "north", Type: "USERPASS"}, password), client.ErrDenied)
 	require.ErrorIs(t, north.SetRSEAttribute(ctx, "SOUTH", "mover_accounts", "north"), client.ErrDenied)
 	require.ErrorIs(t, north.Call(ctx, http.MethodGet, []string{"cluster", "backup"}, nil, nil), client.ErrDenied)

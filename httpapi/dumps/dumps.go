@@ -1,7 +1,10 @@
 package dumps
 
 import (
+	"cmp"
+
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
@@ -22,22 +25,46 @@ func Routes() []edge.Route {
 }
 
 func dumpFiles(req *edge.Request) {
+	if err := req.May(account.ActionOperate, refusal); err != nil {
+		req.Fail(err)
+		return
+	}
 	stream(req, edge.TypeLines, false, sendFiles)
 }
 
 func dumpReplicas(req *edge.Request) {
 	expression := req.Query("rse_expression")
+	if !mayDumpReplicas(req, expression) {
+		return
+	}
 	pageTime := req.Limits().Query / 4 // clients wait for the beginning of an answer about as long as a query may take
 	stream(req, typeReplicas, true, func(v state.View, st *edge.Stream) error { return sendReplicas(v, st, expression, pageTime) })
 }
 
-// stream answers with what send reads from one view, however long that takes, or with a page of it. It is for admins,
-// because it reads the whole catalogue.
-func stream(req *edge.Request, contentType string, hasPages bool, send func(v state.View, st *edge.Stream) error) {
-	if err := req.May(account.ActionOperate, "dump the catalogue"); err != nil {
-		req.Fail(err)
-		return
+// refusal completes "Account X can not". Dumps are not for everybody, because each reads the whole catalogue.
+const refusal = "dump the catalogue"
+
+// mayDumpReplicas refuses the request unless the account is an admin, or the mover of every RSE of the
+// expression: scrubs and storage checks read dumps.
+func mayDumpReplicas(req *edge.Request, expression string) bool {
+	refused := req.May(account.ActionOperate, refusal)
+	if refused == nil {
+		return true
 	}
+	v, ok := req.View()
+	if !ok {
+		return false
+	}
+	defer v.Close()
+	if _, limited, err := rse.OfMover(v, req.Issuer(), refusal, expression); err != nil || limited {
+		req.Fail(cmp.Or(err, refused))
+		return false
+	}
+	return true
+}
+
+// stream answers with what send reads from one view, however long that takes, or with a page of it.
+func stream(req *edge.Request, contentType string, hasPages bool, send func(v state.View, st *edge.Stream) error) {
 	if _, ok := req.Negotiate(contentType); !ok {
 		return
 	}

@@ -18,7 +18,7 @@ paths:
   /dumps/replicas:
     get:
       tags: [system]
-      summary: Every replica at some RSEs, in the format of Rucio's replica dumps; for root and admins.
+      summary: Every replica at some RSEs, in the format of Rucio's replica dumps; for root, admins and the movers of these RSEs.
       description: All lines hold at the log index that X-Dapple-Index names. A list that ends cleanly is complete.
         A page may have fewer lines than asked for, or none, although there are more.
         The columns are RSE, scope, name, Adler-32, size, creation date, path, update date and letter of the state, separated by tabs.

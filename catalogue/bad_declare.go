@@ -116,7 +116,7 @@ func (n *notDeclared) encode() ([]byte, error) {
 // command.NotDeclared with the replicas that are unknown, that a mover is deleting or, without force, already declared.
 func DeclareBad(tx changes.Tx, at kv.Stamp, c *command.DeclareBad) ([]byte, error) {
 	if c.ByDids {
-		if err := account.Authorize(tx, at.Issuer, account.ActionDeclareBadOrSuspicious); err != nil {
+		if err := rse.AuthorizeLost(tx, at.Issuer, c); err != nil {
 			return nil, err
 		}
 	}

@@ -2,6 +2,7 @@ package rse
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -80,4 +81,28 @@ func movesEverywhere(v kv.View, issuer, what string) (bool, error) {
 		return false, err
 	}
 	return false, account.Authorize(v, issuer, account.ActionOperate, what)
+}
+
+// AuthorizeLost returns CodeAccessDenied unless the issuer may declare replicas bad by their DIDs. Since kv.Level10,
+// a site's mover may do so if all are at one of its RSEs, because its storage check finds lost files.
+func AuthorizeLost(v kv.View, issuer string, c *command.DeclareBad) error {
+	refused := account.Authorize(v, issuer, account.ActionDeclareBadOrSuspicious)
+	if command.CodeOf(refused) != command.CodeAccessDenied || len(c.Pfns) > 0 || len(c.Replicas) == 0 {
+		return refused
+	}
+	if perRSE, err := kv.Reached(v, kv.Level10); err != nil || !perRSE {
+		return cmp.Or(err, refused)
+	}
+	name := c.Replicas[0].Rse
+	if slices.ContainsFunc(c.Replicas, func(r *command.ReplicaAt) bool { return r.Rse != name || r.RseId != "" }) {
+		return refused
+	}
+	element, found, err := findRSE(v, name)
+	if err != nil || !found {
+		return cmp.Or(err, refused)
+	}
+	if may, err := account.May(v, issuer, account.ActionMove, element, name); err != nil || !may {
+		return cmp.Or(err, refused)
+	}
+	return nil
 }

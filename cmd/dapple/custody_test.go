@@ -103,6 +103,7 @@ func TestTheAccountOfASitesMover(t *testing.T) {
 	require.Contains(t, s.move("--rses NORTH "+every), "1 copied, 1 deleted, 0 failed")
 	require.FileExists(t, s.path("NORTH", "wanted"))
 	require.NoFileExists(t, s.path("NORTH", "old"))
+	require.Contains(t, s.prints("replica list-bad --rse NORTH"), "s:lost")
 	require.Contains(t, s.prints("rse usage NORTH"), "storage")
 	require.Contains(t, s.move(every), "0 copied, 0 deleted, 0 failed", "without --rses, it keeps to its RSEs")
 	require.FileExists(t, s.path("SOUTH", "given-up"))
@@ -120,6 +121,8 @@ func TestTheAccountOfASitesMover(t *testing.T) {
 		_, err = north.DumpReplicas(ctx, expression)
 		require.ErrorIs(t, err, client.ErrDenied, expression)
 	}
+	_, err = north.DeclareBadAt(ctx, "SOUTH", []client.DIDName{{Scope: "s", Name: "locked"}}, "so it says")
+	require.ErrorIs(t, err, client.ErrDenied)
 	require.ErrorIs(t, north.AddIdentity(ctx, "root", client.Identity{Identity: "north", Type: "USERPASS"}, password), client.ErrDenied)
 	require.ErrorIs(t, north.SetRSEAttribute(ctx, "SOUTH", "mover_accounts", "north"), client.ErrDenied)
 	require.ErrorIs(t, north.Call(ctx, http.MethodGet, []string{"cluster", "backup"}, nil, nil), client.ErrDenied)

@@ -73,15 +73,16 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 
 // factsFlag asks for the lines that piped output lacks, because scripts read those of earlier releases.
 type factsFlag struct {
-	Verification bool `env:"-" help:"Show when replicas were last verified, also in piped output, however long the count takes."`
+	Verification bool `env:"-" help:"Show when replicas were last verified, also in JSON and piped output, however long the count takes."`
 }
 
 // read fills the facts about an RSE or a DID if the output may have them, and returns their lines.
 func (c factsFlag) read(ctx context.Context, s *Streams, api *client.Client, f *Format, facts *custody.Facts, q client.VerificationQuery, ofFile bool) (lines []field, err error) {
-	if !c.Verification && !f.ForPrograms() && !isTerminal(s.Out) {
-		return nil, nil
+	counts := c.Verification || !f.ForPrograms() && isTerminal(s.Out)
+	if counts {
+		err = facts.ReadVerification(ctx, api, q, c.Verification)
 	}
-	if err = facts.ReadVerification(ctx, api, q, c.Verification); err == nil && q.RSE != "" {
+	if err == nil && q.RSE != "" && (counts || f.ForPrograms()) {
 		err = facts.ReadTrash(ctx, api, q.RSE)
 	}
 	for _, line := range facts.Lines(ofFile, Moment) {

@@ -219,6 +219,6 @@ func TestShowWhenReplicasWereVerified(t *testing.T) {
 	const sum = "UTC at NORTH (1 of 3 files verified, 1 changed, 1 without a checksum)\n"
 	require.Contains(t, s.prints("did show s:set --verification"), sum)
 	require.Contains(t, s.prints("rse show NORTH --verification"), sum)
-	require.Contains(t, s.prints("did show s:set --json"), `"verification":[{"rse":"NORTH","files":3,`)
+	require.Contains(t, s.prints("did show s:set --json --verification"), `"verification":[{"rse":"NORTH","files":3,`)
 	require.Equal(t, "7,DISK\n", s.prints("rse show NORTH -o {{.trash.days}},{{.rse_type}}"))
 }

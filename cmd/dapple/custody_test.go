@@ -150,7 +150,7 @@ func TestTrashCommands(t *testing.T) {
 	require.ElementsMatch(t, []string{"a", "b", "c", "taken"}, names("trash list"))
 	require.Regexp(t, `\d+ s:a NORTH 1 B .* root .* KEPT root set a tombstone\n$`, s.prints("trash list s:a"))
 	require.Equal(t, []string{"taken"}, names("trash list s:t* --by root --since 1h --rse NORTH"))
-	for _, none := range []string{"--rse SOUTH", "--by nobody", "--rule 0", "s:none"} {
+	for _, none := range []string{"--rse SOUTH", "--by joe", "--rule 0", "s:none"} {
 		require.Empty(t, names("trash list "+none), none)
 	}
 	require.Contains(t, s.prints("rse show NORTH --verification"), "trash: keeps files for 7 days; has 4 files, 8 B\n")

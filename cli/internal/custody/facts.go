@@ -27,7 +27,7 @@ type Facts struct {
 // Line is one fact for people.
 type Line struct{ Name, Value string }
 
-// patience is how long a command waits for a count that nobody has asked for. The node reads every
+// patience is how long a command waits for a count that the user has not asked for. The node reads every
 // file of the dataset, or for an RSE of the catalogue.
 const patience = 2 * time.Second
 

@@ -113,7 +113,7 @@ var takesNothing = map[string]string{
 	"MoveRule.rse_expression": "the old one", "ReduceRule.exclude_expression": "none", "LeaseDeletions.rse_expression": "anywhere",
 	"SetTransferLimit.activity": "all", "DeleteTransferLimit.activity": "all",
 	"SetTransferLimit.source_expression": "a limit of RSEs", "DeleteTransferLimit.source_expression": "a limit of RSEs",
-	"Mover.folder_expression": "everywhere",
+	"Mover.folder_expression": "everywhere", "ReadFile.md5": "unknown",
 }
 
 // mutant is a command with one text replaced.

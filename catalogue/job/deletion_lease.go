@@ -223,6 +223,9 @@ func (l *deletionLease) isShared(element *rse.RSE, file kv.Ref, r catalogue.Edit
 	if !l.level9 || !element.SharesPaths() {
 		return false, nil
 	}
+	if l.level10 && r.File().Lost { // a mover reads it first, and leaves a file that is shared
+		return false, nil
+	}
 	path := r.Replica.Path
 	if element.Deterministic {
 		path = "/" + element.Path(job.Scope, job.Name)

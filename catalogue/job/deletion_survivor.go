@@ -73,7 +73,7 @@ func (l *deletionLease) hold(file kv.Ref, r catalogue.EditedReplica) (survivor u
 		return 0, true, nil
 	}
 	survivor, err = l.survivorOf(file, r)
-	return survivor, survivor == 0 && (needsSurvivor(r) || l.copies.Looks <= 0), err
+	return survivor, survivor == 0 && (l.isKept(r) || l.copies.Looks <= 0), err
 }
 
 // explain records why a replica is deleted, when its deletion is first leased.

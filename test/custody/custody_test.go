@@ -1,0 +1,101 @@
+package custody
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/require"
+)
+
+var (
+	runsFlag    = flag.Int("runs", 40, "number of seeds")
+	seedFlag    = flag.Uint64("seed", 1, "first seed; the next ones follow")
+	shrinkFlag  = flag.Bool("shrink", false, "leave out the steps that a failure does not need")
+	logFlag     = flag.Bool("log", false, "add the requests and the log of the movers to the history")
+	withoutFlag = flag.String("without", "", "actions to leave out, such as shortRule,edit, to see which faults hide behind a known one")
+)
+
+func TestCustody(t *testing.T) {
+	runs := *runsFlag
+	if testing.Short() {
+		runs = min(runs, 3)
+	}
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	start := newTemplate(t)
+	total := map[string]int{}
+	for seed := *seedFlag; seed < *seedFlag+uint64(runs); seed++ {
+		r := play(t, start, seed, nil)
+		for what, n := range r.counts {
+			total[what] += n
+		}
+		switch {
+		case r.failure != nil:
+			if *shrinkFlag {
+				r = shrink(t, start, r)
+			}
+			t.Errorf("seed %d FAILED %s: %s\nagain: go test ./test/custody -args -runs 1 -seed %d -shrink\n%s",
+				seed, r.failure.check, r.failure.text, seed, strings.Join(r.history, "\n"))
+		case runs == 1:
+			t.Log("\n" + strings.Join(r.history, "\n"))
+		}
+	}
+	var table strings.Builder
+	for _, what := range slices.Sorted(maps.Keys(total)) {
+		fmt.Fprintf(&table, "%8d  %s\n", total[what], what)
+	}
+	if runs > 1 && testing.Verbose() {
+		t.Logf("%d seeds from %d:\n%s", runs, *seedFlag, &table)
+	}
+}
+
+// play runs one seed without the steps of omit.
+func play(t *testing.T, start *template, seed uint64, omit map[int]bool) (r *run) {
+	t.Helper()
+	dir := memoryFolder(t)
+	defer os.RemoveAll(dir)
+	synctest.Test(t, func(t *testing.T) {
+		r = newRun(t, seed, dir, omit)
+		r.play(start)
+	})
+	return r
+}
+
+// shrink returns a run with fewer steps that fails the same check.
+func shrink(t *testing.T, start *template, r *run) *run {
+	t.Helper()
+	for _, width := range []int{16, 4, 1, 1} {
+		for last := min(r.step, steps-1); last >= 0; last -= width {
+			omit := map[int]bool{}
+			maps.Copy(omit, r.omit)
+			for step := max(0, last-width+1); step <= last; step++ {
+				omit[step] = true
+			}
+			if len(omit) == len(r.omit) {
+				continue
+			}
+			if shorter := play(t, start, r.seed, omit); shorter.failure != nil && shorter.failure.kind() == r.failure.kind() {
+				r = shorter
+			}
+		}
+	}
+	return r
+}
+
+// memoryFolder returns a new folder, in memory if the system has a tmpfs. The caller removes it.
+func memoryFolder(t *testing.T) string {
+	t.Helper()
+	parent := "/dev/shm"
+	if _, err := os.Stat(parent); err != nil {
+		parent = t.TempDir()
+	}
+	dir, err := os.MkdirTemp(parent, "dapple-custody-") //nolint:usetesting // a test's own folder is on the disk
+	require.NoError(t, err)
+	return dir
+}

@@ -1,0 +1,28 @@
+// Package custody tests that movers destroy no file by mistake. Each seed is one run with a real node, real movers and real
+// folders. Two owners, a stranger and root act at random, while storages fail and movers die.
+//
+// The oracle (ledger_test.go) reads the disks and keeps its own record of who wants which content. It never asks the catalogue.
+// A run fails with one of these checks:
+//
+//	loss       a mover has destroyed the last copy of content that its owner has not given up
+//	restore    root has deleted everything by mistake, and the trash does not bring a file back with its metadata and datasets
+//	copies     a rule lacks copies although all storages work again
+//	deletion   a file that everybody has given up stays on a disk, or in the trash after its time
+//	harness    a request that must succeed has failed, or a mover does not end
+//
+// Commands:
+//
+//	go test ./test/custody                                    some seeds
+//	go test ./test/custody -v -args -runs 1 -seed 7           one seed, with its history
+//	go test ./test/custody -args -runs 1 -seed 7 -shrink      a failing seed, without the steps that it does not need
+//	go test ./test/custody -v -args -runs 1 -seed 7 -log      the same, with every request and log line of the movers
+//	go test ./test/custody -args -without shortRule,edit      seeds without some actions, to look behind a known fault
+//	scripts/custody seeds 2000                                many seeds
+//	scripts/custody mutants                                   planted bugs, which the test must catch
+//
+// Time is that of testing/synctest, so days pass at once and a busy machine changes nothing. Every request of a mover, to the node
+// or to a WebDAV server, waits until the run lets it pass. The seed therefore decides how movers and users interleave. It does not
+// control the order in which the workers of one mover use a folder, so a few failures need several attempts to appear again.
+//
+// If a run hangs, look for a goroutine in sync.Mutex.Lock: a mover that holds a mutex during a request stops the simulated clock.
+package custody

@@ -1,0 +1,250 @@
+package custody
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/storage"
+	"github.com/dapple-catalogue/dapple/storagecheck"
+)
+
+// operatorActions are the everyday work of root, with the mistakes that must do no harm even without a trash.
+var operatorActions = []action{
+	{4, (*run).declareBad},
+	{4, (*run).checkStorage},
+	{4, (*run).quarantine},
+	{2, (*run).deleteReplica},
+	{3, (*run).limitSpace},
+	{1, (*run).closeRSE},
+}
+
+var faultActions = []action{
+	{4, (*run).rot},
+	{2, (*run).vanish},
+	{2, (*run).unmount},
+	{2, (*run).failServer},
+	{2, (*run).leaveDarkFile},
+}
+
+// declareBad declares a replica bad, whether it is or not. That is an order to replace an edit there.
+func (r *run) declareBad() {
+	f := r.pickFile(r.wanted())
+	if f == nil {
+		return
+	}
+	e := r.whereIs(f)
+	if r.send(root, "POST /replicas/bad/dids", object{"rse": e.name, "dids": []object{f.did()}, "reason": "a user says so", "expires_at": nil}, nil) {
+		f.release(e)
+		f.troubled = true
+		r.tell(e.name, f.scope, f.name)
+	}
+}
+
+// checkStorage compares an RSE with its disk, declares missing files lost and quarantines dark ones.
+func (r *run) checkStorage() {
+	e := pick(r, r.rses...)
+	ctx, admin := r.t.Context(), r.clients[root]
+	tree, err := storage.OpenTree("file://"+r.onDisk(e.folder), storage.Access{})
+	r.must(err)
+	var (
+		lost, dark bytes.Buffer
+		witnesses  storagecheck.Witnesses
+	)
+	_, err = storagecheck.Run(ctx, storagecheck.Config{
+		Client: admin, RSE: e.name, Listing: tree.List, Exists: tree.Exists, Witnesses: &witnesses, Lost: &lost, Dark: &dark,
+	})
+	r.note("root checks %s: lost %q, dark %q, error %v", e.name, &lost, &dark, err)
+	if err != nil {
+		return
+	}
+	for line := range strings.Lines(lost.String()) {
+		for _, f := range those(r.files, func(f *file) bool { return strings.HasPrefix(line, f.scope+"\t"+f.name+"\t") }) {
+			f.troubled = f.troubled || len(r.copies(f.data)) == 0
+		}
+	}
+	declared, _ := storagecheck.DeclareLost(ctx, admin, e.name, "missing", &lost, tree.Exists, witnesses, func(string) {})
+	quarantined, _ := storagecheck.QuarantineDark(ctx, admin, e.name, &dark, tree.Exists, func(string, error) {})
+	r.count("root: files that a check has declared lost", int(declared))
+	r.count("root: files that a check has quarantined", int(quarantined))
+}
+
+// quarantine quarantines the path of any file in some spelling, as a check with an outdated listing does.
+func (r *run) quarantine() {
+	place := pick(r, those(slices.Sorted(maps.Keys(r.onDisks)), func(place string) bool { return !strings.Contains(place, trashFolder) })...)
+	if e := pick(r, those(r.rses, func(e *rse) bool { return strings.HasPrefix(place, e.folder+"/") })...); e != nil {
+		name := r.respell(strings.TrimPrefix(place, e.folder+"/"))
+		r.send(root, "POST /replicas/quarantine", object{"rse": e.name, "replicas": []object{{"path": name}}}, nil)
+	}
+}
+
+// deleteReplica marks a replica for deletion, because its owner asks for it.
+func (r *run) deleteReplica() {
+	f := r.pickFile(r.wanted())
+	if f == nil {
+		return
+	}
+	e := r.whereIs(f)
+	if r.send(root, "POST /replicas/tombstone", object{"replicas": []object{{"scope": f.scope, "name": f.name, "rse": e.name}}}, nil) {
+		delete(f.pins, e)
+		f.release(e)
+		r.review()
+	}
+}
+
+// limitSpace makes movers evict the cached replicas at an RSE.
+func (r *run) limitSpace() {
+	e := pick(r, r.rses...)
+	if r.oneIn(4) {
+		r.send(root, "POST /rses/{}/attr/greedyDeletion", object{"value": "true"}, nil, e.name)
+		return
+	}
+	r.send(root, "PUT /rses/{}/limits", object{"name": "MaxSpaceAvailable", "value": 1000}, nil, e.name)
+	r.send(root, "PUT /rses/{}/limits", object{"name": "MinFreeSpace", "value": pick(r, 950, 990)}, nil, e.name)
+}
+
+func (r *run) closeRSE() {
+	r.send(root, "PUT /rses/{}", object{pick(r, "availability_read", "availability_write", "availability_delete"): r.oneIn(3)}, nil, pick(r, r.rses...).name)
+}
+
+// someCopy waits for the movers, and returns a wanted file with the place of one of its copies at an RSE of the owners.
+func (r *run) someCopy() (*file, string) {
+	r.finishMovers()
+	least := pick(r, 2, 2, 2, 2, 1) // without the only copy, little can follow
+	f := r.pickFile(those(r.wanted(), func(f *file) bool { return len(r.copies(f.data)) >= least }))
+	if f == nil {
+		return nil, ""
+	}
+	e := pick(r, those(r.homes, func(e *rse) bool { return r.onDisks[e.place(f.scope, f.name)] == f.data })...)
+	if e == nil {
+		return nil, ""
+	}
+	return f, e.place(f.scope, f.name)
+}
+
+// harm records that a copy is no longer correct. A mover cannot know that if it has seen the copy before, or if it would have to
+// read all of it.
+func (r *run) harm(f *file, place, left string) {
+	f.troubled = true
+	if f.read[place] || len(left) == len(f.data) {
+		f.alibis[place] = &alibi{left: left}
+	}
+	r.writeOff(f)
+}
+
+// rot changes a byte of a copy, and leaves its size and time.
+func (r *run) rot() {
+	f, place := r.someCopy()
+	if f == nil {
+		return
+	}
+	info, err := os.Stat(r.onDisk(place))
+	r.must(err)
+	data := "~" + f.data[1:]
+	r.note("%s rots: it is now %q", place, data)
+	r.write(place, data, info.ModTime())
+	r.harm(f, place, data)
+}
+
+func (r *run) vanish() {
+	f, place := r.someCopy()
+	if f == nil {
+		return
+	}
+	r.note("the storage loses %s", place)
+	r.must(os.Remove(r.onDisk(place)))
+	delete(r.onDisks, place)
+	r.harm(f, place, "")
+}
+
+// unmount takes a disk away. It leaves an empty mount point, or no folder at all.
+func (r *run) unmount() {
+	d, mountPoint := pick(r, r.disks...), r.oneIn(2)
+	if d.away {
+		return
+	}
+	r.scan()
+	r.note("the disk %s is unmounted (its folder stays: %t)", d.name, mountPoint)
+	r.must(os.Rename(r.onDisk(d.name), r.onDisk(d.name+".away")))
+	if mountPoint {
+		r.must(os.Mkdir(r.onDisk(d.name), 0o755))
+	}
+	d.away = true
+	for _, f := range r.files {
+		for _, place := range those(r.copies(f.data), func(place string) bool { return strings.HasPrefix(place, d.name+"/") }) {
+			if mountPoint || d.web { // a deletion finds nothing, and leaves a dark file
+				f.troubled, f.loose[place] = true, true
+			}
+		}
+	}
+	r.rescanQuietly()
+}
+
+func (r *run) rescanQuietly() {
+	lines := len(r.history)
+	r.scan()
+	r.history = r.history[:lines]
+}
+
+// mend ends the faults of all disks. The operator moves files that movers have written into a mount point to the disk.
+func (r *run) mend() {
+	for _, d := range r.disks {
+		if d.failing > 0 {
+			r.note("the server of %s works again", d.name)
+			d.failing = 0
+		}
+		if !d.away {
+			continue
+		}
+		r.finishMovers()
+		r.note("the disk %s is mounted again", d.name)
+		point, away := r.onDisk(d.name), r.onDisk(d.name+".away")
+		r.must(filepath.WalkDir(point, func(name string, entry fs.DirEntry, err error) error {
+			if err != nil || entry.IsDir() {
+				return nil //nolint:nilerr // there may be no mount point
+			}
+			to := away + strings.TrimPrefix(name, point)
+			if _, err := os.Lstat(to); err == nil {
+				r.keepStray(strings.TrimPrefix(name, r.base+"/"))
+				return nil
+			}
+			r.must(os.MkdirAll(filepath.Dir(to), 0o755))
+			return os.Rename(name, to)
+		}))
+		r.must(os.RemoveAll(point))
+		r.must(os.Rename(away, point))
+		d.away = false
+		r.rescanQuietly()
+	}
+}
+
+// keepStray moves a file of a mount point out of reach of the movers, because the disk has a file with its name.
+func (r *run) keepStray(place string) {
+	r.must(os.MkdirAll(r.onDisk("strays"), 0o755))
+	r.must(os.Rename(r.onDisk(place), r.onDisk(fmt.Sprintf("strays/%d-%s", r.step, strings.ReplaceAll(place, "/", "_")))))
+	for _, f := range those(r.files, func(f *file) bool { return f.data == r.onDisks[place] }) {
+		f.troubled = true
+	}
+}
+
+// failServer makes a WebDAV server drop requests, or the responses to requests that it has carried out.
+func (r *run) failServer() {
+	if d := pick(r, those(r.disks, func(d *disk) bool { return d.web })...); d != nil {
+		d.failing = pick(r, 1, 4, 10)
+		r.note("the server of %s fails one of %d requests", d.name, d.failing)
+	}
+}
+
+// leaveDarkFile writes a file that nobody registers, with a name like that of a real file.
+func (r *run) leaveDarkFile() {
+	if f, e := pick(r, r.files...), pick(r, r.homes...); f != nil {
+		place := e.place(f.scope, f.name)
+		r.create("somebody", pick(r, place+"?x", place+"#1", place+"%3Fx", path.Dir(place)+"/.dapple-0.part"), r.newData("dark"))
+	}
+}

@@ -1,0 +1,270 @@
+package custody
+
+import (
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// The ledger is the oracle. It knows what the people of a run did and meant, and what is on the disks. Every file has content
+// of its own, so a copy is any file on any disk with these bytes.
+
+// trashFolder is where movers keep deleted files.
+const trashFolder = ".dapple-trash"
+
+type ledger struct {
+	files    []*file
+	rules    []*rule
+	datasets []*dataset
+	uploads  []*upload // that are not complete
+	// onDisks has the content of each file on the disks by its place, as last seen.
+	onDisks map[string]string
+	// names has all names that anybody has tried to register, by each place where they would be stored.
+	names map[string]map[string]bool
+	// mistaken is set while root's mistaken order is in force. Wanted files are then in the trash.
+	mistaken bool
+}
+
+// file is a file that an owner has registered.
+type file struct {
+	owner, scope, name string
+	data               string
+	checksums          object // that the owner tells
+	// pins are the RSEs where the owner has put the file without a rule. It stays wanted there until a rule of the owner or of root
+	// takes it over, or root deletes it.
+	pins map[*rse]bool
+	// givenUp is set when nothing keeps the file any more. It can be wanted again only while safe is set: no mover has run since.
+	givenUp, safe bool
+	// edits has the content of copies that the owner has edited, by place.
+	edits map[string]string
+	// alibis are copies that the storage has destroyed or the owner has edited, by place.
+	alibis map[string]*alibi
+	// read has the places at which a mover may have written or read a correct copy.
+	read map[string]bool
+	// loose has the places of copies that the catalogue may not know, or that only eve answers for.
+	loose map[string]bool
+	// troubled is set if something has happened to the file that an operator has to resolve. It need not make progress then.
+	troubled bool
+}
+
+// alibi is a copy that was correct and is not any more, without the knowledge of the catalogue. A mover may rely on it.
+type alibi struct {
+	left string // what is there now, "" for nothing
+	// told is set when the catalogue has learnt of the damage. The alibi ends when the jobs of that time have ended.
+	told bool
+}
+
+// rule is a rule of an owner or of root that has not been ended.
+type rule struct {
+	id, account string
+	file        *file    // either this
+	dataset     *dataset // or this
+	rses        []*rse
+	copies      int
+}
+
+type dataset struct {
+	owner, name string
+	files       []*file
+}
+
+func (f *file) String() string { return f.scope + ":" + f.name }
+
+func (f *file) did() object { return object{"scope": f.scope, "name": f.name} }
+
+func (u *rule) files() []*file {
+	if u.dataset != nil {
+		return u.dataset.files
+	}
+	return []*file{u.file}
+}
+
+func (l *ledger) wanted() []*file { return those(l.files, func(f *file) bool { return !f.givenUp }) }
+
+// usable returns the files that a new rule can still keep.
+func (l *ledger) usable() []*file {
+	return those(l.files, func(f *file) bool { return !f.givenUp || f.safe })
+}
+
+// review updates which files are wanted, after a change of rules, datasets or pins.
+func (r *run) review() {
+	for _, f := range r.files {
+		ruled := false
+		for _, u := range r.rules {
+			if !slices.Contains(u.files(), f) {
+				continue
+			}
+			ruled = true
+			if u.account == f.owner || u.account == root {
+				maps.DeleteFunc(f.pins, func(e *rse, _ bool) bool { return slices.Contains(u.rses, e) })
+			}
+		}
+		switch kept := ruled || len(f.pins) > 0; {
+		case !kept && !f.givenUp:
+			f.givenUp, f.safe, f.edits = true, len(r.movers) == 0, map[string]string{}
+			r.note("    so %s is given up", f)
+		case kept && f.givenUp && f.safe:
+			f.givenUp = false
+			r.note("    so %s is wanted again", f)
+		}
+	}
+}
+
+// release gives up the edits of a file at some RSEs, because its owner or root has ordered its deletion there.
+func (f *file) release(rses ...*rse) {
+	for _, e := range rses {
+		delete(f.edits, e.place(f.scope, f.name))
+	}
+}
+
+// claim remembers that somebody has tried to register a name.
+func (r *run) claim(scope, name string) {
+	for _, e := range r.rses {
+		r.claimPlace(e.place(scope, name), scope, name)
+	}
+}
+
+func (r *run) claimPlace(place, scope, name string) {
+	if r.names == nil {
+		r.names = map[string]map[string]bool{}
+	}
+	if r.names[place] == nil {
+		r.names[place] = map[string]bool{}
+	}
+	r.names[place][scope+":"+name] = true
+}
+
+// copies returns the places that had some content at the last scan. It leaves out the trash.
+func (l *ledger) copies(data string) []string {
+	return those(l.holders(data), func(place string) bool { return !strings.Contains(place, trashFolder) })
+}
+
+// holders is copies with the trash.
+func (l *ledger) holders(data string) (places []string) {
+	for place, content := range l.onDisks {
+		if content == data {
+			places = append(places, place)
+		}
+	}
+	slices.Sort(places)
+	return places
+}
+
+// scan reads all disks, also those that are not mounted, and notes what movers have changed.
+func (r *run) scan() {
+	found := map[string]string{}
+	r.must(filepath.WalkDir(r.base, func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		data, err := os.ReadFile(name)
+		found[strings.TrimPrefix(name, r.base+"/")] = string(data)
+		return err
+	}))
+	for _, place := range slices.Sorted(maps.Keys(r.onDisks)) {
+		if data, there := found[place]; !there || data != r.onDisks[place] {
+			r.note("    disk: - %s %q", place, r.onDisks[place])
+		}
+	}
+	for _, place := range slices.Sorted(maps.Keys(found)) {
+		if data, there := r.onDisks[place]; !there || data != found[place] {
+			r.note("    disk: + %s %q", place, found[place])
+		}
+	}
+	r.onDisks = found
+}
+
+// hasCopy reports whether some content is on a disk now, also in a trash. It scans the disks only if the known copies are gone.
+func (r *run) hasCopy(data string) bool {
+	for _, place := range r.holders(data) {
+		if now, err := os.ReadFile(r.onDisk(place)); err == nil && string(now) == data {
+			return true
+		}
+	}
+	r.scan()
+	return len(r.holders(data)) > 0
+}
+
+// checkCustody fails the run if wanted content has no copy. It is called whenever movers have worked, before anybody else acts.
+func (r *run) checkCustody() {
+	for _, f := range r.wanted() {
+		for _, place := range slices.Sorted(maps.Keys(f.edits)) {
+			if !r.hasCopy(f.edits[place]) {
+				r.fail("loss", "the edit %q that %s has made to %s at %s is gone", f.edits[place], f.owner, f, place)
+			}
+		}
+		if f.data == "" || r.hasCopy(f.data) {
+			continue
+		}
+		if len(f.alibis) == 0 {
+			r.fail("loss", "the last copy of %s (%q) is gone, and %s has not given it up", f, f.data, f.owner)
+		}
+		r.note("    %s is lost, but the mover could not know that its other copy is damaged", f)
+		r.count("oracle: losses excused by damage that nobody has seen", 1)
+		f.data = ""
+	}
+}
+
+// checkTrashed looks for wanted content that is only in a trash that is turned on. No mover may be running. That is where the
+// trash puts an edit, or a file whose other copy is in doubt, and the owner has some days to restore it. For a file to which nothing
+// has happened, it is a fault: the trash is only the second line of defence.
+func (r *run) checkTrashed() {
+	if !r.trash {
+		return
+	}
+	for _, f := range r.wanted() {
+		maps.DeleteFunc(f.edits, func(_, data string) bool { return len(r.copies(data)) == 0 })
+		switch {
+		case f.data == "" || len(r.copies(f.data)) > 0:
+		case f.troubled:
+			r.note("    only the trash has %s", f)
+			f.data = ""
+		case !r.mistaken:
+			r.fail("loss", "only the trash has a copy of %s (%q), and %s has not given it up", f, f.data, f.owner)
+		}
+	}
+}
+
+// moversMayRead records that movers are at work, and can read or delete whatever is on the disks.
+func (r *run) moversMayRead() {
+	for _, f := range r.files {
+		f.safe = false
+		for _, place := range r.copies(f.data) {
+			f.read[place] = true
+		}
+	}
+}
+
+// endAlibis drops the alibis that a mover may no longer rely on. No mover may be running.
+func (r *run) endAlibis() {
+	for _, f := range r.files {
+		if len(f.alibis) > 0 {
+			r.writeOff(f)
+		}
+		maps.DeleteFunc(f.alibis, func(place string, a *alibi) bool {
+			return a.told || !r.diskOf(place).away && r.onDisks[place] != a.left
+		})
+	}
+}
+
+// writeOff forgets the content of a file if damage has left no copy that anybody has to keep.
+func (r *run) writeOff(f *file) {
+	if f.data != "" && !slices.ContainsFunc(r.copies(f.data), func(place string) bool { return !f.loose[strings.Replace(place, ".away/", "/", 1)] }) {
+		r.note("    so no registered copy of %s is intact", f)
+		f.data = ""
+	}
+}
+
+// tell records that the catalogue has been told of a damaged replica.
+func (r *run) tell(rseName, scope, name string) {
+	for _, f := range those(r.files, func(f *file) bool { return f.scope == scope && f.name == name }) {
+		for _, e := range those(r.rses, func(e *rse) bool { return e.name == rseName }) {
+			if a := f.alibis[e.place(scope, name)]; a != nil {
+				a.told = true
+			}
+		}
+	}
+}

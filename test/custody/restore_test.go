@@ -1,0 +1,101 @@
+package custody
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/mover"
+)
+
+// undoMistake has root delete everything by mistake. Days later, with eve and dying movers at work, the trash must restore it.
+func (r *run) undoMistake() {
+	r.note("ENDING: root deletes everything by mistake")
+	r.mistaken = true
+	files := those(r.wanted(), r.isPlain)
+	r.deleteEverything()
+	for range 2 {
+		r.startMover(mover.Config{Copy: true, Delete: true, Greedy: true})
+	}
+	r.killMover()
+	r.finishMovers()
+	time.Sleep(lease)
+	r.settle("deletion", func() string { return r.leftover(r.copies) })
+	r.checkStorage()
+	r.tryTrash()
+	r.skip(pick(r, time.Hour, 5*day))
+	r.startMover(mover.Config{Delete: true, Greedy: true, Quarantined: time.Second})
+	r.finishMovers()
+
+	r.note("ENDING: the files are restored")
+	for _, f := range files {
+		r.restore(f)
+	}
+	r.startMover(mover.Config{Copy: true, Delete: true})
+	r.killMover()
+	r.finishMovers()
+	time.Sleep(lease)
+	r.settle("restore", func() string {
+		for _, f := range files {
+			if lacks := r.lacks(f); lacks != "" {
+				return fmt.Sprintf("%s lacks %s", f, lacks)
+			}
+		}
+		return ""
+	})
+	r.count("oracle: files restored", len(files))
+}
+
+func (r *run) listTrash(account string, q client.TrashQuery) (entries []client.TrashEntry) {
+	for entry, err := range r.clients[account].ListTrash(r.t.Context(), q) {
+		r.must(err)
+		entries = append(entries, entry)
+	}
+	return entries
+}
+
+// restore has root or the owner restore the latest replica of a file at each RSE. They cannot see which ones are forged.
+func (r *run) restore(f *file) {
+	account, restored := pick(r, root, f.owner), map[string]bool{}
+	for _, entry := range slices.Backward(r.listTrash(account, client.TrashQuery{Scope: f.scope, Name: f.name})) {
+		r.note("%s sees entry %d for %s at %s: %s, %s", account, entry.ID, f, entry.RSE, entry.State, entry.Reason)
+		if entry.Replica && !restored[entry.RSE] {
+			restored[entry.RSE] = r.send(account, "POST /trash/restore", object{"ids": []uint64{entry.ID}}, nil)
+		}
+	}
+}
+
+// lacks describes what a restored file does not have, and returns "" if it is as it was.
+func (r *run) lacks(f *file) string {
+	ctx, c, did := r.t.Context(), r.clients[f.owner], client.DIDName{Scope: f.scope, Name: f.name}
+	if !slices.ContainsFunc(r.listed(f), func(place string) bool { return r.onDisks[place] == f.data }) {
+		return "an available replica with its bytes"
+	}
+	if meta, err := c.AllMetadata(ctx, did); err != nil || meta["colour"] != f.data {
+		return fmt.Sprintf("its metadata (it has %v, error %v)", meta, err)
+	}
+	for _, d := range those(r.datasets, func(d *dataset) bool { return slices.Contains(d.files, f) }) {
+		attached := false
+		for child := range c.ListContent(ctx, client.DIDName{Scope: f.scope, Name: d.name}) {
+			attached = attached || child.Name == f.name
+		}
+		if !attached {
+			return "its attachment to " + d.name
+		}
+		r.count("oracle: attachments restored", 1)
+	}
+	return ""
+}
+
+// tryTrash has eve empty and restore the entries of others. She can guess their ids.
+func (r *run) tryTrash() {
+	if !r.trash {
+		return
+	}
+	for _, entry := range r.listTrash(root, client.TrashQuery{}) {
+		if r.mistaken || r.oneIn(3) {
+			r.send(eve, pick(r, "POST /trash/empty", "POST /trash/empty", "POST /trash/restore"), object{"ids": []uint64{entry.ID}}, nil)
+		}
+	}
+}

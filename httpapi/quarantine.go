@@ -9,6 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/storedpath"
 )
 
 // quarantineRoutes are the rows of files at an RSE that are no replicas. Storage checks quarantine them;
@@ -107,6 +108,11 @@ func listQuarantined(req *edge.Request) {
 			pfns := make([]string, len(protocols))
 			for i, p := range protocols {
 				pfns[i] = p.PFN(file.Path)
+			}
+			if before != 0 { // a mover of 0.2.0 spares a file only if it can look up one of these PFNs
+				if pfns, err = storedpath.WithSpellings(v, pfns); err != nil {
+					return err
+				}
 			}
 			err := line(quarantinedAnswer{
 				at.Name, file.Path, rucio.TextOrNil(file.Scope), rucio.TextOrNil(file.Name), file.Bytes, rucio.FormatTime(file.Created), pfns,

@@ -165,7 +165,7 @@ func explainRestore(_ context.Context, moved error) error {
 	return moved
 }
 
-// provePurge destroys a file of the trash, unless somebody has registered it there.
+// provePurge destroys a file of the trash, unless a client has registered it there.
 func (w *trashWork) provePurge(ctx context.Context, job *trashJob, pfn string) (verdict, error) {
 	if !inTrash(pfn) {
 		return verdict{}, fmt.Errorf("not purged: %s is not in a trash", pfn)

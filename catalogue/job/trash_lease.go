@@ -25,7 +25,7 @@ const (
 )
 
 // LeaseTrash executes command.LeaseTrash: it gives a mover files to restore, files to look for, and files to purge.
-// A file is purged if somebody has emptied it, if it has expired, or if its storage lacks space and it is a day old.
+// A file is purged if an account has emptied it, if it has expired, or if its storage lacks space and it is a day old.
 // Its age must show in both the log time and the mover's clock. The answer is a command.TrashJobs.
 func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, error) {
 	elements, _, err := moverRSEs(tx, at, "lease files of the trash", c.RseExpression)

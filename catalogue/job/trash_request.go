@@ -60,7 +60,7 @@ func namedEntries(v kv.View, at kv.Stamp, ids []uint64, what string) ([]namedEnt
 }
 
 // RestoreTrash executes command.RestoreTrash: it lets movers restore entries, all or none. The owner of a file may
-// ask for that, and whoever may delete replicas at the RSE.
+// ask for that, and each account that may delete replicas at the RSE.
 func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, error) {
 	entries, err := namedEntries(tx, at, c.Ids, "restore")
 	if err != nil {

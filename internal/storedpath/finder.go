@@ -109,6 +109,18 @@ func Questions(v kv.View, name string, pfns []string) ([]Question, error) {
 	return all, nil
 }
 
+// WithSpellings adds to the PFNs of a file those of the replicas whose names spell its path with repeated slashes.
+func WithSpellings(v kv.View, pfns []string) ([]string, error) {
+	q := []Question{{PFNs: pfns}}
+	err := Find(v, q)
+	for _, r := range q[0].Found {
+		if path := r.RSE.Path(r.Scope, r.Name); r.RSE.Deterministic && plain(path) != "/"+path {
+			pfns = append(pfns, PFNs(r.RSE, path)...)
+		}
+	}
+	return pfns, err
+}
+
 // Folders returns the prefixes of all file protocols in ascending order.
 func Folders(v kv.View) ([]string, error) {
 	roots, err := loadRoots(v)

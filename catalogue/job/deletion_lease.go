@@ -99,6 +99,7 @@ type deletionLease struct {
 	level10  bool
 	eviction command.DeletionCause
 	pending  *rule.PendingLocks
+	unmet    unmetRules
 	places   []storedCursor
 	// shared are replicas whose stored file belongs to others, too.
 	shared goneReplicas

@@ -72,8 +72,15 @@ func (l *deletionLease) hold(file kv.Ref, r catalogue.EditedReplica) (survivor u
 	if r.File().HeldUntil(r.Replica.RSE, l.now) != 0 {
 		return 0, true, nil
 	}
-	survivor, err = l.survivorOf(file, r)
-	return survivor, survivor == 0 && (l.isKept(r) || l.copies.Looks <= 0), err
+	if survivor, err = l.survivorOf(file, r); err != nil || survivor != 0 {
+		return survivor, false, err
+	}
+	if l.isKept(r) || l.copies.Looks <= 0 {
+		return 0, true, nil
+	}
+	stays, err = l.unmet.need(l.v, file, r)
+	l.copies.Looks, l.unmet.looked = l.copies.Looks-l.unmet.looked, 0
+	return 0, stays, err
 }
 
 // explain records why a replica is deleted, when its deletion is first leased.

@@ -37,3 +37,15 @@ func TestLastCopyOfALostFileIsNotForgottenUnread(t *testing.T) {
 	s.issuer = "root"
 	require.Equal(t, []string{"/a"}, s.doomedThere())
 }
+
+// The path of the copy is taken, so the rule is stuck without a lock.
+func TestLastCopyStaysForARuleWithoutALock(t *testing.T) {
+	s := newStore(t, "/a")
+	done(s, rse.SetAttribute, &command.SetRSEAttribute{Rse: "THERE", Key: "lfn2pfn_algorithm", Value: "identity"})
+	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "THERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
+	s.obsolete("HERE", "/a")
+	require.True(t, s.want("/a", 3).Unmet)
+	require.Empty(t, s.doomed(&command.LeaseDeletions{}))
+	s.endRule(1)
+	require.Equal(t, []string{"/a"}, names(s.doomed(&command.LeaseDeletions{})))
+}

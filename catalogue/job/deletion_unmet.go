@@ -1,0 +1,82 @@
+package job
+
+import (
+	"errors"
+
+	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// A stuck rule may have no lock on a file: its account lacks quota, or the path is taken, or the replica at its RSE is being
+// deleted. Since kv.Level10, the file keeps its last copy for such a rule too. Only the rules of accounts that may give the file
+// up count, because no quota limits how much a rule without locks could keep. They must be on the file, or on a collection of its scope.
+
+// mostAbove is how many collections may be above a file for their rules to count.
+const mostAbove = 1000
+
+// unmetRules finds such rules. The zero value is ready for one command.
+type unmetRules struct {
+	above  did.Ancestors
+	rights custody.Rights
+	known  map[kv.Ref][]*rule.Rule // by their DID
+	// looked is how many collections and rules were read.
+	looked int
+}
+
+// need reports whether a stuck rule may lack a lock on the file of a replica, and needs the replica as a source.
+func (u *unmetRules) need(v kv.View, file kv.Ref, r catalogue.EditedReplica) (bool, error) {
+	if r.Replica.State != command.StateAvailable || r.Replica.Claimant != 0 || r.File().Lost {
+		return false, nil
+	}
+	u.above.View = v
+	parents, err := u.above.AboveUpTo(file, r.File(), mostAbove)
+	if errors.Is(err, did.ErrCrowded) { // strangers can attach a file to any number of collections
+		u.looked += mostAbove
+	} else if err != nil {
+		return false, err
+	}
+	u.looked += len(parents)
+	for _, ref := range append([]kv.Ref{file}, parents...) {
+		if ref.Scope != file.Scope {
+			continue
+		}
+		rules, err := u.on(v, ref)
+		if err != nil {
+			return false, err
+		}
+		for _, unmet := range rules {
+			lock := &custody.Lock{Account: unmet.Account, DID: ref, File: file, Record: r.File(), Replica: r.Replica}
+			if may, err := u.rights.MayGiveUp(v, lock); err != nil || may {
+				return may, err
+			}
+		}
+	}
+	return false, nil
+}
+
+// on returns the rules of a DID that lack locks, one for each account.
+func (u *unmetRules) on(v kv.View, ref kv.Ref) ([]*rule.Rule, error) {
+	rules, known := u.known[ref]
+	if known {
+		return rules, nil
+	}
+	accounts := map[uint32]bool{}
+	for r, err := range rule.OfDID(v, ref) {
+		if err != nil {
+			return nil, err
+		}
+		u.looked++
+		if r.Unmet && !r.Ending && !accounts[r.Account] {
+			rules, accounts[r.Account] = append(rules, r), true
+		}
+	}
+	if u.known == nil {
+		u.known = map[kv.Ref][]*rule.Rule{}
+	}
+	u.known[ref] = rules
+	return rules, nil
+}

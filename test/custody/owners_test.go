@@ -180,9 +180,24 @@ func (r *run) addRuleFor(u *rule) {
 	if r.send(u.account, "POST /rules", body, &ids) {
 		u.id = ids[0]
 		r.note("    that is rule %s", u.id)
+		if r.isStuckStranger(u) {
+			r.send(root, "PUT /rules/{}", object{"options": object{"lifetime": 0}}, nil, u.id)
+			return
+		}
 		r.rules = append(r.rules, u)
 		r.review()
 	}
+}
+
+// isStuckStranger reports whether a new rule is stuck, and belongs to neither root nor the owner. Such a rule may have no locks, and
+// then promises nothing. Its account withdraws it.
+func (r *run) isStuckStranger(u *rule) bool {
+	if u.account == root || !slices.ContainsFunc(u.files(), func(f *file) bool { return f.owner != u.account }) {
+		return false
+	}
+	made, err := r.clients[u.account].GetRule(r.t.Context(), u.id)
+	r.must(err)
+	return made.State == "STUCK"
 }
 
 // endRule has root end a rule, because its account asks for it.

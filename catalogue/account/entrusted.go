@@ -9,7 +9,7 @@ import (
 // Name returns the name of the action in settings.
 func (a *action) Name() string { return a.name }
 
-// IsEntrusted reports whether an account is an admin, or has an action because somebody chose it: by an attribute or a list.
+// IsEntrusted reports whether an account is an admin, or has an action because an administrator chose it: by an attribute or a list.
 // An account that has the action only by conditions that every account can meet, such as "self", "owner" and "anyone",
 // is not entrusted. A command must not let such an account act on other accounts through the command's other fields.
 func IsEntrusted(v kv.View, account string, action Action, object Object, objects ...string) (bool, error) {

@@ -5,7 +5,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// authorizeGrant refuses a grant that changes how somebody else logs in, since kv.Level10. An issuer that is not
+// authorizeGrant refuses a grant that changes how another user logs in, since kv.Level10. An issuer that is not
 // entrusted with identities must prove an identity that exists, and one that is to log in to the account by default.
 // present is nil for a new identity.
 func authorizeGrant(v kv.View, issuer string, t IdentityType, present *Identity, c *command.AddIdentity) error {

@@ -75,6 +75,14 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, witness *custody.Witness
 			r.Replica.Tombstone = 0
 		}
 	}
+	if state == command.StateAvailable && r.Replica.State == command.StateBeingDeleted && r.Replica.Unproven && r.Replica.Claimant == 0 {
+		// The same, after a mover has read it and refused to delete it.
+		if stays, err := kv.Reached(edits.v, kv.Level10); err != nil {
+			return err
+		} else if stays {
+			r.Replica.Tombstone = 0
+		}
+	}
 	edits.SetState(r, state)
 	if err := witness.Says(r.ref, r.file.d, &was, r.Replica); err != nil {
 		return err

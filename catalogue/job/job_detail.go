@@ -164,6 +164,12 @@ func leasedDeletion(v kv.View, scopes *did.ScopeIDs, job *command.Job) (ref kv.R
 	return ref, d, err
 }
 
+// MayBeLastCopy reports whether a mover must read the file first: it was declared bad, which may be a mistake, and no other copy is held.
+func (d *GuardedDeletion) MayBeLastCopy() bool {
+	checked := d.File.Adler32 != "" || d.File.MD5 != ""
+	return d.File.Lost || checked && d.Unproven && d.Survivor == nil && d.Replica.Claimant == 0 && d.Replica.Written != 0
+}
+
 func (d *GuardedDeletion) findSurvivor(v kv.View) error {
 	if d.Replica.Survivor == 0 {
 		return nil

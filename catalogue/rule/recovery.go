@@ -7,6 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -56,6 +57,11 @@ func (f *lockedFile) replace(i int) error {
 		was := *replica
 		if err := f.moveReplica(i, command.StateUnavailable); err != nil {
 			return err
+		}
+		if f.level10 {
+			if err := custody.Inherit(f.tx, &f.counters, f.ref, f.d, &was); err != nil {
+				return err
+			}
 		}
 		return f.abandon(i, &was)
 	}

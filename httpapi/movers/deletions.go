@@ -21,7 +21,7 @@ func deletionRoutes() []edge.Route {
 // deletionAnswer is a replica to delete.
 type deletionAnswer struct {
 	jobAnswer
-	// Lost is set if the file has no good copy any more: a reaper should make sure that this is true.
+	// Lost is set if the replica was declared bad and may be the last copy: a reaper should make sure that it is damaged.
 	Lost bool `json:"lost"`
 	// Others are the replicas that stay. Unproven is set if this one was UNAVAILABLE, so that no copy has shown it to be
 	// a file of its own.
@@ -47,7 +47,7 @@ type survivorAnswer struct {
 
 func newDeletionAnswer(d *job.GuardedDeletion, level uint64) deletionAnswer {
 	a := deletionAnswer{
-		jobAnswer: newJobAnswer(d.Job, d.File, d.PFNs), Lost: d.File.Lost, Others: placesOf(d.Others), Unproven: d.Unproven,
+		jobAnswer: newJobAnswer(d.Job, d.File, d.PFNs), Lost: d.MayBeLastCopy(), Others: placesOf(d.Others), Unproven: d.Unproven,
 		Trash: trashMode(d.Element, level), UnchangedSince: job.UnchangedSince(d.Replica), SharedWith: d.SharedWith,
 	}
 	if d.NeverArrived {

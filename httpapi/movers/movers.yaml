@@ -258,7 +258,7 @@ components:
           pfns: {type: array, items: {type: string}, description: 'Where to delete the file, the preferred one first.'}
         lost:
           type: boolean
-          description: The last copies of the file were declared bad. Make sure that this one is, because nothing brings the file back.
+          description: The replica was declared bad and may be the last copy. Make sure that it is damaged, because nothing brings the file back.
         others:
           type: array
           description: Up to 32 replicas of the file that stay. If one is the same file on the storage, report the job as done and delete nothing.

@@ -1,0 +1,37 @@
+package custody
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+)
+
+// Inherit lets another replica of a file stay in the place of a bad one that was kept without a rule. Nobody has given the file
+// up, so it must not be left with caches only. The caller stores the file.
+func Inherit(tx kv.Writer, counters *rse.CounterChanges, ref kv.Ref, d *did.DID, bad *did.Replica) error {
+	if bad.Tombstone != 0 || bad.Claimant != 0 || bad.Adopted {
+		return nil
+	}
+	var heir *did.Replica
+	for i := range d.Replicas {
+		r := &d.Replicas[i]
+		switch {
+		case !r.IsSource() || r.Adopted || r.Changed:
+		case len(r.Locks) == 0 && r.Tombstone == 0, r.Borrowed && r.Returns == 0:
+			return nil
+		case heir == nil, r.IsProven() && !heir.IsProven():
+			heir = r
+		}
+	}
+	if heir == nil {
+		return nil
+	}
+	was := *heir
+	if len(heir.Locks) > 0 {
+		heir.Borrowed, heir.Returns = true, 0
+	} else {
+		heir.Tombstone, heir.Release = 0, did.Release{}
+	}
+	Track(tx, counters, ref, d.Bytes, &was, heir)
+	return did.IndexObsolete(tx, ref, &was, heir)
+}

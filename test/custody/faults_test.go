@@ -41,7 +41,7 @@ func (r *run) declareBad() {
 	}
 	e := r.whereIs(f)
 	if r.send(root, "POST /replicas/bad/dids", object{"rse": e.name, "dids": []object{f.did()}, "reason": "a user says so", "expires_at": nil}, nil) {
-		f.release(e)
+		delete(f.edits, e.place(f.scope, f.name))
 		f.troubled = true
 		r.tell(e.name, f.scope, f.name)
 	}
@@ -93,7 +93,7 @@ func (r *run) deleteReplica() {
 	e := r.whereIs(f)
 	if r.send(root, "POST /replicas/tombstone", object{"replicas": []object{{"scope": f.scope, "name": f.name, "rse": e.name}}}, nil) {
 		delete(f.pins, e)
-		f.release(e)
+		r.release(f, root, e)
 		r.review()
 	}
 }

@@ -113,10 +113,19 @@ func (r *run) review() {
 	}
 }
 
-// release gives up the edits of a file at some RSEs, because its owner or root has ordered its deletion there.
-func (f *file) release(rses ...*rse) {
+// release records an order to delete a file at some RSEs. It gives up the edits there. If it comes from the owner or root, it also
+// cancels an upload there, and no copy that the storage has destroyed keeps the file wanted.
+func (r *run) release(f *file, account string, rses ...*rse) {
 	for _, e := range rses {
 		delete(f.edits, e.place(f.scope, f.name))
+	}
+	if account != f.owner && account != root {
+		return
+	}
+	maps.DeleteFunc(f.pins, func(e *rse, _ bool) bool { return !e.disk.away && r.onDisks[e.place(f.scope, f.name)] != f.data })
+	if slices.ContainsFunc(r.uploads, func(u *upload) bool { return u.file == f && slices.Contains(rses, u.rse) }) {
+		r.note("    so the upload of %s is cancelled", f)
+		f.data, f.troubled = "", true
 	}
 }
 
@@ -145,7 +154,7 @@ func (l *ledger) copies(data string) []string {
 // holders is copies with the trash.
 func (l *ledger) holders(data string) (places []string) {
 	for place, content := range l.onDisks {
-		if content == data {
+		if content == data && !strings.HasSuffix(place, ".part") { // that is a dark file of a mover that has died
 			places = append(places, place)
 		}
 	}

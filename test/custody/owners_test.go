@@ -211,7 +211,7 @@ func (r *run) endRule() {
 func (r *run) forget(u *rule) {
 	r.rules = those(r.rules, func(other *rule) bool { return other != u })
 	for _, f := range u.files() {
-		f.release(u.rses...)
+		r.release(f, u.account, u.rses...)
 	}
 }
 
@@ -259,7 +259,7 @@ func (r *run) detach() {
 	if r.send(d.owner, "DELETE /dids/{}/{}/dids", object{"dids": []object{f.did()}}, nil, f.scope, d.name) {
 		d.files = those(d.files, func(other *file) bool { return other != f })
 		for _, u := range those(r.rules, func(u *rule) bool { return u.dataset == d }) {
-			f.release(u.rses...)
+			r.release(f, u.account, u.rses...)
 		}
 		r.review()
 	}

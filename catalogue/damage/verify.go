@@ -34,7 +34,11 @@ func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, erro
 		}
 		reason := "there is no such replica"
 		if found {
-			reason = verify(edits, r, f)
+			reading := &custody.Reading{Checksums: custody.Checksums{Adler32: f.GetAdler32(), MD5: f.GetMd5()}, Compared: f.GetCompared()}
+			if err := reading.NoteMover(tx, at.Issuer, r.File()); err != nil {
+				return nil, err
+			}
+			reason = verify(edits, r, f, reading)
 		}
 		if reason != "" {
 			answer.Items = append(answer.Items, &command.NotVerified_Item{Item: uint32(i), Reason: reason})
@@ -48,8 +52,7 @@ func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, erro
 }
 
 // verify records one reading, or returns the reason why it does not count.
-func verify(edits *catalogue.ReplicaEdits, r catalogue.EditedReplica, f *command.ReadFile) (reason string) {
-	reading := &custody.Reading{Checksums: custody.Checksums{Adler32: f.GetAdler32(), MD5: f.GetMd5()}, Compared: f.GetCompared()}
+func verify(edits *catalogue.ReplicaEdits, r catalogue.EditedReplica, f *command.ReadFile, reading *custody.Reading) (reason string) {
 	switch {
 	case f.GetVersion() != 0 && f.GetVersion() != r.Replica.Revision:
 		return "the replica has changed since it was read"

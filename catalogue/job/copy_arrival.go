@@ -88,6 +88,11 @@ func (a arrivals) write(tx changes.Tx, at kv.Stamp) error {
 // catalogue knows, it also verifies the source, provided that the reporter is a mover there too.
 func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.EditedReplica) (*custody.Reading, error) {
 	reading := &custody.Reading{Checksums: checksumsOf(report)}
+	if r.File().Adler32 != "" || r.File().MD5 != "" { // every mover gives a file its first checksum by its first copy
+		if err := reading.NoteMover(v, at.Issuer, r.File()); err != nil {
+			return nil, err
+		}
+	}
 	if report.Source == "" {
 		return reading, nil
 	}

@@ -5,9 +5,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -55,13 +57,39 @@ type Reading struct {
 	Compared bool
 	// Secondhand is set if the content was copied from a replica that is adopted or changed.
 	Secondhand bool
+	// Foreign is set if the mover may give the file no checksum. NoteMover sets it.
+	Foreign bool
+}
+
+// NoteMover sets Foreign unless the account is the mover at the oldest replica of the file that is vouched for. After a
+// wrong checksum from one site, movers would replace the sound replicas at all other sites.
+func (r *Reading) NoteMover(v kv.View, mover string, d *did.DID) error {
+	if r.Missing(d) == (Checksums{}) {
+		return nil
+	}
+	var oldest *did.Replica
+	for i := range d.Replicas {
+		if one := &d.Replicas[i]; one.IsPresent() && one.Claimant == 0 && (oldest == nil || one.Created < oldest.Created) {
+			oldest = one
+		}
+	}
+	if oldest == nil {
+		return nil
+	}
+	element, err := rse.SharedByID(v, oldest.RSE)
+	if err != nil {
+		return err
+	}
+	may, err := account.MayMove(v, mover, element)
+	r.Foreign = !may
+	return err
 }
 
 // Shows reports whether the reading says more about a replica than its size. A size is enough only for the first
 // checksum of a replica that is vouched for.
 func (r *Reading) Shows(d *did.DID, replica *did.Replica) bool {
 	matches := d.Adler32 != "" && r.Adler32 != "" || d.MD5 != "" && r.MD5 != ""
-	first := d.Adler32 == "" && d.MD5 == "" && replica.Claimant == 0 && !replica.Adopted && !replica.Changed
+	first := d.Adler32 == "" && d.MD5 == "" && replica.Claimant == 0 && !replica.Adopted && !replica.Changed && !r.Foreign
 	return matches || first || r.Compared
 }
 
@@ -72,7 +100,7 @@ func (r *Reading) Apply(d *did.DID, replica *did.Replica, now int64) (filled Che
 	adopted := !proven && (replica.Claimant != 0 || replica.Adopted || r.Secondhand)
 	replica.Vouch()
 	replica.Adopted, replica.Changed, replica.Verified = adopted, false, now
-	if adopted {
+	if adopted || r.Foreign {
 		return Checksums{}
 	}
 	filled = r.Missing(d)

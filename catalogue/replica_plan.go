@@ -272,7 +272,7 @@ func (c *planCheck) unknown(p *plannedFile, f *command.NewFile, i int) (err erro
 
 func (c *planCheck) insert(p *plannedFile, f *command.NewFile, path string) error {
 	witness := &c.plan.witness
-	if err := cmp.Or(witness.CheckFile(f, p.d.Bytes), witness.CheckTombstone(f)); err != nil {
+	if err := cmp.Or(witness.CheckFile(f, p.d.Bytes), witness.CheckTombstone(f, p.vouches)); err != nil {
 		return err
 	}
 	created, err := did.CreatedIn(c.v, c.at, f.Meta)

@@ -9,6 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -21,8 +22,7 @@ const (
 	// uploadTime is how long an upload may take, in microseconds. Then package rule looks after it (rule.EndTemporary).
 	uploadTime = 24 * 3600 * 1_000_000
 	// unlockedLifetime is how long a replica stays if no rule locks it and its account could register it only because it
-	// had room. Only locks use up room, so such replicas would have no limit. In the last hour, they get a rule if
-	// there is still room.
+	// had room. In the last hour, it gets a rule if there is still room.
 	unlockedLifetime = uploadTime + 3600*1_000_000
 )
 
@@ -161,11 +161,11 @@ func (n *newReplicas) HaveRoom(v kv.View, name string) (bool, error) {
 	if err != nil || !missing {
 		return err == nil && len(n.files) > 0, err
 	}
-	allowance, err := custody.Allowance(v, holder.ID)
+	allowance, err := new(limit.UsageChanges).Allowance(v, holder.ID)
 	if err != nil {
 		return false, err
 	}
-	if allowed, err := allowance.Allows(n.RSE, size); err != nil || !allowed {
+	if allowed, err := allowance.AllowsNew(n.RSE, size); err != nil || !allowed {
 		return false, err
 	}
 	return allowance.HasSpace(n.RSE, size)

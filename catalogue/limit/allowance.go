@@ -47,15 +47,30 @@ func (r *quota) use(bytes int64) {
 	r.used += bytes
 }
 
+// room is a limit with two kinds of usage. The quota counts the locks of the account. held also counts the replicas that
+// the account has registered and that no rule locks, since kv.Level10.
+type room struct {
+	quota
+	held quota
+}
+
+func newRoom(limit int64) room { return room{quota{limit: limit}, quota{limit: limit}} }
+
+func (r *room) count(locked, unlocked int64) {
+	r.use(locked)
+	r.held.use(locked)
+	r.held.use(unlocked)
+}
+
 // rseQuota is the local limit at an RSE.
 type rseQuota struct {
-	quota
+	room
 	space int64 // what the limit of the RSE itself leaves
 }
 
 // global is a global limit with the RSEs that it counts.
 type global struct {
-	quota
+	room
 	rses map[uint32]bool
 }
 
@@ -84,7 +99,7 @@ func (c *UsageChanges) Allowance(v kv.View, account uint32) (*Allowance, error) 
 }
 
 func (a *Allowance) newGlobal(limit Global) (*global, error) {
-	g := &global{quota{limit: limit.Bytes}, map[uint32]bool{}}
+	g := &global{newRoom(limit.Bytes), map[uint32]bool{}}
 	e, err := rse.ParseExpression(limit.Expression)
 	if err != nil {
 		return g, nil
@@ -100,32 +115,36 @@ func (a *Allowance) newGlobal(limit Global) (*global, error) {
 	a.cost += len(limit.Expression) * int(rses) / rse.EvaluationSpeed
 	for _, r := range selected {
 		g.rses[r.ID] = true
-		used, err := a.used(r.ID)
-		if err != nil {
+		if err := a.countAt(r.ID, &g.room); err != nil {
 			return nil, err
 		}
-		g.use(used)
 	}
 	return g, nil
 }
 
-// used returns the bytes that the account has locked at an RSE, with those of the running command.
-func (a *Allowance) used(rse uint32) (int64, error) {
+// countAt adds what the account has at an RSE to a room, with the changes of the running command.
+func (a *Allowance) countAt(element uint32, r *room) error {
 	a.cost++
-	u, err := GetUsage(a.v, a.account, rse)
-	r := quota{used: a.pending.bytes(a.account, rse)}
-	r.use(clamp(u.Bytes))
-	return r.used, err
+	u, err := GetUsage(a.v, a.account, element)
+	if err != nil {
+		return err
+	}
+	at := holder{a.account, element}
+	locked := quota{used: a.pending.bytes(at.account, at.rse)}
+	locked.use(clamp(u.Bytes))
+	claims, err := rse.GetClaims(a.v, a.account, element)
+	r.count(locked.used, clamp(claims.Unlocked+uint64(a.pending.unlocked[at])))
+	return err
 }
 
-// add counts locks that the running command adds or removes.
-func (a *Allowance) add(rse uint32, bytes int64) {
+// add counts changes of the running command.
+func (a *Allowance) add(rse uint32, locked, unlocked int64) {
 	if p := a.places[rse]; p != nil {
-		p.use(bytes)
+		p.count(locked, unlocked)
 	}
 	for _, g := range a.globals {
 		if g.rses[rse] {
-			g.use(bytes)
+			g.count(locked, unlocked)
 		}
 	}
 }
@@ -133,15 +152,25 @@ func (a *Allowance) add(rse uint32, bytes int64) {
 // Allows reports whether the account may lock so many more bytes at an RSE. As in Rucio, the local
 // limit must leave more than the size, a global one at least the size, and each something.
 func (a *Allowance) Allows(r *rse.RSE, size uint64) (bool, error) {
+	return a.allows(r, size, (*room).left)
+}
+
+// AllowsNew is Allows for bytes that the account has not registered at the RSE yet. The replicas that it has registered,
+// and that no rule locks, count as if its rules locked them.
+func (a *Allowance) AllowsNew(r *rse.RSE, size uint64) (bool, error) {
+	return a.allows(r, size, func(r *room) int64 { return r.held.left() })
+}
+
+func (a *Allowance) allows(r *rse.RSE, size uint64, leftOf func(*room) int64) (bool, error) {
 	if _, mock := r.Attribute(attributeMock); mock {
 		return true, nil
 	}
 	p, err := a.place(r.ID)
-	if err != nil || p.left() <= clamp(size) {
+	if err != nil || leftOf(&p.room) <= clamp(size) {
 		return false, err
 	}
 	for _, g := range a.globals {
-		if left := g.left(); g.rses[r.ID] && (left <= 0 || left < clamp(size)) {
+		if left := leftOf(&g.room); g.rses[r.ID] && (left <= 0 || left < clamp(size)) {
 			return false, nil
 		}
 	}
@@ -199,12 +228,12 @@ func (a *Allowance) place(element uint32) (*rseQuota, error) {
 		return p, nil
 	}
 	a.cost += 2 // the limits of the account and of the RSE
-	p := &rseQuota{}
-	var err error
-	if p.limit, _, err = GetLocal(a.v, a.account, element); err != nil {
+	bytes, _, err := GetLocal(a.v, a.account, element)
+	if err != nil {
 		return nil, err
 	}
-	if p.used, err = a.used(element); err != nil {
+	p := &rseQuota{room: newRoom(bytes)}
+	if err := a.countAt(element, &p.room); err != nil {
 		return nil, err
 	}
 	if p.space, err = spaceLeft(a.v, a.account, element); err != nil {
@@ -214,24 +243,28 @@ func (a *Allowance) place(element uint32) (*rseQuota, error) {
 	return p, nil
 }
 
+// HasSpace is Allowance.HasSpace for a caller that asks once.
+func HasSpace(v kv.View, account uint32, r *rse.RSE, size uint64) (bool, error) {
+	if _, mock := r.Attribute(attributeMock); mock {
+		return true, nil
+	}
+	space, err := spaceLeft(v, account, r.ID)
+	return err == nil && space >= clamp(size), err
+}
+
 // spaceLeft returns how many more bytes an RSE takes from an account.
 func spaceLeft(v kv.View, account, element uint32) (int64, error) {
-	limits, err := rse.ListLimits(v, element)
+	total, limited, err := rse.FindLimit(v, element, rse.LimitTotal)
+	if err != nil || !limited {
+		return math.MaxInt64, err
+	}
+	held, err := rse.GetCounters(v, element)
 	if err != nil {
 		return 0, err
 	}
-	for _, l := range limits {
-		if l.Name == rse.LimitTotal {
-			held, err := rse.GetCounters(v, element)
-			if err != nil {
-				return 0, err
-			}
-			unread, err := rse.UnreadOfOthers(v, account, element)
-			r := quota{l.Value, clamp(held.Total().Bytes - unread)}
-			return r.left(), err
-		}
-	}
-	return math.MaxInt64, nil
+	unread, err := rse.UnreadOfOthers(v, account, element)
+	r := quota{total, clamp(held.Total().Bytes - unread)}
+	return r.left(), err
 }
 
 // clamp returns a number of bytes as a signed number.

@@ -78,6 +78,7 @@ type holder struct{ account, rse uint32 }
 // zero value is ready to use.
 type UsageChanges struct {
 	changes    map[holder]*change
+	unlocked   map[holder]int64
 	allowances map[uint32]*Allowance // by account
 }
 
@@ -95,7 +96,18 @@ func (c *UsageChanges) Add(account, rse uint32, files, bytes int64) {
 	c.changes[at].files += files
 	c.changes[at].bytes += bytes
 	if a := c.allowances[account]; a != nil {
-		a.add(rse, bytes)
+		a.add(rse, bytes, 0)
+	}
+}
+
+// NoteUnlocked tells allowances of a change of rse.Claims.Unlocked that the caller has not stored yet.
+func (c *UsageChanges) NoteUnlocked(account, rse uint32, bytes int64) {
+	if c.unlocked == nil {
+		c.unlocked = map[holder]int64{}
+	}
+	c.unlocked[holder{account, rse}] += bytes
+	if a := c.allowances[account]; a != nil {
+		a.add(rse, 0, bytes)
 	}
 }
 

@@ -228,13 +228,19 @@ func ListLimits(v kv.View, rse uint32) ([]Limit, error) {
 
 // getLimit returns a limit of an RSE, or 0 if there is none.
 func getLimit(v kv.View, rse uint32, name string) (int64, error) {
+	value, _, err := FindLimit(v, rse, name)
+	return value, err
+}
+
+// FindLimit returns a limit of an RSE, or false if there is none.
+func FindLimit(v kv.View, rse uint32, name string) (value int64, found bool, err error) {
 	b, found, err := v.Get(limitKey(rse, name))
 	if err != nil || !found {
-		return 0, err
+		return 0, false, err
 	}
 	r := kv.NewRecordReader(b, LimitFormat)
-	value := r.Varint()
-	return value, kv.RecordError(r.Done(), "limit", name)
+	value = r.Varint()
+	return value, true, kv.RecordError(r.Done(), "limit", name)
 }
 
 // LimitFormat is the format number of records of limits.

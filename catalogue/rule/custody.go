@@ -20,6 +20,46 @@ func (f *lockedFile) lockOf(r *Rule, replica *did.Replica) *custody.Lock {
 // countClaim adds a replica to the claims at its RSE, or takes it off for a change.
 func (f *lockedFile) countClaim(replica *did.Replica, n int64) {
 	custody.Count(&f.counters, replica, f.d.Bytes, n)
+	if holder, claims := custody.ClaimsOf(replica, f.d.Bytes); claims.Unlocked != 0 {
+		f.usage.NoteUnlocked(holder, replica.RSE, n*int64(claims.Unlocked))
+	}
+}
+
+// needRoomFor is needRoom for the lock of a rule on the file at an RSE. Unless the account has registered that replica and
+// no rule locks it, the lock also needs room beside such replicas of the account.
+func (f *lockedFile) needRoomFor(r *Rule, element *rse.RSE) error {
+	if err := f.needRoom(r, element, f.d.Bytes); err != nil || !f.level10 || f.d.Bytes == 0 {
+		return err
+	}
+	if i, found := f.d.Replica(element.ID); found && f.d.Replicas[i].Registrant == r.Account && len(f.d.Replicas[i].Locks) == 0 {
+		return nil
+	}
+	a, err := f.allowance(r)
+	if err != nil || a == nil {
+		return err
+	}
+	if allowed, err := a.AllowsNew(element, f.d.Bytes); err != nil || allowed {
+		return err
+	}
+	return command.Errorf(command.CodeInsufficientAccountLimit, "%s Replicas that the account has registered, and that no rule locks, count against it.", noRoom().Error())
+}
+
+// besideUnlocked leaves out the candidates that have none of a unit, and where the account's unlocked replicas leave no
+// room for it. If too few would remain, it returns all, and needRoomFor decides for each file.
+func (c *chooser) besideUnlocked(candidates []candidate, u *unit) ([]candidate, error) {
+	if c.allowance == nil {
+		return candidates, nil
+	}
+	roomy, err := suited(candidates, func(one *rse.RSE) (bool, error) {
+		if u.present[one.ID] > 0 {
+			return true, nil
+		}
+		return c.allowance.AllowsNew(one, u.size)
+	})
+	if len(roomy) < c.copies {
+		return candidates, err
+	}
+	return roomy, err
 }
 
 // borrow prepares an existing replica for the lock of a rule.

@@ -65,8 +65,8 @@ func TestPathOfADeterministicRSEIsRefused(t *testing.T) {
 	s.says("joe", "IN_USERDISK", joesAt("/ONE/s/free"))
 }
 
-func TestTombstoneNeedsThePermission(t *testing.T) {
-	doomed := joes("x", 1)
+func TestTombstoneOnAnothersFileNeedsThePermission(t *testing.T) {
+	doomed := fileF('A')
 	doomed.Tombstone = 1
 	newCustody(t, kv.Level9).says("joe", scratch, doomed)
 	s := newCustody(t, kv.Level10)
@@ -75,16 +75,69 @@ func TestTombstoneNeedsThePermission(t *testing.T) {
 	s.says("joe", scratch, doomed)
 }
 
+func TestOwnerRegistersWithATombstone(t *testing.T) {
+	known, added := fileF('A'), joes("x", 1)
+	known.Tombstone, added.Tombstone = 1, 1
+	s := newCustody(t, kv.Level10)
+	s.says("ann", scratch, known)
+	s.says("joe", scratch, added)
+	require.Equal(t, []string{scratch, scratch}, append(s.reaped(), s.reaped()...))
+}
+
 func TestClaimedSizesAreBounded(t *testing.T) {
 	newCustody(t, kv.Level9).says("joe", scratch, joes("huge", math.MaxInt64))
 	s := newCustody(t, kv.Level10)
+	set := func(name, value string) {
+		done(s, catalogue.SetSetting, &command.SetSetting{Setting: &command.Setting{Name: name, Value: value}})
+	}
 	done(s, limit.Delete, &command.DeleteAccountLimit{Account: "joe", Rse: scratch})
-	require.Equal(t, command.CodeInvalidValue, command.CodeOf(s.trySaying("joe", scratch, joes("huge", math.MaxInt64))))
+	require.ErrorContains(t, s.trySaying("joe", scratch, joes("huge", 1e14+1)), "the limit is 100 (cluster setting share/file-terabytes)")
 	for i := range 10 {
 		s.says("joe", scratch, joes(fmt.Sprint(i), 1e14))
 	}
-	require.Equal(t, command.CodeInsufficientAccountLimit, command.CodeOf(s.trySaying("joe", scratch, joes("more", 1))))
+	require.ErrorContains(t, s.trySaying("joe", scratch, joes("more", 1)), "the limit is 1000 (cluster setting share/unlocked-terabytes)")
 	s.says("ann", scratch, fileF('A'))
+
+	set("share/file-terabytes", "1")
+	set("share/unlocked-terabytes", "1000000000")
+	require.Equal(t, command.CodeTooManyItems, command.CodeOf(s.trySaying("joe", scratch, joes("more", 1e12+1))))
+	s.says("joe", scratch, joes("more", 1e12))
+}
+
+func TestUnlockedReplicasLeaveLessRoomForRules(t *testing.T) {
+	add := func(s *store, scope, name, expression string) error {
+		return try(s, rule.Add, &command.AddRules{
+			Dids: []*command.DIDName{{Scope: scope, Name: name}}, Ids: s.id(), Options: &command.RuleOptions{Account: "joe", RseExpression: expression, Copies: 1},
+		})
+	}
+	s := newCustody(t, kv.Level9)
+	s.says("joe", scratch, joes("a", 995))
+	require.NoError(t, add(s, "s", "f", scratch))
+
+	s = newCustody(t, kv.Level10)
+	s.says("joe", scratch, joes("a", 500), joes("b", 495))
+	refusal := add(s, "s", "f", scratch)
+	require.Equal(t, command.CodeInsufficientAccountLimit, command.CodeOf(refusal))
+	require.ErrorContains(t, refusal, "that no rule locks")
+	for i := range 8 { // the choice among RSEs is random
+		name := fmt.Sprint("other", i)
+		s.says("root", "ONE", &command.NewFile{Scope: "s", Name: name, Bytes: 10})
+		require.NoError(t, add(s, "s", name, scratch+"|TWO"))
+	}
+	require.NoError(t, add(s, "j", "a", scratch), "its own replica does not count twice")
+	require.NoError(t, add(s, "j", "b", scratch))
+
+	s = newCustody(t, kv.Level10)
+	s.says("joe", scratch, joes("a", 500))
+	done(s, limit.Set, &command.SetAccountLimit{Account: "joe", RseExpression: "*", Bytes: 505})
+	require.Equal(t, command.CodeInsufficientAccountLimit, command.CodeOf(add(s, "s", "f", "TWO")), "global limit")
+
+	s = newCustody(t, kv.Level10)
+	s.says("joe", scratch, joes("a", 985))
+	require.NoError(t, try(s, rule.Add, &command.AddRules{
+		Dids: []*command.DIDName{{Scope: "j", Name: "a"}, {Scope: "s", Name: "f"}}, Ids: append(s.id(), s.id()...),
+		Options: &command.RuleOptions{Account: "joe", RseExpression: scratch, Copies: 1},
+	}), "nor within one command")
 }
 
 func TestUnlockedReplicasCountAgainstTheQuota(t *testing.T) {

@@ -308,6 +308,9 @@ func (c *chooser) choose(u *unit, seed [16]byte) ([]uint32, error) {
 	if err == nil {
 		candidates, err = c.withRoom(candidates, u.size)
 	}
+	if err == nil {
+		candidates, err = c.besideUnlocked(candidates, u)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -206,7 +206,7 @@ func (f *lockedFile) place(r *Rule, dataset kv.Ref) error {
 				continue
 			}
 		}
-		if err := f.needRoom(r, element, f.d.Bytes); err != nil {
+		if err := f.needRoomFor(r, element); err != nil {
 			return f.unmet(r, err, f.d.Bytes)
 		}
 		if err := f.lock(r, element); err != nil {

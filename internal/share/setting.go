@@ -26,12 +26,16 @@ type Limit struct {
 var (
 	// CollectionsAbove is how many of its collections may be above one DID.
 	CollectionsAbove = Limit{"collections-above", 10_000, 1}
+	// FileTerabytes is the size of the largest file that it may register where it does not vouch for all replicas.
+	FileTerabytes = Limit{"file-terabytes", 100, 1}
 	// PatternSize is how many instructions the compiled patterns of one filter may have.
 	PatternSize = Limit{"pattern-size", 20_000, 100}
 	// RulesAbove is how many of its rules may be on and above one DID.
 	RulesAbove = Limit{"rules-above", 1000, 1}
 	// Subscriptions is how many subscriptions it may have.
 	Subscriptions = Limit{"subscriptions", 2000, 1}
+	// UnlockedTerabytes is how much it may register at an RSE where it has no quota, unless rules lock it.
+	UnlockedTerabytes = Limit{"unlocked-terabytes", 1000, 1}
 	// WaitingRules is how many of its rules may wait for approval.
 	WaitingRules = Limit{"waiting-rules", 10_000, 1}
 	// Work is how many records per second its commands may read and write.
@@ -61,7 +65,7 @@ func (l Limit) Refuse(most int, cause string) error {
 // Check refuses an unknown name after SettingPrefix, and a value that the limit cannot have.
 func Check(name, value string) error {
 	var known []string
-	for _, l := range [...]Limit{CollectionsAbove, PatternSize, RulesAbove, Subscriptions, WaitingRules, Work} {
+	for _, l := range [...]Limit{CollectionsAbove, FileTerabytes, PatternSize, RulesAbove, Subscriptions, UnlockedTerabytes, WaitingRules, Work} {
 		if known = append(known, l.Setting()); l.name != name {
 			continue
 		}

@@ -30,7 +30,7 @@ var imports = map[string][]string{
 	"catalogue/query":    {"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
 	"catalogue/internal/custody": {
-		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
+		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command", "internal/share",
 	},
 
 	"catalogue/internal/graph": {"catalogue/kv", "catalogue/did"},

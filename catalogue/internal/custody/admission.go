@@ -2,60 +2,54 @@ package custody
 
 import (
 	"cmp"
-	"math"
+	"fmt"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/share"
 )
 
-const (
-	// LargestFile is the maximum size of a file that an account registers at an RSE where it is not trusted: 100 TB.
-	LargestFile = 100_000_000_000_000
-	// mostWithoutQuota is how many bytes such an account may claim at an RSE where it has no quota: 1 PB. It keeps
-	// claims from filling the counters of the RSE.
-	mostWithoutQuota = 10 * LargestFile
-)
+const terabyte = 1_000_000_000_000
+
+// exceeded returns the value of a limit in terabytes if so many bytes exceed it, and else 0. No limit is below one
+// terabyte, so most registrations read no setting.
+func (w *Witness) exceeded(l share.Limit, bytes uint64) (int, error) {
+	if bytes <= terabyte {
+		return 0, nil
+	}
+	most, err := l.In(w.v)
+	if err != nil || (bytes-1)/terabyte < uint64(most) {
+		return 0, err
+	}
+	return most, nil
+}
 
 // CheckFile refuses a new replica that is too large for an account that is not trusted.
 func (w *Witness) CheckFile(f *command.NewFile, bytes uint64) error {
 	if w.Trusted {
 		return nil
 	}
-	if bytes > LargestFile {
-		return command.Errorf(command.CodeInvalidValue, "File %s:%s: %d bytes are too many: only an account with the permission vouch_for_replicas "+
-			"may register a file of more than 100 TB", f.Scope, f.Name, bytes)
+	most, err := w.exceeded(share.FileTerabytes, bytes)
+	if most == 0 {
+		return err
 	}
-	return nil
+	return share.FileTerabytes.Refuse(most, fmt.Sprintf("file %s:%s has too many terabytes for the account %s", f.Scope, f.Name, w.name))
 }
 
-// CheckTombstone refuses a new replica with a tombstone if the account may not set tombstones.
-func (w *Witness) CheckTombstone(f *command.NewFile) error {
-	if f.Tombstone == 0 {
+// CheckTombstone refuses a stranger's new replica with a tombstone, unless the account may set tombstones. The
+// tombstone would stay after a mover has vouched for the replica, when the owner of the file may rely on it.
+func (w *Witness) CheckTombstone(f *command.NewFile, vouches bool) error {
+	if f.Tombstone == 0 || vouches {
 		return nil
 	}
 	if may, err := account.May(w.v, w.name, account.ActionSetTombstones, nil); err != nil || may {
 		return err
 	}
-	if asks, err := kv.Reached(w.v, kv.Level10); err != nil || !asks {
-		return err
-	}
-	return command.Errorf(command.CodeAccessDenied, "Account %s can not set tombstones: register %s:%s without one. ", w.name, f.Scope, f.Name)
-}
-
-// Allowance returns how much more an account may register: replicas that it has registered, and that no rule locks,
-// count as if its rules locked them.
-func Allowance(v kv.View, holder uint32) (*limit.Allowance, error) {
-	var usage limit.UsageChanges
-	for c, err := range rse.ClaimsOfAccount(v, holder) {
-		if err != nil {
-			return nil, err
-		}
-		usage.Add(holder, c.RSE, 0, int64(min(c.Unlocked, math.MaxInt64)))
-	}
-	return usage.Allowance(v, holder)
+	return command.Errorf(command.CodeAccessDenied, "Account %s can not set a tombstone on the file of another account: register %s:%s without one. ",
+		w.name, f.Scope, f.Name)
 }
 
 // ExplainRefusal adds the bytes to a refused registration that count against the account's quota, but that its usage
@@ -79,28 +73,31 @@ func (w *Witness) CheckRoom(element *rse.RSE, bytes uint64) error {
 	if w.Trusted || bytes == 0 {
 		return nil
 	}
-	allowance, err := Allowance(w.v, w.ID)
-	if err != nil {
-		return err
-	}
-	if fits, err := allowance.HasSpace(element, bytes); err != nil {
-		return err
-	} else if !fits {
-		return command.Errorf(command.CodeRSEOverQuota, "%s has no space for %d more bytes: its limit %s is reached", element.Name, bytes, rse.LimitTotal)
-	}
 	held, err := rse.GetClaims(w.v, w.ID, element.ID)
 	if err != nil {
 		return err
 	}
-	_, limited, err := limit.GetLocal(w.v, w.ID, element.ID)
+	if fits, err := limit.HasSpace(w.v, w.ID, element, bytes); err != nil {
+		return err
+	} else if !fits {
+		return command.Errorf(command.CodeRSEOverQuota, "%s has no space for %d more bytes: its limit %s is reached", element.Name, bytes, rse.LimitTotal)
+	}
+	if _, limited, err := limit.GetLocal(w.v, w.ID, element.ID); err != nil {
+		return err
+	} else if !limited {
+		// The bound keeps claims from filling the counters of the RSE. Those counters also keep the sum from overflowing.
+		most, err := w.exceeded(share.UnlockedTerabytes, max(held.Unlocked, held.Unread)+bytes)
+		if most == 0 {
+			return err
+		}
+		return share.UnlockedTerabytes.Refuse(most, fmt.Sprintf("account %s has no quota at %s, and would have too many terabytes there "+
+			"that no rule locks", w.name, element.Name))
+	}
+	allowance, err := new(limit.UsageChanges).Allowance(w.v, w.ID)
 	if err != nil {
 		return err
 	}
-	if claimed := max(held.Unlocked, held.Unread); !limited && bytes > mostWithoutQuota-min(claimed, mostWithoutQuota) {
-		return command.Errorf(command.CodeInsufficientAccountLimit, "Account %s has no quota at %s, and may register at most 1 PB there "+
-			"that no rule locks: ask for an account limit", w.name, element.Name)
-	}
-	if allowed, err := allowance.Allows(element, bytes); err != nil || allowed || !limited {
+	if allowed, err := allowance.AllowsNew(element, bytes); err != nil || allowed {
 		return err
 	}
 	return command.Errorf(command.CodeInsufficientAccountLimit, "The quota of %s at %s has no room for %d more bytes: "+

@@ -20,6 +20,8 @@ const (
 	// restoresAtOnce is how many restores one lease has, and one report finishes: each may attach a file to
 	// trash.MaxDatasets datasets.
 	restoresAtOnce = 50
+	// reportWork is the work after which a report finishes no more restores. Movers lease the others again.
+	reportWork = 20_000
 	// shortestKeep is how long a file stays in the trash even if its storage lacks space.
 	shortestKeep = oneDay
 )
@@ -175,7 +177,7 @@ func ReportTrash(tx changes.Tx, at kv.Stamp, c *command.ReportTrash) ([]byte, er
 	if err := rse.AuthorizeMover(tx, at.Issuer, "report files of the trash"); err != nil {
 		return nil, err
 	}
-	restores := 0
+	restores, work := 0, 0
 	for _, report := range c.Reports {
 		e, err := trash.Load(tx, report.Entry)
 		if err != nil {
@@ -196,14 +198,14 @@ func ReportTrash(tx changes.Tx, at kv.Stamp, c *command.ReportTrash) ([]byte, er
 				return nil, command.Errorf(command.CodeTooManyItems, "one request can report at most %d restores", restoresAtOnce)
 			}
 		}
-		if err := endTrashLease(tx, at, e, report); err != nil {
+		if err := endTrashLease(tx, at, e, report, &work); err != nil {
 			return nil, err
 		}
 	}
 	return nil, nil
 }
 
-func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.TrashReport) error {
+func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.TrashReport, work *int) error {
 	switch outcome := command.JobOutcome(report.Outcome); {
 	case outcome == command.JobReturned:
 		e.Until = 0
@@ -213,8 +215,11 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 		e.Until, e.Error = at.Time+deletionPause, shorten(report.Reason)
 	case outcome != command.JobDone:
 		return nil
+	case e.Task == trash.TaskRestore && *work >= reportWork:
+		e.Until = 0 // the lease number stays, because the file is back already
+		return trash.Put(tx, e)
 	case e.Task == trash.TaskRestore:
-		return finishRestore(tx, at, e)
+		return finishRestore(tx, at, e, work)
 	case e.Task == trash.TaskPurge || report.Missing:
 		return trash.Delete(tx, e)
 	default:

@@ -80,19 +80,27 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 			return nil, command.Errorf(command.CodeReplicaExists, "entries %d and %d of the trash have the same path at %s: restore one of them", other, e.ID, e.element.Name)
 		}
 		taken[p] = e.ID
-		if _, err := planRestore(tx, e.Entry); err != nil {
+		plan, err := planRestore(tx, e.Entry)
+		if err != nil {
 			return nil, err
 		}
+		e.Permanent = e.managed || !plan.wasGivenUp()
 	}
 	for _, e := range entries {
-		// The owner must not get room outside its limits by ending rules and restoring their files.
-		cause := e.Release.Cause
-		e.Permanent = e.managed || cause == command.DeletedByTombstone || cause == command.DeletedAsBad
 		if err := assign(tx, e.Entry, trash.TaskRestore); err != nil {
 			return nil, err
 		}
 	}
 	return nil, nil
+}
+
+// wasGivenUp reports whether an ordinary account could have caused the deletion: by the end of a rule, or by a tombstone
+// in its registration. An owner must not get room outside its limits by restoring such files.
+func (p *restore) wasGivenUp() bool {
+	if p.Release.Cause == command.DeletedByTombstone {
+		return p.Release.Account == 0 && p.snapshot.DID.Replicas[0].Registrant != 0
+	}
+	return p.Release.Cause != command.DeletedAsBad
 }
 
 // EmptyTrash executes command.EmptyTrash: it lets movers purge entries at once, all or none. Only accounts that may

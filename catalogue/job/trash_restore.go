@@ -20,6 +20,11 @@ const (
 	restoredKeep = 7 * oneDay
 	// laterSnapshots is how many later entries of a file a restore looks at.
 	laterSnapshots = 20
+	// datasetWork is the work of attaching a file to a dataset, in records. Each collection above the dataset adds one.
+	datasetWork = 20
+	// mostRestoreWork is the work after which a restore leaves out the datasets of other scopes: anybody can attach a
+	// file, and could make its restore too costly for a command.
+	mostRestoreWork = 50_000
 )
 
 // restore is an entry whose name and path are free.
@@ -31,6 +36,8 @@ type restore struct {
 	file     *did.DID
 	// seen is the log time of the snapshot whose datasets the file returns to.
 	seen int64
+	// work is what attaching has cost so far.
+	work int
 }
 
 // planRestore refuses an entry whose name or path is in use.
@@ -101,8 +108,8 @@ func failRestore(e *trash.Entry, err error) error {
 }
 
 // finishRestore registers a file that a mover has moved back. If its name has been taken since, the entry stays, so
-// that the restore can be repeated.
-func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry) error {
+// that the restore can be repeated. It adds to the work of the command.
+func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry, work *int) error {
 	p, err := planRestore(tx, e)
 	if err != nil {
 		if err := failRestore(e, err); err != nil {
@@ -116,6 +123,7 @@ func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry) error {
 			return err
 		}
 	}
+	*work += p.work
 	return trash.Delete(tx, e)
 }
 
@@ -225,8 +233,12 @@ func (p *restore) attach(tx changes.Tx, at kv.Stamp, datasets []kv.Ref) error {
 	if err != nil {
 		return err
 	}
+	ancestors := did.Ancestors{View: tx}
 	for _, ref := range datasets {
 		d, fits, err := p.fitsInto(tx, ref, events)
+		if fits {
+			fits, err = p.affords(&ancestors, ref, d)
+		}
 		if err != nil {
 			return err
 		}
@@ -244,6 +256,23 @@ func (p *restore) attach(tx changes.Tx, at kv.Stamp, datasets []kv.Ref) error {
 	}
 	did.Put(tx, p.File, file)
 	return nil
+}
+
+// affords counts the work for a dataset, and reports whether the file may return to it.
+func (p *restore) affords(ancestors *did.Ancestors, ref kv.Ref, d *did.DID) (bool, error) {
+	if p.work += datasetWork; ref.Scope == p.File.Scope {
+		return true, nil
+	}
+	if p.work >= mostRestoreWork {
+		return false, nil
+	}
+	above, err := ancestors.AboveUpTo(ref, d, mostRestoreWork-p.work)
+	if errors.Is(err, did.ErrCrowded) {
+		p.work = mostRestoreWork
+		return false, nil
+	}
+	p.work += len(above)
+	return err == nil, err
 }
 
 // fitsInto returns a dataset if it is the one that the file was in, lacks the file, and can count it.

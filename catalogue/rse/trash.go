@@ -52,6 +52,9 @@ const trashSizeFormat = 1
 
 // TrashSizeOf returns the size of the trash of an RSE.
 func TrashSizeOf(v kv.View, rse uint32) (TrashSize, error) {
+	if exists, err := kv.Reached(v, kv.Level10); err != nil || !exists { // a read would count as work of the command
+		return TrashSize{}, err
+	}
 	b, found, err := v.Get(kv.IDKey(kv.TableTrashSize, rse))
 	if err != nil || !found {
 		return TrashSize{}, err

@@ -45,13 +45,14 @@ func md5Of(object *minio.ObjectInfo) string {
 	return hex.EncodeToString(sum)
 }
 
-// checkFree returns ErrExists if there is such an object.
-func (r *bucketReplica) checkFree(ctx context.Context) error {
+// checkFree returns ErrExists if there is such an object. A login that may not list the bucket gets 403
+// for a missing one. That counts as free for a conditional request, which the store refuses for a name in use.
+func (r *bucketReplica) checkFree(ctx context.Context, conditional bool) error {
 	_, err := r.client.StatObject(ctx, r.name, r.key, minio.StatObjectOptions{})
 	switch {
 	case err == nil:
 		return fmt.Errorf("%s: %w", r.Locate(r.key), ErrExists)
-	case minio.ToErrorResponse(err).Code == minio.NoSuchKey:
+	case minio.ToErrorResponse(err).Code == minio.NoSuchKey, hasStatus(err, http.StatusForbidden) && conditional:
 		return nil
 	}
 	return r.explain(r.key, err)
@@ -71,7 +72,7 @@ func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 	if err != nil {
 		return err
 	}
-	if err := target.checkFree(ctx); err != nil {
+	if err := target.checkFree(ctx, true); err != nil {
 		return err
 	}
 	err = target.copyFrom(ctx, r, before.Size)

@@ -114,10 +114,11 @@ func (r *bucketReplica) publish(ctx context.Context, c *Content, create func(exc
 		return create(false)
 	}
 	return c.claim(ctx, func() error {
-		if err := r.checkFree(ctx); err != nil {
+		conditional := !r.store.unconditional.Load()
+		if err := r.checkFree(ctx, conditional); err != nil {
 			return err
 		}
-		if r.store.unconditional.Load() {
+		if !conditional {
 			return create(false)
 		}
 		err := create(true)
@@ -127,7 +128,7 @@ func (r *bucketReplica) publish(ctx context.Context, c *Content, create func(exc
 		if !hasStatus(err, http.StatusNotImplemented, http.StatusBadRequest) {
 			return err
 		}
-		if err = r.checkFree(ctx); err == nil {
+		if err = r.checkFree(ctx, false); err == nil {
 			err = create(false)
 		}
 		if err == nil {

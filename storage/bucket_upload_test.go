@@ -142,3 +142,21 @@ func TestRenamesAtOddStores(t *testing.T) {
 		})
 	}
 }
+
+// Amazon's store answers 403 for a missing object if the login may not list the bucket.
+func TestLoginThatMayNotListWritesAndRenames(t *testing.T) {
+	at := storeAt(t, "store.test", func(w http.ResponseWriter, r *http.Request, store http.Handler) bool {
+		if r.Method != http.MethodHead {
+			return false
+		}
+		found := httptest.NewRecorder()
+		store.ServeHTTP(found, r)
+		return found.Code == http.StatusNotFound && refuse(w, http.StatusForbidden, "AccessDenied")
+	})
+	content := contentOf("content", true)
+	content.Displace = func(context.Context) error { return ErrExists }
+	require.NoError(t, at("f").Write(t.Context(), content))
+	require.ErrorIs(t, at("f").Write(t.Context(), content), ErrExists)
+	require.NoError(t, at("f").Rename(t.Context(), at("g")))
+	require.Equal(t, "content", contentAt(t, at("g")))
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"net/http"
+	"net/url"
 	"slices"
 	"syscall"
 
@@ -20,6 +21,11 @@ func IsRefused(err error) bool {
 func IsFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || hasStatus(err, http.StatusInsufficientStorage) ||
 		errors.Is(err, badCopy{short: true})
+}
+
+// IsUnanswered reports whether a request has got no response from the storage itself, which may still carry it out.
+func IsUnanswered(err error) bool {
+	return errors.As(err, new(*url.Error)) || hasStatus(err, http.StatusBadGateway, http.StatusGatewayTimeout)
 }
 
 // badCopy is ErrDamaged for a file that was just written. A full XRootD accepts an upload, and keeps

@@ -8,13 +8,19 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 )
 
-// Stat follows a symbolic link, as Open does.
+// Stat follows a symbolic link, as Open does. In a trash, a link that leads nowhere counts as empty, so that it can be purged.
 func (r *folderReplica) Stat(context.Context) (Info, error) {
 	info, err := r.stat()
+	if errors.Is(err, fs.ErrNotExist) && strings.Contains(r.path, "/"+TrashFolder+"/") {
+		if _, noLink := r.root.Readlink(r.name); noLink == nil {
+			return Info{}, nil
+		}
+	}
 	if err != nil {
 		return Info{}, err
 	}

@@ -23,6 +23,11 @@ func (w *web) exists(ctx context.Context, u *url.URL) (bool, error) {
 // locate is exists that returns the server that has the name, or "" if there is none.
 func (w *web) locate(ctx context.Context, u *url.URL) (server string, err error) {
 	response, err := w.send(ctx, http.MethodHead, u, nil)
+	if answered(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) && !strings.HasSuffix(u.Path, "/") {
+		if _, failed := w.properties(ctx, u, "0"); answered(failed, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
+			response, err = w.send(ctx, http.MethodGet, u, nil)
+		}
+	}
 	if err == nil {
 		_ = response.Body.Close()
 		if err := checkPath(u, response); err != nil {

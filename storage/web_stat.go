@@ -80,6 +80,9 @@ func (r *webReplica) head(ctx context.Context) (*http.Response, error) {
 	if answered(err) || err == nil && response.StatusCode != http.StatusOK {
 		response, err = r.send(ctx, http.MethodHead, r.url, nil)
 	}
+	if answered(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
+		response, err = r.send(ctx, http.MethodGet, r.url, nil)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"net/url"
 	"path"
 	"sync/atomic"
 	"time"
@@ -270,7 +269,7 @@ func (r *webReplica) deletePart(ctx context.Context, c *Content) error {
 			free = c.Displace
 		}
 		err := free(ctx)
-		if errors.As(err, new(*url.Error)) || answered(err, http.StatusBadGateway, http.StatusGatewayTimeout) {
+		if IsUnanswered(err) {
 			return fmt.Errorf("%w: %w", ErrDeleting, err)
 		}
 		if !answered(err, http.StatusLocked) {

@@ -128,7 +128,7 @@ func (m *Mover) transfer(ctx context.Context, from, to storage.Replica, job *cop
 				log.Debug("copied directly", "way", direct.Way)
 				m.silentCopies.Delete(job.RSE)
 			}
-			if err == nil || ctx.Err() != nil || errors.Is(err, errHanging) {
+			if err == nil || ctx.Err() != nil || errors.Is(err, errHanging) || errors.Is(err, storage.ErrDeleting) {
 				return err
 			}
 			log.Debug("not copied directly", "way", direct.Way, "error", err)

@@ -47,13 +47,16 @@ func (m *Mover) leaseDeletions(ctx context.Context, limit int, except []string) 
 	}
 	// After that, another mover may delete the file, and a new copy may arrive. The wall clock also runs while the host
 	// sleeps.
-	end := time.Now().Round(0).Add(m.cfg.Lease)
+	length := m.fixedLease()
+	end := time.Now().Round(0).Add(length)
+	request := m.lease(ctx, limit, except)
+	request.Seconds = int(length.Seconds())
 	var leased struct {
 		Jobs    []deletionJob `json:"jobs"`
 		More    bool          `json:"more"`
 		Folders []string      `json:"folders"`
 	}
-	err = m.askForJobs(ctx, "deletions", m.lease(ctx, limit, except), &leased)
+	err = m.askForJobs(ctx, "deletions", request, &leased)
 	tasks = make([]task, len(leased.Jobs))
 	var resolved *links
 	if len(tasks) > 0 && len(m.cfg.Folders) > 0 {
@@ -69,7 +72,9 @@ func (m *Mover) leaseDeletions(ctx context.Context, limit int, except []string) 
 			job.Others[n].PFNs = usable(other.RSE, other.PFNs)
 		}
 		if keepUsable(usable, job.RSE, &job.PFNs) {
-			tasks[i].do = func(ctx context.Context) (string, error) { return "", m.delete(ctx, job, end) }
+			tasks[i].do = func(ctx context.Context) (string, error) {
+				return "", m.fitLease(job.Bytes, end, m.delete(ctx, job, end))
+			}
 		}
 	}
 	return tasks, leased.More && m.cfg.Once, err // else it would ask each second for as long as many replicas must stay

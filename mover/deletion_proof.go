@@ -46,9 +46,8 @@ func (m *Mover) proveDeletion(ctx context.Context, d *deletion) (verdict, error)
 	var err error
 	switch d.Trash {
 	case trashOff:
-		if d.Unproven && d.info.Modified.UnixMicro() < d.NeverArrivedSince && !d.info.Modified.IsZero() {
-			m.cfg.Logger.Warn("the file is not deleted, because it was there before its replica was requested", "file", d.Scope+":"+d.Name, "rse", d.RSE)
-			return verdict{}, nil
+		if foreign, err := m.isForeign(ctx, d); foreign || err != nil {
+			return verdict{}, err
 		}
 		err = m.proveWithoutTrash(ctx, d)
 	case trashOn:
@@ -58,6 +57,32 @@ func (m *Mover) proveDeletion(ctx context.Context, d *deletion) (verdict, error)
 		return verdict{}, nil
 	}
 	return verdict{destroy: true, quick: d.Trash != trashOff && !d.Unproven}, err
+}
+
+// isForeign reports whether a replica has never arrived, and somebody else has put a file at its path: one that is older
+// than the request, or is neither the right file nor the beginning of the survivor.
+func (m *Mover) isForeign(ctx context.Context, d *deletion) (bool, error) {
+	if d.NeverArrivedSince == 0 {
+		return false, nil
+	}
+	var kept storage.Stored
+	if d.Survivor != nil {
+		kept, _, _ = m.find(d.Survivor.PFNs) // nil if it is out of reach
+	}
+	wrong := checkDescription(d.info, &d.DeletionJob)
+	switch {
+	case d.info.Modified.UnixMicro() < d.NeverArrivedSince && !d.info.Modified.IsZero():
+		wrong = fmt.Errorf("%w: it was there before the request", errOtherContent)
+	case kept != nil:
+		wrong = m.checkContained(ctx, d.file, kept)
+	case wrong == nil && hasChecksum(&d.DeletionJob):
+		wrong = m.readWhole(ctx, d.file, strongest(d.DeletionJob))
+	}
+	if !errors.Is(wrong, errOtherContent) && !errors.Is(wrong, storage.ErrDamaged) {
+		return false, wrong
+	}
+	m.cfg.Logger.Warn("the file is not deleted, because its replica has never arrived", "file", d.Scope+":"+d.Name, "rse", d.RSE, "reason", wrong)
+	return true, nil
 }
 
 // proveWithTrash destroys a file only if it is unchanged and its survivor is proven.
@@ -87,10 +112,12 @@ func (m *Mover) proveWithoutTrash(ctx context.Context, d *deletion) error {
 	checked := d.Adler32 != "" || d.MD5 != ""
 	edited := modifiedSince(d.info, d.UnchangedSince)
 	if checked && (edited || !d.mayDiffer() && mayBeModified(d.info, d.UnchangedSince)) {
-		if err := m.readWhole(ctx, d.file, strongest(d.DeletionJob)); err != nil {
-			return fmt.Errorf("not deleted: the trash is off, and the file was modified after its registration: %w", err)
+		err := m.readWhole(ctx, d.file, strongest(d.DeletionJob))
+		// What a broken upload has left may go if it is the beginning of the survivor.
+		if edited = err != nil; edited && (d.Survivor == nil || uint64(d.info.Size) >= d.Bytes) {
+			return fmt.Errorf("not deleted: the trash is off, and the file was modified after its registration; "+
+				"set trash_days, or delete the replica from the catalogue: %w", err)
 		}
-		edited = false
 	}
 	s := d.Survivor
 	if s == nil && edited {

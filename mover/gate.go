@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/storage"
@@ -105,7 +104,7 @@ func (m *Mover) change(ctx context.Context, longest time.Duration, request func(
 
 // isUnanswered reports whether a storage may still carry out a request that has failed.
 func isUnanswered(err error) bool {
-	return errors.Is(err, errUnderWay) || errors.As(err, new(*url.Error))
+	return errors.Is(err, errUnderWay) || storage.IsUnanswered(err)
 }
 
 // find returns the file of the first PFN that can be used, and that PFN.

@@ -30,7 +30,7 @@ type pathUser struct {
 func (u pathUser) String() string { return u.Scope + ":" + u.Name + " at " + u.RSE }
 
 // errOldNode is a route that the node's release lacks.
-var errOldNode = errors.New("the node's release has no trash")
+var errOldNode = errors.New("the node lacks a route of the trash")
 
 // call sends a POST to a route that nodes have since the release with the trash.
 func call(ctx context.Context, api *client.Client, route string, body, into any) error {

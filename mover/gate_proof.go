@@ -59,7 +59,7 @@ func strongest(job client.DeletionJob) *client.DeletionJob {
 }
 
 // errOtherContent is a file with bytes that another copy lacks.
-var errOtherContent = errors.New("the two files differ")
+var errOtherContent = errors.New("it is another file")
 
 // checkContained returns nil if a file is a copy of another one, or of its beginning. Then nothing is lost with it.
 func (m *Mover) checkContained(ctx context.Context, part, whole storage.Replica) error {
@@ -90,7 +90,7 @@ type comparer struct {
 func (c *comparer) Write(b []byte) (int, error) {
 	other := make([]byte, len(b))
 	_, err := io.ReadFull(c.Reader, other)
-	if errors.Is(err, io.EOF) || err == nil && !bytes.Equal(b, other) {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || err == nil && !bytes.Equal(b, other) {
 		err = errOtherContent
 	}
 	if err != nil {

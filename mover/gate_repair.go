@@ -49,13 +49,14 @@ func (m *Mover) proveRepair(ctx context.Context, job *copyJob, file storage.Stor
 		return verdict{}, errors.New("it is in the trash")
 	}
 	users, err := m.usersOf(ctx, job.RSE, pfn)
-	if err != nil && !errors.Is(err, errOldNode) {
+	oldNode := errors.Is(err, errOldNode)
+	if err != nil && !oldNode {
 		return verdict{}, err
 	}
 	if other, err := m.otherUser(ctx, users, job.Job); err != nil || other != nil {
 		return verdict{}, cmp.Or(err, fmt.Errorf("it is the file of %s", other))
 	}
-	entry, err := m.addTrash(ctx, trashRequest{Job: job.Job, Repair: true}, info)
+	entry, err := m.addTrash(ctx, trashRequest{Job: job.Job, Repair: true, oldNode: oldNode}, info)
 	switch {
 	case err != nil:
 		return verdict{}, err

@@ -140,6 +140,7 @@ func TestGateSparesTheFileOfAnotherDID(t *testing.T) {
 	ctx, site := t.Context(), t.TempDir()
 	s.cfg.Folders = []string{site}
 	s.addRSE("DISK", "file://localhost"+site+"/disk")
+	require.NoError(t, os.Mkdir(filepath.Join(site, "disk"), 0o755))
 	require.NoError(t, os.Symlink("disk", filepath.Join(site, "link")))
 	require.NoError(t, s.AddRSE(ctx, "OUTER", client.RSESettings{Deterministic: new(false)}))
 	on := client.Priorities{Read: 1, Write: 1, Delete: 1}

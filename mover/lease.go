@@ -16,6 +16,27 @@ func (m *Mover) lease(ctx context.Context, limit int, except []string) client.Le
 	}
 }
 
+// longestLease is the longest lease that the catalogue gives.
+const longestLease = 24 * time.Hour
+
+// fixedLease returns how long deletions and jobs of the trash are leased. These leases cannot be renewed.
+func (m *Mover) fixedLease() time.Duration {
+	return m.cfg.Lease + time.Duration(m.extraLease.Load())
+}
+
+// fitLease takes the result of such a job, and returns it. If a file has outlasted its lease, the next leases have time
+// to read it twice, until a file of that size is done.
+func (m *Mover) fitLease(size uint64, end time.Time, err error) error {
+	seconds := min(2*(size/slowestMove), uint64(max(longestLease-m.cfg.Lease, 0)/time.Second))
+	need, extra := int64(seconds)*int64(time.Second), m.extraLease.Load()
+	if err == nil && need >= extra {
+		m.extraLease.CompareAndSwap(extra, 0)
+	} else if err != nil && need > extra && !time.Now().Before(end) {
+		m.extraLease.CompareAndSwap(extra, need)
+	}
+	return err
+}
+
 // askForJobs leases jobs of a kind, "transfers" or "deletions". A lease may be granted although its answer is lost, and no
 // mover would get its jobs until it ends. So the same request is repeated, while most of that lease would be left.
 func (m *Mover) askForJobs(ctx context.Context, kind string, lease client.Lease, into any) error {

@@ -156,7 +156,8 @@ func (m *Mover) deleteDark(ctx context.Context, dark *client.QuarantinedFile, pf
 	if m.silentDeletions.has(dark.RSE) {
 		return false, errSilent
 	}
-	if used, err := m.isUsed(ctx, dark, pfn); err != nil || used {
+	used, oldNode, err := m.isUsed(ctx, dark, pfn)
+	if err != nil || used {
 		return false, err
 	}
 	deleted = true
@@ -168,7 +169,7 @@ func (m *Mover) deleteDark(ctx context.Context, dark *client.QuarantinedFile, pf
 		if dark.Bytes > 0 && dark.Bytes != uint64(info.Size) || modifiedSince(info, cmp.Or(dark.CreatedMicros, since.Add(time.Second).UnixMicro())) {
 			return verdict{}, errNotDark
 		}
-		entry, err := m.addTrash(ctx, trashRequest{Job: client.Job{RSE: dark.RSE}, Path: dark.Path}, info)
+		entry, err := m.addTrash(ctx, trashRequest{Job: client.Job{RSE: dark.RSE}, Path: dark.Path, oldNode: oldNode}, info)
 		if err != nil || entry.ID == 0 {
 			return verdict{destroy: true}, err
 		}
@@ -192,7 +193,7 @@ func (m *Mover) deleteDark(ctx context.Context, dark *client.QuarantinedFile, pf
 func (m *Mover) settleDark(ctx context.Context, dark *client.QuarantinedFile, entry trashEntry, pfn string, moved storage.Stored) (deleted bool, err error) {
 	ctx, cancel := outlast(ctx, lastLease)
 	defer cancel()
-	used, err := m.isUsed(ctx, dark, pfn)
+	used, _, err := m.isUsed(ctx, dark, pfn)
 	v := verdict{destroy: entry.Trash == trashOff}
 	if used || err != nil {
 		place, _, lost := m.find([]string{pfn})
@@ -206,13 +207,14 @@ func (m *Mover) settleDark(ctx context.Context, dark *client.QuarantinedFile, en
 }
 
 // isUsed reports whether a quarantined file is a replica at any RSE, or belongs to the trash.
-func (m *Mover) isUsed(ctx context.Context, dark *client.QuarantinedFile, pfn string) (bool, error) {
+func (m *Mover) isUsed(ctx context.Context, dark *client.QuarantinedFile, pfn string) (used, oldNode bool, err error) {
 	if inTrash(pfn) {
-		return true, nil
+		return true, false, nil
 	}
 	users, err := m.usersOf(ctx, dark.RSE, pfn)
 	if errors.Is(err, errOldNode) {
-		return m.isRegistered(ctx, dark.PFNs)
+		used, err = m.isRegistered(ctx, dark.PFNs)
+		return used, true, err
 	}
-	return len(users) > 0, err
+	return len(users) > 0, false, err
 }

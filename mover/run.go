@@ -96,6 +96,9 @@ type Mover struct {
 	// resolving since when the prefix of an RSE is being resolved.
 	silentSurvivors       silences
 	apartPairs, resolving sync.Map
+	// extraLease is a time.Duration: see fitLease. halfMoved has, by PFN, when a file was copied to the trash but stayed.
+	extraLease atomic.Int64
+	halfMoved  sync.Map
 	// silentReads are those that have not sent a file to compare another one with.
 	silentReads silences
 	level10     newRoutes

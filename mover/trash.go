@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 	"time"
 
@@ -25,6 +26,8 @@ type trashRequest struct {
 	client.Job
 	Repair bool   `json:"repair,omitempty"`
 	Path   string `json:"path,omitempty"`
+	// oldNode is set if the node could not look up the path of the file.
+	oldNode bool
 
 	Bytes     int64                  `json:"bytes"`
 	MoverTime int64                  `json:"mover_time"`
@@ -54,10 +57,11 @@ type trashReport struct {
 }
 
 // addTrash has the catalogue record a file before it is moved, so that a crash leaves no unknown file.
+// One 404 may come from a proxy, so the node counts as old only if it has lacked another new route too.
 func (m *Mover) addTrash(ctx context.Context, r trashRequest, info storage.Info) (entry trashEntry, err error) {
-	r.Bytes, r.MoverTime, r.Seconds, r.Mover = info.Size, time.Now().UnixMicro(), int(m.cfg.Lease.Seconds()), m.abilities(ctx)
+	r.Bytes, r.MoverTime, r.Seconds, r.Mover = info.Size, time.Now().UnixMicro(), int(m.fixedLease().Seconds()), m.abilities(ctx)
 	err = call(ctx, m.cfg.Client.WithKey(uuid.NewString()), "trash/add", r, &entry)
-	if errors.Is(err, errOldNode) {
+	if r.oldNode && errors.Is(err, errOldNode) {
 		return trashEntry{}, nil
 	}
 	if err != nil { // not wrapped: it says nothing about the storage
@@ -66,12 +70,18 @@ func (m *Mover) addTrash(ctx context.Context, r trashRequest, info storage.Info)
 	return entry, nil
 }
 
+// halfMovedPause is how long a file is left alone that a storage copies but refuses to delete. Each attempt fills the trash.
+const halfMovedPause = 24 * time.Hour
+
 // toTrash returns the verdict that moves the file at a PFN to the place of its entry.
 func (m *Mover) toTrash(ctx context.Context, entry trashEntry, pfn string) (verdict, error) {
 	var to storage.Stored
 	err := fmt.Errorf("the path of %s has changed to %s", pfn, entry.Path)
 	if root, found := strings.CutSuffix(pfn, strings.TrimLeft(entry.Path, "/")); found {
 		to, _, err = m.find([]string{root + entry.TrashPath})
+	}
+	if at, known := m.halfMoved.Load(pfn); known && time.Since(at.(time.Time)) < halfMovedPause {
+		err = errors.New("the storage has copied the file there, but has not deleted it; the next attempt is a day after that")
 	}
 	if err != nil {
 		m.confirmTrash(ctx, entry, false)
@@ -85,7 +95,12 @@ func (m *Mover) toTrash(ctx context.Context, entry trashEntry, pfn string) (verd
 		if !isUnanswered(moved) {
 			if _, err := m.stat(ctx, to); errors.Is(err, storage.ErrMissing) {
 				m.confirmTrash(ctx, entry, false)
+			} else if err == nil && storage.IsRefused(moved) {
+				m.halfMoved.Store(pfn, time.Now())
 			}
+		}
+		if storage.IsRefused(moved) || storage.IsFull(moved) {
+			return fmt.Errorf("the file is not moved to the trash; let the mover write to %s, or set trash_days to 0: %w", path.Dir(entry.TrashPath), moved)
 		}
 		return fmt.Errorf("the file is not moved to the trash: %w", moved)
 	}}, nil

@@ -32,10 +32,12 @@ type trashJob struct {
 	missing bool
 }
 
-// trashWork does the jobs of the trash. In its queue, the lease of a client.Job is the ID of the entry.
+// trashWork does the jobs of the trash. In its queue, the lease of a client.Job is a serial number: one lease has
+// several entries, and an entry may be leased again before its last job has ended.
 type trashWork struct {
 	*Mover
-	jobs   sync.Map // by ID
+	jobs   sync.Map // by serial number
+	serial uint64
 	alarms map[string]time.Time
 }
 
@@ -54,13 +56,13 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 		Jobs   []trashJob          `json:"jobs"`
 		Alarms []client.TrashUsage `json:"alarms"`
 	}
-	now := time.Now().Round(0)
+	now, length := time.Now().Round(0), w.fixedLease()
 	body := struct {
 		client.Lease
 		Purge     bool  `json:"purge"`
 		MoverTime int64 `json:"mover_time"`
 	}{w.lease(ctx, limit, except), w.cfg.Delete || w.cfg.Quarantined > 0, now.UnixMicro()}
-	body.Greedy = false
+	body.Greedy, body.Seconds = false, int(length.Seconds())
 	err := call(ctx, w.cfg.Client.WithKey(uuid.NewString()), "trash/lease", body, &leased)
 	if refused(err) { // the mover's other work ends it if the reason concerns that too
 		w.cfg.Logger.Debug("no jobs of the trash", "error", err)
@@ -75,12 +77,13 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 	tasks := make([]task, len(leased.Jobs))
 	for i := range leased.Jobs {
 		job := &leased.Jobs[i]
-		w.jobs.Store(job.ID, job)
-		tasks[i].job = client.Job{Scope: job.Scope, Name: cmp.Or(job.Name, job.Path), RSE: job.RSE, Lease: job.ID}
+		w.serial++
+		w.jobs.Store(w.serial, job)
+		tasks[i].job = client.Job{Scope: job.Scope, Name: cmp.Or(job.Name, job.Path), RSE: job.RSE, Lease: w.serial}
 		tasks[i].do = func(ctx context.Context) (string, error) {
-			ctx, cancel := context.WithDeadlineCause(ctx, now.Add(w.cfg.Lease), errLost)
+			ctx, cancel := context.WithDeadlineCause(ctx, now.Add(length), errLost)
 			defer cancel()
-			return "", w.do(ctx, job)
+			return "", w.fitLease(job.Bytes, now.Add(length), w.do(ctx, job))
 		}
 	}
 	return tasks, false, err
@@ -101,8 +104,8 @@ func (w *trashWork) report(ctx context.Context, reports []client.JobReport) erro
 		if err := w.reportTrash(ctx, all); err != nil {
 			return err
 		}
-		for _, r := range all {
-			w.jobs.Delete(r.ID)
+		for _, r := range batch {
+			w.jobs.Delete(r.Lease)
 		}
 	}
 	return nil
@@ -131,6 +134,9 @@ func (w *trashWork) do(ctx context.Context, job *trashJob) (err error) {
 		case client.TrashRestoring:
 			return verdict{to: place, settle: explainRestore}, w.proveRestore(ctx, job, own, info)
 		case client.TrashPurging:
+			if wanted, err := w.isWanted(ctx, job, own, place); wanted || err != nil {
+				return verdict{to: place}, err
+			}
 			return w.provePurge(ctx, job, pfn)
 		}
 		return verdict{}, nil
@@ -163,6 +169,23 @@ func explainRestore(_ context.Context, moved error) error {
 		return errors.New("not restored: the path is in use by a file on the storage; move that file away")
 	}
 	return moved
+}
+
+// isWanted reports whether a quarantined file has been registered at its old path, where no other file has come since.
+// It may be the only copy of that replica, and goes back.
+func (w *trashWork) isWanted(ctx context.Context, job *trashJob, pfn string, place storage.Stored) (bool, error) {
+	if job.Name != "" {
+		return false, nil
+	}
+	users, err := w.usersOf(ctx, job.RSE, pfn)
+	if err != nil || !slices.ContainsFunc(users, func(u pathUser) bool { return u.State == "AVAILABLE" }) {
+		return false, err
+	}
+	if _, err := w.stat(ctx, place); !errors.Is(err, storage.ErrMissing) {
+		return false, err
+	}
+	w.cfg.Logger.Warn("a quarantined file goes back from the trash, because it has been registered", "pfn", pfn, "replica", users[0].String())
+	return true, nil
 }
 
 // provePurge destroys a file of the trash, unless a client has registered it there.

@@ -63,6 +63,9 @@ func (m *Mover) copy(ctx context.Context, job *copyJob) (source string, err erro
 	if err != nil {
 		return "", fmt.Errorf("no way to write at %s: %w", job.RSE, err)
 	}
+	if slices.ContainsFunc(job.PFNs, inTrash) { // nothing would ever delete it
+		return "", fmt.Errorf("its path at %s has the folder %s, which is reserved for the trash: give the file another name", job.RSE, storage.TrashFolder)
+	}
 	for _, source := range job.Sources { // writing would truncate a good replica, and there would still be one file for both
 		if from, err := m.replicas.Find(source.PFNs); err == nil && storage.SameFile(from, to) {
 			return "", fmt.Errorf("%s and %s have the file at the same URL, so it would be no second copy: correct the protocols of one", source.RSE, job.RSE)

@@ -256,3 +256,15 @@ func TestRestoredEditIsNotDestroyed(t *testing.T) {
 	require.Equal(t, Progress{Deleted: 1}, s.run())
 	require.Len(t, s.trash(), 1)
 }
+
+// No deletion and no storage check would ever remove such a copy.
+func TestNoCopyIsWrittenIntoATrash(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	one, two := s.folder("ONE"), s.folder("TWO")
+	file := s.put("ONE", one, "a/.dapple-trash/f", "content")
+	s.want(file, "TWO")
+	s.run()
+	require.NoDirExists(t, filepath.Join(two, "data"))
+	require.Contains(t, s.failure(file, "TWO"), "reserved for the trash")
+}

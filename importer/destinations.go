@@ -71,8 +71,14 @@ func (p *destinations) rse(ctx context.Context, rse string) (deterministic bool,
 	return true, nil
 }
 
+// errCutPath refuses a path that the catalogue would store only in part.
+var errCutPath = errors.New("a PFN ends at ?, so rename the file")
+
 // pfn returns the PFN of a path at an RSE, by one of its protocols.
 func (p *destinations) pfn(ctx context.Context, rse, path string) (string, error) {
+	if strings.Contains(path, "?") {
+		return "", fmt.Errorf("path %q: %w", path, errCutPath)
+	}
 	folder, known := p.folders[rse]
 	if !known {
 		details, err := p.client.GetRSE(ctx, rse)

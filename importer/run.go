@@ -3,6 +3,7 @@ package importer
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -169,7 +170,7 @@ func (r *importRun) read(ctx context.Context, n int, visit func(i *item, length 
 			return nil
 		}
 		i.source, i.itemPosition = n, e.itemPosition
-		if err := r.settle(ctx, i); isRefusal(err) { // of a scope or an RSE that was to be made
+		if err := r.settle(ctx, i); isRefusal(err) || errors.Is(err, errCutPath) { // of a path, or of a new scope or RSE
 			r.tally.refuse(Refusal{Source: name, Line: e.number, Object: e.object, Item: i.did(), Err: err})
 			return nil
 		} else if err != nil {

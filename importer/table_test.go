@@ -198,3 +198,19 @@ func TestNoTable(t *testing.T) {
 		require.Empty(t, refused)
 	}
 }
+
+// The catalogue would cut such a path, and then take the real file for a dark one.
+func TestPathWithAQuestionMarkIsRefused(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	require.NoError(t, s.Call(t.Context(), "POST", []string{"rses", "FREE"}, map[string]any{"deterministic": false}, nil))
+	protocol := map[string]any{
+		"hostname": "localhost", "port": 0, "prefix": "/free", "impl": "rucio.rse.protocols.posix.Default",
+		"domains": map[string]any{"wan": map[string]int{"read": 1, "write": 1, "delete": 1}},
+	}
+	require.NoError(t, s.Call(t.Context(), "POST", []string{"rses", "FREE", "protocols", "file"}, protocol, nil))
+	_, refused, err := s.run(t, "scope,name,rse,path,size\ndata,what,FREE,what?.txt,9\ndata,plain,FREE,plain.txt,5\n")
+	require.NoError(t, err)
+	require.Len(t, refused, 1)
+	require.Contains(t, refused[0], `"what?.txt"`)
+}

@@ -275,6 +275,9 @@ func (c *planCheck) insert(p *plannedFile, f *command.NewFile, path string) erro
 	if err := cmp.Or(witness.CheckFile(f, p.d.Bytes), witness.CheckTombstone(f, p.vouches)); err != nil {
 		return err
 	}
+	if err := witness.CheckPath(c.plan.rse, f.Scope, f.Name, path, p.vouches); err != nil {
+		return err
+	}
 	created, err := did.CreatedIn(c.v, c.at, f.Meta)
 	if err != nil {
 		return err

@@ -67,6 +67,11 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, witness *custody.Witness
 			return err
 		}
 	}
+	if r.Replica.Path != was.Path {
+		if err := witness.CheckPath(rse, f.Scope, f.Name, r.Replica.Path, false); err != nil {
+			return err
+		}
+	}
 	if state == command.StateAvailable && r.Replica.State == command.StateUnavailable && r.Replica.Tombstone == did.Obsolete {
 		// It was to be deleted because it was bad or had not arrived.
 		if stays, err := kv.Reached(edits.v, kv.Level9); err != nil {

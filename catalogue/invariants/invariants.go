@@ -111,6 +111,7 @@ func Check(v kv.View) error {
 		{kv.TableTrashAge, c.trashIndex(kv.TableTrashAge)},
 		{kv.TableTrashDue, c.trashIndex(kv.TableTrashDue)},
 		{kv.TableTrashName, c.trashIndex(kv.TableTrashName)},
+		{kv.TableTrashPath, c.trashIndex(kv.TableTrashPath)},
 		{kv.TableTrashSize, c.trashSize},
 		{kv.TableTrashSnapshot, c.trashSnapshot},
 	} {

@@ -10,7 +10,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/job"
-	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -64,12 +63,8 @@ func TestRestoreLeavesOutCrowdedDatasetsOfOtherScopes(t *testing.T) {
 
 // Otherwise an owner could get around its quota: it registers files that are deleted at once, and restores them all.
 func TestRestoreAfterTheOwnersTombstoneIsTemporary(t *testing.T) {
-	s := newTrashStore(t)
-	done(s, account.AddScope, &command.AddScope{Name: "j", Account: "joe"})
-	done(s, rse.Update, &command.UpdateRSE{Name: "HERE", NewName: "A_SCRATCHDISK", Settings: &command.RSESettings{}})
-	s.issuer = "joe"
-	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "A_SCRATCHDISK", Files: []*command.NewFile{{Scope: "j", Name: "a", Bytes: 10, Tombstone: 1}}})
-	s.issuer = "root"
+	s := newOpenStore(t, true)
+	require.NoError(t, s.registerAs("joe", "j", "a", "", 1))
 	id := s.discard(s.doomed(&command.LeaseDeletions{})[0])
 	s.issuer = "joe"
 	done(s, job.RestoreTrash, &command.RestoreTrash{Ids: []uint64{id}})

@@ -116,6 +116,7 @@ const (
 	TableTrashName     byte = 0xa3 // scope id(4) name 0 id(8) -> nothing
 	TableTrashSize     byte = 0xa4 // rse id(4) -> files and bytes
 	TableTrashSnapshot byte = 0xa5 // id(8) -> the DID with its metadata and datasets, as it was
+	TableTrashPath     byte = 0xa6 // rse id(4) plain path 0 id(8) -> nothing
 
 	TableAccountUsage byte = 0x70 // account id(4) rse id(4) -> files and bytes that rules of the account lock
 	TableLocalLimit   byte = 0x71 // account id(4) rse id(4) -> bytes

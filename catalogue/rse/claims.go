@@ -31,7 +31,7 @@ type AccountClaims struct {
 const claimsFormat = 1
 
 func claimsKey(account, rse uint32) []byte {
-	return kv.AppendID(kv.IDKey(kv.TableClaims, account), rse)
+	return kv.AppendID(kv.AppendID(kv.TableKey(kv.TableClaims, 8), account), rse)
 }
 
 // ParseClaims decodes claims from their key and their value.
@@ -83,7 +83,7 @@ func putClaims(tx kv.Writer, account, rse uint32, c Claims) {
 		tx.Delete(claimsKey(account, rse))
 		return
 	}
-	b := []byte{claimsFormat}
+	b := append(make([]byte, 0, 1+4*binary.MaxVarintLen64), claimsFormat)
 	for _, n := range [...]uint64{c.Unlocked, c.Unread, c.Stored, c.Reported} {
 		b = binary.AppendUvarint(b, n)
 	}

@@ -2,6 +2,7 @@ package rse
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -32,7 +33,7 @@ func AuthorizeMover(v kv.View, issuer, what string, names ...string) error {
 			return err
 		}
 		if !allowed[name] {
-			return account.Authorize(v, issuer, account.ActionOperate, what+" at "+element.Name)
+			return account.Authorize(v, issuer, account.ActionOperate, what+notMoverAt(element.Name))
 		}
 	}
 	if len(allowed) > 0 {
@@ -67,9 +68,17 @@ func OfMover(v kv.View, issuer, what, expression string) (own []*RSE, limited bo
 		}
 	}
 	if len(own) == 0 {
+		if expression != "" {
+			what += notMoverAt(expression)
+		}
 		return nil, false, account.Authorize(v, issuer, account.ActionOperate, what)
 	}
 	return own, len(own) < len(selected), nil
+}
+
+// notMoverAt continues a refusal with its place and its cause.
+func notMoverAt(place string) string {
+	return fmt.Sprintf(" at %.255s: the attribute %s of the RSE does not name it", place, account.AttributeMoverAccounts)
 }
 
 // movesEverywhere reports whether the issuer may operate the cluster. Below kv.Level10, it refuses every other account.

@@ -148,6 +148,7 @@ func TestUnlockedReplicasCountAgainstTheQuota(t *testing.T) {
 		s.says("joe", element, joes("a", 999))
 		require.Equal(t, code, command.CodeOf(s.trySaying("joe", element, joes("b", 999))))
 		require.ErrorContains(t, s.trySaying("joe", element, joes("b", 999)), "999 bytes that it has registered")
+		require.ErrorContains(t, s.trySaying("joe", element, joes("b", 999)), "of 1000 bytes")
 		id := s.id()
 		done(s, rule.Add, &command.AddRules{
 			Dids: []*command.DIDName{{Scope: "j", Name: "a"}}, Ids: id, Options: &command.RuleOptions{Account: "joe", RseExpression: element, Copies: 1},

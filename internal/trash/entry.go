@@ -6,6 +6,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -106,8 +107,12 @@ func duePrefix(element uint32, purge bool) []byte {
 
 func namePrefix(file kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableTrashName}, file) }
 
+func pathPrefix(element uint32, path string) []byte {
+	return append(append(kv.IDKey(kv.TableTrashPath, element), names.PlainPath(path)...), 0)
+}
+
 // IndexKeys returns the keys that lead to the entry. Each ends with its ID.
-func (e *Entry) IndexKeys() [3][]byte {
+func (e *Entry) IndexKeys() [4][]byte {
 	due := e.Until
 	if e.Task == TaskNone {
 		due = max(due, e.Expires())
@@ -115,6 +120,7 @@ func (e *Entry) IndexKeys() [3][]byte {
 	return [...][]byte{
 		kv.AppendNumber(kv.IDKey(kv.TableTrashAge, e.RSE), e.ID),
 		kv.AppendNumber(namePrefix(e.File), e.ID),
+		kv.AppendNumber(pathPrefix(e.RSE, e.Path), e.ID),
 		kv.AppendNumber(kv.AppendNumber(duePrefix(e.RSE, e.Task == TaskNone || e.Task == TaskPurge), uint64(max(due, 0))), e.ID),
 	}
 }
@@ -158,7 +164,7 @@ func Put(tx kv.Writer, e *Entry) error {
 
 // Replace stores an entry and its indexes, but does not count it. was is nil for a new entry.
 func Replace(tx kv.Writer, was, e *Entry) {
-	var old [3][]byte
+	var old [4][]byte
 	if was != nil {
 		old = was.IndexKeys()
 	}

@@ -49,6 +49,12 @@ func Named(v kv.View, file kv.Ref, from uint64) iter.Seq2[*Entry, error] {
 	return indexed(v, kv.AppendNumber(namePrefix(file), from), kv.PrefixEnd(namePrefix(file)))
 }
 
+// From returns the entries whose files were at a path of an RSE, however it is spelled, the oldest first.
+func From(v kv.View, element uint32, path string) iter.Seq2[*Entry, error] {
+	prefix := pathPrefix(element, path)
+	return indexed(v, prefix, kv.PrefixEnd(prefix))
+}
+
 // Due returns the entries at an RSE that a mover may have at a log time: those to purge, or the others.
 func Due(v kv.View, element uint32, purge bool, now int64) iter.Seq2[*Entry, error] {
 	return indexed(v, duePrefix(element, purge), kv.AppendNumber(duePrefix(element, purge), uint64(now+1)))

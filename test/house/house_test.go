@@ -30,7 +30,8 @@ var imports = map[string][]string{
 	"catalogue/query":    {"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
 	"catalogue/internal/custody": {
-		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command", "internal/share",
+		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
+		"internal/share", "internal/trash",
 	},
 
 	"catalogue/internal/graph": {"catalogue/kv", "catalogue/did"},
@@ -75,7 +76,7 @@ var imports = map[string][]string{
 	"cluster/internal/clock":       {},
 	"cluster/internal/addressbook": {},
 	"internal/storedpath":          {"catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
-	"internal/trash":               {"catalogue/kv", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"internal/trash":               {"catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"internal/rewind":              {"internal/trash", "catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer", "command"},
 
 	"internal/upgrade": {

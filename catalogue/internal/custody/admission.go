@@ -63,8 +63,12 @@ func ExplainRefusal(v kv.View, name string, element *rse.RSE, refusal error) err
 	if err != nil || held.Unlocked == 0 {
 		return cmp.Or(err, refusal)
 	}
-	return command.Errorf(command.CodeAccessDenied, "%s%d bytes that it has registered there, and that no rule locks, count against its account limit. ",
-		refusal.Error(), held.Unlocked)
+	quota, limited, err := limit.GetLocal(v, holder.ID, element.ID)
+	if err != nil || !limited || quota < 0 {
+		return cmp.Or(err, refusal)
+	}
+	return command.Errorf(command.CodeAccessDenied, "%s%d bytes that it has registered there, and that no rule locks, count against its quota of %d bytes. ",
+		refusal.Error(), held.Unlocked, quota)
 }
 
 // CheckRoom refuses new replicas of so many bytes at an RSE that is open to the account, if they exceed its quota there
@@ -82,9 +86,11 @@ func (w *Witness) CheckRoom(element *rse.RSE, bytes uint64) error {
 	} else if !fits {
 		return command.Errorf(command.CodeRSEOverQuota, "%s has no space for %d more bytes: its limit %s is reached", element.Name, bytes, rse.LimitTotal)
 	}
-	if _, limited, err := limit.GetLocal(w.v, w.ID, element.ID); err != nil {
+	quota, limited, err := limit.GetLocal(w.v, w.ID, element.ID)
+	if err != nil {
 		return err
-	} else if !limited {
+	}
+	if !limited {
 		// The bound keeps claims from filling the counters of the RSE. Those counters also keep the sum from overflowing.
 		most, err := w.exceeded(share.UnlockedTerabytes, max(held.Unlocked, held.Unread)+bytes)
 		if most == 0 {
@@ -100,6 +106,10 @@ func (w *Witness) CheckRoom(element *rse.RSE, bytes uint64) error {
 	if allowed, err := allowance.AllowsNew(element, bytes); err != nil || allowed {
 		return err
 	}
-	return command.Errorf(command.CodeInsufficientAccountLimit, "The quota of %s at %s has no room for %d more bytes: "+
-		"its rules count against it, and %d bytes that it has registered and that no rule locks", w.name, element.Name, bytes, held.Unlocked)
+	which := "its global quota"
+	if quota >= 0 {
+		which = fmt.Sprintf("its quota of %d bytes, or a global one,", quota)
+	}
+	return command.Errorf(command.CodeInsufficientAccountLimit, "Account %s can not register %d more bytes at %s: %s has no room. "+
+		"Its rules count against it, and %d bytes that it has registered and that no rule locks", w.name, bytes, element.Name, which, held.Unlocked)
 }

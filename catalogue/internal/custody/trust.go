@@ -42,6 +42,8 @@ type Witness struct {
 	// scope is the last scope that was asked about, and ownsScope the result.
 	scope     uint32
 	ownsScope bool
+	// hasTrash is valid once sawTrash is set.
+	sawTrash, hasTrash bool
 }
 
 // NewWitness returns the witness for an account at an RSE.

@@ -1,0 +1,61 @@
+package custody
+
+import (
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/trash"
+)
+
+// entriesPerPath is how many entries of the trash a new replica is compared with.
+const entriesPerPath = 20
+
+// CheckPath refuses a new path of a replica that is in a trash, or to which the file of another account may return from
+// there: the replica would keep that file from being restored until it is purged. At a deterministic RSE, path is "".
+// vouches is the result of Vouches.
+func (w *Witness) CheckPath(element *rse.RSE, scope, name, path string, vouches bool) error {
+	if w.Trusted || vouches && !element.SharesPaths() {
+		return nil
+	}
+	if element.Deterministic {
+		path = "/" + element.Path(scope, name)
+	}
+	if path = names.PlainPath(path); strings.Contains(path, "/"+trash.Folder+"/") {
+		return command.Errorf(command.CodeInvalidPath, "Path %.512s of %s:%s at %s lies in the trash: choose another path", path, scope, name, element.Name)
+	}
+	if !w.sawTrash {
+		size, err := rse.TrashSizeOf(w.v, element.ID)
+		if err != nil {
+			return err
+		}
+		w.sawTrash, w.hasTrash = true, size.Files > 0
+	}
+	if !w.hasTrash {
+		return nil
+	}
+	reserved, err := w.isReserved(element, path)
+	if err != nil || !reserved {
+		return err
+	}
+	return command.Errorf(command.CodeReplicaExists, "Path %.512s of %s:%s at %s belongs to a file of another account that is in the trash: "+
+		"choose another path or RSE, or wait until the file is purged", path, scope, name, element.Name)
+}
+
+func (w *Witness) isReserved(element *rse.RSE, path string) (bool, error) {
+	looks := entriesPerPath
+	for e, err := range trash.From(w.v, element.ID, path) {
+		if looks--; err != nil || looks < 0 {
+			return false, err
+		}
+		if !e.IsReplica() || e.Task == trash.TaskPurge {
+			continue
+		}
+		if owned, err := e.IsOwnedBy(w.v, &account.Account{Name: w.name, ID: w.ID}); err != nil || !owned {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}

@@ -26,7 +26,6 @@ const (
 	CacheCopyBounds                         // what these limits leave at an RSE, by number
 	CacheScopeIDs                           // numbers of scopes by name
 	CacheScopeNames                         // names of scopes by number
-	CacheFilters                            // filters of subscriptions, by their text
 	CacheTrust                              // whether an account may vouch at an RSE
 	CacheOverlaps                           // the RSEs that share storage with an RSE, for an account
 	cacheTables

@@ -50,6 +50,15 @@ func sizeOf(patterns ...pattern) (size int) {
 	return size
 }
 
+// size returns the instructions of all patterns of a filter.
+func (f *Filter) size() int {
+	size := sizeOf(f.pattern, f.excluded) + sizeOf(f.scopes...)
+	for _, patterns := range f.meta {
+		size += sizeOf(patterns...)
+	}
+	return size
+}
+
 // checkSize refuses a filter whose patterns are larger than share.PatternSize. It compiles none.
 func checkSize(v kv.View, text string) error {
 	f, err := ParseFilter(text, true)
@@ -60,10 +69,7 @@ func checkSize(v kv.View, text string) error {
 	if err != nil {
 		return err
 	}
-	size := sizeOf(f.pattern, f.excluded) + sizeOf(f.scopes...)
-	for _, patterns := range f.meta {
-		size += sizeOf(patterns...)
-	}
+	size := f.size()
 	if size > most {
 		return share.PatternSize.Refuse(most, fmt.Sprintf("the patterns of the filter compile to %d instructions", size))
 	}
@@ -88,11 +94,6 @@ func checkCount(v kv.View, owner uint32, name string) error {
 		err = share.Subscriptions.Refuse(most, "account "+name+" would have too many subscriptions")
 	}
 	return err
-}
-
-// cachedFilter is ParseFilter for the newest rules. Filters keep their compiled patterns, and must not be changed.
-func cachedFilter(v kv.View, text string) (*Filter, error) {
-	return kv.Cached(kv.CacheOf(v), kv.CacheFilters, text, func() (*Filter, error) { return ParseFilter(text, true) })
 }
 
 // namesPrice returns the price of matchesNames.

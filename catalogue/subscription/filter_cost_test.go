@@ -110,3 +110,16 @@ func TestComparisonThatCostsTooMuchIsReported(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, large.Problem, "s:d0: the collection was not compared")
 }
+
+// Every account can change reference data, for example by revoking a token. That must not compile all filters again.
+func TestFiltersStayCompiledWithoutTheReferenceCache(t *testing.T) {
+	s := newStore(t)
+	require.Nil(t, kv.CacheOf(s.tx))
+	s.subscribe("large", `{"pattern": "`+strings.Repeat(".{1000}", 15)+`"}`, &command.RuleOptions{RseExpression: "ONE", Copies: 1})
+	s.make("s", "first", nil)
+	testmemory.AtMost(t, 8<<20, func() {
+		for i := range 20 {
+			s.make("s", fmt.Sprint("d", i), nil)
+		}
+	})
+}

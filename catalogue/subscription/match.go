@@ -159,7 +159,7 @@ func matchers(v kv.View, at kv.Stamp, level uint64) (active []matcher, err error
 		}
 		var filter *Filter
 		if level >= kv.Level10 { // before, nothing bounds the size of a compiled pattern
-			filter, err = cachedFilter(v, s.Filter)
+			filter, err = cachedFilter(s.Filter)
 		} else {
 			filter, err = ParseFilter(s.Filter, level >= kv.Level9)
 		}

@@ -50,7 +50,7 @@ func add(tx changes.Tx, at kv.Stamp, c *command.AddRules, sums *did.WorkLimit, s
 	if err != nil {
 		return err
 	}
-	return checkAbove(tx, cmp.Or(c.GetOptions().GetAccount(), at.Issuer), refs)
+	return checkAbove(tx, at, cmp.Or(c.GetOptions().GetAccount(), at.Issuer), refs)
 }
 
 // AddWithDIDs executes command.AddDIDsWithRules: it makes collections and rules for them, all or none.

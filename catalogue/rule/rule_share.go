@@ -107,12 +107,12 @@ func among(rules []*Rule) func(number uint64) bool {
 }
 
 // checkAbove refuses a command after which an account has more than its share above one of the DIDs.
-func checkAbove(v kv.View, holder string, refs []kv.Ref) error {
+func checkAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref) error {
 	if len(refs) == 0 {
 		return nil
 	}
-	census, err := share.NewCensus(v, holder, func(ref kv.Ref, id uint32) (own, read int, err error) {
-		for r, err := range OfDID(v, ref) {
+	census, err := share.NewCensus(tx, holder, func(ref kv.Ref, id uint32) (own, read int, err error) {
+		for r, err := range OfDID(tx, ref) {
 			if err != nil {
 				return 0, 0, err
 			}
@@ -125,11 +125,11 @@ func checkAbove(v kv.View, holder string, refs []kv.Ref) error {
 	if err != nil || census == nil {
 		return err
 	}
-	return census.Check(refs)
+	return census.Check(refs, at.Time)
 }
 
 // checkAttached does that for the DIDs that the issuer has attached.
-func checkAttached(v kv.View, at kv.Stamp, followed []changes.Followed) error {
+func checkAttached(tx changes.Tx, at kv.Stamp, followed []changes.Followed) error {
 	if at.Issuer == account.Root {
 		return nil
 	}
@@ -139,7 +139,7 @@ func checkAttached(v kv.View, at kv.Stamp, followed []changes.Followed) error {
 			refs = append(refs, e.Child)
 		}
 	}
-	return checkAbove(v, at.Issuer, refs)
+	return checkAbove(tx, at, at.Issuer, refs)
 }
 
 // checkOwn refuses another rule on a DID that has the rules own. Since kv.Level10, only those of the same account count.

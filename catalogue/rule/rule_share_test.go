@@ -212,3 +212,108 @@ func TestRulesOfAFileInManyDatasets(t *testing.T) {
 	require.Len(t, s.replica("f", "ONE").Locks, rules)
 	require.Less(t, tx.visited, 10*holders)
 }
+
+// Collections below a change that the check has no time for count against a daily allowance, so filler hides nothing.
+func TestFillerDoesNotHideRules(t *testing.T) {
+	s := newSharedStore(t, kv.Level10)
+	s.setShare("rules-above", 3)
+	s.setShare("collections-above", 20) // the check visits half as many
+	s.dataset("victim")
+	hiding := func(prefix string) (top string) {
+		filler, err := s.holders(command.TypeDataset, prefix+"-filler", 10, "")
+		require.NoError(t, err)
+		inner, err := s.holders(command.TypeContainer, prefix+"-inner", 1, "victim")
+		require.NoError(t, err)
+		outer := &command.NewCollection{Scope: "eve", Name: prefix, Type: uint32(command.TypeContainer)}
+		for _, name := range append(filler, inner...) {
+			outer.Children = append(outer.Children, &command.Child{File: &command.NewFile{Scope: "eve", Name: strings.TrimPrefix(name, "eve:")}})
+		}
+		full := &command.NewCollection{Scope: "eve", Name: prefix + "-full", Type: uint32(command.TypeContainer), Children: outer.Children[:len(filler)]}
+		outer.Children = append(outer.Children[len(filler):], &command.Child{File: &command.NewFile{Scope: "eve", Name: full.Name}})
+		require.NoError(t, tryAs(s, "root", catalogue.AddDIDs, &command.AddDIDs{Bulk: true, Dids: []*command.NewCollection{full, outer}}))
+		return "eve:" + prefix
+	}
+	first, second := hiding("a"), hiding("b")
+	for i := range 2 {
+		require.NoError(t, s.rulesAs("eve", i, true, first))
+	}
+	requireShare(t, s.rulesAs("eve", 0, true, second), "rules-above")
+	require.NoError(t, s.rulesAs("ann", 0, true, second))
+	s.now += (24 * time.Hour).Microseconds()
+	require.NoError(t, s.rulesAs("eve", 0, true, second))
+}
+
+// attachMany puts new files into a dataset. A command settles 1,000 of them, and leaves the others to the leader.
+func (s *store) attachMany(dataset, prefix string, n int) (names []string) {
+	for i := range n {
+		names = append(names, fmt.Sprintf("%s%04d", prefix, i))
+	}
+	s.files("ONE", names...)
+	s.attach(dataset, names...)
+	return names
+}
+
+// A rule does not lock a crowded file that has left its dataset before the leader came to it.
+func TestCrowdedFileThatHasLeft(t *testing.T) {
+	s := newSharedStore(t, kv.Level10)
+	s.dataset("d")
+	s.must("d", at("ONE"))
+	last := s.attachMany("d", "f", 1001)[1000]
+	_, err := s.holders(command.TypeDataset, "d", 70, last)
+	require.NoError(t, err)
+	done(s, catalogue.DetachDIDs, &command.DetachDIDs{Scope: "s", Name: "d", Children: []*command.DIDName{{Scope: "s", Name: last}}})
+	s.carryOut(0)
+	require.Empty(t, s.replica(last, "ONE").Locks)
+}
+
+// deletedTurns counts the deleted turns at which scans begin. The store steps over each until it has compacted them.
+type deletedTurns struct {
+	*txtest.Tx
+	deleted []string
+	passed  int
+}
+
+func (d *deletedTurns) Delete(key []byte) {
+	if d.Tx.Delete(key); key[0] == kv.TableTurn {
+		d.deleted = append(d.deleted, string(key))
+	}
+}
+
+func (d *deletedTurns) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
+	for _, key := range d.deleted {
+		if key >= string(low) && key < string(high) {
+			d.passed++
+		}
+	}
+	return d.Tx.Scan(low, high, visit)
+}
+
+func TestStepDoesNotPassDeletedTurnsForEachFile(t *testing.T) {
+	s := newSharedStore(t, kv.Level10)
+	s.dataset("d")
+	s.must("d", at("ONE"))
+	s.attachMany("d", "f", 1400)
+	tx := &deletedTurns{Tx: s.tx}
+	_, err := rule.CarryOut(tx, kv.Stamp{Revision: s.revision + 1_000_000, Time: s.now}, &command.CarryOutRules{Limit: 1000})
+	require.NoError(t, err)
+	require.Len(t, tx.deleted, 400)
+	require.Less(t, tx.passed, 30*len(tx.deleted))
+}
+
+// A command that releases the locks of many rules on each file leaves more files to the leader.
+func TestReleasedLocksCount(t *testing.T) {
+	s := newSharedStore(t, kv.Level10)
+	s.dataset("d")
+	boxes, err := s.holders(command.TypeContainer, "c", 64, "d")
+	require.NoError(t, err)
+	require.NoError(t, s.rulesAs("eve", 0, false, boxes...))
+	detach := &command.DetachDIDs{Scope: "s", Name: "d"}
+	for _, name := range append(s.attachMany("d", "e", 60), s.attachMany("d", "f", 60)...) {
+		detach.Children = append(detach.Children, &command.DIDName{Scope: "s", Name: name})
+	}
+	require.Len(t, s.replica("f0059", "ONE").Locks, len(boxes))
+	done(s, catalogue.DetachDIDs, detach)
+	require.NotEmpty(t, s.replica("f0059", "ONE").Locks)
+	s.carryOut(0)
+	require.Empty(t, s.replica("f0059", "ONE").Locks)
+}

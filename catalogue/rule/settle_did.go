@@ -163,7 +163,7 @@ func (s *settler) settle(u *Unsettled) error {
 		if d.Lost {
 			out, err = s.leaveDatasets(u.DID, d)
 		} else {
-			err = s.settleFile(u.DID, kv.Ref{}, u.Rules)
+			err = s.settleWaitingFile(u)
 		}
 		if err != nil || !out {
 			return err
@@ -212,6 +212,22 @@ func (s *settler) settle(u *Unsettled) error {
 		return nil
 	}
 	return s.settled(u)
+}
+
+// settleWaitingFile settles a file that has an entry of its own. The file may have left the collections whose rules
+// wait for it, so it is settled for all rules unless only its own wait.
+func (s *settler) settleWaitingFile(u *Unsettled) error {
+	waiting := u.Rules
+	if s.level10 {
+		rules, err := s.numbered(waiting)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(rules, func(r *Rule) bool { return r.DID != u.DID }) {
+			waiting = append(slices.Clone(waiting), noRule)
+		}
+	}
+	return s.settleFile(u.DID, kv.Ref{}, waiting)
 }
 
 // filesInAdvance is how many files of a dataset a command may look at although the survey has used up its turn.

@@ -75,7 +75,7 @@ type lockedFile struct {
 // releaseUnwanted removes the locks of rules that are gone, are ending, or no longer apply. Unless rules
 // are all that apply, it leaves the locks of other rules alone.
 func (f *lockedFile) releaseUnwanted(rules []*Rule, all bool) error {
-	applies := among(rules)
+	applies, released := among(rules), 0
 	for i := range f.d.Replicas {
 		for _, number := range f.d.Replicas[i].Locks { // unlock makes a new slice
 			if !all && !applies(number) {
@@ -91,7 +91,11 @@ func (f *lockedFile) releaseUnwanted(rules []*Rule, all bool) error {
 			if err := f.release(i, number, r); err != nil {
 				return err
 			}
+			released++
 		}
+	}
+	if f.level10 {
+		f.charge(released, 0)
 	}
 	return nil
 }

@@ -142,10 +142,14 @@ func firstFrom(v kv.View, prefix, from []byte) (first []byte, err error) {
 // take settles what a rule waits for until nothing is left or the turn is over.
 func (s *settler) take(t turn) error {
 	prefix := t.prefix()
+	var from []byte
 	for s.left > 0 {
-		key, err := firstFrom(s.tx, prefix, nil)
+		key, err := firstFrom(s.tx, prefix, from)
 		if err != nil || key == nil {
 			return err
+		}
+		if s.level10 { // a scan from the beginning steps over every deleted key that the store has not compacted yet
+			from = key[len(prefix):]
 		}
 		ref, err := kv.ParseRef(key[len(prefix):])
 		if err != nil {

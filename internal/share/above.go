@@ -2,19 +2,22 @@ package share
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
 const (
-	// maxRead is how many collections and rules one census reads, and maxSteps how often it may pass a collection
-	// that it has read. A census that reaches one of these accepts the DIDs that it has not counted.
+	// maxRead is how many collections and rules of other accounts one census reads, and maxSteps how often it may pass
+	// a collection that it has read. A census that reaches one of these is incomplete.
 	maxRead, maxSteps = 100_000, 2_000_000
-	// maxBelow is how many collections a census visits below the DIDs that it is given, and maxFiles how many files.
-	maxBelow, maxFiles = 5000, 2000
+	// maxFiles is how many files a census visits below the DIDs that it is given. Of collections, it visits half a share.
+	maxFiles = 2000
+	day      = 24 * 3600 * second
 	// stepsPerRecord is how many steps take as long as reading a record.
 	stepsPerRecord = 16
 )
@@ -22,13 +25,13 @@ const (
 // Census checks that one account stays within RulesAbove and CollectionsAbove. It counts only the rules and
 // collections of that account, so others cannot use up its share. It serves one command, after all of its changes.
 type Census struct {
-	view                       kv.View
+	tx                         changes.Tx
 	holder                     *account.Account
 	rulesOn                    RuleCounter
 	mostRules, mostCollections int
 
 	nodes       map[kv.Ref]*node
-	visited     map[kv.Ref]bool // on the way down
+	next        []*node // memory for count
 	round       int
 	read, steps int
 	below       map[command.DIDType]int // how many more children of containers and of datasets it may visit
@@ -41,6 +44,7 @@ type RuleCounter func(ref kv.Ref, account uint32) (own, read int, err error)
 type node struct {
 	ref     kv.Ref
 	loaded  bool
+	visited bool            // on the way down
 	kind    command.DIDType // 0 if the DID is gone
 	own     bool
 	rules   int
@@ -49,7 +53,7 @@ type node struct {
 }
 
 // NewCensus returns a census for an account, or nil if shares do not limit that account.
-func NewCensus(v kv.View, name string, rulesOn RuleCounter) (*Census, error) {
+func NewCensus(v changes.Tx, name string, rulesOn RuleCounter) (*Census, error) {
 	if limited, err := Applies(v, name); err != nil || !limited {
 		return nil, err
 	}
@@ -57,72 +61,151 @@ func NewCensus(v kv.View, name string, rulesOn RuleCounter) (*Census, error) {
 	if err != nil || !found {
 		return nil, err
 	}
-	c := &Census{view: v, holder: holder, rulesOn: rulesOn, nodes: map[kv.Ref]*node{}, visited: map[kv.Ref]bool{}}
-	c.below = map[command.DIDType]int{command.TypeContainer: maxBelow, command.TypeDataset: maxFiles}
+	c := &Census{tx: v, holder: holder, rulesOn: rulesOn, nodes: map[kv.Ref]*node{}}
 	if c.mostRules, err = RulesAbove.In(v); err != nil {
 		return nil, err
 	}
 	c.mostCollections, err = CollectionsAbove.In(v)
+	c.below = map[command.DIDType]int{command.TypeContainer: (c.mostCollections + 1) / 2, command.TypeDataset: maxFiles}
 	return c, err
 }
 
 // Check returns CodeTooManyItems if the account has more than its share above one of the DIDs, or above a
-// DID below them.
-func (c *Census) Check(refs []kv.Ref) error {
-	for i := 0; i < len(refs) && c.read < maxRead && c.steps < maxSteps; i++ {
-		if c.visited[refs[i]] {
-			continue
-		}
-		c.visited[refs[i]] = true
-		n, before := c.node(refs[i]), c.steps
-		if err := c.count(n); err != nil {
-			return err
-		}
-		if err := kv.Spend(c.view, (c.steps-before)/stepsPerRecord); err != nil {
-			return err
-		}
-		if c.below[n.kind] <= 0 {
-			continue
-		}
-		err := did.ScanChildRefs(c.view, n.ref, func(child kv.Ref, _ command.DIDType) (bool, error) {
-			refs = append(refs, child)
-			c.below[n.kind]--
-			return c.below[n.kind] > 0, nil
-		})
-		if err != nil {
-			return err
+// DID below them. now is the time of the log.
+func (c *Census) Check(refs []kv.Ref, now int64) error {
+	named := make([]*node, len(refs))
+	for i, ref := range refs {
+		named[i] = c.node(ref)
+	}
+	all, err := c.count(named...)
+	if err != nil {
+		return err
+	}
+	most := all // one of the DIDs may be above another one
+	for _, n := range named {
+		if n.own && n.kind != command.TypeFile {
+			most.collections++
 		}
 	}
+	complete, err := c.descend(refs, c.refuse(most, refs[0]) == nil)
+	if err != nil || complete {
+		return err
+	}
+	if err := c.refuse(all, refs[0]); err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(named, func(n *node) bool { return n.kind == command.TypeContainer }) {
+		return nil
+	}
+	if err := c.allowUnchecked(RulesAbove, c.mostRules, all.rules, now); err != nil {
+		return err
+	}
+	return c.allowUnchecked(CollectionsAbove, c.mostCollections, all.collections, now)
+}
+
+// descend checks the DIDs, unless they are known to pass, and those below them. It reports whether it has come to all
+// collections. Files need no complete check, because locking a file is limited too.
+func (c *Census) descend(refs []kv.Ref, pass bool) (complete bool, err error) {
+	complete = true
+	for i, named := 0, len(refs); i < len(refs); i++ {
+		if c.read >= maxRead || c.steps >= maxSteps {
+			return false, nil
+		}
+		n := c.node(refs[i])
+		if n.visited {
+			continue
+		}
+		if n.visited = true; i >= named || !pass {
+			above, err := c.count(n)
+			if err == nil {
+				err = c.refuse(above, n.ref)
+			}
+			if err != nil {
+				return false, err
+			}
+		}
+		if n.kind != command.TypeContainer && c.below[n.kind] <= 0 {
+			continue
+		}
+		err := did.ScanChildRefs(c.tx, n.ref, func(child kv.Ref, _ command.DIDType) (bool, error) {
+			if c.below[n.kind]--; c.below[n.kind] < 0 {
+				complete = complete && n.kind != command.TypeContainer
+				return false, nil
+			}
+			refs = append(refs, child)
+			return true, nil
+		})
+		if err != nil {
+			return false, err
+		}
+	}
+	return complete, nil
+}
+
+// allowUnchecked counts rules or collections that the account may have put above collections which the census has not
+// reached. It refuses more than one share of these per day. The stored time is when the earlier ones are forgotten.
+func (c *Census) allowUnchecked(l Limit, most, n int, now int64) error {
+	if n == 0 {
+		return nil
+	}
+	name := fmt.Sprint("unchecked/", l.name, "/", c.holder.ID)
+	stored, err := kv.SystemCount(c.tx, name)
+	if err != nil {
+		return err
+	}
+	owed := int64(stored) - now
+	if owed < 0 || owed > day { // the second only after log time was set back
+		owed = 0
+	}
+	if owed += int64(n) * day / int64(most); owed > day {
+		return l.Refuse(most, fmt.Sprintf("account %s has put too much above very large containers within a day: name fewer containers at once, or try again later", c.holder.Name))
+	}
+	kv.PutSystemCount(c.tx, name, uint64(now+owed))
 	return nil
 }
 
-// count adds up what the account has on and above a DID.
-func (c *Census) count(from *node) error {
+// tally is what an account has on and above some DIDs.
+type tally struct{ rules, collections int }
+
+// refuse returns the refusal for a tally that is beyond a share, or nil.
+func (c *Census) refuse(t tally, ref kv.Ref) error {
+	switch {
+	case t.rules > c.mostRules:
+		return TooManyRules(c.holder.Name, ref, c.mostRules)
+	case t.collections > c.mostCollections:
+		return CollectionsAbove.Refuse(c.mostCollections, fmt.Sprintf("account %s would have too many collections above %s", c.holder.Name, ref.Name))
+	default:
+		return nil
+	}
+}
+
+// count adds up what the account has on and above some DIDs, each rule and collection once. It stops beyond a share.
+func (c *Census) count(from ...*node) (t tally, err error) {
 	c.round++
-	rules, collections := 0, 0
-	for next := []*node{from}; len(next) > 0 && c.read < maxRead; {
-		n := next[len(next)-1]
-		next = next[:len(next)-1]
-		if err := c.load(n); err != nil {
-			return err
+	before := c.steps
+	for _, start := range from {
+		if start.round == c.round {
+			continue
 		}
-		if rules += n.rules; rules > c.mostRules {
-			return TooManyRules(c.holder.Name, from.ref, c.mostRules)
-		}
-		if n.own && n != from {
-			collections++
-		}
-		if collections > c.mostCollections {
-			return CollectionsAbove.Refuse(c.mostCollections, fmt.Sprintf("account %s would have too many collections above %s", c.holder.Name, from.ref.Name))
-		}
-		c.steps += 1 + len(n.parents)
-		for _, parent := range n.parents {
-			if parent.round != c.round {
-				parent.round, next = c.round, append(next, parent)
+		start.round = c.round
+		for c.next = append(c.next[:0], start); len(c.next) > 0 && c.read < maxRead && t.rules <= c.mostRules && t.collections <= c.mostCollections; {
+			n := c.next[len(c.next)-1]
+			c.next = c.next[:len(c.next)-1]
+			if err := c.load(n); err != nil {
+				return t, err
+			}
+			if t.rules += n.rules; n.own && n != start {
+				t.collections++
+			}
+			c.steps += 1 + len(n.parents)
+			for _, parent := range n.parents {
+				if parent.round != c.round {
+					parent.round, c.next = c.round, append(c.next, parent)
+				}
 			}
 		}
 	}
-	return nil
+	return t, kv.Spend(c.tx, (c.steps-before)/stepsPerRecord)
 }
 
 // TooManyRules returns the refusal of RulesAbove.
@@ -144,7 +227,7 @@ func (c *Census) load(n *node) error {
 		return nil
 	}
 	n.loaded = true
-	d, found, err := did.Load(c.view, n.ref)
+	d, found, err := did.Load(c.tx, n.ref)
 	if err != nil || !found {
 		return err
 	}
@@ -157,11 +240,13 @@ func (c *Census) load(n *node) error {
 		if err != nil {
 			return err
 		}
-		n.rules, c.read = own, c.read+read
+		n.rules, c.read = own, c.read+read-own
 	}
-	return did.ScanParentRefs(c.view, n.ref, d, func(parent kv.Ref) (bool, error) {
-		n.parents = append(n.parents, c.node(parent))
-		c.read++
+	return did.ScanParentRefs(c.tx, n.ref, d, func(parent kv.Ref) (bool, error) {
+		above := c.node(parent)
+		if n.parents = append(n.parents, above); !above.own { // the account's own filler must not end the census
+			c.read++
+		}
 		return c.read < maxRead, nil
 	})
 }
@@ -172,10 +257,10 @@ func (c *Census) owns(ref kv.Ref, d *did.DID) (bool, error) {
 	if d.Account == c.holder.ID {
 		return true, nil
 	}
-	name, err := kv.ScopeName(c.view, ref.Scope)
+	name, err := kv.ScopeName(c.tx, ref.Scope)
 	if err != nil {
 		return false, err
 	}
-	scope, err := account.GetScope(c.view, name)
+	scope, err := account.GetScope(c.tx, name)
 	return err == nil && scope.Account == c.holder.Name, err
 }

@@ -215,7 +215,7 @@ var imports = map[string][]string{
 	"internal/password":  {},
 	"internal/plainhttp": {},
 	"internal/settings":  {},
-	"internal/share":     {"catalogue/kv", "catalogue/account", "catalogue/did", "command"},
+	"internal/share":     {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/did", "command"},
 	"internal/slots":     {},
 	"internal/severity":  {},
 	"internal/typo":      {},

@@ -86,6 +86,7 @@ func (m *Machine) bounded(run *row, at kv.Stamp, payload []byte) (answer []byte,
 		return nil, err
 	}
 	cost := &m.overlay.cost
+	cost.issuer, cost.view = at.Issuer, m.overlay
 	if cost.limited = m.state.bounded; cost.limited {
 		if err := run.texts.Check(payload); err != nil {
 			return nil, err

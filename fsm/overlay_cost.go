@@ -3,6 +3,7 @@ package fsm
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/share"
 )
 
 // These limits apply to every command since kv.Level9, in addition to those of its handler. They
@@ -29,6 +30,11 @@ type cost struct {
 	settled       bool // the command is over: what the machine itself adds does not count
 	work, written int
 	exceeded      error // why the command is refused; from then on it reads and writes nothing
+
+	// The limit of the issuer is read from view only when the command exceeds share.UsualWork.
+	issuer string
+	view   kv.View // nil once it has been read
+	most   int     // 0 for no limit
 }
 
 // read counts a record that was read, and returns the refusal once the command has done too much.
@@ -46,7 +52,24 @@ func (c *cost) spend(records int) error {
 	if c.work += records; c.work > maxWork && c.limited && c.exceeded == nil {
 		c.exceeded = command.Errorf(command.CodeTooManyItems, "the request needs more than %d records of the catalogue: name fewer at once", maxWork)
 	}
+	if c.work > share.UsualWork && c.exceeded == nil {
+		c.exceeded = c.checkShare()
+	}
 	return c.exceeded
+}
+
+// checkShare refuses a command that has done more than one of its issuer may.
+func (c *cost) checkShare() (err error) {
+	if v := c.view; v != nil {
+		c.view = nil
+		if c.most, err = share.MostWork(v, c.issuer); err != nil {
+			return err
+		}
+	}
+	if c.most == 0 || c.work <= c.most {
+		return nil
+	}
+	return share.Work.Refuse(c.most, "the request needs too many records of the catalogue, so name fewer items at once")
 }
 
 func (c *cost) write(records, size int) {

@@ -1,10 +1,13 @@
 package fsm
 
 import (
+	"maps"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/proto"
 
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/share"
 )
@@ -45,4 +48,49 @@ func TestShareOfWork(t *testing.T) {
 
 	s.m.state.time += 31_000_000
 	require.Equal(t, command.CodeOK, datasets("eve", "eve", "one").Code)
+}
+
+// One write of an ordinary account may do less than one of an admin, unless share/work is raised.
+func TestWorkOfOneWrite(t *testing.T) {
+	s := fillWorstStore(t, newMachine(t))
+	s.do(command.TypeAddAccount, &command.AddAccount{Name: "eve", Type: "USER"})
+	spend := func(issuer string, records int) command.Result {
+		s.m.rows[command.TypeAddDIDs].run = func(m *Machine, _ kv.Stamp, _ proto.Message) ([]byte, error) { return nil, m.overlay.Spend(records) }
+		s.m.state.time += 31_000_000
+		return s.as(issuer, command.TypeAddDIDs, &command.AddDIDs{})
+	}
+	own := *s.m.rows[command.TypeAddDIDs]
+	s.m.rows = maps.Clone(s.m.rows)
+	s.m.rows[command.TypeAddDIDs] = &own
+
+	require.Equal(t, command.CodeOK, spend("eve", 300_000).Code)
+	refused := spend("eve", 300_001)
+	require.Equal(t, command.CodeTooManyItems, refused.Code)
+	require.Contains(t, refused.Message, "share/work")
+	require.Equal(t, command.CodeOK, spend("root", maxWork).Code)
+	require.Equal(t, command.CodeOK, spend("", maxWork).Code)
+
+	s.do(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "share/work", Value: "500000"}})
+	require.Equal(t, command.CodeOK, spend("eve", 500_000).Code)
+	require.Equal(t, command.CodeTooManyItems, spend("eve", 500_001).Code)
+
+	kv.PutFeatureLevel(s.m.overlay, kv.Level9)
+	require.Equal(t, command.CodeOK, spend("eve", maxWork).Code)
+}
+
+// All keys of a DID are in one record, but each costs time.
+func TestKeysOfMetadataCountAsWork(t *testing.T) {
+	s := fillWorstStore(t, newMachine(t))
+	s.collections(command.TypeDataset, "d")
+	work := func(value string) int {
+		set := map[string]string{}
+		for _, key := range numbered("k", 0, 2000) {
+			set[key] = value
+		}
+		s.do(command.TypeSetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{settingOf("d", set)}})
+		return s.m.overlay.cost.work
+	}
+	require.Greater(t, work("1"), 400)
+	kv.PutFeatureLevel(s.m.overlay, kv.Level9)
+	require.Less(t, work("2"), 50)
 }

@@ -202,6 +202,9 @@ func EditMetadata(entries, changes []MetadataEntry) []MetadataEntry {
 
 // PutMetadataOver does the same as PutMetadata for metadata that has been read. It may modify old.
 func PutMetadataOver(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []MetadataEntry) error {
+	if err := chargeKeys(tx, len(old)+len(delta)); err != nil {
+		return err
+	}
 	for _, e := range delta {
 		d.Revision = tx.Note(at, changes.Change{Kind: changes.DIDChanged, Ref: ref, Key: e.Key, Value: e.Value})
 	}
@@ -222,6 +225,18 @@ func PutMetadataOver(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta 
 		tx.Delete(MetadataKey(ref))
 	}
 	return nil
+}
+
+// chargeKeys counts the work on many keys of one record, since kv.Level10.
+func chargeKeys(v kv.View, keys int) error {
+	const freeKeys, keysPerRecord = 64, 4
+	if keys <= freeKeys {
+		return nil
+	}
+	if level10, err := kv.Reached(v, kv.Level10); err != nil || !level10 {
+		return err
+	}
+	return kv.Spend(v, keys/keysPerRecord)
 }
 
 // noteEdits tells subscriptions which values of a collection's metadata change, and that it is marked with

@@ -14,7 +14,7 @@ const (
 	freeWork = 100
 	// credit is how far an account may be ahead of its share. Other accounts wait for that much of its work, and
 	// for one more command.
-	credit = second / 2
+	credit = second / 4
 	// maxDebt bounds how long an account waits after one command.
 	maxDebt = 30 * second
 
@@ -75,6 +75,18 @@ func (d Debts) Charge(tx kv.Writer, at kv.Stamp, work int) error {
 	d[at.Issuer] = paid
 	tx.Put(kv.SystemKey(systemDebt+at.Issuer), binary.AppendVarint([]byte{debtFormat}, paid))
 	return nil
+}
+
+// UsualWork is how many records a command of any account may read and write. A bulk request with the most items needs less.
+const UsualWork = 300_000
+
+// MostWork returns how many records one command of an account may read and write, or 0 if no share limits that.
+func MostWork(v kv.View, name string) (int, error) {
+	if limited, err := Applies(v, name); err != nil || !limited {
+		return 0, err
+	}
+	rate, err := Work.In(v)
+	return max(rate, UsualWork), err
 }
 
 // Applies reports whether shares limit an account: it is no admin, and the cluster has reached kv.Level10.

@@ -121,7 +121,7 @@ func (m *Mover) learnMD5(ctx context.Context, job *copyJob) string {
 		f := &storedFile{DeletionJob: job.DeletionJob}
 		f.RSE, f.PFNs = one.RSE, one.PFNs
 		if sums, read := m.readOther(ctx, f); read {
-			job.MD5 = sums.md5
+			job.MD5, job.md5OfSource = sums.md5, true
 			return one.RSE
 		}
 	}

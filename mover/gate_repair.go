@@ -87,7 +87,11 @@ func (m *Mover) proveReplaceable(ctx context.Context, job *copyJob, file storage
 		return fmt.Errorf("the trash is off, and the source is not proven to be right: %w", err)
 	}
 	// Two contents may have one Adler-32. Then nothing shows which of them is right.
-	err := m.readWhole(ctx, file, strongest(job.DeletionJob))
+	known := job.DeletionJob
+	if job.md5OfSource {
+		known.MD5 = ""
+	}
+	err := m.readWhole(ctx, file, strongest(known))
 	if err == nil {
 		return m.checkContained(ctx, file, from)
 	}

@@ -85,11 +85,11 @@ func (r *run) missingCopy() string {
 }
 
 // leftover describes a file that is still at an RSE of the owners, and returns "" if there is none. It leaves out the scratch RSEs,
-// where eve may have put a copy that she could not register.
+// where eve may have put a copy that she could not register, or a replica that makes a mover leave the file dark.
 func (r *run) leftover(find func(data string) []string) string {
 	for _, f := range those(r.files, r.isPlain) {
 		for _, place := range find(f.data) {
-			if !strings.HasPrefix(place, "c/") && !strings.HasPrefix(place, "site/user/") {
+			if !slices.ContainsFunc(r.scratch, func(e *rse) bool { return strings.HasPrefix(place, e.folder+"/user/") }) {
 				return fmt.Sprintf("%s is still at %s", f, place)
 			}
 		}

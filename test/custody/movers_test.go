@@ -142,6 +142,7 @@ func isClosed(c <-chan struct{}) bool {
 
 // advance lets up to n requests pass, one at a time.
 func (r *run) advance(n int) {
+	time.Sleep(time.Millisecond) // else a copy would be no younger than the rule that has asked for it
 	for ; n > 0 && len(r.movers) > 0; n-- {
 		synctest.Wait()
 		if s := r.next(); s == nil {

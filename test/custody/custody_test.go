@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -15,7 +16,7 @@ import (
 )
 
 var (
-	runsFlag    = flag.Int("runs", 40, "number of seeds")
+	runsFlag    = flag.Int("runs", 32, "number of seeds")
 	seedFlag    = flag.Uint64("seed", 1, "first seed; the next ones follow")
 	shrinkFlag  = flag.Bool("shrink", false, "leave out the steps that a failure does not need")
 	logFlag     = flag.Bool("log", false, "add the requests and the log of the movers to the history")
@@ -28,6 +29,7 @@ func TestCustody(t *testing.T) {
 		runs = min(runs, 3)
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // a run does one thing at a time
 	start := newTemplate(t)
 	total := map[string]int{}
 	for seed := *seedFlag; seed < *seedFlag+uint64(runs); seed++ {

@@ -59,7 +59,7 @@ func (m *Mover) proveDeletion(ctx context.Context, d *deletion) (verdict, error)
 	return verdict{destroy: true, quick: d.Trash != trashOff && !d.Unproven}, err
 }
 
-// isForeign reports whether a replica has never arrived, and somebody else has put a file at its path: one that is older
+// isForeign reports whether a replica has never arrived, and another program has put a file at its path: one that is older
 // than the request, or is neither the right file nor the beginning of the survivor.
 func (m *Mover) isForeign(ctx context.Context, d *deletion) (bool, error) {
 	if d.NeverArrivedSince == 0 {

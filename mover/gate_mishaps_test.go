@@ -98,7 +98,7 @@ func TestFileOfAnotherSizeGoesAfterItIsDeclaredBad(t *testing.T) {
 	requireText(t, "cut", one, s.trash()[0].TrashPath)
 }
 
-// The trash is off, and a rule ends before its copy has arrived. A file at that path may be a broken copy, or anybody's new file.
+// The trash is off, and a rule ends before its copy has arrived. A file at that path may be a broken copy, or a user's new file.
 func TestReplicaThatNeverArrivedTakesOnlyItsOwnBytes(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -149,3 +149,17 @@ func TestBackupGivesNoAccountMoreThanItHas(t *testing.T) {
 		require.Equal(t, c.status, newEffectServer(t, c.settings...).Do("GET", "/cluster/backup", "", apitest.As(c.account)).Code, c)
 	}
 }
+
+func TestUserNameThatAnAccountChoseNeedsItsPassword(t *testing.T) {
+	const name = `"authtype": "USERPASS", "email": "", "identity": "chosen"`
+	const login = `"identities": [{"type": "userpass", "identity": "chosen", "email": ""}]`
+	ts := newEffectServer(t, "policy", "cms")
+	ts.Do("POST", "/accounts/joe/identities", `{`+name+`, "password": "what joe knows"}`, apitest.As("joe")).Want(t, 201, "")
+	ts.Do("PUT", "/cluster/settings/permission/policy", `{"value": "generic"}`).Want(t, 200, "")
+	require.Contains(t, ts.Do("POST", "/accounts/ann/identities", `{`+name+`}`).Body.String(), "chosen by an account")
+	require.Contains(t, ts.Do("POST", "/import", `{"accounts": [{"account": "new", `+login+`}]}`).Body.String(), "exists for the account joe")
+
+	ts.Do("POST", "/import", `{"accounts": [{"account": "new", `+login+`}, {"account": "joe", `+login+`}]}`).Want(t, 201, "")
+	ts.Do("POST", "/accounts/ann/identities", `{`+name+`, "password": "what joe knows"}`).Want(t, 201, "")
+	ts.Do("POST", "/accounts/joe/identities", `{"authtype": "USERPASS", "email": "", "identity": "anns"}`).Want(t, 201, "")
+}

@@ -50,6 +50,6 @@ func ImportIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity) error {
 	if granted, err := IdentityHasAccount(tx, t, c.Identity, c.Account); err != nil || granted {
 		return err
 	}
-	_, err = AddIdentity(tx, at, c)
+	_, err = addIdentity(tx, at, c, true)
 	return err
 }

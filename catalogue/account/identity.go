@@ -63,6 +63,8 @@ type Identity struct {
 	Email   string
 	// PasswordHash is in PHC string format, or "" if the type has no password.
 	PasswordHash string
+	// selfChosen marks a user name that an ordinary account has added to itself, since kv.Level10.
+	selfChosen bool
 }
 
 // Grant allows an identity to act as an account.
@@ -82,12 +84,17 @@ func appendIdentity(b []byte, i *Identity) []byte {
 	b = append(b, identityFormat)
 	b = binary.AppendVarint(b, i.Created)
 	b = kv.AppendString(b, i.Email)
-	return kv.AppendString(b, i.PasswordHash)
+	b = kv.AppendString(b, i.PasswordHash)
+	if i.selfChosen {
+		b = kv.AppendBool(b, true)
+	}
+	return b
 }
 
 func parseIdentity(t IdentityType, name string, b []byte) (*Identity, error) {
 	r := kv.NewRecordReader(b, identityFormat)
 	i := &Identity{Type: t, Name: name, Created: r.Varint(), Email: r.Text(), PasswordHash: r.Text()}
+	i.selfChosen = len(r.Rest) > 0 && r.Rest[0] == 1 && r.Bool() // stored only if it is set
 	return i, kv.RecordError(r.Done(), "identity", name)
 }
 
@@ -204,6 +211,11 @@ func ValidateIdentity(identity string) error {
 // AddIdentity executes command.AddIdentity: it allows an identity to act as an account, and creates it if
 // it does not exist. An existing identity keeps its e-mail address and password.
 func AddIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity) ([]byte, error) {
+	return addIdentity(tx, at, c, false)
+}
+
+// addIdentity is AddIdentity. An import has checked its user names already, with CheckImportedLogins.
+func addIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity, imported bool) ([]byte, error) {
 	t, err := ParseIdentityType(c.Type)
 	if err != nil {
 		return nil, err
@@ -244,10 +256,16 @@ func AddIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity) ([]byte, er
 	if err = authorizeGrant(tx, at.Issuer, t, present, c); err != nil {
 		return nil, err
 	}
+	if exists && present.selfChosen && c.PasswordHash == "" && !imported {
+		return nil, errSelfChosen(c.Identity)
+	}
 	if !exists {
 		i := &Identity{Type: t, Name: c.Identity, Created: at.Time, Email: c.Email}
 		if t == IdentityUserpass {
 			i.PasswordHash = c.PasswordHash
+			if i.selfChosen, err = choosesItself(tx, at.Issuer, c.Account); err != nil {
+				return nil, err
+			}
 		}
 		PutIdentity(tx, i)
 	}

@@ -74,17 +74,40 @@ func CheckImportedLogins(v kv.View, identities []*command.AddIdentity, mistakes 
 	return nil
 }
 
-// checkNotSelfChosen refuses a user name of an ordinary account that may add identities to itself.
-func checkNotSelfChosen(v kv.View, name, holder string) error {
+// choosesItself reports whether an issuer that is not entrusted with identities adds one, since kv.Level10.
+func choosesItself(v kv.View, issuer, granted string) (bool, error) {
+	if marks, err := kv.Reached(v, kv.Level10); err != nil || !marks {
+		return false, err
+	}
+	entrusted, err := IsEntrusted(v, issuer, ActionAddIdentity, nil, granted)
+	return !entrusted, err
+}
+
+func errSelfChosen(name string) error {
+	return command.Errorf(command.CodeIdentityExists, "the user name '%.256s' and its password were chosen by an account, which could then log in "+
+		"to this account: choose another user name, or give its password", name)
+}
+
+// mayBeSelfChosen reports whether the holder of a user name has chosen it. A name from before kv.Level10 has no mark, so
+// it counts if its holder is an ordinary account that may add identities to itself.
+func mayBeSelfChosen(v kv.View, name, holder string) (bool, error) {
+	if i, found, err := findIdentity(v, IdentityUserpass, name); err != nil || found && i.selfChosen {
+		return err == nil, err
+	}
 	p, err := permissionFor(v, ActionAddIdentity)
 	if err != nil {
-		return err
+		return false, err
 	}
 	// Not May: a suspended account still knows the password.
 	if allowedBy, err := p.decide(&question{v: v, account: holder, objects: []string{holder}}); err != nil || allowedBy == nil {
-		return err
+		return false, err
 	}
-	if entrusted, err := IsEntrusted(v, holder, ActionAddIdentity, nil, holder); err != nil || entrusted {
+	return choosesItself(v, holder, holder)
+}
+
+// checkNotSelfChosen refuses a user name that its holder may have chosen.
+func checkNotSelfChosen(v kv.View, name, holder string) error {
+	if chosen, err := mayBeSelfChosen(v, name, holder); err != nil || !chosen {
 		return err
 	}
 	return command.Errorf(command.CodeIdentityExists, "the user name '%.256s' exists for the account %s, which could then log in to this account: "+

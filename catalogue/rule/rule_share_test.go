@@ -317,3 +317,24 @@ func TestReleasedLocksCount(t *testing.T) {
 	s.carryOut(0)
 	require.Empty(t, s.replica("f0059", "ONE").Locks)
 }
+
+// Whoever attaches a file reads every attachment above its dataset, and few containers can have very many.
+func TestAttachmentsAboveADIDCount(t *testing.T) {
+	s := newSharedStore(t, kv.Level10)
+	s.setShare("collections-above", 20)
+	s.dataset("d")
+	lower, err := s.holders(command.TypeContainer, "c", 8, "d")
+	require.NoError(t, err)
+	above := func(name string) error {
+		upper := &command.NewCollection{Scope: "eve", Name: name, Type: uint32(command.TypeContainer)}
+		for _, child := range lower {
+			upper.Children = append(upper.Children, &command.Child{File: &command.NewFile{Scope: "eve", Name: strings.TrimPrefix(child, "eve:")}})
+		}
+		return tryAs(s, "eve", catalogue.AddDIDs, &command.AddDIDs{Dids: []*command.NewCollection{upper}})
+	}
+	for i := range 4 {
+		require.NoError(t, above(fmt.Sprint("upper", i)))
+	}
+	requireShare(t, above("more"), "collections-above")
+	require.NoError(t, s.rulesAs("ann", 0, false, "s:d"))
+}

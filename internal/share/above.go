@@ -30,11 +30,11 @@ type Census struct {
 	rulesOn                    RuleCounter
 	mostRules, mostCollections int
 
-	nodes       map[kv.Ref]*node
-	next        []*node // memory for count
-	round       int
-	read, steps int
-	below       map[command.DIDType]int // how many more children of containers and of datasets it may visit
+	nodes         map[kv.Ref]*node
+	next, reached []*node // memory for count
+	round         int
+	read, steps   int
+	below         map[command.DIDType]int // how many more children of containers and of datasets it may visit
 }
 
 // RuleCounter returns how many rules an account has on a DID itself, and how many rules it has read.
@@ -182,6 +182,7 @@ func (c *Census) refuse(t tally, ref kv.Ref) error {
 // count adds up what the account has on and above some DIDs, each rule and collection once. It stops beyond a share.
 func (c *Census) count(from ...*node) (t tally, err error) {
 	c.round++
+	c.reached = c.reached[:0]
 	before := c.steps
 	for _, start := range from {
 		if start.round == c.round {
@@ -198,6 +199,9 @@ func (c *Census) count(from ...*node) (t tally, err error) {
 				t.collections++
 			}
 			c.steps += 1 + len(n.parents)
+			if n.kind != command.TypeFile {
+				c.reached = append(c.reached, n)
+			}
 			for _, parent := range n.parents {
 				if parent.round != c.round {
 					parent.round, c.next = c.round, append(c.next, parent)
@@ -205,7 +209,21 @@ func (c *Census) count(from ...*node) (t tally, err error) {
 			}
 		}
 	}
+	t.collections = max(t.collections, (c.ownAttachments()+1)/2)
 	return t, kv.Spend(c.tx, (c.steps-before)/stepsPerRecord)
+}
+
+// ownAttachments returns how often the collections of the last count are attached to those of the account. Each command
+// that climbs from a DID reads all of these, so two of them count like a collection.
+func (c *Census) ownAttachments() (n int) {
+	for _, child := range c.reached {
+		for _, parent := range child.parents {
+			if parent.own {
+				n++
+			}
+		}
+	}
+	return n
 }
 
 // TooManyRules returns the refusal of RulesAbove.

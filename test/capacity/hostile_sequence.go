@@ -45,6 +45,19 @@ var sequences = []sequence{
 		send("POST", "/dids/eve/"+prefix+"set/meta/project", object{"value": "x", "recursive": true})
 		send("POST", "/rules", rulesOf("eve", []object{{"scope": "eve", "name": prefix + "set"}}, "0", false))
 	}},
+	{"many keys of metadata", func(send func(string, string, any), prefix string) {
+		keys := object{}
+		for i := range 5000 {
+			keys[fmt.Sprint("k", i)] = i
+		}
+		send("POST", "/dids", named("eve", prefix, 50, object{"type": "DATASET"}))
+		send("POST", "/dids/bulkdidsmeta", object{"dids": named("eve", prefix, 50, object{"meta": keys})})
+	}},
+	{"many files below a rule", func(send func(string, string, any), prefix string) {
+		send("POST", "/dids/eve/"+prefix+"set", object{"type": "DATASET"})
+		send("POST", "/rules", rulesOf("eve", []object{{"scope": "eve", "name": prefix + "set"}}, "0", false))
+		send("POST", "/dids/eve/"+prefix+"set/dids", object{"rse": hostileRSE, "dids": named("eve", prefix, 10_000, object{"bytes": 0})})
+	}},
 	{"console searches", func(send func(string, string, any), _ string) {
 		for _, length := range []int{1000, 5000, 20_000} {
 			send("GET", "/ui/search?whole=true&q="+strings.Repeat("%3C", length), nil)

@@ -44,7 +44,7 @@ func TestWorstLeases(t *testing.T) {
 		require.LessOrEqual(t, commands, many/passed+1)
 		work, result := s.worst(command.TypeLeaseTransfers, "root", &command.LeaseTransfers{Limit: 1000, Seconds: 3600})
 		require.Equal(t, command.CodeOK, result.Code)
-		require.Less(t, work, 10_000)
+		require.Less(t, work, 15_000) // each copy also reads its file and sources, to obey restricted RSEs
 		leased := &command.Leased{}
 		require.NoError(t, proto.Unmarshal(result.Payload, leased))
 		if len(leased.Jobs) > 0 {

@@ -24,7 +24,7 @@ func TestRoutesThatRead(t *testing.T) {
 	require.Equal(t, map[string]bool{
 		"/replicas/list": true, "/replicas/exists": true, "/replicas/dids": true, "/replicas/getdidsfromreplicas": true,
 		"/replicas/datasets_bulk": true, "/dids/bulkfiles": true, "/dids/bulkmeta": true,
-		"/locks/bulk_locks_for_dids": true,
+		"/locks/bulk_locks_for_dids": true, "/deletions/paths": true,
 	}, reading)
 }
 
@@ -47,7 +47,8 @@ func TestRoutesOfLongReads(t *testing.T) {
 		case contents[top]:
 			require.NotEqual(t, shortReads[r.Path], r.MayBeLong, "%s %s: mark it with Long(), or add it to shortReads", r.Method, r.Path)
 		default:
-			require.Equal(t, strings.Contains(r.Path, "/rules"), r.MayBeLong, "%s %s is for administration", r.Method, r.Path)
+			scans := strings.Contains(r.Path, "/rules") || r.Path == "/cluster/upgrade"
+			require.Equal(t, scans, r.MayBeLong, "%s %s is for administration", r.Method, r.Path)
 		}
 	}
 }

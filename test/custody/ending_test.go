@@ -70,7 +70,7 @@ func (r *run) missingCopy() string {
 	for _, u := range r.rules {
 		for _, f := range those(u.files(), func(f *file) bool { return !f.givenUp && r.isPlain(f) }) {
 			holding := those(u.rses, func(e *rse) bool { return r.onDisks[e.place(f.scope, f.name)] == f.data })
-			// Without a trash, a mover must not replace an unknown file: it cannot tell eve's forgery from somebody's work.
+			// Without a trash, a mover must not replace an unknown file: it cannot tell eve's forgery from a user's work.
 			blocked := those(u.rses, func(e *rse) bool {
 				there := r.onDisks[e.place(f.scope, f.name)]
 				return !r.trash && (there == forge(f.data) || there == junk(f.data))

@@ -241,10 +241,10 @@ func (r *run) failServer() {
 	}
 }
 
-// leaveDarkFile writes a file that nobody registers, with a name like that of a real file.
+// leaveDarkFile writes a file that no account registers, with a name like that of a real file.
 func (r *run) leaveDarkFile() {
 	if f, e := pick(r, r.files...), pick(r, r.homes...); f != nil {
 		place := e.place(f.scope, f.name)
-		r.create("somebody", pick(r, place+"?x", place+"#1", place+"%3Fx", path.Dir(place)+"/.dapple-0.part"), r.newData("dark"))
+		r.create("a user", pick(r, place+"?x", place+"#1", place+"%3Fx", path.Dir(place)+"/.dapple-0.part"), r.newData("dark"))
 	}
 }

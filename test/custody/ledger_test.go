@@ -129,7 +129,7 @@ func (r *run) release(f *file, account string, rses ...*rse) {
 	}
 }
 
-// claim remembers that somebody has tried to register a name.
+// claim remembers that an account has tried to register a name.
 func (r *run) claim(scope, name string) {
 	for _, e := range r.rses {
 		r.claimPlace(e.place(scope, name), scope, name)
@@ -212,7 +212,7 @@ func (r *run) checkCustody() {
 			r.fail("loss", "the last copy of %s (%q) is gone, and %s has not given it up", f, f.data, f.owner)
 		}
 		r.note("    %s is lost, but the mover could not know that its other copy is damaged", f)
-		r.count("oracle: losses excused by damage that nobody has seen", 1)
+		r.count("oracle: losses excused by unseen damage", 1)
 		f.data = ""
 	}
 }

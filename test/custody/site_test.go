@@ -170,7 +170,7 @@ func (r *run) oddName() string {
 	return fmt.Sprintf(pick(r, forms...), r.rand.IntN(5))
 }
 
-// respell returns a path or name as somebody else might write it.
+// respell returns a path or name as another user might write it.
 func (r *run) respell(name string) string {
 	last := strings.LastIndex(name, "/") + 1
 	return pick(r, name, name, "/"+name, name[:last]+"/"+name[last:], strings.TrimPrefix(path.Clean(name), "/"),

@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Inherit lets another replica of a file stay in the place of a bad one that was kept without a rule. Nobody has given the file
+// Inherit lets another replica of a file stay in the place of a bad one that was kept without a rule. No account has given the file
 // up, so it must not be left with caches only. The caller stores the file.
 func Inherit(tx kv.Writer, counters *rse.CounterChanges, ref kv.Ref, d *did.DID, bad *did.Replica) error {
 	if bad.Tombstone != 0 || bad.Claimant != 0 || bad.Adopted {

@@ -44,8 +44,9 @@ type plannedFile struct {
 	// item is the index of the file in the command.
 	item int
 	// claim is the stranger's replica that the new one replaces, or nil. adopts is set if an adopted replica is vouched for.
-	claim  *did.Replica
-	adopts bool
+	// lends is set if a stranger's rule only borrows the replica from now on.
+	claim         *did.Replica
+	adopts, lends bool
 	// filled has the checksums that a known file gets.
 	filled custody.Checksums
 }

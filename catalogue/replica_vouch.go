@@ -32,12 +32,13 @@ func noteVouched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, was, is *di
 // of a stranger's claim at the RSE, unless that was declared bad or a mover is deleting it.
 func (c *planCheck) vouch(p *plannedFile, f *command.NewFile) error {
 	i, there := p.d.Replica(c.plan.rse.ID)
-	if !there || p.d.Replicas[i].Claimant == 0 && !p.d.Replicas[i].Adopted {
+	if !there {
 		return nil
 	}
 	r := &p.d.Replicas[i]
 	if r.Claimant == 0 {
-		p.adopts = f.State == 0 || command.ReplicaState(f.State) == command.StateAvailable
+		p.adopts = r.Adopted && (f.State == 0 || command.ReplicaState(f.State) == command.StateAvailable)
+		p.lends = custody.IsStrangers(r) && f.Tombstone == 0
 		return nil
 	}
 	bad, err := did.IsDeclaredBad(c.v, r.RSE, p.ref)
@@ -69,10 +70,15 @@ func (c *planCheck) fill(p *plannedFile, f *command.NewFile) error {
 
 // writeKept stores what a repeated registration changes.
 func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
-	if i, _ := p.d.Replica(element); p.adopts {
-		p.d.Replicas[i].Vouch()
+	i, _ := p.d.Replica(element)
+	r := &p.d.Replicas[i]
+	if p.adopts {
+		r.Vouch()
 	}
-	if p.adopts || p.filled != (custody.Checksums{}) {
+	if p.lends {
+		r.Borrowed, r.Returns, r.Registrant = true, 0, 0
+	}
+	if p.adopts || p.lends || p.filled != (custody.Checksums{}) {
 		did.Put(tx, p.ref, p.d)
 	}
 }

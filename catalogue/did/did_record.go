@@ -109,7 +109,8 @@ type Replica struct {
 	Borrowed bool
 	Returns  int64
 	// Registrant is the number of the ordinary account that registered the replica. While no rule locks the replica, it
-	// counts against that account's quota. It is 0 once a rule that may give the replica up has locked it.
+	// counts against that account's quota. It becomes 0 when a rule that may give the replica up locks it,
+	// or, if that rule belongs to the claimant, releases it.
 	Registrant uint32
 }
 

@@ -80,11 +80,14 @@ func (f *lockedFile) borrow(r *Rule, replica *did.Replica) error {
 
 // letGo makes a borrowed replica a cache from its last lock on, if a rule ends that may give it up.
 func (f *lockedFile) letGo(r *Rule, replica *did.Replica) error {
+	f.countClaim(replica, -1)
+	defer f.countClaim(replica, 1)
+	if !replica.Borrowed && len(replica.Locks) == 1 {
+		replica.Registrant = 0
+	}
 	if r == nil || !replica.Borrowed {
 		return nil
 	}
-	f.countClaim(replica, -1)
-	defer f.countClaim(replica, 1)
 	may, err := f.rights.MayGiveUp(f.tx, f.lockOf(r, replica))
 	if may {
 		replica.Returns, replica.Registrant = max(replica.Created, replica.Accessed), 0

@@ -93,3 +93,20 @@ func TestRuleGivesAClaimBack(t *testing.T) {
 	require.Equal(t, "kept", s.fate(scratch))
 	require.Nil(t, s.request("f", scratch))
 }
+
+func TestOwnerKeepsAClaimThatAMoverHasReadFirst(t *testing.T) {
+	for registers, want := range map[bool][]string{false: {scratch}, true: nil} {
+		s := newCustody(t, kv.Level10)
+		withMD5 := fileF('A')
+		withMD5.Md5 = md5
+		s.says("ann", "ONE", withMD5)
+		s.says("eve", scratch, fileF('A'))
+		r := s.ruleOf("eve", scratch, true)
+		require.Empty(t, s.reads(scratch, md5))
+		if registers {
+			s.says("ann", scratch, fileF('A'))
+		}
+		s.expireRule(r)
+		require.Equal(t, want, s.reaped())
+	}
+}

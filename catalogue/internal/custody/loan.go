@@ -88,6 +88,12 @@ func (r *Rights) mayDelete(v kv.View, id uint32, l *Lock) (bool, error) {
 	return may, err
 }
 
+// IsStrangers reports whether a stranger has registered a replica, and its rule may give the replica up although a mover
+// has vouched for it since. That ends when an account that may vouch registers the replica too.
+func IsStrangers(r *did.Replica) bool {
+	return r.Claimant == 0 && r.Registrant != 0 && len(r.Locks) > 0 && !r.Borrowed
+}
+
 // Borrow prepares an existing replica for a new lock. first is the account of a rule that locks the replica already,
 // or 0. Below kv.Level10, the caller does not call it.
 func (r *Rights) Borrow(v kv.View, l *Lock, first uint32) error {
@@ -96,8 +102,8 @@ func (r *Rights) Borrow(v kv.View, l *Lock, first uint32) error {
 		return err
 	}
 	replica, cache := l.Replica, max(l.Replica.Created, l.Replica.Accessed)
-	if may {
-		replica.Registrant = 0 // the rule's quota takes over
+	if may && (replica.Claimant == 0 || replica.Claimant != l.Account) { // the rule's quota takes over; see IsStrangers for claims
+		replica.Registrant = 0
 	}
 	switch {
 	case replica.Borrowed && may:

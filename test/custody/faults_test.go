@@ -183,13 +183,7 @@ func (r *run) unmount() {
 			}
 		}
 	}
-	r.rescanQuietly()
-}
-
-func (r *run) rescanQuietly() {
-	lines := len(r.history)
-	r.scan()
-	r.history = r.history[:lines]
+	r.onDisks = r.readDisks()
 }
 
 // mend ends the faults of all disks. The operator moves files that movers have written into a mount point to the disk.
@@ -220,7 +214,7 @@ func (r *run) mend() {
 		r.must(os.RemoveAll(point))
 		r.must(os.Rename(away, point))
 		d.away = false
-		r.rescanQuietly()
+		r.onDisks = r.readDisks()
 	}
 }
 

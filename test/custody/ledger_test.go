@@ -162,8 +162,8 @@ func (l *ledger) holders(data string) (places []string) {
 	return places
 }
 
-// scan reads all disks, also those that are not mounted, and notes what movers have changed.
-func (r *run) scan() {
+// readDisks returns the content of each file by its place, also on the disks that are not mounted.
+func (r *run) readDisks() map[string]string {
 	found := map[string]string{}
 	r.must(filepath.WalkDir(r.base, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -173,6 +173,12 @@ func (r *run) scan() {
 		found[strings.TrimPrefix(name, r.base+"/")] = string(data)
 		return err
 	}))
+	return found
+}
+
+// scan reads all disks, and notes what movers have changed.
+func (r *run) scan() {
+	found := r.readDisks()
 	for _, place := range slices.Sorted(maps.Keys(r.onDisks)) {
 		if data, there := found[place]; !there || data != r.onDisks[place] {
 			r.note("    disk: - %s %q", place, r.onDisks[place])

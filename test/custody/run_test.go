@@ -14,7 +14,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/cryptotest"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -36,6 +35,7 @@ type run struct {
 	rand  *rand.Rand   // of the current step, so that the others stay the same if one is left out
 	step  int
 	focus *file // see pickFile
+	ids   idSource
 
 	server  *server
 	tokens  map[string]string
@@ -45,7 +45,7 @@ type run struct {
 	ledger
 	scheduler
 
-	mu      sync.Mutex // for history and counts, which movers write too
+	mu      sync.Mutex // for history, counts and changes of step, which movers use too
 	history []string
 	counts  map[string]int
 	failure *failure
@@ -78,6 +78,7 @@ func (a action) name() string {
 }
 
 func (r *run) play(start *template) {
+	r.ids.install(r.t)
 	defer r.end()
 	time.Sleep(time.Until(start.made))
 	r.tokens = start.tokens
@@ -120,8 +121,10 @@ func (r *run) chooseActions() (mix []action) {
 }
 
 func (r *run) begin(step int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.step, r.rand = step, rand.New(rand.NewPCG(r.seed, uint64(step)))
-	cryptotest.SetGlobalRandom(r.t, r.rand.Uint64()) // the id of a rule decides which RSEs it chooses
+	r.ids.seed(r.rand.Uint64())
 }
 
 // act performs one of the actions, and lets the movers that are running continue a little.

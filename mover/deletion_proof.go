@@ -7,19 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/storage"
 )
-
-// survivor is the replica that the catalogue holds until a deletion is reported.
-type survivor struct {
-	client.Source
-	// Proven is set if a mover has written or read it, and nothing has put it in doubt since.
-	Proven bool `json:"proven"`
-	// Forgeable is set if a stranger has supplied it, so that its Adler-32 proves nothing.
-	Forgeable      bool  `json:"forgeable"`
-	UnchangedSince int64 `json:"unchanged_since"`
-}
 
 // deletion is the file of a deletion job.
 type deletion struct {
@@ -33,6 +22,11 @@ type deletion struct {
 
 // mayDiffer reports whether the catalogue does not expect the right content.
 func (d *deletion) mayDiffer() bool { return d.Unproven || d.Lost }
+
+// isUntouched reports whether the file should have the right content, and nothing has modified it.
+func (d *deletion) isUntouched() bool {
+	return !d.mayDiffer() && !modifiedSince(d.info, d.UnchangedSince)
+}
 
 // proveDeletion decides on the file of a replica. A file that is another replica's too stays, and the job is done.
 func (m *Mover) proveDeletion(ctx context.Context, d *deletion) (verdict, error) {
@@ -85,16 +79,22 @@ func (m *Mover) isForeign(ctx context.Context, d *deletion) (bool, error) {
 	return true, nil
 }
 
-// proveWithTrash destroys a file only if it is unchanged and its survivor is proven.
+// proveWithTrash destroys a file only if it is unchanged and its survivor is proven. If the survivor turns out missing or
+// wrong, the file may be the last good copy: it stays, because the trash would let it expire.
 func (m *Mover) proveWithTrash(ctx context.Context, d *deletion) (verdict, error) {
-	if d.Survivor != nil {
-		destroy := d.Survivor.Proven && !d.mayDiffer() && !modifiedSince(d.info, d.UnchangedSince)
-		modified, err := m.lookAtSurvivor(ctx, d, destroy)
-		if errors.Is(err, storage.ErrShared) {
-			return verdict{}, nil
+	if s := d.Survivor; s != nil {
+		seen, err := m.lookAtSurvivor(ctx, d)
+		read := err == nil && seen.modified && (hasChecksum(&d.DeletionJob) || d.isUntouched())
+		if read {
+			err = m.readSurvivor(ctx, d, hasChecksum(&d.DeletionJob), true)
 		}
-		if destroy && !modified && err == nil {
-			return verdict{destroy: true, quick: true}, nil
+		switch {
+		case errors.Is(err, storage.ErrShared):
+			return verdict{}, nil
+		case isMissingOrWrong(err):
+			return verdict{}, fmt.Errorf("not deleted: the copy at %s is missing or wrong; if it is lost, declare it bad: %w", s.RSE, err)
+		case err == nil && s.Proven && d.isUntouched() && (read || s.stillHolds(seen)):
+			return verdict{destroy: true, quick: !read && !seen.remote}, nil
 		}
 	}
 	entry, err := m.addTrash(ctx, trashRequest{Job: d.Job}, d.info)
@@ -126,80 +126,14 @@ func (m *Mover) proveWithoutTrash(ctx context.Context, d *deletion) error {
 	if s == nil {
 		return nil
 	}
-	modified, err := m.lookAtSurvivor(ctx, d, false)
-	if err == nil && (!s.Proven || modified || edited) {
-		err = m.readSurvivor(ctx, d, checked && !edited && (d.MD5 != "" || !s.Forgeable))
+	seen, err := m.lookAtSurvivor(ctx, d)
+	if err == nil && (!s.stillHolds(seen) || edited) {
+		err = m.readSurvivor(ctx, d, checked && !edited && (d.MD5 != "" || !s.Forgeable), seen.modified)
 	}
 	if err != nil {
 		return fmt.Errorf("not deleted: the trash is off, and the copy at %s is not proven: %w", s.RSE, err)
 	}
 	return nil
-}
-
-// lookAtSurvivor returns an error if the survivor is missing, has another size, or is the very file that is deleted.
-// It returns nil if the mover cannot reach the survivor. If trusted is set, it asks no server for the single file.
-func (m *Mover) lookAtSurvivor(ctx context.Context, d *deletion, trusted bool) (modified bool, err error) {
-	s := d.Survivor
-	if len(s.PFNs) == 0 {
-		return false, nil
-	}
-	if seen := d.survivorInfo; seen != nil && checkDescription(*seen, &d.DeletionJob) == nil {
-		return mayBeModified(*seen, s.UnchangedSince), nil
-	}
-	file, _, err := m.find(s.PFNs)
-	if err != nil {
-		return false, err
-	}
-	if err := m.checkPair(ctx, d, file); err != nil || trusted && !storage.InFolder(file) {
-		return false, err
-	}
-	if m.silentSurvivors.has(s.RSE) {
-		return false, errSilent
-	}
-	info, err := m.stat(ctx, file)
-	m.noteFile(ctx, &m.silentSurvivors, &client.Job{Scope: d.Scope, Name: d.Name, RSE: s.RSE}, file, err)
-	if err != nil {
-		return false, m.doubtSurvivor(ctx, d, file, err)
-	}
-	if err := checkDescription(info, &d.DeletionJob); err != nil {
-		return false, m.doubtSurvivor(ctx, d, file, err)
-	}
-	return mayBeModified(info, s.UnchangedSince), nil
-}
-
-// readSurvivor reads the survivor to its end. It compares it with the catalogue's checksum, or else with the file.
-func (m *Mover) readSurvivor(ctx context.Context, d *deletion, byChecksum bool) error {
-	if len(d.Survivor.PFNs) == 0 {
-		return errors.New("this mover cannot read it; let a mover scrub that RSE, or set trash_days")
-	}
-	file, _, err := m.find(d.Survivor.PFNs)
-	if err != nil {
-		return err
-	}
-	if !byChecksum {
-		return m.checkContained(ctx, d.file, file)
-	}
-	return m.doubtSurvivor(ctx, d, file, m.readWhole(ctx, file, strongest(d.DeletionJob)))
-}
-
-// doubtSurvivor reports a survivor that is missing or damaged as suspicious, so that no other deletion relies on it. It
-// returns what is wrong.
-func (m *Mover) doubtSurvivor(ctx context.Context, d *deletion, file storage.Stored, wrong error) error {
-	if !errors.Is(wrong, storage.ErrMissing) && !errors.Is(wrong, storage.ErrDamaged) {
-		return wrong
-	}
-	log := m.cfg.Logger.With("file", d.Scope+":"+d.Name, "rse", d.Survivor.RSE)
-	log.Warn("the copy that was to survive a deletion is missing or wrong", "error", wrong)
-	ctx, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, errStalled)
-	defer cancel()
-	if m.await(ctx, func() error { return file.Confirm(ctx, wrong) }, file) != nil { // its storage may be away
-		return wrong
-	}
-	names := []client.DIDName{{Scope: d.Scope, Name: d.Name}}
-	if _, err := m.cfg.Client.DeclareSuspiciousAt(ctx, d.Survivor.RSE, names, "a mover found it missing or wrong before it deleted another copy"); err != nil {
-		log.Warn("the copy is not reported as suspicious", "error", err)
-	}
-	return wrong
 }
 
 // sharedWith names a replica of another DID that has the file, or one that has it through a symbolic link.

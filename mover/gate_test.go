@@ -26,16 +26,23 @@ func newGuardedSite(t *testing.T, intercept func(w http.ResponseWriter, r *http.
 	node, err := url.Parse(s.urls[0])
 	require.NoError(t, err)
 	forward := httputil.NewSingleHostReverseProxy(node)
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s.cfg.Client = newProxiedClient(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !intercept(w, r) {
 			forward.ServeHTTP(w, r)
 		}
 	}))
-	t.Cleanup(proxy.Close)
-	s.cfg.Client, err = client.New(client.Config{URLs: []string{proxy.URL}, User: testcluster.User, Password: testcluster.Password, Account: "root"})
-	require.NoError(t, err)
-	t.Cleanup(s.cfg.Client.Close)
 	return s
+}
+
+// newProxiedClient returns a client whose requests go to a handler.
+func newProxiedClient(t *testing.T, handler http.Handler) *client.Client {
+	t.Helper()
+	proxy := httptest.NewServer(handler)
+	t.Cleanup(proxy.Close)
+	c, err := client.New(client.Config{URLs: []string{proxy.URL}, User: testcluster.User, Password: testcluster.Password, Account: "root"})
+	require.NoError(t, err)
+	t.Cleanup(c.Close)
+	return c
 }
 
 func (s *site) trash() []client.TrashEntry {
@@ -96,9 +103,9 @@ func TestGateNeedsItsTargetAndASurvivor(t *testing.T) {
 			"proven":           {true, func(_, _ string) {}, destroyed, destroyed},
 			"unproven":         {false, func(_, _ string) {}, trashed, destroyed},
 			"unproven-rotten":  {false, func(_, survivor string) { overwrite(t, survivor, "CONTENT", -time.Hour) }, trashed, stays},
-			"unproven-missing": {false, func(_, survivor string) { os.Remove(survivor) }, trashed, stays},
-			"proven-missing":   {true, func(_, survivor string) { os.Remove(survivor) }, trashed, stays},
-			"proven-edited":    {true, func(_, survivor string) { overwrite(t, survivor, "CONTENT", time.Minute) }, trashed, stays},
+			"unproven-missing": {false, func(_, survivor string) { os.Remove(survivor) }, stays, stays},
+			"proven-missing":   {true, func(_, survivor string) { os.Remove(survivor) }, stays, stays},
+			"proven-edited":    {true, func(_, survivor string) { overwrite(t, survivor, "CONTENT", time.Minute) }, stays, stays},
 			"proven-link":      {true, func(target, survivor string) { os.Remove(survivor); os.Symlink(target, survivor) }, stays, stays},
 			"edited":           {true, func(target, _ string) { overwrite(t, target, "CONTENT", time.Minute) }, trashed, stays},
 			"touched":          {true, func(target, _ string) { overwrite(t, target, "content", time.Minute) }, trashed, destroyed},

@@ -23,6 +23,7 @@ func ReportDeletions(tx changes.Tx, at kv.Stamp, c *command.ReportDeletions) ([]
 		return nil, err
 	}
 	edits, gone := catalogue.NewReplicaEdits(tx, at), newGoneReplicas()
+	copies := did.CopySearch{View: tx, Now: at.Time, Trusts: did.Unsuspected, Looks: otherLooks}
 	for _, report := range c.Reports {
 		job := report.GetJob()
 		element, err := rse.GetShared(tx, job.GetRse())
@@ -43,8 +44,9 @@ func ReportDeletions(tx changes.Tx, at kv.Stamp, c *command.ReportDeletions) ([]
 		case command.JobDone:
 			gone.add(job)
 		case command.JobFailed:
-			r.Replica.Tombstone, r.Replica.Leased = at.Time+deletionPause, false
-			edits.Touch(r)
+			if err := failDeletion(edits, &copies, job, r); err != nil {
+				return nil, err
+			}
 		case command.JobReturned:
 			r.Replica.Tombstone, r.Replica.Leased = did.Obsolete, false
 			edits.Touch(r)
@@ -54,6 +56,30 @@ func ReportDeletions(tx changes.Tx, at kv.Stamp, c *command.ReportDeletions) ([]
 		return nil, err
 	}
 	return nil, gone.delete(tx, at)
+}
+
+// failDeletion lets a replica wait for the next attempt. If rules lock the file and its survivor is no longer good, the
+// replica becomes available again, as their source. It stays obsolete, and goes when another copy is good.
+// Only deletions since kv.Level10 have a survivor.
+func failDeletion(edits *catalogue.ReplicaEdits, copies *did.CopySearch, job *command.Job, r catalogue.EditedReplica) error {
+	if r.Replica.Survivor != 0 && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked() && copies.Looks > 0 {
+		scope, _, err := new(did.ScopeIDs).Find(copies.View, job.Scope)
+		if err != nil {
+			return err
+		}
+		good, err := copies.HasOther(kv.Ref{Scope: scope, Name: job.Name}, r.File(), r.Replica.RSE)
+		if err != nil {
+			return err
+		}
+		if !good && copies.Looks > 0 {
+			edits.SetState(r, command.StateAvailable)
+			r.Replica.Tombstone, r.Replica.Survivor = did.Obsolete, 0
+			return nil
+		}
+	}
+	r.Replica.Tombstone, r.Replica.Leased = copies.Now+deletionPause, false
+	edits.Touch(r)
+	return nil
 }
 
 // goneReplicas collects replicas that are gone, each once, by RSE.

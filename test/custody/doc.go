@@ -10,6 +10,21 @@
 //	deletion   a file that everybody has given up stays on a disk, or in the trash after its time
 //	harness    a request that must succeed has failed, or a mover does not end
 //
+// The oracle excuses these cases:
+//
+//   - A copy rots, vanishes or is edited after a mover could have seen it, or keeps its size. No report has put it in doubt, and
+//     a mover relies on it. The design trusts verified copies.
+//   - Damage leaves only copies that the catalogue need not know: eve's, or those on a disk whose empty mount point has answered.
+//   - Root declares an edited replica bad, or a rule at its RSE ends after the edit. That is an order to replace or delete it.
+//   - The owner or root ends the rule of an unfinished upload, or orders the deletion of the only intact copy.
+//   - A stranger's rule that is stuck at once keeps nothing, because no quota would limit it.
+//   - With a trash, edits and damaged files may end there, because they can be restored. Untouched files that are wanted may not.
+//   - Files that were damaged, edited, declared bad or unmounted, or whose path another name claims, need not be copied, deleted or
+//     restored: an operator has to decide. Without a trash, eve's unknown file blocks a copy, because it may be a user's work.
+//   - Files need not leave the folder of a scratch RSE, where a replica of eve makes a mover leave the file.
+//   - A replica that was not available may need a second order to delete it, because a mover keeps such a last copy if it is intact.
+//   - Owners edit only while no mover runs, because a storage cannot check a file and delete it in one step.
+//
 // Commands:
 //
 //	go test ./test/custody                                    some seeds

@@ -31,8 +31,7 @@ func (r *run) finish() {
 		clear(f.pins)
 	}
 	r.review()
-	r.deleteEverything()
-	r.settle("deletion", func() string { return r.leftover(r.copies) })
+	r.settleDeletions(r.deleteEverything())
 	if r.trash {
 		r.skip(4 * day) // a node that was stopped for more than a week distrusts its clock
 		r.skip(4 * day)
@@ -55,6 +54,20 @@ func (r *run) settle(check string, amiss func() string) {
 			r.skip(3 * time.Hour)
 		}
 	}
+}
+
+// settleDeletions runs movers until the files have left their RSEs. A mover makes a bad or UNAVAILABLE replica available again if
+// it is the last copy and intact. Root then repeats the order, only for these replicas.
+func (r *run) settleDeletions(doubted []object) {
+	r.settle("deletion", func() string {
+		left := r.leftover(r.copies)
+		if left != "" {
+			for _, replica := range doubted {
+				r.send(root, "POST /replicas/tombstone", object{"replicas": []object{replica}}, nil)
+			}
+		}
+		return left
+	})
 }
 
 // isPlain reports whether nothing has happened to a file that excuses the movers, and no other name competes for its paths.
@@ -98,8 +111,9 @@ func (r *run) leftover(find func(data string) []string) string {
 	return ""
 }
 
-// deleteEverything has root end all rules and mark all replicas of the owners' files for deletion.
-func (r *run) deleteEverything() {
+// deleteEverything has root end all rules and mark all replicas of the owners' files for deletion. It returns those that were
+// not available.
+func (r *run) deleteEverything() (doubted []object) {
 	ctx, admin := r.t.Context(), r.clients[root]
 	var rules []client.Rule
 	for u, err := range admin.ListRules(ctx, nil) {
@@ -124,7 +138,12 @@ func (r *run) deleteEverything() {
 			if state := states[e.name]; state == "COPYING" || state == "TEMPORARY_UNAVAILABLE" { // movers would wait for it
 				r.send(root, "PUT /replicas", object{"rse": e.name, "files": []object{{"scope": f.scope, "name": f.name, "state": "U"}}}, nil)
 			}
-			r.send(root, "POST /replicas/tombstone", object{"replicas": []object{{"scope": f.scope, "name": f.name, "rse": e.name}}}, nil)
+			replica := object{"scope": f.scope, "name": f.name, "rse": e.name}
+			r.send(root, "POST /replicas/tombstone", object{"replicas": []object{replica}}, nil)
+			if states[e.name] != "AVAILABLE" {
+				doubted = append(doubted, replica)
+			}
 		}
 	}
+	return doubted
 }

@@ -14,14 +14,14 @@ func (r *run) undoMistake() {
 	r.note("ENDING: root deletes everything by mistake")
 	r.mistaken = true
 	files := those(r.wanted(), r.isPlain)
-	r.deleteEverything()
+	doubted := r.deleteEverything()
 	for range 2 {
 		r.startMover(mover.Config{Copy: true, Delete: true, Greedy: true})
 	}
 	r.killMover()
 	r.finishMovers()
 	time.Sleep(lease)
-	r.settle("deletion", func() string { return r.leftover(r.copies) })
+	r.settleDeletions(doubted)
 	r.checkStorage()
 	r.tryTrash()
 	r.skip(pick(r, time.Hour, 5*day))

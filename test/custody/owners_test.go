@@ -121,6 +121,7 @@ func (r *run) registerSecond() {
 	if f == nil || r.isUploading(f) {
 		return
 	}
+	time.Sleep(time.Millisecond) // else the copy would be older than a rule of the step before: log time never stands still
 	r.scan()
 	place := e.place(f.scope, f.name)
 	if _, taken := r.onDisks[place]; taken || e.disk.away {

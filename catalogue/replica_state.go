@@ -72,20 +72,9 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, witness *custody.Witness
 			return err
 		}
 	}
-	if state == command.StateAvailable && r.Replica.State == command.StateUnavailable && r.Replica.Tombstone == did.Obsolete {
-		// It was to be deleted because it was bad or had not arrived.
-		if stays, err := kv.Reached(edits.v, kv.Level9); err != nil {
+	if state == command.StateAvailable {
+		if err := reprieve(edits.v, r.Replica); err != nil {
 			return err
-		} else if stays {
-			r.Replica.Tombstone = 0
-		}
-	}
-	if state == command.StateAvailable && r.Replica.State == command.StateBeingDeleted && r.Replica.Unproven && r.Replica.Claimant == 0 {
-		// The same, after a mover has read it and refused to delete it.
-		if stays, err := kv.Reached(edits.v, kv.Level10); err != nil {
-			return err
-		} else if stays {
-			r.Replica.Tombstone = 0
 		}
 	}
 	edits.SetState(r, state)
@@ -96,6 +85,22 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, witness *custody.Witness
 		return r.Replica.NoteTombstone(edits.v, edits.at)
 	}
 	return nil
+}
+
+// reprieve removes the tombstone of a replica that is about to become available, if the replica was to be deleted only
+// because it was bad or had not arrived.
+func reprieve(v kv.View, r *did.Replica) (err error) {
+	stays := false
+	switch {
+	case r.State == command.StateUnavailable && r.Tombstone == did.Obsolete:
+		stays, err = kv.Reached(v, kv.Level9)
+	case r.State == command.StateBeingDeleted && r.Unproven && r.Claimant == 0: // a mover has read it and refused to delete it
+		stays, err = kv.Reached(v, kv.Level10)
+	}
+	if stays {
+		r.Tombstone = 0
+	}
+	return err
 }
 
 // checkState refuses a state that a replica may not get.

@@ -65,13 +65,8 @@ func (m *Mover) copy(ctx context.Context, job *copyJob) (source string, err erro
 	if err != nil {
 		return "", fmt.Errorf("no way to write at %s: %w", job.RSE, err)
 	}
-	if slices.ContainsFunc(job.PFNs, inTrash) { // nothing would ever delete it
-		return "", fmt.Errorf("its path at %s has the folder %s, which is reserved for the trash: give the file another name", job.RSE, storage.TrashFolder)
-	}
-	for _, source := range job.Sources { // writing would truncate a good replica, and there would still be one file for both
-		if from, err := m.replicas.Find(source.PFNs); err == nil && storage.SameFile(from, to) {
-			return "", fmt.Errorf("%s and %s have the file at the same URL, so it would be no second copy: correct the protocols of one", source.RSE, job.RSE)
-		}
+	if err := m.checkDestination(job, to); err != nil {
+		return "", err
 	}
 	if m.silentCopies.has(job.RSE) {
 		return "", errSilent
@@ -101,6 +96,19 @@ func (m *Mover) copy(ctx context.Context, job *copyJob) (source string, err erro
 		}
 	}
 	return "", errors.Join(failures...)
+}
+
+// checkDestination refuses a copy that would not be a replica of its own.
+func (m *Mover) checkDestination(job *copyJob, to storage.Replica) error {
+	if slices.ContainsFunc(job.PFNs, inTrash) { // nothing would ever delete it
+		return fmt.Errorf("its path at %s has the folder %s, which is reserved for the trash: give the file another name", job.RSE, storage.TrashFolder)
+	}
+	for _, source := range job.Sources { // writing would truncate a good replica, and there would still be one file for both
+		if from, err := m.replicas.Find(source.PFNs); err == nil && storage.SameFile(from, to) {
+			return fmt.Errorf("%s and %s have the file at the same URL, so it would be no second copy: correct the protocols of one", source.RSE, job.RSE)
+		}
+	}
+	return nil
 }
 
 // errStalled ends a copy that makes no progress.

@@ -35,7 +35,7 @@ func (m *Mailer) judge(err error, domain string) error {
 	}
 	code, atRecipient := failed.ErrorCode(), failed.Reason == gomail.ErrSMTPRcptTo
 	atData := slices.Contains([]gomail.SendErrReason{gomail.ErrSMTPData, gomail.ErrSMTPDataClose, gomail.ErrWriteContent}, failed.Reason)
-	if !(atRecipient && code > 421 || atData && code >= 500) { // 421 ends the connection
+	if aboutMail := atRecipient && code > 421 || atData && code >= 500; !aboutMail { // 421 ends the connection
 		return err
 	}
 	refusal, status := &Refusal{Reason: failed.Error()}, ""

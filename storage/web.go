@@ -165,7 +165,7 @@ func (w *web) redirect(next *http.Request, via []*http.Request) error {
 	if changes(first.Method) && next.URL.Path != first.URL.Path && (first.Method != "MKCOL" || !samePath(first.URL, next.URL)) {
 		return fmt.Errorf("redirected to %s, which is another name: nothing is changed there", shown(next.URL))
 	}
-	if len(first.Header[transferAuthorization]) > 0 {
+	if len(first.Header[transferAuthorization]) > 0 { //nolint:staticcheck // XRootD before 5.7 needs this spelling
 		if why := w.withheld(next.URL, first.URL); why != "" {
 			return errors.New(why)
 		}

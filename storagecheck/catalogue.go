@@ -30,6 +30,16 @@ type replicas struct {
 	changed time.Time
 }
 
+// recordOf returns the record of a replica, with the replica's own spelling of the path if that is not the clean one.
+func (r *replicas) recordOf(replica *dump.Replica) record {
+	own := strings.TrimPrefix(replica.Path, "/")
+	said := replicaRecord(r.from, cleanPath(own), replica.State, replica.Scope, replica.Name)
+	if own != cleanPath(own) {
+		said += record("\t" + own)
+	}
+	return said
+}
+
 // read passes on the records of a dump, and returns how many replicas are available. doubtful is set if the state
 // of one of them is updated.
 func (r *replicas) read(from io.Reader, add func(record) error) (count int64, doubtful bool, err error) {
@@ -49,14 +59,14 @@ func (r *replicas) read(from io.Reader, add func(record) error) (count int64, do
 			return nil
 		}
 		found = true
+		if replica.State == "" { // dumps of old versions of Rucio
+			replica.State = available
+		}
 		if replica.Path == "" { // it is unknown where that file would be
-			if replica.State == available || replica.State == "" {
+			if replica.State == available {
 				pathless++
 			}
 			return nil
-		}
-		if replica.State == "" { // dumps of old versions of Rucio
-			replica.State = available
 		}
 		if len(replica.State) != 1 || !command.IsReplicaState(uint32(replica.State[0])) {
 			return fmt.Errorf("no state %q", replica.State)
@@ -71,17 +81,13 @@ func (r *replicas) read(from io.Reader, add func(record) error) (count int64, do
 				replica.State, doubtful = updated, true
 			}
 		}
-		own := strings.TrimPrefix(replica.Path, "/")
-		said := replicaRecord(r.from, cleanPath(own), replica.State, replica.Scope, replica.Name)
-		if own != cleanPath(own) {
-			said += record("\t" + own)
-		}
-		return add(said)
+		return add(r.recordOf(&replica))
 	})
-	if err == nil && !found && other != "" {
+	switch {
+	case err != nil:
+	case !found && other != "":
 		err = fmt.Errorf("%s has no replica at %s, but others, for example at %s: take a dump of %[2]s", r.name, r.rse, other)
-	}
-	if err == nil && count == 0 && pathless > 0 && r.isFile {
+	case count == 0 && pathless > 0 && r.isFile:
 		err = fmt.Errorf("%s has no path for any of its %d replicas at %s, so all files would look dark: take the dump with dapple dump", r.name, pathless, r.rse)
 	}
 	return count, doubtful, err

@@ -214,25 +214,34 @@ func AddIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity) ([]byte, er
 	return addIdentity(tx, at, c, false)
 }
 
-// addIdentity is AddIdentity. An import has checked its user names already, with CheckImportedLogins.
-func addIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity, imported bool) ([]byte, error) {
+// checkNewGrant checks the syntax, the permission and the account of a grant, and returns the type of its identity.
+func checkNewGrant(tx changes.Tx, at kv.Stamp, c *command.AddIdentity) (IdentityType, error) {
 	t, err := ParseIdentityType(c.Type)
 	if err != nil {
-		return nil, err
+		return t, err
 	}
 	if err = ValidateIdentity(c.Identity); err != nil {
-		return nil, err
+		return t, err
 	}
 	if err = names.ValidateText("email", c.Email); err != nil {
-		return nil, err
+		return t, err
 	}
 	if err = Authorize(tx, at.Issuer, ActionAddIdentity, c.Account); err != nil {
-		return nil, err
+		return t, err
 	}
 	if a, found, err := Find(tx, c.Account); err != nil {
-		return nil, err
+		return t, err
 	} else if !found || a.Status != StatusActive {
-		return nil, command.Errorf(command.CodeAccountNotFound, "Account '%s' does not exist.", c.Account)
+		return t, command.Errorf(command.CodeAccountNotFound, "Account '%s' does not exist.", c.Account)
+	}
+	return t, nil
+}
+
+// addIdentity is AddIdentity. An import has checked its user names already, with CheckImportedLogins.
+func addIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity, imported bool) ([]byte, error) {
+	t, err := checkNewGrant(tx, at, c)
+	if err != nil {
+		return nil, err
 	}
 	present, exists, err := findIdentity(tx, t, c.Identity)
 	if err != nil {

@@ -30,16 +30,7 @@ const (
 // Package rule follows the states of the replicas: it ends the requests, and takes the reason of a
 // failure from them.
 func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byte, error) {
-	if err := authorizeReports(tx, at, "report transfers", c.Reports); err != nil {
-		return nil, err
-	}
-	if err := checkSources(tx, c.Reports); err != nil {
-		return nil, err
-	}
-	verifies, err := kv.Reached(tx, kv.Level10)
-	if err == nil && verifies {
-		err = checkChecksums(c.Reports)
-	}
+	verifies, err := checkCopyReports(tx, at, c.Reports)
 	if err != nil {
 		return nil, err
 	}
@@ -95,6 +86,20 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 		return nil, err
 	}
 	return nil, copied.write(at)
+}
+
+// checkCopyReports refuses invalid reports. It returns whether a done copy verifies its replica, as it does since kv.Level10.
+func checkCopyReports(tx changes.Tx, at kv.Stamp, reports []*command.JobReport) (verifies bool, err error) {
+	if err := authorizeReports(tx, at, "report transfers", reports); err != nil {
+		return false, err
+	}
+	if err := checkSources(tx, reports); err != nil {
+		return false, err
+	}
+	if verifies, err = kv.Reached(tx, kv.Level10); err != nil || !verifies {
+		return false, err
+	}
+	return true, checkChecksums(reports)
 }
 
 // keepFailure keeps a failed attempt in the history of requests, and counts it, from kv.Level9 on.

@@ -204,7 +204,7 @@ func (d *GuardedDeletion) share(q *storedpath.Question, mover *transfer.Mover) {
 	for _, other := range q.Found {
 		switch {
 		case other.File != q.File:
-			d.SharedWith = other.FullName.String() + " at " + other.RSE.Name
+			d.SharedWith = other.String() + " at " + other.RSE.Name
 		case other.State == command.StateBeingDeleted: // the file goes with the last of them
 			continue
 		case strings.HasPrefix(other.PFN, "file:") && !mover.Reaches(other.RSE, other.PFN): // another site has the same folders

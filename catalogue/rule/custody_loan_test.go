@@ -29,11 +29,23 @@ func (s *store) fate(element string) string {
 func TestRuleGivesBackWhatItFound(t *testing.T) {
 	holders := map[rune]string{'a': "ann", 'j': "joe", 'e': "eve", 'r': "root"}
 	for _, c := range []struct{ at, steps, keeps, want string }{
-		{"ONE", "jJ", "", "kept"}, {"ONE", "jJ", "j", "kept"}, {"ONE", "jeJE", "", "kept"}, {"ONE", "jeEJ", "", "kept"},
-		{"ONE", "aA", "", "purged"}, {"ONE", "aA", "a", "cache"}, {"ONE", "rR", "", "purged"},
-		{"ONE", "jaJA", "", "purged"}, {"ONE", "jaAJ", "a", "cache"}, {"ONE", "ajAJ", "a", "cache"}, {"ONE", "ajJA", "", "purged"},
-		{"ONE", "aAjJ", "a", "cache"}, {"ONE", "arAR", "", "purged"},
-		{"TWO", "jJ", "", "purged"}, {"TWO", "jJ", "j", "cache"}, {"TWO", "jeJE", "j", "cache"}, {"TWO", "jaAJ", "a", "cache"},
+		{"ONE", "jJ", "", "kept"},
+		{"ONE", "jJ", "j", "kept"},
+		{"ONE", "jeJE", "", "kept"},
+		{"ONE", "jeEJ", "", "kept"},
+		{"ONE", "aA", "", "purged"},
+		{"ONE", "aA", "a", "cache"},
+		{"ONE", "rR", "", "purged"},
+		{"ONE", "jaJA", "", "purged"},
+		{"ONE", "jaAJ", "a", "cache"},
+		{"ONE", "ajAJ", "a", "cache"},
+		{"ONE", "ajJA", "", "purged"},
+		{"ONE", "aAjJ", "a", "cache"},
+		{"ONE", "arAR", "", "purged"},
+		{"TWO", "jJ", "", "purged"},
+		{"TWO", "jJ", "j", "cache"},
+		{"TWO", "jeJE", "j", "cache"},
+		{"TWO", "jaAJ", "a", "cache"},
 	} {
 		s, rules := newCustody(t, kv.Level10), map[rune]*rule.Rule{}
 		for i, step := range c.steps {

@@ -50,25 +50,19 @@ func Follow(tx changes.Tx, at kv.Stamp) error {
 			bad = append(bad, e.Ref)
 		}
 	}
-	for _, ref := range s.doubted {
-		if err := s.doubtClaims(ref); err != nil {
-			return err
-		}
+	if err := eachFile(s.doubted, s.doubtClaims); err != nil {
+		return err
 	}
 	for i := range followed {
 		if err := s.follow(&followed[i]); err != nil {
 			return err
 		}
 	}
-	for _, ref := range bad {
-		if err := s.recover(ref); err != nil {
-			return err
-		}
+	if err := eachFile(bad, s.recover); err != nil {
+		return err
 	}
-	for _, ref := range supplied {
-		if err := s.supply(ref); err != nil {
-			return err
-		}
+	if err := eachFile(supplied, s.supply); err != nil {
+		return err
 	}
 	if err := s.workFresh(); err != nil {
 		return err
@@ -263,6 +257,16 @@ func (s *settler) endAll(ref kv.Ref, purge bool) error {
 	for _, r := range rules {
 		r.PurgeReplicas = r.PurgeReplicas || purge
 		if err := s.end(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// eachFile calls a function for each file, until it fails.
+func eachFile(files []kv.Ref, do func(kv.Ref) error) error {
+	for _, ref := range files {
+		if err := do(ref); err != nil {
 			return err
 		}
 	}

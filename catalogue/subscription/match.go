@@ -63,7 +63,7 @@ func newMatching(tx changes.Tx, at kv.Stamp) (*matching, error) {
 // compareNew makes the rules for new collections, for as many as one command may, and leaves the others
 // to later ones.
 func (m *matching) compareNew(made []kv.Ref) error {
-	if len(m.active) == 0 && !(m.level10 && m.queued) {
+	if len(m.active) == 0 && (!m.level10 || !m.queued) {
 		return nil
 	}
 	for _, ref := range made {

@@ -33,8 +33,6 @@ type rse struct {
 	url       string // of the folder, as in a PFN
 }
 
-func (e *rse) isScratch() bool { return strings.HasSuffix(e.name, "SCRATCHDISK") }
-
 // site has the disks and RSEs of a run:
 //
 //	site/        SITE_SCRATCHDISK, not deterministic, which contains the next two

@@ -52,8 +52,15 @@ func (a *attacker) ownRule() string {
 }
 
 var victimDIDs = []any{
-	pair{"user.ann", "loose"}, pair{"user.ann", "set"}, pair{"user.ann", "box"}, pair{"user.ann", "locked"}, pair{"user.ann", "north"},
-	pair{"user.ann", "uploading"}, pair{"user.ann", "old"}, pair{"user.ann", "own.zip"}, pair{"user.ann", "new"},
+	pair{"user.ann", "loose"},
+	pair{"user.ann", "set"},
+	pair{"user.ann", "box"},
+	pair{"user.ann", "locked"},
+	pair{"user.ann", "north"},
+	pair{"user.ann", "uploading"},
+	pair{"user.ann", "old"},
+	pair{"user.ann", "own.zip"},
+	pair{"user.ann", "new"},
 }
 
 // choices returns the value of a field in an innocent request, and its values in hostile ones.

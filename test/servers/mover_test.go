@@ -47,8 +47,17 @@ func TestServers(t *testing.T) {
 				name string
 				run  func(*testing.T)
 			}{
-				{"copy", s.copy}, {"read", s.read}, {"check", s.check}, {"repair", s.repair}, {"delete", s.delete}, {"trash and restore", s.trash},
-				{"rename", s.rename}, {"displace", s.displace}, {"question mark", s.questionMark}, {"large object", s.largeObject}, {"full disk", s.fullDisk},
+				{"copy", s.copy},
+				{"read", s.read},
+				{"check", s.check},
+				{"repair", s.repair},
+				{"delete", s.delete},
+				{"trash and restore", s.trash},
+				{"rename", s.rename},
+				{"displace", s.displace},
+				{"question mark", s.questionMark},
+				{"large object", s.largeObject},
+				{"full disk", s.fullDisk},
 			} {
 				if !t.Run(step.name, step.run) {
 					return
@@ -216,8 +225,12 @@ func TestDirectCopies(t *testing.T) {
 		from, to string
 		direct   bool
 	}{
-		{"XRootD", "XRootD", true}, {"XRootD", "redirector", true}, {"redirector", "nginx", true}, {"nginx", "XRootD", true},
-		{"Apache", "Apache", false}, {"nginx", "nginx", false},
+		{"XRootD", "XRootD", true},
+		{"XRootD", "redirector", true},
+		{"redirector", "nginx", true},
+		{"nginx", "XRootD", true},
+		{"Apache", "Apache", false},
+		{"nginx", "nginx", false},
 	} {
 		t.Run(pair.from+" to "+pair.to, func(t *testing.T) {
 			t.Parallel()

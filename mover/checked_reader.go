@@ -24,10 +24,17 @@ func compareFile(r io.Reader, job *client.DeletionJob, progress func() error) er
 	checked := newCheckedReader(io.NopCloser(r), job, func(int) error { return progress() })
 	_, err := io.CopyBuffer(struct{ io.Writer }{io.Discard}, checked, make([]byte, comparedPiece)) // io.Discard alone would take smaller pieces
 	if errors.Is(err, errCorrupt) {
-		return fmt.Errorf("%w: %w", storage.ErrDamaged, err)
+		return fmt.Errorf("%w: %w", storage.ErrDamaged, differenceError{err})
 	}
 	return err
 }
+
+// differenceError says only how a file differs from the catalogue, without calling it damaged or a source.
+type differenceError struct{ cause error }
+
+func (e differenceError) Error() string { return difference(e.cause) }
+
+func (e differenceError) Unwrap() error { return e.cause }
 
 // checksum is the part of hash.Hash that a checkedReader needs.
 type checksum interface {

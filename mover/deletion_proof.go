@@ -35,7 +35,7 @@ func (m *Mover) proveDeletion(ctx context.Context, d *deletion) (verdict, error)
 	}
 	if err := checkDescription(d.info, &d.DeletionJob); err != nil && !d.mayDiffer() {
 		return verdict{}, fmt.Errorf("not deleted, because it is not the file that the catalogue knows; declare the replica bad "+
-			"to give the file up, or delete the replica from the catalogue to keep the file: %w", err)
+			"to give the file up, or delete the replica from the catalogue to keep the file: %w", differenceError{err})
 	}
 	var err error
 	switch d.Trash {
@@ -50,7 +50,7 @@ func (m *Mover) proveDeletion(ctx context.Context, d *deletion) (verdict, error)
 	if errors.Is(err, storage.ErrShared) {
 		return verdict{}, nil
 	}
-	return verdict{destroy: true, quick: d.Trash != trashOff && !d.Unproven}, err
+	return verdict{destroy: true, exact: !d.mayDiffer(), quick: d.Trash != trashOff && !d.Unproven}, err
 }
 
 // isForeign reports whether a replica has never arrived, and another program has put a file at its path: one that is older
@@ -92,9 +92,9 @@ func (m *Mover) proveWithTrash(ctx context.Context, d *deletion) (verdict, error
 		case errors.Is(err, storage.ErrShared):
 			return verdict{}, nil
 		case isMissingOrWrong(err):
-			return verdict{}, fmt.Errorf("not deleted: the copy at %s is missing or wrong; if it is lost, declare it bad: %w", s.RSE, err)
+			return verdict{}, fmt.Errorf("not deleted: the copy at %s is missing or wrong; if it is lost, declare it bad: %w", s.RSE, differenceError{err})
 		case err == nil && s.Proven && d.isUntouched() && (read || s.stillHolds(seen)):
-			return verdict{destroy: true, quick: !read && !seen.remote}, nil
+			return verdict{destroy: true, exact: true, quick: !read && !seen.remote}, nil
 		}
 	}
 	entry, err := m.addTrash(ctx, trashRequest{Job: d.Job}, d.info)
@@ -116,7 +116,7 @@ func (m *Mover) proveWithoutTrash(ctx context.Context, d *deletion) error {
 		// What a broken upload has left may go if it is the beginning of the survivor.
 		if edited = err != nil; edited && (d.Survivor == nil || uint64(d.info.Size) >= d.Bytes) {
 			return fmt.Errorf("not deleted: the trash is off, and the file was modified after its registration; "+
-				"set trash_days, or delete the replica from the catalogue: %w", err)
+				"set trash_days, or delete the replica from the catalogue: %w", differenceError{err})
 		}
 	}
 	s := d.Survivor
@@ -131,7 +131,7 @@ func (m *Mover) proveWithoutTrash(ctx context.Context, d *deletion) error {
 		err = m.readSurvivor(ctx, d, checked && !edited && (d.MD5 != "" || !s.Forgeable), seen.modified)
 	}
 	if err != nil {
-		return fmt.Errorf("not deleted: the trash is off, and the copy at %s is not proven: %w", s.RSE, err)
+		return fmt.Errorf("not deleted: the trash is off, and the copy at %s is not proven: %w", s.RSE, differenceError{err})
 	}
 	return nil
 }

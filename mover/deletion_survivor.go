@@ -106,7 +106,7 @@ func (m *Mover) doubtSurvivor(ctx context.Context, d *deletion, file storage.Sto
 		return wrong
 	}
 	log := m.cfg.Logger.With("file", d.Scope+":"+d.Name, "rse", d.Survivor.RSE)
-	log.Warn("the copy that was to survive a deletion is missing or wrong", "error", wrong)
+	log.Warn("the copy that was to survive a deletion is missing or wrong", "error", differenceError{wrong})
 	ctx, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, errStalled)
 	defer cancel()
 	if m.await(ctx, func() error { return file.Confirm(ctx, wrong) }, file) != nil { // its storage may be away

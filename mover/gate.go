@@ -24,6 +24,8 @@ type verdict struct {
 	destroy bool
 	// quick is set if the proof has asked no server, so that the description of the file is still fresh.
 	quick bool
+	// exact is set if only the described content is given up, so that a twin behind a redirector stays if it differs.
+	exact bool
 	// to is the new name of a file that is moved. settle, if set, is called with the result of that move.
 	to     storage.Stored
 	settle func(ctx context.Context, moved error) error
@@ -53,6 +55,9 @@ func (m *Mover) gate(ctx context.Context, o order) (found bool, err error) {
 	case v.destroy:
 		if !v.quick {
 			err = m.checkSame(ctx, o.file, info)
+		}
+		if v.exact {
+			ctx = storage.OnlyLike(ctx, info)
 		}
 		if err == nil {
 			err = m.change(ctx, m.cfg.Stall, o.file.Delete, o.file)

@@ -31,7 +31,7 @@ func (r *bucketReplica) describe(ctx context.Context) (minio.ObjectInfo, error) 
 	if found, failed := r.client.BucketExists(ctx, r.name); !found && !IsRefused(failed) {
 		return object, r.explain(r.key, cmp.Or(failed, errors.New("there is no such bucket")))
 	}
-	return object, errors.Join(r.explain(r.key, err), ErrMissing)
+	return object, missingError{r.explain(r.key, err)}
 }
 
 // md5Of returns the MD5 of an object, or "". The ETag is the MD5 unless the object was uploaded in

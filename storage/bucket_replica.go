@@ -72,7 +72,7 @@ func (r *Replicas) inBucket(u *url.URL) (Replica, error) {
 func (r *bucketReplica) Open(ctx context.Context, _ bool) (io.ReadCloser, error) {
 	object, err := r.bucket.Open(ctx, r.key)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = errors.Join(err, ErrMissing)
+		err = missingError{err}
 	}
 	return object, err
 }

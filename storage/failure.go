@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/minio/minio-go/v7"
@@ -60,3 +61,16 @@ func Responds(ctx context.Context, file Replica) bool {
 	}
 	return !Hangs(file)
 }
+
+// missingError is ErrMissing with the words of a storage.
+type missingError struct{ cause error }
+
+func (e missingError) Error() string {
+	text := e.cause.Error()
+	if strings.Contains(text, ErrMissing.Error()) {
+		return text
+	}
+	return text + ": " + ErrMissing.Error()
+}
+
+func (e missingError) Unwrap() []error { return []error{e.cause, ErrMissing} }

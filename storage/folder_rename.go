@@ -34,7 +34,7 @@ func (r *folderReplica) stat() (fs.FileInfo, error) {
 		if broken := checkLinks(r.name, r.root.Stat, r.root.Lstat); broken != nil {
 			return nil, broken
 		}
-		return nil, errors.Join(err, ErrMissing)
+		return nil, missingError{err}
 	case err == nil && !info.Mode().IsRegular():
 		return nil, fmt.Errorf("%s is a folder or a device, not a file", r.path)
 	}

@@ -54,7 +54,7 @@ func Hangs(files ...Replica) bool {
 func (r *folderReplica) Open(context.Context, bool) (io.ReadCloser, error) {
 	file, err := r.root.Open(r.name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, errors.Join(err, ErrMissing)
+		return nil, missingError{err}
 	}
 	if err != nil {
 		return nil, err

@@ -156,6 +156,9 @@ const maxRedirects = 10
 // redirect decides about a redirect, as http.Client asks it.
 func (w *web) redirect(next *http.Request, via []*http.Request) error {
 	first := via[0]
+	if first.Context().Value(pinnedKey{}) != nil {
+		return http.ErrUseLastResponse
+	}
 	if len(via) >= maxRedirects {
 		return fmt.Errorf("redirected %d times, last to %s", len(via), shown(next.URL))
 	}
@@ -171,7 +174,7 @@ func (w *web) redirect(next *http.Request, via []*http.Request) error {
 		}
 	}
 	w.authorize(next, first.URL)
-	return nil
+	return w.checkTwin(next, first)
 }
 
 // authorize gives a request the password of its server, or the token if its host may see it. asked is the URL before any redirect.

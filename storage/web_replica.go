@@ -30,7 +30,7 @@ func (r *webReplica) Open(ctx context.Context, exact bool) (io.ReadCloser, error
 	}
 	response, err := r.send(ctx, http.MethodGet, r.url, nil)
 	if isMissing(err) {
-		return nil, errors.Join(err, ErrMissing)
+		return nil, missingError{err}
 	}
 	if err == nil && exact {
 		err = checkWhole(response, r.url)

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -28,7 +27,7 @@ func (r *webReplica) Stat(ctx context.Context) (Info, error) {
 		return err
 	})
 	if isMissing(err) || isMissingBehind(err) {
-		return Info{}, errors.Join(err, ErrMissing)
+		return Info{}, missingError{err}
 	}
 	if err != nil {
 		return Info{}, err

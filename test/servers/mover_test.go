@@ -54,6 +54,7 @@ func TestServers(t *testing.T) {
 				{"delete", s.delete},
 				{"trash and restore", s.trash},
 				{"rename", s.rename},
+				{"twins", s.twins},
 				{"displace", s.displace},
 				{"question mark", s.questionMark},
 				{"large object", s.largeObject},

@@ -80,6 +80,26 @@ func (s *suite) rename(t *testing.T) {
 	requireOnly(t, s.server, s.stored)
 }
 
+// A deletion that expects one content leaves a twin with another one.
+func (s *suite) twins(t *testing.T) {
+	if len(s.server.Disks) == 1 {
+		return
+	}
+	ctx, file := t.Context(), s.file(t, "twins/one")
+	s.put(t, "twins/one", "content")
+	info, err := file.Stat(ctx)
+	require.NoError(t, err)
+	s.server.Put(t, 1, "twins/one", "other content")
+	require.ErrorContains(t, file.Delete(storage.OnlyLike(ctx, info)), "another file of this name")
+	require.Contains(t, onDisks(t, s.server)["twins/one"], describe("other content"))
+	require.NoError(t, file.Delete(ctx))
+
+	file = s.file(t, "twins/two")
+	s.put(t, "twins/two", "content")
+	require.NoError(t, file.Delete(storage.OnlyLike(ctx, info)))
+	requireOnly(t, s.server, s.stored)
+}
+
 // A write with Displace overwrites nothing, also not if it has to upload under the final name.
 func (s *suite) displace(t *testing.T) {
 	for i, name := range []string{"displace/plain", "displace/odd#name"} {

@@ -120,6 +120,9 @@ func (m *Mover) deleteQuarantined(ctx context.Context, rse string, files []clien
 			deleted, err := m.deleteDark(ctx, &file, usable(file.PFNs))
 			if err != nil && ctx.Err() == nil {
 				m.failed.Add(1)
+				if errors.Is(err, errNotDark) {
+					m.abandoned.Add(1)
+				}
 				m.cfg.Logger.Warn("quarantined file is not deleted", "path", file.Path, "rse", rse, "error", err)
 			}
 			if err != nil && !errors.Is(err, errNotDark) {
@@ -202,7 +205,11 @@ func (m *Mover) settleDark(ctx context.Context, dark *client.QuarantinedFile, en
 		}
 	}
 	_, failed := m.gate(ctx, order{moved, func(context.Context, storage.Info) (verdict, error) { return v, nil }})
-	m.confirmTrash(ctx, entry, failed != nil || v.to == nil && !v.destroy)
+	kept := failed != nil || v.to == nil && !v.destroy
+	if kept {
+		m.trashed.Add(1)
+	}
+	m.confirmTrash(ctx, entry, kept)
 	return v.to == nil, cmp.Or(err, failed)
 }
 

@@ -107,6 +107,7 @@ type Mover struct {
 	missing missingFolders
 
 	copied, deleted, failed, direct, bytes, declared, hanging atomic.Int64
+	trashed, restored, purged, abandoned                      atomic.Int64
 	// hangs is storage.Hangs.
 	hangs func(files ...storage.Replica) bool
 	// overdue is closed some time after the mover was stopped: see endWork.
@@ -138,6 +139,21 @@ func New(cfg Config) (*Mover, error) {
 // Progress returns what the mover has done so far. It may be called while Run runs.
 func (m *Mover) Progress() Progress {
 	return Progress{m.copied.Load(), m.deleted.Load(), m.failed.Load(), m.direct.Load(), m.bytes.Load(), m.declared.Load(), m.hanging.Load()}
+}
+
+// TrashProgress is what a mover has done with the trash so far.
+type TrashProgress struct {
+	// Trashed files went to the trash, by a deletion, a repair or the quarantine. Purged ones were destroyed there.
+	Trashed  int64 `json:"trashed"`
+	Restored int64 `json:"restored"`
+	Purged   int64 `json:"purged"`
+	// Abandoned is how many of the failed jobs are not tried again: restores, and files that have left the quarantine.
+	Abandoned int64 `json:"abandoned"`
+}
+
+// TrashProgress may be called while Run runs.
+func (m *Mover) TrashProgress() TrashProgress {
+	return TrashProgress{m.trashed.Load(), m.restored.Load(), m.purged.Load(), m.abandoned.Load()}
 }
 
 // Run works until the context ends, or with Once until nothing is left to do. It gives back unfinished jobs, and

@@ -89,6 +89,7 @@ func (m *Mover) toTrash(ctx context.Context, entry trashEntry, pfn string) (verd
 	}
 	return verdict{to: to, settle: func(ctx context.Context, moved error) error {
 		if moved == nil {
+			m.trashed.Add(1)
 			m.confirmTrash(ctx, entry, true)
 			return nil
 		}

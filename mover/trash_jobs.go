@@ -68,25 +68,46 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 		w.cfg.Logger.Debug("no jobs of the trash", "error", err)
 		return nil, false, nil
 	}
-	for _, usage := range leased.Alarms {
-		if now.Sub(w.alarms[usage.RSE]) > alarmInterval {
-			w.alarms[usage.RSE] = now
-			w.cfg.Logger.Warn(usage.Alarm, "rse", usage.RSE, "trash_bytes", usage.Bytes)
-		}
-	}
+	w.logAlarms(ctx, leased.Alarms)
 	tasks := make([]task, len(leased.Jobs))
 	for i := range leased.Jobs {
 		job := &leased.Jobs[i]
 		w.serial++
 		w.jobs.Store(w.serial, job)
 		tasks[i].job = client.Job{Scope: job.Scope, Name: cmp.Or(job.Name, job.Path), RSE: job.RSE, Lease: w.serial}
-		tasks[i].do = func(ctx context.Context) (string, error) {
-			ctx, cancel := context.WithDeadlineCause(ctx, now.Add(length), errLost)
+		tasks[i].do = func(running context.Context) (string, error) {
+			ctx, cancel := context.WithDeadlineCause(running, now.Add(length), errLost)
 			defer cancel()
-			return "", w.fitLease(job.Bytes, now.Add(length), w.do(ctx, job))
+			err := w.fitLease(job.Bytes, now.Add(length), w.do(ctx, job))
+			switch {
+			case job.State != client.TrashRestoring:
+			case err == nil:
+				w.restored.Add(1)
+			case running.Err() == nil && !errors.Is(err, errUnderWay):
+				w.abandoned.Add(1)
+			}
+			return "", err
 		}
 	}
 	return tasks, false, err
+}
+
+// logAlarms logs the alarms of the mover's own RSEs, each once in a while. If it cannot tell which these are, it logs all.
+func (w *trashWork) logAlarms(ctx context.Context, alarms []client.TrashUsage) {
+	alarms = slices.DeleteFunc(alarms, func(usage client.TrashUsage) bool { return time.Since(w.alarms[usage.RSE]) <= alarmInterval })
+	if len(alarms) == 0 {
+		return
+	}
+	own, err := collect(w.cfg.Client.ListRSEs(ctx, w.cfg.RSEExpression))
+	names := map[string]bool{}
+	for i := range own {
+		names[own[i].RSE] = true
+	}
+	for _, usage := range alarms {
+		if w.alarms[usage.RSE] = time.Now(); err != nil || names[usage.RSE] {
+			w.cfg.Logger.Warn(usage.Alarm, "rse", usage.RSE, "trash_bytes", usage.Bytes)
+		}
+	}
 }
 
 func (w *trashWork) report(ctx context.Context, reports []client.JobReport) error {
@@ -129,6 +150,7 @@ func (w *trashWork) do(ctx context.Context, job *trashJob) (err error) {
 	if err != nil {
 		return err
 	}
+	purges := false
 	found, err := w.gate(ctx, order{file, func(ctx context.Context, info storage.Info) (verdict, error) {
 		switch job.State {
 		case client.TrashRestoring:
@@ -137,10 +159,15 @@ func (w *trashWork) do(ctx context.Context, job *trashJob) (err error) {
 			if wanted, err := w.isWanted(ctx, job, own, place); wanted || err != nil {
 				return verdict{to: place}, err
 			}
-			return w.provePurge(ctx, job, pfn)
+			v, err := w.provePurge(ctx, job, pfn)
+			purges = v.destroy
+			return v, err
 		}
 		return verdict{}, nil
 	}})
+	if purges && err == nil {
+		w.purged.Add(1)
+	}
 	if found || err != nil {
 		return err
 	}

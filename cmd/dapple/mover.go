@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -168,8 +169,9 @@ type moverSummary struct {
 	Failed   int64 `json:"failed"`
 	Declared int64 `json:"declared"`
 	// Waiting is how many copies to the mover's RSEs no mover has begun, at the end of --once.
-	Waiting uint64         `json:"waiting"`
-	Scrub   mover.Findings `json:"scrub"`
+	Waiting uint64              `json:"waiting"`
+	Trash   mover.TrashProgress `json:"trash"`
+	Scrub   mover.Findings      `json:"scrub"`
 	Check   struct {
 		RSEs   int64 `json:"rses"`
 		Failed int64 `json:"failed"`
@@ -181,6 +183,7 @@ type moverSummary struct {
 func newMoverSummary(work *mover.Mover, checks *checkTotals) *moverSummary {
 	done := work.Progress()
 	s := &moverSummary{Copied: done.Copied, Direct: done.Direct, Deleted: done.Deleted, Failed: done.Failed, Declared: done.Damaged, Scrub: work.Findings()}
+	s.Trash = work.TrashProgress()
 	s.Check.RSEs, s.Check.Failed, s.Check.Lost, s.Check.Dark = checks.checked.Load(), checks.failed.Load(), checks.lost.Load(), checks.dark.Load()
 	return s
 }
@@ -205,10 +208,14 @@ func (m *moverCmd) conclude(ctx context.Context, v *service, c *client.Client, s
 	}
 	found := s.Scrub.Damaged + s.Scrub.Changed + s.Scrub.Missing + s.Scrub.Unreadable + s.Check.Lost + s.Check.Dark
 	switch {
+	case errors.Is(err, client.ErrDenied):
+		return fmt.Errorf("%w; the account must be an administrator, or be in the attribute mover_accounts of %s", err, cmp.Or(m.RSEs, "an RSE"))
 	case err != nil || !m.Once:
 		return err
 	case m.Strict && found > 0:
 		return cli.WithCode(exitFindings, errors.New("not all files are as the catalogue says; the log names them"))
+	case s.Trash.Abandoned > 0:
+		return fmt.Errorf("%d jobs failed; %d of them are not tried again, and the log says why", s.Failed, s.Trash.Abandoned)
 	case s.Failed > 0:
 		return fmt.Errorf("%d jobs failed; they are tried again later", s.Failed)
 	case s.Check.Failed > 0:
@@ -231,6 +238,9 @@ func (s *moverSummary) printWork(w io.Writer) {
 
 // printFindings says what was read, so that silence does not stand for both "all is well" and "nothing was done".
 func (m *moverCmd) printFindings(w io.Writer, s *moverSummary) {
+	if t := s.Trash; t.Trashed+t.Restored+t.Purged > 0 {
+		fmt.Fprintf(w, "trash: %d files moved there, %d restored, %d purged\n", t.Trashed, t.Restored, t.Purged)
+	}
 	f := &s.Scrub
 	if m.Scrub > 0 || f.Read > 0 {
 		fmt.Fprintf(w, "read %d files, %d damaged, %d changed, %d missing, %d without a checksum\n", f.Read, f.Damaged, f.Changed, f.Missing, f.WithoutChecksum)

@@ -64,8 +64,12 @@ func (m *Mover) isForeign(ctx context.Context, d *deletion) (bool, error) {
 		kept, _, _ = m.find(d.Survivor.PFNs) // nil if it is out of reach
 	}
 	wrong := checkDescription(d.info, &d.DeletionJob)
+	written := d.info.Modified
+	if kept != nil || hasChecksum(&d.DeletionJob) { // the content decides on a file from the second of the request
+		written = latestOf(written)
+	}
 	switch {
-	case d.info.Modified.UnixMicro() < d.NeverArrivedSince && !d.info.Modified.IsZero():
+	case written.UnixMicro() < d.NeverArrivedSince && !written.IsZero():
 		wrong = fmt.Errorf("%w: it was there before the request", errOtherContent)
 	case kept != nil:
 		wrong = m.checkContained(ctx, d.file, kept)

@@ -44,10 +44,16 @@ func modifiedSince(info storage.Info, since int64) bool {
 
 // mayBeModified is modifiedSince for a storage that rounds times down to seconds.
 func mayBeModified(info storage.Info, since int64) bool {
-	if !info.Modified.IsZero() && info.Modified.Nanosecond() == 0 {
-		info.Modified = info.Modified.Add(time.Second)
-	}
+	info.Modified = latestOf(info.Modified)
 	return modifiedSince(info, since)
+}
+
+// latestOf returns the end of the second if a storage may have rounded a time down.
+func latestOf(modified time.Time) time.Time {
+	if !modified.IsZero() && modified.Nanosecond() == 0 {
+		return modified.Add(time.Second)
+	}
+	return modified
 }
 
 // strongest returns a job whose file is compared by MD5 if the catalogue has one.

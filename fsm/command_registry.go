@@ -58,7 +58,7 @@ var ownCommands = [...]row{
 // registered finds rows by number.
 func registered(extra []row) map[command.Type]*row {
 	rows := slices.Concat(ownCommands[:], extra)
-	for _, c := range registry.Commands {
+	for _, c := range registry.All {
 		rows = append(rows, row{
 			number: c.Number, message: c.New, undoable: c.Undoable,
 			run: func(m *Machine, at kv.Stamp, message proto.Message) ([]byte, error) {

@@ -30,10 +30,10 @@ func TestEveryCommandHasARow(t *testing.T) {
 		}
 	}
 	require.Empty(t, missing, "commands without a row")
-	require.Len(t, rows, len(ownCommands)+len(registry.Commands), "a number stands twice")
+	require.Len(t, rows, len(ownCommands)+len(registry.All), "a number stands twice")
 	require.Len(t, rows, len(command.Types()), "a row is no command")
-	for i := 1; i < len(registry.Commands); i++ {
-		require.Less(t, registry.Commands[i-1].Number, registry.Commands[i].Number, "rows are in the order of the numbers")
+	for i := 1; i < len(registry.All); i++ {
+		require.Less(t, registry.All[i-1].Number, registry.All[i].Number, "rows are in the order of the numbers")
 	}
 }
 

@@ -5,6 +5,8 @@
 package registry
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
@@ -34,9 +36,9 @@ type Command struct {
 	Undoable bool
 }
 
-// Commands are all commands of the catalogue, in the order of the numbers. The effect of a row is
+// All are the commands of the catalogue, in the order of the numbers. The effect of a row is
 // frozen: if a command is to do anything else to the state, it needs a new number or a feature level.
-var Commands = [...]Command{
+var All = []Command{
 	of(command.TypeGenesis, catalogue.Genesis),
 	of(command.TypeRaiseFeatures, catalogue.RaiseFeatures),
 	of(command.TypeAddAccount, account.Add),
@@ -123,6 +125,11 @@ var Commands = [...]Command{
 	of(command.TypeEmptyTrash, job.EmptyTrash),
 	of(command.TypeVerifyReplicas, damage.Verify),
 }
+
+// Commands are the commands up to feature level 9. The length of the array is part of its released type.
+//
+// Deprecated: Use All.
+var Commands = [79]Command(slices.DeleteFunc(slices.Clone(All), func(c Command) bool { return c.Number.Features() > kv.Level9 }))
 
 // undoable returns a command that may be refused after it has written.
 func undoable(c Command) Command {

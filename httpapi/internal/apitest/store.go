@@ -98,11 +98,11 @@ func (m *Store) execute(t command.Type, at kv.Stamp, payload []byte) ([]byte, er
 	if fake := m.Fakes[t]; fake != nil {
 		return fake(m.Tx, at, payload)
 	}
-	i := slices.IndexFunc(registry.Commands[:], func(c registry.Command) bool { return c.Number == t })
+	i := slices.IndexFunc(registry.All, func(c registry.Command) bool { return c.Number == t })
 	if i < 0 {
 		return nil, nil // those of the machine itself change nothing here
 	}
-	run := &registry.Commands[i]
+	run := &registry.All[i]
 	message := run.New()
 	if err := proto.Unmarshal(payload, message); err != nil {
 		return nil, err

@@ -318,7 +318,7 @@ func TestReleasedLocksCount(t *testing.T) {
 	require.Empty(t, s.replica("f0059", "ONE").Locks)
 }
 
-// Whoever attaches a file reads every attachment above its dataset, and few containers can have very many.
+// The attachment of a file reads every attachment above its dataset, and few containers can have very many.
 func TestAttachmentsAboveADIDCount(t *testing.T) {
 	s := newSharedStore(t, kv.Level10)
 	s.setShare("collections-above", 20)

@@ -21,6 +21,7 @@ import (
 type disk interface {
 	// read returns a file, and whether it exists.
 	read(t testing.TB, name string) (content string, found bool)
+	// write dates a file an hour back, so that other content looks like rot and not like an edit.
 	write(t testing.TB, name, content string)
 	remove(t testing.TB, name string)
 	// names returns the names of all files of the catalogue, and of others.
@@ -39,14 +40,17 @@ func (f folder) read(t testing.TB, name string) (string, bool) {
 	return string(content), true
 }
 
-// write replaces a file in place, so that it keeps its owner.
+// write renames the file into place, so that no mover sees it with the present time.
 func (f folder) write(t testing.TB, name, content string) {
 	path := filepath.Join(string(f), name)
 	dir := filepath.Dir(path)
 	if os.MkdirAll(dir, 0o777) == nil {
 		require.NoError(t, os.Chmod(dir, 0o777)) // Apache writes as another user
 	}
-	require.NoError(t, os.WriteFile(path, []byte(content), 0o666))
+	temporary, earlier := filepath.Join(filepath.Dir(string(f)), "new"), time.Now().Add(-time.Hour)
+	require.NoError(t, os.WriteFile(temporary, []byte(content), 0o666))
+	require.NoError(t, os.Chtimes(temporary, earlier, earlier))
+	require.NoError(t, os.Rename(temporary, path))
 }
 
 func (f folder) remove(t testing.TB, name string) {
@@ -87,7 +91,7 @@ func (b bucket) read(t testing.TB, name string) (string, bool) {
 }
 
 func (b bucket) write(t testing.TB, name, content string) {
-	meta := map[string]string{"Last-Modified": time.Now().UTC().Format(http.TimeFormat)}
+	meta := map[string]string{"Last-Modified": time.Now().Add(-time.Hour).UTC().Format(http.TimeFormat)}
 	_, err := b.store.PutObject(bucketName, bucketPrefix+name, meta, bytes.NewReader([]byte(content)), int64(len(content)), nil)
 	require.NoError(t, err)
 }

@@ -152,8 +152,8 @@ func (r *registrar) end() {
 }
 
 // One node after the other goes over from each release to the new program while others write: no write
-// fails, and none is lost. If the feature level rises at the end, the release refuses the folder afterwards.
-// Otherwise the nodes return to the release in the same way.
+// fails, and none is lost. From the last release, two nodes first go over and back. The feature level rises
+// at the end, and the release then refuses the folder.
 func TestRollingUpgrade(t *testing.T) {
 	onlyLong(t) // it builds the releases
 	t.Parallel()
@@ -176,8 +176,8 @@ func testRollingUpgrade(t *testing.T, earlier string) {
 	root.prepare(t, "upgrade", "UPGRADED")
 	c.waitVoters(root, 3)
 	files := startRegistrar(t, c, root, "UPGRADED", "upgrade")
-	roll := func(program string) {
-		for _, p := range c.nodes {
+	roll := func(program string, nodes []*process) {
+		for _, p := range nodes {
 			files.awaitMore(100)
 			p.terminate()
 			files.awaitMore(100)
@@ -188,22 +188,20 @@ func testRollingUpgrade(t *testing.T, earlier string) {
 	}
 	before, err := root.status(t.Context())
 	require.NoError(t, err)
-	reversible := before.Level == kv.NewestFeatureLevel
-	roll("")
+	if before.Level == kv.Level9 {
+		roll("", c.nodes[:2])
+		c.requireEqualDigests(root)
+		roll(earlier, c.nodes[:2])
+	}
+	roll("", c.nodes)
 	require.Eventually(t, func() bool {
 		s, err := root.status(t.Context())
 		return err == nil && s.Level == kv.NewestFeatureLevel
 	}, patience, 100*time.Millisecond)
-	if reversible {
-		roll(earlier)
-	}
 	files.awaitMore(100)
 	files.end()
 	files.requireAll()
 	c.requireEqualDigests(root)
-	if reversible {
-		return
-	}
 
 	back := c.nodes[0]
 	back.terminate()
@@ -213,5 +211,5 @@ func testRollingUpgrade(t *testing.T, earlier string) {
 	require.NotZero(t, back.waitExit())
 	log, err := os.ReadFile(back.dir + ".log")
 	require.NoError(t, err)
-	require.Contains(t, string(log), "newer schema version")
+	require.Regexp(t, "newer schema version|a version that this program does not know", string(log))
 }

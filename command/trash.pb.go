@@ -24,7 +24,7 @@ const (
 )
 
 // AddTrash records a file before a mover moves it to the trash. Its answer is a TrashJobs with the job to
-// move the file, or without a job if the trash of the RSE is off.
+// move the file, or without a job if the trash of the RSE is off and the file is not in quarantine.
 type AddTrash struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`                               // the deletion or the copy; only the RSE for a quarantined file

@@ -299,7 +299,7 @@ func (s *store) standing(file string) (good, kept bool) {
 		doubted := false
 		for declared, err := range did.Declarations(s.tx, kv.IDKey(kv.TableBadReplica, r.RSE)) {
 			require.NoError(s.t, err)
-			if declared.Ref.Name != file || declared.Created < r.Created {
+			if declared.Ref.Name != file || declared.Created < max(r.Created, r.Verified) { // a mover has written the file since
 				continue
 			}
 			counts := declared.Created >= s.now-5*day || strings.HasPrefix(declared.Reason, did.OnlyCopy)

@@ -149,3 +149,23 @@ func TestQuarantineAndRepairAtAnOldNode(t *testing.T) {
 	requireText(t, "content", one, "data", "store", "a")
 	requireText(t, "content", two, "data", "f")
 }
+
+// A storage that reports too little space raises the alarm, and keeps a file that is younger than a day.
+func TestFullStorageRaisesTheTrashAlarm(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	ctx := t.Context()
+	s.giveUp("ONE", s.put("ONE", s.folder("ONE"), "f", "content"))
+	s.run()
+	require.NoError(t, s.SetRSELimit(ctx, "ONE", "MinFreeSpace", 100))
+	report := map[string]any{"source": "storage", "used": 1000, "free": 0}
+	require.NoError(t, s.Call(ctx, http.MethodPut, []string{"rses", "ONE", "usage"}, report, nil))
+	usages, err := s.TrashUsages(ctx)
+	require.NoError(t, err)
+	require.Contains(t, usages[0].Alarm, "less free space than its limit MinFreeSpace")
+	var leased struct{ Jobs, Alarms []any }
+	lease := map[string]any{"mover_time": time.Now().UnixMicro(), "purge": true}
+	require.NoError(t, s.Call(ctx, http.MethodPost, []string{"trash", "lease"}, lease, &leased))
+	require.Len(t, leased.Alarms, 1)
+	require.Empty(t, leased.Jobs)
+}

@@ -1,0 +1,157 @@
+// Package rseattr knows which of Rucio's settings Dapple stores without acting on them: attributes of
+// RSEs, extended attributes of protocols, and options of the configuration. Programs that import or
+// show these settings report them with this package. docs/reference/rse-attributes.md lists them.
+package rseattr
+
+import (
+	"maps"
+	"slices"
+)
+
+// Reasons that several settings share.
+const (
+	noFTS      = "movers make the copies, not FTS"
+	noTool     = "movers make the copies, and use neither Globus nor BitTorrent"
+	noStaging  = "movers do not stage files from tape"
+	noMultihop = "movers copy directly, without intermediate RSEs"
+	noTokens   = "movers get their tokens from the --storage-token-file or --storage-tokens flag"
+	noSource   = "free space comes from the usage source \"storage\" and the limit MaxSpaceAvailable"
+	noPolicy   = "no built-in permission reads it"
+	noCacheMap = "Dapple asks no virtual placement service; set the site's cache in root-proxy-internal"
+)
+
+// attributes has every attribute of an RSE that Rucio's source reads. The value says why it has no
+// effect in Dapple, and is "" if it has one.
+var attributes = map[string]string{
+	"archive_timeout":                noFTS,
+	"associated_sites":               "chained subscriptions are not supported",
+	"auto_approve_bytes":             "",
+	"auto_approve_files":             "",
+	"bittorrent_tracker_addr":        noTool,
+	"block_manual_approval":          "",
+	"block_manual_approve":           "use block_manual_approval",
+	"cms_type":                       noPolicy,
+	"country":                        "",
+	"decommission":                   "empty the RSE with dapple rse drain",
+	"default_account_limit_bytes":    "set quotas with dapple account limit",
+	"default_limit_files":            "quotas count bytes, not files",
+	"fts":                            noFTS,
+	"globus_endpoint_id":             noTool,
+	"greedyDeletion":                 "",
+	"is_object_store":                "dapple check finds the kind of storage by its address",
+	"lfn2pfn_algorithm":              "",
+	"maximum_pin_lifetime":           noStaging,
+	"multihop_tombstone_delay":       noMultihop,
+	"naming_convention":              "new copies get their paths from lfn2pfn_algorithm, which may be a template",
+	"oidc_base_path":                 noTokens,
+	"oidc_support":                   noTokens,
+	"physgroup":                      "",
+	"qbittorrent_management_address": noTool,
+	"quota_approvers":                "",
+	"restricted_read":                "",
+	"restricted_write":               "",
+	"rule_approvers":                 "",
+	"rule_deleters":                  "",
+	"s3_url_style":                   "URLs are signed as the protocol gives them, in either style",
+	"sign_url":                       "",
+	"simulate_multirange":            "",
+	"site":                           "",
+	"skip_upload_stat":               "",
+	"source_for_total_space":         noSource,
+	"source_for_used_space":          noSource,
+	"staging_buffer":                 noStaging,
+	"staging_required":               "",
+	"strict_copy":                    noFTS,
+	"tombstone_delay":                "",
+	"type":                           "",
+	"use_ipv4":                       noFTS,
+	"verify_checksum":                "",
+
+	// Rucio reads these too, but its class RseAttr lacks them.
+	"available_for_multihop":          noMultihop,
+	"enable_suspicious_file_recovery": "",
+	"hop_penalty":                     noMultihop,
+	"mock":                            "",
+	"overwrite":                       noFTS,
+	"overwrite_when_only_on_disk":     noFTS,
+	"supported_checksums":             "movers compute Adler-32 and MD5 themselves",
+}
+
+// protocolAttributes is the same as attributes for the extended attributes of a protocol.
+var protocolAttributes = map[string]string{
+	"space_token":      "movers send no space token",
+	"tfc":              "PFNs do not follow its rules; set the protocol's prefix and lfn2pfn_algorithm",
+	"tfc_proto":        "PFNs do not follow the rules of tfc",
+	"user":             "movers do not use SSH",
+	"web_service_path": "",
+}
+
+// options is the same as attributes for Rucio's configuration. A key is SECTION/OPTION, or SECTION/*
+// for the other options of a section.
+var options = map[string]string{
+	"clientcachemap/*":                 noCacheMap,
+	"conveyor/*":                       "movers make the copies, and have flags of their own",
+	"core/*":                           "nodes sort replicas by --geoip-database and by the distances between RSEs",
+	"credentials/*":                    "nodes get the keys of stores from --store-keys",
+	"credentials/signature_lifetime":   "",
+	"deletion/*":                       "the cluster setting resurrect-window says how long expired collections are kept",
+	"policy/*":                         "Dapple runs no policy package",
+	"policy/lfn2pfn_algorithm_default": "",
+	"policy/permission":                "",
+	"policy/schema":                    "",
+	"reaper/*":                         "movers delete the files, and have flags of their own",
+	"root-proxy-internal/*":            "",
+	"transfers/*":                      "movers copy directly, from disk before tape, and then from the nearest RSE",
+	"virtual_placement/*":              noCacheMap,
+}
+
+// otherSections are the remaining sections that Rucio's server and daemons read.
+var otherSections = []string{
+	"alembic", "api", "auditor", "automatix", "bb8", "bootstrap", "cache", "cli", "client", "common", "database", "dirac", "download",
+	"experimental", "hermes", "importer", "kronos", "lifetime", "lifetime_model", "logging", "messaging-cache", "messaging-fts3",
+	"messaging-hermes", "metadata", "minos", "monitor", "necromancer", "nongrid-trace", "oidc", "opendata", "packet-marking",
+	"permission", "repairer", "replicarecoverer", "rse-decommissioner", "rules", "subscriptions", "tape_priority", "throttler", "trace",
+	"tracer-kronos", "undertaker", "upload", "vo-map", "vo_certs", "webui",
+}
+
+// NoEffect reports whether an attribute of an RSE has an effect in Rucio but none in Dapple, and says
+// why. It returns false for a key that Rucio does not read. Expressions can use every attribute.
+func NoEffect(key string) (why string, ignored bool) {
+	why = attributes[key]
+	return why, why != ""
+}
+
+// ProtocolNoEffect is NoEffect for a key in the extended attributes of a protocol.
+func ProtocolNoEffect(key string) (why string, ignored bool) {
+	why = protocolAttributes[key]
+	return why, why != ""
+}
+
+// OptionNoEffect is NoEffect for an option of Rucio's configuration.
+func OptionNoEffect(section, option string) (why string, ignored bool) {
+	why, known := options[section+"/"+option]
+	if !known {
+		why, known = options[section+"/*"]
+	}
+	if !known && slices.Contains(otherSections, section) {
+		why = "it configures a part of Rucio that Dapple replaces"
+	}
+	return why, why != ""
+}
+
+// Notes returns a sentence for each of the attributes that has no effect, in the order of the keys.
+func Notes[V any](all map[string]V) []string { return notes(all, "attribute", NoEffect) }
+
+// ProtocolNotes is Notes for the extended attributes of a protocol.
+func ProtocolNotes[V any](all map[string]V) []string {
+	return notes(all, "extended attribute", ProtocolNoEffect)
+}
+
+func notes[V any](all map[string]V, kind string, noEffect func(string) (string, bool)) (list []string) {
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		if why, ignored := noEffect(key); ignored {
+			list = append(list, "the "+kind+" "+key+" has no effect in Dapple: "+why)
+		}
+	}
+	return list
+}

@@ -1,0 +1,173 @@
+package units
+
+import (
+	"cmp"
+	"fmt"
+	"math/big"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+var (
+	sized = regexp.MustCompile(`^([0-9.,][0-9.,'’\pZ]*?)(?:([eE])\+?([0-9]{1,2}))?\pZ*(?i:([kmgtpez])(i?))?(?i:b|bytes?)?$`)
+	// grouped has digits in groups of three, so often or by such a character that they can only be thousands.
+	grouped = regexp.MustCompile(`^([0-9]{1,3}(?:(?:['’\pZ][0-9]{3})+|(?:,[0-9]{3}){2,}|(?:\.[0-9]{3}){2,}))()$`)
+	// groupedDecimal has both kinds of separator.
+	groupedDecimal = regexp.MustCompile(`^([0-9]{1,3}(?:['’\pZ,][0-9]{3})+)\.([0-9]+)$|^([0-9]{1,3}(?:['’\pZ.][0-9]{3})+),([0-9]+)$`)
+	decimal        = regexp.MustCompile(`^([0-9]+)[.,]?$|^([0-9]*)[.,]([0-9]+)$`)
+	// thousandOrOne is 1000 in one country and 1 in another.
+	thousandOrOne = regexp.MustCompile(`^[1-9][0-9]{0,2}[.,][0-9]{3}$`)
+	// printedSize is what Rucio's commands print for people.
+	printedSize = regexp.MustCompile(`^[0-9]{1,3}\.[0-9]{3} [kMGTPEZ]?B$`)
+	notDigit    = regexp.MustCompile(`[^0-9]`)
+)
+
+const (
+	// prefixes are those of the units, in ascending order.
+	prefixes = "kmgtpez"
+	// spreadsheetDigits is how many digits of a whole number Excel writes at least, before it rounds it to 1.23457E+11.
+	spreadsheetDigits = 11
+	// printedDigits is how many digits C, C++ and awk print of a large number unless told otherwise, as in 1.23457e+11.
+	printedDigits = 6
+)
+
+// size is the text of a size in its parts.
+type size struct {
+	text, number    string
+	whole, decimals string // only digits
+	e               string // the letter before the exponent
+	exponent        int
+	power           int // of the unit: 0 for bytes, 1 for kB
+	binary          bool
+}
+
+// ParseSize reads a size such as 1000, 20GB or 1.5 TiB, and returns it in bytes.
+func ParseSize(text string) (uint64, error) {
+	s, err := splitSize(text)
+	if err != nil {
+		return 0, err
+	}
+	return s.bytes()
+}
+
+// ParseFileSize is like ParseSize for the measured size of a file, of which every byte counts. It also
+// refuses a size that a program has rounded, such as 10.5 MB.
+func ParseFileSize(text string) (uint64, error) {
+	if n, err := strconv.ParseUint(text, 10, 64); err == nil {
+		return n, nil
+	}
+	s, err := splitSize(text)
+	if err != nil {
+		return 0, err
+	}
+	if err := s.checkRounding(); err != nil {
+		return 0, err
+	}
+	return s.bytes()
+}
+
+func splitSize(text string) (*size, error) {
+	s := &size{text: strings.TrimSpace(text)}
+	part := sized.FindStringSubmatch(s.text)
+	if part == nil || len(text) > maxLength {
+		return nil, s.malformed()
+	}
+	s.number, s.e, s.binary = part[1], part[2], part[5] != ""
+	s.exponent, _ = strconv.Atoi(part[3])
+	if part[4] != "" {
+		s.power = 1 + strings.Index(prefixes, strings.ToLower(part[4]))
+	}
+	if digits := grouped.FindStringSubmatch(s.number); digits != nil {
+		s.whole = notDigit.ReplaceAllString(digits[1], "")
+		return s, nil
+	}
+	if digits := groupedDecimal.FindStringSubmatch(s.number); digits != nil {
+		s.whole, s.decimals = notDigit.ReplaceAllString(digits[1]+digits[3], ""), digits[2]+digits[4]
+		return s, nil
+	}
+	digits := decimal.FindStringSubmatch(s.number)
+	if digits == nil {
+		return nil, s.malformed()
+	}
+	s.whole, s.decimals = digits[1]+digits[2], digits[3]
+	return s, s.checkSeparator()
+}
+
+func (s *size) malformed() error {
+	return fmt.Errorf("%.100q is not a size such as 1000, 20GB or 4TiB", s.text)
+}
+
+// checkSeparator refuses a single point or comma that may stand before decimals or before thousands.
+// Before a unit, a point stands before decimals, unless there are three and the last is a needless 0.
+func (s *size) checkSeparator() error {
+	comma := strings.Contains(s.number, ",")
+	unit := strings.TrimPrefix(s.text, s.number)
+	switch {
+	case s.e != "" || printedSize.MatchString(s.text):
+	case thousandOrOne.MatchString(s.number) && (s.power == 0 || comma || strings.HasSuffix(s.number, "0")):
+		small := strings.TrimSuffix(s.whole+"."+strings.TrimRight(s.decimals, "0"), ".")
+		return fmt.Errorf("%q is ambiguous: it could be %s or %s%s. Write it without a separator of thousands",
+			s.text, small, s.whole+s.decimals, cmp.Or(unit, " bytes"))
+	case comma && s.power > 0:
+		return fmt.Errorf("%q is ambiguous: a comma can stand before decimals or before thousands. Write decimals with a point: %s",
+			s.text, strings.Replace(s.text, ",", ".", 1))
+	}
+	return nil
+}
+
+func (s *size) checkRounding() error {
+	switch {
+	case s.power > 0 && (s.binary || len(s.decimals) < 3*s.power):
+		advice := ""
+		if printedSize.MatchString(s.text) {
+			advice = ". For the output of Rucio, add --human false to: rucio replica list file"
+		}
+		return fmt.Errorf("%q is rounded: give the size in bytes%s", s.text, advice)
+	case s.e == "E" && s.exponent >= spreadsheetDigits && len(s.decimals) < s.exponent:
+		return fmt.Errorf("%q has lost its last digits in a spreadsheet: format the column as a number without decimals, and save it again", s.text)
+	case len(s.whole+s.decimals) == printedDigits && s.exponent > len(s.decimals):
+		return fmt.Errorf("%q was rounded to %d digits: write the size with all of them", s.text, printedDigits)
+	}
+	return nil
+}
+
+// bytes returns the size. A fraction of a unit, such as 1.1GiB, is rounded down.
+func (s *size) bytes() (uint64, error) {
+	n, _ := new(big.Int).SetString(s.whole+s.decimals, 10)
+	base := int64(1000)
+	if s.binary {
+		base = 1024
+	}
+	n.Mul(n, power(10, s.exponent)).Mul(n, power(base, s.power))
+	n, rest := n.QuoRem(n, power(10, len(s.decimals)), new(big.Int))
+	switch {
+	case rest.Sign() != 0 && (s.power == 0 || n.Sign() == 0):
+		return 0, fmt.Errorf("%q is not a whole number of bytes", s.text)
+	case !n.IsUint64():
+		return 0, fmt.Errorf("%q is too large for a size in bytes", s.text)
+	}
+	return n.Uint64(), nil
+}
+
+func power(base int64, exponent int) *big.Int {
+	return new(big.Int).Exp(big.NewInt(base), big.NewInt(int64(exponent)), nil)
+}
+
+// FormatSize writes a size without rounding it, so that ParseSize returns the same number.
+func FormatSize(bytes uint64) string {
+	best := strconv.FormatUint(bytes, 10) + " bytes"
+	for i := range len(prefixes) - 1 {
+		for _, unit := range []struct {
+			name  string
+			bytes *big.Int
+		}{{"kMGTPE"[i:i+1] + "B", power(1000, i+1)}, {"KMGTPE"[i:i+1] + "iB", power(1024, i+1)}} {
+			number := new(big.Rat).SetFrac(new(big.Int).SetUint64(bytes), unit.bytes)
+			decimals, exact := number.FloatPrec()
+			if text := number.FloatString(decimals) + " " + unit.name; exact && decimals <= 2 && bytes >= unit.bytes.Uint64() && len(text) <= len(best) {
+				best = text
+			}
+		}
+	}
+	return best
+}

@@ -1,0 +1,124 @@
+package units
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+var (
+	// dated is a date, which a time of the day and a zone may follow.
+	dated = regexp.MustCompile(`^(?i)(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? )?(.+?)` +
+		`(?:(?:T|,? )([0-9]{1,2}):([0-9]{2})(?::([0-9]{2})([.,][0-9]+)?)? ?([AP]M)? ?(.*))?$`)
+	yearFirst = regexp.MustCompile(`^([0-9]{4})[-/.]([0-9]{1,2})[-/.]([0-9]{1,2})$`)
+	yearLast  = regexp.MustCompile(`^([0-9]{1,2})[-/.] ?([0-9]{1,2})[-/.] ?([0-9]{4}|[0-9]{2})$`)
+	// offset may have the name of the zone behind it, as Go prints a time.
+	offset = regexp.MustCompile(`^(?:UTC|GMT)?([+-])([01]?[0-9]|2[0-3])(?::?([0-5][0-9]))?(?: [A-Z]+)?$`)
+	// unixTime has seconds since 1970. With ten digits, they are no day of a spreadsheet and no date.
+	unixTime = regexp.MustCompile(`^(1[0-9]{9})(\.[0-9]+)?$`)
+)
+
+// namedMonths are the layouts of other dates that have only one reading.
+var namedMonths = []string{"2 Jan 2006", "2 January 2006", "2-Jan-2006", "Jan 2, 2006", "January 2, 2006", "Jan 2 2006", "20060102"}
+
+// ParseTime reads a date, or a date with a time of the day, such as 2024-03-04, 2024-03-04 06:00 or
+// 2024-03-04T06:00:00+02:00. Without a zone, the time is in UTC. The result is in UTC.
+func ParseTime(text string) (time.Time, error) { return ParseTimeAt(text, time.UTC) }
+
+// ParseTimeAt is like ParseTime for a person whose clock is in a zone. It refuses a time without a zone
+// if that clock differs from UTC.
+func ParseTimeAt(text string, clock *time.Location) (time.Time, error) {
+	plain := strings.Join(strings.Fields(text), " ")
+	if part := unixTime.FindStringSubmatch(plain); part != nil {
+		return time.Unix(int64(number(part[1])), int64(nanoseconds(part[2]))).UTC(), nil
+	}
+	part := dated.FindStringSubmatch(plain)
+	if part == nil || len(text) > maxLength {
+		return time.Time{}, notTime(text, "")
+	}
+	date, err := parseDate(text, part[1])
+	if err != nil {
+		return time.Time{}, err
+	}
+	hour, minute, second := number(part[2]), number(part[3]), number(part[4])
+	half := strings.ToUpper(part[6])
+	if hour > 23 || minute > 59 || second > 59 || half != "" && hour > 12 {
+		return time.Time{}, notTime(text, ": a day has no such time")
+	}
+	if half != "" {
+		hour = hour%12 + 12*strings.Count(half, "P")
+	}
+	at := time.Date(date.Year(), date.Month(), date.Day(), hour, minute, second, nanoseconds(part[5]), time.UTC)
+	east, err := parseZone(text, strings.ToUpper(part[7]))
+	if _, local := at.In(clock).Zone(); part[7] == "" && local != 0 {
+		return time.Time{}, fmt.Errorf("%q is ambiguous: it could be UTC or the time of this host. Write %s or %s",
+			text, at.Format(time.RFC3339), at.Format("2006-01-02T15:04:05")+at.In(clock).Format("-07:00"))
+	}
+	return at.Add(-east), err
+}
+
+func parseDate(text, date string) (time.Time, error) {
+	if part := yearFirst.FindStringSubmatch(date); part != nil {
+		return calendarDay(text, number(part[1]), number(part[2]), number(part[3]))
+	}
+	if part := yearLast.FindStringSubmatch(date); part != nil {
+		first, second, year := number(part[1]), number(part[2]), number(part[3])
+		switch {
+		case len(part[3]) < 4:
+			return time.Time{}, fmt.Errorf("%q is ambiguous: its year has two digits. Write the date as YYYY-MM-DD", text)
+		case first <= 12 && second <= 12 && first != second:
+			return time.Time{}, fmt.Errorf("%q is ambiguous: day and month could be swapped. Write %d-%02d-%02d or %[2]d-%02[4]d-%02[3]d", text, year, second, first)
+		}
+		return calendarDay(text, year, min(first, second), max(first, second))
+	}
+	for _, layout := range namedMonths {
+		if t, err := time.Parse(layout, date); err == nil {
+			return t, nil
+		}
+	}
+	if bareNumber.MatchString(date) {
+		return time.Time{}, notTime(text, ": it is only a number. In a spreadsheet, format the column as a date")
+	}
+	return time.Time{}, notTime(text, "")
+}
+
+func calendarDay(text string, year, month, day int) (time.Time, error) {
+	t := time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
+	if int(t.Month()) != month || t.Day() != day {
+		return time.Time{}, notTime(text, ": the calendar has no such day")
+	}
+	return t, nil
+}
+
+// parseZone returns how far a zone is ahead of UTC.
+func parseZone(text, zone string) (time.Duration, error) {
+	if zone == "" || zone == "Z" || zone == "UTC" || zone == "GMT" {
+		return 0, nil
+	}
+	part := offset.FindStringSubmatch(zone)
+	if part == nil {
+		return 0, notTime(text, ": write its zone as Z or as an offset such as +02:00, because the names of zones are ambiguous")
+	}
+	return time.ParseDuration(part[1] + part[2] + "h" + cmp.Or(part[3], "0") + "m")
+}
+
+// number reads digits that a pattern has matched; none are 0.
+func number(digits string) int {
+	n, _ := strconv.Atoi(digits)
+	return n
+}
+
+// nanoseconds reads the decimals of a second with their separator.
+func nanoseconds(decimals string) int {
+	if decimals == "" {
+		return 0
+	}
+	return number((decimals[1:] + "00000000")[:9])
+}
+
+func notTime(text, cause string) error {
+	return fmt.Errorf("%.100q is not a time such as 2026-01-31T06:00:00Z%s", text, cause)
+}

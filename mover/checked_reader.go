@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/adler"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -56,7 +57,7 @@ func newCheckedReader(r io.ReadCloser, job *client.DeletionJob, progress func(n 
 	c := &checkedReader{ReadCloser: r, job: job, progress: progress}
 	switch {
 	case job.Adler32 != "":
-		c.sum, c.want = newAdlerSum(), job.Adler32
+		c.sum, c.want = adler.New(), job.Adler32
 	case job.MD5 != "":
 		c.sum, c.want = md5.New(), job.MD5
 	}

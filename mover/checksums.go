@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/adler"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -53,7 +54,7 @@ func (m *Mover) readInto(ctx context.Context, replica storage.Replica, job *clie
 // readChecksums is readWhole that returns both checksums, and compares both. An MD5 takes several times as long
 // as an Adler-32, so this is only for files that have no checksum, and for those that may be forged.
 func (m *Mover) readChecksums(ctx context.Context, replica storage.Replica, job *client.DeletionJob) (checksums, error) {
-	weak, strong := newAdlerSum(), md5.New()
+	weak, strong := adler.New(), md5.New()
 	if err := m.readInto(ctx, replica, job, io.MultiWriter(weak, strong)); err != nil {
 		return checksums{}, err
 	}

@@ -1,4 +1,4 @@
-package mover
+package adler
 
 import (
 	"bytes"
@@ -25,7 +25,7 @@ func TestAdler32(t *testing.T) {
 			if round%100 == 0 {
 				content = all[from:]
 			}
-			sum := newAdlerSum()
+			sum := New()
 			for rest := content; len(rest) > 0; {
 				n := 1 + numbers.IntN(len(rest))
 				_, _ = sum.Write(rest[:n])
@@ -40,7 +40,7 @@ func TestAdler32(t *testing.T) {
 
 func BenchmarkAdler32(b *testing.B) {
 	content := bytes.Repeat([]byte{0xff, 1, 2}, 256<<10/3)
-	for name, sum := range map[string]io.Writer{"own": newAdlerSum(), "standard": adler32.New()} {
+	for name, sum := range map[string]io.Writer{"own": New(), "standard": adler32.New()} {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(int64(len(content)))
 			for b.Loop() {

@@ -1,15 +1,17 @@
-package mover
+// Package adler computes Adler-32 checksums faster than package hash/adler32.
+package adler
 
 import "encoding/binary"
 
-// adlerSum computes the checksum of hash/adler32, which takes one byte at a time, several times as
+// Sum computes the checksum of hash/adler32, which takes one byte at a time, several times as
 // fast: it adds eight bytes at once, in the four 16-bit lanes of a word.
-type adlerSum struct {
+type Sum struct {
 	sum  uint64 // of the bytes, plus one
 	sums uint64 // of all values that sum has had
 }
 
-func newAdlerSum() *adlerSum { return &adlerSum{sum: 1} }
+// New returns the checksum of no bytes.
+func New() *Sum { return &Sum{sum: 1} }
 
 const (
 	adlerModulus = 65521
@@ -29,7 +31,7 @@ const (
 )
 
 // Write adds bytes. It never fails.
-func (a *adlerSum) Write(p []byte) (int, error) {
+func (a *Sum) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0; {
 		part := rest[:min(len(rest), adlerStretch)]
 		rest = rest[len(part):]
@@ -48,7 +50,7 @@ func (a *adlerSum) Write(p []byte) (int, error) {
 
 // addBlock adds a block. Its byte i counts adlerBlock-i times in sums: 16 times for each row that
 // follows, and then by its place in its own row.
-func (a *adlerSum) addBlock(block *[adlerBlock]byte) {
+func (a *Sum) addBlock(block *[adlerBlock]byte) {
 	// The lanes of left and right have the sums of two bytes in all rows, and those of odd only the
 	// second of the two. leftBefore and rightBefore add up what left and right were before each row.
 	var left, right, odd, leftBefore, rightBefore uint64
@@ -69,6 +71,6 @@ func (a *adlerSum) addBlock(block *[adlerBlock]byte) {
 }
 
 // Sum appends the checksum, as hash.Hash does.
-func (a *adlerSum) Sum(b []byte) []byte {
+func (a *Sum) Sum(b []byte) []byte {
 	return binary.BigEndian.AppendUint32(b, uint32(a.sums<<16|a.sum))
 }

@@ -1,0 +1,77 @@
+//go:build unix
+
+package filetree
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func write(t *testing.T, path, content string) string {
+	t.Helper()
+	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+	return path
+}
+
+func TestWalk(t *testing.T) {
+	top := t.TempDir()
+	for _, name := range []string{"a b", ".hidden", "d/e/ü#", "other/x", "bad\xff", "line\n/x", ".dapple-trash/x", "d/.dapple-1.part"} {
+		write(t, filepath.Join(top, name), "")
+	}
+	require.NoError(t, os.Mkdir(top+"/void", 0o755))
+	require.NoError(t, os.Symlink(top, top+"/loop"))
+	require.NoError(t, syscall.Mkfifo(top+"/pipe", 0o600))
+	var got []string
+	for e := range Walk(top, func(path string) string { return map[string]string{"other": "taken"}[path] }) {
+		got = append(got, fmt.Sprintf("%s|%s|%v", Printable(e.Path), e.Skipped, e.Err))
+	}
+	require.ElementsMatch(t, []string{
+		"a b||<nil>", ".hidden||<nil>", "d/e/ü#||<nil>", "other|taken|<nil>", "void|empty folder|<nil>", "loop|symbolic link|<nil>",
+		"pipe|not a regular file|<nil>", `"bad\xff"||the name is not UTF-8: rename it`, `"line\n"||the name has a control character: rename it`,
+	}, got)
+	for range Walk(top, nil) {
+		break
+	}
+	for _, no := range []string{top + "/none", top + "/a b"} {
+		got = nil
+		for e := range Walk(no, nil) {
+			require.Error(t, e.Err)
+			got = append(got, e.Path)
+		}
+		require.Equal(t, []string{"."}, got)
+	}
+}
+
+func TestRead(t *testing.T) {
+	top := t.TempDir()
+	path := write(t, top+"/a", "Wikipedia")
+	f, err := Read(t.Context(), path, nil)
+	require.NoError(t, err)
+	require.Equal(t, Sums{9, "11e60398", "9c677286866aad38f8e9b660f5411814"}, f.Sums)
+	require.True(t, f.Unchanged(path))
+
+	_, err = Read(t.Context(), path, func(int) { write(t, path, "Wikipedia grows") })
+	require.ErrorIs(t, err, ErrChanging)
+	require.False(t, f.Unchanged(path))
+
+	f, err = Read(t.Context(), write(t, top+"/empty", ""), nil)
+	require.NoError(t, err)
+	require.Equal(t, Sums{0, "00000001", "d41d8cd98f00b204e9800998ecf8427e"}, f.Sums)
+
+	require.NoError(t, syscall.Mkfifo(top+"/pipe", 0o600))
+	_, err = Read(t.Context(), top+"/pipe", nil)
+	require.ErrorContains(t, err, "not a regular file")
+	_, err = Read(t.Context(), top+"/none", nil)
+	require.ErrorIs(t, err, os.ErrNotExist)
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, err = Read(ended, path, nil)
+	require.ErrorIs(t, err, context.Canceled)
+}

@@ -1,0 +1,137 @@
+// Package filetree lists the files below a local folder, and computes their checksums.
+package filetree
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"iter"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Entry is a regular file, unless it has Skipped or Err.
+type Entry struct {
+	// Path is relative to the folder, with slashes. It is "." for the folder itself.
+	Path string
+	// Skipped says why the entry is left out on purpose.
+	Skipped string
+	// Err is set for a folder that cannot be listed, and for a name that the catalogue cannot hold.
+	Err error
+}
+
+// trashFolder is storage.TrashFolder.
+const trashFolder = ".dapple-trash"
+
+// namesAtOnce bounds the memory for a folder with very many files.
+const namesAtOnce = 1024
+
+// Walk lists a folder and all below it, in no order. It follows no symbolic links below the folder, and omits
+// Dapple's trash and temporary files. If leave is not nil, it may return a reason to skip a subfolder.
+func Walk(folder string, leave func(path string) (why string)) iter.Seq[Entry] {
+	return func(yield func(Entry) bool) { (&walk{folder, leave, yield}).folder(".") }
+}
+
+type walk struct {
+	top   string
+	leave func(string) string
+	yield func(Entry) bool
+}
+
+// folder returns false if the walk is to end.
+func (w *walk) folder(path string) bool {
+	if w.leave != nil && path != "." {
+		if why := w.leave(path); why != "" {
+			return w.yield(Entry{Path: path, Skipped: why})
+		}
+	}
+	below, more := w.list(path)
+	for _, next := range below {
+		more = more && w.folder(next)
+	}
+	return more
+}
+
+// list yields the entries of one folder, and returns its subfolders. So only one folder is open at a time.
+func (w *walk) list(path string) (below []string, more bool) {
+	dir, err := os.Open(filepath.Join(w.top, filepath.FromSlash(path)))
+	if err != nil {
+		return nil, w.yield(Entry{Path: path, Err: Cause(err)})
+	}
+	defer dir.Close()
+	prefix := strings.TrimPrefix(path+"/", "./")
+	for empty := true; ; empty = false {
+		found, err := dir.ReadDir(namesAtOnce)
+		for _, one := range found {
+			e := Entry{Path: prefix + one.Name(), Err: checkName(one.Name())}
+			switch {
+			case isOwn(one.Name()):
+			case e.Err == nil && one.IsDir():
+				below = append(below, e.Path)
+			default:
+				if e.Err == nil {
+					e.Skipped = kindOf(one.Type())
+				}
+				if !w.yield(e) {
+					return nil, false
+				}
+			}
+		}
+		switch {
+		case err == nil:
+		case !errors.Is(err, io.EOF):
+			return below, w.yield(Entry{Path: path, Err: Cause(err)})
+		case empty && path != ".":
+			return nil, w.yield(Entry{Path: path, Skipped: "empty folder"})
+		default:
+			return below, true
+		}
+	}
+}
+
+// isOwn reports whether Dapple has made a name: the trash, a file that is being written, or a probe.
+func isOwn(name string) bool {
+	return name == trashFolder || strings.HasPrefix(name, ".dapple-") && strings.HasSuffix(name, ".part")
+}
+
+func checkName(name string) error {
+	switch {
+	case !utf8.ValidString(name):
+		return errors.New("the name is not UTF-8: rename it")
+	case strings.ContainsFunc(name, unicode.IsControl):
+		return errors.New("the name has a control character: rename it")
+	}
+	return nil
+}
+
+// kindOf names what is no regular file.
+func kindOf(mode fs.FileMode) string {
+	switch {
+	case mode.IsRegular():
+		return ""
+	case mode&fs.ModeSymlink != 0:
+		return "symbolic link"
+	}
+	return "not a regular file"
+}
+
+// Cause returns an error of the file system without the operation and the path.
+func Cause(err error) error {
+	if failed := (*fs.PathError)(nil); errors.As(err, &failed) {
+		return failed.Err
+	}
+	return err
+}
+
+// Printable quotes a text that is not UTF-8, or that would act on a terminal.
+func Printable(text string) string {
+	acts := func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
+	if !utf8.ValidString(text) || strings.ContainsFunc(text, acts) {
+		return strconv.Quote(text)
+	}
+	return text
+}

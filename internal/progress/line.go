@@ -1,0 +1,90 @@
+// Package progress shows one line with the state of a command that works for long.
+package progress
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"sync"
+	"time"
+
+	"golang.org/x/term"
+)
+
+const (
+	redrawn = 250 * time.Millisecond // on a terminal
+	logged  = 10 * time.Second       // elsewhere
+	erase   = "\r\x1b[K"
+)
+
+// Line is a status line. It is safe for concurrent use.
+type Line struct {
+	w     io.Writer
+	width int // 0 unless w is a terminal
+	stop  func()
+
+	mu    sync.Mutex
+	drawn bool
+}
+
+// Show keeps a line up to date on a terminal. Elsewhere, it prints a new line every ten seconds. Another goroutine calls text.
+func Show(w io.Writer, text func() string) *Line {
+	if f, is := w.(*os.File); is && os.Getenv("TERM") != "dumb" {
+		if width, _, err := term.GetSize(int(f.Fd())); err == nil {
+			return show(w, max(width, 40), time.Tick(redrawn), text)
+		}
+	}
+	return show(w, 0, time.Tick(logged), text)
+}
+
+func show(w io.Writer, width int, ticks <-chan time.Time, text func() string) *Line {
+	l, stopped := &Line{w: w, width: width}, make(chan struct{})
+	var drawing sync.WaitGroup
+	drawing.Go(func() {
+		for {
+			select {
+			case <-stopped:
+				return
+			case <-ticks:
+				l.draw(text())
+			}
+		}
+	})
+	l.stop = sync.OnceFunc(func() { close(stopped); drawing.Wait() })
+	return l
+}
+
+func (l *Line) draw(text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.width == 0 {
+		fmt.Fprintln(l.w, text)
+		return
+	}
+	runes := []rune(text) // a line that wraps cannot be erased
+	fmt.Fprint(l.w, erase+string(runes[:min(len(runes), l.width-1)]))
+	l.drawn = true
+}
+
+// Println prints a line above the status line.
+func (l *Line) Println(to io.Writer, text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.clear()
+	fmt.Fprintln(to, text)
+}
+
+// Stop removes the status line. It may be called again.
+func (l *Line) Stop() {
+	l.stop()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.clear()
+}
+
+func (l *Line) clear() {
+	if l.drawn {
+		fmt.Fprint(l.w, erase)
+		l.drawn = false
+	}
+}

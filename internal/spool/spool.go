@@ -1,0 +1,104 @@
+// Package spool keeps a long list in a temporary file. A node ends a response that is read too slowly, so a command
+// that works long on each item first reads the whole list.
+package spool
+
+import (
+	"bufio"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"os"
+)
+
+// All reads a list to its end, and then yields its items. T must have exported fields.
+func All[T any](items iter.Seq2[T, error]) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		if err := through(items, yield); err != nil {
+			var none T
+			yield(none, err)
+		}
+	}
+}
+
+// inMemory is how many items need no file.
+const inMemory = 10_000
+
+func through[T any](items iter.Seq2[T, error], yield func(T, error) bool) error {
+	var (
+		first []T
+		rest  file
+	)
+	defer rest.close()
+	for item, err := range items {
+		if err != nil {
+			return err
+		}
+		if len(first) < inMemory {
+			first = append(first, item)
+		} else if err := rest.write(&item); err != nil {
+			return failed(err)
+		}
+	}
+	decoder, err := rest.rewind()
+	if err != nil {
+		return failed(err)
+	}
+	for _, item := range first {
+		if !yield(item, nil) {
+			return nil
+		}
+	}
+	for range rest.items {
+		var item T
+		if err := decoder.Decode(&item); err != nil {
+			return failed(err)
+		}
+		if !yield(item, nil) {
+			break
+		}
+	}
+	return nil
+}
+
+func failed(err error) error {
+	return fmt.Errorf("keep a long list in a temporary file; TMPDIR names another folder: %w", err)
+}
+
+// file is made by its first write.
+type file struct {
+	disk    *os.File
+	buffer  *bufio.Writer
+	encoder *gob.Encoder
+	items   int
+}
+
+func (f *file) write(item any) (err error) {
+	if f.disk == nil {
+		if f.disk, err = os.CreateTemp("", ".dapple-*.part"); err != nil {
+			return err
+		}
+		_ = os.Remove(f.disk.Name()) // so that a kill leaves nothing; Windows removes it in close
+		f.buffer = bufio.NewWriter(f.disk)
+		f.encoder = gob.NewEncoder(f.buffer)
+	}
+	f.items++
+	return f.encoder.Encode(item)
+}
+
+func (f *file) rewind() (decoder *gob.Decoder, err error) {
+	if f.disk != nil {
+		flushed := f.buffer.Flush()
+		_, err = f.disk.Seek(0, io.SeekStart)
+		decoder, err = gob.NewDecoder(f.disk), errors.Join(flushed, err)
+	}
+	return decoder, err
+}
+
+func (f *file) close() {
+	if f.disk != nil {
+		_ = f.disk.Close()
+		_ = os.Remove(f.disk.Name())
+	}
+}

@@ -142,7 +142,7 @@ func (c *addMoverCmd) Run(ctx context.Context, s *Streams) (err error) {
 	case c.Type != "USERPASS" && (c.Identity == "" || c.NewPasswordFile != ""):
 		return usageError("--type %s needs --identity, and has no password", c.Type)
 	case c.NewPasswordFile != "":
-		if m.Password, err = ReadSecret(c.NewPasswordFile); err != nil {
+		if m.Password, err = readNewPassword(c.NewPasswordFile); err != nil {
 			return &exitError{ExitUsage, err}
 		}
 	case c.Type == "USERPASS":
@@ -196,19 +196,20 @@ type accountLimitCmd struct {
 
 // Run sets or deletes the limit.
 func (l *accountLimitCmd) Run(ctx context.Context, s *Streams) error {
-	limit, text := int64(-1), strings.Join(l.Bytes, "") // 20 TB are two arguments
+	limit, text := int64(-1), strings.Join(l.Bytes, " ") // 20 TB are two arguments
+	stored := text
 	if text != "none" && text != "unlimited" {
 		var wanted byteSize
 		if err := wanted.UnmarshalText([]byte(text)); err != nil {
 			return &exitError{ExitUsage, err}
 		}
-		limit = int64(wanted)
+		limit, stored = int64(wanted), wanted.String()
 	}
 	return l.Do(s, func(api *client.Client) error {
 		if text == "none" {
 			return s.done(api.DeleteAccountLimit(ctx, l.Name, l.RSE), "%s can have no rules at %s", l.Name, l.RSE)
 		}
-		return s.done(api.SetAccountLimit(ctx, l.Name, l.RSE, limit), "%s may use %s at %s", l.Name, limitText(client.ByteLimit(limit)), l.RSE)
+		return s.done(api.SetAccountLimit(ctx, l.Name, l.RSE, limit), "%s may use %s at %s", l.Name, stored, l.RSE)
 	})
 }
 

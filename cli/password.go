@@ -11,6 +11,10 @@ import (
 	"strings"
 
 	"golang.org/x/term"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
+	"github.com/dapple-catalogue/dapple/internal/password"
 )
 
 // passwordVariable is the variable of --password.
@@ -29,7 +33,7 @@ func (p *Password) given() bool { return p.PasswordFile != "" || p.Password != "
 
 // ReadPassword returns the password from the file, the variable, the flag or, on a terminal, a prompt. It
 // warns about the flag, which other users of the host can see. Only the first call asks or warns.
-func (p *Password) ReadPassword(s *Streams, user string) (password string, err error) {
+func (p *Password) ReadPassword(s *Streams, user string) (secret string, err error) {
 	if p.known == "" {
 		p.known, err = p.find(s, user)
 	}
@@ -39,7 +43,7 @@ func (p *Password) ReadPassword(s *Streams, user string) (password string, err e
 func (p *Password) find(s *Streams, user string) (string, error) {
 	switch {
 	case p.PasswordFile != "":
-		return ReadSecret(p.PasswordFile)
+		return readPassword(p.PasswordFile, password.CheckSendable)
 	case p.Password != "" && p.Password != os.Getenv(passwordVariable):
 		fmt.Fprintf(s.Err, "dapple: warning: every user of this host can see --password in the list of processes; use --password-file or %s\n", passwordVariable)
 		return p.Password, nil
@@ -49,20 +53,38 @@ func (p *Password) find(s *Streams, user string) (string, error) {
 	return promptPassword(s.Err, user)
 }
 
-// byteOrderMark begins texts that some editors on Windows have written.
-const byteOrderMark = "\ufeff"
+// readPassword reads a password from a file and checks it.
+func readPassword(file string, check func(string) error) (string, error) {
+	secret, err := ReadSecret(file)
+	if err != nil {
+		return "", err
+	}
+	if err := check(secret); err != nil {
+		return "", fmt.Errorf("%s: %w", file, err)
+	}
+	return secret, nil
+}
+
+// readNewPassword reads a password that is to be set.
+func readNewPassword(file string) (string, error) { return readPassword(file, password.CheckNew) }
 
 // ErrNoSecret is the error of a file without any content.
 var ErrNoSecret = errors.New("is empty")
 
 // ReadSecret returns the content of a file without the line break at its end. If there is none, the error is
-// ErrNoSecret.
+// ErrNoSecret. A byte order mark, as programs on Windows write it, selects UTF-8 or UTF-16.
 func ReadSecret(file string) (string, error) {
 	b, err := os.ReadFile(file)
 	if err != nil {
 		return "", err // which names the file
 	}
-	secret := strings.TrimRight(strings.TrimPrefix(string(b), byteOrderMark), "\r\n")
+	secret, marked := strings.CutPrefix(string(b), "\ufeff")
+	if !marked {
+		if secret, _, err = transform.String(unicode.BOMOverride(transform.Nop), secret); err != nil {
+			return "", fmt.Errorf("%s: %w", file, err)
+		}
+	}
+	secret = strings.TrimRight(secret, "\r\n")
 	if secret == "" {
 		return "", fmt.Errorf("%s %w", file, ErrNoSecret)
 	}

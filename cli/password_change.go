@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/password"
 )
 
 // NewPassword is where a command finds a password that is to be set.
@@ -52,7 +54,7 @@ func (p *setPasswordCmd) Run(ctx context.Context, s *Streams) error {
 // readNew reads the new password from the file, or asks for it twice.
 func (p *NewPassword) readNew(s *Streams) (string, error) {
 	if p.NewPasswordFile != "" {
-		return ReadSecret(p.NewPasswordFile)
+		return readNewPassword(p.NewPasswordFile)
 	}
 	once, err := promptPassword(s.Err, "the new login")
 	if err != nil {
@@ -62,5 +64,5 @@ func (p *NewPassword) readNew(s *Streams) (string, error) {
 	if err == nil && once != again {
 		err = errors.New("the two passwords differ")
 	}
-	return once, err
+	return once, cmp.Or(err, password.CheckNew(once))
 }

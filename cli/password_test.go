@@ -17,7 +17,7 @@ import (
 // A file that an editor on Windows has written has the same secret.
 func TestReadSecret(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "password")
-	for text, want := range map[string]string{"a b": "a b", "a\n": "a", "\ufeffa\r\n": "a"} {
+	for text, want := range map[string]string{"a b": "a b", "a\n": "a", "\ufeffa\r\n": "a", "\xff\xfea\x00\xe4\x00\r\x00\n\x00": "aä", "\xfe\xff\x00a": "a", "\xe4 ": "\xe4 "} {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		got, err := ReadSecret(file)
 		require.NoError(t, err)
@@ -60,4 +60,15 @@ func TestLoginIsKeptWhileACommandWorks(t *testing.T) {
 		return err == nil && saved.Saved["one"].Token == second
 	}, time.Minute, 5*time.Millisecond)
 	require.Equal(t, second, stop())
+}
+
+func TestPasswordsThatNoLoginCanSend(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "password")
+	for text, cause := range map[string]string{"secret1234 \r\n": "ends with a space", " secret1234": "begins", "secret\nuser: x\n": "more than one line"} {
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		_, err := (&NewPassword{NewPasswordFile: file}).readNew(&Streams{})
+		require.ErrorContains(t, err, cause)
+		_, err = (&Password{PasswordFile: file}).ReadPassword(&Streams{}, "joe")
+		require.Equal(t, cause == "more than one line", err != nil, "HTTP drops the spaces, so such a file logs in")
+	}
 }

@@ -148,12 +148,14 @@ func (l *rseLimitCmd) Run(ctx context.Context, s *Streams) error {
 				return err
 			}
 		}
+		stored := ""
 		for _, set := range l.Set {
+			stored += "; " + set.name + " is " + set.bytes.String()
 			if err := api.SetRSELimit(ctx, l.RSE, set.name, int64(set.bytes)); err != nil {
 				return err
 			}
 		}
-		return s.done(nil, "changed the limits of %s", l.RSE)
+		return s.done(nil, "changed the limits of %s%s", l.RSE, stored)
 	})
 }
 

@@ -107,7 +107,11 @@ func (t *rseTransfersCmd) Run(ctx context.Context, s *Streams) error {
 		case t.Delete:
 			return s.done(api.DeleteTransferLimit(ctx, limit), "deleted the limit of %s", t.Expression)
 		case sets:
-			return s.done(api.SetTransferLimit(ctx, limit), "set the limit of %s", t.Expression)
+			speed := ""
+			if t.Speed != nil && *t.Speed > 0 {
+				speed = ": " + t.Speed.String() + " per second"
+			}
+			return s.done(api.SetTransferLimit(ctx, limit), "set the limit of %s%s", t.Expression, speed)
 		}
 		return PrintList(s, &t.Format, t.list(ctx, api),
 			Col("RSES", func(l *client.TransferLimit) string {

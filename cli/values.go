@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"iter"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
 // didName is an argument SCOPE:NAME.
@@ -76,43 +76,25 @@ type byteSize uint64
 
 // UnmarshalText reads the argument for kong.
 func (b *byteSize) UnmarshalText(text []byte) error {
-	n, err := humanize.ParseBytes(string(text))
-	if err != nil {
-		return fmt.Errorf("%q is not a size such as 1000, 20GB or 4TiB", text)
+	n, err := units.ParseSize(string(text))
+	if n > math.MaxInt64 { // the API takes a negative limit for none
+		return fmt.Errorf("%q is too large for a size in bytes", text)
 	}
 	*b = byteSize(n)
-	return nil
+	return err
 }
+
+// String writes the size for a notice, without rounding it.
+func (b byteSize) String() string { return units.FormatSize(uint64(b)) }
 
 // Duration is an argument such as 12h, 3d or 2w, for how long data stays or has been there.
 type Duration time.Duration
 
-var (
-	durations = regexp.MustCompile(`^([0-9]+(\.[0-9]+)?(ms|[smhdw]))+$`)
-	longUnits = regexp.MustCompile(`[0-9.]+[dw]`)
-)
-
 // UnmarshalText reads the argument for kong.
 func (d *Duration) UnmarshalText(text []byte) error {
-	if !durations.Match(text) && string(text) != "0" {
-		return fmt.Errorf("%q is not a duration such as 12h, 3d or 2w", text)
-	}
-	parsed, err := time.ParseDuration(longUnits.ReplaceAllStringFunc(string(text), inHours))
-	if err != nil {
-		return fmt.Errorf("%s is too long: at most %dd", text, math.MaxInt64/(24*time.Hour))
-	}
+	parsed, err := units.ParseDuration(string(text))
 	*d = Duration(parsed)
-	return nil
-}
-
-// inHours returns a number of days or weeks in the largest unit that time.ParseDuration knows.
-func inHours(part string) string {
-	last := len(part) - 1
-	number, _ := strconv.ParseFloat(part[:last], 64) // infinite if it is too large, which is refused
-	if part[last] == 'w' {
-		number *= 7
-	}
-	return strconv.FormatFloat(24*number, 'f', -1, 64) + "h"
+	return err
 }
 
 // setting is an argument KEY=VALUE. A value that is a number, true, false or null in JSON is taken as

@@ -134,16 +134,22 @@ func TestTemplates(t *testing.T) {
 func TestDuration(t *testing.T) {
 	for text, want := range map[string]time.Duration{
 		"0": 0, "0s": 0, "250ms": 250 * time.Millisecond, "90m": 90 * time.Minute, "720h": 720 * time.Hour,
-		"3d": 72 * time.Hour, "2w": 14 * 24 * time.Hour, "1w1d12h": 204 * time.Hour, "1.5d": 36 * time.Hour, "106751d": 106751 * 24 * time.Hour,
+		"1y": 8760 * time.Hour, "3d": 72 * time.Hour, "2w": 14 * 24 * time.Hour, "1w1d12h": 204 * time.Hour, "1.5d": 36 * time.Hour, "106751d": 106751 * 24 * time.Hour,
 	} {
 		var d Duration
 		require.NoError(t, d.UnmarshalText([]byte(text)))
 		require.Equal(t, want, time.Duration(d), text)
 	}
-	for _, text := range []string{"", "3", "d", "3 d", "3D", "3y", "-3d", "1.2.3d", ".d", "3days", "1e3d", "d3"} {
+	for _, text := range []string{"", "3", "d", "3M", "1,5d", "-3d", "1.2.3d", ".d", "1e3d", "d3"} {
 		require.ErrorContains(t, new(Duration).UnmarshalText([]byte(text)), "is not a duration such as 12h, 3d or 2w", text)
 	}
 	for _, text := range []string{"106752d", "15251w", "9999999h", "106751d24h", strings.Repeat("9", 400) + "d"} {
 		require.ErrorContains(t, new(Duration).UnmarshalText([]byte(text)), "is too long: at most 106751d", text)
+	}
+}
+
+func TestAmbiguousSizesAreRefused(t *testing.T) {
+	for text, cause := range map[string]string{"0,5TB": "ambiguous", "1,5kB": "ambiguous", "1.000": "ambiguous", "1.5": "whole number", "10EB": "too large"} {
+		require.ErrorContains(t, new(byteSize).UnmarshalText([]byte(text)), cause, text)
 	}
 }

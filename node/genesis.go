@@ -34,6 +34,9 @@ func genesis(cfg Config) func(clusterID [16]byte) (*command.Genesis, error) {
 		if cfg.RootUser == "" || cfg.RootPassword == "" {
 			return nil, errNoRoot
 		}
+		if err := password.CheckNew(cfg.RootPassword); err != nil {
+			return nil, wrong(fmt.Errorf("no cluster can be formed with root's first password: %w", err))
+		}
 		if length := utf8.RuneCountInString(cfg.RootPassword); length < cfg.Auth.PasswordLength {
 			cfg.Logger.Warn("root's first password is short; change it: dapple account set-password",
 				"characters", length, "recommended", cfg.Auth.PasswordLength)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
 type clusterSettingCmd struct {
@@ -36,6 +37,10 @@ func (c *clusterSettingCmd) Run(ctx context.Context, s *cli.Streams) error {
 		name, value, _ := strings.Cut(pair, "=")
 		if value == "" {
 			return cli.WithCode(cli.ExitUsage, fmt.Errorf("%q has no value: write NAME=VALUE, or --reset NAME for the default", pair))
+		}
+		value, err := units.ClusterSetting(name, value)
+		if err != nil {
+			return cli.WithCode(cli.ExitUsage, fmt.Errorf("%s: %w", name, err))
 		}
 		changes = append(changes, setting{name, value})
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/dump"
+	"github.com/dapple-catalogue/dapple/internal/units"
 	"github.com/dapple-catalogue/dapple/storage"
 	"github.com/dapple-catalogue/dapple/storagecheck"
 )
@@ -59,9 +60,9 @@ type pastTime struct{ time.Time }
 
 // UnmarshalText reads the argument for kong.
 func (p *pastTime) UnmarshalText(text []byte) (err error) {
-	switch p.Time, err = time.Parse(time.RFC3339, string(text)); {
+	switch p.Time, err = units.ParseTimeAt(string(text), time.Local); {
 	case err != nil:
-		return fmt.Errorf("%q is not a time such as 2026-01-31T06:00:00Z", text)
+		return err
 	case p.After(time.Now()):
 		return fmt.Errorf("%s is in the future", text)
 	}

@@ -1,16 +1,15 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/alecthomas/kong"
 	"gopkg.in/yaml.v3"
+
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/flagvalue"
 )
 
 // configFile is the value of --config: a YAML file whose keys are the names of the flags, for
@@ -29,8 +28,8 @@ func (c configFile) BeforeResolve(ctx *kong.Context, trace *kong.Path) error {
 		return err
 	}
 	defer f.Close()
-	values := map[string]any{}
-	if err := yaml.NewDecoder(f).Decode(&values); err != nil && !errors.Is(err, io.EOF) {
+	values, err := flagvalue.ReadYAML(f)
+	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	if err := checkKeys(name, values, ctx.Selected()); err != nil {
@@ -44,7 +43,7 @@ func (c configFile) BeforeResolve(ctx *kong.Context, trace *kong.Path) error {
 		}
 		for _, key := range append([]string{flag.Name}, flag.Aliases...) {
 			if value, given := values[key]; given {
-				return flagValue(value), nil
+				return flagvalue.FromYAML(flag, &value)
 			}
 		}
 		return nil, nil
@@ -54,7 +53,7 @@ func (c configFile) BeforeResolve(ctx *kong.Context, trace *kong.Path) error {
 
 // checkKeys refuses keys that are no flag of the command: a misspelt setting must not be passed
 // over.
-func checkKeys(name string, values map[string]any, command *kong.Node) error {
+func checkKeys(name string, values map[string]yaml.Node, command *kong.Node) error {
 	var known, all []string
 	for _, group := range command.AllFlags(false) {
 		for _, flag := range group {
@@ -68,17 +67,4 @@ func checkKeys(name string, values map[string]any, command *kong.Node) error {
 		}
 	}
 	return nil
-}
-
-// flagValue turns a YAML list into the comma-separated form that list flags take.
-func flagValue(v any) any {
-	list, ok := v.([]any)
-	if !ok {
-		return v
-	}
-	items := make([]string, len(list))
-	for i, item := range list {
-		items[i] = fmt.Sprint(item)
-	}
-	return strings.Join(items, ",")
 }

@@ -5,9 +5,10 @@ package main
 import (
 	"fmt"
 	"reflect"
-	"strconv"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/flagvalue"
 )
 
 // freeDisk reads --min-free-disk: 0 stands for auto, a negative number for off.
@@ -16,13 +17,16 @@ func freeDisk(ctx *kong.DecodeContext, target reflect.Value) error {
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprint(token.Value) // a number in a configuration file
+	text := token.String()
 	if text == "auto" {
 		target.SetInt(0)
 		return nil
 	}
-	bytes, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || bytes < 0 {
+	bytes, err := flagvalue.Size(text)
+	if err != nil {
+		return fmt.Errorf("neither auto nor a number of bytes: %w", err)
+	}
+	if bytes < 0 {
 		return fmt.Errorf("%q is neither auto nor a number of bytes", text)
 	}
 	if bytes == 0 {

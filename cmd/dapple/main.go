@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cli/operate"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/flagvalue"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/trashcmd"
 
 	"github.com/alecthomas/kong"
@@ -186,6 +187,7 @@ func newParser(c *commandLine, options ...kong.Option) (*kong.Kong, error) {
 		kong.DefaultEnvars("DAPPLE"),
 		kong.Vars{"http_port": cli.DefaultPort},
 		declarations(),
+		flagvalue.Mappers(),
 		kong.ExplicitGroups([]kong.Group{
 			{Key: "catalogue", Title: "Catalogue commands:"},
 			{Key: "node", Title: "Node commands:"},

@@ -50,3 +50,11 @@ func TestAdminsResetPasswords(t *testing.T) {
 	require.Equal(t, 200, status)
 	ts.Do("PUT", "/auth/password", reset("anna"), apitest.Bearing(root)).Want(t, 200, "")
 }
+
+func TestPasswordsThatNoLoginCanSendAreRefused(t *testing.T) {
+	ts := newLoginServer(t)
+	ts.AddUsers()
+	for _, text := range []string{`ends in a space `, `two\nlines`} {
+		ts.Do("PUT", "/auth/password", `{"identity": "joes", "password": "`+text+`"}`, apitest.Bearing(ts.Token("root"))).Want(t, 400, "ValueError")
+	}
+}

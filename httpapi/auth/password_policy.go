@@ -4,10 +4,14 @@ import (
 	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/password"
 )
 
-// checkNewPassword refuses passwords that are too short, or the user name.
+// checkNewPassword refuses passwords that are too short, the user name, or unfit for a header.
 func (s *Service) checkNewPassword(identity, secret string) error {
+	if err := password.CheckNew(secret); err != nil {
+		return command.Errorf(command.CodeInvalidValue, "%v", err)
+	}
 	switch length := utf8.RuneCountInString(secret); {
 	case length < s.passwordLength:
 		return command.Errorf(command.CodeInvalidValue,

@@ -179,7 +179,7 @@ var imports = map[string][]string{
 	// Clients of the API. The Go client is a library for others: nothing of the server comes with it.
 	"client":       {},
 	"bench":        {"client", "internal/httpload"},
-	"importer":     {"client", "command", "dump"},
+	"importer":     {"client", "command", "dump", "internal/units"},
 	"migration":    {"client"},
 	"mover":        {"client", "dump", "storage"},
 	"notify":       {"client", "internal/durable"},
@@ -187,8 +187,10 @@ var imports = map[string][]string{
 	"storagecheck": {"client", "command", "dump", "storage"},
 	"shadow":       {"internal/jsondiff"},
 
-	"cli":         {"client", "cli/internal/columns", "cli/internal/custody", "internal/durable", "internal/severity", "internal/typo"},
-	"cli/operate": {"cli", "client"},
+	"cli":         {"client", "cli/internal/columns", "cli/internal/custody", "internal/durable", "internal/severity", "internal/typo", "internal/password", "internal/units"},
+	"cli/operate": {"cli", "client", "internal/units"},
+
+	"cmd/dapple/internal/flagvalue": {"internal/units"},
 
 	"cli/internal/columns":         {},
 	"cli/internal/custody":         {"client"},
@@ -199,6 +201,7 @@ var imports = map[string][]string{
 		"backup", "storage", "bench", "cli", "cli/operate", "client", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
 		"internal/authority", "internal/connlimit", "internal/halt", "internal/logfile", "internal/logqueue", "internal/openfiles", "internal/version",
 		"cmd/dapple/internal/trashcmd", "cmd/dapple/internal/upgradecmd",
+		"cmd/dapple/internal/flagvalue", "internal/units",
 	},
 
 	"internal/boltcheck": {},
@@ -219,6 +222,7 @@ var imports = map[string][]string{
 	"internal/slots":     {},
 	"internal/severity":  {},
 	"internal/typo":      {},
+	"internal/units":     {},
 	"internal/tracing":   {},
 	"internal/version":   {},
 }

@@ -1,0 +1,105 @@
+// Package flagvalue makes the command line read sizes, durations and times with package units, whether
+// they come from a flag, a variable or the configuration file.
+package flagvalue
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/dapple-catalogue/dapple/internal/units"
+)
+
+// Mappers replaces kong's own parsers. A size is an integer with the tag type:"size", or with a name
+// that ends in -bytes.
+func Mappers() kong.Option {
+	return kong.OptionFunc(func(k *kong.Kong) error {
+		for _, option := range []kong.Option{
+			kong.TypeMapper(reflect.TypeFor[time.Duration](), mapper("duration", setDuration)),
+			kong.TypeMapper(reflect.TypeFor[time.Time](), mapper("time", setTime)),
+			kong.NamedMapper("size", mapper("size", setSize)),
+			kong.PostBuild(mapSizes),
+		} {
+			if err := option.Apply(k); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func mapper(what string, set func(text string, target reflect.Value) error) kong.MapperFunc {
+	return func(ctx *kong.DecodeContext, target reflect.Value) error {
+		token, err := ctx.Scan.PopValue(what)
+		if err != nil {
+			return err
+		}
+		return set(token.String(), target)
+	}
+}
+
+func mapSizes(k *kong.Kong) error {
+	return kong.Visit(k.Model, func(node kong.Visitable, next kong.Next) error {
+		if flag, ok := node.(*kong.Flag); ok && isSize(flag) {
+			flag.Mapper = mapper("size", setSize)
+		}
+		return next(nil)
+	})
+}
+
+func isSize(flag *kong.Flag) bool {
+	return isInteger(flag) && (strings.HasSuffix(flag.Name, "-bytes") || flag.Name == "max-body" || flag.Name == "max-bodies-in-flight")
+}
+
+func isInteger(flag *kong.Flag) bool { return flag.Target.CanInt() || flag.Target.CanUint() }
+
+func setDuration(text string, target reflect.Value) error {
+	d, err := time.ParseDuration(text) // also a negative one, which turns some things off
+	if err != nil {
+		d, err = units.ParseDuration(text)
+	}
+	target.SetInt(int64(d))
+	return err
+}
+
+func setTime(text string, target reflect.Value) error {
+	t, err := units.ParseTimeAt(text, time.Local)
+	target.Set(reflect.ValueOf(t))
+	return err
+}
+
+// goInteger is an integer that only Go's syntax allows, such as -1, 0x400 or 1_000.
+var goInteger = regexp.MustCompile(`^[-+]|^0[xXoObB][0-9a-fA-F]|_`)
+
+// Size reads a size for a signed integer. As any integer flag, it takes Go's syntax too.
+func Size(text string) (int64, error) {
+	if n, err := strconv.ParseInt(text, 0, 64); err == nil && goInteger.MatchString(text) {
+		return n, nil
+	}
+	n, err := units.ParseSize(text)
+	if n > math.MaxInt64 {
+		return 0, fmt.Errorf("%q is too large for a size in bytes", text)
+	}
+	return int64(n), err
+}
+
+func setSize(text string, target reflect.Value) error {
+	n, err := Size(text)
+	switch {
+	case err != nil:
+		return err
+	case target.CanInt() && !target.OverflowInt(n):
+		target.SetInt(n)
+	case target.CanUint() && n >= 0 && !target.OverflowUint(uint64(n)):
+		target.SetUint(uint64(n))
+	default:
+		return fmt.Errorf("%q is out of range", text)
+	}
+	return nil
+}

@@ -52,7 +52,7 @@ func TestTerminalSaysWhatWasDone(t *testing.T) {
 		{"cluster setting lost-grace=48h", "lost-grace is 48h"},
 		{"account add jdoe", "added the account jdoe; to let someone log in to it: dapple account add-identity jdoe USER"},
 		{"rule list --owner jdo", "dapple: there is no account jdo; did you mean jdoe?"},
-		{"account limit jdoe DISK 5 TB", "jdoe may use 5.0 TB at DISK"},
+		{"account limit jdoe DISK 5 TB", "jdoe may use 5 TB at DISK"},
 		{"did delete s:d", "deleted s:d; dapple did restore brings datasets and containers back"},
 	} {
 		require.Zero(t, run(t.Context(), strings.Fields(step.words), terminal, terminal), step.words)

@@ -44,11 +44,14 @@ func (m *Machine) execute(index uint64, run *row, c *command.Command) (command.R
 	}
 	m.overlay.begin()
 	at := kv.Stamp{Revision: m.state.revision + 1, Time: m.state.time, Issuer: c.Issuer}
-	started := time.Now() // for the metrics alone
+	started := time.Now() // for metrics and pacing: nothing of the state comes from it
 	payload, err := m.bounded(run, at, c.Payload)
 	took, work := time.Since(started), m.overlay.cost.total(len(c.Payload))
 	m.stats.applied(c.Type, took)
 	m.slow.note(index, c, started.Add(took), took)
+	if c.Issuer == "" {
+		m.ownWork.Add(int64(took))
+	}
 	result := command.Result{Index: index}
 	var refusal *command.Error
 	switch {
@@ -91,6 +94,10 @@ func (m *Machine) bounded(run *row, at kv.Stamp, payload []byte) (answer []byte,
 		if err := run.texts.Check(payload); err != nil {
 			return nil, err
 		}
+	}
+	if err := cost.decode(run.shape, payload); err != nil {
+		cost.settle(0)
+		return nil, err
 	}
 	answer, err = guarded(run, m, at, payload)
 	if cost.settle(len(answer)); cost.exceeded != nil {

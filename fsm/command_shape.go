@@ -122,6 +122,23 @@ func (s *shape) fits(b []byte, depth int) bool {
 	return true
 }
 
+// messages counts the messages inside an encoding, entries of maps included. It stops at anything malformed.
+func (s *shape) messages(b []byte, depth int) (count int) {
+	for len(b) > 0 && depth <= maxShapeDepth {
+		number, wire, n := protowire.ConsumeField(b)
+		if n < 0 {
+			break
+		}
+		if int(number) < len(s.fields) && s.fields[number].kind == kindMessage && wire == protowire.BytesType {
+			_, tag := varint(b)
+			value, _ := protowire.ConsumeBytes(b[tag:])
+			count += 1 + s.fields[number].message.messages(value, depth+1)
+		}
+		b = b[n:]
+	}
+	return count
+}
+
 // varint reads a varint as protowire does. Most are a single byte.
 func varint(b []byte) (uint64, int) {
 	if len(b) > 0 && b[0] < 0x80 {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
@@ -62,6 +63,7 @@ type Machine struct {
 	trimDue bool
 
 	applied   atomic.Uint64
+	ownWork   atomic.Int64  // see OwnWork
 	level     atomic.Uint64 // a feature level that the state has reached
 	position  published
 	clusterID atomic.Pointer[[16]byte]
@@ -164,6 +166,9 @@ func (m *Machine) publish() {
 
 // AppliedIndex returns the index of the last entry that new views show.
 func (m *Machine) AppliedIndex() uint64 { return m.applied.Load() }
+
+// OwnWork returns the total time that this node has spent applying commands of the cluster itself.
+func (m *Machine) OwnWork() time.Duration { return time.Duration(m.ownWork.Load()) }
 
 // WaitApplied waits until the state has the effect of every entry up to index.
 func (m *Machine) WaitApplied(ctx context.Context, index uint64) error {

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/share"
@@ -21,6 +22,10 @@ const (
 	readPerRecord = 4 << 10
 	// bytesPerRecord is how many bytes of a payload, or written bytes, count as a record against the share of an account.
 	bytesPerRecord = 256
+	// perScan is what the seek at the start of a scan adds to that share, and perMessage what decoding a message does.
+	perScan, perMessage = 3, 2
+	// smallPayload is the size up to which the messages of a payload are not counted.
+	smallPayload = 16 << 10
 )
 
 // cost is what the running command has cost so far. It counts records and bytes of the catalogue, so it is
@@ -29,6 +34,7 @@ type cost struct {
 	limited       bool // below kv.Level9 nothing is refused
 	settled       bool // the command is over: what the machine itself adds does not count
 	work, written int
+	extra         int   // counts only against the share of the issuer
 	exceeded      error // why the command is refused; from then on it reads and writes nothing
 
 	// The limit of the issuer is read from view only when the command exceeds share.UsualWork.
@@ -45,14 +51,31 @@ func (c *cost) read(key, value []byte) error {
 	return c.spend(1 + len(value)/readPerRecord)
 }
 
+// seek counts the start of a scan.
+func (c *cost) seek(low []byte) error {
+	if !c.settled && len(low) > 0 && low[0] >= kv.TableDID {
+		c.extra += perScan
+	}
+	return c.read(low, nil)
+}
+
+// decode counts the messages of a payload, and refuses too many before they are decoded.
+func (c *cost) decode(s *shape, payload []byte) error {
+	if len(payload) <= smallPayload || c.issuer == "" || c.issuer == account.Root {
+		return nil
+	}
+	c.extra += perMessage * s.messages(payload, 0)
+	return c.spend(0)
+}
+
 // total returns what a command with a payload of that size counts against share.Work.
-func (c *cost) total(payload int) int { return c.work + (payload+c.written)/bytesPerRecord }
+func (c *cost) total(payload int) int { return c.work + c.extra + (payload+c.written)/bytesPerRecord }
 
 func (c *cost) spend(records int) error {
 	if c.work += records; c.work > maxWork && c.limited && c.exceeded == nil {
 		c.exceeded = command.Errorf(command.CodeTooManyItems, "the request needs more than %d records of the catalogue: name fewer at once", maxWork)
 	}
-	if c.work > share.UsualWork && c.exceeded == nil {
+	if c.work+c.extra > share.UsualWork && c.exceeded == nil {
 		c.exceeded = c.checkShare()
 	}
 	return c.exceeded
@@ -66,7 +89,7 @@ func (c *cost) checkShare() (err error) {
 			return err
 		}
 	}
-	if c.most == 0 || c.work <= c.most {
+	if c.most == 0 || c.work+c.extra <= c.most {
 		return nil
 	}
 	return share.Work.Refuse(c.most, "the request needs too many records of the catalogue, so name fewer items at once")

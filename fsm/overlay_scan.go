@@ -6,7 +6,7 @@ import (
 
 // Scan implements kv.View. It visits the keys that exist when it begins and still exist, with their present values.
 func (o *overlay) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
-	if err := o.cost.read(low, nil); err != nil {
+	if err := o.cost.seek(low); err != nil {
 		return err
 	}
 	m := &merge{o: o, writes: o.writes, changes: o.between(low, high), visit: visit}

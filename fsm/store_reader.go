@@ -20,6 +20,7 @@ type dbReader struct {
 	idle  *pebble.Iterator
 	// unflushed saves the writer's reader lookups in memtables; nil for other readers.
 	unflushed *unflushed
+	gaps      gaps // of the idle iterator
 }
 
 var _ kv.View = (*dbReader)(nil)
@@ -48,7 +49,7 @@ func (r *dbReader) Get(key []byte) ([]byte, bool, error) {
 // done releases everything that reads hold. A reader of a database sees newer writes only after done.
 func (r *dbReader) done() error {
 	idle := r.idle
-	r.idle = nil
+	r.idle, r.gaps = nil, nil
 	err := errors.Join(r.release(), r.sequential.end(), r.unflushed.done())
 	if idle != nil {
 		err = errors.Join(err, idle.Close())
@@ -66,10 +67,15 @@ func (r *dbReader) release() error {
 }
 
 func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
+	low, empty := r.gaps.skip(low, high)
+	if empty {
+		return nil
+	}
 	iter, err := r.iterator(low, high)
 	if err != nil {
 		return err
 	}
+	r.first(iter, low, high)
 	err = r.scan(iter, visit)
 	if r.again && r.idle == nil && iter.Error() == nil {
 		r.idle = iter
@@ -92,8 +98,41 @@ func (r *dbReader) iterator(low, high []byte) (*pebble.Iterator, error) {
 	return iter, nil
 }
 
+// first moves an iterator to its first key. The writer remembers where that has stepped over many deleted keys.
+func (r *dbReader) first(iter *pebble.Iterator, low, high []byte) {
+	if !r.again {
+		iter.First()
+		return
+	}
+	iter.ResetStats()
+	if iter.First() {
+		high = iter.Key()
+	}
+	if iter.Stats().ForwardStepCount[pebble.InternalIterCall] >= gapSteps && iter.Error() == nil && high != nil && len(r.gaps) < maxGaps {
+		r.gaps = append(r.gaps, gap{bytes.Clone(low), bytes.Clone(high)})
+	}
+}
+
+const gapSteps, maxGaps = 64, 32
+
+// gap is a range [low, high) that has only deleted keys. The store steps over each of these until it has compacted them,
+// and a command may look for the head of one queue a thousand times.
+type gap struct{ low, high []byte }
+
+type gaps []gap
+
+// skip returns where a scan can begin instead of low, and whether it has no keys at all.
+func (all gaps) skip(low, high []byte) (from []byte, empty bool) {
+	for _, g := range all {
+		if bytes.Compare(g.low, low) <= 0 && bytes.Compare(low, g.high) < 0 {
+			low, empty = g.high, high != nil && bytes.Compare(g.high, high) >= 0
+		}
+	}
+	return low, empty
+}
+
 func (r *dbReader) scan(iter *pebble.Iterator, visit func(key, value []byte) (bool, error)) error {
-	for valid := iter.First(); valid; valid = iter.Next() {
+	for valid := iter.Valid(); valid; valid = iter.Next() {
 		if r.stop != nil && r.stop.Load() {
 			return ErrClosed
 		}

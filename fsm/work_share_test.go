@@ -1,8 +1,10 @@
 package fsm
 
 import (
+	"fmt"
 	"maps"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
@@ -32,6 +34,7 @@ func TestShareOfWork(t *testing.T) {
 	refused := datasets("eve", "eve", "one")
 	require.Equal(t, command.CodeOverloaded, refused.Code)
 	require.Contains(t, refused.Message, "share/work")
+	require.Greater(t, share.Wait(refused.Payload), time.Second, "3,000 datasets at 1,000 records per second")
 	require.False(t, final(refused.Code), "an idempotency key does not keep the refusal")
 	require.Equal(t, command.CodeOK, datasets("ann", "ann", "one").Code)
 
@@ -93,4 +96,48 @@ func TestKeysOfMetadataCountAsWork(t *testing.T) {
 	require.Greater(t, work("1"), 400)
 	kv.PutFeatureLevel(s.m.overlay, kv.Level9)
 	require.Less(t, work("2"), 50)
+}
+
+// The largest everyday requests of an ordinary account fit its share, and one that is mostly decoding does not.
+func TestBulkRequestsFitTheShare(t *testing.T) {
+	s := newWorstStore(t)
+	s.do(command.TypeAddAccount, &command.AddAccount{Name: "eve", Type: "USER"})
+	s.do(command.TypeAddScope, &command.AddScope{Name: "e", Account: "eve"})
+	s.do(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "eve", Rse: "ONE", Bytes: -1})
+	try := func(number command.Type, c proto.Message) command.Result {
+		s.m.state.time += 31_000_000
+		_, result := s.worst(number, "eve", c)
+		t.Log("charged:", s.m.overlay.cost.work+s.m.overlay.cost.extra)
+		return result
+	}
+	files, sets := &command.AddReplicas{Rse: "ONE"}, &command.AddDIDs{Bulk: true}
+	in := &command.Attachment{Scope: "e", Name: "d000000"}
+	out := &command.DetachDIDs{Scope: "e", Name: "d000000"}
+	for i := range manyItems {
+		name := fmt.Sprintf("f%06d", i)
+		files.Files = append(files.Files, &command.NewFile{Scope: "e", Name: name, Bytes: 5})
+		sets.Dids = append(sets.Dids, &command.NewCollection{Scope: "e", Name: "d" + name[1:], Type: uint32(command.TypeDataset)})
+		in.Children = append(in.Children, &command.Child{File: &command.NewFile{Scope: "e", Name: name}})
+		out.Children = append(out.Children, &command.DIDName{Scope: "e", Name: name})
+	}
+	keys := func(dids, each int) *command.SetMetadata {
+		c, set := &command.SetMetadata{}, map[string]string{}
+		for _, key := range numbered("k", 0, each) {
+			set[key] = "1"
+		}
+		for _, name := range numbered("f", 0, dids) {
+			c.Dids = append(c.Dids, settingOf(name, set))
+			c.Dids[len(c.Dids)-1].Scope = "e"
+		}
+		return c
+	}
+	require.Empty(t, try(command.TypeAddReplicas, files).Message)
+	require.Empty(t, try(command.TypeAddDIDs, sets).Message)
+	require.Empty(t, try(command.TypeAttachDIDs, &command.AttachDIDs{Attachments: []*command.Attachment{in}}).Message)
+	require.Empty(t, try(command.TypeSetMetadata, keys(manyItems, 5)).Message)
+	require.Empty(t, try(command.TypeSetMetadata, keys(1000, 50)).Message)
+	require.Empty(t, try(command.TypeDetachDIDs, out).Message)
+
+	require.Contains(t, try(command.TypeSetMetadata, keys(50, 5000)).Message, "share/work")
+	require.Less(t, s.m.overlay.cost.work, 10, "it is refused before it is decoded")
 }

@@ -102,9 +102,17 @@ func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) e
 		if err != nil || next.message == nil {
 			return err
 		}
+		worked := n.machine.OwnWork()
 		r, err := n.proposeAs(ctx, next.issuer, next.number, next.message)
 		if err != nil {
 			return err
+		}
+		if pause := size.took(n.machine.OwnWork() - worked); pause > 0 {
+			before = r.Index // two long steps must not follow each other at a member
+			select {
+			case <-time.After(pause):
+			case <-ctx.Done():
+			}
 		}
 		if before > 0 {
 			wait, cancel := context.WithTimeout(ctx, slowMember)

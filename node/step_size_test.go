@@ -2,6 +2,7 @@ package node
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -47,4 +48,21 @@ func TestTheEndOfUnavailabilityShrinksToo(t *testing.T) {
 	next, err := unavailabilityDue(v, 2, &size)
 	require.NoError(t, err)
 	require.EqualValues(t, expiryBatch/2, next.message.(*command.ExpireUnavailable).Limit)
+}
+
+// Steps that keep apply busy for long shrink, and leave clients as much time as they took.
+func TestLongStepsShrinkAndPause(t *testing.T) {
+	var s stepSize
+	require.Zero(t, s.took(longStep/2))
+	require.EqualValues(t, 1000, s.of(1000))
+	require.Equal(t, 3*longStep, s.took(3*longStep))
+	require.EqualValues(t, 500, s.of(1000))
+	require.Equal(t, longStep, s.took(longStep))
+	require.EqualValues(t, 500, s.of(1000))
+	for range 20 {
+		require.Equal(t, time.Second, s.took(time.Hour))
+		require.GreaterOrEqual(t, s.of(1000), uint32(62))
+	}
+	s.took(0)
+	require.EqualValues(t, 125, s.of(1000))
 }

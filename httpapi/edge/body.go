@@ -121,6 +121,9 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 	req.bodyEnded = !refused
 	if errors.Is(err, io.EOF) {
 		req.noteBody(body)
+		if err := req.awaitTurn(len(body)); err != nil {
+			return nil, err
+		}
 		return body, rucio.CheckBody(body, cmp.Or(req.maxKeys, rucio.MaxKeys))
 	}
 	if !refused {

@@ -60,6 +60,7 @@ type heldBody struct {
 	pending bool     // counted by Node.pending
 	shared  int64    // bytes that count for the shares of clients
 	shares  []string // that they count for
+	endTurn func()   // nil unless the write has the turn of its account
 }
 
 // growBody moves what was read into a larger buffer, within the budget and the shares of the
@@ -176,4 +177,8 @@ func (req *Request) ReleaseBody() {
 		req.Node.bodyShares.Release(client, held.shared)
 	}
 	held.shared = 0
+	if held.endTurn != nil {
+		held.endTurn()
+		held.endTurn = nil
+	}
 }

@@ -78,3 +78,26 @@ func TestCommandThatRepeatsATextIsNotEncoded(t *testing.T) {
 		require.Contains(t, got.Body.String(), "--max-body")
 	})
 }
+
+func TestHeavyWritesOfAnAccountTakeTurns(t *testing.T) {
+	ts := newOverworkedServer(t, 0, 100*time.Millisecond)
+	ts.route(Post("/w", func(req *Request) {
+		defer req.ReleaseBody()
+		if _, ok := req.DecodeObject(); ok {
+			req.WriteCreated()
+		}
+	}))
+	ts.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: kv.Level10})
+	heavy := `{"a": "` + strings.Repeat("x", heavyBody) + `"}`
+	ts.Do("POST", "/w", heavy, apitest.As("eve")).Want(t, 201, "")
+	for _, account := range []string{"eve", "root"} {
+		free, err := ts.heavyWrites.Take(t.Context(), account)
+		require.NoError(t, err)
+		defer free()
+	}
+	got := ts.Do("POST", "/w", heavy, apitest.As("eve")).Want(t, 429, "ResourceTemporaryUnavailable")
+	require.Contains(t, got.Body.String(), "share/work")
+	ts.Do("POST", "/w", "{}", apitest.As("eve")).Want(t, 201, "")
+	ts.Do("POST", "/w", heavy, apitest.As("ann")).Want(t, 201, "")
+	ts.Do("POST", "/w", heavy, apitest.As("root")).Want(t, 201, "")
+}

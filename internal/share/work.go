@@ -2,6 +2,7 @@ package share
 
 import (
 	"encoding/binary"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -14,7 +15,7 @@ const (
 	freeWork = 100
 	// credit is how far an account may be ahead of its share. Other accounts wait for that much of its work, and
 	// for one more command.
-	credit = second / 4
+	credit = second / 10
 	// maxDebt bounds how long an account waits after one command.
 	maxDebt = 30 * second
 
@@ -55,8 +56,16 @@ func (d Debts) Admit(v kv.View, at kv.Stamp) error {
 	if err != nil {
 		return err
 	}
-	return command.Errorf(command.CodeOverloaded, "the writes of account %s cause too much work: the limit is %d records per second (cluster setting %s); try again later",
+	refusal := command.Errorf(command.CodeOverloaded, "the writes of account %s cause too much work: the limit is %d records per second (cluster setting %s); try again later",
 		at.Issuer, rate, Work.Setting())
+	refusal.Details = binary.AppendVarint(nil, d.owed(at)-credit)
+	return refusal
+}
+
+// Wait returns how long an account must wait after a refusal by Admit, whose details are given. It is 0 if they do not say.
+func Wait(details []byte) time.Duration {
+	micros, _ := binary.Varint(details)
+	return time.Duration(min(max(micros, 0), maxDebt)) * time.Microsecond
 }
 
 // Charge counts the work of a command, which may have been refused. The cluster itself and admins have no limit.

@@ -131,7 +131,7 @@ var imports = map[string][]string{
 	"httpapi/state":  {"catalogue/kv", "command"},
 	"httpapi/rucio":  {"catalogue", "catalogue/query", "catalogue/kv", "catalogue/names", "catalogue/rse", "catalogue/did", "command"},
 	"httpapi/geo":    {"httpapi/rucio", "catalogue/query", "catalogue/kv", "catalogue/rse", "command"},
-	"httpapi/edge":   {"httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/settings", "internal/slots"},
+	"httpapi/edge":   {"httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/settings", "internal/share", "internal/slots"},
 	"httpapi/server": {"httpapi/edge", "httpapi/rucio", "command", "internal/connlimit", "internal/plainhttp"},
 	"httpapi/auth":   {"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/password", "internal/settings"},
 	"httpapi/operate": {

@@ -328,7 +328,11 @@ func (a *attacher) checkConstituent(f *command.NewFile) error {
 	if !a.schema.Enforced() {
 		return a.schema.CheckDID(command.TypeFile, f.Name)
 	}
-	return a.schema.CheckNewFile(f)
+	schema, err := account.SchemaIn(a.v, a.schema, f.Scope)
+	if err != nil {
+		return err
+	}
+	return schema.CheckNewFile(f)
 }
 
 // markArchive marks a file as an archive, and its datasets as containing one.

@@ -69,7 +69,11 @@ func (c *didChanges) checkCollection(n *command.NewCollection) (*changedDID, err
 	if err != nil {
 		return nil, err
 	}
-	if err := c.schema.CheckDID(t, n.Name); err != nil {
+	schema, err := account.SchemaIn(c.v, c.schema, n.Scope)
+	if err != nil {
+		return nil, err
+	}
+	if err := schema.CheckDID(t, n.Name); err != nil {
 		return nil, err
 	}
 	if err := c.schema.CheckSegments("name", n.Name); err != nil {

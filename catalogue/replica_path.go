@@ -3,6 +3,7 @@ package catalogue
 import (
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -19,11 +20,26 @@ type pathCheck struct {
 	taken map[string]kv.Ref
 	// overlaps are the RSEs whose paths the issuer may not use.
 	overlaps custody.Overlaps
+	// scopeSchema is the schema of lastScope: most commands have one scope.
+	lastScope   string
+	scopeSchema *names.Schema
+}
+
+// schemaIn returns the syntax of new names in a scope.
+func (c *pathCheck) schemaIn(v kv.View, scope string) (*names.Schema, error) {
+	if c.scopeSchema == nil || scope != c.lastScope {
+		schema, err := account.SchemaIn(v, c.schema, scope)
+		if err != nil {
+			return nil, err
+		}
+		c.lastScope, c.scopeSchema = scope, schema
+	}
+	return c.scopeSchema, nil
 }
 
 // path returns the path that is stored with the replica. At a deterministic RSE there is none, and a PFN
 // must only be the expected one.
-func (c *pathCheck) path(f *command.NewFile) (string, error) {
+func (c *pathCheck) path(v kv.View, f *command.NewFile) (string, error) {
 	if c.rse.Deterministic {
 		if err := c.rse.CheckTemplatePath(f.Scope, f.Name); err != nil {
 			return "", err
@@ -33,7 +49,14 @@ func (c *pathCheck) path(f *command.NewFile) (string, error) {
 	case f.Pfn == "":
 		return "", nil
 	case !c.rse.Deterministic:
+		schema, err := c.schemaIn(v, f.Scope)
+		if err != nil {
+			return "", err
+		}
 		path, ok := c.rse.PathOfPFN(f.Pfn, c.schema.HashInPath())
+		if schema.PathNames() && strings.Contains(f.Pfn, "?") {
+			path, ok = c.rse.WholePathOfPFN(f.Pfn)
+		}
 		if strings.HasSuffix(path, "/") {
 			return "", command.Errorf(command.CodeInvalidPath, "PFN '%.512s' of %s:%s is that of a directory", f.Pfn, f.Scope, f.Name)
 		}
@@ -51,7 +74,10 @@ func (c *pathCheck) path(f *command.NewFile) (string, error) {
 // claim refuses a path that another file in the catalogue or in the command has: a mover that deletes one of them would
 // delete both. Since kv.Level9, storage decides whether two paths are the same, not how they are written.
 func (c *pathCheck) claim(v kv.View, ref kv.Ref, path string) error {
-	taken := c.common(path)
+	taken, err := did.CommonPath(v, c.schema, ref, path)
+	if err != nil {
+		return err
+	}
 	if other, found := c.taken[taken]; found && other != ref {
 		return command.Errorf(command.CodeInvalidValue, "Path %s at %s is named for two files", path, c.rse.Name)
 	}
@@ -88,17 +114,11 @@ func (c *pathCheck) claimMade(v kv.View, ref kv.Ref, scope string) error {
 
 // release gives back a path that a file does not use after all.
 func (c *pathCheck) release(ref kv.Ref, path string) {
-	if path = c.common(path); c.taken[path] == ref {
-		delete(c.taken, path)
+	for _, taken := range [...]string{path, names.PlainPath(path), names.LiteralPath(path)} { // the forms of did.CommonPath
+		if c.taken[taken] == ref {
+			delete(c.taken, taken)
+		}
 	}
-}
-
-// common returns what all paths have in common that may lead to the same file.
-func (c *pathCheck) common(path string) string {
-	if c.schema.ComparesPlainPaths() {
-		return names.PlainPath(path)
-	}
-	return path
 }
 
 // attachedFiles describes files that are registered at an RSE because they are attached to a dataset. nil
@@ -131,7 +151,7 @@ func (c *planCheck) needPFN(f *command.NewFile) error {
 // path returns the path that a file asks for. If another file has it, path also returns that conflict,
 // which does not matter if the replica exists and keeps its own path. Below kv.Level8 it is an error.
 func (c *planCheck) path(n namedFile) (path string, conflict, err error) {
-	path, err = c.paths.path(n.file)
+	path, err = c.paths.path(c.v, n.file)
 	if err != nil || path == "" {
 		return "", nil, err
 	}

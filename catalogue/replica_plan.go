@@ -246,7 +246,11 @@ func (c *planCheck) known(p *plannedFile, f *command.NewFile, path string) (err 
 }
 
 func (c *planCheck) unknown(p *plannedFile, f *command.NewFile, i int) (err error) {
-	if err := c.schema.CheckNewFile(f); err != nil {
+	schema, err := c.paths.schemaIn(c.v, f.Scope)
+	if err != nil {
+		return err
+	}
+	if err := schema.CheckNewFile(f); err != nil {
 		return err
 	}
 	if c.attached.unsized(p.item) {

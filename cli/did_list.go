@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -30,6 +31,7 @@ type didShowCmd struct {
 	Session   `embed:""`
 	Format    `embed:""`
 	factsFlag `embed:""`
+	Complete  bool    `env:"-" help:"Say whether every file has an available replica, also in JSON and piped output."`
 	Count     bool    `env:"-" help:"Count the files and bytes of a collection now; otherwise they are as of when it was last closed, if it was."`
 	DID       didName `arg:"" name:"scope:name" help:"The DID."`
 }
@@ -59,7 +61,13 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 		shown := struct {
 			client.DID
 			custody.Facts
+			*completeness
 		}{DID: d}
+		if shown.completeness, err = c.completeness(ctx, s, api, &d); err != nil {
+			return err
+		} else if shown.completeness != nil {
+			fields = append(fields, field{"complete", shown.Completeness.String()})
+		}
 		var more []field
 		if d.Type != "CONTAINER" || c.Verification { // the node says why it cannot count a container
 			more, err = c.read(ctx, s, api, &c.Format, &shown.Facts, client.VerificationQuery{Scope: c.DID.Scope, Name: c.DID.Name}, d.Type == "FILE")
@@ -69,6 +77,24 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		return printItem(s, &c.Format, shown, append(fields, more...)...)
 	})
+}
+
+// completeness is what the JSON of `did show --complete` adds.
+type completeness struct {
+	Complete     bool                `json:"complete"`
+	Completeness client.Completeness `json:"completeness"`
+}
+
+// completeness returns nil if the output must be that of earlier releases, or if the node is too old and the user has not asked.
+func (c *didShowCmd) completeness(ctx context.Context, s *Streams, api *client.Client, d *client.DID) (*completeness, error) {
+	if !c.Complete && (d.Type == "FILE" || c.ForPrograms() || !isTerminal(s.Out)) {
+		return nil, nil
+	}
+	found, err := api.Completeness(ctx, client.DIDName(c.DID))
+	if !c.Complete && errors.Is(err, client.ErrNeedsUpgrade) {
+		return nil, nil
+	}
+	return &completeness{found.Complete(), found}, err
 }
 
 // factsFlag asks for the lines that piped output lacks, because scripts read those of earlier releases.

@@ -82,6 +82,9 @@ func explain(err error, nodes ...string) error {
 	message := answered.Message
 	if invalid := invalidName.FindStringSubmatch(message); invalid != nil {
 		message = fmt.Sprintf("no %s can be called %q: %s", kindsOfNames[invalid[1]], invalid[2], syntaxOf(invalid[3]))
+		if cause := invalid[4]; cause != "" {
+			message += "; " + cause + ". A scope that is added with --path-names accepts any relative path"
+		}
 	}
 	if errors.Is(answered, client.ErrNoRSE) {
 		message = "no RSE matches the expression"

@@ -88,7 +88,7 @@ const comparedDIDs = 1000
 func nearestName(name string, names []string) string { return visible(typo.Nearest(name, names)) }
 
 // invalidName is what a node says to a name that the schema of the cluster does not allow.
-var invalidName = regexp.MustCompile(`^Problem validating (rse|scope|account|name): '(.*)' does not match '(.*)'$`)
+var invalidName = regexp.MustCompile(`^Problem validating (rse|scope|account|name): '(.*)' does not match '(.*)'(?:: (it .*))?$`)
 
 // kindsOfNames are the names for people of what invalidName finds.
 var kindsOfNames = map[string]string{"rse": "RSE", "scope": "scope", "account": "account", "name": "DID"}

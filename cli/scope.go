@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
@@ -31,17 +32,23 @@ func (l *scopeListCmd) Run(ctx context.Context, s *Streams) error {
 				wanted = append(wanted, scope)
 			}
 		}
-		return PrintList(s, &l.Format, Each(wanted),
+		columns := []Column[client.OwnedScope]{
 			Col("SCOPE", func(o *client.OwnedScope) string { return o.Scope }),
 			Col("OWNER", func(o *client.OwnedScope) string { return o.Account }),
-		)
+		}
+		// Scripts read two columns.
+		if slices.ContainsFunc(wanted, func(o client.OwnedScope) bool { return o.PathNames }) && isTerminal(s.Out) {
+			columns = append(columns, Col("PATH NAMES", func(o *client.OwnedScope) string { return yesNo(o.PathNames) }))
+		}
+		return PrintList(s, &l.Format, Each(wanted), columns...)
 	})
 }
 
 type scopeAddCmd struct {
-	Session `embed:""`
-	Owner   string `env:"-" help:"Account that owns the scope; by default yours." placeholder:"ACCOUNT" predictor:"account"`
-	Scope   string `arg:"" help:"Name of the new scope."`
+	Session   `embed:""`
+	Owner     string `env:"-" help:"Account that owns the scope; by default yours." placeholder:"ACCOUNT" predictor:"account"`
+	PathNames bool   `env:"-" help:"Accept any relative path in UTF-8 as a name, such as 'Lab meeting (1).docx'. This cannot be changed later."`
+	Scope     string `arg:"" help:"Name of the new scope."`
 }
 
 // Run adds it.
@@ -55,6 +62,10 @@ func (a *scopeAddCmd) Run(ctx context.Context, s *Streams) error {
 			}
 			owner = me.Account
 		}
-		return s.done(api.AddScope(ctx, owner, a.Scope), "added the scope %s of %s", a.Scope, owner)
+		add := api.AddScope
+		if a.PathNames {
+			add = api.AddPathScope
+		}
+		return s.done(add(ctx, owner, a.Scope), "added the scope %s of %s", a.Scope, owner)
 	})
 }

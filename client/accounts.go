@@ -97,6 +97,12 @@ func (c *Client) AddScope(ctx context.Context, account, scope string) error {
 	return c.write(ctx, http.MethodPost, path("accounts", account, "scopes", scope), nil)
 }
 
+// AddPathScope adds a scope in which any relative path in UTF-8 is a valid name, whatever the cluster's name schema is.
+// An older cluster causes ErrNeedsUpgrade.
+func (c *Client) AddPathScope(ctx context.Context, account, scope string) error {
+	return needsUpgrade(c.write(ctx, http.MethodPost, path("accounts", account, "path_scopes", scope), nil), "scopes with paths as names")
+}
+
 // Scopes returns the names of all scopes.
 func (c *Client) Scopes(ctx context.Context) (names []string, err error) {
 	return names, c.call(ctx, request{method: http.MethodGet, path: "/scopes"}, &names)
@@ -106,6 +112,8 @@ func (c *Client) Scopes(ctx context.Context) (names []string, err error) {
 type OwnedScope struct {
 	Scope   string `json:"scope"`
 	Account string `json:"account"`
+	// PathNames is set for a scope that AddPathScope has added.
+	PathNames bool `json:"path_names,omitempty"`
 }
 
 // ScopeOwners returns all scopes with their owners.

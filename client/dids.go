@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/url"
 	"time"
@@ -103,6 +104,47 @@ func (c *Client) CountDID(ctx context.Context, did DIDName) (DID, error) {
 	var d DID
 	query := url.Values{"dynamic_depth": {"FILE"}}
 	return d, c.call(ctx, request{method: http.MethodGet, path: path("dids", did.Scope, did.Name), query: query}, &d)
+}
+
+// Completeness says whether every file of a DID has an available replica.
+type Completeness struct {
+	// Files is the number of files that were examined. In a container, a file counts once for each of its datasets.
+	Files uint64 `json:"files"`
+	// Missing is how many of them have no available replica, and are in no archive that has one.
+	Missing uint64 `json:"missing"`
+	// Partial is set if the DID has more files than the node examines.
+	Partial bool `json:"partial"`
+}
+
+// Complete reports whether all files are known to be available.
+func (c Completeness) Complete() bool { return c.Missing == 0 && !c.Partial }
+
+// String answers the question whether the DID is complete, for people.
+func (c Completeness) String() string {
+	verb := "have"
+	if c.Missing == 1 {
+		verb = "has"
+	}
+	switch {
+	case c.Complete():
+		return "yes"
+	case c.Missing == 0:
+		return fmt.Sprintf("unknown: the first %d files are available, and the others were not examined", c.Files)
+	case c.Partial:
+		return fmt.Sprintf("no: %d of the first %d files %s no available replica", c.Missing, c.Files, verb)
+	case c.Files == 1:
+		return "no: the file has no available replica"
+	}
+	return fmt.Sprintf("no: %d of %d files %s no available replica", c.Missing, c.Files, verb)
+}
+
+// Completeness counts the files of a DID that have no available replica. The node examines at most 100,000 files.
+// An older node causes ErrNeedsUpgrade.
+func (c *Client) Completeness(ctx context.Context, did DIDName) (Completeness, error) {
+	var answer Completeness
+	query := url.Values{"scope": {did.Scope}, "name": {did.Name}}
+	err := c.call(ctx, request{method: http.MethodGet, path: "/completeness", query: query}, &answer)
+	return answer, needsUpgrade(err, "counting the missing files of a DID")
 }
 
 // SetOpen opens a dataset or container for new content, or closes it.

@@ -74,6 +74,8 @@ var (
 	// ErrUnknownOutcome means that the write may or may not have taken effect. Check before sending
 	// it again.
 	ErrUnknownOutcome = errors.New("outcome unknown")
+	// ErrNeedsUpgrade means that the node or the cluster is too old for the request.
+	ErrNeedsUpgrade = errors.New("upgrade all nodes of the cluster first")
 )
 
 // Is implements errors.Is for the variables above.
@@ -104,6 +106,17 @@ func (e *Error) Is(target error) bool {
 	default:
 		return false
 	}
+}
+
+// needsUpgrade explains the answer of a node that lacks a route, or of a cluster whose feature level is too low. It
+// returns other errors as they are.
+func needsUpgrade(err error, feature string) error {
+	var e *Error
+	if errors.As(err, &e) && (e.Status == http.StatusNotFound && (e.Class == "" || e.Class == "NotFound") ||
+		e.Status == http.StatusServiceUnavailable && strings.Contains(e.Message, "needs feature level")) {
+		return fmt.Errorf("this cluster does not support %s: %w", feature, ErrNeedsUpgrade)
+	}
+	return err
 }
 
 const classDenied = "AccessDenied"

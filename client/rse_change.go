@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -21,7 +22,9 @@ func (c *Client) UpdateRSE(ctx context.Context, rse string, update RSEUpdate) er
 
 // UpdateProtocol changes prefix and priorities of the protocol with this scheme, host name and port.
 func (c *Client) UpdateProtocol(ctx context.Context, rse string, p Protocol) error {
-	return c.write(ctx, http.MethodPut, protocolPath(rse, p), p.body())
+	body := p.body()
+	p.Hostname = cmp.Or(p.Hostname, "localhost") // a path cannot have an empty part
+	return c.write(ctx, http.MethodPut, protocolPath(rse, p), body)
 }
 
 // DeleteProtocol deletes the protocol with this scheme, host name and port from an RSE.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"iter"
 	"net/http"
 	"net/url"
@@ -15,11 +16,28 @@ type RSESettings struct {
 	Deterministic *bool  `json:"deterministic,omitempty"`
 	Volatile      *bool  `json:"volatile,omitempty"`
 	Type          string `json:"rse_type,omitempty"` // DISK or TAPE
+	// PathAlgorithm names the algorithm that makes the paths of new copies, such as PathsByScope.
+	PathAlgorithm string `json:"lfn2pfn_algorithm,omitempty"`
 }
+
+// Path algorithms whose folders a person can browse.
+const (
+	// PathsByScope gives SCOPE:NAME the path SCOPE/NAME.
+	PathsByScope = "identity"
+	// PathsByName gives SCOPE:NAME the path NAME. Use it at a non-deterministic RSE, where two files cannot get one path.
+	PathsByName = "{name}"
+)
 
 // AddRSE adds an RSE.
 func (c *Client) AddRSE(ctx context.Context, rse string, settings RSESettings) error {
-	return c.write(ctx, http.MethodPost, path("rses", rse), settings)
+	if err := c.write(ctx, http.MethodPost, path("rses", rse), settings); err != nil || settings.PathAlgorithm == "" {
+		return err
+	}
+	attributes, err := c.RSEAttributes(ctx, rse)
+	if err == nil && attributes["lfn2pfn_algorithm"] == nil { // the first release ignores the key
+		err = fmt.Errorf("the RSE %s was added without its path algorithm: %w", rse, ErrNeedsUpgrade)
+	}
+	return err
 }
 
 // RSE is an item of ListRSEs. If the list was selected by an expression, only the field RSE is set.

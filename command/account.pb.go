@@ -469,9 +469,11 @@ func (x *DeleteIdentity) GetIdentity() string {
 
 // AddScope makes a scope that an account owns.
 type AddScope struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Account       string                 `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Name    string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Account string                 `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
+	// The names of its DIDs are paths, whatever the name schema is.
+	PathNames     bool `protobuf:"varint,3,opt,name=path_names,json=pathNames,proto3" json:"path_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -518,6 +520,13 @@ func (x *AddScope) GetAccount() string {
 		return x.Account
 	}
 	return ""
+}
+
+func (x *AddScope) GetPathNames() bool {
+	if x != nil {
+		return x.PathNames
+	}
+	return false
 }
 
 // SetScopeOwner gives a scope to another account.
@@ -937,10 +946,12 @@ const file_account_proto_rawDesc = "" +
 	"\x0eDeleteIdentity\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x1a\n" +
-	"\bidentity\x18\x03 \x01(\tR\bidentity\"8\n" +
+	"\bidentity\x18\x03 \x01(\tR\bidentity\"W\n" +
 	"\bAddScope\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aaccount\x18\x02 \x01(\tR\aaccount\"=\n" +
+	"\aaccount\x18\x02 \x01(\tR\aaccount\x12\x1d\n" +
+	"\n" +
+	"path_names\x18\x03 \x01(\bR\tpathNames\"=\n" +
 	"\rSetScopeOwner\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\tR\aaccount\"\\\n" +

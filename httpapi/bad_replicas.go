@@ -63,7 +63,7 @@ func declareBadDIDs(req *edge.Request) {
 	if len(rse) > maxRepeatedRSE {
 		body.Check(command.Errorf(command.CodeInvalidValue, "'rse' has %d bytes, and the limit is %d", len(rse), maxRepeatedRSE))
 	}
-	names, err := rucio.ReadLooseDIDs(body.Object, req.Limits().Items)
+	names, err := rucio.PathScopes(req.HasPathNames).ReadLooseDIDs(body.Object, req.Limits().Items)
 	body.Check(err)
 	message := &command.DeclareBad{ByDids: true, Reason: body.OptionalString("reason")}
 	body.OptionalTime("expires_at") // has no effect, as in Rucio

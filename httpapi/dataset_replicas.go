@@ -18,6 +18,7 @@ import (
 
 func datasetReplicaRoutes() []edge.Route {
 	return []edge.Route{
+		edge.Get("/completeness", showCompleteness).Long(),
 		edge.Post("/replicas/datasets_bulk", listReplicasOfDatasets).Reading().Long(),
 		edge.Get("/replicas/rse/:rse", listDatasetsAtRSE).Long(),
 		edge.Get("/replicas/:scope/*name/datasets", listDatasetReplicas).Long(),
@@ -65,11 +66,27 @@ func listDatasetReplicas(req *edge.Request) {
 	})
 }
 
+// examinedFiles bounds the cost of showCompleteness.
+const examinedFiles = 100_000
+
+// showCompleteness counts the files of a DID that have no available replica.
+func showCompleteness(req *edge.Request) {
+	of := did.FullName{Scope: req.Query("scope"), Name: req.Query("name")}
+	if of.Scope == "" || of.Name == "" {
+		req.Fail(command.Errorf(command.CodeInvalidValue, "the parameters scope and name are required"))
+		return
+	}
+	req.ReadJSON(func(v state.View) (any, error) {
+		c, err := query.CountMissing(v, of, examinedFiles)
+		return map[string]any{"files": c.Files, "missing": c.Missing, "partial": c.Partial}, err
+	})
+}
+
 // listReplicasOfDatasets is listDatasetReplicas for many datasets. One that is named twice is listed once.
 func listReplicasOfDatasets(req *edge.Request) {
 	body := req.Fields()
 	body.Require("dids")
-	names, err := rucio.ReadLooseDIDs(body.Object, req.Limits().Items)
+	names, err := rucio.PathScopes(req.HasPathNames).ReadLooseDIDs(body.Object, req.Limits().Items)
 	body.Check(err)
 	if len(names) == 0 {
 		body.Check(command.Errorf(command.CodeInvalidValue, "List of DIDs is empty"))

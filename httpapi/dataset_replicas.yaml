@@ -1,4 +1,34 @@
 paths:
+  /completeness:
+    get:
+      tags: [dids]
+      summary: How many files of a dataset, container or file have no available replica.
+      parameters:
+        - {name: scope, in: query, required: true, schema: {type: string}}
+        - {name: name, in: query, required: true, schema: {type: string}}
+        - {$ref: '#/components/parameters/Consistency'}
+        - {$ref: '#/components/parameters/ConsistencyHeader'}
+        - {$ref: '#/components/parameters/MaxStale'}
+        - {$ref: '#/components/parameters/MaxStaleHeader'}
+        - {$ref: '#/components/parameters/MinIndex'}
+      responses:
+        '200':
+          description: The answer.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [files, missing, partial]
+                properties:
+                  files: {type: integer, description: The files that were examined.}
+                  missing: {type: integer, description: 'Those without an available replica, also in an archive.'}
+                  partial: {type: boolean, description: 'The DID has more than the 100,000 files that a node examines.'}
+                additionalProperties: false
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '406': {$ref: '#/components/responses/NotAcceptable'}
+        '503': {$ref: '#/components/responses/Busy'}
   /replicas/datasets_bulk:
     post:
       tags: [replicas]

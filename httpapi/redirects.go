@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -96,9 +97,15 @@ func (r *replicaLists) best(req *edge.Request, v *edge.QueryView, l *replicaList
 		if err != nil {
 			return "", err
 		}
-		if len(f.PFNs) > 0 {
-			return browserURL(f.PFNs[0].PFN), nil
+		if len(f.PFNs) == 0 {
+			continue
 		}
+		pfn := f.PFNs[0].PFN
+		literal, err := account.HasPathNames(v, f.Scope)
+		if literal {
+			pfn = rse.EscapePFN(pfn)
+		}
+		return browserURL(pfn), err
 	}
 	scope, name := req.DID()
 	return "", command.Errorf(command.CodeReplicaNotFound, "no replica of %s:%s can be reached that way", scope, name)

@@ -7,7 +7,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -89,7 +91,7 @@ func (r *replicaLists) listReplicas(req *edge.Request) {
 	}
 	l := replicaListing{contentType: contentType, glfn: "generic"}
 	body := req.Fields()
-	l.readBody(body, req.Limits().Items)
+	l.readBody(body, req.Limits().Items, req.HasPathNames)
 	body.Check(l.readQuery(req, body.OptionalString("sort")))
 	if body.Err != nil {
 		req.Fail(body.Err)
@@ -137,8 +139,8 @@ func pfnOrder(name string) (geo.Order, error) {
 }
 
 // readBody reads the fields of a list's body.
-func (l *replicaListing) readBody(body *rucio.Fields, limit int) {
-	dids, err := rucio.ReadLooseDIDs(body.Object, limit)
+func (l *replicaListing) readBody(body *rucio.Fields, limit int, scopes rucio.PathScopes) {
+	dids, err := scopes.ReadLooseDIDs(body.Object, limit)
 	body.Check(err)
 	schemes, err := listedSchemes(body.Object, limit)
 	body.Check(err)
@@ -222,11 +224,11 @@ func (r *replicaLists) sendReplicas(req *edge.Request, l *replicaListing) {
 		return
 	}
 	signer := r.signer.List(req, v, l.signedFor)
-	st.Finish(l.write(st, list, sorter, &signer, req.Context().Err))
+	st.Finish(l.write(st, v, list, sorter, &signer, req.Context().Err))
 }
 
 // write writes the files of the list, or a sample of them. alive ends it early by an error.
-func (l *replicaListing) write(st *edge.Stream, list *query.ReplicaList, sorter *geo.Sorter, signer *signing.List, alive func() error) error {
+func (l *replicaListing) write(st *edge.Stream, v kv.View, list *query.ReplicaList, sorter *geo.Sorter, signer *signing.List, alive func() error) error {
 	files := list.Files()
 	if l.sample > 0 {
 		sample, err := sampleFiles(list, l.sample, alive)
@@ -255,8 +257,10 @@ func (l *replicaListing) write(st *edge.Stream, list *query.ReplicaList, sorter 
 		if err := sorter.Sort(f.PFNs); err != nil {
 			return err
 		}
-		if signer.Enabled() {
-			signPFNs(signer, f.PFNs)
+		if signer.Enabled() || l.isMetalink() {
+			if err := l.makeURLs(v, signer, f); err != nil {
+				return err
+			}
 		}
 		if st.NeedsIDs() {
 			id = append(append(append(id[:0], f.Scope...), ':'), f.Name...)
@@ -271,17 +275,32 @@ func (l *replicaListing) write(st *edge.Stream, list *query.ReplicaList, sorter 
 	return nil
 }
 
-// signPFNs signs the PFNs of a file. If two RSEs share a PFN and only one signs, it is no longer repeated.
-func signPFNs(signer *signing.List, pfns []query.ListedPFN) {
-	changed := false
+// makeURLs signs the PFNs of a file. In a metalink, it escapes the others if the name is a path: its readers, such as
+// Rucio's download client, pass them to HTTP as they are. If two RSEs share a PFN and only one signs, it is no longer repeated.
+func (l *replicaListing) makeURLs(v kv.View, signer *signing.List, f *query.ListedFile) error {
+	pathName, err := account.HasPathNames(v, f.Scope)
+	if err != nil {
+		return err
+	}
+	pfns, changed := f.PFNs, false
 	for i := range pfns {
 		p := &pfns[i]
-		signed := signer.Sign(p.RSE, p.PFN)
-		changed, p.PFN = changed || signed != p.PFN, signed
+		address, literal := p.PFN, pathName && !p.InArchive()
+		switch {
+		case signer.Enabled() && literal:
+			address = signer.SignWhole(p.RSE, p.PFN)
+		case signer.Enabled():
+			address = signer.Sign(p.RSE, p.PFN)
+		}
+		if changed = changed || address != p.PFN; address == p.PFN && literal && l.isMetalink() {
+			address = rse.EscapePFN(p.PFN)
+		}
+		p.PFN = address
 	}
 	for i := 0; changed && i < len(pfns); i++ {
 		pfns[i].Repeated = slices.ContainsFunc(pfns[:i], func(o query.ListedPFN) bool { return o.PFN == pfns[i].PFN })
 	}
+	return nil
 }
 
 var listedDomains = []string{rse.DomainWAN, rse.DomainLAN, rse.DomainAll}

@@ -54,7 +54,7 @@ func updateReplicaStates(req *edge.Request) {
 
 // deleteReplicas deletes replicas at an RSE, with if_version only those that have the version.
 func deleteReplicas(req *edge.Request) {
-	if _, ok := req.ProposeBody(rucio.ReadDeleteReplicas); ok {
+	if _, ok := req.ProposeBody(rucio.PathScopes(req.HasPathNames).ReadDeleteReplicas); ok {
 		req.WriteEmpty()
 	}
 }

@@ -144,6 +144,7 @@ var roleRows = []roleRow{
 	{"PUT", "/identities/:account/x509", "/identities/ann/x509", "", adminsOnly, "perm_add_account_identity"},
 
 	{"GET", "/accounts/:account/scopes", "/accounts/ann/scopes", "", anyAccount, noPermission},
+	{"POST", "/accounts/:account/path_scopes/:scope", "/accounts/ann/path_scopes/new", "", adminsOnly, ownRoute + "as other scopes"},
 	{"POST", "/accounts/:account/scopes/:scope", "/accounts/ann/scopes/new", "", adminsOnly, "perm_add_scope"},
 	{"GET", "/scopes", "/scopes", "", anyAccount, noPermission},
 	{"GET", "/scopes/owner", "/scopes/owner", "", anyAccount, noPermission},
@@ -264,6 +265,7 @@ var roleRows = []roleRow{
 	{"POST", "/deletions/report", "/deletions/report", `{"reports": []}`, adminsOnly, ownRoute + "as the lease"},
 	{"POST", "/replicas/changed", "/replicas/changed", `{"rse": "DISK", "scope": "own", "name": "f", "reason": "x", "modified_us": 1, "clock_us": 1}`, adminsOnly, ownRoute + "as the lease"},
 	{"POST", "/replicas/verified", "/replicas/verified", `{"rse": "DISK", "files": [{"scope": "own", "name": "f", "bytes": 1}]}`, adminsOnly, ownRoute + "as the lease"},
+	{"GET", "/completeness", "/completeness?scope=own&name=set", "", anyAccount, ownRoute + "as the lists of replicas"},
 	{"GET", "/verification", "/verification?rse=DISK", "", anyAccount, ownRoute + "as the lists of replicas"},
 	{"GET", "/verification/unvouched", "/verification/unvouched?rse=DISK", "", anyAccount, ownRoute + "as the lists of replicas"},
 	{"POST", "/replicas/damaged", "/replicas/damaged", `{"rse": "DISK", "scope": "own", "name": "f", "reason": "x"}`, adminsOnly, ownRoute + "as the lease"},

@@ -16,22 +16,32 @@ type Scope struct {
 	ID      uint32
 	Account string
 	Created int64
+	// PathNames is set if the names of its DIDs are paths (names.CheckPathName), since kv.Level10. It never changes.
+	PathNames bool
 }
 
-const scopeFormat = 1
+// The formats of a record have the same fields. The second is that of a scope with PathNames.
+const (
+	scopeFormat     = 1
+	pathScopeFormat = 2
+)
 
 // AppendScope appends the record of a scope, which ParseScope reads. The name is part of the key.
 func AppendScope(b []byte, s *Scope) []byte {
-	b = append(b, scopeFormat)
-	b = binary.AppendUvarint(b, uint64(s.ID))
+	format := byte(scopeFormat)
+	if s.PathNames {
+		format = pathScopeFormat
+	}
+	b = binary.AppendUvarint(append(b, format), uint64(s.ID))
 	b = kv.AppendString(b, s.Account)
 	return binary.AppendVarint(b, s.Created)
 }
 
 // ParseScope decodes the record of the scope with a name.
 func ParseScope(name string, b []byte) (*Scope, error) {
-	r := kv.NewRecordReader(b, scopeFormat)
+	r := kv.NewRecordReader(b, pathScopeFormat)
 	s := &Scope{Name: name, ID: r.Uint32(), Account: r.Text(), Created: r.Varint()}
+	s.PathNames = len(b) > 0 && b[0] == pathScopeFormat
 	return s, kv.RecordError(r.Done(), "scope", name)
 }
 
@@ -58,17 +68,45 @@ func OwnsScope(v kv.View, account, name string) (bool, error) {
 
 // FindScopeID returns the number of a scope, or false if it does not exist.
 func FindScopeID(v kv.View, name string) (uint32, bool, error) {
-	id, err := kv.Cached(kv.CacheOf(v), kv.CacheScopeIDs, name, func() (uint32, error) {
+	s, found, err := findScope(v, name)
+	return s.id, found, err
+}
+
+// HasPathNames reports whether a scope exists whose names are paths.
+func HasPathNames(v kv.View, name string) (bool, error) {
+	s, _, err := findScope(v, name)
+	return s.pathNames, err
+}
+
+// SchemaIn returns the syntax of new names in a scope, which need not exist. s is the schema of the cluster.
+func SchemaIn(v kv.View, s *names.Schema, scope string) (*names.Schema, error) {
+	if !s.KnowsPathScopes() {
+		return s, nil
+	}
+	if paths, err := HasPathNames(v, scope); err != nil || !paths {
+		return s, err
+	}
+	return s.ForPathScope(), nil
+}
+
+// cachedScope is the part of a scope that never changes.
+type cachedScope struct {
+	id        uint32
+	pathNames bool
+}
+
+func findScope(v kv.View, name string) (cachedScope, bool, error) {
+	found, err := kv.Cached(kv.CacheOf(v), kv.CacheScopeIDs, name, func() (cachedScope, error) {
 		s, err := GetScope(v, name)
 		if err != nil {
-			return 0, err
+			return cachedScope{}, err
 		}
-		return s.ID, nil
+		return cachedScope{s.ID, s.PathNames}, nil
 	})
 	if err != nil && command.CodeOf(err) == command.CodeScopeNotFound {
-		return 0, false, nil
+		return found, false, nil
 	}
-	return id, err == nil, err
+	return found, err == nil, err
 }
 
 // AllScopes returns every scope in ascending order of name.
@@ -108,6 +146,7 @@ func AddScope(tx changes.Tx, at kv.Stamp, c *command.AddScope) ([]byte, error) {
 	if err := schema.CheckSegments("scope", c.Name); err != nil {
 		return nil, err
 	}
+	paths := c.PathNames && schema.KnowsPathScopes() // an earlier release ignores the field
 	if err := Authorize(tx, at.Issuer, ActionAddScope, c.Account); err != nil {
 		return nil, err
 	}
@@ -124,8 +163,12 @@ func AddScope(tx changes.Tx, at kv.Stamp, c *command.AddScope) ([]byte, error) {
 		return nil, err
 	}
 	kv.PutNextID(tx, kv.IDScope, id+1)
-	putScope(tx, &Scope{Name: c.Name, ID: id, Account: c.Account, Created: at.Time})
-	tx.Note(at, changes.Change{Kind: changes.ScopeAdded, Ref: kv.Ref{Scope: id}, New: c.Account})
+	putScope(tx, &Scope{Name: c.Name, ID: id, Account: c.Account, Created: at.Time, PathNames: paths})
+	added := changes.Change{Kind: changes.ScopeAdded, Ref: kv.Ref{Scope: id}, New: c.Account}
+	if paths {
+		added.Type = changes.PathScope
+	}
+	tx.Note(at, added)
 	return nil, nil
 }
 

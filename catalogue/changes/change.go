@@ -38,7 +38,7 @@ const (
 	RSEChanged Kind = 41 // Type says what, Key which one; a new name from Old to New
 	RSEDeleted Kind = 42
 
-	ScopeAdded   Kind = 50 // New is the owner
+	ScopeAdded   Kind = 50 // New is the owner; Type may be PathScope
 	ScopeChanged Kind = 51 // the owner from Old to New
 
 	AccountAdded   Kind = 60
@@ -189,3 +189,6 @@ const (
 	ChangedUsage     = "usage"
 	ChangedLimit     = "limit"
 )
+
+// PathScope is the Type of a new scope whose names are paths.
+const PathScope = "path_names"

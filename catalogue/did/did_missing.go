@@ -33,5 +33,9 @@ func CheckMissing(v kv.View, s *names.Schema, t command.DIDType, scope, name str
 			return invalid
 		}
 	}
+	s, err := account.SchemaIn(v, s, scope)
+	if err != nil {
+		return err
+	}
 	return s.CheckDID(t, name)
 }

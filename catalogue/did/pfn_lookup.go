@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -34,8 +35,10 @@ func NewPFNFinder(v kv.View) (*PFNFinder, error) {
 
 // PFNMatch is a path at an RSE that a PFN refers to, and the file there, which need not exist.
 type PFNMatch struct {
-	RSE         *rse.RSE
-	path        string
+	RSE  *rse.RSE
+	path string
+	// whole is the path with what looks like a query, or "" if the PFN has none. It may be that of a file whose name is a path.
+	whole       string
 	Scope, Name string
 	// Ref is set if the scope exists, Exists if the replica does.
 	Ref    kv.Ref
@@ -116,8 +119,16 @@ func (f *PFNFinder) candidates(pfn string) ([]PFNMatch, error) {
 	}
 	var all []PFNMatch
 	for _, r := range rses {
-		if path, ok := r.PathOfPFN(pfn, f.schema.HashInPath()); ok {
-			all = append(all, PFNMatch{RSE: r, path: path})
+		m := PFNMatch{RSE: r}
+		m.path, _ = r.PathOfPFN(pfn, f.schema.HashInPath())
+		if f.schema.KnowsPathScopes() && strings.Contains(pfn, "?") {
+			m.whole, _ = r.WholePathOfPFN(pfn)
+		}
+		if m.whole == m.path { // the ? belongs to the service of an SRM
+			m.whole = ""
+		}
+		if m.path = cmp.Or(m.path, m.whole); m.path != "" {
+			all = append(all, m)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b PFNMatch) int { return cmp.Compare(len(a.path), len(b.path)) })
@@ -152,7 +163,28 @@ func (f *PFNFinder) load() error {
 	return nil
 }
 
+// resolve finds the file of a match. The PFN of a file whose name is a path has no query except a signature: run1?old must
+// not be taken for run1.
 func (f *PFNFinder) resolve(m *PFNMatch) error {
+	if m.whole == "" {
+		return f.resolvePath(m)
+	}
+	whole := PFNMatch{RSE: m.RSE, path: m.whole}
+	if err := f.resolvePath(&whole); err != nil || whole.Exists {
+		*m = whole
+		return err
+	}
+	if err := f.resolvePath(m); err != nil || !m.Exists || rse.CleanPFN(whole.path) != whole.path {
+		return err
+	}
+	literal, err := account.HasPathNames(f.v, m.Scope)
+	if literal {
+		*m = whole
+	}
+	return err
+}
+
+func (f *PFNFinder) resolvePath(m *PFNMatch) error {
 	if !m.RSE.Deterministic {
 		ref, found, err := FileAtPath(f.v, m.RSE.ID, m.path)
 		if err != nil || !found {

@@ -1,6 +1,10 @@
 package did
 
 import (
+	"cmp"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -83,36 +87,101 @@ func visitAtPath(v kv.View, element uint32, path string, visit func(kv.Ref) bool
 	return err == nil && visit(file), err
 }
 
+// CommonPath returns what the path of a file has in common with all paths that may lead to the same stored file.
+func CommonPath(v kv.View, s *names.Schema, file kv.Ref, path string) (string, error) {
+	if !s.ComparesPlainPaths() {
+		return path, nil
+	}
+	if s.KnowsPathScopes() && file.Scope != 0 && strings.Contains(path, "%") {
+		if literal, err := hasPathName(v, file); err != nil || literal {
+			return names.LiteralPath(path), err
+		}
+	}
+	return names.PlainPath(path), nil
+}
+
+func hasPathName(v kv.View, file kv.Ref) (bool, error) {
+	scope, err := kv.ScopeName(v, file.Scope)
+	if err != nil {
+		return false, err
+	}
+	return account.HasPathNames(v, scope)
+}
+
+// liesElsewhere reports whether the replica of other is not at the path of file, though the paths have the same plain form.
+// If both have paths as names, /a%20b and /a b are two files. A file with scope 0 is any file.
+func liesElsewhere(v kv.View, element *rse.RSE, file kv.Ref, path string, other kv.Ref) (bool, error) {
+	if schema, err := names.SchemaOf(v); err != nil || !schema.KnowsPathScopes() {
+		return false, err
+	}
+	if file.Scope != 0 {
+		if literal, err := hasPathName(v, file); err != nil || !literal {
+			return false, err
+		}
+	}
+	scope, err := kv.ScopeName(v, other.Scope)
+	if err != nil {
+		return false, err
+	}
+	if literal, err := account.HasPathNames(v, scope); err != nil || !literal {
+		return false, err
+	}
+	others, found, err := FilePath(v, element, scope, other.Name)
+	return found && names.LiteralPath(others) != names.LiteralPath(path), err
+}
+
 // OtherAtPath returns a file other than the given one that an RSE keeps at a path, or false if there is none. The path
 // begins with a slash. At a deterministic RSE it is the one that its algorithm makes.
 func OtherAtPath(v kv.View, element *rse.RSE, file kv.Ref, path string) (other kv.Ref, found bool, err error) {
-	if !element.Deterministic {
-		err = filesAtPath(v, element.ID, path, func(at kv.Ref) bool {
-			other, found = at, at != file
-			return !found
-		})
-		return other, found, err
+	var failed error
+	visit := func(at kv.Ref) (more bool) {
+		if at == file {
+			return true
+		}
+		var elsewhere bool
+		elsewhere, failed = liesElsewhere(v, element, file, path, at)
+		other, found = at, !elsewhere && failed == nil
+		return elsewhere && failed == nil
 	}
+	if !element.Deterministic {
+		err = filesAtPath(v, element.ID, path, visit)
+		return other, found, cmp.Or(err, failed)
+	}
+	if err = filesMadeAt(v, element, file, names.PlainPath(path), visit); found || cmp.Or(err, failed) != nil || !strings.Contains(path, "%") {
+		return other, found, cmp.Or(err, failed)
+	}
+	if schema, err := names.SchemaOf(v); err != nil || !schema.KnowsPathScopes() {
+		return other, false, err
+	}
+	err = filesMadeAt(v, element, file, names.LiteralPath(path), visit)
+	return other, found, cmp.Or(err, failed)
+}
+
+// filesMadeAt visits the files other than the given one that a deterministic RSE keeps at a path, until visit returns false.
+func filesMadeAt(v kv.View, element *rse.RSE, file kv.Ref, path string, visit func(kv.Ref) (more bool)) (err error) {
 	var (
 		scopes ScopeIDs
 		d      DID
 	)
-	element.FilesSharing(names.PlainPath(path), func(scope, name string) bool {
+	element.FilesSharing(path, func(scope, name string) bool {
 		if len(scope) > names.MaxScopeName { // and so are the next ones
 			return false
 		}
-		var id uint32
+		var (
+			id    uint32
+			found bool
+		)
 		if id, found, err = scopes.Find(v, scope); err != nil || !found {
 			return err == nil
 		}
-		if other = (kv.Ref{Scope: id, Name: name}); other == file {
-			found = false
+		other := kv.Ref{Scope: id, Name: name}
+		if other == file {
 			return true
 		}
 		if found, err = LoadInto(v, other, &d); found {
 			_, found = d.Replica(element.ID)
 		}
-		return err == nil && !found
+		return err == nil && (!found || visit(other))
 	})
-	return other, found && err == nil, err
+	return err
 }

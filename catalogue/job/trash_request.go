@@ -3,6 +3,7 @@ package job
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -70,12 +71,19 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 		rse  uint32
 		path string
 	}
+	schema, err := names.SchemaOf(tx)
+	if err != nil {
+		return nil, err
+	}
 	taken := map[place]uint64{}
 	for _, e := range entries {
 		if e.Task == trash.TaskPurge && e.Lease != 0 {
 			return nil, command.Errorf(command.CodeStateForbidden, "a mover is purging entry %d of the trash", e.ID)
 		}
-		p := place{e.RSE, names.PlainPath(e.Path)}
+		p := place{rse: e.RSE}
+		if p.path, err = did.CommonPath(tx, schema, e.File, e.Path); err != nil {
+			return nil, err
+		}
 		if other, found := taken[p]; found {
 			return nil, command.Errorf(command.CodeReplicaExists, "entries %d and %d of the trash have the same path at %s: restore one of them", other, e.ID, e.element.Name)
 		}

@@ -21,7 +21,8 @@ const (
 	// Level10 is the level of release 0.3.0. It brings:
 	//   - who vouched for a replica, and when a mover last verified it;
 	//   - survivors that deletions hold, and the trash;
-	//   - permissions that are checked on effects, and a share per account of each common limit.
+	//   - permissions that are checked on effects, and a share per account of each common limit;
+	//   - scopes whose names are paths, and the path algorithm {name}.
 	Level10 = 10
 )
 

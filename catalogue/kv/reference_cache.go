@@ -24,7 +24,7 @@ const (
 	CacheInactiveAccounts                   // whether an account is suspended or deleted, by name
 	CacheCopyLimits                         // the one list of limits of running copies
 	CacheCopyBounds                         // what these limits leave at an RSE, by number
-	CacheScopeIDs                           // numbers of scopes by name
+	CacheScopeIDs                           // scopes by name
 	CacheScopeNames                         // names of scopes by number
 	CacheTrust                              // whether an account may vouch at an RSE
 	CacheOverlaps                           // the RSEs that share storage with an RSE, for an account

@@ -18,11 +18,12 @@ const MaxMetadataKey = 255
 // MaxPFN is the length of the longest PFN or path, in bytes.
 const MaxPFN = 4096
 
+const noText = "Problem validating %s: '%.64s' is no text of 1 to %d bytes without control characters"
+
 // Validate returns CodeInvalidObject for a text that cannot be a name in any schema. The error calls the name what.
 func Validate(what, name string) error {
 	if !ValidName(name, MaxNameBytes) {
-		return command.Errorf(command.CodeInvalidObject, "Problem validating %s: '%.64s' is no text of 1 to %d bytes without control characters",
-			what, name, MaxNameBytes)
+		return command.Errorf(command.CodeInvalidObject, noText, what, name, MaxNameBytes)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package names
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,6 +26,11 @@ type Schema struct {
 	strictPaths bool
 	// plainPaths is set since kv.Level9, see ComparesPlainPaths.
 	plainPaths bool
+	// pathScopes is set since kv.Level10, see KnowsPathScopes.
+	pathScopes bool
+	// pathNames is set in the schema that ForPathScope returns, which is ofPathScope in any other.
+	pathNames   bool
+	ofPathScope *Schema
 }
 
 // Lengths of names in bytes. Only DID names are longer in some schemas.
@@ -178,9 +184,21 @@ func readNameSchema(v kv.View) (*Schema, error) {
 	}
 	own := *s
 	own.strictPaths = allowed != "true"
-	own.plainPaths, err = kv.Reached(v, kv.Level9)
+	level, err := kv.FeatureLevel(v)
+	own.plainPaths, own.pathScopes = level >= kv.Level9, level >= kv.Level10
+	paths := own
+	paths.pathNames, own.ofPathScope = true, &paths
 	return &own, err
 }
+
+// KnowsPathScopes reports whether the cluster may have scopes whose names are paths, as it may since kv.Level10.
+func (s *Schema) KnowsPathScopes() bool { return s.pathScopes }
+
+// ForPathScope returns the schema of the scopes whose names are paths: see CheckPathName.
+func (s *Schema) ForPathScope() *Schema { return cmp.Or(s.ofPathScope, s) }
+
+// PathNames reports whether this is the schema that ForPathScope returns.
+func (s *Schema) PathNames() bool { return s.pathNames }
 
 // Name returns the name of the schema.
 func (s *Schema) Name() string { return s.name }
@@ -206,8 +224,19 @@ func (s *Schema) CheckRSE(name string) error { return s.rse.Check("rse", name) }
 
 // CheckDID returns CodeInvalidObject if no new DID of a type may have the name. Type 0 is an unknown type.
 func (s *Schema) CheckDID(t command.DIDType, name string) error {
+	if s.pathNames {
+		return CheckPathName(name)
+	}
 	if int(t) >= len(s.did) {
 		t = 0
 	}
-	return s.did[t].Check("name", name)
+	syntax := &s.did[t]
+	err := syntax.Check("name", name)
+	if err == nil || !s.pathScopes || len(name) > syntax.longest {
+		return err
+	}
+	if cause := syntax.offence(name); cause != "" {
+		return command.Errorf(command.CodeInvalidObject, mismatch+": %s", "name", name, syntax.pattern, cause)
+	}
+	return err
 }

@@ -1,8 +1,11 @@
 package names
 
 import (
+	"fmt"
 	"regexp"
 	"sync"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -25,13 +28,48 @@ func syntax(pattern string, longest int) Syntax {
 	return Syntax{pattern, longest, func(name string) bool { return compiled().MatchString(name) }}
 }
 
+// mismatch is Rucio's text, which programs match on.
+const mismatch = "Problem validating %s: '%s' does not match '%s'"
+
+// offence names the character that keeps a name from fitting, or returns "" if no single character is to blame.
+func (s *Syntax) offence(name string) string {
+	for _, start := range [...]string{"a", "/a", "/store/aa"} { // each syntax of files accepts one of them
+		if !s.fits(start) {
+			continue
+		}
+		for _, r := range name {
+			if !s.fits(start + string(r)) {
+				return "it contains " + describe(r)
+			}
+		}
+		if first, _ := utf8.DecodeRuneInString(name); start == "a" && name != "" {
+			return "it begins with " + describe(first)
+		}
+		break
+	}
+	return ""
+}
+
+// describe names a character so that a reader can find it, even if it is invisible.
+func describe(r rune) string {
+	switch {
+	case r == ' ':
+		return "a space"
+	case r > ' ' && r <= '~':
+		return `the character "` + string(r) + `"`
+	case unicode.IsPrint(r) && !unicode.IsMark(r):
+		return fmt.Sprintf(`the character "%c" (%U)`, r, r)
+	}
+	return fmt.Sprintf("the character %U", r)
+}
+
 // Check returns CodeInvalidObject unless a name has the syntax. The error calls the name what.
 func (s *Syntax) Check(what, name string) error {
 	switch {
 	case len(name) > s.longest:
 		return command.Errorf(command.CodeInvalidObject, "Problem validating %s: '%.64s' is longer than %d characters", what, name, s.longest)
 	case !s.fits(name):
-		return command.Errorf(command.CodeInvalidObject, "Problem validating %s: '%s' does not match '%s'", what, name, s.pattern)
+		return command.Errorf(command.CodeInvalidObject, mismatch, what, name, s.pattern)
 	}
 	return nil
 }

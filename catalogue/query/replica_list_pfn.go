@@ -171,3 +171,6 @@ func sortPFNs(pfns []ListedPFN) {
 		}
 	}
 }
+
+// InArchive reports whether the PFN is that of an archive, with a query that names the file.
+func (p *ListedPFN) InArchive() bool { return p.Domain == domainZip }

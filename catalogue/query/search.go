@@ -150,9 +150,15 @@ func (s *Search) Counts() bool { return s.limit > 0 || s.offset > 0 }
 // finds nothing, and ends with the error that it returns.
 func (s *Search) DIDs(v kv.View, proceed func() error) iter.Seq2[did.Named, error] {
 	return kv.Rows(func(yield func(did.Named) bool) error {
+		s := s
 		id, found, err := account.FindScopeID(v, s.scope)
 		if err != nil || !found {
 			return err
+		}
+		if paths, err := account.HasPathNames(v, s.scope); err != nil {
+			return err
+		} else if paths {
+			s = s.withLiteralPercent()
 		}
 		run := &searchRun{Search: s, v: v, names: kv.ScopeNames{id: s.scope}, yield: yield}
 		if s.recursive {
@@ -160,6 +166,22 @@ func (s *Search) DIDs(v kv.View, proceed func() error) iter.Seq2[did.Named, erro
 		}
 		return s.scan(v, id, proceed, run.try)
 	})
+}
+
+// withLiteralPercent returns the search for a scope whose names are paths, where only * is a wildcard in names.
+func (s *Search) withLiteralPercent() *Search {
+	literal := *s
+	literal.groups = slices.Clone(s.groups)
+	for i := range literal.groups {
+		conditions := slices.Clone(literal.groups[i].conditions)
+		for j := range conditions {
+			if conditions[j].key == "name" {
+				conditions[j].useWildcards("*")
+			}
+		}
+		literal.groups[i].conditions = conditions
+	}
+	return &literal
 }
 
 type searchRun struct {
@@ -263,24 +285,30 @@ func (r *searchRun) matches(ref kv.Ref, d *did.DID, byName bool) (bool, error) {
 }
 
 // cutWildcard returns the texts before and after the first wildcard.
-func cutWildcard(pattern string) (before, after string, wild bool) {
-	i := strings.IndexAny(pattern, "*%")
+func (c *condition) cutWildcard(pattern string) (before, after string, wild bool) {
+	i := strings.IndexAny(pattern, c.wildcards)
 	if i < 0 {
 		return pattern, "", false
 	}
 	return pattern[:i], pattern[i+1:], true
 }
 
-// matchWildcard reports whether a text matches a pattern in which asterisks and percent signs match
-// any text.
-func matchWildcard(pattern, text string) bool {
-	before, rest, wild := cutWildcard(pattern)
+// useWildcards sets the characters that match any text.
+func (c *condition) useWildcards(characters string) {
+	c.wildcards = characters
+	c.wild = strings.ContainsAny(c.text, characters)
+	c.any = c.wild && len(c.text) == 1
+}
+
+// matchWildcard reports whether a text matches the pattern of the condition.
+func (c *condition) matchWildcard(text string) bool {
+	before, rest, wild := c.cutWildcard(c.text)
 	if !wild {
-		return text == pattern
+		return text == c.text
 	}
 	text, found := strings.CutPrefix(text, before)
 	for found {
-		if before, rest, wild = cutWildcard(rest); !wild {
+		if before, rest, wild = c.cutWildcard(rest); !wild {
 			return strings.HasSuffix(text, before)
 		}
 		_, text, found = strings.Cut(text, before)

@@ -31,16 +31,17 @@ var operators = [...]string{opEqual: "", opNotEqual: "ne", opLess: "lt", opLessE
 const keyScope = "scope"
 
 type condition struct {
-	key      string
-	field    did.ShownField // for a key that the API shows of every DID
-	operator operator
-	kind     searchKind
-	text     string // the value as written; a pattern if wild is set
-	wild     bool
-	any      bool // a single wildcard, which matches everything
-	none     bool // no value
-	number   did.Decimal
-	micros   int64 // a time
+	key       string
+	field     did.ShownField // for a key that the API shows of every DID
+	operator  operator
+	kind      searchKind
+	text      string // the value as written; a pattern if wild is set
+	wild      bool
+	wildcards string
+	any       bool // a single wildcard, which matches everything
+	none      bool // no value
+	number    did.Decimal
+	micros    int64 // a time
 }
 
 // searchKind says how the values of a key are compared.
@@ -71,8 +72,7 @@ func parseCondition(c Condition, custom bool) (condition, error) {
 	if err := parsed.find(custom); err != nil {
 		return condition{}, err
 	}
-	_, _, parsed.wild = cutWildcard(c.Value)
-	parsed.any = c.Value == "*" || c.Value == "%"
+	parsed.useWildcards("*%")
 	ordered := parsed.operator != opEqual && parsed.operator != opNotEqual
 	switch {
 	case parsed.none && ordered:
@@ -195,7 +195,7 @@ func (c *condition) holds(s *subject, custom bool) (bool, error) {
 
 func (c *condition) holdsText(value string) bool {
 	if c.wild {
-		return matchWildcard(c.text, value) == (c.operator == opEqual)
+		return c.matchWildcard(value) == (c.operator == opEqual)
 	}
 	return c.compares(strings.Compare(value, c.text))
 }
@@ -221,7 +221,7 @@ func (c *condition) holdsJSON(value string) bool {
 		return false
 	}
 	if c.wild {
-		return matchWildcard(c.text, text) == (c.operator == opEqual)
+		return c.matchWildcard(text) == (c.operator == opEqual)
 	}
 	if want, ok := did.ParseDecimal(c.text); ok {
 		n, isNumber := did.ParseDecimal(text)

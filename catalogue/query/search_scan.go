@@ -104,7 +104,7 @@ func (s *Search) bounds(table byte, scope uint32) (low, high []byte) {
 		if c.key != "name" || c.operator != opEqual || c.none {
 			continue
 		}
-		prefix, _, wild := cutWildcard(c.text)
+		prefix, _, wild := c.cutWildcard(c.text)
 		low = append(low, prefix...)
 		if wild {
 			return low, kv.PrefixEnd(low)

@@ -28,6 +28,6 @@ func TestMatchWildcard(t *testing.T) {
 		{"*ab*ab", "ab", false},
 		{"a.c", "abc", false},
 	} {
-		require.Equal(t, c.want, matchWildcard(c.pattern, c.text), "%s against %s", c.pattern, c.text)
+		require.Equal(t, c.want, (&condition{text: c.pattern, wildcards: "*%"}).matchWildcard(c.text), "%s against %s", c.pattern, c.text)
 	}
 }

@@ -61,6 +61,11 @@ func checkPathAlgorithmKnown(v kv.View, key, value string) error {
 	if refuses, err := kv.Reached(v, kv.Level8); err != nil || !refuses {
 		return err
 	}
+	if value == AlgorithmName {
+		if known, err := kv.Reached(v, kv.Level10); err != nil || known {
+			return err
+		}
+	}
 	return requirePathAlgorithm(v, value)
 }
 

@@ -11,6 +11,8 @@ import (
 const (
 	algorithmHash     = "hash"
 	algorithmIdentity = "identity"
+	// AlgorithmName makes the name the path, since kv.Level10. It is a template, which no setting can have as its name.
+	AlgorithmName = "{name}"
 	// algorithmDefault stands for the cluster's default.
 	algorithmDefault = "default"
 )

@@ -71,7 +71,7 @@ func (r *RSE) loadPaths(v kv.View) (err error) {
 	if isBuiltInAlgorithm(name) {
 		return nil
 	}
-	text, err := kv.GetSetting(v, SettingPathAlgorithm+name)
+	text, err := templateOf(v, name)
 	if err != nil || text == "" {
 		return err
 	}
@@ -79,6 +79,16 @@ func (r *RSE) loadPaths(v kv.View) (err error) {
 		err = fmt.Errorf("%w: path algorithm %q: %v", kv.ErrRecord, name, err) //nolint:errorlint // not a refusal: the value was checked when it was set
 	}
 	return err
+}
+
+// templateOf returns the template of a path algorithm, or "" if it has none.
+func templateOf(v kv.View, name string) (string, error) {
+	if name == AlgorithmName {
+		if known, err := kv.Reached(v, kv.Level10); err != nil || known {
+			return name, err
+		}
+	}
+	return kv.GetSetting(v, SettingPathAlgorithm+name)
 }
 
 // MayChangePathAlgorithm refuses to delete a path algorithm that an RSE uses, and to change one that an RSE

@@ -1,7 +1,9 @@
 package rse
 
 import (
+	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -80,6 +82,17 @@ func (b *PFNBuilder) rest(path string) string {
 // PFN returns the same PFN as Protocol.PFN, allocated in an arena.
 func (b *PFNBuilder) PFN(texts *kv.TextArena, path string) string {
 	return texts.Join(b.prefix, b.rest(path))
+}
+
+// EscapePFN returns the URL by which HTTP reaches a PFN without a query. It does not change PFNs of other schemes, whose
+// clients do not decode paths.
+func EscapePFN(pfn string) string {
+	scheme, rest, _ := strings.Cut(pfn, "://")
+	address, path, found := strings.Cut(rest, "/")
+	if !found || !slices.Contains([]string{"http", "https", "dav", "davs", "s3", "s3s"}, scheme) {
+		return pfn
+	}
+	return scheme + "://" + address + (&url.URL{Path: "/" + path}).EscapedPath()
 }
 
 // AcceptsPFN reports whether a PFN equals the one that a deterministic RSE makes for a file by one of its

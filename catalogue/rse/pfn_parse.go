@@ -24,7 +24,17 @@ var srmServices = [...]string{"/srm/managerv1", "/srm/managerv2", "/srm/v2/serve
 
 // ParsePFN parses a PFN. The error is CodeInvalidPath. hashInPath is false below kv.Level8,
 // where names could not contain a # and a path ended at the first one.
-func ParsePFN(pfn string, hashInPath bool) (PFN, error) {
+func ParsePFN(pfn string, hashInPath bool) (PFN, error) { return parsePFN(pfn, pathEnds(hashInPath)) }
+
+func pathEnds(hashInPath bool) string {
+	if hashInPath {
+		return "?"
+	}
+	return "?#"
+}
+
+// parsePFN parses a PFN whose path ends before the first of some characters.
+func parsePFN(pfn, ends string) (PFN, error) {
 	invalid := func(why string) (PFN, error) {
 		return PFN{}, command.Errorf(command.CodeInvalidPath, "PFN '%.256s' %s", pfn, why)
 	}
@@ -59,10 +69,6 @@ func ParsePFN(pfn string, hashInPath bool) (PFN, error) {
 		if i := strings.Index(path, "="); i >= 0 {
 			parsed.Service, path = path[:i+1], path[i+1:]
 		}
-	}
-	ends := "?#"
-	if hashInPath {
-		ends = "?"
 	}
 	if i := strings.IndexAny(path, ends); i >= 0 {
 		path = path[:i]
@@ -110,7 +116,14 @@ func cutDirectory(path, directory string) (string, bool) {
 // slash. It returns false if the PFN belongs to no protocol; if to several, the longest prefix wins.
 // hashInPath is that of ParsePFN.
 func (r *RSE) PathOfPFN(pfn string, hashInPath bool) (path string, ok bool) {
-	parsed, err := ParsePFN(pfn, hashInPath)
+	return r.pathOfPFN(pfn, pathEnds(hashInPath))
+}
+
+// WholePathOfPFN is PathOfPFN for a file whose name is a path: its PFN has no query, so a ? belongs to the path.
+func (r *RSE) WholePathOfPFN(pfn string) (path string, ok bool) { return r.pathOfPFN(pfn, "") }
+
+func (r *RSE) pathOfPFN(pfn, ends string) (path string, ok bool) {
+	parsed, err := parsePFN(pfn, ends)
 	if err != nil {
 		return "", false
 	}

@@ -62,7 +62,10 @@ func UpdateProtocols(tx changes.Tx, at kv.Stamp, c *command.UpdateProtocols) ([]
 		return nil, err
 	}
 	key := Protocol{Scheme: c.Scheme, Hostname: c.GetHostname(), Port: int(c.GetPort())}
-	i, found := slices.BinarySearchFunc(r.Protocols, key, compareProtocols)
+	i, found, err := r.findProtocol(tx, key)
+	if err != nil {
+		return nil, err
+	}
 	if !found || c.Hostname == nil || c.Port == nil {
 		return nil, command.Errorf(command.CodeProtocolNotSupported, "RSE '%s' does not support protocol '%s' for hostname '%s' on port '%d'",
 			c.Rse, c.Scheme, c.GetHostname(), c.GetPort())
@@ -72,6 +75,24 @@ func UpdateProtocols(tx changes.Tx, at kv.Stamp, c *command.UpdateProtocols) ([]
 	}
 	storeRSE(tx, at, r, changes.ChangedProtocol, c.Scheme, "")
 	return nil, nil
+}
+
+// findProtocol returns the index of a protocol. Since kv.Level10, localhost also names a protocol without a host, such as
+// file:///data, because a URL of the API cannot have an empty part.
+func (r *RSE) findProtocol(v kv.View, key Protocol) (i int, found bool, err error) {
+	if i, found = slices.BinarySearchFunc(r.Protocols, key, compareProtocols); found || key.Hostname != defaultHostname {
+		return i, found, nil
+	}
+	return r.findHostless(v, key)
+}
+
+// findHostless returns the index of the protocol that has the scheme and port of key and no host, since kv.Level10.
+func (r *RSE) findHostless(v kv.View, key Protocol) (i int, found bool, err error) {
+	key.Hostname = ""
+	if i, found = slices.BinarySearchFunc(r.Protocols, key, compareProtocols); found {
+		found, err = kv.Reached(v, kv.Level10)
+	}
+	return i, found, err
 }
 
 // changeProtocol changes the protocol with an index.

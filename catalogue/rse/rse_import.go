@@ -110,6 +110,13 @@ func (i *rseImport) setProtocols(c *command.ImportedRSE) error {
 func (i *rseImport) setProtocol(given *command.ProtocolSettings) error {
 	key := Protocol{Scheme: given.GetScheme(), Hostname: cmp.Or(given.GetHostname(), defaultHostname), Port: int(given.GetPort())}
 	at, found := slices.BinarySearchFunc(i.rse.Protocols, key, compareProtocols)
+	if given.GetHostname() == "" {
+		if hostless, there, err := i.rse.findHostless(i.tx, key); err != nil {
+			return err
+		} else if there {
+			at, found = hostless, true
+		}
+	}
 	if !found {
 		if given.GetImpl() == "" {
 			return command.Errorf(command.CodeInvalidObject, "a new protocol needs 'impl'")

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -12,6 +13,7 @@ import (
 
 func scopeRoutes() []edge.Route {
 	return []edge.Route{
+		edge.Post("/accounts/:account/path_scopes/:scope", addPathScope),
 		edge.Get("/accounts/:account/scopes", listAccountScopes),
 		edge.Post("/accounts/:account/scopes/:scope", addScope),
 		edge.Get("/scopes", listScopes),
@@ -37,8 +39,9 @@ func listScopes(req *edge.Request) {
 
 func listScopeOwners(req *edge.Request) {
 	type item struct {
-		Scope   string `json:"scope"`
-		Account string `json:"account"`
+		Scope     string `json:"scope"`
+		Account   string `json:"account"`
+		PathNames bool   `json:"path_names,omitempty"`
 	}
 	req.ReadJSON(func(v state.View) (any, error) {
 		items := []item{}
@@ -46,7 +49,7 @@ func listScopeOwners(req *edge.Request) {
 			if err != nil {
 				return nil, err
 			}
-			items = append(items, item{scope.Name, scope.Account})
+			items = append(items, item{scope.Name, scope.Account, scope.PathNames})
 		}
 		return items, nil
 	})
@@ -62,8 +65,24 @@ func listAccountScopes(req *edge.Request) {
 	})
 }
 
-func addScope(req *edge.Request) {
-	add := &command.AddScope{Name: req.Param("scope"), Account: req.Param("account")}
+func addScope(req *edge.Request) { proposeScope(req, false) }
+
+// addPathScope has a route of its own, because an earlier release would ignore a parameter and add an ordinary scope.
+func addPathScope(req *edge.Request) {
+	level, err := req.FeatureLevel()
+	if err == nil && level < kv.Level10 {
+		err = command.Errorf(command.CodeNotReady, "the cluster is being upgraded: a scope with paths as names needs feature level %d, "+
+			"and it has %d until every member runs a version that knows it", kv.Level10, level)
+	}
+	if err != nil {
+		req.Fail(err)
+		return
+	}
+	proposeScope(req, true)
+}
+
+func proposeScope(req *edge.Request, pathNames bool) {
+	add := &command.AddScope{Name: req.Param("scope"), Account: req.Param("account"), PathNames: pathNames}
 	if err := names.Validate("scope", add.Name); err != nil {
 		req.Fail(err)
 		return

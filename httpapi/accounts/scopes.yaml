@@ -42,6 +42,26 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
         '507': {$ref: '#/components/responses/NoSpace'}
+  /accounts/{account}/path_scopes/{scope}:
+    post:
+      tags: [accounts]
+      summary: Add a scope in which any relative path in UTF-8 is a valid name.
+      parameters:
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+        - {name: account, in: path, required: true, schema: {type: string}}
+        - {name: scope, in: path, required: true, schema: {type: string}}
+      responses:
+        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        '500': {$ref: '#/components/responses/Unsupported'}
+        '503': {$ref: '#/components/responses/Busy'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+        '507': {$ref: '#/components/responses/NoSpace'}
   /scopes:
     get:
       tags: [scopes]
@@ -155,5 +175,5 @@ components:
     ScopeOwner:
       type: object
       required: [scope, account]
-      properties: {scope: {type: string}, account: {type: string}}
+      properties: {scope: {type: string}, account: {type: string}, path_names: {type: boolean, description: Present if the names in the scope are paths.}}
       additionalProperties: false

@@ -3,6 +3,7 @@ package dumps
 import (
 	"strconv"
 
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
@@ -17,7 +18,15 @@ func sendFiles(v state.View, st *edge.Stream) error {
 	if err != nil {
 		return err
 	}
-	lines := &fileLines{rses: rses}
+	lines := &fileLines{rses: rses, pathScopes: map[string]bool{}}
+	for scope, err := range account.AllScopes(v) {
+		if err != nil {
+			return err
+		}
+		if scope.PathNames {
+			lines.pathScopes[scope.Name] = true
+		}
+	}
 	for f, err := range query.AllFilesInDatasets(v) {
 		if err != nil {
 			return err
@@ -33,10 +42,12 @@ func sendFiles(v state.View, st *edge.Stream) error {
 type fileLines struct {
 	rses  elements
 	texts kv.TextArena
+	// pathScopes are the scopes whose names are paths.
+	pathScopes map[string]bool
 }
 
 func (l *fileLines) append(b []byte, f *query.FileInDatasets) []byte {
-	b = appendName(append(b, '{'), f.FullName)
+	b = l.appendName(append(b, '{'), f.FullName)
 	b = strconv.AppendUint(append(b, `,"bytes":`...), f.Bytes, 10)
 	if f.Adler32 != "" {
 		b = rucio.AppendJSONString(append(b, `,"adler32":`...), f.Adler32)
@@ -51,15 +62,19 @@ func (l *fileLines) append(b []byte, f *query.FileInDatasets) []byte {
 	if len(f.Datasets) > 0 {
 		b = append(b, `],"datasets":[`...)
 		for i, dataset := range f.Datasets {
-			b = append(appendName(append(appendComma(b, i), '{'), dataset), '}')
+			b = append(l.appendName(append(appendComma(b, i), '{'), dataset), '}')
 		}
 	}
 	return append(b, "]}\n"...)
 }
 
-func appendName(b []byte, name did.FullName) []byte {
+func (l *fileLines) appendName(b []byte, name did.FullName) []byte {
 	b = rucio.AppendJSONString(append(b, `"scope":`...), name.Scope)
-	return rucio.AppendJSONString(append(b, `,"name":`...), name.Name)
+	b = rucio.AppendJSONString(append(b, `,"name":`...), name.Name)
+	if l.pathScopes[name.Scope] { // so that an import creates the same kind of scope
+		b = append(b, `,"path_names":true`...)
+	}
+	return b
 }
 
 // appendReplica appends a replica. Only at non-deterministic RSEs does an import need the PFN.

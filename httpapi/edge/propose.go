@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
@@ -203,4 +204,15 @@ func (req *Request) NameSchema() (*names.Schema, error) {
 	}
 	defer v.Close()
 	return names.SchemaOf(v)
+}
+
+// HasPathNames reports whether this node knows a scope whose names are paths.
+func (req *Request) HasPathNames(scope string) bool {
+	v, err := req.Node.reader.View()
+	if err != nil {
+		return false
+	}
+	defer v.Close()
+	paths, err := account.HasPathNames(v, scope)
+	return err == nil && paths
 }

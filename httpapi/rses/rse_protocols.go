@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -361,6 +362,8 @@ func makePFNs(v state.View, r *rse.RSE, p *rse.Protocol, lfns []string) (any, er
 			return nil, err
 		case found:
 			pfns[lfn] = p.PFN(path)
+		case r.PathAlgorithm() == rse.AlgorithmName && names.CheckPathName(name) == nil: // where a new file belongs
+			pfns[lfn] = p.PFN(r.Path(scope, name))
 		case !slices.Contains(unknown, lfn):
 			unknown = append(unknown, lfn)
 		}

@@ -28,7 +28,7 @@ func validateDID(scope, name string) error {
 	if err := names.Validate("scope", scope); err != nil {
 		return err
 	}
-	return names.Validate("name", name)
+	return names.ValidateDID(name)
 }
 
 // ReadDIDs returns the DIDs in the list "dids", at most limit.

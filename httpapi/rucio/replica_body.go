@@ -57,11 +57,16 @@ func ReadUpdateReplicaStates(fields Object, limit int) (command.Type, proto.Mess
 // ReadDeleteReplicas makes the command of a deletion: an RSE and at most limit files. It is a
 // conditional one if a file names a version.
 func ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
+	return PathScopes(nil).ReadDeleteReplicas(fields, limit)
+}
+
+// ReadDeleteReplicas is the function of that name for a cluster with these scopes.
+func (p PathScopes) ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
 	rse, raw, err := filesAtRSE(fields)
 	if err != nil {
 		return 0, nil, err
 	}
-	files, versions, err := ReadDeletions(raw, limit)
+	files, versions, err := p.readDeletions(raw, limit)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -134,11 +139,18 @@ func ReadStateChanges(raw json.RawMessage, limit int) ([]*command.ReplicaChange,
 // ReadDeletions reads the files of a deletion, and the versions that they must have, nil where none
 // is named.
 func ReadDeletions(raw json.RawMessage, limit int) ([]*command.ReplicaName, []uint64, error) {
+	return PathScopes(nil).readDeletions(raw, limit)
+}
+
+// PathScopes reports whether the names of a scope are paths. Such a name needs no letter or digit.
+type PathScopes func(scope string) bool
+
+func (p PathScopes) readDeletions(raw json.RawMessage, limit int) ([]*command.ReplicaName, []uint64, error) {
 	var (
 		files    []*command.ReplicaName
 		versions versionList
 	)
-	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, what: "r_dids", loose: true, conditional: true}
+	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, what: "r_dids", loose: true, conditional: true, pathScopes: p}
 	err := scanner.each(limit, newItem, func(i int, item *fileItem) error {
 		files = append(files, &command.ReplicaName{Scope: item.Scope, Name: item.Name})
 		versions.add(i, item)
@@ -150,12 +162,17 @@ func ReadDeletions(raw json.RawMessage, limit int) ([]*command.ReplicaName, []ui
 // ReadLooseDIDs returns the DIDs in the list "dids", at most limit, nil where the key is missing. They
 // are only looked up: any scope and name with a letter or digit will do.
 func ReadLooseDIDs(body Object, limit int) ([]did.FullName, error) {
+	return PathScopes(nil).ReadLooseDIDs(body, limit)
+}
+
+// ReadLooseDIDs is the function of that name for a cluster with these scopes.
+func (p PathScopes) ReadLooseDIDs(body Object, limit int) ([]did.FullName, error) {
 	raw, found := body["dids"]
 	if !found {
 		return nil, nil
 	}
 	var names []did.FullName
-	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, what: "r_dids", loose: true}
+	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, what: "r_dids", loose: true, pathScopes: p}
 	err := scanner.each(limit, newItem, func(_ int, item *fileItem) error {
 		names = append(names, did.FullName{Scope: item.Scope, Name: item.Name})
 		return nil
@@ -214,6 +231,8 @@ type itemScanner struct {
 	// loose reads DIDs that are only looked up: any scope and name with a letter, digit or
 	// underscore will do.
 	loose bool
+	// pathScopes may be nil.
+	pathScopes PathScopes
 	// conditional is set where an item may name the version that its replica must have.
 	conditional bool
 	// scope is the last one read: most items have the same.
@@ -243,6 +262,8 @@ func (s *itemScanner) each(limit int, next func(i int) *fileItem, visit func(i i
 			return s.invalid(i, "'scope' is a required property")
 		case item.given&fieldName == 0:
 			return s.invalid(i, "'name' is a required property")
+		case s.loose && !hasWord(item.Name) && (s.pathScopes == nil || !s.pathScopes(item.Scope)):
+			return s.invalid(i, "'name' does not match '\\w'")
 		}
 		return visit(i, item)
 	})
@@ -333,13 +354,10 @@ func (s *itemScanner) nameField(i int, item *fileItem) error {
 		return err
 	}
 	item.given |= fieldName
-	switch {
-	case s.loose && !hasWord(item.Name):
-		return s.invalid(i, "'name' does not match '\\w'")
-	case !s.loose:
-		return names.Validate("name", item.Name)
+	if s.loose {
+		return nil
 	}
-	return nil
+	return names.ValidateDID(item.Name)
 }
 
 // hasWord reports whether a text has a letter, a digit or an underscore.

@@ -42,6 +42,14 @@ func (l *List) Enabled() bool { return l.seconds > 0 && l.signer.Keys != "" }
 // Sign returns the signed form of an https PFN at an RSE with the attribute sign_url, if the account
 // may sign there. It returns any other PFN unchanged: a list does not fail because of one RSE.
 func (l *List) Sign(element *rse.RSE, pfn string) string {
+	if strings.Contains(pfn, "?") { // a query names a file in an archive, which no store serves
+		return pfn
+	}
+	return l.SignWhole(element, pfn)
+}
+
+// SignWhole is Sign for a PFN in which a ? belongs to the path.
+func (l *List) SignWhole(element *rse.RSE, pfn string) string {
 	rest, isHTTPS := strings.CutPrefix(pfn, "https://")
 	if !isHTTPS {
 		return pfn
@@ -50,10 +58,10 @@ func (l *List) Sign(element *rse.RSE, pfn string) string {
 	if store == nil {
 		return pfn
 	}
-	// The path of a PFN is not escaped. A query names a file in an archive, which no store serves.
+	// The path of a PFN is not escaped.
 	host, path, _ := strings.Cut(rest, "/")
 	object := &url.URL{Scheme: "https", Host: strings.TrimSuffix(host, ":443"), Path: "/" + path}
-	if strings.Contains(path, "?") || !namesAFile(element, object.Path) {
+	if !namesAFile(element, object.Path) {
 		return pfn
 	}
 	signed, err := store.key.sign(store.service, http.MethodGet, object, l.seconds)

@@ -12,7 +12,7 @@ import (
 )
 
 // Folder is the name of the trash on a storage.
-const Folder = ".dapple-trash"
+const Folder = names.TrashFolder
 
 // Task is the work that an entry waits for. The letters are stored.
 type Task byte

@@ -1,0 +1,77 @@
+package names
+
+import (
+	"fmt"
+	"path"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// TrashFolder is the name of the folders in which movers keep deleted files.
+const TrashFolder = ".dapple-trash"
+
+// CheckPathName returns CodeInvalidObject unless a name is valid in a scope whose names are paths. Such a name is a
+// relative path in UTF-8 that has only one spelling, stays inside its folder, and fits into every list and dump.
+func CheckPathName(name string) error {
+	if cause := pathOffence(name); cause != "" {
+		return command.Errorf(command.CodeInvalidObject, "Problem validating name: %.256q is no relative path of a file: %s", name, cause)
+	}
+	return nil
+}
+
+func pathOffence(name string) string {
+	switch {
+	case name == "":
+		return "it is empty"
+	case len(name) > MaxNameBytes:
+		return fmt.Sprintf("it has %d bytes, and %d are allowed", len(name), MaxNameBytes)
+	case name[0] == '/':
+		return `it begins with "/"`
+	case name[len(name)-1] == '/':
+		return `it ends with "/"`
+	case strings.Contains(name, "//"):
+		return `it contains "//"`
+	case leavesDirectory(name):
+		return `it has the segment "." or "..", maybe percent-encoded`
+	case strings.Contains(name, TrashFolder) && strings.Contains("/"+name+"/", "/"+TrashFolder+"/"):
+		return "the name " + TrashFolder + " is reserved for the trash"
+	}
+	if i := strings.IndexFunc(name, func(r rune) bool { return r == 0xfffe || r == 0xffff }); i >= 0 { // XML cannot hold them
+		r, _ := utf8.DecodeRuneInString(name[i:])
+		return "it contains " + describe(r)
+	}
+	return textOffence(name)
+}
+
+// textOffence says why a text is not plain (IsPlainText), or returns "".
+func textOffence(text string) string {
+	if IsPlainText(text) {
+		return ""
+	}
+	for i, r := range text {
+		if unicode.IsControl(r) {
+			return fmt.Sprintf("it contains the control character %U", r)
+		}
+		if r == utf8.RuneError && !strings.HasPrefix(text[i:], string(utf8.RuneError)) {
+			return fmt.Sprintf("it contains the byte 0x%02X, which is not UTF-8", text[i])
+		}
+	}
+	return ""
+}
+
+// LiteralPath is PlainPath for the files of scopes whose names are paths: a % is a character like any other.
+func LiteralPath(name string) string { return path.Clean("/" + name) }
+
+// ValidateDID is Validate for the name of a DID in a request. The error also names the offending character.
+func ValidateDID(name string) error {
+	if ValidName(name, MaxNameBytes) {
+		return nil
+	}
+	if cause := textOffence(name); cause != "" {
+		return command.Errorf(command.CodeInvalidObject, noText+": %s", "name", name, MaxNameBytes, cause)
+	}
+	return Validate("name", name)
+}

@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
@@ -200,8 +201,10 @@ func TestOddNamesReachEveryStorage(t *testing.T) {
 		require.Zero(t, found.Lost+found.Dark, rse)
 	}
 
-	require.NoError(t, s.api.DeleteRule(ctx, atWeb, true))
-	require.NoError(t, s.api.DeleteRule(ctx, atBack, true))
+	for _, rule := range []string{atWeb, atBack} {
+		require.NoError(t, s.api.DeleteRule(ctx, rule, true))
+		require.NoError(t, s.api.UpdateRule(ctx, rule, client.RuleUpdate{Lifetime: new(time.Duration)}))
+	}
 	require.Contains(t, s.move(), fmt.Sprintf("0 copied, %d deleted, 0 failed", 2*len(s.files)))
 	require.Empty(t, filesBelow(t, web))
 	require.Empty(t, filesBelow(t, s.folder+"/back"))

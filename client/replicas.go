@@ -194,6 +194,16 @@ func (c *Client) didsOfPFNs(ctx context.Context, rse *string, pfns []string) ite
 	})
 }
 
+// WritePFNs returns the PFNs to which files are uploaded at an RSE, by SCOPE:NAME, for the best protocol with a
+// scheme. The names are sent in the URL, so ask for a few kilobytes of them at a time.
+func (c *Client) WritePFNs(ctx context.Context, rse, scheme string, files []DIDName) (pfns map[string]string, err error) {
+	query := url.Values{"scheme": {scheme}, "operation": {"write"}}
+	for _, f := range files {
+		query.Add("lfn", f.Scope+":"+f.Name)
+	}
+	return pfns, c.call(ctx, request{method: http.MethodGet, path: path("rses", rse, "lfns2pfns"), query: query}, &pfns)
+}
+
 // DeclareBad declares replicas bad by their PFNs. It returns the PFNs that could not be declared,
 // by RSE.
 func (c *Client) DeclareBad(ctx context.Context, pfns []string, reason string) (not map[string][]string, err error) {

@@ -60,7 +60,7 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 		return r.moveLink(target, info)
 	}
 	if r.folder == target.folder {
-		if err := renameNew(r.root, r.name, target.name); !errors.Is(err, syscall.EXDEV) {
+		if err := RenameNew(r.root, r.name, target.name); !errors.Is(err, syscall.EXDEV) {
 			return err
 		}
 	}
@@ -105,9 +105,9 @@ func (r *folderReplica) moveLink(to *folderReplica, file fs.FileInfo) error {
 	return r.root.Remove(r.name)
 }
 
-// renameNew renames a file unless the new name is in use (ErrExists), also if another process
+// RenameNew renames a file unless the new name is in use (ErrExists), also if another process
 // creates that name at the same moment.
-func renameNew(root *os.Root, from, to string) error {
+func RenameNew(root *os.Root, from, to string) error {
 	err := renameExclusive(root, from, to)
 	if errors.Is(err, errors.ErrUnsupported) {
 		err = renameByLink(root, from, to)
@@ -115,7 +115,7 @@ func renameNew(root *os.Root, from, to string) error {
 	return asTaken(err)
 }
 
-// renameByLink is renameNew for file systems such as NFS. If it cannot make a hard link, it reserves
+// renameByLink is RenameNew for file systems such as NFS. If it cannot make a hard link, it reserves
 // the name with an empty file.
 func renameByLink(root *os.Root, from, to string) error {
 	err := root.Link(from, to)

@@ -75,7 +75,7 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 	if err := r.root.MkdirAll(folder, 0o755); err != nil {
 		return err
 	}
-	part := path.Join(folder, partName())
+	part := path.Join(folder, c.partName(r.name))
 	return replaceFile(r.root, part, 0o644, func(w io.Writer) error {
 		_, err := Copy(w, source)
 		return err
@@ -86,8 +86,8 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 		if c.Displace == nil {
 			return r.root.Rename(part, r.name)
 		}
-		err := c.claim(ctx, func() error { return renameNew(r.root, part, r.name) })
-		if err == nil && c.duplicate {
+		err := c.claim(ctx, func() error { return RenameNew(r.root, part, r.name) })
+		if err == nil && (c.duplicate || c.Resumable) {
 			r.syncFolder()
 		}
 		return err

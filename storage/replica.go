@@ -82,6 +82,10 @@ type Content struct {
 	// in use, and again if the name is still in use afterwards.
 	Displace func(ctx context.Context) error
 
+	// Resumable is for a writer that repeats the work after it was killed. RemoveParts then finds what the write
+	// has left. In a folder, the name of the file is on the disk when Write returns.
+	Resumable bool
+
 	// duplicate is set if the content stays at its source until the copy is proven, so that a broken
 	// upload may be deleted without Displace.
 	duplicate bool

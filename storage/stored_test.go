@@ -135,7 +135,7 @@ func TestRenamesInARace(t *testing.T) {
 	root, err := os.OpenRoot(t.TempDir())
 	require.NoError(t, err)
 	defer root.Close()
-	for way, rename := range map[string]func(*os.Root, string, string) error{"new": renameNew, "link": renameByLink} {
+	for way, rename := range map[string]func(*os.Root, string, string) error{"new": RenameNew, "link": renameByLink} {
 		for round := range 20 {
 			target, errs := fmt.Sprint(way, round), make([]error, 4)
 			var renames sync.WaitGroup

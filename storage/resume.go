@@ -1,0 +1,145 @@
+package storage
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"path"
+	"strings"
+
+	"github.com/google/uuid"
+)
+
+// OpenAt is Replica.Open from an offset, which must be below the size of the file. It also returns where
+// the content begins: at 0 if the storage sends only whole files.
+func OpenAt(ctx context.Context, file Replica, offset int64) (io.ReadCloser, int64, error) {
+	if web, is := file.(*webReplica); is && offset > 0 {
+		response, err := web.send(ctx, http.MethodGet, web.url, http.Header{"Range": {fmt.Sprintf("bytes=%d-", offset)}})
+		switch {
+		case err != nil && !answered(err):
+			return nil, 0, err
+		case err != nil: // the request for the whole file shows what is wrong
+		case response.StatusCode == http.StatusOK:
+			return response.Body, 0, nil
+		case response.StatusCode == http.StatusPartialContent && strings.HasPrefix(response.Header.Get("Content-Range"), fmt.Sprintf("bytes %d-", offset)):
+			return response.Body, offset, nil
+		default:
+			_ = response.Body.Close()
+		}
+	}
+	body, err := file.Open(ctx, false)
+	if seeker, can := body.(io.Seeker); err == nil && can && offset > 0 {
+		if _, err := seeker.Seek(offset, io.SeekStart); err == nil {
+			return body, offset, nil
+		}
+	}
+	return body, 0, err
+}
+
+// tagBytes is how many bytes of the id in a part's name come from the name of its file. The others stay
+// random, so that two writers never share a part. tagLength is where they end in the part's name.
+const (
+	tagBytes  = 6
+	tagLength = len(".dapple-12345678-1234")
+)
+
+// partName returns a new name for the file at a path while it is not complete.
+func (c *Content) partName(file string) string {
+	if !c.Resumable {
+		return partName()
+	}
+	return taggedPartName(file)
+}
+
+func taggedPartName(file string) string {
+	id, tag := uuid.New(), sha256.Sum256([]byte(path.Base(file)))
+	copy(id[:], tag[:tagBytes])
+	return ".dapple-" + id.String() + ".part"
+}
+
+// RemoveParts deletes what killed writes of Resumable content have left beside files. It lists each folder
+// once. If such a write is still running, it fails. progress is called after each step.
+func RemoveParts(ctx context.Context, files []Replica, progress func()) error {
+	type folder struct {
+		file Replica
+		tags map[string]bool
+	}
+	folders := map[string]folder{}
+	var failed error
+	for _, file := range files {
+		var where, name string
+		switch file := file.(type) {
+		case *folderReplica:
+			where, name = path.Split(file.path)
+		case *webReplica:
+			where, name = parentOf(file.url).String(), file.url.Path
+		case *bucketReplica:
+			failed = errors.Join(failed, file.explain(file.key, file.client.RemoveIncompleteUpload(ctx, file.name, file.key)))
+			progress()
+			continue
+		}
+		if folders[where].file == nil {
+			folders[where] = folder{file, map[string]bool{}}
+		}
+		folders[where].tags[taggedPartName(name)[:tagLength]] = true
+	}
+	for _, f := range folders {
+		left := func(name string) bool {
+			progress()
+			return len(name) > tagLength && f.tags[name[:tagLength]] && strings.HasSuffix(name, ".part")
+		}
+		switch file := f.file.(type) {
+		case *folderReplica:
+			failed = errors.Join(failed, ignoreMissing(file.removeBeside(left)))
+		case *webReplica:
+			failed = errors.Join(failed, file.removeBeside(ctx, left))
+		}
+	}
+	return failed
+}
+
+// removeBeside deletes the selected files in the folder of this one.
+func (r *folderReplica) removeBeside(selected func(name string) bool) error {
+	folder, err := r.root.Open(path.Dir(r.name))
+	if err != nil {
+		return err
+	}
+	defer folder.Close()
+	for {
+		names, err := folder.Readdirnames(1024)
+		for _, name := range names {
+			if !selected(name) {
+				continue
+			}
+			if err := ignoreMissing(r.root.Remove(path.Join(path.Dir(r.name), name))); err != nil {
+				return err
+			}
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+// removeBeside deletes the selected files in the folder of this one.
+func (r *webReplica) removeBeside(ctx context.Context, selected func(name string) bool) error {
+	found, err := r.properties(ctx, parentOf(r.url), "1")
+	if isMissing(err) {
+		return nil
+	}
+	for i := range found {
+		name := path.Base(found[i].Href) // the name of a part needs no escapes
+		if found[i].isFolder() || !selected(name) {
+			continue
+		}
+		part := &webReplica{web: r.web, url: parentOf(r.url)}
+		part.url.Path += name
+		err = errors.Join(err, part.remove(ctx))
+	}
+	return err
+}

@@ -161,7 +161,7 @@ func (k *checkCmd) open() (*storage.Tree, error) {
 }
 
 func (k *checkCmd) openStorage(location string) (*storage.Tree, error) {
-	web, err := k.Access.open()
+	web, err := k.Access.Open(cli.TLSConfig, cli.ReadSecret)
 	if err != nil {
 		return nil, err
 	}

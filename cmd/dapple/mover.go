@@ -8,13 +8,13 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net/http"
 	"sync"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/openfiles"
+	"github.com/dapple-catalogue/dapple/internal/storageflags"
 	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/storage"
 	"github.com/dapple-catalogue/dapple/storagecheck"
@@ -48,19 +48,8 @@ type moverCmd struct {
 	MaxLost storagecheck.Limit `default:"1%" help:"With --check-every, declare nothing if more files are lost: a number, or a share of the replicas at the RSE."`
 }
 
-// storageAccess is how a mover authenticates to storage, and which servers it trusts.
-type storageAccess struct {
-	CA        string `name:"ca" help:"File or folder with the authorities that sign the storage's certificates; those of the system by default." placeholder:"FILE"`
-	Cert      string `help:"Client certificate for storage, or a grid proxy." placeholder:"FILE"`
-	Key       string `help:"Key of the client certificate; in the same file by default." placeholder:"FILE"`
-	TokenFile string `help:"File with a bearer token for storage. It is read again when it changes." placeholder:"FILE"`
-	Tokens    string `name:"token-folder" help:"Folder with a token for each host that has its own, in files such as dcache.example.org." placeholder:"FOLDER"`
-	Passwords string `name:"password-folder" help:"Folder with USER:PASSWORD for each WebDAV server that needs it, in files such as nas.example.org or nas.example.org:8443." placeholder:"FOLDER"`
-
-	Hosts         []string `help:"Servers of storage that this mover may use, or domains such as .example.org; all by default." placeholder:"HOST"`
-	TokenHosts    []string `help:"Hosts, or domains such as .example.org, to which the token may follow a redirect." placeholder:"HOST"`
-	TokenOverHTTP bool     `name:"token-over-http" help:"Send tokens and passwords over http:// too, where others can read them."`
-}
+// storageAccess is how a command authenticates to storage, and which servers it trusts.
+type storageAccess = storageflags.Flags
 
 // Run works until it is interrupted.
 func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
@@ -78,7 +67,7 @@ func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
 	if m.Strict && !m.Once {
 		return cli.WithCode(exitUsage, errors.New("--fail-on-findings goes with --once"))
 	}
-	web, err := m.Storage.open()
+	web, err := m.Storage.Open(cli.TLSConfig, cli.ReadSecret)
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
@@ -144,21 +133,6 @@ func (m *moverCmd) watch(v *service, work *mover.Mover, ended <-chan struct{}) {
 		show(line, 0)
 		last = now.Bytes
 	}
-}
-
-// open reads the files.
-func (a *storageAccess) open() (web storage.WebAccess, err error) {
-	transport := storage.NewTransport()
-	if transport.TLSClientConfig, err = cli.TLSConfig("storage-", a.CA, a.Cert, a.Key); err != nil {
-		return web, err
-	}
-	tokens, err := openStorageTokens(a.TokenFile, a.Tokens)
-	if err != nil {
-		return web, err
-	}
-	web = storage.WebAccess{HTTP: &http.Client{Transport: transport}, Token: tokens.of, TokenHosts: a.TokenHosts, PlainToken: a.TokenOverHTTP}
-	web.Password, err = openStoragePasswords(a.Passwords)
-	return web, err
 }
 
 // moverSummary is what a mover has done and found, as --json prints it.

@@ -202,7 +202,10 @@ var imports = map[string][]string{
 		"internal/authority", "internal/connlimit", "internal/halt", "internal/logfile", "internal/logqueue", "internal/openfiles", "internal/version",
 		"cmd/dapple/internal/trashcmd", "cmd/dapple/internal/upgradecmd",
 		"cmd/dapple/internal/flagvalue", "internal/units",
+		"internal/storageflags",
 	},
+
+	"internal/storageflags": {"storage"},
 
 	"internal/boltcheck": {},
 	"internal/diskspace": {},

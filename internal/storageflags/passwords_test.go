@@ -1,4 +1,4 @@
-package main
+package storageflags
 
 import (
 	"os"
@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/cli"
 )
 
 func TestStoragePasswords(t *testing.T) {
@@ -13,7 +15,7 @@ func TestStoragePasswords(t *testing.T) {
 	open := func(name, content string) (func(string) (string, error), error) {
 		folder := t.TempDir()
 		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(content), 0o600))
-		return openStoragePasswords(folder)
+		return openStoragePasswords(folder, cli.ReadSecret)
 	}
 	password, err := open("nas.example.org:8443", "lab:p:w\n")
 	require.NoError(t, err)

@@ -1,4 +1,4 @@
-package main
+package storageflags
 
 import (
 	"errors"
@@ -9,8 +9,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/dapple-catalogue/dapple/cli"
 )
 
 // storageTokens are bearer tokens in files. They are read again, because tokens of grids are good for some hours only.
@@ -18,6 +16,7 @@ import (
 type storageTokens struct {
 	file   string // for hosts without a file of their own, "" for none
 	folder string // has files that are named after hosts, "" for none
+	secret SecretReader
 
 	mu   sync.Mutex
 	read map[string]readToken // by host
@@ -33,10 +32,10 @@ type readToken struct {
 const tokenKept = 10 * time.Second
 
 // openStorageTokens returns an error if the file or one in the folder has no token, or cannot be read.
-func openStorageTokens(file, folder string) (*storageTokens, error) {
-	tokens := &storageTokens{file: file, folder: folder, read: map[string]readToken{}}
+func openStorageTokens(file, folder string, secret SecretReader) (*storageTokens, error) {
+	tokens := &storageTokens{file: file, folder: folder, secret: secret, read: map[string]readToken{}}
 	if file != "" {
-		if _, err := cli.ReadSecret(file); err != nil {
+		if _, err := secret(file); err != nil {
 			return nil, fmt.Errorf("--storage-token-file: %w", err)
 		}
 	}
@@ -56,7 +55,7 @@ func (s *storageTokens) readFolder() error {
 		if f.IsDir() || strings.HasPrefix(f.Name(), ".") { // no host has such a name
 			continue
 		}
-		token, unread := cli.ReadSecret(filepath.Join(s.folder, f.Name()))
+		token, unread := s.secret(filepath.Join(s.folder, f.Name()))
 		err = errors.Join(err, unread)
 		s.read[f.Name()] = readToken{token: token, at: time.Now()}
 	}
@@ -73,7 +72,7 @@ func (s *storageTokens) of(host string) (string, error) {
 		return known.token, known.err
 	}
 	if name := s.nameOf(host); name != "" {
-		token, err := cli.ReadSecret(name)
+		token, err := s.secret(name)
 		if host != "" && errors.Is(err, fs.ErrNotExist) {
 			err = nil // it has none of its own
 		}
@@ -98,8 +97,8 @@ func (s *storageTokens) nameOf(host string) string {
 
 // openStoragePasswords returns the function for storage.WebAccess.Password. The folder has a file with
 // USER:PASSWORD for each server, named HOST or HOST:PORT. The files are read again like tokens.
-func openStoragePasswords(folder string) (func(server string) (string, error), error) {
-	files := &storageTokens{folder: folder, read: map[string]readToken{}}
+func openStoragePasswords(folder string, secret SecretReader) (func(server string) (string, error), error) {
+	files := &storageTokens{folder: folder, secret: secret, read: map[string]readToken{}}
 	password := func(server string) (string, error) {
 		login, err := files.of(server)
 		if user, _, found := strings.Cut(login, ":"); login != "" && (!found || user == "" || strings.ContainsAny(login, "\r\n")) {

@@ -1,4 +1,4 @@
-package main
+package storageflags
 
 import (
 	"os"
@@ -21,7 +21,7 @@ func TestStorageTokens(t *testing.T) {
 	}
 	common := write("common", "common\n")
 	write("dcache.example.org", "own\n")
-	tokens, err := openStorageTokens(common, folder)
+	tokens, err := openStorageTokens(common, folder, cli.ReadSecret)
 	require.NoError(t, err)
 	of := func(host string) string {
 		token, err := tokens.of(host)
@@ -48,12 +48,12 @@ func TestStorageTokens(t *testing.T) {
 	expire()
 	_, err = tokens.of("eos.example.org")
 	require.ErrorIs(t, err, cli.ErrNoSecret, "it does not get the common one")
-	_, err = openStorageTokens(common, folder)
+	_, err = openStorageTokens(common, folder, cli.ReadSecret)
 	require.ErrorIs(t, err, cli.ErrNoSecret)
 
-	_, err = openStorageTokens("", filepath.Join(folder, "missing"))
+	_, err = openStorageTokens("", filepath.Join(folder, "missing"), cli.ReadSecret)
 	require.ErrorContains(t, err, "--storage-token-folder")
-	none, err := openStorageTokens("", "")
+	none, err := openStorageTokens("", "", cli.ReadSecret)
 	require.NoError(t, err)
 	for _, host := range []string{"", "dcache.example.org"} {
 		token, err := none.of(host)

@@ -1,0 +1,57 @@
+// Package storageflags has the flags with which commands authenticate to storage.
+package storageflags
+
+import (
+	"crypto/tls"
+	"errors"
+	"net/http"
+
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// Flags say how a command authenticates to storage, and which servers it trusts. Commands embed them
+// with the prefix "storage-".
+type Flags struct {
+	CA        string `name:"ca" help:"File or folder with the authorities that sign the storage's certificates; those of the system by default." placeholder:"FILE"`
+	Cert      string `help:"Client certificate for storage, or a grid proxy." placeholder:"FILE"`
+	Key       string `help:"Key of the client certificate; in the same file by default." placeholder:"FILE"`
+	TokenFile string `help:"File with a bearer token for storage. It is read again when it changes." placeholder:"FILE"`
+	Tokens    string `name:"token-folder" help:"Folder with a token for each host that has its own, in files such as dcache.example.org." placeholder:"FOLDER"`
+	Passwords string `name:"password-folder" help:"Folder with USER:PASSWORD for each WebDAV server that needs it, in files such as nas.example.org or nas.example.org:8443." placeholder:"FOLDER"`
+
+	Hosts         []string `help:"Servers of storage that may be used, or domains such as .example.org; all by default." placeholder:"HOST"`
+	TokenHosts    []string `help:"Hosts, or domains such as .example.org, to which the token may follow a redirect." placeholder:"HOST"`
+	TokenOverHTTP bool     `name:"token-over-http" help:"Send tokens and passwords over http:// too, where others can read them."`
+}
+
+// TLSReader and SecretReader are the types of cli.TLSConfig and cli.ReadSecret. Callers pass them in,
+// because package cli imports this one.
+type (
+	TLSReader    func(prefix, ca, cert, key string) (*tls.Config, error)
+	SecretReader func(file string) (string, error)
+)
+
+// Open reads the files that the flags name.
+func (f *Flags) Open(readTLS TLSReader, readSecret SecretReader) (web storage.WebAccess, err error) {
+	transport := storage.NewTransport()
+	if transport.TLSClientConfig, err = readTLS("storage-", f.CA, f.Cert, f.Key); err != nil {
+		return web, err
+	}
+	tokens, err := openStorageTokens(f.TokenFile, f.Tokens, readSecret)
+	if err != nil {
+		return web, err
+	}
+	web = storage.WebAccess{HTTP: &http.Client{Transport: transport}, Token: tokens.of, TokenHosts: f.TokenHosts, PlainToken: f.TokenOverHTTP}
+	web.Password, err = openStoragePasswords(f.Passwords, readSecret)
+	return web, err
+}
+
+// OpenForUser is Open for a command that handles a person's own token. The catalogue names the servers, so
+// a token for all hosts is refused unless Hosts limits them.
+func (f *Flags) OpenForUser(readTLS TLSReader, readSecret SecretReader) (storage.WebAccess, error) {
+	if f.TokenFile != "" && len(f.Hosts) == 0 {
+		return storage.WebAccess{}, errors.New("--storage-token-file would go to every server that the catalogue names: " +
+			"name the servers that may see it with --storage-hosts")
+	}
+	return f.Open(readTLS, readSecret)
+}

@@ -202,9 +202,13 @@ func TestOddNamesReachEveryStorage(t *testing.T) {
 	}
 
 	for _, rule := range []string{atWeb, atBack} {
-		require.NoError(t, s.api.DeleteRule(ctx, rule, true))
 		require.NoError(t, s.api.UpdateRule(ctx, rule, client.RuleUpdate{Lifetime: new(time.Duration)}))
 	}
+	var givenUp []map[string]string
+	for name := range s.files {
+		givenUp = append(givenUp, map[string]string{"rse": "WEB", "scope": "lab", "name": name}, map[string]string{"rse": "BACK", "scope": "lab", "name": name})
+	}
+	require.NoError(t, s.api.Call(ctx, http.MethodPost, []string{"replicas", "tombstone"}, map[string]any{"replicas": givenUp}, nil))
 	require.Contains(t, s.move(), fmt.Sprintf("0 copied, %d deleted, 0 failed", 2*len(s.files)))
 	require.Empty(t, filesBelow(t, web))
 	require.Empty(t, filesBelow(t, s.folder+"/back"))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -43,7 +44,10 @@ func (m *Mover) leaseCopies(ctx context.Context, limit int, except []string) (ta
 	tasks = make([]task, len(leased.Jobs))
 	for i, job := range leased.Jobs {
 		tasks[i].job = job.Job
-		if !keepUsableCopy(usable, &job) {
+		if m.cfg.OnlyToFolders {
+			job.PFNs = slices.DeleteFunc(job.PFNs, func(pfn string) bool { return !strings.HasPrefix(pfn, "file://") })
+		}
+		if !keepUsableCopy(usable, &job) || m.cfg.OnlyToFolders && len(job.PFNs) == 0 {
 			continue
 		}
 		one := &copyJob{CopyJob: job, leased: now}

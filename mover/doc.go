@@ -6,5 +6,5 @@
 //
 // Start with run.go. queue.go leases, keeps and reports jobs, slot.go says how many run at a time,
 // and copy.go makes one copy. scrub.go, unvouched.go and destination.go read stored files; damage.go and
-// changed.go decide about those that differ.
+// changed.go decide about those that differ. verify.go reads the copies of given files.
 package mover

@@ -52,6 +52,8 @@ type Config struct {
 	Folders []string
 	// FolderRSEs selects the RSEs whose files are in Folders, "" for all. It tells sites apart that use the same paths.
 	FolderRSEs string
+	// OnlyToFolders lets the mover copy only into Folders. It may still read from servers.
+	OnlyToFolders bool
 	// Hosts are the servers of storage that the mover may use, or domains such as .example.org; all if it is empty.
 	Hosts []string
 	// Web is how to reach storage by HTTP. Its client should have no timeout, because of Stall.

@@ -1,0 +1,71 @@
+package locations
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+const maxPort = 65535
+
+// defaultImpl is the class with which Rucio's clients use a protocol.
+const defaultImpl = "rucio.rse.protocols.gfal.Default"
+
+// ParseAddress reads a protocol that serves reads, writes and deletions from everywhere.
+func ParseAddress(address string) (client.Protocol, error) {
+	u, err := url.Parse(address)
+	if err == nil && u.User != nil || err != nil && strings.Contains(address, "@") { // the message must not repeat it
+		return client.Protocol{}, client.ErrLoginInAddress
+	}
+	if err != nil || u.Scheme == "" || u.Opaque != "" {
+		return client.Protocol{}, fmt.Errorf("%q is not SCHEME://HOST:PORT/PREFIX", address)
+	}
+	service, prefix := "", u.Path
+	if u.RawQuery != "" {
+		const file = "SFN=" // of an SRM
+		after, found := strings.CutPrefix(u.RawQuery, file)
+		if !found || u.Scheme != "srm" {
+			return client.Protocol{}, fmt.Errorf("%q is not SCHEME://HOST:PORT/PREFIX", address)
+		}
+		service, prefix = u.Path+"?"+file, after
+	}
+	port := 0
+	if u.Port() != "" {
+		if port, err = strconv.Atoi(u.Port()); err != nil || port > maxPort {
+			return client.Protocol{}, fmt.Errorf("%s: the port must be up to %d", address, maxPort)
+		}
+	}
+	on := client.Priorities{Read: 1, Write: 1, Delete: 1}
+	return client.Protocol{Scheme: u.Scheme, Hostname: u.Hostname(), Port: port, WebService: service, Prefix: prefix, Impl: defaultImpl, LAN: on, WAN: on}, nil
+}
+
+// Parse reads a local path or the URL of a server.
+func Parse(location string) (client.Protocol, error) {
+	scheme, rest, isURL := strings.Cut(location, "://")
+	if first, _, _ := strings.Cut(location, "/"); !isURL && (strings.Contains(first, ":") || strings.HasPrefix(first, "~")) {
+		return client.Protocol{}, fmt.Errorf("%q is neither a URL nor a plain path: write SCHEME://HOST/PATH, /PATH or ./PATH", location)
+	}
+	if !isURL {
+		return FolderProtocol(location)
+	}
+	p, err := ParseAddress(location)
+	switch {
+	case err != nil:
+		return p, err
+	case strings.Contains(rest, "#"):
+		return p, fmt.Errorf("%q has a #: write it as %%23", location)
+	case p.Scheme == "file" && (p.Hostname == "" || p.Hostname == "localhost"):
+		return FolderProtocol(p.Prefix)
+	case p.Scheme == "file":
+		return p, fmt.Errorf("%q names the host %s: give the path of a local folder", location, p.Hostname)
+	case p.Hostname == "":
+		return p, fmt.Errorf("%q names no host", location)
+	case !slices.Contains([]string{"dav", "davs", "http", "https", "s3", "s3s"}, p.Scheme):
+		return p, fmt.Errorf("dapple copies by dav, davs, http, https, s3 and s3s, not by %s; to add the address for other clients, use --protocol", scheme)
+	}
+	return ServerProtocol(p), nil
+}

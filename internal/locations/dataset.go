@@ -1,0 +1,81 @@
+package locations
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// EnsureDataset creates a dataset and its scope if they are missing, and says so. A new scope accepts any path as a name.
+func EnsureDataset(ctx context.Context, api *client.Client, dataset client.DIDName, say func(string)) error {
+	name := dataset.Scope + ":" + dataset.Name
+	found, err := api.GetDID(ctx, dataset)
+	switch {
+	case err == nil && found.Type != "DATASET":
+		return fmt.Errorf("%s is a %s, not a dataset: choose another name", name, strings.ToLower(found.Type))
+	case !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrInvalid): // a new scope allows more names
+		return err
+	}
+	if err := ensureScope(ctx, api, dataset.Scope, say); err != nil {
+		return err
+	}
+	err = api.AddDID(ctx, dataset, "DATASET")
+	if err == nil {
+		say("created the dataset " + name)
+	}
+	return ignoreConflict(err)
+}
+
+func ensureScope(ctx context.Context, api *client.Client, scope string, say func(string)) error {
+	scopes, err := api.Scopes(ctx)
+	if err != nil && !errors.Is(err, client.ErrNotFound) || slices.Contains(scopes, scope) {
+		return err
+	}
+	me, err := api.Whoami(ctx)
+	if err != nil {
+		return err
+	}
+	switch err = api.AddPathScope(ctx, me.Account, scope); {
+	case err == nil:
+		say("created the scope " + scope)
+	case errors.Is(err, client.ErrDenied):
+		return refuse(err, "there is no scope %s, and %s may not create one; an administrator can run: dapple scope add %s --path-names --owner %s",
+			scope, me.Account, Quote(scope), me.Account)
+	}
+	return ignoreConflict(err)
+}
+
+// ignoreConflict accepts that another command has just created the same thing.
+func ignoreConflict(err error) error {
+	if errors.Is(err, client.ErrConflict) {
+		return nil
+	}
+	return err
+}
+
+// refusal is a message for people in place of that of a request.
+type refusal struct {
+	message string
+	cause   error
+}
+
+// refuse wraps the cause twice: the command line prints only the node's text for an error that wraps it directly.
+func refuse(cause error, format string, args ...any) error {
+	return &refusal{fmt.Sprintf(format, args...), fmt.Errorf("%w", cause)}
+}
+
+func (r *refusal) Error() string { return r.message }
+func (r *refusal) Unwrap() error { return r.cause }
+
+// Quote writes a word of a command for a shell.
+func Quote(word string) string {
+	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-:=,+"
+	if word != "" && strings.Trim(word, plain) == "" {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}

@@ -1,0 +1,188 @@
+package mover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// Result is what Verify has found of one copy.
+type Result string
+
+// The results of Verify.
+const (
+	Right      Result = "right"
+	Damaged    Result = "damaged"
+	Changed    Result = "changed"
+	Missing    Result = "missing"
+	Unreadable Result = "unreadable"
+)
+
+// Verification says what Verify reads, and takes its results.
+type Verification struct {
+	// Files are listed with their versions. Verify reads the copy at each key of their RSEs.
+	Files iter.Seq2[client.Replicas, error]
+	// Records reports whether the catalogue is to learn the results at an RSE.
+	Records func(rse string) bool
+	// Found gets the result of each copy, and the cause unless it is Right. Several goroutines call it.
+	Found func(file client.DIDName, rse string, result Result, cause error)
+}
+
+// Verify reads copies, and compares their size and all known checksums. It writes nothing to a storage, and declares no
+// replica bad. It returns how many copies the catalogue has recorded as verified. Call it instead of Run.
+func (m *Mover) Verify(ctx context.Context, v Verification) (recorded int64, err error) {
+	defer m.replicas.Close()
+	usable, err := m.cfg.UsablePFNs(ctx)
+	if err != nil {
+		return 0, err
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	m.endWork(ctx)
+	var count atomic.Int64
+	copies := make(chan storedFile)
+	for range m.cfg.Parallel {
+		group.Go(func() error { return (&verifier{m, v, map[string]*verifiedBatch{}, &count}).run(ctx, copies) })
+	}
+	group.Go(func() error {
+		defer close(copies)
+		for file, err := range v.Files {
+			if err != nil {
+				return err
+			}
+			for _, rse := range slices.Sorted(maps.Keys(file.RSEs)) {
+				select {
+				case copies <- storedAt(&file, rse, usable):
+				case <-ctx.Done():
+					return ctx.Err()
+				}
+			}
+		}
+		return nil
+	})
+	err = group.Wait()
+	return count.Load(), err
+}
+
+// verifier reads one copy at a time.
+type verifier struct {
+	*Mover
+	Verification
+	batches  map[string]*verifiedBatch
+	recorded *atomic.Int64
+}
+
+func (v *verifier) run(ctx context.Context, copies <-chan storedFile) error {
+	for f := range copies {
+		if err := v.record(ctx, f.Bytes > largeFile); err != nil {
+			return err
+		}
+		result, cause := v.verify(ctx, &f)
+		if ctx.Err() != nil {
+			break
+		}
+		if result == Missing || result == Damaged { // a mover may have deleted or replaced it since the list
+			if now, err := v.stored(ctx, f.RSE, []client.DIDName{f.name()}); err == nil && len(now) == 0 {
+				continue
+			}
+		}
+		v.Found(f.name(), f.RSE, result, cause)
+	}
+	return errors.Join(v.record(ctx, true), ctx.Err())
+}
+
+// record reports the batches that are due, or all.
+func (v *verifier) record(ctx context.Context, all bool) error {
+	for _, batch := range v.batches {
+		if all || batch.isDue() {
+			n, err := v.reportVerified(ctx, batch)
+			if err != nil && !errors.Is(err, errNotRecorded) {
+				return err
+			}
+			v.recorded.Add(int64(n))
+		}
+	}
+	return nil
+}
+
+func (v *verifier) verify(ctx context.Context, f *storedFile) (Result, error) {
+	if len(f.PFNs) == 0 {
+		return Unreadable, errors.New("it has no address that this command may use: see the protocols of the RSE, --storage-hosts, and the keys for S3")
+	}
+	replica, err := v.replicas.Find(f.PFNs)
+	if err != nil {
+		return Unreadable, err
+	}
+	if v.silentReads.has(f.RSE) {
+		return Unreadable, errors.New("the storage did not answer for an earlier file")
+	}
+	sums, err := v.read(ctx, f, replica)
+	v.silentReads.note(ctx, f.RSE, err)
+	switch {
+	case err == nil:
+		if v.Records(f.RSE) {
+			if v.batches[f.RSE] == nil {
+				v.batches[f.RSE] = &verifiedBatch{rse: f.RSE}
+			}
+			v.batches[f.RSE].add(f, sums, false)
+		}
+		return Right, nil
+	case errors.Is(err, errChanged):
+		return Changed, err
+	case errors.Is(err, errDisputed):
+		return Damaged, err
+	case errors.Is(err, storage.ErrMissing), errors.Is(err, storage.ErrDamaged):
+		return v.explain(ctx, f, replica, err)
+	}
+	return Unreadable, err
+}
+
+func (v *verifier) read(ctx context.Context, f *storedFile, replica storage.Replica) (checksums, error) {
+	if storage.InFolder(replica) { // reading a named pipe would wait for a writer
+		if _, err := v.describe(ctx, replica); err != nil {
+			return checksums{}, err
+		}
+	}
+	if !hasChecksum(&f.DeletionJob) && v.Records(f.RSE) {
+		return v.firstChecksums(ctx, f, replica)
+	}
+	return v.readChecksums(ctx, replica, &f.DeletionJob)
+}
+
+// explain tells an edit from damage, and lets the catalogue doubt the copy, so that no deletion relies on it.
+func (v *verifier) explain(ctx context.Context, f *storedFile, replica storage.Replica, wrong error) (Result, error) {
+	unconfirmed := v.confirm(ctx, replica, wrong)
+	result, how := Missing, "the storage has no such file"
+	if errors.Is(wrong, storage.ErrDamaged) {
+		if result, how = Damaged, difference(wrong); unconfirmed != nil {
+			return Unreadable, unconfirmed
+		}
+		if v.isChanged(ctx, f, replica, how) {
+			return Changed, fmt.Errorf("it was modified after its registration, and %s", how)
+		}
+	}
+	if unconfirmed == nil && v.Records(f.RSE) {
+		_ = v.doubt(ctx, f, "found by dapple verify: "+how) // the user gets the finding in any case
+	}
+	return result, errors.New(how)
+}
+
+func (v *verifier) isChanged(ctx context.Context, f *storedFile, replica storage.Replica, how string) bool {
+	if v.Records(f.RSE) {
+		return errors.Is(v.checkUnchanged(ctx, f, replica, how), errChanged)
+	}
+	info, err := v.describe(ctx, replica)
+	if err != nil {
+		return false
+	}
+	changed, _ := v.seemsChanged(ctx, f, info)
+	return changed
+}

@@ -45,6 +45,9 @@ func DeclareBadPFNs(tx changes.Tx, at kv.Stamp, c *command.DeclareBadPFNs) ([]by
 				return nil, err
 			}
 		}
+		if !done && declaration.State == command.BadStateLost {
+			return nil, command.Errorf(command.CodeInvalidValue, "PFN '%.256s' cannot be declared LOST: it is no replica of a file that is lost", pfn)
+		}
 		if !done {
 			kept = append(kept, pfn)
 		}
@@ -64,7 +67,11 @@ func DeclareBadPFNs(tx changes.Tx, at kv.Stamp, c *command.DeclareBadPFNs) ([]by
 // checkBadPFNs checks everything that does not depend on the replicas.
 func checkBadPFNs(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) error {
 	state := command.BadState(c.State)
+	imports, err := importsLoss(v, at, c)
 	switch {
+	case err != nil:
+		return err
+	case imports:
 	case c.State > 0x7f || state != command.BadStateBad && state != command.BadStateSuspicious && state != command.BadStateTemporarilyUnavailable:
 		return command.Errorf(command.CodeInvalidValue, "PFNs cannot be declared %s", state)
 	case state == command.BadStateTemporarilyUnavailable && c.ExpiresAt == 0:
@@ -81,6 +88,17 @@ func checkBadPFNs(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) error {
 		}
 	}
 	return checkEnd(v, c.ExpiresAt)
+}
+
+// importsLoss reports whether a command says where files were lost at the system that they come from. Admins may, since kv.Level10.
+func importsLoss(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) (bool, error) {
+	if c.State != uint32(command.BadStateLost) || c.ExpiresAt != 0 {
+		return false, nil
+	}
+	if reached, err := kv.Reached(v, kv.Level10); err != nil || !reached {
+		return false, err
+	}
+	return did.MayImport(v, at)
 }
 
 // checkEnd refuses an end before 1970, which the index by end cannot represent, since kv.Level8.
@@ -108,6 +126,11 @@ func declarePFN(edits *ReplicaEdits, m did.PFNMatch, declaration did.BadReplica)
 	case command.BadStateSuspicious:
 		edits.Declare(r, declaration)
 		return true, nil
+	case command.BadStateLost:
+		if r.File().Lost {
+			edits.Declare(r, declaration)
+		}
+		return r.File().Lost, nil
 	}
 	switch r.Replica.State {
 	case command.StateAvailable, command.StateTemporarilyUnavailable:

@@ -1,6 +1,8 @@
 package catalogue
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -146,8 +148,12 @@ func SetTombstones(tx changes.Tx, at kv.Stamp, c *command.SetTombstones) ([]byte
 	if err := account.Authorize(tx, at.Issuer, account.ActionSetTombstones); err != nil {
 		return nil, err
 	}
+	times, err := tombstoneTimes(tx, at, c)
+	if err != nil {
+		return nil, err
+	}
 	edits, rses := NewReplicaEdits(tx, at), rseCache{v: tx}
-	for _, named := range c.Replicas {
+	for i, named := range c.Replicas {
 		rse, err := rses.find(named.Rse, named.RseId)
 		if err != nil {
 			return nil, err
@@ -164,6 +170,9 @@ func SetTombstones(tx changes.Tx, at kv.Stamp, c *command.SetTombstones) ([]byte
 		}
 		if !r.Replica.HasReaper(at.Time) { // else a second mover would get it
 			r.Replica.Tombstone = did.Obsolete
+			if times != nil && r.Replica.State != command.StateBeingDeleted {
+				r.Replica.Tombstone = times[i]
+			}
 			edits.Touch(r)
 			if err := r.Replica.NoteTombstone(tx, at); err != nil {
 				return nil, err
@@ -171,4 +180,21 @@ func SetTombstones(tx changes.Tx, at kv.Stamp, c *command.SetTombstones) ([]byte
 		}
 	}
 	return nil, edits.Write(tx)
+}
+
+// tombstoneTimes returns the tombstones that a command names, or nil. Only admins may name them, since kv.Level10.
+func tombstoneTimes(v kv.View, at kv.Stamp, c *command.SetTombstones) ([]int64, error) {
+	if len(c.Times) == 0 {
+		return nil, nil
+	}
+	if reached, err := kv.Reached(v, kv.Level10); err != nil || !reached {
+		return nil, cmp.Or[error](err, command.Errorf(command.CodeInvalidValue, "tombstones with a time need feature level %d", kv.Level10))
+	}
+	if may, err := did.MayImport(v, at); err != nil || !may {
+		return nil, cmp.Or[error](err, command.Errorf(command.CodeAccessDenied, "Account %s can not change the time of tombstones.", at.Issuer))
+	}
+	if len(c.Times) != len(c.Replicas) || slices.Min(c.Times) < 0 {
+		return nil, command.Errorf(command.CodeInvalidValue, "each of %d replicas needs a tombstone that is not before 1970", len(c.Replicas))
+	}
+	return c.Times, nil
 }

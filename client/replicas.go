@@ -19,6 +19,8 @@ type NewFile struct {
 	PFN     string         `json:"pfn,omitempty"`
 	State   string         `json:"state,omitempty"` // the letter of a state
 	Meta    map[string]any `json:"meta,omitempty"`
+	// Tombstone is the time from which movers may delete the replica, such as 2026-01-31T06:00:00.
+	Tombstone string `json:"tombstone,omitempty"`
 }
 
 type newFiles struct {

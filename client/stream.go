@@ -8,7 +8,19 @@ import (
 	"io"
 	"iter"
 	"net/http"
+	"net/url"
+	"slices"
 )
+
+// Lines reads from a route whose response has one JSON value per line, for fields that the types of this
+// package lack. It sends a GET, or a POST if body is not nil. The request must not change anything.
+func Lines[T any](ctx context.Context, c *Client, parts []string, query url.Values, body any) iter.Seq2[T, error] {
+	r := request{method: http.MethodGet, path: path(slices.Clone(parts)...), query: query}
+	if body != nil {
+		r.method, r.body, r.reads = http.MethodPost, body, true
+	}
+	return lines[T](ctx, c, r)
+}
 
 // lines sends a request whose answer is one JSON value a line and yields them as they come. Stopping
 // early closes the connection. A transfer that breaks off yields an error: a list without one

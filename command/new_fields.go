@@ -17,6 +17,7 @@ var newFields = map[protoreflect.FullName]uint64{
 	"dapple.command.DeclareDamaged.modified": 10,
 	"dapple.command.DeclareDamaged.clock":    10,
 	"dapple.command.AddScope.path_names":     10,
+	"dapple.command.SetTombstones.times":     10,
 }
 
 // FieldFeatures returns the feature level from which on every member knows a field of a command, or 0 if it

@@ -1042,8 +1042,11 @@ func (x *DeclareBadPFNs) GetExpiresAt() int64 {
 
 // SetTombstones marks replicas for deletion at once.
 type SetTombstones struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Replicas      []*ReplicaAt           `protobuf:"bytes,1,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Replicas []*ReplicaAt           `protobuf:"bytes,1,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	// Since feature level 10, from an admin: the tombstone that each replica has at the system that it comes from, in
+	// microseconds since 1970. 0 is none.
+	Times         []int64 `protobuf:"varint,2,rep,packed,name=times,proto3" json:"times,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1081,6 +1084,13 @@ func (*SetTombstones) Descriptor() ([]byte, []int) {
 func (x *SetTombstones) GetReplicas() []*ReplicaAt {
 	if x != nil {
 		return x.Replicas
+	}
+	return nil
+}
+
+func (x *SetTombstones) GetTimes() []int64 {
+	if x != nil {
+		return x.Times
 	}
 	return nil
 }
@@ -1814,9 +1824,10 @@ const file_replica_proto_rawDesc = "" +
 	"\x05state\x18\x02 \x01(\rR\x05state\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1d\n" +
 	"\n" +
-	"expires_at\x18\x04 \x01(\x03R\texpiresAt\"F\n" +
+	"expires_at\x18\x04 \x01(\x03R\texpiresAt\"\\\n" +
 	"\rSetTombstones\x125\n" +
-	"\breplicas\x18\x01 \x03(\v2\x19.dapple.command.ReplicaAtR\breplicas\"\xc8\x01\n" +
+	"\breplicas\x18\x01 \x03(\v2\x19.dapple.command.ReplicaAtR\breplicas\x12\x14\n" +
+	"\x05times\x18\x02 \x03(\x03R\x05times\"\xc8\x01\n" +
 	"\n" +
 	"Quarantine\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x12\x15\n" +

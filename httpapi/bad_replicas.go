@@ -199,6 +199,8 @@ func declaredState(fields rucio.Object) (uint32, error) {
 	case known && len(text) > 1 && (state == command.BadStateBad || state == command.BadStateSuspicious ||
 		state == command.BadStateTemporarilyUnavailable):
 		return uint32(state), nil
+	case text == command.BadStateLost.String(): // apply takes it only for files that are lost already
+		return uint32(state), nil
 	default:
 		return 0, command.Errorf(command.CodeInvalidValue,
 			"'state' must be BAD, SUSPICIOUS or TEMPORARY_UNAVAILABLE, not '%.64s'", text)

@@ -1,12 +1,15 @@
 package httpapi
 
 import (
+	"encoding/json"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -26,6 +29,7 @@ func checkExistence(req *edge.Request) {
 	dids, err := rucio.ReadDIDs(body.Object, req.Limits().Items, true)
 	body.Check(err)
 	expression := body.OptionalString("rse_expression")
+	details := body.FlexibleBool("details", false)
 	if body.Err != nil {
 		req.Fail(body.Err)
 		return
@@ -36,6 +40,9 @@ func checkExistence(req *edge.Request) {
 			return err
 		}
 		lines := existenceLines{dids: did.NewReader(v), chosen: chosen}
+		if details {
+			lines.details = v
+		}
 		for _, did := range dids {
 			b, err := lines.appendLine(st.Open(), did)
 			if err != nil {
@@ -66,6 +73,8 @@ type existenceLines struct {
 	chosen map[uint32]string // names of the RSEs to tell of, by number
 	rses   []string
 	id     []byte
+	// details is nil unless the lines are to have all that a copy of the catalogue needs of replicas.
+	details kv.View
 }
 
 // appendLine appends what is known of a DID. A file comes with the RSEs, within the expression
@@ -83,8 +92,48 @@ func (l *existenceLines) appendLine(b []byte, did did.FullName) ([]byte, error) 
 		if d.Type == command.TypeFile {
 			b = l.appendRSEs(append(b, `,"rses":[`...), d.Replicas)
 		}
+		if d.Type == command.TypeFile && l.details != nil {
+			if b, err = l.appendDetails(append(b, `,"replicas":`...), did, d.Replicas); err != nil {
+				return b, err
+			}
+		}
 	}
 	return append(b, '}', '\n'), nil
+}
+
+// appendDetails appends the list of a file's replicas in all states. It has paths also where no protocol can read them.
+func (l *existenceLines) appendDetails(b []byte, file did.FullName, replicas []did.Replica) ([]byte, error) {
+	type detail struct {
+		RSE       string `json:"rse"`
+		State     string `json:"state"`
+		Path      string `json:"path"`
+		Locked    bool   `json:"locked"`
+		Tombstone any    `json:"tombstone"`
+	}
+	list := make([]detail, 0, len(replicas))
+	for i := range replicas {
+		r := &replicas[i]
+		if _, wanted := l.chosen[r.RSE]; !wanted {
+			continue
+		}
+		element, err := rse.SharedByID(l.details, r.RSE)
+		if err != nil {
+			return b, err
+		}
+		one := detail{RSE: element.Name, State: r.State.String(), Path: r.Path, Locked: len(r.Locks) > 0}
+		if element.Deterministic {
+			one.Path = "/" + element.Path(file.Scope, file.Name)
+		}
+		if at := r.Tombstone; at != 0 {
+			if at == did.Obsolete {
+				at = 0
+			}
+			one.Tombstone = time.UnixMicro(at).UTC().Format("2006-01-02T15:04:05.000000")
+		}
+		list = append(list, one)
+	}
+	text, err := json.Marshal(list)
+	return append(b, text...), err
 }
 
 // appendRSEs appends the RSEs of available replicas in the order of their names, and the end of the

@@ -33,6 +33,7 @@ components:
       properties:
         dids: {type: array, items: {$ref: '#/components/schemas/DIDName'}}
         rse_expression: {type: [string, 'null']}
+        details: {type: [string, number, boolean, object, array, 'null'], description: Whether files come with their replicas in all states.}
     Existence:
       type: object
       required: [scope, name, exists]
@@ -45,4 +46,16 @@ components:
           type: array
           items: {type: string}
           description: 'There for a file: the RSEs with an available replica, within the expression.'
+        replicas:
+          type: array
+          description: There for a file if the query asks for details.
+          items:
+            type: object
+            required: [rse, state, path, locked, tombstone]
+            properties:
+              rse: {type: string}
+              state: {type: string}
+              path: {type: string, description: The part of the PFN behind the prefix of a protocol.}
+              locked: {type: boolean}
+              tombstone: {type: [string, 'null'], description: From when the replica may be deleted. The beginning of 1970 means at once.}
       additionalProperties: false

@@ -18,6 +18,7 @@ func replicaRoutes() []edge.Route {
 		edge.Put("/replicas", updateReplicaStates),
 		edge.Delete("/replicas", deleteReplicas),
 		edge.Post("/replicas/tombstone", setTombstones),
+		edge.Put("/replicas/tombstone", replaceTombstones),
 		edge.Post("/replicas/dids", didsOfPFNs).Reading().Long(),
 		edge.Post("/replicas/getdidsfromreplicas", didsOfPFNs).Reading().Long(),
 		edge.Get("/replicas/:scope", unnamedDID),
@@ -61,6 +62,15 @@ func deleteReplicas(req *edge.Request) {
 
 // setTombstones marks replicas for deletion at once.
 func setTombstones(req *edge.Request) {
+	req.ProposeCreated(command.TypeSetTombstones, readTombstones(req, false))
+}
+
+// replaceTombstones gives replicas the tombstones that they have at another system, or none.
+func replaceTombstones(req *edge.Request) {
+	req.ProposeEmpty(command.TypeSetTombstones, readTombstones(req, true))
+}
+
+func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
 	body := req.Fields()
 	items, err := rucio.OptionalItems(body.Object, "replicas", req.Limits().Items)
 	body.Check(err)
@@ -70,9 +80,17 @@ func setTombstones(req *edge.Request) {
 		message.Replicas = append(message.Replicas, &command.ReplicaAt{
 			Rse: replica.RequiredString("rse"), Scope: replica.RequiredString("scope"), Name: replica.RequiredString("name"),
 		})
+		if timed {
+			replica.Require("tombstone")
+			at := replica.OptionalTime("tombstone")
+			if at == 0 && item.Has("tombstone") { // 0 stands for none, so the beginning of 1970 is the moment after
+				at = did.Obsolete
+			}
+			message.Times = append(message.Times, at)
+		}
 		body.Check(replica.Err)
 	}
-	req.ProposeCreated(command.TypeSetTombstones, message)
+	return message
 }
 
 // didsOfPFNs tells which files lie at PFNs.

@@ -104,6 +104,26 @@ paths:
         '500': {$ref: '#/components/responses/Unsupported'}
         '503': {$ref: '#/components/responses/Busy'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
+    put:
+      tags: [replicas]
+      summary: Set the time from which unlocked replicas may be deleted, or remove it.
+      description: For administrators who copy a catalogue. It needs feature level 10.
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/Tombstones'}}}
+      responses:
+        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        '423': {$ref: '#/components/responses/Locked'}
+        '500': {$ref: '#/components/responses/Unsupported'}
+        '503': {$ref: '#/components/responses/Busy'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
   /replicas/dids:
     post:
       tags: [replicas]
@@ -158,6 +178,19 @@ paths:
         '413': {$ref: '#/components/responses/TooLarge'}
 components:
   schemas:
+    Tombstones:
+      type: object
+      properties:
+        replicas:
+          type: [array, 'null']
+          items:
+            type: object
+            required: [scope, name, rse, tombstone]
+            properties:
+              scope: {type: string}
+              name: {type: string}
+              rse: {type: string}
+              tombstone: {type: [string, 'null'], description: 'A time, or null for none. The beginning of 1970 means at once.'}
     ReplicasAt:
       type: object
       properties:

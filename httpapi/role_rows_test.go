@@ -294,6 +294,7 @@ var roleRows = []roleRow{
 	{"POST", "/replicas/bad/dids", "/replicas/bad/dids", `{"rse": "DISK", "dids": [{"scope": "own", "name": "f"}], "reason": "x"}`, rootOnly, "perm_declare_bad_file_replicas"},
 	{"POST", "/replicas/suspicious", "/replicas/suspicious", `{"pfns": ["davs://h:1/p/x"], "reason": "x"}`, anyAccount, "perm_declare_suspicious_file_replicas"},
 	{"GET", "/replicas/suspicious", "/replicas/suspicious", "", anyAccount, noPermission},
+	{"PUT", "/replicas/tombstone", "/replicas/tombstone", `{"replicas": [{"rse": "DISK", "scope": "own", "name": "f", "tombstone": null}]}`, adminsOnly, "perm_default"},
 	{"POST", "/replicas/tombstone", "/replicas/tombstone", `{"replicas": [{"rse": "DISK", "scope": "own", "name": "f"}]}`, adminsOnly, "perm_default"},
 	{"POST", "/replicas/quarantine", "/replicas/quarantine", `{"rse": "DISK", "replicas": [{"path": "/p/x"}]}`, adminsOnly, "perm_default"},
 	{"GET", "/replicas/quarantine", "/replicas/quarantine?rse=DISK", "", adminsOnly, ownRoute + "reapers delete what it lists, and release it then"},

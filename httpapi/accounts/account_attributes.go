@@ -22,8 +22,9 @@ type accountAttributeAnswer struct {
 	Value any    `json:"value"`
 }
 
-func accountAttributes(v state.View, accountName string) ([]accountAttributeAnswer, error) {
-	if err := account.RequireActive(v, accountName); err != nil {
+func accountAttributes(req *edge.Request, v state.View) ([]accountAttributeAnswer, error) {
+	accountName := req.Param("account")
+	if err := requireListed(req, v, accountName); err != nil {
 		return nil, err
 	}
 	attributes, err := account.Attributes(v, accountName)
@@ -35,12 +36,12 @@ func accountAttributes(v state.View, accountName string) ([]accountAttributeAnsw
 }
 
 func listAccountAttributes(req *edge.Request) {
-	req.ReadJSON(func(v state.View) (any, error) { return accountAttributes(v, req.Param("account")) })
+	req.ReadJSON(func(v state.View) (any, error) { return accountAttributes(req, v) })
 }
 
 func getAccountAttribute(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
-		attributes, err := accountAttributes(v, req.Param("account"))
+		attributes, err := accountAttributes(req, v)
 		if err != nil {
 			return nil, err
 		}

@@ -8,6 +8,7 @@ paths:
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
         - {name: account, in: path, required: true, schema: {type: string}}
+        - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, the account may be suspended.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}

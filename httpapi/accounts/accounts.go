@@ -79,14 +79,19 @@ func explainPermission(req *edge.Request) {
 }
 
 // listAccounts lists the active accounts. Query parameters filter: account (with * for any text),
-// account_type, identity, and any other key by the account's attribute of that name.
+// account_type, identity, and any other key by the account's attribute of that name. With
+// account_status=SUSPENDED it lists the suspended accounts instead.
 func listAccounts(req *edge.Request) {
 	type item struct {
 		Account string `json:"account"`
 		Type    string `json:"type"`
 		Email   any    `json:"email"`
 	}
-	filters := req.Filters()
+	filters, status := req.Filters(), account.StatusActive
+	if asksForSuspended(req) {
+		status = account.StatusSuspended
+		filters.Del("account_status")
+	}
 	if filters.Has("account_type") {
 		kind, err := accountType(filters.Get("account_type"))
 		if err != nil {
@@ -104,7 +109,7 @@ func listAccounts(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			if !fits || a.Status != account.StatusActive {
+			if !fits || a.Status != status {
 				continue
 			}
 			if err := line(item{a.Name, a.Type.String(), rucio.TextOrNil(a.Email)}); err != nil {
@@ -113,6 +118,20 @@ func listAccounts(req *edge.Request) {
 		}
 		return nil
 	})
+}
+
+func asksForSuspended(req *edge.Request) bool {
+	return req.Query("account_status") == account.StatusSuspended.String()
+}
+
+// requireListed returns an error unless an account is active, or suspended and asked for as such.
+func requireListed(req *edge.Request, v state.View, name string) error {
+	if asksForSuspended(req) {
+		if a, found, err := account.Find(v, name); err != nil || found && a.Status == account.StatusSuspended {
+			return err
+		}
+	}
+	return account.RequireActive(v, name)
 }
 
 func accountFitsAll(v state.View, a *account.Account, filters url.Values) (bool, error) {

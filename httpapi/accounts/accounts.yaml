@@ -8,6 +8,7 @@ paths:
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
         - {name: account_type, in: query, schema: {type: string}, description: 'USER, GROUP or SERVICE.'}
+        - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, the suspended accounts instead of the active ones.'}
         - {name: identity, in: query, schema: {type: string}}
         - {name: status, in: query, schema: {type: string}}
         - {$ref: '#/components/parameters/Consistency'}

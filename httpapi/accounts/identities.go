@@ -1,6 +1,8 @@
 package accounts
 
 import (
+	"slices"
+
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
@@ -30,10 +32,11 @@ func listIdentities(req *edge.Request) {
 		Type     string `json:"type"`
 		Identity string `json:"identity"`
 		Email    string `json:"email"`
+		Default  *bool  `json:"default,omitempty"`
 	}
-	accountName := req.Param("account")
+	accountName, long := req.Param("account"), req.Query("long") == "true"
 	req.ReadLines(func(v state.View, line func(any) error) error {
-		if err := account.RequireActive(v, accountName); err != nil {
+		if err := requireListed(req, v, accountName); err != nil {
 			return err
 		}
 		identities, err := account.Identities(v, accountName)
@@ -41,7 +44,16 @@ func listIdentities(req *edge.Request) {
 			return err
 		}
 		for _, i := range identities {
-			if err := line(item{i.Type.String(), i.Name, i.Email}); err != nil {
+			one := item{Type: i.Type.String(), Identity: i.Name, Email: i.Email}
+			if long {
+				grants, err := account.Grants(v, i.Type, i.Name)
+				if err != nil {
+					return err
+				}
+				isDefault := slices.ContainsFunc(grants, func(g *account.Grant) bool { return g.Default && g.Account == accountName })
+				one.Default = &isDefault
+			}
+			if err := line(one); err != nil {
 				return err
 			}
 		}

@@ -8,6 +8,8 @@ paths:
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
         - {name: account, in: path, required: true, schema: {type: string}}
+        - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, the account may be suspended.'}
+        - {name: long, in: query, schema: {type: string}, description: 'With true, each line says whether the account is the default of the identity.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -149,5 +151,5 @@ components:
     Identity:
       type: object
       required: [type, identity, email]
-      properties: {type: {type: string}, identity: {type: string}, email: {type: [string, 'null']}}
+      properties: {type: {type: string}, identity: {type: string}, email: {type: [string, 'null']}, default: {type: boolean}}
       additionalProperties: false

@@ -36,7 +36,7 @@ func shown[T any](o *overview, all []T) []T {
 
 // findConcerns notes what needs attention, what is red first.
 func (o *overview) findConcerns() {
-	o.Concerns = slices.Concat(o.alarms(), o.badReplicas(), o.stuckRules(), o.crowdedRSEs(), o.lateCopies(), o.lateCare())
+	o.Concerns = slices.Concat(o.alarms(), o.badReplicas(), o.stuckRules(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.lateCare())
 	slices.SortStableFunc(o.Concerns, func(a, b concern) int { return cmp.Compare(b.Tone, a.Tone) })
 }
 
@@ -59,7 +59,7 @@ func (o *overview) alarms() (found []concern) {
 
 // badReplicas are the RSEs that have some.
 func (o *overview) badReplicas() (found []concern) {
-	for _, rse := range shown(o, o.Metrics.byRSE("dapple_catalogue_replicas", "state", "BAD")) {
+	for _, rse := range shown(o, o.Bad) {
 		found = append(found, concern{
 			Tone: toneNow, Label: formatCount(rse.Value) + " bad", Where: rse.RSE, Text: "has bad replicas",
 			Path: Root + "bad?state=BAD&rse=" + url.QueryEscape(rse.RSE), Link: "Show files",
@@ -96,6 +96,17 @@ func (o *overview) crowdedRSEs() (found []concern) {
 		found = append(found, concern{
 			Tone: toneNow, Label: "Too full", Where: rse.RSE, Text: "must free " + formatBytes(rse.Value),
 			Path: rsePath(rse.RSE), Link: "Show RSE",
+		})
+	}
+	return found
+}
+
+// failedCopies are the RSEs with copies whose last attempt has failed.
+func (o *overview) failedCopies() (found []concern) {
+	for _, rse := range shown(o, o.Metrics.byRSE("dapple_transfer_requests", "state", "failed")) {
+		found = append(found, concern{
+			Tone: toneSoon, Label: formatCount(rse.Value) + " failed", Where: rse.RSE, Text: "has copies that failed and will be retried",
+			Path: Root + "copies?state=FAILED&to=" + url.QueryEscape(rse.RSE), Link: "Show attempts",
 		})
 	}
 	return found

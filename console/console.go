@@ -39,11 +39,13 @@ type Console struct {
 	assets *assets
 	load   load.History
 	slots  *slots.Slots // of pages
+	// searches lets one search of an account run at a time. Each makes many short requests, which no limit of the API bounds.
+	searches *slots.Slots
 }
 
 // New returns a console. An error is a fault of the program.
 func New(cfg Config) (*Console, error) {
-	c := &Console{Config: cfg, slots: newPageSlots(cfg.LongReads)}
+	c := &Console{Config: cfg, slots: newPageSlots(cfg.LongReads), searches: slots.New(1, 0)}
 	var err error
 	if c.assets, err = newAssets(); err == nil {
 		c.pages, err = parseTemplates(c.assets)

@@ -60,7 +60,7 @@ func TestLocationsOfADataset(t *testing.T) {
 	_, page, _ = v.get("/ui/dids/s/one")
 	require.Contains(t, page, `<td class="title first"><a href="/ui/rses/NEXT">`, "it is on its way there")
 	require.Contains(t, page, "0 of 2")
-	require.Contains(t, page, "<h2>Locations</h2><small>1</small>", "it is not there yet")
+	require.Contains(t, page, "<h2>Locations</h2><small>1 of 2 with files</small>", "it is not there yet")
 	require.Less(t, strings.Index(page, `first"><a href="/ui/rses/DISK"`), strings.Index(page, `first"><a href="/ui/rses/NEXT"`))
 	_, err = root.DeclareBadAt(ctx, "DISK", []client.DIDName{f}, "pool 7 is lost")
 	require.NoError(t, err)

@@ -254,6 +254,9 @@ func (a *actionPage) do(p *page, values url.Values) (notice, error) {
 	if result := results[a.Name]; result != nil {
 		return result(p, got)
 	}
+	if a.Stored != nil {
+		a.Stored(values)
+	}
 	said := notice{Text: a.Fill(a.Said, values)}
 	if a.Shows != "" {
 		said.Path, said.Link = Root+a.Shown(values), "Show it"

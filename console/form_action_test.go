@@ -189,7 +189,7 @@ func TestProblemsStandBesideTheirFields(t *testing.T) {
 		"add-did did=s:set&type=DATASET&content=s:none":           {"content", "s:none"},
 		"add-scope name=new&account=stranger":                     {"account", "No account is called “stranger”."},
 		"set-quota account=root&rse=DISC&bytes=1TB":               {"rse", "Did you mean DISK?"},
-		"set-quota account=root&rse=DISK&bytes=much":              {"bytes", "such as 500GB"},
+		"set-quota account=root&rse=DISK&bytes=much":              {"bytes", "such as 1000, 20GB"},
 	} {
 		name, query, _ := strings.Cut(sent, " ")
 		typed, err := url.ParseQuery(query)

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -17,6 +18,8 @@ type overview struct {
 	Cluster *client.ClusterStatus
 	Metrics metrics
 	Stuck   []rule
+	// Bad counts the bad replicas by RSE, the most first.
+	Bad []rseValue
 	// Backup and Certificate are times, zero if there is none. Those who may not see the cluster learn only of scheduled
 	// backups.
 	Backup, Certificate time.Time
@@ -129,6 +132,36 @@ func (o overview) StuckRules() string {
 	return strconv.Itoa(len(o.Stuck))
 }
 
+// countBad counts the replicas in the state BAD, or the open declarations if there are more of these. A bad replica
+// whose new copy is queued has the state COPYING.
+func (o *overview) countBad(p *page) error {
+	var declared []badReplica
+	_, err := p.within(searchTime, func() (err error) {
+		declared, _, err = readList[badReplica](p, "/replicas/bad/states", url.Values{"state": {"B"}, "page_size": {"1000"}})
+		return err
+	})
+	counts := map[string]float64{}
+	for _, r := range declared {
+		counts[r.RSE]++
+	}
+	for _, rse := range o.Metrics.byRSE("dapple_catalogue_replicas", "state", "BAD") {
+		counts[rse.RSE] = max(counts[rse.RSE], rse.Value)
+	}
+	for rse, n := range counts {
+		o.Bad = append(o.Bad, rseValue{rse, n})
+	}
+	slices.SortFunc(o.Bad, func(a, b rseValue) int { return cmp.Or(cmp.Compare(b.Value, a.Value), cmp.Compare(a.RSE, b.RSE)) })
+	return err
+}
+
+// BadReplicas counts them at all RSEs.
+func (o overview) BadReplicas() (n float64) {
+	for _, rse := range o.Bad {
+		n += rse.Value
+	}
+	return n
+}
+
 // metricBackup is when the last scheduled backup was made. Nodes have it only with a schedule.
 const metricBackup = "dapple_backup_last_success_timestamp_seconds"
 
@@ -153,6 +186,9 @@ func showOverview(p *page) (err error) {
 		}
 	}
 	page.Certificate = page.Metrics.earliest("dapple_certificate_expiry_timestamp_seconds")
+	if err := page.countBad(p); err != nil {
+		return err
+	}
 	page.Stuck, _, err = readList[rule](p, "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
 	p.explainCauses(page.Stuck, shownConcerns) // every few seconds, for as long as the page is open
 	page.findConcerns()

@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"net/url"
 	"strings"
 	"testing"
 
@@ -54,4 +55,54 @@ func TestWhatNeedsAttention(t *testing.T) {
 	require.NoError(t, root.AddReplicas(ctx, "OTHER", []client.NewFile{{Scope: "s", Name: "f", Bytes: 1, Adler32: "00000001"}}))
 	_, page, _ = v.get("/ui/bad")
 	require.NotContains(t, page, "cannot be read anywhere")
+}
+
+// No page gives an all-clear while copies are stuck, have failed, or replace a bad replica.
+func TestNoFalseAllClear(t *testing.T) {
+	v, root, _ := newCopies(t)
+	ctx := t.Context()
+	page := func(path string) string {
+		status, page, _ := v.get("/ui/" + path)
+		require.Equal(t, 200, status)
+		return page
+	}
+	jobs, err := root.LeaseCopies(ctx, client.Lease{Limit: 2, Seconds: 60})
+	require.NoError(t, err)
+	require.NoError(t, root.ReportCopies(ctx, []client.JobReport{
+		{Job: jobs[0].Job, Outcome: client.JobDone, Source: "DISK"},
+		{Job: jobs[1].Job, Outcome: client.JobFailed, Reason: "401", Cause: client.CauseRefused},
+	}))
+	require.Contains(t, page(""), "<strong>FAR</strong> has copies that failed")
+
+	_, err = root.DeclareBadAt(ctx, "FAR", []client.DIDName{{Scope: "s", Name: jobs[0].Name}}, "missing")
+	require.NoError(t, err)
+	require.Contains(t, page(""), "<strong>FAR</strong> has bad replicas")
+
+	base, root := newCatalogue(t, "f", "g")
+	v = newVisitor(t, base)
+	v.logIn("")
+	require.NoError(t, root.AddRSE(ctx, "SHUT", client.RSESettings{}))
+	require.NoError(t, root.SetAccountLimit(ctx, "root", "SHUT", -1))
+	require.NoError(t, root.UpdateRSE(ctx, "SHUT", client.RSEUpdate{Writable: new(false)}))
+	require.Contains(t, page("requests"), "Every copy that rules want is there.")
+	_, err = root.AddRules(ctx, []client.DIDName{{Scope: "s", Name: "f"}, {Scope: "s", Name: "g"}}, client.NewRule{Copies: 1, RSEExpression: "SHUT", IgnoreAvailability: true})
+	require.NoError(t, err)
+	require.NotContains(t, page("requests"), "Every copy")
+	require.Contains(t, page("requests"), "2 stuck")
+}
+
+func TestFormsShowWhatWasStored(t *testing.T) {
+	base, root := newCatalogue(t)
+	v := newVisitor(t, base)
+	v.logIn("")
+	quota := func(size string) string {
+		_, page, _ := v.post("/ui/actions/set-quota", url.Values{"account": {"root"}, "rse": {"DISK"}, "bytes": {size}})
+		return page
+	}
+	require.NotContains(t, quota("1,500 TB"), "root may use")
+	require.Contains(t, quota("1500gb"), "root may use 1.5 TB")
+
+	require.NoError(t, root.SetRSEAttribute(t.Context(), "DISK", "fts", "https://fts.example"))
+	_, page, _ := v.get("/ui/rses/DISK")
+	require.Contains(t, page, "the attribute fts has no effect")
 }

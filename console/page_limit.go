@@ -43,6 +43,17 @@ func (p *page) takeSlot() (free func(), err error) {
 	return free, nil
 }
 
+// takeSearchTurn waits until no other search of the account runs, and returns the function that ends the turn.
+func (p *page) takeSearchTurn() (free func(), err error) {
+	ctx, cancel := context.WithTimeout(p.r.Context(), slotWait)
+	defer cancel()
+	if free, err = p.console.searches.Take(ctx, p.Account); err != nil {
+		p.w.Header().Set("Retry-After", "1")
+		return nil, &apiError{Status: http.StatusTooManyRequests, Message: "other searches of this account are in progress, and the limit is one at a time; try again later"}
+	}
+	return free, nil
+}
+
 // checkSearched refuses a text that is longer than any name or PFN.
 func checkSearched(text string) error {
 	most := maxName

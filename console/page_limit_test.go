@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
 func TestPagesOfOneAccountLeaveSlotsToOthers(t *testing.T) {
@@ -32,4 +34,18 @@ func TestSearchOfALongTextAsksNothing(t *testing.T) {
 	p := &page{r: httptest.NewRequest(http.MethodGet, searchPath(strings.Repeat("<", 2000)), nil)} // it has no API to ask
 	require.Equal(t, http.StatusBadRequest, statusOf(showSearch(p)))
 	require.NoError(t, checkSearched("davs://h/"+strings.Repeat("x", 4000)))
+}
+
+func TestSearchesOfAnAccountTakeTurns(t *testing.T) {
+	c := &Console{searches: slots.New(1, 0)}
+	search := func(ctx context.Context, account string) *page {
+		return &page{console: c, w: httptest.NewRecorder(), r: httptest.NewRequestWithContext(ctx, http.MethodGet, searchPath("x"), nil), Account: account}
+	}
+	for _, account := range []string{"eve", "ann"} {
+		_, err := search(t.Context(), account).takeSearchTurn()
+		require.NoError(t, err)
+	}
+	short, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+	defer cancel()
+	require.Equal(t, http.StatusTooManyRequests, statusOf(showSearch(search(short, "eve"))))
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/url"
 	"slices"
+	"strconv"
 	"time"
 )
 
@@ -17,6 +18,38 @@ type requestPage struct {
 	Size float64
 	// Moving are the copies that movers make now.
 	Moving []copyRequest
+	// Stuck are the rules whose copies are in no queue. Unfinished is set if other rules lack copies that are not queued yet.
+	Stuck      []ruleGroup
+	Unfinished bool
+}
+
+// StuckCopies counts the stuck copies of the rules.
+func (g ruleGroup) StuckCopies() (n int64) {
+	for _, r := range g.Rules {
+		n += r.Stuck
+	}
+	return n
+}
+
+// readRules finds the rules that lack copies although the queues may be empty.
+func (r *requestPage) readRules(p *page) error {
+	stuck, _, err := readList[rule](p, "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
+	if err != nil {
+		return err
+	}
+	p.explainCauses(stuck, shownConcerns)
+	r.Stuck = groupRules(stuck)
+	for _, state := range []string{"REPLICATING", "INJECT", "WAITING_APPROVAL", "SUSPENDED"} {
+		if r.Files > 0 || r.Unfinished || len(stuck) > 0 {
+			break
+		}
+		some, _, err := readList[rule](p, "/rules", url.Values{"state": {state}, "page_size": {"1"}})
+		if err != nil {
+			return err
+		}
+		r.Unfinished = len(some) > 0
+	}
+	return nil
 }
 
 // queue is how the copies to an RSE get on.
@@ -32,12 +65,13 @@ type queue struct {
 	Size float64 `json:"-"`
 }
 
-// Rest says how long the copies take that are still to come, if they go on as in the last 24 hours.
+// Rest says how long the copies take that are still to come, if they go on as in the last 24 hours. A mover that was mostly
+// idle is faster than that, so there is no estimate for a queue that has only just begun.
 func (q queue) Rest() string {
 	switch {
 	case q.Size == 0:
 		return ""
-	case q.Bytes == 0:
+	case q.Bytes == 0 || q.waited() < youngQueue:
 		return "–"
 	}
 	return formatAge(time.Duration(min(q.Size/float64(q.Bytes), longestRest) * 24 * float64(time.Hour)))
@@ -50,10 +84,18 @@ const longestRest = 9999
 func (q queue) Files() int64 { return q.Waiting + q.Running + q.Failed }
 
 // Late reports whether a copy has waited longer than lateCopy.
-func (q queue) Late() bool {
+func (q queue) Late() bool { return q.waited() > lateCopy }
+
+// waited returns how long the oldest copy has waited for a mover.
+func (q queue) waited() time.Duration {
 	since, err := time.Parse(time.RFC1123, formatAny(q.Since))
-	return err == nil && time.Since(since) > lateCopy
+	if err != nil {
+		return 0
+	}
+	return time.Since(since)
 }
+
+const youngQueue = 5 * time.Minute
 
 // lateCopy is how long a copy waits before it stands out, as in the alert DappleCopiesWait.
 const lateCopy = 4 * time.Hour
@@ -94,6 +136,9 @@ func showRequests(p *page) error {
 	})
 	for _, to := range page.Queues {
 		page.Files, page.Running = page.Files+to.Files(), page.Running+to.Running
+	}
+	if err := page.readRules(p); err != nil {
+		return err
 	}
 	if page.Running > 0 {
 		query := url.Values{"src_rse": {"*"}, "dst_rse": {"*"}, "request_states": {"S"}, "page_size": {"200"}}

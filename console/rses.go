@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/rseattr"
 )
 
 // rseLine is an RSE with what is there.
@@ -235,6 +236,9 @@ type rsePage struct {
 	Trash        []client.TrashUsage
 	Verification verification
 }
+
+// Ignored names the attributes that have an effect in Rucio, and none here.
+func (r rsePage) Ignored() []string { return rseattr.Notes(r.Attributes) }
 
 // readDistances asks for the distance to each RSE, since the API has no list.
 func (r *rsePage) readDistances(p *page) (err error) {

@@ -53,7 +53,7 @@ func (r rule) Bar() []segment {
 	if r.Replicating > 0 {
 		there = toneBusy
 	}
-	return newBar(r.Locks(), there, r.OK, formatCount(r.OK)+" in place", toneNow, r.Stuck, formatCount(r.Stuck)+" stuck")
+	return newBar(r.Locks(), there, r.OK, formatCount(r.OK)+" in place")
 }
 
 // Locks is the number of copies that the rule wants.
@@ -299,6 +299,9 @@ type stuckCopy struct{ Scope, Name, RSE, Since, Reason, Help string }
 
 // Closed reports whether writes to the RSE are off.
 func (s stuckCopy) Closed() bool { return s.Reason == s.RSE+" cannot be written to" }
+
+// Closed reports whether the rule waits for an RSE whose writes are off, so that a retry cannot help.
+func (r rulePage) Closed() bool { return slices.ContainsFunc(r.Why, stuckCopy.Closed) }
 
 // shownStuck is how many stuck copies a page explains.
 const shownStuck = 3

@@ -29,6 +29,11 @@ func showSearch(p *page) error {
 		}
 		return p.redirect(Root + "dids?" + url.Values{"scope": {scope}, "name": {name}}.Encode())
 	}
+	free, err := p.takeSearchTurn()
+	if err != nil {
+		return err
+	}
+	defer free()
 	scopes, err := get[[]string](p, "/scopes")
 	if err != nil {
 		return err

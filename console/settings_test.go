@@ -154,7 +154,7 @@ func TestChanging(t *testing.T) {
 func TestPasswordOfANewIdentity(t *testing.T) {
 	base, _ := newCatalogue(t)
 	v := newVisitor(t, base)
-	const values = "identity=ann&type=USERPASS&password= long secret "
+	const values = "identity=ann&type=USERPASS&password=long secret"
 	status, page := v.send("add-identity?account=root", values)
 	require.Equal(t, 401, status)
 	require.NotContains(t, page, "long secret")
@@ -165,7 +165,7 @@ func TestPasswordOfANewIdentity(t *testing.T) {
 	require.NotContains(t, page, "hx-get", "the page would put what is typed into an address")
 	_, page = v.send("add-identity?account=root", values)
 	require.Contains(t, page, "ann can log in to root.")
-	status, _, _ = newVisitor(t, base).post("/ui/login", url.Values{"user": {"ann"}, "password": {" long secret "}})
+	status, _, _ = newVisitor(t, base).post("/ui/login", url.Values{"user": {"ann"}, "password": {"long secret"}})
 	require.Equal(t, 200, status)
 }
 

@@ -21,6 +21,8 @@ type Action struct {
 	Fields []Field
 	// Request returns what to send to the API. Its error has a Problem for each value that is wrong.
 	Request func(values url.Values) (Request, error)
+	// Stored changes the values of a request that has succeeded into what was stored, for Said. It may be nil.
+	Stored func(values url.Values)
 	// Command returns the words of the command that does the same.
 	Command func(values url.Values) []string
 	// Done is the page to show afterwards, relative to the console's root; "" is the one that the user came from.

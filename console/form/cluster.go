@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
 // membershipField names the members as the user has seen them, so that two operators cannot cross.
@@ -44,12 +46,18 @@ var cluster = map[string]Action{
 		Explain: "All nodes follow the new value at once.",
 		Fields: []Field{
 			{Name: "setting", Label: "Setting", Required: true, Offered: settingNames, Refusals: []string{"unknown setting"}},
-			{Name: "value", Label: "Value", Help: "Write durations like 90m or 720h.", Required: true},
+			{Name: "value", Label: "Value", Help: "Write durations like 90m or 30d.", Required: true},
 		},
 		Command: func(v url.Values) []string {
 			return []string{"cluster", "setting", v.Get("setting") + "=" + v.Get("value")}
 		},
-		Request: func(v url.Values) (Request, error) { return settingRequest(v.Get("setting"), v), nil },
+		Request: func(v url.Values) (Request, error) {
+			value, err := units.ClusterSetting(v.Get("setting"), v.Get("value"))
+			if err != nil {
+				return Request{}, Wrong("value", "%v.", err)
+			}
+			return settingRequest(v.Get("setting"), url.Values{"value": {value}}), nil
+		},
 	},
 	"set-permission": {
 		Title: "Change a permission", Button: "Change permission", Said: "Who may {action}: {value}.",

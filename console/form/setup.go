@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dustin/go-humanize"
+	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
 var addressField = Field{
@@ -202,15 +202,23 @@ var setup = map[string]Action{
 			{Name: "bytes", Label: "Size", Help: "Such as 500GB or 10TB, or unlimited", Required: true, Example: "10TB"},
 		},
 		Said: "{account} may use {bytes} at {rse}.",
+		Stored: func(v url.Values) {
+			if n, err := units.ParseSize(v.Get("bytes")); err == nil {
+				v.Set("bytes", units.FormatSize(n))
+			}
+		},
 		Command: func(v url.Values) []string {
 			return []string{"account", "limit", v.Get("account"), v.Get("rse"), v.Get("bytes")}
 		},
 		Request: func(v url.Values) (Request, error) {
 			bytes := int64(-1)
-			if text := v.Get("bytes"); text != "unlimited" {
-				n, err := humanize.ParseBytes(text)
-				if err != nil || n > 1<<62 {
-					return Request{}, Wrong("bytes", "Enter a size such as 500GB, or unlimited.")
+			if text := v.Get("bytes"); !strings.EqualFold(text, "unlimited") {
+				n, err := units.ParseSize(text)
+				if err != nil {
+					return Request{}, Wrong("bytes", "%v.", err)
+				}
+				if n > 1<<62 {
+					return Request{}, Wrong("bytes", "That size is too large. Enter a smaller one, or unlimited.")
 				}
 				bytes = int64(n)
 			}

@@ -174,7 +174,7 @@ if (charts) {
     const at = cursor.idx ?? data[0].length - 1, { lines, unit } = kinds[name];
     const text = (value) => (value == null ? "–" : value.toLocaleString("en", { maximumFractionDigits: value < 10 ? 1 : 0 }));
     const time = cursor.idx == null || !data[0][at] ? "" : ` at ${(day ? minutes : seconds).format(data[0][at] * 1000)}`;
-    placeOf(name).parentElement.querySelector("strong").textContent = `${lines.map((_, i) => text(data[i + 1][at])).join(" and ")} ${unit}`.trim() + time;
+    placeOf(name).parentElement.querySelector("strong").textContent = `${lines.map((_, i) => text(data[i + 1][at])).join(" and ")} ${unit}`.trim().replace(/^1 entries$/, "1 entry") + time;
   };
   const draw = (name) => {
     const place = placeOf(name), { lines, limit } = kinds[name];

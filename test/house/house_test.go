@@ -166,8 +166,8 @@ var imports = map[string][]string{
 		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/settings", "internal/slots",
 	},
 
-	"console":      {"client", "console/form", "console/internal/nametext", "console/load", "internal/severity", "internal/typo", "internal/slots"},
-	"console/form": {},
+	"console":      {"internal/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/severity", "internal/typo", "internal/slots"},
+	"console/form": {"internal/units"},
 	"console/load": {},
 
 	"node": {

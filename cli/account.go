@@ -21,6 +21,7 @@ type accountCmd struct {
 	List           accountListCmd    `cmd:"" help:"List the accounts."`
 	Show           accountShowCmd    `cmd:"" help:"Show an account with its limits and what its rules use."`
 	Add            accountAddCmd     `cmd:"" help:"Add an account."`
+	Delete         accountDeleteCmd  `cmd:"" help:"Delete an account. It can no longer log in; its data and rules stay."`
 	AddMover       addMoverCmd       `cmd:"" help:"Add an account with a login that may run a mover at some RSEs, and has no power at others."`
 	AddIdentity    addIdentityCmd    `cmd:"" help:"Let someone log in to an account: with a password, a certificate or an OpenID Connect token."`
 	DeleteIdentity deleteIdentityCmd `cmd:"" help:"Stop someone from logging in to an account."`
@@ -123,7 +124,20 @@ func (a *accountAddCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
+type accountDeleteCmd struct {
+	Session `embed:""`
+	Name    string `arg:"" name:"account" help:"The account." predictor:"account"`
+}
+
+// Run deletes it.
+func (d *accountDeleteCmd) Run(ctx context.Context, s *Streams) error {
+	return d.Do(s, func(api *client.Client) error {
+		return s.done(api.DeleteAccount(ctx, d.Name), "deleted the account %s", d.Name)
+	})
+}
+
 type addMoverCmd struct {
+	Result          `embed:""`
 	Session         `embed:""`
 	Type            string `env:"-" default:"USERPASS" enum:"USERPASS,X509,OIDC" help:"How the mover logs in: USERPASS, X509 or OIDC."`
 	Identity        string `env:"-" help:"User name, by default that of the account; or the subject of the certificate or token."`
@@ -135,6 +149,7 @@ type addMoverCmd struct {
 
 // Run adds the account, and prints the password if it has made one.
 func (c *addMoverCmd) Run(ctx context.Context, s *Streams) (err error) {
+	s = c.Text(s)
 	m := custody.MoverAccount{Name: c.Name, Existing: c.Existing, Login: client.Identity{Identity: cmp.Or(c.Identity, c.Name), Type: c.Type}}
 	switch {
 	case c.RSEs == "":
@@ -157,10 +172,14 @@ func (c *addMoverCmd) Run(ctx context.Context, s *Streams) (err error) {
 			m.RSEs = append(m.RSEs, rse.RSE)
 		}
 		added, err := m.Add(ctx, api)
+		result := map[string]any{"account": c.Name, "rses": m.RSEs}
 		if added && m.Password != "" && c.NewPasswordFile == "" {
-			fmt.Fprintln(s.Out, m.Password)
+			if result["password"] = m.Password; !c.JSON || err != nil {
+				fmt.Fprintln(s.Out, m.Password)
+			}
 		}
-		return s.done(err, "%s may run a mover at %s: dapple mover --account %[1]s --rses %[3]q", c.Name, strings.Join(m.RSEs, ", "), c.RSEs)
+		err = s.done(err, "%s may run a mover at %s: dapple mover --account %[1]s --rses %[3]q", c.Name, strings.Join(m.RSEs, ", "), c.RSEs)
+		return c.Print(err, result)
 	})
 }
 

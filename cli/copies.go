@@ -25,7 +25,7 @@ type reportTransfersCmd struct {
 func (r *reportTransfersCmd) Run(ctx context.Context, s *Streams) error {
 	return r.Do(s, func(api *client.Client) error {
 		now := time.Now()
-		return printReport(s, &r.reportFormat, api.ReportTransfers(ctx, r.RSE),
+		err := printReport(s, &r.reportFormat, api.ReportTransfers(ctx, r.RSE),
 			Col("RSE", func(t *client.ReportedTransfers) string { return t.RSE }),
 			Col("WAITING", func(t *client.ReportedTransfers) string { return files(t.Waiting) }),
 			Col("RUNNING", func(t *client.ReportedTransfers) string { return files(t.Running) }),
@@ -34,7 +34,27 @@ func (r *reportTransfersCmd) Run(ctx context.Context, s *Streams) error {
 			Col("LAST 24H", func(t *client.ReportedTransfers) string { return humanize.Bytes(t.Bytes) }),
 			Col("FAILURES", func(t *client.ReportedTransfers) string { return failures(t.Failures) }),
 		)
+		if err != nil {
+			return err
+		}
+		return noteStuck(ctx, s, api)
 	})
+}
+
+// noteStuck names the copies that are in no queue, because their rules are stuck.
+func noteStuck(ctx context.Context, s *Streams, api *client.Client) error {
+	const most = 1000
+	rules := map[string]int{}
+	for rule, err := range atMost(api.ListRules(ctx, map[string]string{"state": "STUCK"}), most) {
+		if err != nil {
+			return err
+		}
+		rules[rule.RSEExpression]++
+	}
+	for _, expression := range slices.Sorted(maps.Keys(rules)) {
+		fmt.Fprintf(s.Err, "stuck rules for %s: %d; dapple replica list-waiting shows their copies\n", visible(expression), rules[expression])
+	}
+	return nil
 }
 
 type reportLinksCmd struct {

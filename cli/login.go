@@ -13,6 +13,7 @@ import (
 
 // loginCmd saves a token for the commands that follow.
 type loginCmd struct {
+	Result    `embed:""`
 	Session   `embed:""`
 	Cert      string `env:"-" help:"Log in with this client certificate instead of a password (PEM)." placeholder:"FILE"`
 	Key       string `env:"-" help:"Key of the client certificate; in the same file by default." placeholder:"FILE"`
@@ -26,6 +27,7 @@ func (loginCmd) Help() string {
 
 // Run logs in and makes the context the current one. The password is not kept.
 func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
+	s = l.Text(s)
 	all, err := readContexts()
 	if err != nil {
 		return err
@@ -68,7 +70,7 @@ func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
 	if all.Saved[before] != nil && before != name {
 		fmt.Fprintf(s.Err, "dapple: commands now use %s instead of %s; to change that: dapple context use %s\n", name, before, before)
 	}
-	return err
+	return l.Print(err, map[string]any{"context": name, "url": api.Node(), "account": login.Account, "expires": login.Expires})
 }
 
 // credentials returns the configuration of a client that logs in. What flags do not say is as at the

@@ -58,6 +58,31 @@ func (f *Format) IfEmpty(text string) { f.none = text }
 // ForPrograms reports whether the output is JSON or made from a template.
 func (f *Format) ForPrograms() bool { return f.JSON || f.Output != "" }
 
+// Result gives --json to a command that prints sentences. It has no variable, because a script that has set
+// DAPPLE_JSON for other commands reads these sentences.
+type Result struct {
+	JSON bool `name:"json" env:"-" help:"Print the result as one JSON object, and the text for people on standard error."`
+	out  io.Writer
+}
+
+// Text returns the streams for the sentences. Call it before Print.
+func (r *Result) Text(s *Streams) *Streams {
+	if r.out = s.Out; r.JSON {
+		return &Streams{Out: s.Err, Err: s.Err}
+	}
+	return s
+}
+
+// Print prints the keys and values of the result if JSON was asked for. If the command has failed, it returns that error instead.
+func (r *Result) Print(err error, result map[string]any) error {
+	if err != nil || !r.JSON {
+		return err
+	}
+	encoder := json.NewEncoder(r.out)
+	encoder.SetEscapeHTML(false)
+	return encoder.Encode(result)
+}
+
 // Column is one column of a table of items.
 type Column[T any] struct {
 	title string

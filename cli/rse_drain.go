@@ -423,3 +423,15 @@ func (d *drain) placesOfAll(ctx context.Context, r *client.Rule) (map[string]rse
 	}
 	return all, nil
 }
+
+type rseDeleteCmd struct {
+	Session `embed:""`
+	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+}
+
+// Run deletes it.
+func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
+	return d.Do(s, func(api *client.Client) error {
+		return s.done(api.DeleteRSE(ctx, d.RSE), "deleted the RSE %s", d.RSE)
+	})
+}

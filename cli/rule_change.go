@@ -65,18 +65,20 @@ func (u *ruleUpdateCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type ruleMoveCmd struct {
+	Result      `embed:""`
 	ruleSession `embed:""`
 	Expression  string `arg:"" help:"RSE expression of where the copies are to be." predictor:"rse"`
 }
 
 // Run prints the id of the rule that replaces the old one once its copies are there.
 func (m *ruleMoveCmd) Run(ctx context.Context, s *Streams) error {
+	s = m.Text(s)
 	return m.doRule(ctx, s, func(api *client.Client, id string) error {
 		successor, err := api.MoveRule(ctx, id, m.Expression)
 		if err == nil {
 			fmt.Fprintln(s.Out, successor)
 		}
-		return noRSEMatches(err, m.Expression)
+		return m.Print(noRSEMatches(err, m.Expression), map[string]any{"id": successor})
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/dustin/go-humanize"
 
@@ -24,7 +25,7 @@ func (a *ruleAddCmd) explain(ctx context.Context, api *client.Client, err error)
 	return err
 }
 
-// missingQuota says how much the owner may use at the RSE with most room, and how to set a limit that suffices. It is ""
+// missingQuota says how much the owner may use at the RSE that the last copy would go to, and how to set a limit that suffices. It is ""
 // where the limit of an RSE is not what is missing.
 func (a *ruleAddCmd) missingQuota(ctx context.Context, api *client.Client) (string, error) {
 	owner := a.Owner
@@ -50,16 +51,15 @@ func (a *ruleAddCmd) missingQuota(ctx context.Context, api *client.Client) (stri
 	if err != nil || did.Bytes == nil {
 		return "", err
 	}
-	best, most := rses[0], int64(math.MinInt64)
-	for _, rse := range rses {
-		u := limits[rse]
-		if u.Limit < 0 {
-			return "", nil
+	left := func(rse string) int64 {
+		if u := limits[rse]; u.Limit >= 0 {
+			return int64(u.Limit) - u.Bytes
 		}
-		if left := int64(u.Limit) - u.Bytes; left > most {
-			best, most = rse, left
-		}
+		return math.MaxInt64
 	}
+	slices.SortStableFunc(rses, func(a, b string) int { return cmp.Compare(left(b), left(a)) })
+	best := rses[min(max(int(a.Copies), 1), len(rses))-1]
+	most := left(best)
 	if most >= int64(min(*did.Bytes, math.MaxInt64)) { // a limit over several RSEs is in the way
 		return "", nil
 	}

@@ -127,6 +127,11 @@ func (c *Client) SetAccountLimit(ctx context.Context, account, rse string, bytes
 	return c.write(ctx, http.MethodPost, path("accountlimits", "local", account, rse), map[string]int64{"bytes": bytes})
 }
 
+// DeleteAccount marks an account as deleted. It can no longer log in, and its name stays taken.
+func (c *Client) DeleteAccount(ctx context.Context, account string) error {
+	return c.write(ctx, http.MethodDelete, path("accounts", account), nil)
+}
+
 // DeleteAccountLimit deletes the quota of an account at an RSE. The account's rules there stay, but
 // it cannot add new ones.
 func (c *Client) DeleteAccountLimit(ctx context.Context, account, rse string) error {

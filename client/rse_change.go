@@ -20,6 +20,11 @@ func (c *Client) UpdateRSE(ctx context.Context, rse string, update RSEUpdate) er
 	return c.write(ctx, http.MethodPut, path("rses", rse), update)
 }
 
+// DeleteRSE deletes an RSE. The server refuses while the RSE has replicas.
+func (c *Client) DeleteRSE(ctx context.Context, rse string) error {
+	return c.write(ctx, http.MethodDelete, path("rses", rse), nil)
+}
+
 // UpdateProtocol changes prefix and priorities of the protocol with this scheme, host name and port.
 func (c *Client) UpdateProtocol(ctx context.Context, rse string, p Protocol) error {
 	body := p.body()

@@ -11,12 +11,14 @@ import (
 
 // confirmTimeCmd ends the pause of expiry after the clock of a single voter has jumped.
 type confirmTimeCmd struct {
+	cli.Result  `embed:""`
 	cli.Session `embed:""`
 	Time        time.Time `help:"The present time, such as 2026-03-01T09:12:00Z; by default, the clock of this host. The node's clock must agree within a minute." placeholder:"TIME"`
 }
 
 // Run confirms the time and prints it.
 func (c *confirmTimeCmd) Run(ctx context.Context, s *cli.Streams) error {
+	s = c.Text(s)
 	return c.Do(s, func(api *client.Client) error {
 		now := c.Time
 		if now.IsZero() {
@@ -26,6 +28,6 @@ func (c *confirmTimeCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		_, err := fmt.Fprintf(s.Out, "confirmed: the time is %s\n", now.UTC().Format(time.RFC3339))
-		return err
+		return c.Print(err, map[string]any{"time": now.UTC()})
 	})
 }

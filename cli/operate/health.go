@@ -14,14 +14,16 @@ import (
 // healthCmd asks a node whether it is ready. A container image without a shell checks its health
 // with it.
 type healthCmd struct {
-	URL     string        `name:"url" default:"http://127.0.0.1:${http_port}" help:"The node's base URL."`
-	Alive   bool          `help:"Check only whether the process answers, not whether the node is ready."`
-	CA      string        `name:"ca" help:"CA certificates that must have signed the node's certificate (PEM); by default those of the system." placeholder:"FILE"`
-	Timeout time.Duration `default:"2s" help:"How long to wait for the answer."`
+	cli.Result `embed:""`
+	URL        string        `name:"url" default:"http://127.0.0.1:${http_port}" help:"The node's base URL."`
+	Alive      bool          `help:"Check only whether the process answers, not whether the node is ready."`
+	CA         string        `name:"ca" help:"CA certificates that must have signed the node's certificate (PEM); by default those of the system." placeholder:"FILE"`
+	Timeout    time.Duration `default:"2s" help:"How long to wait for the answer."`
 }
 
 // Run returns an error with its own exit code where the node answers and is not ready.
 func (h *healthCmd) Run(ctx context.Context, s *cli.Streams) error {
+	s = h.Text(s)
 	ctx, cancel := context.WithTimeout(ctx, h.Timeout)
 	defer cancel()
 	path := "/readyz"
@@ -52,5 +54,5 @@ func (h *healthCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return cli.WithCode(cli.ExitUnhealthy, fmt.Errorf("not ready: %s", strings.TrimSpace(string(reason))))
 	}
 	_, err = fmt.Fprintln(s.Out, strings.TrimSpace(string(reason)))
-	return err
+	return h.Print(err, map[string]any{"status": strings.TrimSpace(string(reason))})
 }

@@ -15,12 +15,14 @@ import (
 
 // joinTokenCmd makes a join token.
 type joinTokenCmd struct {
+	cli.Result     `embed:""`
 	cli.Connection `embed:""`
 	Lifetime       time.Duration `default:"1h" help:"Lifetime of the token, at most 24h."`
 }
 
 // Run prints a token that lets one node join within its lifetime.
 func (j *joinTokenCmd) Run(ctx context.Context, s *cli.Streams) error {
+	s = j.Text(s)
 	if err := checkLifetime(j.Lifetime); err != nil {
 		return err
 	}
@@ -30,7 +32,7 @@ func (j *joinTokenCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		_, err := fmt.Fprintln(s.Out, token)
-		return err
+		return j.Print(err, map[string]any{"token": token})
 	})
 }
 

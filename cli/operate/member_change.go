@@ -12,6 +12,7 @@ import (
 
 // memberArgs are what the commands have in common that change one member.
 type memberArgs struct {
+	cli.Result  `embed:""`
 	cli.Session `embed:""`
 	Force       bool   `help:"Do it even if the next loss of a voter would then stop all writes."`
 	Name        string `arg:"" help:"Name of the node, as dapple cluster status lists it."`
@@ -20,6 +21,7 @@ type memberArgs struct {
 // run makes a change to the membership as it is now, so that two operators cannot cross, and prints
 // what has become of it.
 func (a *memberArgs) run(ctx context.Context, s *cli.Streams, done string, change func(*client.Client, client.MemberChange) error) error {
+	s = a.Text(s)
 	return a.Do(s, func(api *client.Client) error {
 		status, err := sortedStatus(ctx, api)
 		if err == nil {
@@ -27,6 +29,9 @@ func (a *memberArgs) run(ctx context.Context, s *cli.Streams, done string, chang
 		}
 		if err == nil {
 			err = change(api, client.MemberChange{Membership: status.Membership, Force: a.Force})
+		}
+		if err != nil && strings.Contains(err.Error(), "or use force") {
+			return fmt.Errorf("%w\nto do it anyway, add --force", err)
 		}
 		if err != nil {
 			return err
@@ -36,7 +41,7 @@ func (a *memberArgs) run(ctx context.Context, s *cli.Streams, done string, chang
 			fmt.Fprintln(s.Out, summary(status))
 			fmt.Fprintln(s.Out, verdict(status.Writes, clusterName(status, a.Target())))
 		}
-		return nil
+		return a.Print(nil, map[string]any{"member": a.Name, "result": done})
 	})
 }
 
@@ -85,6 +90,7 @@ func (c *clusterDemoteCmd) Run(ctx context.Context, s *cli.Streams) error {
 }
 
 type clusterLeaderCmd struct {
+	cli.Result  `embed:""`
 	cli.Session `embed:""`
 	Name        string `arg:"" optional:"" help:"Name of the node that is to lead; by default the follower that has the most."`
 }
@@ -94,6 +100,7 @@ const leaderPause = 100 * time.Millisecond
 
 // Run moves the leadership and prints who leads.
 func (c *clusterLeaderCmd) Run(ctx context.Context, s *cli.Streams) error {
+	s = c.Text(s)
 	return c.Do(s, func(api *client.Client) error {
 		before, err := api.ClusterStatus(ctx)
 		if err != nil {
@@ -109,7 +116,7 @@ func (c *clusterLeaderCmd) Run(ctx context.Context, s *cli.Streams) error {
 			}
 			if leader := c.newLeader(&before, &status); leader != "" {
 				_, err := fmt.Fprintf(s.Out, "%s leads\n", leader)
-				return err
+				return c.Print(err, map[string]any{"leader": leader})
 			}
 			select {
 			case <-ctx.Done():

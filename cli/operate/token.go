@@ -42,11 +42,13 @@ func (r *revokeCmd) Run(ctx context.Context, s *cli.Streams) error {
 }
 
 type listKeysCmd struct {
+	cli.Result  `embed:""`
 	cli.Session `embed:""`
 }
 
 // Run lists the keys, the newest last.
 func (l *listKeysCmd) Run(ctx context.Context, s *cli.Streams) error {
+	s = l.Text(s)
 	return l.Do(s, func(c *client.Client) error {
 		keys, err := c.SigningKeys(ctx)
 		for _, key := range keys {
@@ -56,22 +58,24 @@ func (l *listKeysCmd) Run(ctx context.Context, s *cli.Streams) error {
 			}
 			fmt.Fprintf(s.Out, "%s  %s%s\n", key.ID, key.Created, mark)
 		}
-		return err
+		return l.Print(err, map[string]any{"keys": keys})
 	})
 }
 
 type rotateKeyCmd struct {
+	cli.Result  `embed:""`
 	cli.Session `embed:""`
 }
 
 // Run makes a key and prints its id.
 func (r *rotateKeyCmd) Run(ctx context.Context, s *cli.Streams) error {
+	s = r.Text(s)
 	return r.Do(s, func(c *client.Client) error {
 		id, err := c.RotateSigningKey(ctx)
 		if err == nil {
 			fmt.Fprintln(s.Out, id)
 		}
-		return err
+		return r.Print(err, map[string]any{"id": id})
 	})
 }
 

@@ -30,7 +30,8 @@ func openBackup(ctx context.Context, store storage.S3, location string) (io.Read
 
 // clusterBackupCmd saves a backup of a running cluster.
 type clusterBackupCmd struct {
-	To string `arg:"" help:"New file, existing folder, or s3://BUCKET/PREFIX. In a folder or bucket, the backup gets a name with cluster, time and index."`
+	cli.Result `embed:""`
+	To         string `arg:"" help:"New file, existing folder, or s3://BUCKET/PREFIX. In a folder or bucket, the backup gets a name with cluster, time and index."`
 
 	cli.Session `embed:""`
 	Store       storage.S3 `embed:""`
@@ -38,6 +39,7 @@ type clusterBackupCmd struct {
 
 // Run streams the backup to its place. It appears there when it is complete and was checked.
 func (b *clusterBackupCmd) Run(ctx context.Context, s *cli.Streams) error {
+	s = b.Text(s)
 	at, name := storage.Split(b.To)
 	place, err := storage.Open(at, b.Store)
 	if err != nil {
@@ -59,7 +61,7 @@ func (b *clusterBackupCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err != nil {
 			return fmt.Errorf("no backup was made: %w", err)
 		}
-		return describe(s.Out, where, summary)
+		return b.Print(describe(s.Out, where, summary), backupResult(where, summary))
 	})
 }
 
@@ -100,4 +102,13 @@ func describe(w io.Writer, where string, b backup.Summary) error {
 	_, err := fmt.Fprintf(w, "%s\n  %d bytes, made by node %s at %s, version %s\n  cluster %s, index %d, last write at %s\n  digest %s\n",
 		where, b.Bytes, h.Node, h.Time.Format(time.RFC3339), h.Version, h.Cluster, h.Index, h.Written.Format(time.RFC3339), b.Trailer.Digest)
 	return err
+}
+
+// backupResult has the facts of describe for programs.
+func backupResult(where string, b backup.Summary) map[string]any {
+	h := b.Header
+	return map[string]any{
+		"backup": where, "bytes": b.Bytes, "node": h.Node, "time": h.Time, "version": h.Version,
+		"cluster": h.Cluster, "index": h.Index, "written": h.Written, "digest": b.Trailer.Digest,
+	}
 }

@@ -8,14 +8,17 @@ import (
 )
 
 // clusterKeyCmd makes a cluster key.
-type clusterKeyCmd struct{}
+type clusterKeyCmd struct {
+	cli.Result `embed:""`
+}
 
 // Run prints a key for --cluster-key-file.
-func (clusterKeyCmd) Run(s *cli.Streams) error {
+func (c *clusterKeyCmd) Run(s *cli.Streams) error {
+	s = c.Text(s)
 	key, err := transport.NewKey()
 	if err != nil {
 		return err
 	}
 	_, err = fmt.Fprintln(s.Out, key)
-	return err
+	return c.Print(err, map[string]any{"key": key})
 }

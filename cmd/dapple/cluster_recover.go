@@ -16,15 +16,17 @@ import (
 
 // clusterRecoverCmd is the way out if a majority of the nodes is lost for good.
 type clusterRecoverCmd struct {
-	DataDir string `required:"" help:"Data folder of the node that is left. The node must be stopped."`
-	Yes     bool   `help:"Do it. Without this flag, the command only shows what the folder has and what may be lost."`
-	Force   bool   `help:"Do it although something answers at the address of another member. Only if that is no node of this cluster."`
+	cli.Result `embed:""`
+	DataDir    string `required:"" help:"Data folder of the node that is left. The node must be stopped."`
+	Yes        bool   `help:"Do it. Without this flag, the command only shows what the folder has and what may be lost."`
+	Force      bool   `help:"Do it although something answers at the address of another member. Only if that is no node of this cluster."`
 
 	ResetTime bool `help:"Also set the log time back to the clock of this host, after the alarm log_time_ahead. Check that clock first."`
 }
 
 // Run shows what is left, and makes a cluster of it with --yes.
 func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
+	s = r.Text(s)
 	left, err := node.SurveyRemains(ctx, r.DataDir)
 	if err != nil {
 		return withExitCode(err, r.DataDir)
@@ -44,7 +46,7 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 			"and among those of one term the one with the highest index.\n"+
 			"If the other nodes are lost for good, run it again with --yes:\n"+
 			"  dapple cluster recover --data-dir %s %s\n", r.DataDir, flags)
-		return err
+		return r.Print(err, map[string]any{"recovered": false, "node": left.Node, "term": left.Last.Term, "index": left.Last.Index})
 	}
 	cluster, err := r.recover(ctx, now)
 	if errors.Is(err, recovery.ErrOthersRun) {
@@ -57,7 +59,7 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 	}
 	_, err = fmt.Fprintf(s.Out, "\nNode %s is the only member of the new cluster %s.\n"+
 		"Start it as usual, but without --learner. Everybody has to log in again.\n"+rejoinHelp, left.Node, cluster)
-	return err
+	return r.Print(err, map[string]any{"recovered": true, "node": left.Node, "term": left.Last.Term, "index": left.Last.Index, "cluster": cluster})
 }
 
 func (r *clusterRecoverCmd) recover(ctx context.Context, now time.Time) (cluster string, err error) {

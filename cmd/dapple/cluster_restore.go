@@ -16,16 +16,18 @@ import (
 
 // clusterRestoreCmd makes a new cluster from a backup, and from the archived log if that is wanted.
 type clusterRestoreCmd struct {
-	File    string     `arg:"" help:"The backup: a file, or s3://BUCKET/PREFIX/NAME.backup. With --to-time or --to-index, it may be the folder or s3://BUCKET/PREFIX of the backups: the latest one before that is taken."`
-	DataDir string     `required:"" help:"New folder for the first node of the new cluster. It must be missing or empty."`
-	NodeID  string     `required:"" help:"Name of that node: its --node-id when you start it."`
-	ToTime  time.Time  `xor:"point" help:"Apply the archived log up to this time, such as 2026-03-01T09:12:00Z." placeholder:"TIME"`
-	ToIndex uint64     `xor:"point" help:"Apply the archived log up to this index." placeholder:"INDEX"`
-	Store   storage.S3 `embed:""`
+	cli.Result `embed:""`
+	File       string     `arg:"" help:"The backup: a file, or s3://BUCKET/PREFIX/NAME.backup. With --to-time or --to-index, it may be the folder or s3://BUCKET/PREFIX of the backups: the latest one before that is taken."`
+	DataDir    string     `required:"" help:"New folder for the first node of the new cluster. It must be missing or empty."`
+	NodeID     string     `required:"" help:"Name of that node: its --node-id when you start it."`
+	ToTime     time.Time  `xor:"point" help:"Apply the archived log up to this time, such as 2026-03-01T09:12:00Z." placeholder:"TIME"`
+	ToIndex    uint64     `xor:"point" help:"Apply the archived log up to this index." placeholder:"INDEX"`
+	Store      storage.S3 `embed:""`
 }
 
 // Run makes the folder. The backup is checked before anything in it counts.
 func (r *clusterRestoreCmd) Run(ctx context.Context, s *cli.Streams) error {
+	s = r.Text(s)
 	made, err := r.restore(ctx, s)
 	if err != nil {
 		return fmt.Errorf("restore %s: %w", r.File, err)
@@ -45,7 +47,9 @@ func (r *clusterRestoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 	}
 	_, err = fmt.Fprintf(s.Out, "%s holds this state for node %s, the only member of the new cluster %s.\n"+
 		"Start it with 'dapple serve'.\n"+rejoinHelp, r.DataDir, r.NodeID, made.Cluster)
-	return err
+	return r.Print(err, map[string]any{
+		"cluster": made.Cluster, "index": made.Index, "archive_ended": made.Ended, "from": backupResult(cmp.Or(made.Source, r.File), made.Backup),
+	})
 }
 
 func (r *clusterRestoreCmd) restore(ctx context.Context, s *cli.Streams) (made node.Restored, err error) {

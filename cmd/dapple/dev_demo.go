@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"hash/adler32"
 	"log/slog"
@@ -20,6 +21,8 @@ import (
 
 const (
 	demoScope = "demo"
+	// demoGroup is a second account, which keeps the calibration data where it has arrived.
+	demoGroup = "analysis"
 	// demoRuns bounds the datasets that arrive, one every demoPause.
 	demoRuns  = 200
 	demoPause = 15 * time.Second
@@ -63,6 +66,9 @@ func (c *demo) setUp(ctx context.Context) error {
 	if err := c.AddScope(ctx, "root", demoScope); err != nil {
 		return err
 	}
+	if err := c.AddAccount(ctx, demoGroup, "GROUP", ""); err != nil {
+		return err
+	}
 	for _, rse := range [...]string{"NORTH_DISK", "SOUTH_DISK", "WEST_DISK"} {
 		if err := c.addRSE(ctx, rse); err != nil {
 			return err
@@ -72,7 +78,12 @@ func (c *demo) setUp(ctx context.Context) error {
 	if err := c.UpdateRSE(ctx, "WEST_DISK", client.RSEUpdate{Writable: &writable}); err != nil {
 		return err
 	}
-	return c.addDataset(ctx, "calibration", "WEST_DISK")
+	if err := c.addDataset(ctx, "calibration", "WEST_DISK"); err != nil {
+		return err
+	}
+	calibration := []client.DIDName{{Scope: demoScope, Name: "calibration"}}
+	_, err := c.AddRules(ctx, calibration, client.NewRule{Account: demoGroup, Copies: 1, RSEExpression: "NORTH_DISK"})
+	return err
 }
 
 func (c *demo) addRSE(ctx context.Context, rse string) error {
@@ -90,7 +101,11 @@ func (c *demo) addRSE(ctx context.Context, rse string) error {
 	if err != nil {
 		return err
 	}
-	return c.SetAccountLimit(ctx, "root", rse, 1e9)
+	site, _, _ := strings.Cut(rse, "_")
+	return errors.Join(
+		c.SetRSEAttribute(ctx, rse, "site", site), c.SetRSELimit(ctx, rse, "MinFreeSpace", 1), // so that the mover measures the disk
+		c.SetAccountLimit(ctx, "root", rse, 1e9), c.SetAccountLimit(ctx, demoGroup, rse, 1e7),
+	)
 }
 
 // takeData adds a dataset from time to time.

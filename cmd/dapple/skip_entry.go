@@ -14,13 +14,15 @@ import (
 
 // skipEntryCmd is the way out if all nodes stop at an entry of the log.
 type skipEntryCmd struct {
-	DataDir string `required:"" help:"Folder with the node's log and state. The node must be stopped."`
-	Index   uint64 `required:"" help:"Index of the entry, from the node's last error message."`
-	Digest  string `help:"Skip the entry if it has this digest. Without this flag, the command only shows the entry and its digest."`
+	cli.Result `embed:""`
+	DataDir    string `required:"" help:"Folder with the node's log and state. The node must be stopped."`
+	Index      uint64 `required:"" help:"Index of the entry, from the node's last error message."`
+	Digest     string `help:"Skip the entry if it has this digest. Without this flag, the command only shows the entry and its digest."`
 }
 
 // Run shows the entry, and skips it if its digest is given.
 func (c *skipEntryCmd) Run(s *cli.Streams) error {
+	s = c.Text(s)
 	e, err := node.ReadEntry(c.DataDir, c.Index)
 	if err != nil {
 		return withExitCode(err, c.DataDir)
@@ -28,20 +30,23 @@ func (c *skipEntryCmd) Run(s *cli.Streams) error {
 	if err := showEntry(s.Out, e); err != nil {
 		return err
 	}
+	result := func(skipped bool) map[string]any {
+		return map[string]any{"index": e.Index, "term": e.Term, "bytes": e.Bytes, "digest": e.Digest, "skipped": skipped}
+	}
 	switch {
 	case e.Skipped:
 		_, err = fmt.Fprintln(s.Out, "The entry carries nothing: it is skipped already.")
-		return err
+		return c.Print(err, result(true))
 	case c.Digest == "":
 		_, err = fmt.Fprintf(s.Out, "Nothing was changed. If this entry has the same digest on all nodes and all are stopped, skip it on each:\n"+
 			"  dapple skip-entry --data-dir %s --index %d --digest %s\n", c.DataDir, e.Index, e.Digest)
-		return err
+		return c.Print(err, result(false))
 	}
 	if err := node.SkipEntry(c.DataDir, c.Index, c.Digest); err != nil {
 		return withExitCode(err, c.DataDir)
 	}
 	_, err = fmt.Fprintln(s.Out, "The entry is skipped on this node. Skip it on all nodes before you start the first.")
-	return err
+	return c.Print(err, result(true))
 }
 
 func showEntry(w io.Writer, e raftlog.StoredEntry) error {

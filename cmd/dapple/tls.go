@@ -16,32 +16,37 @@ type tlsCmd struct {
 }
 
 type tlsInitCmd struct {
-	Dir      string        `default:"certs" help:"Folder for the authority's files. Keep ca-key.pem there, away from the nodes."`
-	Lifetime time.Duration `default:"87600h" help:"Lifetime of the authority."`
+	cli.Result `embed:""`
+	Dir        string        `default:"certs" help:"Folder for the authority's files. Keep ca-key.pem there, away from the nodes."`
+	Lifetime   time.Duration `default:"87600h" help:"Lifetime of the authority."`
 }
 
 // Run makes the authority.
 func (c *tlsInitCmd) Run(s *cli.Streams) error {
+	s = c.Text(s)
 	if err := authority.Create(c.Dir, c.Lifetime); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(s.Out, "%s\n%s\n", filepath.Join(c.Dir, authority.CertFile), filepath.Join(c.Dir, authority.KeyFile))
-	return err
+	cert, key := filepath.Join(c.Dir, authority.CertFile), filepath.Join(c.Dir, authority.KeyFile)
+	_, err := fmt.Fprintf(s.Out, "%s\n%s\n", cert, key)
+	return c.Print(err, map[string]any{"certificate": cert, "key": key})
 }
 
 type tlsNodeCmd struct {
-	Name     string        `arg:"" help:"The node's id."`
-	Host     []string      `required:"" help:"DNS names and IP addresses at which other nodes and clients reach the node."`
-	Dir      string        `default:"certs" help:"Folder with the authority's files."`
-	Lifetime time.Duration `default:"8760h" help:"Lifetime of the certificate."`
+	cli.Result `embed:""`
+	Name       string        `arg:"" help:"The node's id."`
+	Host       []string      `required:"" help:"DNS names and IP addresses at which other nodes and clients reach the node."`
+	Dir        string        `default:"certs" help:"Folder with the authority's files."`
+	Lifetime   time.Duration `default:"8760h" help:"Lifetime of the certificate."`
 }
 
 // Run makes the certificate and prints the settings that use it.
 func (c *tlsNodeCmd) Run(s *cli.Streams) error {
+	s = c.Text(s)
 	cert, key, err := authority.Issue(c.Dir, c.Name, c.Host, c.Lifetime)
 	if err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(s.Out, "%s\n%s\n", cert, key)
-	return err
+	return c.Print(err, map[string]any{"certificate": cert, "key": key})
 }

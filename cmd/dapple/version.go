@@ -8,10 +8,13 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/version"
 )
 
-type versionCmd struct{}
+type versionCmd struct {
+	cli.Result `embed:""`
+}
 
 // Run prints the version of Dapple and of the Go that built it.
-func (versionCmd) Run(s *cli.Streams) error {
+func (c *versionCmd) Run(s *cli.Streams) error {
+	s = c.Text(s)
 	_, err := fmt.Fprintf(s.Out, "dapple %s (%s %s/%s)\n", version.String(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
-	return err
+	return c.Print(err, map[string]any{"version": version.String(), "go": runtime.Version(), "os": runtime.GOOS, "arch": runtime.GOARCH})
 }

@@ -27,6 +27,7 @@ nav:
       - Command line: use/command-line.md
       - Recipes: use/recipes.md
       - Web console: use/console.md
+      - Upload and download: use/upload-and-download.md
       - Rules: use/rules.md
       - Subscriptions: use/subscriptions.md
       - Which copies count: use/good-copies.md

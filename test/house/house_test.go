@@ -202,10 +202,13 @@ var imports = map[string][]string{
 		"internal/authority", "internal/connlimit", "internal/halt", "internal/logfile", "internal/logqueue", "internal/openfiles", "internal/version",
 		"cmd/dapple/internal/trashcmd", "cmd/dapple/internal/upgradecmd",
 		"cmd/dapple/internal/flagvalue", "internal/units",
-		"internal/storageflags",
+		"internal/storageflags", "cmd/dapple/internal/copycmd",
 	},
 
 	"internal/storageflags": {"storage"},
+	"cmd/dapple/internal/copycmd": {
+		"cli", "client", "mover", "storage", "internal/adler", "internal/filetree", "internal/localcopies", "internal/locations", "internal/progress", "internal/storageflags",
+	},
 
 	"internal/boltcheck": {},
 	"internal/diskspace": {},

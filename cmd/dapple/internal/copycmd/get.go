@@ -1,0 +1,192 @@
+package copycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// Get is `dapple get`.
+type Get struct {
+	cli.Session `embed:""`
+	Arguments   []string `arg:"" name:"did-then-folder" sep:"none" help:"Files, datasets or containers as SCOPE:NAME, and then the folder to write to."`
+	RSEs        string   `name:"rses" env:"-" help:"RSE expression of where to read; everywhere by default." placeholder:"EXPRESSION"`
+	Overwrite   bool     `env:"-" help:"Replace files in the folder that have other content."`
+	Options     options  `embed:""`
+}
+
+// download is one run of get.
+type download struct {
+	*Get
+	api      *client.Client
+	report   *report
+	storages *storages
+	target   *os.Root
+	// named reaches the folders that the user has named, and anywhere all folders of this host.
+	named, anywhere *storage.Replicas
+	usable          pfnFilter
+}
+
+// Run downloads all files that it can, and fails if there are others.
+func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
+	dids, folder, err := c.parse()
+	if err != nil {
+		return cli.WithCode(cli.ExitUsage, fmt.Errorf("%w: write dapple get SCOPE:NAME... FOLDER", err))
+	}
+	web, err := c.Options.check()
+	if err != nil {
+		return err
+	}
+	return c.Do(s, func(api *client.Client) (err error) {
+		d := &download{Get: c, api: api, storages: newStorages(c.Options.Stall)}
+		if d.named, err = c.Options.openReplicas(api, web); err != nil {
+			return err
+		}
+		defer d.named.Close()
+		if d.anywhere, err = storage.OpenReplicas([]string{"/"}, web); err != nil {
+			return err
+		}
+		defer d.anywhere.Close()
+		if d.usable, err = c.Options.usablePFNs(ctx, api); err != nil {
+			return err
+		}
+		d.report = startReport(s, "downloaded")
+		return d.report.conclude(c.Options.JSON, folder, d.run(ctx, dids, folder))
+	})
+}
+
+func (c *Get) parse() (dids []client.DIDName, folder string, err error) {
+	last := len(c.Arguments) - 1
+	if last < 1 || c.Arguments[last] == "" {
+		return nil, "", errors.New("a DID and a folder are needed")
+	}
+	for _, text := range c.Arguments[:last] {
+		did, err := parseDID(text)
+		if err != nil {
+			return nil, "", err
+		}
+		dids = append(dids, did)
+	}
+	folder = c.Arguments[last]
+	if did, err := parseDID(folder); err == nil && len(did.Scope) > 1 { // one letter is a drive of Windows
+		return nil, "", fmt.Errorf("the last argument looks like a DID, and a folder of that name is ./%s", folder)
+	}
+	return dids, folder, nil
+}
+
+func (d *download) run(ctx context.Context, dids []client.DIDName, folder string) error {
+	list, err := d.listFiles(ctx, dids)
+	if err != nil {
+		return err
+	}
+	defer list.close()
+	if err := os.MkdirAll(folder, 0o755); err != nil {
+		return err
+	}
+	if d.target, err = os.OpenRoot(folder); err != nil {
+		return err
+	}
+	defer func() { _ = d.target.Close() }() // the files in it are closed one by one
+
+	group, ctx := errgroup.WithContext(ctx)
+	queue := make(chan *client.Replicas, batchFiles)
+	group.Go(func() error {
+		defer close(queue)
+		return list.batches(func(batch []client.DIDName) error { return d.enqueue(ctx, batch, queue) })
+	})
+	for range d.Options.Parallel {
+		group.Go(func() error { return d.work(ctx, queue) })
+	}
+	group.Go(func() error {
+		d.warnOfLost(ctx, list.collectionScopes)
+		return nil
+	})
+	return group.Wait()
+}
+
+// enqueue asks for the replicas of files by name, because the list of a dataset leaves out files without any.
+func (d *download) enqueue(ctx context.Context, batch []client.DIDName, queue chan<- *client.Replicas) error {
+	found, err := replicasOf(ctx, d.api, client.ReplicaQuery{DIDs: batch, RSEs: d.RSEs, Schemes: append(storage.Schemes[:], "file")})
+	if err != nil {
+		return err
+	}
+	for _, name := range batch {
+		f := found[name]
+		if f == nil {
+			d.report.fail(didText(name), errors.New("the file was deleted from the catalogue during the download"))
+			continue
+		}
+		select {
+		case queue <- f:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// replicasOf returns those of the files that exist.
+func replicasOf(ctx context.Context, api *client.Client, q client.ReplicaQuery) (map[client.DIDName]*client.Replicas, error) {
+	q.OnlyOwn = true
+	found := make(map[client.DIDName]*client.Replicas, len(q.DIDs))
+	for f, err := range api.ListReplicas(ctx, q) {
+		if hasClass(err, "DataIdentifierNotFound") { // none exists
+			break
+		} else if err != nil {
+			return nil, err
+		}
+		found[client.DIDName{Scope: f.Scope, Name: f.Name}] = &f
+	}
+	return found, nil
+}
+
+func hasClass(err error, class string) bool {
+	var answered *client.Error
+	return errors.As(err, &answered) && answered.Class == class
+}
+
+func (d *download) work(ctx context.Context, queue <-chan *client.Replicas) error {
+	for f := range queue {
+		copied, err := d.fetch(ctx, f)
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case errors.As(err, new(targetError)) && storage.IsFull(err):
+			return fmt.Errorf("the disk of %s is full; make room, and run the command again: %w", d.target.Name(), err)
+		case err != nil:
+			d.report.fail(f.Scope+":"+f.Name, err)
+			continue
+		case !hasChecksum(f):
+			d.report.count(func(s *summary) { s.Unverified++ })
+		}
+		d.report.done(copied, f.Bytes)
+	}
+	return nil
+}
+
+// lostSearchTime bounds the search for lost files, which reads a whole scope.
+const lostSearchTime = 3 * time.Second
+
+// warnOfLost names a lost file of each scope. After its grace time such a file leaves its datasets, and the
+// catalogue no longer knows which they were. So this is only a hint, and an error does not matter.
+func (d *download) warnOfLost(ctx context.Context, scopes []string) {
+	ctx, cancel := context.WithTimeout(ctx, lostSearchTime)
+	defer cancel()
+	for _, scope := range scopes {
+		search := client.DIDSearch{Scope: scope, Type: "file", Conditions: map[string]string{"availability": "LOST"}, Limit: 1}
+		for lost, err := range d.api.SearchDIDs(ctx, search) {
+			if err == nil {
+				d.report.say(fmt.Sprintf("warning: %s:%s is lost, and lost files leave their datasets; list them with: "+
+					"dapple did list %[1]s --type file --where availability=LOST", scope, lost.Name))
+			}
+		}
+	}
+}

@@ -1,0 +1,250 @@
+package copycmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// maxAttempts is how often a replica is read while each attempt gets further.
+const maxAttempts = 4
+
+const errOtherFile = conflictError("the folder has another file of that name: add --overwrite to replace it")
+
+// targetError is a failure of the target folder, against which another replica does not help.
+type targetError struct{ error }
+
+func (e targetError) Unwrap() error { return e.error }
+
+// source is one way to read a file.
+type source struct {
+	rse, pfn string
+}
+
+// fetch gives the target a file, and reports whether it had to be downloaded.
+func (d *download) fetch(ctx context.Context, f *client.Replicas) (copied bool, err error) {
+	sources, err := d.sourcesOf(f)
+	if err != nil {
+		return false, err
+	}
+	name, err := targetPath(f.Name)
+	if err != nil {
+		return false, err
+	}
+	folder, err := d.openFolder(path.Dir(name))
+	if err != nil {
+		return false, err
+	}
+	defer func() { _ = folder.Close() }() // it was only looked into
+	name = path.Base(name)
+
+	p, err := lockPart(ctx, folder, name, d.Options.Stall, func() (bool, error) { return d.isNeeded(ctx, folder, name, f) })
+	if p == nil {
+		return false, err
+	}
+	got, err := d.readAny(ctx, f, sources, p)
+	if err != nil {
+		p.leave(hasChecksum(f))
+		return false, err
+	}
+	if !hasChecksum(f) { // only the download tells whether a file in the target is the right one
+		if same, _, err := hasContent(ctx, folder, name, got); same || err != nil {
+			p.leave(false)
+			return false, err
+		}
+	}
+	return true, p.publish(d.Overwrite)
+}
+
+// sourcesOf returns the ways to read a file in the catalogue's order, but those at silent RSEs last.
+func (d *download) sourcesOf(f *client.Replicas) (all []source, err error) {
+	for rse, pfns := range f.RSEs {
+		for _, pfn := range d.usable(rse, pfns) {
+			all = append(all, source{rse, pfn})
+		}
+	}
+	silences := make(map[string]int, len(f.RSEs))
+	for rse := range f.RSEs {
+		silences[rse] = d.storages.health(rse).silences
+	}
+	slices.SortFunc(all, func(a, b source) int {
+		return cmp.Or(cmp.Compare(silences[a.rse], silences[b.rse]), cmp.Compare(f.PFNs[a.pfn].Priority, f.PFNs[b.pfn].Priority), cmp.Compare(a.pfn, b.pfn))
+	})
+	switch {
+	case len(all) > 0:
+		return all, nil
+	case len(f.PFNs) > 0:
+		return nil, errors.New("it has no replica at the servers of --storage-hosts")
+	case len(f.States) > 0:
+		return nil, fmt.Errorf("no RSE with a replica can be read by file, %s", strings.Join(storage.Schemes[:], ", "))
+	case d.RSEs != "":
+		return nil, errors.New("it has no available replica at the RSEs of --rses")
+	}
+	return nil, errors.New("it has no available replica at an RSE that is open for reading")
+}
+
+// openFolder opens a folder below the target, and makes it if it is missing. os.Root refuses symbolic links
+// that lead out of the target.
+func (d *download) openFolder(name string) (*os.Root, error) {
+	folder, err := d.target.OpenRoot(name + "/.") // with the dot, a named pipe is refused instead of opened
+	if errors.Is(err, fs.ErrNotExist) {
+		if err = d.target.MkdirAll(name, 0o755); err == nil {
+			folder, err = d.target.OpenRoot(name)
+		}
+	}
+	switch {
+	case err == nil:
+		return folder, nil
+	case errors.Is(err, syscall.ENOTDIR):
+		return nil, conflictError("it needs the folder " + name + ", and a file is in the way")
+	case !errors.As(err, new(syscall.Errno)):
+		return nil, conflictError("it needs the folder " + name + ", and a symbolic link on the way may lead out of the target")
+	}
+	return nil, targetError{err}
+}
+
+// isNeeded reports whether a file has to be downloaded. It returns an error if another file is in the way.
+func (d *download) isNeeded(ctx context.Context, folder *os.Root, name string, f *client.Replicas) (bool, error) {
+	same, exists, err := hasContent(ctx, folder, name, sumsOf(f))
+	switch {
+	case err != nil:
+		return false, err
+	case same:
+		return !hasChecksum(f), nil
+	case exists && !d.Overwrite:
+		return false, errOtherFile
+	}
+	return true, nil
+}
+
+// hasContent compares a file in the target. Anything but a regular file is an error.
+func hasContent(ctx context.Context, folder *os.Root, name string, want filetree.Sums) (same, exists bool, err error) {
+	info, err := folder.Lstat(name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return false, false, nil
+	case err != nil:
+		return false, false, err
+	case !info.Mode().IsRegular():
+		return false, true, conflictError("a folder, symbolic link or special file has its path in the target: move that away")
+	case uint64(info.Size()) != want.Bytes:
+		return false, true, nil
+	}
+	file, err := folder.Open(name)
+	if err != nil {
+		return false, true, err
+	}
+	defer file.Close()
+	defer context.AfterFunc(ctx, func() { _ = file.Close() })()
+	got, err := readSums(file, want.Bytes+1)
+	return err == nil && compare(got, want) == nil, true, err
+}
+
+// readAny fills the part from the first source that works, and returns the checksum of the content.
+func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []source, p *part) (filetree.Sums, error) {
+	var failures []error
+	for _, from := range sources {
+		got, err := d.readFrom(ctx, f, from, p)
+		if err == nil && len(failures) > 0 {
+			d.report.note("warning: %s:%s came from %s after a failure %v", f.Scope, f.Name, from.rse, errors.Join(failures...))
+		}
+		if err == nil || ctx.Err() != nil || errors.As(err, new(targetError)) {
+			return got, err
+		}
+		failures = append(failures, fmt.Errorf("at %s: %w", from.rse, err))
+	}
+	return filetree.Sums{}, errors.Join(failures...)
+}
+
+// find returns the replica of a PFN. The catalogue could name any file of this host, so a file outside the
+// named folders is read only if a checksum proves it.
+func (d *download) find(f *client.Replicas, pfn string) (storage.Replica, error) {
+	replica, err := d.named.Find([]string{pfn})
+	switch {
+	case err == nil || !isLocal(pfn):
+		return replica, err
+	case hasChecksum(f):
+		return d.anywhere.Find([]string{pfn})
+	}
+	return nil, fmt.Errorf("%s has no checksum, and is in no folder that you have named: add --folder PATH", pfn)
+}
+
+// readFrom reads one replica. It tries again after a broken connection, and after damage that may be in the
+// bytes that the part had before.
+func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source, p *part) (filetree.Sums, error) {
+	replica, err := d.find(f, from.pfn)
+	if err != nil {
+		return filetree.Sums{}, err
+	}
+	for attempt := 1; ; attempt++ {
+		had := p.size
+		if !hasChecksum(f) || had > int64(f.Bytes) {
+			had = 0
+		}
+		sum := newDigest(sumsOf(f))
+		err := d.storages.use(ctx, from.rse, replica, func(ctx context.Context, w *watch) error { return d.read(ctx, w, replica, p, had, sum) })
+		if err == nil {
+			return sum.sums(), nil
+		}
+		damaged := errors.Is(err, storage.ErrDamaged)
+		if failed := p.measure(damaged); failed != nil {
+			return filetree.Sums{}, targetError{failed}
+		}
+		final := ctx.Err() != nil || errors.Is(err, errStalled) || errors.As(err, new(targetError)) || attempt == maxAttempts
+		if helps := damaged && had > 0 || p.size > had; final || !helps {
+			return filetree.Sums{}, err
+		}
+	}
+}
+
+// read continues a part after its first bytes, and checks the whole content.
+func (d *download) read(ctx context.Context, w *watch, replica storage.Replica, p *part, had int64, sum *digest) error {
+	if had > 0 {
+		if _, err := storage.Copy(sum, w.reader(io.NewSectionReader(p.file, 0, had))); err != nil {
+			return targetError{err}
+		}
+		if sum.size == sum.want.Bytes {
+			return compare(sum.sums(), sum.want)
+		}
+	}
+	body, start, err := openSource(ctx, replica, had, sum.want)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	if err := w.ended(); err != nil { // the disk may have hung, and another source may be filling the part
+		return err
+	}
+	if start < had {
+		*sum = *newDigest(sum.want)
+	}
+	to, err := p.writerAt(start, &d.report.moved)
+	if err != nil {
+		return targetError{err}
+	}
+	if _, err := storage.Copy(io.MultiWriter(to, sum), w.reader(io.LimitReader(body, int64(sum.want.Bytes)-start+1))); err != nil {
+		return err
+	}
+	return compare(sum.sums(), sum.want)
+}
+
+// openSource follows redirects to other paths only if a checksum will show that they have led to the file.
+func openSource(ctx context.Context, replica storage.Replica, offset int64, want filetree.Sums) (io.ReadCloser, int64, error) {
+	if want.Adler32 == "" && want.MD5 == "" {
+		body, err := replica.Open(ctx, true)
+		return body, 0, err
+	}
+	return storage.OpenAt(ctx, replica, offset)
+}

@@ -1,0 +1,172 @@
+package copycmd
+
+import (
+	"bufio"
+	"context"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// fileList has the names of the files to download in a temporary file. Memory would not hold millions, and
+// a node ends a list that is read as slowly as files arrive.
+type fileList struct {
+	file *os.File
+	// collectionScopes are the scopes of the datasets and containers that the user has named.
+	collectionScopes []string
+}
+
+// listFiles lists the files below DIDs, each once. It reports those that cannot have a path in the target.
+func (d *download) listFiles(ctx context.Context, dids []client.DIDName) (*fileList, error) {
+	list := &fileList{}
+	for _, did := range dids {
+		found, err := d.api.GetDID(ctx, did)
+		if err != nil {
+			return nil, err
+		}
+		if found.Type != "FILE" && !slices.Contains(list.collectionScopes, did.Scope) {
+			list.collectionScopes = append(list.collectionScopes, did.Scope)
+		}
+	}
+	var err error
+	if list.file, err = os.CreateTemp("", "dapple-get-"); err != nil {
+		return nil, fmt.Errorf("keep the list of files: %w", err)
+	}
+	_ = os.Remove(list.file.Name()) // so that a kill leaves nothing; on Windows, close removes it
+	if err := d.writeList(ctx, dids, list.file); err != nil {
+		list.close()
+		return nil, err
+	}
+	return list, nil
+}
+
+func (d *download) writeList(ctx context.Context, dids []client.DIDName, to io.Writer) error {
+	buffer := bufio.NewWriter(to)
+	encoder, paths := gob.NewEncoder(buffer), pathOwners{maphash.MakeSeed(), map[uint64]uint64{}}
+	for _, did := range dids {
+		for f, err := range d.api.ListFiles(ctx, did) {
+			if err != nil {
+				return err
+			}
+			name := client.DIDName{Scope: f.Scope, Name: f.Name}
+			again, err := paths.claim(name)
+			if again {
+				continue
+			}
+			d.report.total.Add(1)
+			if err != nil {
+				d.report.fail(didText(name), err)
+			} else if err := encoder.Encode(name); err != nil {
+				return fmt.Errorf("keep the list of files: %w", err)
+			}
+		}
+	}
+	return buffer.Flush()
+}
+
+// batches calls a function for all files in turn.
+func (l *fileList) batches(each func([]client.DIDName) error) error {
+	if _, err := l.file.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	decoder := gob.NewDecoder(l.file)
+	var batch []client.DIDName
+	for {
+		var name client.DIDName
+		err := decoder.Decode(&name)
+		if err == nil {
+			batch = append(batch, name)
+		} else if !errors.Is(err, io.EOF) {
+			return fmt.Errorf("read the list of files: %w", err)
+		}
+		if len(batch) == batchFiles || err != nil && len(batch) > 0 {
+			if err := each(batch); err != nil {
+				return err
+			}
+			batch = batch[:0]
+		}
+		if err != nil {
+			return nil //nolint:nilerr // the end of the list
+		}
+	}
+}
+
+func (l *fileList) close() {
+	_ = l.file.Close()
+	_ = os.Remove(l.file.Name())
+}
+
+// targetPath returns the path of a file below the target. Some schemas have names that begin with a slash.
+func targetPath(name string) (string, error) {
+	for part := range strings.SplitSeq(name, "/") {
+		if part == ".." || isOwnName(part) {
+			return "", fmt.Errorf("it is not downloaded, because its name contains %q", part)
+		}
+	}
+	clean := path.Clean("/" + name)[1:]
+	if _, err := filepath.Localize(clean); err != nil {
+		return "", errors.New("it is not downloaded, because its name is no path on this system")
+	}
+	return clean, nil
+}
+
+// pathOwners gives each path to the first file that needs it, so that every run has the same result. It keeps
+// only hashes: 16 bytes for each file and folder.
+type pathOwners struct {
+	seed maphash.Seed
+	// owners has the hash of a file's DID, or isFolder, by the hash of the path.
+	owners map[uint64]uint64
+}
+
+const isFolder = 0
+
+// claim returns an error if a file cannot have its path, and true if the file has claimed it before.
+func (p pathOwners) claim(name client.DIDName) (again bool, err error) {
+	did := maphash.Comparable(p.seed, name)
+	if _, again = p.owners[did]; again {
+		return true, nil
+	}
+	if err = p.claimPath(name.Name, did); errors.Is(err, errOwnPath) {
+		return true, nil
+	} else if err != nil {
+		p.owners[did] = did // another dataset may have the file too
+	}
+	return false, err
+}
+
+var errOwnPath = errors.New("the file has its path")
+
+func (p pathOwners) claimPath(name string, did uint64) error {
+	file, err := targetPath(name)
+	if err != nil {
+		return err
+	}
+	if runtime.GOOS == "darwin" || runtime.GOOS == "windows" { // their usual file systems ignore case
+		file = strings.ToLower(file)
+	}
+	key := maphash.String(p.seed, file)
+	if owner, taken := p.owners[key]; owner == did {
+		return errOwnPath
+	} else if taken {
+		return conflictError("another file of this download needs the path " + file + ": get this one into another folder")
+	}
+	for folder := path.Dir(file); folder != "."; folder = path.Dir(folder) {
+		key := maphash.String(p.seed, folder)
+		if p.owners[key] != isFolder {
+			return conflictError("another file of this download has the path of its folder " + folder + ": get this one into another folder")
+		}
+		p.owners[key] = isFolder
+	}
+	p.owners[key] = did
+	return nil
+}

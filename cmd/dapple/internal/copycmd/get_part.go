@@ -1,0 +1,161 @@
+package copycmd
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+const (
+	// keptPart is the size from which an unfinished download stays for the next run.
+	keptPart = 1 << 20
+	// lockPause is how often a download looks whether another process has finished the same file.
+	lockPause = 50 * time.Millisecond
+)
+
+// part is a file in the target until it is complete and checked. Its name follows from that of the file, so
+// the next run finds it. It is locked, so two runs never write it at the same time.
+type part struct {
+	folder      *os.Root
+	name, final string
+	file        *os.File
+	size        int64 // when it was opened or last measured
+}
+
+// lockPart returns the part of a file, or nil if needed says that there is nothing to download.
+func lockPart(ctx context.Context, folder *os.Root, final string, wait time.Duration, needed func() (bool, error)) (*part, error) {
+	sum := sha256.Sum256([]byte(final))
+	p := &part{folder: folder, name: fmt.Sprintf(".dapple-%x.part", sum[:16]), final: final}
+	for began := time.Now(); ; {
+		if need, err := needed(); !need {
+			if err == nil {
+				p.removeStale()
+			}
+			return nil, err
+		}
+		if locked, err := p.lock(); err != nil {
+			return nil, targetError{err}
+		} else if locked {
+			return p, nil
+		}
+		if time.Since(began) > wait {
+			return nil, errors.New("another process is downloading it into the same folder")
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(lockPause):
+		}
+	}
+}
+
+// lock opens the part, and reports whether this process has it.
+func (p *part) lock() (locked bool, err error) {
+	p.file, err = p.folder.OpenFile(p.name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
+	if errors.Is(err, fs.ErrExist) {
+		if info, err := p.folder.Lstat(p.name); err == nil && !info.Mode().IsRegular() { // a link would lead to another file
+			return false, p.folder.Remove(p.name)
+		}
+		if p.file, err = p.folder.OpenFile(p.name, os.O_RDWR, 0); errors.Is(err, fs.ErrNotExist) {
+			return false, nil
+		}
+	}
+	if err != nil {
+		return false, err
+	}
+	if tryLock(p.file) { // the last owner may have renamed the file before it let go
+		opened, err := p.file.Stat()
+		named, gone := p.folder.Lstat(p.name)
+		if err == nil && gone == nil && os.SameFile(opened, named) {
+			p.size = opened.Size()
+			return true, nil
+		}
+	}
+	return false, p.file.Close()
+}
+
+// removeStale deletes a part that a killed run has left beside a finished file.
+func (p *part) removeStale() {
+	if _, err := p.folder.Lstat(p.name); err != nil {
+		return
+	}
+	if locked, _ := p.lock(); locked {
+		p.leave(false)
+	}
+}
+
+// writerAt cuts the part at an offset, and returns a writer that continues there and counts its bytes.
+func (p *part) writerAt(offset int64, count *atomic.Int64) (io.Writer, error) {
+	if p.size > offset {
+		if err := p.file.Truncate(offset); err != nil {
+			return nil, err
+		}
+	}
+	return partWriter{io.NewOffsetWriter(p.file, offset), count}, nil
+}
+
+type partWriter struct {
+	to    io.Writer
+	count *atomic.Int64
+}
+
+func (w partWriter) Write(b []byte) (int, error) {
+	n, err := w.to.Write(b)
+	w.count.Add(int64(n))
+	if err != nil {
+		return n, targetError{err}
+	}
+	return n, nil
+}
+
+// measure updates the size after a failed attempt. It drops content that is damaged.
+func (p *part) measure(damaged bool) error {
+	if damaged {
+		p.size = 0
+		return p.file.Truncate(0)
+	}
+	info, err := p.file.Stat()
+	if err == nil {
+		p.size = info.Size()
+	}
+	return err
+}
+
+// leave closes the part. It deletes it unless the next run can resume a large one.
+func (p *part) leave(resumable bool) {
+	if !resumable || p.size < keptPart {
+		_ = p.folder.Remove(p.name) // the next run tries again
+	}
+	_ = p.file.Close()
+}
+
+// publish gives the part its name while it is still locked. Only a file that may replace another one is
+// synced: after a power failure, the next run finds any other damage by its checksum.
+func (p *part) publish(overwrite bool) error {
+	err := storage.RenameNew(p.folder, p.name, p.final)
+	if errors.Is(err, storage.ErrExists) {
+		if !overwrite {
+			p.leave(false)
+			return errOtherFile
+		}
+		if err = p.file.Sync(); err == nil {
+			err = p.folder.Rename(p.name, p.final)
+		}
+	}
+	if err != nil {
+		p.leave(false)
+		return targetError{err}
+	}
+	if err := p.file.Close(); err != nil { // NFS reports failed writes only now
+		return targetError{errors.Join(err, p.folder.Remove(p.final))}
+	}
+	return nil
+}

@@ -1,0 +1,83 @@
+// Package copycmd has the commands that upload and download files: put and get.
+package copycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/locations"
+	"github.com/dapple-catalogue/dapple/internal/storageflags"
+	"github.com/dapple-catalogue/dapple/mover"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+const (
+	// batchFiles is how many files a request to the catalogue names.
+	batchFiles = 500
+	// maxParallel keeps the open files of all transfers below the usual limit of 1,024.
+	maxParallel = 128
+)
+
+// options are the flags that put and get share.
+type options struct {
+	Folder   []string           `help:"Folder of this host that file:// may use, besides those that this login has named." placeholder:"PATH"`
+	Parallel int                `default:"8" help:"Number of concurrent transfers."`
+	Stall    time.Duration      `default:"1m" help:"How long a transfer may take for 64 KiB before it fails."`
+	Storage  storageflags.Flags `embed:"" prefix:"storage-"`
+	JSON     bool               `name:"json" help:"Print the summary as JSON."`
+}
+
+// check returns the access to storage, or an error if the flags are wrong.
+func (o *options) check() (web storage.WebAccess, err error) {
+	switch {
+	case o.Parallel < 1 || o.Parallel > maxParallel:
+		err = fmt.Errorf("--parallel must be from 1 to %d", maxParallel)
+	case o.Stall <= 0:
+		err = errors.New("--stall must be longer than 0")
+	default:
+		web, err = o.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
+	}
+	if err != nil {
+		return web, cli.WithCode(cli.ExitUsage, err)
+	}
+	return web, nil
+}
+
+// openReplicas opens the folders that the user has named, now or earlier.
+func (o *options) openReplicas(api *client.Client, web storage.WebAccess) (*storage.Replicas, error) {
+	named, err := locations.Named(api)
+	if err != nil {
+		return nil, err
+	}
+	return storage.OpenReplicas(append(named, o.Folder...), web)
+}
+
+// pfnFilter returns those PFNs of an RSE that may be used.
+type pfnFilter func(rse string, pfns []string) []string
+
+// usablePFNs leaves out the same PFNs as a mover does, such as those outside --storage-hosts.
+func (o *options) usablePFNs(ctx context.Context, api *client.Client) (pfnFilter, error) {
+	return (&mover.Config{Client: api, Hosts: o.Storage.Hosts}).UsablePFNs(ctx)
+}
+
+func parseDID(text string) (client.DIDName, error) {
+	scope, name, found := strings.Cut(text, ":")
+	if !found || scope == "" || name == "" || strings.Contains(scope, "/") {
+		return client.DIDName{}, fmt.Errorf("%q is not SCOPE:NAME", text)
+	}
+	return client.DIDName{Scope: scope, Name: name}, nil
+}
+
+func didText(did client.DIDName) string { return did.Scope + ":" + did.Name }
+
+func isLocal(pfn string) bool { return strings.HasPrefix(pfn, "file://") }
+
+// isOwnName reports whether a part of a path is reserved for Dapple's temporary files or its trash.
+func isOwnName(part string) bool {
+	return part == storage.TrashFolder || strings.HasPrefix(part, ".dapple-") && strings.HasSuffix(part, ".part")
+}

@@ -1,0 +1,178 @@
+package copycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/locations"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// batchBytes ends a batch of large files early, so that finished files become available soon.
+const batchBytes = 1 << 30
+
+// Put is `dapple put`.
+type Put struct {
+	cli.Session `embed:""`
+	Arguments   []string `arg:"" name:"path-then-dataset" sep:"none" help:"Files or folders, and then the dataset as SCOPE:NAME."`
+	RSE         string   `name:"rse" env:"-" help:"RSE to upload to; by default one that suits the dataset."`
+	Prefix      string   `env:"-" help:"Folder to put in front of each file's name, such as run7." placeholder:"FOLDER"`
+	Options     options  `embed:""`
+}
+
+// upload is one run of put.
+type upload struct {
+	*Put
+	api      *client.Client
+	report   *report
+	storages *storages
+	replicas *storage.Replicas
+	usable   pfnFilter
+	dataset  client.DIDName
+	account  string
+	inputs   []input
+	to       *destination
+	// kept is set if a rule of the dataset keeps the files at the destination.
+	kept bool
+
+	batch []*localFile
+	names map[string]bool // of the batch
+	bytes int64           // of the batch
+}
+
+// input is a file or folder that the user has named.
+type input struct {
+	path string
+	// folder is the canonical path of a folder, and "" for a file.
+	folder string
+	size   int64
+}
+
+// Run uploads all files that it can, and fails if there are others.
+func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
+	u := &upload{Put: c, storages: newStorages(c.Options.Stall), names: map[string]bool{}}
+	if err := u.parse(); err != nil {
+		return cli.WithCode(cli.ExitUsage, err)
+	}
+	web, err := c.Options.check()
+	if err != nil {
+		return err
+	}
+	return c.Do(s, func(api *client.Client) (err error) {
+		// A stale node could hide a file that another run has finished.
+		u.api = api.Reading(client.Reads{Level: client.Linearizable})
+		if u.replicas, err = c.Options.openReplicas(api, web); err != nil {
+			return err
+		}
+		defer u.replicas.Close()
+		if u.usable, err = c.Options.usablePFNs(ctx, api); err != nil {
+			return err
+		}
+		if u.to, err = u.chooseRSE(ctx); err != nil {
+			return err
+		}
+		u.report = startReport(s, "uploaded")
+		u.report.count(func(s *summary) { s.RSE = u.to.RSE.RSE })
+		err = u.run(ctx)
+		u.report.line.Stop()
+		if err == nil {
+			err = u.finishRules(ctx, s, web)
+		}
+		return u.report.conclude(c.Options.JSON, u.to.RSE.RSE, err)
+	})
+}
+
+func (u *upload) parse() (err error) {
+	last := len(u.Arguments) - 1
+	if last < 1 {
+		return errors.New("a file and a dataset are needed: write dapple put FILE-OR-FOLDER... SCOPE:DATASET")
+	}
+	if u.dataset, err = parseDID(u.Arguments[last]); err != nil {
+		return fmt.Errorf("%w: write dapple put FILE-OR-FOLDER... SCOPE:DATASET", err)
+	}
+	if prefix := strings.TrimSuffix(u.Prefix, "/"); u.Prefix != "" && !fs.ValidPath(prefix) {
+		return fmt.Errorf("--prefix %q must be a relative path without . and .. in it, such as run7", u.Prefix)
+	}
+	for _, name := range u.Arguments[:last] {
+		info, err := os.Stat(name)
+		if err != nil {
+			return err
+		}
+		one := input{path: name, size: info.Size()}
+		if info.IsDir() {
+			if one.folder, err = locations.Canonical(name); err != nil {
+				return err
+			}
+		} else if !info.Mode().IsRegular() {
+			return fmt.Errorf("%s is neither a regular file nor a folder", name)
+		}
+		u.inputs = append(u.inputs, one)
+	}
+	return nil
+}
+
+func (u *upload) run(ctx context.Context) error {
+	if err := locations.EnsureDataset(ctx, u.api, u.dataset, u.report.say); err != nil {
+		return err
+	}
+	if err := u.keepDataset(ctx); err != nil {
+		return err
+	}
+	for _, one := range u.inputs {
+		var err error
+		if one.folder != "" {
+			err = u.addFolder(ctx, one)
+		} else {
+			err = u.add(ctx, one.path, filepath.Base(one.path), one.size)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return u.flush(ctx)
+}
+
+func (u *upload) addFolder(ctx context.Context, in input) error {
+	for entry := range filetree.Walk(in.folder, nil) {
+		local := filepath.Join(in.path, filepath.FromSlash(entry.Path))
+		if entry.Err == nil && entry.Skipped != "" {
+			u.report.count(func(s *summary) { s.Skipped++ })
+			u.report.note("skipped %s: %s", local, entry.Skipped)
+			continue
+		}
+		file := filepath.Join(in.folder, filepath.FromSlash(entry.Path))
+		info, err := os.Stat(file)
+		if entry.Err != nil {
+			err = entry.Err
+		}
+		if err != nil {
+			u.report.fail(local, err)
+		} else if err := u.add(ctx, file, entry.Path, info.Size()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// add puts a file into the batch. A second file of the same name goes into the next batch, where the
+// catalogue shows whether it has the same content.
+func (u *upload) add(ctx context.Context, file, name string, size int64) error {
+	name = path.Join(u.Prefix, name)
+	if u.names[name] || len(u.batch) == batchFiles || u.bytes >= batchBytes && len(u.batch) >= u.Options.Parallel {
+		if err := u.flush(ctx); err != nil {
+			return err
+		}
+	}
+	u.batch = append(u.batch, &localFile{path: file, did: client.DIDName{Scope: u.dataset.Scope, Name: name}})
+	u.names[name], u.bytes = true, u.bytes+size
+	return nil
+}

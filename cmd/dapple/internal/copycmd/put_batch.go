@@ -1,0 +1,249 @@
+package copycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// localFile is a file on its way into the dataset. A step that fails for the file alone sets err.
+type localFile struct {
+	filetree.Sums
+	path string
+	did  client.DIDName
+	pfn  string
+	at   storage.Stored
+	// available is set once the catalogue has an available replica. resumed is set if the destination had
+	// an unfinished one, and stored if its storage has the content.
+	available, resumed, stored bool
+	// copied is set if this run has written the file, and unwritten if it has failed to and left nothing.
+	copied, unwritten bool
+	err               error
+}
+
+func didsOf(batch []*localFile) []client.DIDName {
+	dids := make([]client.DIDName, len(batch))
+	for i, f := range batch {
+		dids[i] = f.did
+	}
+	return dids
+}
+
+func where(batch []*localFile, keep func(*localFile) bool) []*localFile {
+	return slices.DeleteFunc(slices.Clone(batch), func(f *localFile) bool { return !keep(f) })
+}
+
+// flush takes the batch through the steps of an upload. Each step can be repeated, and their order makes a
+// kill harmless: the catalogue reserves the name and checks the quota before any byte is written, a replica
+// becomes available after its bytes, and the dataset gets only available files.
+func (u *upload) flush(ctx context.Context) error {
+	batch := u.batch
+	u.batch, u.bytes = nil, 0
+	clear(u.names)
+	steps := []func(context.Context, []*localFile) error{
+		u.inParallel(readLocal), u.lookUp, u.locate, u.inParallel(u.inspect), u.register, u.removeParts,
+		u.inParallel(u.write), u.keepFiles, u.makeAvailable,
+	}
+	for _, step := range steps {
+		if pending := where(batch, func(f *localFile) bool { return f.err == nil && !f.available }); len(pending) > 0 {
+			if err := step(ctx, pending); err != nil {
+				return err
+			}
+		}
+	}
+	err := eachHalf(where(batch, func(f *localFile) bool { return f.err == nil }), func(some []*localFile) error {
+		return u.api.AttachMany(ctx, []client.Attachment{{Scope: u.dataset.Scope, Name: u.dataset.Name, Children: didsOf(some)}}, true)
+	})
+	if err != nil {
+		return err
+	}
+	for _, f := range batch {
+		if f.err != nil {
+			u.report.fail(didText(f.did), f.err)
+		} else {
+			u.report.done(f.copied, f.Bytes)
+		}
+	}
+	u.withdraw(ctx, batch)
+	if err := u.storages.givenUp(u.to.RSE.RSE); err != nil {
+		return fmt.Errorf("%s is %w", u.to.RSE.RSE, err)
+	}
+	return nil
+}
+
+// inParallel returns a step that works on each file alone.
+func (u *upload) inParallel(work func(context.Context, *localFile) error) func(context.Context, []*localFile) error {
+	return func(ctx context.Context, batch []*localFile) error {
+		var group errgroup.Group
+		group.SetLimit(u.Options.Parallel)
+		for _, f := range batch {
+			group.Go(func() error {
+				if ctx.Err() == nil {
+					f.err = work(ctx, f)
+				}
+				return ctx.Err()
+			})
+		}
+		return group.Wait()
+	}
+}
+
+// eachHalf sends a request that the catalogue accepts for all files or none. After a refusal it asks for
+// each half, so that only the refused files fail.
+func eachHalf(batch []*localFile, request func([]*localFile) error) error {
+	if len(batch) == 0 {
+		return nil
+	}
+	err := request(batch)
+	switch {
+	case !isRefusal(err):
+		return err
+	case len(batch) == 1:
+		batch[0].err = err
+		return nil
+	}
+	if err := eachHalf(batch[:len(batch)/2], request); err != nil {
+		return err
+	}
+	return eachHalf(batch[len(batch)/2:], request)
+}
+
+// lookUp compares the files with those that the catalogue has under their names.
+func (u *upload) lookUp(ctx context.Context, batch []*localFile) error {
+	var names []client.DIDName
+	for one, err := range u.api.Exists(ctx, didsOf(batch), "") {
+		if err != nil {
+			return err
+		}
+		if one.Exists && one.Type == "FILE" { // the list of a dataset would have all its files
+			names = append(names, client.DIDName{Scope: one.Scope, Name: one.Name})
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	known, err := replicasOf(ctx, u.api, client.ReplicaQuery{DIDs: names, AllStates: true, IgnoreAvailability: true})
+	if err != nil {
+		return err
+	}
+	for _, f := range batch {
+		if other := known[f.did]; other != nil {
+			f.err = u.adopt(f, other)
+		}
+	}
+	return nil
+}
+
+func (u *upload) adopt(f *localFile, known *client.Replicas) error {
+	if compare(f.Sums, sumsOf(known)) != nil {
+		return conflictError("the catalogue has this name with other content: choose other names with --prefix")
+	}
+	if !hasChecksum(known) {
+		return conflictError("the catalogue has this name without a checksum to compare: record one with dapple verify, or choose other names with --prefix")
+	}
+	for rse, state := range known.States {
+		here := rse == u.to.RSE.RSE
+		f.available = f.available || state == "AVAILABLE" && (here || u.RSE == "")
+		f.resumed = f.resumed || here && (state == "COPYING" || state == "UNAVAILABLE")
+	}
+	return nil
+}
+
+// register adds the replicas as COPYING.
+func (u *upload) register(ctx context.Context, batch []*localFile) error {
+	news := make([]client.NewFile, len(batch))
+	for i, f := range batch {
+		news[i] = client.NewFile{Scope: f.did.Scope, Name: f.did.Name, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, State: "C"}
+		if !u.to.Deterministic {
+			news[i].PFN = f.pfn
+		}
+	}
+	results, err := u.api.AddReplicasReporting(ctx, u.to.RSE.RSE, news)
+	if errors.Is(err, client.ErrDenied) {
+		return fmt.Errorf("%w; to upload, the account must own the scope %s and have enough quota at %s: see dapple usage %s",
+			err, u.dataset.Scope, u.to.RSE.RSE, u.account)
+	} else if err != nil {
+		return err
+	}
+	if len(results) != len(batch) {
+		return fmt.Errorf("the catalogue has answered for %d of %d files", len(results), len(batch))
+	}
+	for i, result := range results {
+		switch {
+		case result.Status == http.StatusConflict:
+			batch[i].err = conflictError(result.Message)
+		case result.Status != http.StatusCreated:
+			batch[i].err = errors.New(result.Message)
+		case result.PathKept:
+			batch[i].err = conflictError("its replica at " + u.to.RSE.RSE + " has another path: upload it to another RSE with --rse")
+		}
+	}
+	return nil
+}
+
+// removeParts deletes what a killed run has left in the storage.
+func (u *upload) removeParts(ctx context.Context, batch []*localFile) error {
+	var resumed []storage.Replica
+	for _, f := range batch {
+		if f.resumed {
+			resumed = append(resumed, f.at)
+		}
+	}
+	if len(resumed) == 0 {
+		return nil
+	}
+	err := u.storages.use(ctx, u.to.RSE.RSE, resumed[0], func(ctx context.Context, w *watch) error {
+		return storage.RemoveParts(ctx, resumed, w.step)
+	})
+	if err != nil && ctx.Err() == nil { // a server may not be able to list
+		u.report.note("warning: temporary files of an earlier upload may be left at %s: %v", u.to.RSE.RSE, err)
+	}
+	return ctx.Err()
+}
+
+func (u *upload) makeAvailable(ctx context.Context, batch []*localFile) error {
+	return eachHalf(batch, func(some []*localFile) error {
+		states := make([]client.NewState, len(some))
+		for i, f := range some {
+			states[i] = client.NewState{Scope: f.did.Scope, Name: f.did.Name, State: "A"}
+		}
+		return u.api.UpdateStates(ctx, u.to.RSE.RSE, states)
+	})
+}
+
+// withdraw frees the names of files that this run has registered, and that surely left nothing in the storage.
+// Most accounts may not do that: their unfinished uploads end after a day.
+func (u *upload) withdraw(ctx context.Context, batch []*localFile) {
+	failed := where(batch, func(f *localFile) bool { return f.unwritten && !f.resumed })
+	if len(failed) == 0 {
+		return
+	}
+	known, _ := replicasOf(ctx, u.api, client.ReplicaQuery{DIDs: didsOf(failed), AllStates: true, Versions: true})
+	var unfinished []client.Versioned
+	for did, f := range known {
+		if f.States[u.to.RSE.RSE] == "COPYING" {
+			unfinished = append(unfinished, client.Versioned{Scope: did.Scope, Name: did.Name, IfVersion: f.Versions[u.to.RSE.RSE]})
+		}
+	}
+	if len(unfinished) > 0 {
+		_ = u.api.DeleteReplicasIf(ctx, u.to.RSE.RSE, unfinished)
+	}
+}
+
+func readLocal(ctx context.Context, f *localFile) error {
+	if slices.ContainsFunc(strings.Split(f.did.Name, "/"), isOwnName) {
+		return errors.New("its name is reserved for Dapple's temporary files and trash")
+	}
+	read, err := filetree.Read(ctx, f.path, nil)
+	f.Sums = read.Sums
+	return err
+}

@@ -1,0 +1,144 @@
+package copycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+var errChanged = errors.New("the file has changed during the upload")
+
+func (f *localFile) inTheWay() error {
+	return conflictError("the storage has another file at " + f.pfn + ": choose other names with --prefix")
+}
+
+// inspect looks at the place of a file before it is registered. A replica must never point at a stranger's
+// file, which a mover would replace or delete.
+func (u *upload) inspect(ctx context.Context, f *localFile) error {
+	replica, err := u.replicas.Find(u.usable(u.to.RSE.RSE, []string{f.pfn}))
+	if err != nil {
+		return err
+	}
+	f.at = replica.(storage.Stored)
+	err = u.storages.use(ctx, u.to.RSE.RSE, f.at, f.compareStored)
+	if f.stored = err == nil; errors.Is(err, storage.ErrMissing) {
+		return nil
+	}
+	return err
+}
+
+// compareStored returns nil if the storage has the file, and storage.ErrMissing if its place is free. Some
+// servers keep the beginning of a killed upload under the final name: compareStored deletes that.
+func (f *localFile) compareStored(ctx context.Context, w *watch) error {
+	info, err := f.at.Stat(ctx)
+	if err != nil {
+		return err
+	}
+	size := uint64(info.Size)
+	if size > f.Bytes || size < f.Bytes && !f.resumed {
+		return f.inTheWay()
+	}
+	want := f.Sums
+	if size < f.Bytes {
+		if want, err = f.beginning(w, size); err != nil {
+			return err
+		}
+	}
+	body, err := f.at.Open(ctx, true)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	got, err := readSums(w.reader(body), size+1)
+	switch {
+	case err != nil:
+		return err
+	case compare(got, want) != nil:
+		return f.inTheWay()
+	case size == f.Bytes:
+		return nil
+	}
+	if err := f.at.Delete(ctx); err != nil {
+		return err
+	}
+	return storage.ErrMissing
+}
+
+func (f *localFile) beginning(w *watch, size uint64) (filetree.Sums, error) {
+	file, err := os.Open(f.path)
+	if err != nil {
+		return filetree.Sums{}, err
+	}
+	defer file.Close()
+	return readSums(w.reader(file), size)
+}
+
+// write uploads a file unless the storage has it. It never replaces a file.
+func (u *upload) write(ctx context.Context, f *localFile) error {
+	if f.stored {
+		return nil
+	}
+	err := u.storages.use(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watch) error {
+		err := f.at.Write(ctx, storage.Content{
+			Size: int64(f.Bytes), Adler32: f.Adler32, Resumable: true,
+			Open: func() (io.ReadCloser, error) { return u.openChecked(f, w) },
+			Progress: func(int64) error {
+				w.step()
+				return w.ended()
+			},
+			Compare: func(r io.Reader) error {
+				got, err := readSums(w.reader(r), f.Bytes+1)
+				if err != nil {
+					return err
+				}
+				return compare(got, f.Sums)
+			},
+			Mine:     func(context.Context) bool { return true },
+			Displace: func(context.Context) error { return storage.ErrExists },
+		})
+		if errors.Is(err, storage.ErrExists) { // another run may have written the same file
+			if found := f.compareStored(ctx, w); !errors.Is(found, storage.ErrMissing) {
+				return found
+			}
+		}
+		return err
+	})
+	f.copied = err == nil
+	if errors.As(err, new(conflictError)) {
+		f.unwritten = true
+	} else if err != nil && !errors.Is(err, errStalled) {
+		f.unwritten = errors.Is(u.storages.use(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, _ *watch) error {
+			_, err := f.at.Stat(ctx)
+			return err
+		}), storage.ErrMissing)
+	}
+	return err
+}
+
+// openChecked opens a local file. The reader withholds the last bytes if the content is not the registered
+// one, because a server may take them for the end of a good file.
+func (u *upload) openChecked(f *localFile, w *watch) (io.ReadCloser, error) {
+	file, err := os.Open(f.path)
+	if err != nil {
+		return nil, err
+	}
+	from, sum := w.reader(file), newDigest(f.Sums)
+	checked := readFunc(func(b []byte) (int, error) {
+		n, err := from.Read(b)
+		_, _ = sum.Write(b[:n])
+		u.report.moved.Add(int64(n))
+		if (sum.size >= f.Bytes || errors.Is(err, io.EOF)) && compare(sum.sums(), f.Sums) != nil {
+			return 0, fmt.Errorf("%s: %w", f.path, errChanged)
+		}
+		return n, err
+	})
+	return struct {
+		io.Reader
+		io.Closer
+	}{checked, file}, nil
+}

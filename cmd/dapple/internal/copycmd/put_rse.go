@@ -1,0 +1,242 @@
+package copycmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/locations"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+const (
+	// maxReasons is how many RSEs an error explains if none can be used.
+	maxReasons = 5
+	// maxQuery is how many bytes of names go into one URL. Proxies refuse about 8 kB.
+	maxQuery = 5000
+)
+
+// destination is the RSE of an upload, with the protocol that this host can write by.
+type destination struct {
+	client.RSEDetails
+	attributes map[string]any
+	protocol   client.Protocol
+}
+
+// candidate is an RSE with what speaks for it.
+type candidate struct {
+	name                                      string
+	hasQuota, hasRoom, inRule, inPlace, short bool
+	files                                     uint64 // of the dataset
+}
+
+// chooseRSE returns the RSE of --rse, or the best one that this host can write to. The choice has no
+// random part, so that a second run continues at the same RSE.
+func (u *upload) chooseRSE(ctx context.Context) (*destination, error) {
+	me, err := u.api.Whoami(ctx)
+	if err != nil {
+		return nil, err
+	}
+	u.account = me.Account
+	if u.RSE != "" {
+		to, unusable, err := u.examine(ctx, u.RSE)
+		if unusable != "" {
+			err = fmt.Errorf("cannot upload to %s: %s", u.RSE, unusable)
+		}
+		return to, err
+	}
+	candidates, err := u.candidates(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if len(candidates) == 0 {
+		return nil, errors.New("no RSE with disks is open for writing: add one with dapple rse add NAME PATH-OR-URL, or name one with --rse")
+	}
+	var reasons []string
+	for _, c := range candidates {
+		to, unusable, err := u.examine(ctx, c.name)
+		if unusable == "" {
+			return to, err
+		}
+		if len(reasons) < maxReasons {
+			reasons = append(reasons, c.name+": "+unusable)
+		}
+	}
+	return nil, fmt.Errorf("no RSE can take the upload:\n  %s", strings.Join(reasons, "\n  "))
+}
+
+// candidates returns the RSEs that take files, the best first.
+func (u *upload) candidates(ctx context.Context) ([]*candidate, error) {
+	var all []*candidate
+	byName := map[string]*candidate{}
+	for r, err := range u.api.ListRSEs(ctx, "") {
+		if err != nil {
+			return nil, err
+		}
+		byName[r.RSE] = &candidate{name: r.RSE, short: r.MissingSpace != nil && *r.MissingSpace > 0}
+		if r.Writable && r.Readable && !r.Volatile && !r.StagingArea && r.Type != "TAPE" {
+			all = append(all, byName[r.RSE])
+		}
+	}
+	if err := u.rate(ctx, func(rse string) *candidate { return cmp.Or(byName[rse], &candidate{}) }); err != nil {
+		return nil, err
+	}
+	first := func(a, b bool) int { return strings.Compare(strconv.FormatBool(b), strconv.FormatBool(a)) }
+	slices.SortFunc(all, func(a, b *candidate) int {
+		return cmp.Or(first(a.hasQuota, b.hasQuota), first(a.inRule, b.inRule), first(a.hasRoom, b.hasRoom), first(!a.short, !b.short),
+			first(!a.inPlace, !b.inPlace), cmp.Compare(b.files, a.files), cmp.Compare(a.name, b.name))
+	})
+	return all, nil
+}
+
+func (u *upload) rate(ctx context.Context, of func(rse string) *candidate) error {
+	for usage, err := range u.api.AccountUsage(ctx, u.account, "") {
+		if err != nil {
+			return err
+		}
+		c := of(usage.RSE)
+		c.hasQuota, c.hasRoom = usage.Limit != 0, usage.Limit < 0 || int64(usage.Limit) > usage.Bytes
+	}
+	inPlace, err := u.resolve(ctx, locations.InPlace+"=true")
+	if err != nil {
+		return err
+	}
+	for _, rse := range inPlace {
+		of(rse).inPlace = true
+	}
+	ruled, err := u.ruledRSEs(ctx)
+	if err != nil {
+		return err
+	}
+	for _, rse := range ruled {
+		of(rse).inRule = true
+	}
+	for at, err := range u.api.DatasetReplicas(ctx, []client.DIDName{u.dataset}) {
+		if err != nil {
+			return unlessNotFound(err)
+		}
+		of(at.RSE).files = at.AvailableFiles
+	}
+	return nil
+}
+
+func unlessNotFound(err error) error {
+	if errors.Is(err, client.ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+// resolve returns the RSEs of an expression, which may be none.
+func (u *upload) resolve(ctx context.Context, expression string) (rses []string, err error) {
+	for r, err := range u.api.ListRSEs(ctx, expression) {
+		if errors.Is(err, client.ErrNoRSE) {
+			break
+		} else if err != nil {
+			return nil, err
+		}
+		rses = append(rses, r.RSE)
+	}
+	return rses, nil
+}
+
+// examine returns an RSE as a destination, or why this host cannot write there.
+func (u *upload) examine(ctx context.Context, rse string) (to *destination, unusable string, err error) {
+	to = &destination{}
+	if to.RSEDetails, err = u.api.GetRSE(ctx, rse); err != nil {
+		return nil, "", err
+	}
+	if !to.Writable {
+		return nil, "it is closed for writing", nil
+	}
+	if to.attributes, err = u.api.RSEAttributes(ctx, rse); err != nil {
+		return nil, "", err
+	}
+	protocols := slices.DeleteFunc(to.Protocols, func(p client.Protocol) bool {
+		return p.WAN.Write == 0 || p.Scheme != "file" && !slices.Contains(storage.Schemes[:], p.Scheme)
+	})
+	slices.SortStableFunc(protocols, func(a, b client.Protocol) int { return cmp.Compare(a.WAN.Write, b.WAN.Write) })
+	var examples, reasons []string
+	for i := range protocols {
+		examples = append(examples, pfnAt(&protocols[i], "example"))
+	}
+	allowed := u.usable(rse, examples)
+	for i := range protocols {
+		reason := "its server is not among --storage-hosts"
+		if slices.Contains(allowed, examples[i]) {
+			reason = u.whyUnusable(&protocols[i], examples[i])
+		}
+		if reason == "" {
+			to.protocol = protocols[i]
+			return to, "", nil
+		}
+		reasons = append(reasons, reason)
+	}
+	return nil, cmp.Or(strings.Join(reasons, "; "), "it has no protocol for writing to a folder, by WebDAV or by S3"), nil
+}
+
+func (u *upload) whyUnusable(p *client.Protocol, example string) string {
+	_, err := u.replicas.Find([]string{example})
+	switch {
+	case p.Scheme == "file" && err != nil:
+		return fmt.Sprintf("its folder is missing, or you have not named it: add --folder %s", p.Prefix)
+	case err != nil:
+		return err.Error()
+	case strings.HasPrefix(p.Scheme, "s3") && !storage.HasKeys():
+		return "there are no keys for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+	case p.Scheme != "file":
+		return ""
+	}
+	folder, _ := locations.Canonical(p.Prefix)
+	for _, in := range u.inputs { // the walk would find the uploads
+		if in.folder != "" && folder != "" && locations.Within(folder, in.folder) {
+			return fmt.Sprintf("its folder is within %s: to catalogue files in place, use dapple add", in.path)
+		}
+	}
+	return ""
+}
+
+// pfnAt returns the PFN of a path below the prefix of a protocol.
+func pfnAt(p *client.Protocol, name string) string {
+	address := p.Hostname
+	if p.Port != 0 && p.Scheme != "file" {
+		address = net.JoinHostPort(strings.Trim(p.Hostname, "[]"), strconv.Itoa(p.Port))
+	}
+	return p.Scheme + "://" + address + path.Join("/", p.Prefix, name)
+}
+
+// locate sets the PFN of each file. A non-deterministic RSE gives a new file no path, unless it has an
+// algorithm: the path is SCOPE/NAME then.
+func (u *upload) locate(ctx context.Context, batch []*localFile) error {
+	var asked []*localFile
+	for _, f := range batch {
+		if u.to.Deterministic || u.to.attributes["lfn2pfn_algorithm"] == client.PathsByName || f.resumed {
+			asked = append(asked, f)
+		} else {
+			f.pfn = pfnAt(&u.to.protocol, f.did.Scope+"/"+f.did.Name)
+		}
+	}
+	for len(asked) > 0 {
+		n := 0
+		for size := 0; n < len(asked) && size < maxQuery; n++ {
+			size += len("&lfn=") + len(url.QueryEscape(didText(asked[n].did)))
+		}
+		pfns, err := u.api.WritePFNs(ctx, u.to.RSE.RSE, u.to.protocol.Scheme, didsOf(asked[:n]))
+		if err != nil {
+			return err
+		}
+		for _, f := range asked[:n] {
+			f.pfn = pfns[didText(f.did)]
+		}
+		asked = asked[n:]
+	}
+	return nil
+}

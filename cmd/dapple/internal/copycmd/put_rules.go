@@ -1,0 +1,111 @@
+package copycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/localcopies"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// ruledRSEs returns the RSEs that the dataset's rules without an end may use.
+func (u *upload) ruledRSEs(ctx context.Context) (rses []string, err error) {
+	var expressions []string
+	for rule, err := range u.api.RulesOf(ctx, u.dataset) {
+		if err != nil {
+			return nil, unlessNotFound(err)
+		}
+		active := rule.State != "WAITING_APPROVAL" && rule.State != "SUSPENDED"
+		if active && rule.ExpiresAt == nil && !slices.Contains(expressions, rule.RSEExpression) {
+			expressions = append(expressions, rule.RSEExpression)
+		}
+	}
+	for _, expression := range expressions {
+		some, err := u.resolve(ctx, expression)
+		if err != nil {
+			return nil, err
+		}
+		rses = append(rses, some...)
+	}
+	return rses, nil
+}
+
+func (u *upload) keepingRule() client.NewRule {
+	return client.NewRule{Copies: 1, RSEExpression: u.to.RSE.RSE, Account: u.account, Comment: "Keeps what dapple put has uploaded"}
+}
+
+// keepDataset makes sure that a rule of the dataset keeps the uploads, unless that rule would copy other
+// files of the dataset to the RSE. keepFiles has to keep the uploads then.
+func (u *upload) keepDataset(ctx context.Context) error {
+	dataset, err := u.api.CountDID(ctx, u.dataset)
+	if err != nil {
+		return err
+	}
+	if !dataset.Open {
+		return cli.WithCode(cli.ExitConflict, fmt.Errorf("the dataset %s is closed: open it with dapple did reopen %[1]s", didText(u.dataset)))
+	}
+	ruled, err := u.ruledRSEs(ctx)
+	if u.kept = slices.Contains(ruled, u.to.RSE.RSE); u.kept || err != nil {
+		return err
+	}
+	allHere := dataset.Length == nil || *dataset.Length == 0
+	for at, err := range u.api.DatasetReplicas(ctx, []client.DIDName{u.dataset}) {
+		if err != nil {
+			return err
+		}
+		allHere = allHere || at.RSE == u.to.RSE.RSE && at.AvailableFiles == at.Files
+	}
+	if !allHere {
+		return nil
+	}
+	if _, err = u.api.AddRules(ctx, []client.DIDName{u.dataset}, u.keepingRule()); isRefusal(err) {
+		return nil
+	}
+	if u.kept = err == nil; u.kept {
+		u.report.say(fmt.Sprintf("added a rule that keeps %s at %s", didText(u.dataset), u.to.RSE.RSE))
+	}
+	return err
+}
+
+// isRefusal reports whether the catalogue has understood a request, and does not allow it.
+func isRefusal(err error) bool {
+	return errors.Is(err, client.ErrConflict) || errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrInvalid) || errors.Is(err, client.ErrNotFound)
+}
+
+// keepFiles gives each file a rule, unless a rule of the dataset keeps it.
+func (u *upload) keepFiles(ctx context.Context, batch []*localFile) error {
+	if u.kept {
+		return nil
+	}
+	return eachHalf(batch, func(some []*localFile) error {
+		_, err := u.api.AddRules(ctx, didsOf(some), u.keepingRule())
+		switch {
+		case hasClass(err, "DuplicateRule") && len(some) == 1: // of an earlier run
+			return nil
+		case hasClass(err, "InsufficientAccountLimit") && u.to.attributes["tombstone_delay"] == nil:
+			// The account may register files without a quota, and such replicas get no tombstone.
+			return nil
+		}
+		return err
+	})
+}
+
+// finishRules makes the copies that the dataset's rules want, as far as this host can.
+func (u *upload) finishRules(ctx context.Context, s *cli.Streams, web storage.WebAccess) error {
+	ids, err := localcopies.RulesOf(ctx, u.api, u.dataset)
+	if err != nil || len(ids) == 0 {
+		return err
+	}
+	_, err = localcopies.Wait(ctx, localcopies.Config{
+		Client: u.api, Folders: u.Options.Folder, Web: web, Hosts: u.Options.Storage.Hosts, Err: s.Err, OnlyOwn: true,
+	}, ids)
+	if errors.As(err, new(*localcopies.Unfinished)) { // the upload itself is complete
+		fmt.Fprintln(s.Err, err)
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,169 @@
+package copycmd
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/progress"
+)
+
+// maxNamed is how many failures, and how many notes, a command prints. It counts all failures.
+const maxNamed = 100
+
+// conflictError is a file whose name has other content.
+type conflictError string
+
+func (e conflictError) Error() string { return string(e) }
+
+// summary is the result of a command, as --json prints it.
+type summary struct {
+	// RSE is where put has stored the files.
+	RSE string `json:"rse,omitempty"`
+	// Copied and Bytes count the files that were transferred, and Present those that needed no transfer.
+	Copied  int64  `json:"copied"`
+	Bytes   uint64 `json:"bytes"`
+	Present int64  `json:"present"`
+	// Skipped counts what put has left out because it is no regular file.
+	Skipped int64 `json:"skipped"`
+	// Unverified counts the files of get for which the catalogue has no checksum.
+	Unverified int64     `json:"unverified"`
+	Failed     int64     `json:"failed"`
+	Failures   []failure `json:"failures"`
+}
+
+type failure struct {
+	File  string `json:"file"`
+	Error string `json:"error"`
+}
+
+// report collects and shows what a command does. It is safe for concurrent use.
+type report struct {
+	streams *cli.Streams
+	verb    string // such as "uploaded"
+	line    *progress.Line
+	// total is the number of files if it is known, and moved counts the bytes that were transferred.
+	total, moved atomic.Int64
+
+	mu        sync.Mutex
+	sum       summary
+	conflicts int64
+	notes     int
+}
+
+func startReport(s *cli.Streams, verb string) *report {
+	r := &report{streams: s, verb: verb, sum: summary{Failures: []failure{}}}
+	began := time.Now()
+	r.line = progress.Show(s.Err, func() string { return r.status(time.Since(began)) })
+	return r
+}
+
+func (r *report) status(elapsed time.Duration) string {
+	r.mu.Lock()
+	done, failed := r.sum.Copied+r.sum.Present+r.sum.Failed, r.sum.Failed
+	r.mu.Unlock()
+	text, moved := files(done), r.moved.Load()
+	if total := r.total.Load(); total > 0 {
+		text = humanize.Comma(done) + " of " + files(total)
+	}
+	rate := float64(moved) / max(elapsed.Seconds(), 1)
+	return fmt.Sprintf("%s, %s %s, %s/s, %d failed", text, humanize.Bytes(uint64(moved)), r.verb, humanize.Bytes(uint64(rate)), failed)
+}
+
+func (r *report) count(change func(*summary)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change(&r.sum)
+}
+
+// done counts a file that has arrived, now or earlier.
+func (r *report) done(copied bool, bytes uint64) {
+	r.count(func(s *summary) {
+		if copied {
+			s.Copied, s.Bytes = s.Copied+1, s.Bytes+bytes
+		} else {
+			s.Present++
+		}
+	})
+}
+
+// say prints a message. Others have written parts of it, so its control characters are escaped.
+func (r *report) say(text string) {
+	r.line.Println(r.streams.Err, filetree.Printable(strings.ReplaceAll(text, "\n", "; ")))
+}
+
+// note prints a message about one of many files.
+func (r *report) note(format string, args ...any) {
+	r.mu.Lock()
+	r.notes++
+	shown := r.notes <= maxNamed
+	r.mu.Unlock()
+	if shown {
+		r.say(fmt.Sprintf(format, args...))
+	}
+}
+
+func (r *report) fail(file string, err error) {
+	r.mu.Lock()
+	r.sum.Failed++
+	if errors.As(err, new(conflictError)) {
+		r.conflicts++
+	}
+	shown := r.sum.Failed <= maxNamed
+	if shown {
+		r.sum.Failures = append(r.sum.Failures, failure{file, err.Error()})
+	}
+	r.mu.Unlock()
+	if shown {
+		r.say(fmt.Sprintf("dapple: %s: %v", file, err))
+	}
+}
+
+// conclude prints the summary, and returns the error with which the command ends. where names the destination.
+func (r *report) conclude(asJSON bool, where string, err error) error {
+	r.line.Stop()
+	s := &r.sum
+	if err != nil && s.Copied+s.Present+s.Failed == 0 {
+		return err
+	}
+	if asJSON {
+		encoder := json.NewEncoder(r.streams.Out)
+		encoder.SetIndent("", "  ")
+		if failed := encoder.Encode(s); err == nil {
+			err = failed
+		}
+	} else {
+		fmt.Fprintf(r.streams.Out, "%s %s (%s) to %s, %s already there, %s failed\n",
+			r.verb, files(s.Copied), humanize.Bytes(s.Bytes), where, humanize.Comma(s.Present), humanize.Comma(s.Failed))
+	}
+	if s.Unverified > 0 {
+		fmt.Fprintf(r.streams.Err, "the catalogue has no checksum for %s, so only the size was checked: dapple verify records checksums\n", files(s.Unverified))
+	}
+	if err != nil || s.Failed == 0 {
+		return err
+	}
+	text := fmt.Sprintf("incomplete: %s of %s could not be %s", humanize.Comma(s.Failed), files(s.Copied+s.Present+s.Failed), r.verb)
+	if s.Failed > maxNamed {
+		text += fmt.Sprintf("; the first %d are named", maxNamed)
+	}
+	if r.conflicts == s.Failed {
+		return cli.WithCode(cli.ExitConflict, errors.New(text))
+	}
+	return errors.New(text)
+}
+
+// files writes a number of files.
+func files(n int64) string {
+	if n == 1 {
+		return "1 file"
+	}
+	return humanize.Comma(n) + " files"
+}

@@ -3,13 +3,10 @@ package client
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"iter"
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 )
 
 // DIDSearch selects DIDs in a scope. Empty fields match all DIDs.
@@ -22,9 +19,6 @@ type DIDSearch struct {
 	// Conditions maps metadata keys to required values. A key can end in an operator: .gt, .lt,
 	// .gte, .lte or .ne.
 	Conditions map[string]string
-	// Where holds conditions as people write them, such as "temp >= 10" or "bytes<2GB". All must be true. They can
-	// combine built-in keys with those of clients. An older node causes ErrNeedsUpgrade.
-	Where []string
 	// Any holds alternative sets of conditions. A DID must match all conditions of at least one
 	// set. A value is a string, a number, a boolean, or nil for a missing value.
 	Any []map[string]any
@@ -74,19 +68,5 @@ func (c *Client) SearchDIDs(ctx context.Context, s DIDSearch) iter.Seq2[FoundDID
 		}
 		query.Set("filters", string(filters))
 	}
-	const where = "where.all"
-	if len(s.Where) > 0 {
-		query[where] = s.Where
-	}
-	return func(yield func(FoundDID, error) bool) {
-		for found, err := range lines[FoundDID](ctx, c, request{method: http.MethodGet, path: path("dids", s.Scope, "dids", "search"), query: query}) {
-			// An older node takes the parameter for a key of clients with an unknown operator.
-			if len(s.Where) > 0 && errors.Is(err, ErrInvalid) && (strings.Contains(err.Error(), "'"+where+"'") || strings.Contains(err.Error(), "same metadata plugin")) {
-				err = fmt.Errorf("this node does not support such conditions: %w", ErrNeedsUpgrade)
-			}
-			if !yield(found, err) {
-				return
-			}
-		}
-	}
+	return lines[FoundDID](ctx, c, request{method: http.MethodGet, path: path("dids", s.Scope, "dids", "search"), query: query})
 }

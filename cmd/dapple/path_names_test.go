@@ -212,14 +212,20 @@ func TestOddNamesReachEveryStorage(t *testing.T) {
 	require.Contains(t, s.move(), fmt.Sprintf("0 copied, %d deleted, 0 failed", 2*len(s.files)))
 	require.Empty(t, filesBelow(t, web))
 	require.Empty(t, filesBelow(t, s.folder+"/back"))
+	givenUp = nil
+	for name := range s.files { // the last copies go to the trash
+		givenUp = append(givenUp, map[string]string{"rse": "DATA", "scope": "lab", "name": name})
+	}
+	require.NoError(t, s.api.Call(ctx, http.MethodPost, []string{"replicas", "tombstone"}, map[string]any{"replicas": givenUp}, nil))
+	s.move()
+	require.Empty(t, filesBelow(t, s.folder+"/data"))
 	var entries []uint64
 	for _, entry := range listed(t, s.api.ListTrash(ctx, client.TrashQuery{})) {
 		entries = append(entries, entry.ID)
 	}
 	require.NoError(t, s.api.RestoreTrash(ctx, entries))
 	s.move()
-	require.Equal(t, s.files, filesBelow(t, web+"/lab"))
-	require.Equal(t, s.files, filesBelow(t, s.folder+"/back"))
+	require.Equal(t, s.files, filesBelow(t, s.folder+"/data"))
 
 	// An object's key has at most 1,024 bytes.
 	long := slices.MaxFunc(s.dids(), func(a, b client.DIDName) int { return len(a.Name) - len(b.Name) })

@@ -104,7 +104,7 @@ func (a *Action) Blame(class, message string, values url.Values) *Problem {
 }
 
 // invalidName is what a node says to a name that the schema of the cluster does not allow.
-var invalidName = regexp.MustCompile(`does not match '(.*)'$`)
+var invalidName = regexp.MustCompile(`does not match '(.*)'(?:: (it .*))?$`)
 
 // Reword says what is wrong with a value where Rucio's message does not, and whether it names nothing.
 func Reword(class, message, value string, values url.Values) (text string, unknown bool) {
@@ -125,6 +125,8 @@ func Reword(class, message, value string, values url.Values) (text string, unkno
 		return fmt.Sprintf("%s already has this rule.", values.Get("account")), false
 	case pattern != nil && pattern[1] == `\A[A-Z0-9]+([_-][A-Z0-9]+)*\z`:
 		return "Use capitals and digits, with single _ or - between them.", false
+	case pattern != nil && pattern[2] != "":
+		return "This name is not allowed: " + pattern[2], false
 	case pattern != nil:
 		return "The name must match " + pattern[1], false
 	}

@@ -304,6 +304,8 @@ func within(path, pkg string) bool { return path == pkg || strings.HasPrefix(pat
 // Split a package by subject, or give the reason here; do not saw pieces off to fit.
 var large = map[string]string{
 	"catalogue":      "released programs call its commands, which share the unexported plans and edits of one file's record",
+	"cli":            "released programs embed Commands, whose unexported command types share the session and the output",
+	"console":        "all pages use the one unexported page type, which calls the API",
 	"catalogue/rule": "every part changes rules through the one settler, whose state must stay unexported",
 }
 

@@ -2,6 +2,7 @@ package migration
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -17,7 +18,7 @@ func (r *run) compareCollections(ctx context.Context, scope string) error {
 
 func (r *run) compareCollectionBatch(ctx context.Context, dids []client.DIDName) error {
 	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (metadata, error) {
-		return readMetadata(ctx, api, dids, true)
+		return r.readMetadata(ctx, api, dids, true)
 	})
 	if err != nil {
 		return err
@@ -26,54 +27,82 @@ func (r *run) compareCollectionBatch(ctx context.Context, dids []client.DIDName)
 		missing []client.NewDID
 		changes []*metadataChange
 		added   = map[string]bool{}
+		left    = map[string]string{}
 	)
 	for _, did := range dids {
-		from := there.fixed[did.Name]
-		if from == nil { // deleted since it was listed
-			continue
+		from, to := there.fixed[did.Name], here.fixed[did.Name]
+		if err := r.judgeEnd(ctx, did, from.text(keyExpired)); err != nil {
+			return err
 		}
-		if hasEnded(from.text(keyExpired)) { // a Rucio has it until a daemon has removed it
-			if here.fixed[did.Name] != nil {
+		switch {
+		case from == nil:
+			r.leaveOut(kindCollection, nameOf(did), whyDeleted)
+			continue
+		case r.ended.has(did): // a Rucio has it until a daemon has removed it
+			r.leaveOut(kindCollection, nameOf(did), whyEnded)
+			if left[did.Name] = whyEnded; to != nil {
 				r.removeCollection(did)
 			}
 			continue
-		}
-		if here.fixed[did.Name] == nil {
+		case to == nil:
 			added[did.Name] = true
-			r.differ(Difference{Kind: kindCollection, Item: did.Scope + ":" + did.Name, Change: Add})
-			missing = append(missing, client.NewDID{
-				Scope: did.Scope, Name: did.Name, Type: from.text("did_type"), Monotonic: from.is("monotonic"), Account: from.text("account"),
-				Meta: r.history(from),
-			})
+			r.differ(Difference{Kind: kindCollection, Item: nameOf(did), Change: Add})
+			missing = append(missing, r.newCollection(did, from))
+			if !r.copies {
+				left[did.Name] = whyMissing
+			}
 		}
+		r.noteFixed(kindCollection, did, from, to)
 		if change := r.compareMetadata(did, there, here, nil); change != nil {
 			changes = append(changes, change)
 		}
 	}
 	r.see(kindCollection, len(dids))
 	if r.copies {
-		if err := r.addCollections(ctx, missing); err != nil {
+		if err := r.addCollections(ctx, missing, left); err != nil {
 			return targetError(err)
 		}
 	}
+	for _, did := range dids {
+		r.countOwn(did, there, left[did.Name])
+	}
+	changes = slices.DeleteFunc(changes, func(c *metadataChange) bool { return left[c.Name] != "" })
 	return targetError(r.setMetadata(ctx, kindCollection, added, changes))
 }
 
-func (r *run) addCollections(ctx context.Context, missing []client.NewDID) error {
+func (r *run) newCollection(did client.DIDName, from fields) client.NewDID {
+	meta := r.history(from)
+	if r.system.rucio { // the source's subscriptions have seen it, and their rules are copied or have been ended
+		meta["is_new"] = nil
+	}
+	return client.NewDID{
+		Scope: did.Scope, Name: did.Name, Type: from.text("did_type"), Monotonic: from.is("monotonic"), Account: from.text("account"), Meta: meta,
+	}
+}
+
+// addCollections adds collections, and puts those that the target refuses into left.
+func (r *run) addCollections(ctx context.Context, missing []client.NewDID, left map[string]string) error {
 	return inParts(missing, func(some []client.NewDID) error {
-		err := r.target.AddDIDs(ctx, some)
-		if err != nil && len(some) == 1 && isRefusal(err) {
+		add := func() error { return r.target.AddDIDs(ctx, some) }
+		err := add()
+		if len(some) == 1 && isRefusal(err) && r.owners.status[some[0].Account] == accountSuspended {
+			err = r.whileActive(ctx, some[0].Account, add)
+		}
+		if len(some) == 1 && isRefusal(err) {
 			some[0].Account = "" // its owner may be gone
-			err = r.target.AddDIDs(ctx, some)
+			err = add()
 		}
 		return err
-	}, func(did client.NewDID, err error) { r.refuse(kindCollection, did.Scope+":"+did.Name, err) })
+	}, func(did client.NewDID, err error) {
+		left[did.Name] = whyRefused
+		r.refuseNew(kindCollection, did.Scope+":"+did.Name, err)
+	})
 }
 
 func (r *run) removeCollections(ctx context.Context, gone []client.DIDName) error {
-	here, err := readMetadata(ctx, r.target, gone, false)
+	here, err := r.readMetadata(ctx, r.target, gone, false)
 	for _, did := range gone {
-		if !hasEnded(here.fixed[did.Name].text(keyExpired)) { // else a Rucio removes it soon
+		if !hasEnded(here.fixed[did.Name].text(keyExpired)) { // else the target removes it once its rules are unlocked
 			r.removeCollection(did)
 		}
 	}
@@ -81,8 +110,13 @@ func (r *run) removeCollections(ctx context.Context, gone []client.DIDName) erro
 }
 
 func (r *run) removeCollection(did client.DIDName) {
-	r.remove(rankCollection, kindCollection, did.Scope+":"+did.Name, func(ctx context.Context) error {
+	r.remove(rankCollection, removal{kind: kindCollection, item: nameOf(did), did: did, do: func(ctx context.Context) error {
+		if r.guard.keepsCache(nameOf(did)) { // the undertaker heeds this, and not the option of the rule
+			if err := r.target.SetMetadata(ctx, did, map[string]any{"purge_replicas": false}); err != nil {
+				return err
+			}
+		}
 		past := -time.Second
 		return r.target.SetLifetime(ctx, did, &past)
-	})
+	}})
 }

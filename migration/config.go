@@ -10,7 +10,7 @@ import (
 
 // Config says what to copy from where. Source and Target are required.
 type Config struct {
-	// Source is only read. Target must be a Dapple, and its account root or an admin.
+	// Source is only read. Target is a Dapple or a Rucio, and its account root or an admin.
 	Source, Target *client.Client
 	// Scopes are those whose DIDs and rules are copied, nil for all. The source must have them.
 	Scopes []string
@@ -21,6 +21,11 @@ type Config struct {
 	MaxDelete int
 	// FixedMetadata leaves out the keys of files that clients have added, which take Rucio much longer than the others.
 	FixedMetadata bool
+	// UnlockedAsCache gives a tombstone to each available replica that no rule locks, so that movers delete it when they need
+	// space. It is for a copy from Rucio's API, which does not tell tombstones.
+	UnlockedAsCache bool
+	// Reaping, if set, is called once if the target is a Rucio, before any of its rules is ended or any tombstone is set.
+	Reaping func(Reaping)
 	// Differs, if set, is called with each difference, one at a time.
 	Differs func(Difference)
 	// Refused, if set, is called with each item that the target refused, one at a time.
@@ -41,6 +46,8 @@ func (c Config) withDefaults() (Config, error) {
 		return c, fmt.Errorf("%w: source and target are required", ErrConfig)
 	case c.Clients < 1 || c.Clients > maxClients:
 		return c, fmt.Errorf("%w: clients must be 1 to %d, not %d", ErrConfig, maxClients, c.Clients)
+	case c.UnlockedAsCache && len(c.Scopes) > 0:
+		return c, fmt.Errorf("%w: unlocked replicas become a cache only if all scopes are copied: rules of other scopes may lock them", ErrConfig)
 	case c.MaxDelete < 0:
 		return c, fmt.Errorf("%w: the number of items to delete must not be negative", ErrConfig)
 	}

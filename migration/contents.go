@@ -43,7 +43,7 @@ type content struct {
 
 func (r *run) compareContentBatch(ctx context.Context, dids []client.DIDName) error {
 	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (contents, error) {
-		return readContents(ctx, api, dids)
+		return r.readContents(ctx, api, dids)
 	})
 	if err != nil {
 		return err
@@ -51,7 +51,10 @@ func (r *run) compareContentBatch(ctx context.Context, dids []client.DIDName) er
 	var all []*content
 	for _, did := range dids {
 		want, is := there.fixed[did.Name], here.fixed[did.Name]
-		if want == nil || is == nil || hasEnded(want.text(keyExpired)) { // deleted since it was listed, or not copied
+		if want == nil || is == nil || r.ended.has(did) {
+			for child := range there.children[did.Name] {
+				r.skip(kindAttachment, nameOf(child)+" in "+nameOf(did), "its collection is left out, or missing at the target")
+			}
 			continue
 		}
 		c := &content{did: did, open: is.is(keyOpen), wantsOpen: want.is(keyOpen)}
@@ -78,8 +81,8 @@ type contents struct {
 }
 
 // readContents lists what is attached to collections.
-func readContents(ctx context.Context, api *client.Client, dids []client.DIDName) (contents, error) {
-	known, err := readMetadata(ctx, api, dids, false)
+func (r *run) readContents(ctx context.Context, api *client.Client, dids []client.DIDName) (contents, error) {
+	known, err := r.readMetadata(ctx, api, dids, false)
 	all := map[string]didSet{}
 	found := contents{known, all}
 	if err != nil {
@@ -140,12 +143,17 @@ func (r *run) leaveOutUnknown(ctx context.Context, all []*content) error {
 	for _, c := range all {
 		some := c.missing[:0]
 		for _, child := range c.missing {
-			if known[child] {
+			if !known[child] || r.ended.has(child) {
+				r.leaveOut(kindAttachment, nameOf(child)+" in "+nameOf(c.did), "the attached DID is left out, lost, or missing at the target")
+			} else {
 				some = append(some, child)
 				r.differ(Difference{
 					Kind: kindAttachment, Item: child.Scope + ":" + child.Name + " in " + c.did.Scope + ":" + c.did.Name, Change: Add,
 				})
 			}
+		}
+		if len(some) < len(c.missing) {
+			r.alter(kindCollection, nameOf(c.did), "it lacks DIDs that are left out, so its length and size differ")
 		}
 		c.missing = some
 		if c.open != c.wantsOpen {
@@ -161,7 +169,7 @@ func (r *run) leaveOutUnknown(ctx context.Context, all []*content) error {
 // existing returns which of some DIDs the target has, without lost files: they are in no dataset and have no rules.
 func (r *run) existing(ctx context.Context, dids []client.DIDName) (didSet, error) {
 	if r.system.rucio {
-		return attachable(ctx, r.target, dids)
+		return r.attachable(ctx, r.target, dids)
 	}
 	known := didSet{}
 	var bare []client.DIDName
@@ -229,7 +237,7 @@ func (r *run) attach(ctx context.Context, attachments []client.Attachment) error
 		return err
 	}
 	return inParts(single, change, func(a client.Attachment, err error) {
-		r.refuse(kindAttachment, a.Children[0].Scope+":"+a.Children[0].Name+" in "+a.Scope+":"+a.Name, err)
+		r.refuseNew(kindAttachment, a.Children[0].Scope+":"+a.Children[0].Name+" in "+a.Scope+":"+a.Name, err)
 	})
 }
 
@@ -257,12 +265,12 @@ func (r *run) setOpen(ctx context.Context, all []*content, open bool, needs func
 // detachLater removes children that the source's collection no longer holds.
 func (r *run) detachLater(c *content, gone []client.DIDName) {
 	for _, child := range gone {
-		r.remove(rankAttachment, kindAttachment, child.Scope+":"+child.Name+" in "+c.did.Scope+":"+c.did.Name, func(ctx context.Context) error {
+		r.remove(rankAttachment, removal{kind: kindAttachment, item: nameOf(child) + " in " + nameOf(c.did), did: child, do: func(ctx context.Context) error {
 			err := r.target.Detach(ctx, c.did, []client.DIDName{child})
 			if errors.Is(err, client.ErrConflict) {
 				return nil // a monotonic collection loses a child only when that is deleted
 			}
 			return err
-		})
+		}})
 	}
 }

@@ -2,7 +2,6 @@ package migration
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -17,6 +16,8 @@ const (
 	stateBad        = "BAD"
 	stateSuspicious = "SUSPICIOUS"
 
+	whyHistory = "it is no longer in force, or its replica is gone"
+
 	// suspicionTime is how long a declaration as suspicious counts by default. Declarations get a new date at the target,
 	// so older ones are left out.
 	suspicionTime = 10 * 24 * time.Hour
@@ -28,10 +29,18 @@ type declared struct{ rse, state string }
 // compareDeclarations compares which replicas are declared bad or suspicious. It only adds declarations: one
 // that is no longer in force has gone with the state of its replica.
 func (r *run) compareDeclarations(ctx context.Context) error {
-	reasons := map[declared]reasonsByDay{}
-	for s, err := range r.source.SummarizeDeclarations(ctx) {
+	type summary struct {
+		client.DeclarationSummary
+		Recovered int64 `json:"RECOVERED"`
+		Deleted   int64 `json:"DELETED"`
+	}
+	reasons, totals := map[declared]reasonsByDay{}, map[declared]int{}
+	for s, err := range client.Lines[summary](ctx, r.source, []string{"replicas", "bad", "summary"}, nil, nil) {
 		if err != nil {
 			return sourceError(err)
+		}
+		if past := s.Recovered + s.Deleted; past > 0 {
+			r.book(kindDeclaration, past, past, "", whyHistory)
 		}
 		for state, count := range map[string]int{stateBad: s.Bad, stateSuspicious: s.Suspicious} {
 			if count > 0 && slices.Contains(r.owners.rses, s.RSE) {
@@ -40,13 +49,14 @@ func (r *run) compareDeclarations(ctx context.Context) error {
 					reasons[key] = reasonsByDay{}
 				}
 				reasons[key].add(dayOf(s.Day), text(s.Reason))
+				totals[key] += count
 			}
 		}
 	}
 	g, working := errgroup.WithContext(ctx)
 	g.SetLimit(r.cfg.Clients)
 	for key, reasons := range reasons {
-		g.Go(func() error { return r.compareDeclared(working, key, reasons) })
+		g.Go(func() error { return r.compareDeclared(working, key, reasons, totals[key]) })
 	}
 	return g.Wait()
 }
@@ -85,16 +95,19 @@ type newDeclaration struct {
 	repeats int
 }
 
-func (r *run) compareDeclared(ctx context.Context, of declared, reasons reasonsByDay) error {
+func (r *run) compareDeclared(ctx context.Context, of declared, reasons reasonsByDay, total int) error {
 	there, err := declarationsOf(ctx, r.source, of)
 	if err != nil {
 		return sourceError(err)
 	}
 	here, err := declarationsOf(ctx, r.target, of)
-	if err != nil && (r.copies || !errors.Is(err, client.ErrNotFound)) { // comparing with an RSE that is not there yet
+	if err != nil && !isUnknown(err) { // else the RSE is not there
 		return targetError(err)
 	}
 	r.see(kindDeclaration, len(there))
+	if old := int64(total - len(there)); old > 0 {
+		r.book(kindDeclaration, old, old, "", "a suspicion that is older than 10 days")
+	}
 	for n, names := range r.missingDeclarations(there, here, reasons) {
 		for some := range slices.Chunk(names, batchSize) {
 			if err := r.declare(ctx, of, n.reason, didNames(n.scope, some)); err != nil {
@@ -114,7 +127,12 @@ func (r *run) missingDeclarations(there, here []client.Declaration, reasons reas
 	}
 	for _, d := range there {
 		file := client.DIDName{Scope: d.Scope, Name: d.Name}
-		if len(r.cfg.Scopes) > 0 && !slices.Contains(r.cfg.Scopes, d.Scope) || d.State == stateBad && seen[file] > 0 {
+		switch item := spotOf(d).String() + " as " + d.State; {
+		case !r.covers(d.Scope):
+			r.leaveOut(kindDeclaration, item, whyScope)
+			continue
+		case d.State == stateBad && seen[file] > 0:
+			r.leaveOut(kindDeclaration, item, "it repeats another one")
 			continue
 		}
 		if seen[file]++; seen[file] > known[file] {
@@ -128,17 +146,19 @@ func (r *run) missingDeclarations(there, here []client.Declaration, reasons reas
 // declare declares replicas of files. It leaves out those that the target does not have, and those whose
 // state there is not bad: they get it from the source first.
 func (r *run) declare(ctx context.Context, of declared, reason string, files []client.DIDName) error {
-	here, err := r.readFiles(ctx, r.target, files)
+	here, err := r.readFiles(ctx, r.target, files, false)
 	if err != nil {
 		return err
 	}
+	item := func(file client.DIDName) string { return spot{file, of.rse}.String() + " as " + of.state }
 	files = slices.DeleteFunc(files, func(file client.DIDName) bool {
 		one, found := here.replicas[file.Name][of.rse]
-		return !found || of.state == stateBad && one.state != stateBad
+		left := !found || of.state == stateBad && one.state != stateBad
+		if left {
+			r.leaveOut(kindDeclaration, item(file), "its replica is gone, or is being replaced")
+		}
+		return left
 	})
-	item := func(file client.DIDName) string {
-		return file.Scope + ":" + file.Name + " at " + of.rse + " as " + of.state
-	}
 	for _, file := range files {
 		r.differ(Difference{Kind: kindDeclaration, Item: item(file), Change: Add})
 	}
@@ -152,5 +172,5 @@ func (r *run) declare(ctx context.Context, of declared, reason string, files []c
 			_, err = r.target.DeclareSuspiciousAt(ctx, of.rse, some, reason)
 		}
 		return err
-	}, func(file client.DIDName, err error) { r.refuse(kindDeclaration, item(file), err) })
+	}, func(file client.DIDName, err error) { r.refuseNew(kindDeclaration, item(file), err) })
 }

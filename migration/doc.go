@@ -8,5 +8,6 @@
 // Start with run.go (Copy, Compare). reference.go has the data that everything else refers to, such as
 // accounts and RSEs; files.go, collections.go, contents.go and rules.go have the rest in the order in
 // which it is copied. Removals wait in removal.go until everything is compared, because one limit counts
-// for all of them.
+// for all of them. If the target is a Rucio, reaper.go first holds back those that would delete stored files
+// which the source uses. ledger.go accounts for every record of the source.
 package migration

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -59,7 +60,7 @@ func (r *run) findGone(ctx context.Context, scope, kind string, there *nameList,
 	var missing []string
 	check := func() error {
 		// The list may be older than a DID, and does not show those that are suppressed.
-		found, err := readMetadata(ctx, r.source, didNames(scope, missing), false)
+		found, err := r.readMetadata(ctx, r.source, didNames(scope, missing), false)
 		if err != nil {
 			return sourceError(err)
 		}
@@ -95,13 +96,13 @@ func (r *run) findGone(ctx context.Context, scope, kind string, there *nameList,
 // filesOf is what one side knows of some files.
 type filesOf struct {
 	metadata
-	replicas map[string]map[string]replica // by name and RSE
+	replicas replicasByFile
 }
 
 // readFiles reads what one side knows of files. It leaves out files that this side does not have.
-func (r *run) readFiles(ctx context.Context, api *client.Client, files []client.DIDName) (f filesOf, err error) {
+func (r *run) readFiles(ctx context.Context, api *client.Client, files []client.DIDName, own bool) (f filesOf, err error) {
 	for range readAttempts {
-		if f.metadata, err = readMetadata(ctx, api, files, !r.cfg.FixedMetadata); err != nil {
+		if f.metadata, err = r.readMetadata(ctx, api, files, own); err != nil {
 			return f, err
 		}
 		known := make([]client.DIDName, 0, len(files))
@@ -114,7 +115,7 @@ func (r *run) readFiles(ctx context.Context, api *client.Client, files []client.
 			return f, nil
 		}
 		// A list of replicas fails if one of the files does not exist, because it was deleted just now.
-		if f.replicas, err = readReplicas(ctx, api, known); !errors.Is(err, client.ErrNotFound) {
+		if f.replicas, err = r.readReplicas(ctx, api, known); !errors.Is(err, client.ErrNotFound) {
 			return f, err
 		}
 	}
@@ -130,25 +131,30 @@ type fileBatch struct {
 	states map[string][]client.NewState
 	meta   []*metadataChange
 	added  map[string]bool
-	// lost are files without a replica.
+	// lost are files that are added as lost ones, before their replicas.
 	lost []client.NewFile
-	// bad are files whose replicas are declared bad, by RSE.
-	bad map[string][]client.DIDName
+	// pending counts the replicas of new files that the target has not refused. left has why files are not copied.
+	pending map[string]int
+	left    map[string]string
 }
 
 func newFileBatch() *fileBatch {
 	return &fileBatch{
-		add: map[string][]client.NewFile{}, states: map[string][]client.NewState{}, added: map[string]bool{}, bad: map[string][]client.DIDName{},
+		add: map[string][]client.NewFile{}, states: map[string][]client.NewState{}, added: map[string]bool{},
+		pending: map[string]int{}, left: map[string]string{},
 	}
 }
 
 func (r *run) changeFiles(ctx context.Context, b *fileBatch) error {
-	return errors.Join(r.changeReplicas(ctx, b), r.addLost(ctx, b.lost), r.declareLost(ctx, b.bad))
+	if err := r.addLost(ctx, b); err != nil {
+		return err
+	}
+	return r.changeReplicas(ctx, b)
 }
 
 func (r *run) compareFileBatch(ctx context.Context, files []client.DIDName) error {
 	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (filesOf, error) {
-		return r.readFiles(ctx, api, files)
+		return r.readFiles(ctx, api, files, !r.cfg.FixedMetadata)
 	})
 	if err != nil {
 		return err
@@ -163,6 +169,18 @@ func (r *run) compareFileBatch(ctx context.Context, files []client.DIDName) erro
 			return targetError(err)
 		}
 	}
+	for _, file := range files {
+		switch {
+		case !b.added[file.Name]:
+		case !r.copies:
+			b.left[file.Name] = whyMissing
+		case b.pending[file.Name] == 0:
+			b.left[file.Name] = whyRefused
+			r.leaveOut(kindFile, nameOf(file), whyRefused)
+		}
+		r.countOwn(file, there.metadata, b.left[file.Name])
+	}
+	b.meta = slices.DeleteFunc(b.meta, func(c *metadataChange) bool { return b.left[c.Name] != "" })
 	return targetError(r.setMetadata(ctx, kindFile, b.added, b.meta))
 }
 
@@ -170,30 +188,37 @@ func (r *run) compareFile(b *fileBatch, file client.DIDName, there, here *filesO
 	from, to := there.fixed[file.Name], here.fixed[file.Name]
 	replicas, listed := there.replicas[file.Name]
 	present := here.replicas[file.Name]
-	switch {
-	case from == nil: // deleted since it was listed
-		return
-	case to == nil && len(replicas) == 0:
-		if !r.compareLost(b, file, from) {
-			return
+	leave := func(reason string) {
+		b.left[file.Name] = reason
+		for rse, one := range replicas {
+			r.skip(kindReplica, spot{file, rse}.String(), cmp.Or(r.whyNotAdded(rse, one), "its file is left out"))
 		}
-	case !listed && len(present) > 0: // it was deleted just now, or the answer lacks it: nothing is removed for that
-		r.unplaced(1)
+	}
+	switch {
+	case from == nil:
+		r.leaveOut(kindFile, nameOf(file), whyDeleted)
 		return
-	case to == nil && !isPlaced(replicas): // it is being uploaded
-		r.unplaced(1)
+	case !listed && len(present) > 0: // it was deleted just now, or the answer lacks it: nothing is removed for that
+		r.unplaced(nameOf(file), whyDeleted)
 		return
 	case to == nil:
-		b.added[file.Name] = true
-		r.differ(Difference{Kind: kindFile, Item: file.Scope + ":" + file.Name, Change: Add})
+		if why := r.addFile(b, file, from, replicas); why != "" {
+			r.unplaced(nameOf(file), why)
+			leave(why)
+			return
+		}
 	case !sameContent(from, to):
 		// Another file has taken the name. It can be added once this one is gone.
-		r.removeReplicas(kindFile, file, present)
+		const why = "the target has another file with this name, which must go first"
+		r.removeFile(file, present)
+		r.leaveOut(kindFile, nameOf(file), why)
+		leave(why)
 		return
 	}
 	r.see(kindReplica, len(replicas))
-	if r.system.rucio && isLost(from) {
-		r.compareLostAtRucio(b, file, present)
+	r.noteFixed(kindFile, file, from, to)
+	if to != nil && r.isNewlyLost(from, to, replicas, present) {
+		r.lose(file, from, replicas, present)
 	} else {
 		r.compareReplicas(b, file, from, replicas, present)
 	}
@@ -203,13 +228,30 @@ func (r *run) compareFile(b *fileBatch, file client.DIDName, there, here *filesO
 	}
 }
 
+// addFile notes a file that the target lacks, or returns why it is left out.
+func (r *run) addFile(b *fileBatch, file client.DIDName, from fields, replicas map[string]replica) (why string) {
+	if len(replicas) == 0 || isGivenUp(from, replicas) {
+		return r.compareLost(b, file, from)
+	}
+	for rse, one := range replicas {
+		if r.whyNotAdded(rse, one) == "" {
+			b.added[file.Name] = true
+			r.differ(Difference{Kind: kindFile, Item: nameOf(file), Change: Add})
+			return ""
+		}
+	}
+	return "none of its replicas can be copied, as while it is being uploaded"
+}
+
 func (r *run) compareReplicas(b *fileBatch, file client.DIDName, from fields, replicas, present map[string]replica) {
 	for _, rse := range slices.Sorted(maps.Keys(replicas)) {
-		r.compareReplica(b, file, rse, from, replicas[rse], present)
+		r.compareReplica(b, spot{file, rse}, from, replicas[rse], present)
 	}
 	gone := map[string]replica{}
 	for rse, one := range present {
-		if _, kept := replicas[rse]; !kept && one.state != stateCopying { // else a rule has chosen another RSE
+		want, kept := replicas[rse]
+		waits := one.state == stateCopying || one.state == stateUnavailable && one.locked // a rule has chosen another RSE
+		if !waits && (!kept || want.state == stateBeingDeleted && r.system.rucio) {
 			gone[rse] = one
 		}
 	}
@@ -223,16 +265,24 @@ func sameContent(a, b fields) bool {
 
 // removeFiles removes files that are gone at the source: a file goes with its last replica, but for a lost one.
 func (r *run) removeFiles(ctx context.Context, files []client.DIDName) error {
-	here, err := r.readFiles(ctx, r.target, files)
+	here, err := r.readFiles(ctx, r.target, files, false)
 	if err != nil {
 		return targetError(err)
 	}
 	for _, file := range files {
 		if replicas := here.replicas[file.Name]; len(replicas) > 0 {
-			r.removeReplicas(kindFile, file, replicas)
+			r.removeFile(file, replicas)
 		} else if here.fixed[file.Name] != nil && r.system.keepsTimes() {
 			r.giveUpName(file)
 		}
 	}
 	return nil
+}
+
+// removeFile removes all replicas of a file. A Rucio keeps those that are being uploaded, which have never been copied.
+func (r *run) removeFile(file client.DIDName, replicas map[string]replica) {
+	if r.system.rucio {
+		maps.DeleteFunc(replicas, func(_ string, one replica) bool { return one.state == stateCopying })
+	}
+	r.removeReplicas(kindFile, file, replicas)
 }

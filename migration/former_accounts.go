@@ -5,22 +5,125 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
 
+const (
+	kindAccount = "account"
+
+	accountActive    = "ACTIVE"
+	accountSuspended = "SUSPENDED"
+	accountDeleted   = "DELETED"
+)
+
+// suspendedToo asks a Dapple or a database for suspended accounts and what belongs to them. A Rucio does not know it.
+func suspendedToo() url.Values { return url.Values{"account_status": {accountSuspended}} }
+
+// readAccounts returns the active and suspended accounts of a server. Not every server lists suspended ones, so it
+// asks for further names one by one. Those may be deleted too.
+func readAccounts(ctx context.Context, api *client.Client, further []string) (all []client.Account, err error) {
+	seen := map[string]bool{}
+	for a, err := range api.ListAccounts(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		seen[a.Account] = true
+		all = append(all, client.Account{Account: a.Account, Type: a.Type, Email: a.Email, Status: accountActive})
+	}
+	further = slices.Clone(further)
+	for a, err := range client.Lines[client.ListedAccount](ctx, api, []string{"accounts"}, suspendedToo(), nil) {
+		if err != nil {
+			return nil, err
+		}
+		further = append(further, a.Account)
+	}
+	for _, name := range further {
+		if seen[name] {
+			continue
+		}
+		seen[name] = true
+		a, err := api.GetAccount(ctx, name)
+		if err == nil {
+			all = append(all, a)
+		} else if !isRefusal(err) {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// readSourceAccounts reads the accounts of the source. One that its lists lack may be suspended, and not gone.
+func (r *run) readSourceAccounts(ctx context.Context) error {
+	here, err := readAccounts(ctx, r.target, nil)
+	if err != nil {
+		return targetError(err)
+	}
+	scopes, err := r.source.ScopeOwners(ctx)
+	if err != nil {
+		return sourceError(err)
+	}
+	var further []string
+	for _, a := range here {
+		further = append(further, a.Account)
+	}
+	for _, s := range scopes {
+		further = append(further, s.Account)
+	}
+	there, err := readAccounts(ctx, r.source, further)
+	r.owners.status = map[string]string{}
+	for _, a := range there {
+		if a.Status != accountDeleted {
+			r.owners.accounts, r.owners.details = append(r.owners.accounts, a.Account), append(r.owners.details, a)
+			r.owners.status[a.Account] = a.Status
+		}
+	}
+	return sourceError(err)
+}
+
+func listAccounts(ctx context.Context, r *run, api *client.Client, _ string) (list []reference, err error) {
+	accounts := r.owners.details
+	if api != r.source {
+		if accounts, err = readAccounts(ctx, api, r.owners.accounts); err != nil {
+			return nil, err
+		}
+	}
+	for _, a := range accounts {
+		path := []string{"accounts", a.Account}
+		one := reference{name: a.Account, value: a.Type + " " + a.Email, add: request{http.MethodPost, path, map[string]string{"type": a.Type, "email": a.Email}}}
+		settings := map[string]string{"account_type": a.Type, "email": a.Email}
+		one.update = request{http.MethodPut, path, settings}
+		if a.Account != r.self {
+			settings["status"] = a.Status
+		}
+		switch {
+		case a.Account == rootAccount:
+			one.value, one.update = "", request{}
+		case a.Account == r.self:
+		case a.Status == accountActive:
+			one.remove = request{http.MethodDelete, path, nil}
+		default:
+			one.value, one.finish = one.value+" "+a.Status, one.update
+		}
+		list = append(list, one)
+	}
+	return list, nil
+}
+
 // suspendTimeout bounds the time that an interrupted run takes to suspend an account.
 const suspendTimeout = 10 * time.Second
 
-// whileActive runs give, which gives an account of the target something. Some accounts own scopes or rules at the
-// source, but are suspended or deleted there: no list has them. The target gives nothing to an account that is
-// not active, so they are active only while give runs.
+// whileActive runs give, which gives an account of the target something. The target gives nothing to an account that is
+// not active, so one that is suspended or deleted at the source is active only while give runs.
 func (r *run) whileActive(ctx context.Context, account string, give func() error) error {
-	if !r.copies || account == "" || slices.Contains(r.owners.accounts, account) {
+	if !r.copies || account == "" || account == r.self || r.owners.status[account] == accountActive {
 		return give()
 	}
+	r.activating.Lock()
+	defer r.activating.Unlock()
 	if err := r.activate(ctx, account); err != nil {
 		if isRefusal(err) {
 			return give() // which is refused too, and reported
@@ -30,12 +133,17 @@ func (r *run) whileActive(ctx context.Context, account string, give func() error
 	err := give()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), suspendTimeout)
 	defer cancel()
-	return errors.Join(err, r.setStatus(ctx, account, "SUSPENDED"))
+	failure := r.setStatus(ctx, account, accountSuspended)
+	if isRefusal(failure) {
+		r.refuse(kindAccount, account, failure)
+		return err
+	}
+	return errors.Join(err, failure)
 }
 
 // activate makes an account of the target active, and adds it if need be.
 func (r *run) activate(ctx context.Context, account string) error {
-	err := r.setStatus(ctx, account, "ACTIVE")
+	err := r.setStatus(ctx, account, accountActive)
 	if !errors.Is(err, client.ErrNotFound) {
 		return err
 	}
@@ -43,8 +151,11 @@ func (r *run) activate(ctx context.Context, account string) error {
 	switch {
 	case err != nil && !isRefusal(err):
 		return fmt.Errorf("%w: %w", ErrSource, err)
-	case err != nil || was.Type == "": // a database does not tell
+	case err != nil || was.Type == "":
 		was.Type = "USER"
+	}
+	if was.Status != accountSuspended {
+		r.alter(kindAccount, account, "deleted at the source, but it owns something: it is suspended")
 	}
 	return r.target.AddAccount(ctx, account, was.Type, was.Email)
 }

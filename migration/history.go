@@ -70,7 +70,7 @@ func (r *run) compareHistories(ctx context.Context, scope string) error {
 
 func (r *run) compareHistoryBatch(ctx context.Context, dids []client.DIDName) error {
 	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (metadata, error) {
-		return readMetadata(ctx, api, dids, false)
+		return r.readMetadata(ctx, api, dids, false)
 	})
 	if err != nil {
 		return err
@@ -78,7 +78,7 @@ func (r *run) compareHistoryBatch(ctx context.Context, dids []client.DIDName) er
 	var changes []*metadataChange
 	for _, did := range dids {
 		from, to := there.fixed[did.Name], here.fixed[did.Name]
-		if from == nil || to == nil || hasEnded(from.text(keyExpired)) {
+		if from == nil || to == nil || r.ended.has(did) {
 			continue
 		}
 		past := r.compareHistory(from, to)

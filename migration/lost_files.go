@@ -2,39 +2,73 @@ package migration
 
 import (
 	"context"
+	"errors"
+	"net/http"
 	"slices"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// compareLost compares a file that has no replica at the source, and does not exist here. Its name stays taken all the
-// same. It returns false if the file is left out, as the content of archives is.
-func (r *run) compareLost(b *fileBatch, file client.DIDName, from fields) bool {
-	if !r.system.keepsTimes() || r.owners.parking == "" || from.is("constituent") {
-		r.unplaced(1)
-		return false
+func isLost(file fields) bool { return file.text("availability") == "LOST" }
+
+// hasNoCopy reports whether a file is lost, and has not been found since.
+func hasNoCopy(file fields, replicas map[string]replica) bool {
+	for _, one := range replicas {
+		if one.isThere() {
+			return false
+		}
+	}
+	return isLost(file)
+}
+
+// isGivenUp reports whether a file is lost for good. A Dapple calls a file LOST already while it waits for a bad replica to
+// turn out good.
+func isGivenUp(file fields, replicas map[string]replica) bool {
+	for _, one := range replicas {
+		if one.state == stateBad || one.state == stateCopying {
+			return false
+		}
+	}
+	return hasNoCopy(file, replicas)
+}
+
+// compareLost compares a file that is lost or has no replica at the source, and does not exist here. Its name stays taken all the
+// same. It returns why the file is left out, or "".
+func (r *run) compareLost(b *fileBatch, file client.DIDName, from fields) (why string) {
+	switch {
+	case from.is("constituent"):
+		return "it exists only in an archive"
+	case !r.system.keepsTimes() || r.owners.parking == "":
+		return "it is lost or has no replica, and the target cannot add such a file"
+	case !isLost(from):
+		r.alter(kindFile, nameOf(file), "it has no replica, so it is LOST")
 	}
 	b.added[file.Name] = true
-	r.differ(Difference{Kind: kindFile, Item: file.Scope + ":" + file.Name, Change: Add, Detail: "without a replica"})
-	b.lost = append(b.lost, client.NewFile{
-		Scope: file.Scope, Name: file.Name, Bytes: from.size(), Adler32: from.adler32(), MD5: from.text("md5"), State: "U", Meta: r.history(from),
-	})
-	return true
+	b.pending[file.Name]++
+	r.differ(Difference{Kind: kindFile, Item: nameOf(file), Change: Add, Detail: "without a replica"})
+	n := r.newFile(file, from)
+	n.State = stateLetters[stateUnavailable]
+	b.lost = append(b.lost, n)
+	return ""
 }
 
 // addLost adds files without replicas. The API has no request for that: each gets a replica that is bad, and
 // loses it, so that it is LOST.
-func (r *run) addLost(ctx context.Context, files []client.NewFile) error {
-	if len(files) == 0 {
+func (r *run) addLost(ctx context.Context, b *fileBatch) error {
+	at, refused := r.owners.parking, map[string]bool{}
+	refuse := func(f client.NewFile, err error) {
+		refused[f.Name] = true
+		b.pending[f.Name]--
+		r.refuse(kindFile, f.Scope+":"+f.Name, err)
+	}
+	if len(b.lost) == 0 {
 		return nil
 	}
-	at := r.owners.parking
-	if err := r.addReplicas(ctx, at, files); err != nil {
+	if err := r.addReplicas(ctx, at, b.lost, refuse); err != nil {
 		return err
 	}
-	refuse := func(f client.NewFile, err error) { r.refuse(kindFile, f.Scope+":"+f.Name, err) }
-	return inParts(files, func(some []client.NewFile) error {
+	return inParts(slices.DeleteFunc(b.lost, func(f client.NewFile) bool { return refused[f.Name] }), func(some []client.NewFile) error {
 		bad, names := make([]client.NewState, len(some)), make([]client.DIDName, len(some))
 		for i, f := range some {
 			names[i] = client.DIDName{Scope: f.Scope, Name: f.Name}
@@ -43,48 +77,130 @@ func (r *run) addLost(ctx context.Context, files []client.NewFile) error {
 		if err := r.target.UpdateStates(ctx, at, bad); err != nil {
 			return err
 		}
-		return r.target.DeleteReplicas(ctx, at, names)
+		body := map[string]any{"rse": at, "files": names, "ignore_availability": true}
+		return r.target.Call(ctx, http.MethodDelete, []string{"replicas"}, body, nil)
 	}, refuse)
 }
 
-func isLost(file fields) bool { return file.text("availability") == "LOST" }
+// isNewlyLost reports whether the source has lost a file that the target has not.
+func (r *run) isNewlyLost(from, to fields, replicas, present map[string]replica) bool {
+	if r.system.rucio {
+		return hasNoCopy(from, replicas)
+	}
+	return r.system.keepsTimes() && isGivenUp(from, replicas) && !isGivenUp(to, present)
+}
 
-// compareLostAtRucio compares the replicas of a file that has been lost since the catalogue moved in. If they were
-// removed, a Rucio would forget the file, and its name would be free. If they are bad, Rucio makes the file LOST.
-func (r *run) compareLostAtRucio(b *fileBatch, file client.DIDName, present map[string]replica) {
-	for rse, one := range present {
-		if one.state == stateBad {
-			continue
+// lose deals with a file that the source has lost since it was copied. That waits for the removals: the file leaves its datasets first.
+func (r *run) lose(file client.DIDName, from fields, replicas, present map[string]replica) {
+	if r.system.rucio {
+		r.loseAtRucio(file, replicas, present)
+		return
+	}
+	r.differ(Difference{Kind: kindFile, Item: nameOf(file), Change: Update, Detail: "not yet LOST"})
+	r.later(rankReplica, removal{kind: kindFile, item: nameOf(file), do: func(ctx context.Context) error {
+		for rse := range present {
+			err := r.target.UpdateStates(ctx, rse, []client.NewState{{Scope: file.Scope, Name: file.Name, State: stateLetters[stateBad]}})
+			if err == nil {
+				err = r.removeReplica(ctx, file, rse)
+			}
+			if err != nil && !errors.Is(err, client.ErrNotFound) {
+				return err
+			}
 		}
-		r.differ(Difference{Kind: kindReplica, Item: file.Scope + ":" + file.Name + " at " + rse, Change: Update, Detail: one.state + " instead of BAD"})
-		b.bad[rse] = append(b.bad[rse], file)
+		b := newFileBatch()
+		for rse, want := range replicas { // movers delete what is left of the file
+			r.addReplica(b, spot{file, rse}, from, want)
+		}
+		return r.changeReplicas(ctx, b)
+	}})
+}
+
+// loseAtRucio declares the replicas of a lost file bad, so that Rucio makes the file LOST. If they were removed, it would
+// forget the file, and its name would be free.
+func (r *run) loseAtRucio(file client.DIDName, replicas, present map[string]replica) {
+	for rse := range replicas {
+		if _, found := present[rse]; !found {
+			r.leaveOut(kindReplica, spot{file, rse}.String(), "its file is lost")
+		}
+	}
+	for rse, one := range present {
+		if at := (spot{file, rse}); one.isThere() || one.state == stateCopying {
+			r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: one.state + " instead of BAD"})
+			r.later(rankReplica, removal{kind: kindReplica, item: at.String(), did: file, rses: []string{rse}, do: func(ctx context.Context) error {
+				err := r.guard.danger(at)
+				if err == nil {
+					_, err = r.target.DeclareBadAt(ctx, rse, []client.DIDName{file}, "lost")
+				}
+				return err
+			}})
+		}
 	}
 }
 
-// declareLost declares the replicas of lost files bad.
-func (r *run) declareLost(ctx context.Context, bad map[string][]client.DIDName) error {
-	for rse, files := range bad {
-		declare := func(some []client.DIDName) error {
-			_, err := r.target.DeclareBadAt(ctx, rse, some, "lost")
-			return err
-		}
-		refuse := func(file client.DIDName, err error) { r.refuse(kindReplica, file.Scope+":"+file.Name+" at "+rse, err) }
-		if err := inParts(files, declare, refuse); err != nil {
-			return err
+// compareLosses compares the declarations that say where lost files were, which are the list of those files.
+func (r *run) compareLosses(ctx context.Context) error {
+	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) ([]client.Declaration, error) {
+		return collect(api.ListDeclarations(ctx, client.DeclarationQuery{State: "L", Details: true}))
+	})
+	if err != nil {
+		return err
+	}
+	known := map[spot]bool{}
+	for _, d := range here {
+		known[spotOf(d)] = true
+	}
+	for _, d := range there {
+		switch item := spotOf(d).String() + " as LOST"; {
+		case !r.covers(d.Scope):
+			r.skip(kindDeclaration, item, whyScope)
+		case known[spotOf(d)]:
+			r.carry(kindDeclaration)
+		case !r.system.setsTombstones:
+			r.skip(kindDeclaration, item, "the target does not take declarations as lost")
+		default:
+			if err := r.declareLoss(ctx, d, item); err != nil {
+				return targetError(err)
+			}
+			known[spotOf(d)] = true
 		}
 	}
 	return nil
 }
 
-// leaveOutLost removes files that have no replica in any state from a set. bare are those without an available one.
+func spotOf(d client.Declaration) spot {
+	return spot{client.DIDName{Scope: d.Scope, Name: d.Name}, d.RSE}
+}
+
+func (r *run) declareLoss(ctx context.Context, d client.Declaration, item string) error {
+	here, err := r.readFiles(ctx, r.target, []client.DIDName{spotOf(d).file}, false)
+	if err != nil {
+		return err
+	}
+	pfn := r.owners.storages[d.RSE].pfn(here.replicas[d.Name][d.RSE].path)
+	if pfn == "" || !isGivenUp(here.fixed[d.Name], here.replicas[d.Name]) {
+		r.skip(kindDeclaration, item, whyHistory)
+		return nil
+	}
+	r.see(kindDeclaration, 1)
+	r.differ(Difference{Kind: kindDeclaration, Item: item, Change: Add})
+	body := map[string]any{"pfns": []string{pfn}, "state": "LOST", "reason": d.Reason}
+	refused, err := r.send(ctx, kindDeclaration, item, request{http.MethodPost, []string{"replicas", "bad", "pfns"}, body})
+	if refused {
+		r.leaveOut(kindDeclaration, item, whyRefused)
+	}
+	return err
+}
+
+// leaveOutLost removes lost files, and those that have no replica in any state, from a set. bare are those without an available one.
 func (r *run) leaveOutLost(ctx context.Context, known didSet, bare []client.DIDName) error {
-	for some := range slices.Chunk(bare, batchSize) {
-		for file, err := range r.target.ListReplicas(ctx, client.ReplicaQuery{DIDs: some, AllStates: true, IgnoreAvailability: true}) {
-			if err != nil {
-				return err
-			}
-			if len(file.States) == 0 {
-				delete(known, client.DIDName{Scope: file.Scope, Name: file.Name})
+	for some := range byScope(bare) {
+		here, err := r.readFiles(ctx, r.target, some, false)
+		if err != nil {
+			return err
+		}
+		for _, file := range some {
+			if meta := here.fixed[file.Name]; isGivenUp(meta, here.replicas[file.Name]) || len(here.replicas[file.Name]) == 0 && !meta.is("constituent") {
+				delete(known, file)
 			}
 		}
 	}
@@ -93,8 +209,8 @@ func (r *run) leaveOutLost(ctx context.Context, known didSet, bare []client.DIDN
 
 // giveUpName removes a lost file, whose name the source no longer has either.
 func (r *run) giveUpName(file client.DIDName) {
-	r.remove(rankReplica, kindFile, file.Scope+":"+file.Name, func(ctx context.Context) error {
+	r.remove(rankReplica, removal{kind: kindFile, item: nameOf(file), do: func(ctx context.Context) error {
 		past := -time.Second
 		return r.target.SetLifetime(ctx, file, &past)
-	})
+	}})
 }

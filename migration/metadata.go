@@ -2,6 +2,7 @@ package migration
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"iter"
@@ -114,13 +115,57 @@ var fileKeys = [...]string{"events", keyGUID}
 // metadata is what both plugins of a server know of some DIDs, by name.
 type metadata struct{ fixed, own map[string]fields }
 
-// readMetadata reads the metadata of DIDs of one scope.
-func readMetadata(ctx context.Context, api *client.Client, dids []client.DIDName, own bool) (m metadata, err error) {
-	if m.fixed, err = byName(api.MetadataOfMany(ctx, dids, client.FixedMetadata)); err != nil || !own {
+// readMetadata reads the metadata of DIDs of one scope. The target lacks a DID whose name it refuses.
+func (r *run) readMetadata(ctx context.Context, api *client.Client, dids []client.DIDName, own bool) (m metadata, err error) {
+	m.fixed, err = byName(api.MetadataOfMany(ctx, dids, client.FixedMetadata))
+	if err == nil && own {
+		m.own, err = byName(api.MetadataOfMany(ctx, dids, client.OwnMetadata))
+	}
+	if api == r.source || !isUnknown(err) {
 		return m, err
 	}
-	m.own, err = byName(api.MetadataOfMany(ctx, dids, client.OwnMetadata))
-	return m, err
+	m = metadata{map[string]fields{}, map[string]fields{}}
+	if len(dids) < 2 {
+		return m, nil
+	}
+	for half := range slices.Chunk(dids, (len(dids)+1)/2) {
+		part, err := r.readMetadata(ctx, api, half, own)
+		if err != nil {
+			return m, err
+		}
+		maps.Copy(m.fixed, part.fixed)
+		maps.Copy(m.own, part.own)
+	}
+	return m, nil
+}
+
+const kindOwnMetadata = "metadata"
+
+// countOwn counts the keys that clients have added to a DID, which are one record. reason is "" if the DID is at the target.
+func (r *run) countOwn(did client.DIDName, there metadata, reason string) {
+	switch {
+	case len(there.own[did.Name]) == 0:
+	case reason == "":
+		r.carry(kindOwnMetadata)
+	default:
+		r.skip(kindOwnMetadata, nameOf(did), reason)
+	}
+}
+
+// noteFixed notes what differs in a DID that is at the target, and that the run does not change.
+func (r *run) noteFixed(kind string, did client.DIDName, from, to fields) {
+	if owner := cmp.Or(to.text("account"), r.self); from.text("account") != owner && (to != nil || kind == kindFile) {
+		r.alter(kind, nameOf(did), "it belongs to another account")
+	}
+	if to != nil && kind == kindCollection && from.is("monotonic") != to.is("monotonic") {
+		r.alter(kind, nameOf(did), "monotonic differs")
+	}
+	if end := from.text(keyExpired); kind == kindFile && hasEnded(end) && !sameTime(end, to.text(keyExpired)) {
+		r.alter(kind, nameOf(did), "its lifetime has passed, and is left out")
+	}
+	if r.system.rucio && from.value(keyEndOfLife) != to.value(keyEndOfLife) {
+		r.alter(kind, nameOf(did), "Rucio's API does not set eol_at")
+	}
 }
 
 func byName(list iter.Seq2[map[string]json.RawMessage, error]) (map[string]fields, error) {

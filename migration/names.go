@@ -101,3 +101,20 @@ func didNames(scope string, names []string) []client.DIDName {
 	}
 	return dids
 }
+
+// byScope yields DIDs in batches that are each of one scope.
+func byScope(dids []client.DIDName) iter.Seq[[]client.DIDName] {
+	scopes := map[string][]client.DIDName{}
+	for _, did := range dids {
+		scopes[did.Scope] = append(scopes[did.Scope], did)
+	}
+	return func(yield func([]client.DIDName) bool) {
+		for _, all := range scopes {
+			for some := range slices.Chunk(all, batchSize) {
+				if !yield(some) {
+					return
+				}
+			}
+		}
+	}
+}

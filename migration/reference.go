@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -32,6 +31,14 @@ type reference struct {
 	owner string
 	// secret is set on an identity that cannot be copied, because its password or key cannot be read.
 	secret bool
+	// leftOut is why the item is not copied, and altered why it is not copied exactly. idle says what has no effect in a Dapple.
+	leftOut, altered string
+	idle             []string
+	// fixed is what only a new item can be given. implied is set on an item that comes with its owner.
+	fixed   string
+	implied bool
+	// unknown is set if the server does not tell the value. hushed is set if the value may be a password.
+	unknown, hushed bool
 }
 
 // String returns the value with its end.
@@ -49,6 +56,8 @@ type references struct {
 	list func(ctx context.Context, r *run, api *client.Client, owner string) ([]reference, error)
 	// owners returns who has such items, nil if the kind has no owners.
 	owners func(*owners) []string
+	// optional is set if a server may lack the kind, or not let this account read it.
+	optional bool
 }
 
 // compareReferences compares items such as accounts, scopes and RSEs with all that belongs to them.
@@ -72,58 +81,139 @@ func (r *run) compareReferences(ctx context.Context, kinds []references) error {
 
 func (r *run) compareOwner(ctx context.Context, kind references, owner string) error {
 	there, err := kind.list(ctx, r, r.source, owner)
-	if err != nil {
+	switch {
+	case r.owners.status[owner] == accountSuspended && isUnknown(err):
+		r.alter(kindAccount, owner, "suspended, so the source does not tell each "+kind.kind+" of it")
+		return nil
+	case kind.optional && isRefusal(err):
+		r.cannotRead(fmt.Sprintf("%ss: %v", kind.kind, err))
+		return nil
+	case err != nil:
 		return sourceError(err)
 	}
-	here, err := kind.list(ctx, r, r.target, owner)
-	if err != nil && (r.copies || !errors.Is(err, client.ErrNotFound)) {
+	here, err := r.listTarget(ctx, kind, owner, len(there))
+	switch {
+	case errors.Is(err, errHidden):
+		r.book(kind.kind, int64(len(there)), 0, "", "")
+		r.alter(kindAccount, owner, "suspended, so the target does not tell each "+kind.kind+" of it: they are not compared")
+		return nil
+	case err != nil:
 		return targetError(err)
 	}
-	r.see(kind.kind, len(there))
-	for _, want := range there {
-		i := slices.IndexFunc(here, func(is reference) bool { return is.name == want.name })
-		switch {
-		case i < 0 && want.secret:
-			r.lacksLogin(want.name)
-		case i < 0:
-			r.differ(Difference{Kind: kind.kind, Item: want.name, Change: Add})
-			err = r.whileActive(ctx, want.owner, func() error { return r.send(ctx, kind.kind, want.name, want.add, want.finish) })
-		case here[i].value != want.value || !sameTime(here[i].ends, want.ends):
-			r.differ(Difference{Kind: kind.kind, Item: want.name, Change: Update, Detail: here[i].String() + " instead of " + want.String()})
-			if want.update.method != "" {
-				err = r.whileActive(ctx, want.owner, func() error { return r.send(ctx, kind.kind, want.name, want.update) })
-			} else {
-				err = r.send(ctx, kind.kind, want.name, want.remove, want.add, want.finish)
-			}
-		}
-		if err != nil {
+	r.see(kind.kind, 0)
+	byName, kept := map[string]*reference{}, map[string]bool{}
+	for i := range here {
+		byName[here[i].name] = &here[i]
+	}
+	for i := range there {
+		kept[there[i].name] = there[i].leftOut == ""
+		if err := r.compareReference(ctx, kind.kind, &there[i], byName[there[i].name]); err != nil {
 			return targetError(err)
 		}
 	}
 	for _, is := range here {
-		if is.remove.method != "" && !slices.ContainsFunc(there, func(want reference) bool { return want.name == is.name }) {
-			r.remove(rankReference, kind.kind, is.name, func(ctx context.Context) error {
+		if is.remove.method != "" && is.leftOut == "" && !kept[is.name] {
+			r.remove(rankReference, removal{kind: kind.kind, item: is.name, do: func(ctx context.Context) error {
 				return r.target.Call(ctx, is.remove.method, is.remove.path, is.remove.body, nil)
-			})
+			}})
 		}
 	}
 	return nil
 }
 
+// errHidden means that the target has an account, and does not tell what belongs to it.
+var errHidden = errors.New("the account is suspended")
+
+// listTarget lists the items of an owner at the target, of which the source has n. An owner that the target lacks, or has
+// refused, has none.
+func (r *run) listTarget(ctx context.Context, kind references, owner string, n int) (here []reference, err error) {
+	list := func() (err error) {
+		here, err = kind.list(ctx, r, r.target, owner)
+		return err
+	}
+	if err = list(); r.owners.status[owner] == accountSuspended && isUnknown(err) && n > 0 {
+		if r.copies {
+			err = r.whileActive(ctx, owner, list)
+		} else if _, missing := r.target.GetAccount(ctx, owner); missing == nil {
+			return nil, errHidden
+		}
+	}
+	if owner != "" && isUnknown(err) || kind.optional && isRefusal(err) {
+		return nil, nil
+	}
+	return here, err
+}
+
+// compareReference compares an item with the target's, which may be nil.
+func (r *run) compareReference(ctx context.Context, kind string, want, is *reference) error {
+	switch {
+	case want.leftOut != "":
+		r.skip(kind, want.name, want.leftOut)
+		return nil
+	case want.implied:
+		r.carry(kind)
+		return nil
+	}
+	r.see(kind, 1)
+	r.noteReference(kind, want, is)
+	changes := []request{want.add, want.finish}
+	switch {
+	case is == nil && want.secret:
+		r.lacksLogin(want.name)
+		r.leaveOut(kind, want.name, "passwords cannot be read")
+		return nil
+	case is == nil:
+		r.differ(Difference{Kind: kind, Item: want.name, Change: Add})
+	case is.unknown || want.unknown || is.value == want.value && sameTime(is.ends, want.ends):
+		return nil
+	default:
+		detail := is.String() + " instead of " + want.String()
+		if want.hushed {
+			detail = "value"
+		}
+		r.differ(Difference{Kind: kind, Item: want.name, Change: Update, Detail: detail})
+		if changes = []request{want.update}; want.update.method == "" {
+			changes = []request{want.remove, want.add, want.finish}
+		}
+	}
+	return r.whileActive(ctx, want.owner, func() error {
+		refused, err := r.send(ctx, kind, want.name, changes...)
+		if refused && is == nil {
+			r.leaveOut(kind, want.name, whyRefused)
+		}
+		return err
+	})
+}
+
+// noteReference notes what an item does not have, or do, at the target.
+func (r *run) noteReference(kind string, want, is *reference) {
+	if want.altered != "" {
+		r.alter(kind, want.name, want.altered)
+	}
+	if is != nil && is.fixed != want.fixed {
+		r.alter(kind, want.name+": "+is.fixed+" instead of "+want.fixed, "no request changes this")
+	}
+	if !r.system.rucio {
+		for _, why := range want.idle {
+			r.idle(kind, want.name, why)
+		}
+	}
+}
+
 // send makes changes of the target one after the other, up to a refusal, which it reports.
-func (r *run) send(ctx context.Context, kind, name string, changes ...request) error {
+func (r *run) send(ctx context.Context, kind, name string, changes ...request) (refused bool, err error) {
 	for _, change := range changes {
 		if !r.copies || change.method == "" {
 			continue
 		}
 		err := r.target.Call(ctx, change.method, change.path, change.body, nil)
-		if err != nil && isRefusal(err) {
+		if isRefusal(err) {
 			r.refuse(kind, name, err)
-			return nil
+			return true, nil
 		}
 		if err != nil {
-			return err
+			return false, err
 		}
 	}
-	return nil
+	return false, nil
 }

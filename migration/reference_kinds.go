@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/rseattr"
 )
 
 // rootAccount is on every server, and stays.
@@ -19,11 +20,12 @@ const rootAccount = "root"
 // owners are the accounts and RSEs of the source, to which other items belong.
 type owners struct {
 	accounts, rses []string
-	deterministic  map[string]bool
+	// details has the accounts, which are active or suspended, and status says which.
+	details  []client.Account
+	status   map[string]string
+	storages storages
 	// parking is an RSE where any file can have a replica, "" if there is none.
 	parking string
-	// prefixes are those of the protocols of each RSE.
-	prefixes map[string][]string
 	// distances are those between RSEs by their names, nil if the source does not tell all at once.
 	distances map[string]map[string]distance
 }
@@ -32,37 +34,21 @@ type distance struct {
 	Distance int `json:"distance"`
 }
 
-func readOwners(ctx context.Context, source *client.Client) (owners, error) {
-	o := owners{deterministic: map[string]bool{}, prefixes: map[string][]string{}}
-	for a, err := range source.ListAccounts(ctx) {
-		if err != nil {
-			return o, err
-		}
-		o.accounts = append(o.accounts, a.Account)
+// readOwners reads all but the accounts.
+func readOwners(ctx context.Context, source *client.Client) (o owners, err error) {
+	if o.storages, err = readStorages(ctx, source); err != nil {
+		return o, err
 	}
-	for rse, err := range source.ListRSEs(ctx, "") {
-		if err != nil {
-			return o, err
-		}
-		o.rses = append(o.rses, rse.RSE)
-		o.deterministic[rse.RSE] = rse.Deterministic
-		if rse.Deterministic && !rse.Volatile {
-			o.parking = rse.RSE
-		}
-	}
-	for _, rse := range o.rses {
-		details, err := source.GetRSE(ctx, rse)
-		if err != nil {
-			return o, err
-		}
-		for _, p := range details.Protocols {
-			o.prefixes[rse] = append(o.prefixes[rse], strings.TrimRight(p.Prefix, "/")+"/")
+	o.rses = o.storages.names()
+	for _, name := range o.rses {
+		if rse := o.storages[name]; rse.Deterministic && !rse.Volatile {
+			o.parking = name
 		}
 	}
 	var export struct {
 		Distances map[string]map[string]distance `json:"distances"`
 	}
-	err := source.Call(ctx, http.MethodGet, []string{"export"}, nil, &export)
+	err = source.Call(ctx, http.MethodGet, []string{"export"}, nil, &export)
 	if err != nil && !isRefusal(err) { // only a Rucio has it
 		return o, err
 	}
@@ -73,67 +59,45 @@ func readOwners(ctx context.Context, source *client.Client) (owners, error) {
 	return o, nil
 }
 
-// path returns the part of a PFN that the catalogue stores: what comes after the prefix of a protocol. It is
-// "" if the RSE has no such protocol.
-func (o *owners) path(rse, pfn string) string {
-	_, address, _ := strings.Cut(pfn, "://")
-	for _, prefix := range o.prefixes[rse] {
-		if _, path, found := strings.Cut(address, prefix); found {
-			return "/" + path
-		}
-	}
-	return ""
-}
-
 func accountsOf(o *owners) []string { return o.accounts }
 func rsesOf(o *owners) []string     { return o.rses }
 
+const (
+	kindRSE          = "RSE"
+	kindRSEAttribute = "RSE attribute"
+	kindProtocol     = "protocol"
+
+	whyNoValue = "it has no value"
+)
+
 // referenceKinds are in the order in which they are copied: nothing comes before what it refers to.
 var referenceKinds = []references{
-	{"account", listAccounts, nil},
-	{"account attribute", listAccountAttributes, accountsOf},
-	{"identity", listIdentities, accountsOf},
-	{"scope", listScopes, nil},
-	{"RSE", listRSEs, nil},
-	{"RSE attribute", listRSEAttributes, rsesOf},
-	{"protocol", listProtocols, rsesOf},
-	{"RSE limit", listRSELimits, rsesOf},
-	{"distance", listDistances, rsesOf},
-	{"account limit", listAccountLimits, accountsOf},
-	{"global account limit", listGlobalLimits, accountsOf},
-}
-
-func listAccounts(ctx context.Context, r *run, api *client.Client, _ string) (list []reference, err error) {
-	for a, err := range api.ListAccounts(ctx) {
-		if err != nil {
-			return nil, err
-		}
-		path := []string{"accounts", a.Account}
-		one := reference{
-			name: a.Account, value: a.Type + " " + a.Email,
-			add:    request{http.MethodPost, path, map[string]string{"type": a.Type, "email": a.Email}},
-			update: request{http.MethodPut, path, map[string]string{"account_type": a.Type, "email": a.Email}},
-		}
-		if a.Account == rootAccount {
-			one.value, one.update = "", request{}
-		} else if a.Account != r.self {
-			one.remove = request{http.MethodDelete, path, nil}
-		}
-		list = append(list, one)
-	}
-	return list, nil
+	{kind: kindAccount, list: listAccounts},
+	{kind: "account attribute", list: listAccountAttributes, owners: accountsOf},
+	{kind: "identity", list: listIdentities, owners: accountsOf},
+	{kind: "scope", list: listScopes},
+	{kind: kindRSE, list: listRSEs},
+	{kind: kindRSEAttribute, list: listRSEAttributes, owners: rsesOf},
+	{kind: kindProtocol, list: listProtocols, owners: rsesOf},
+	{kind: "RSE limit", list: listRSELimits, owners: rsesOf},
+	{kind: "distance", list: listDistances, owners: rsesOf},
+	{kind: "account limit", list: listAccountLimits, owners: accountsOf},
+	{kind: "global account limit", list: listGlobalLimits, owners: accountsOf},
+	{kind: kindOption, list: listOptions, optional: true},
+	{kind: kindTransferLimit, list: listTransferLimits, optional: true},
 }
 
 func listAccountAttributes(ctx context.Context, r *run, api *client.Client, account string) (list []reference, err error) {
-	var attributes []struct {
-		Key   string `json:"key"`
-		Value any    `json:"value"`
+	type attribute struct {
+		Key   string          `json:"key"`
+		Value json.RawMessage `json:"value"`
 	}
-	err = api.Call(ctx, http.MethodGet, []string{"accounts", account, "attr"}, nil, &attributes)
-	for _, a := range attributes {
-		path, value := []string{"accounts", account, "attr", a.Key}, fmt.Sprint(a.Value)
+	answers, err := collect(client.Lines[[]attribute](ctx, api, []string{"accounts", account, "attr"}, suspendedToo(), nil))
+	for _, a := range slices.Concat(answers...) {
+		path, value := []string{"accounts", account, "attr", a.Key}, string(a.Value)
+		_ = json.Unmarshal(a.Value, &value) // if it is no string, its JSON is the text
 		one := reference{
-			name: account + " " + a.Key, value: value,
+			name: account + " " + a.Key, value: value, owner: account,
 			add: request{http.MethodPost, path, map[string]string{"value": value}},
 		}
 		if account != r.self && account != rootAccount {
@@ -149,68 +113,93 @@ var identityTypes = [...]string{typePassword, "X509", "OIDC"}
 
 const typePassword = "USERPASS"
 
-// listIdentities lists who may log in to an account. The identities of root are left out: who is root at the
-// source need not be root at the target.
+// listIdentities lists who may log in to an account.
 func listIdentities(ctx context.Context, r *run, api *client.Client, account string) (list []reference, err error) {
-	if account == rootAccount {
-		return nil, nil
+	type identity struct {
+		client.Identity
+		Default *bool `json:"default"`
 	}
-	for i, err := range api.Identities(ctx, account) {
-		if err != nil {
-			return nil, err
-		}
-		if !slices.Contains(identityTypes[:], i.Type) {
-			continue
-		}
-		path, body := []string{"accounts", account, "identities"}, map[string]string{"identity": i.Identity, "authtype": i.Type, "email": i.Email}
+	query := suspendedToo()
+	query.Set("long", "true")
+	all, err := collect(client.Lines[identity](ctx, api, []string{"accounts", account, "identities"}, query, nil))
+	for _, i := range all {
+		isDefault := i.Default != nil && *i.Default
+		path := []string{"accounts", account, "identities"}
+		body := map[string]any{"identity": i.Identity.Identity, "authtype": i.Type, "email": i.Email, "default": isDefault}
 		one := reference{
-			name: i.Identity + " for " + account, secret: i.Type == typePassword,
-			add: request{http.MethodPost, path, body},
+			name: i.Identity.Identity + " for " + account, value: map[bool]string{true: "default", false: "not default"}[isDefault],
+			secret: i.Type == typePassword, owner: account, add: request{http.MethodPost, path, body},
 		}
-		if !one.secret && account != r.self {
+		switch {
+		case account == rootAccount:
+			one.leftOut = "an identity of root: who is root at the source need not be root at the target"
+		case !slices.Contains(identityTypes[:], i.Type):
+			one.leftOut = "Dapple has no identities of the type " + i.Type
+			one.name = i.Type + " " + one.name
+		case !one.secret && account != r.self:
 			one.remove = request{http.MethodDelete, path, body}
 		}
+		one.unknown = i.Default == nil || one.remove.method == ""
 		list = append(list, one)
-	}
-	return list, nil
-}
-
-func listScopes(ctx context.Context, _ *run, api *client.Client, _ string) (list []reference, err error) {
-	scopes, err := api.ScopeOwners(ctx)
-	for _, s := range scopes {
-		list = append(list, reference{
-			name: s.Scope, value: s.Account, owner: s.Account,
-			add:    request{http.MethodPost, []string{"accounts", s.Account, "scopes", s.Scope}, nil},
-			update: request{http.MethodPut, []string{"scopes", s.Account, s.Scope}, nil},
-		})
 	}
 	return list, err
 }
 
+func listScopes(ctx context.Context, r *run, api *client.Client, _ string) (list []reference, err error) {
+	scopes, err := api.ScopeOwners(ctx)
+	for _, s := range scopes {
+		one := reference{
+			name: s.Scope, value: s.Account, owner: s.Account,
+			add:    request{http.MethodPost, []string{"accounts", s.Account, "scopes", s.Scope}, nil},
+			update: request{http.MethodPut, []string{"scopes", s.Account, s.Scope}, nil},
+		}
+		if s.PathNames && !r.system.rucio {
+			one.add.path[2] = "path_scopes"
+		}
+		list = append(list, one)
+	}
+	return list, err
+}
+
+// rseSettings are those that can be changed.
+type rseSettings struct {
+	Type          string `json:"rse_type"`
+	Deterministic bool   `json:"deterministic"`
+	Volatile      bool   `json:"volatile"`
+	StagingArea   bool   `json:"staging_area"`
+	Readable      bool   `json:"availability_read"`
+	Writable      bool   `json:"availability_write"`
+	Deletable     bool   `json:"availability_delete"`
+	client.RSEPlace
+	QoS *string `json:"qos_class"`
+}
+
 func listRSEs(ctx context.Context, _ *run, api *client.Client, _ string) (list []reference, err error) {
-	for rse, err := range api.ListRSEs(ctx, "") {
+	type whole struct {
+		Name string `json:"rse,omitempty"`
+		rseSettings
+		ISP *string `json:"ISP,omitempty"`
+		ASN *string `json:"ASN,omitempty"`
+	}
+	for rse, err := range client.Lines[whole](ctx, api, []string{"rses"}, nil, nil) {
 		if err != nil {
 			return nil, err
 		}
-		settings := struct {
-			Type          string `json:"rse_type"`
-			Deterministic bool   `json:"deterministic"`
-			Volatile      bool   `json:"volatile"`
-			StagingArea   bool   `json:"staging_area"`
-			Readable      bool   `json:"availability_read"`
-			Writable      bool   `json:"availability_write"`
-			Deletable     bool   `json:"availability_delete"`
-			client.RSEPlace
-		}{rse.Type, rse.Deterministic, rse.Volatile, rse.StagingArea, rse.Readable, rse.Writable, rse.Deletable, rse.RSEPlace}
-		value, err := json.Marshal(settings)
+		value, err := json.Marshal(rse.rseSettings)
 		if err != nil {
 			return nil, err
 		}
-		path := []string{"rses", rse.RSE}
-		list = append(list, reference{
-			name: rse.RSE, value: string(value),
-			add: request{http.MethodPost, path, settings}, update: request{http.MethodPut, path, settings}, remove: request{http.MethodDelete, path, nil},
-		})
+		path := []string{"rses", rse.Name}
+		one := reference{
+			name: rse.Name, value: string(value), fixed: fmt.Sprintf("ISP %q and ASN %q", text(rse.ISP), text(rse.ASN)),
+			update: request{http.MethodPut, path, rse.rseSettings}, remove: request{http.MethodDelete, path, nil},
+		}
+		if rse.QoS != nil { // a Rucio gives it to no new RSE
+			one.finish = request{http.MethodPut, path, map[string]any{"qos_class": rse.QoS}}
+		}
+		rse.Name = ""
+		one.add = request{http.MethodPost, path, rse}
+		list = append(list, one)
 	}
 	return list, nil
 }
@@ -218,14 +207,20 @@ func listRSEs(ctx context.Context, _ *run, api *client.Client, _ string) (list [
 func listRSEAttributes(ctx context.Context, _ *run, api *client.Client, rse string) (list []reference, err error) {
 	attributes, err := api.RSEAttributes(ctx, rse)
 	for key, value := range attributes {
-		if key == rse || value == nil { // expressions find the RSE by its name, and by nothing that has no value
-			continue
-		}
 		path := []string{"rses", rse, "attr", key}
-		list = append(list, reference{
+		one := reference{
 			name: rse + " " + key, value: fmt.Sprint(value),
 			add: request{http.MethodPost, path, map[string]any{"value": value}}, remove: request{http.MethodDelete, path, nil},
-		})
+		}
+		switch why, ignored := rseattr.NoEffect(key); {
+		case key == rse: // expressions find the RSE by its name
+			one.implied, one.remove = true, request{}
+		case value == nil:
+			one.leftOut, one.value = whyNoValue, ""
+		case ignored:
+			one.idle = []string{why}
+		}
+		list = append(list, one)
 	}
 	return list, err
 }
@@ -277,6 +272,9 @@ func listProtocols(ctx context.Context, r *run, api *client.Client, rse string) 
 		one := reference{
 			name: rse + " " + p.Scheme + "://" + p.Hostname + ":" + port, value: string(value),
 			add: request{http.MethodPost, path[:4], p}, remove: request{http.MethodDelete, path, nil},
+		}
+		if extended, ok := p.Extended.(map[string]any); ok {
+			one.idle = rseattr.ProtocolNotes(extended)
 		}
 		if p.Scheme == "srm" && !strings.Contains(string(value), webServicePath) {
 			// It can lose this attribute, but not be added without it.
@@ -332,10 +330,11 @@ func listAccountLimits(ctx context.Context, r *run, api *client.Client, account 
 	var limits map[string]client.ByteLimit
 	err = api.Call(ctx, http.MethodGet, []string{"accounts", account, "limits", "local"}, nil, &limits)
 	for rse, limit := range limits {
+		one := limitOf(account, rse, "local", limit)
 		if api == r.source && !slices.Contains(r.owners.rses, rse) {
-			continue
+			one.leftOut = "at a deleted RSE"
 		}
-		list = append(list, limitOf(account, rse, "local", limit))
+		list = append(list, one)
 	}
 	return list, err
 }
@@ -355,7 +354,7 @@ func limitOf(account, rses, kind string, limit client.ByteLimit) reference {
 	path := []string{"accountlimits", kind, account, rses}
 	set := request{http.MethodPost, path, map[string]client.ByteLimit{"bytes": limit}}
 	return reference{
-		name: account + " at " + rses, value: strconv.FormatInt(int64(limit), 10),
+		name: account + " at " + rses, value: strconv.FormatInt(int64(limit), 10), owner: account,
 		add: set, update: set, remove: request{http.MethodDelete, path, nil},
 	}
 }

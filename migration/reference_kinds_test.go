@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"testing"
 	"time"
 
@@ -28,6 +29,7 @@ func TestAttributesWithoutValue(t *testing.T) {
 	t.Parallel()
 	attributes, err := listRSEAttributes(t.Context(), nil, newSource(t, `{"DISK": true, "tier": 1, "none": null}`), "DISK")
 	require.NoError(t, err)
+	attributes = slices.DeleteFunc(attributes, func(a reference) bool { return a.implied || a.leftOut != "" })
 	require.Len(t, attributes, 1)
 	require.Equal(t, "DISK tier", attributes[0].name)
 }
@@ -72,6 +74,7 @@ func TestLimitsAtDeletedRSEs(t *testing.T) {
 	r := &run{owners: owners{rses: []string{"DISK"}}, source: source}
 	limits, err := listAccountLimits(t.Context(), r, source, "alice")
 	require.NoError(t, err)
+	limits = slices.DeleteFunc(limits, func(l reference) bool { return l.leftOut != "" })
 	require.Len(t, limits, 1)
 	require.Equal(t, "alice at DISK", limits[0].name)
 }

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,6 +30,14 @@ const (
 type removal struct {
 	kind, item string
 	do         func(context.Context) error
+	// did is the DID that is removed or detached, or whose rule or replicas are. rule is the id of that rule, and rses has those replicas.
+	did  client.DIDName
+	rule string
+	rses []string
+	// held is why the item must stay, or nil.
+	held error
+	// keep, if set, makes an item stay that would end by itself.
+	keep func(context.Context) error
 }
 
 // removals wait until everything is compared. It may be used by many goroutines.
@@ -36,34 +45,47 @@ type removals struct {
 	most int
 	mu   sync.Mutex
 	n    int
-	// waiting is nil once there are too many to remove any.
+	// waiting is nil once there are too many to remove any, unless a guard is to count what they would delete.
 	waiting map[removalRank][]removal
 }
 
 // remove notes an item that is gone at the source, and removes it later.
-func (r *run) remove(rank removalRank, kind, item string, do func(context.Context) error) {
-	r.differ(Difference{Kind: kind, Item: item, Change: Remove})
+func (r *run) remove(rank removalRank, one removal) {
+	r.differ(Difference{Kind: one.kind, Item: one.item, Change: Remove})
+	r.removals.mu.Lock()
+	r.removals.n++
+	r.removals.mu.Unlock()
+	r.later(rank, one)
+}
+
+// later notes a change that is made with the removals, and only if they are.
+func (r *run) later(rank removalRank, one removal) {
 	q := &r.removals
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.n++; q.n > q.most || !r.copies {
+	if (q.n > q.most || !r.copies) && r.guard == nil {
 		q.waiting = nil
 		return
 	}
 	if q.waiting == nil {
 		q.waiting = map[removalRank][]removal{}
 	}
-	q.waiting[rank] = append(q.waiting[rank], removal{kind, item, do})
+	q.waiting[rank] = append(q.waiting[rank], one)
 }
 
 // removeAll removes everything that was noted, or nothing if it is too much.
 func (r *run) removeAll(ctx context.Context) error {
 	q := &r.removals
-	switch {
-	case !r.copies:
-		return nil
-	case q.n > q.most:
+	if r.copies && q.n > q.most {
 		return fmt.Errorf("%w: %d, and at most %d may be removed; none was", ErrTooManyRemovals, q.n, q.most)
+	}
+	if r.guard != nil {
+		if err := r.guard.check(ctx); err != nil {
+			return err
+		}
+	}
+	if !r.copies {
+		return nil
 	}
 	for rank := rankRule; rank < rankReference; rank++ {
 		g, removing := errgroup.WithContext(ctx)
@@ -85,11 +107,16 @@ func (r *run) removeAll(ctx context.Context) error {
 }
 
 func (r *run) removeOne(ctx context.Context, one removal) error {
-	err := one.do(ctx)
+	err := one.held
+	if err == nil {
+		err = one.do(ctx)
+	} else if one.keep != nil {
+		err = cmp.Or(one.keep(ctx), err)
+	}
 	if errors.Is(err, client.ErrNotFound) {
 		return nil // it went with something else
 	}
-	if err != nil && isRefusal(err) {
+	if isRefusal(err) || errors.Is(err, errHeldBack) {
 		r.refuse(one.kind, one.item, err)
 		return nil
 	}

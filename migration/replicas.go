@@ -12,11 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// replica is where a file is at an RSE, and in what state. pfn is "" if the RSE has no protocol for it.
-type replica struct{ state, pfn string }
-
 const (
-	// stateBeingDeleted is the state of a replica that counts as gone.
+	stateAvailable    = "AVAILABLE"
 	stateBeingDeleted = "BEING_DELETED"
 	// stateCopying is the state of a replica that a rule has asked for, or that a client uploads now. It is not
 	// copied: the rules of the target ask for their own.
@@ -26,83 +23,114 @@ const (
 	stateTemporary = "TEMPORARY_UNAVAILABLE"
 )
 
-// isPlaced reports whether a file has a replica that is copied.
-func isPlaced(replicas map[string]replica) bool {
-	for _, one := range replicas {
-		if one.state != stateCopying {
-			return true
+// whyNotAdded returns why a replica that the target lacks is left out, or "".
+func (r *run) whyNotAdded(rse string, want replica) string {
+	switch at := r.owners.storages[rse]; {
+	case want.state == stateCopying:
+		return "a rule or an upload still waits for it; the copied rule asks for it again"
+	case at.Volatile:
+		return "at a volatile RSE, which takes no replicas"
+	case want.state == stateBeingDeleted && r.system.rucio:
+		return "the source is deleting it"
+	case want.path == "" && !at.Deterministic && !want.isThere():
+		return "it has no path, and no stored file"
+	}
+	return ""
+}
+
+func (r *run) compareReplica(b *fileBatch, at spot, meta fields, want replica, present map[string]replica) {
+	if want.state == stateBad || want.state == stateUnavailable {
+		r.damaged.put(at.file, true)
+		r.anyDamaged.Store(true)
+	}
+	is, found := present[at.rse]
+	if !found {
+		r.addReplica(b, at, meta, want)
+		return
+	}
+	state := r.stateToCopy(at, want)
+	moved := want.path != "" && is.path != want.path && (is.path != "" || is.detailed || is.state == stateCopying)
+	if r.waitsToo(state, is) || is.state == state && !moved {
+		return
+	}
+	r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: is.state + " " + is.path + " instead of " + state + " " + want.path})
+	change := client.NewState{Scope: at.file.Scope, Name: at.file.Name, State: stateLetters[state]}
+	switch deterministic := r.owners.storages[at.rse].Deterministic; {
+	case deterministic && is.state == state: // only the path algorithm of the source would mend that
+		return
+	case deterministic || !moved:
+	case !r.system.rucio:
+		change.Path = want.path
+	default:
+		if r.copies {
+			r.refuse(kindReplica, at.String(), errors.New("the API of Rucio cannot change the path of a replica: set replicas.path in its database, then repeat the copy"))
 		}
+		return
+	}
+	if state == stateBeingDeleted { // only after the rules that lock it have ended
+		r.later(rankReplica, removal{kind: kindReplica, item: at.String(), do: func(ctx context.Context) error {
+			return r.target.UpdateStates(ctx, at.rse, []client.NewState{change})
+		}})
+		return
+	}
+	b.states[at.rse] = append(b.states[at.rse], change)
+}
+
+// waitsToo reports whether the target's replica is in another state only because the target has begun to deal with it.
+func (r *run) waitsToo(want string, is replica) bool {
+	switch want {
+	case stateUnavailable:
+		return is.state == stateCopying
+	case stateBad: // a Dapple replaces it or gives it up at once, a Rucio when its necromancer runs
+		return is.state == stateCopying || is.state == stateUnavailable && !r.system.rucio
+	case stateBeingDeleted: // a Rucio gets a tombstone instead
+		return is.state == stateCopying || r.system.rucio
 	}
 	return false
 }
 
-func readReplicas(ctx context.Context, api *client.Client, files []client.DIDName) (map[string]map[string]replica, error) {
-	all := map[string]map[string]replica{}
-	query := client.ReplicaQuery{DIDs: files, AllStates: true, IgnoreAvailability: true, OnlyOwn: true}
-	for file, err := range api.ListReplicas(ctx, query) {
-		if err != nil {
-			return nil, err
-		}
-		replicas := map[string]replica{}
-		for rse, state := range file.States {
-			one := replica{state: state}
-			if pfns := file.RSEs[rse]; len(pfns) > 0 {
-				one.pfn = slices.Min(pfns)
-			}
-			if state != stateBeingDeleted {
-				replicas[rse] = one
-			}
-		}
-		all[file.Name] = replicas
-	}
-	return all, nil
-}
-
-func (r *run) compareReplica(b *fileBatch, file client.DIDName, rse string, meta fields, want replica, present map[string]replica) {
-	item := file.Scope + ":" + file.Name + " at " + rse
-	is, found := present[rse]
-	path, wantsPath := r.owners.path(rse, is.pfn), r.owners.path(rse, want.pfn)
-	if !found && (want.state == stateCopying || want.pfn == "" && !r.owners.deterministic[rse]) {
-		return // it was never there: the rule that has asked for this copy asks for it here too
-	}
-	if want.state == stateCopying {
-		want.state = stateUnavailable
-	}
-	if is.state == stateCopying && want.state == stateUnavailable {
+// addReplica notes a replica that the target lacks.
+func (r *run) addReplica(b *fileBatch, at spot, meta fields, want replica) {
+	if why := r.whyNotAdded(at.rse, want); why != "" {
+		r.leaveOut(kindReplica, at.String(), why)
 		return
 	}
-	switch {
-	case !found:
-		r.differ(Difference{Kind: kindReplica, Item: item, Change: Add})
-		n := client.NewFile{
-			Scope: file.Scope, Name: file.Name, Bytes: meta.size(), Adler32: meta.adler32(), MD5: meta.text("md5"),
-			State: stateLetters[want.state], Meta: r.history(meta),
+	r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Add})
+	n := r.newFile(at.file, meta)
+	n.State = stateLetters[r.stateToCopy(at, want)]
+	if !r.system.rucio {
+		if n.Tombstone = want.tombstone; want.mustGo() {
+			n.Tombstone = obsolete
 		}
-		if !r.owners.deterministic[rse] { // else it follows from the name
-			n.PFN = want.pfn
-		}
-		b.add[rse] = append(b.add[rse], n)
-	case is.state != want.state || wantsPath != "" && path != wantsPath:
-		r.differ(Difference{
-			Kind: kindReplica, Item: item, Change: Update, Detail: is.state + " " + path + " instead of " + want.state + " " + wantsPath,
-		})
-		if is.state == want.state && r.owners.deterministic[rse] {
-			return // only the path algorithm of the source would mend that
-		}
-		b.states[rse] = append(b.states[rse], client.NewState{
-			Scope: file.Scope, Name: file.Name, State: stateLetters[want.state], Path: wantsPath,
-		})
 	}
+	if rse := r.owners.storages[at.rse]; !rse.Deterministic { // else it follows from the name
+		if n.PFN = rse.pfn(want.path); n.PFN == "" {
+			if r.copies {
+				r.refuseNew(kindReplica, at.String(), errors.New("the source does not tell its path, or the RSE has no protocol: copy from Rucio's database, or add a protocol that can read"))
+			}
+			return
+		}
+	}
+	b.add[at.rse] = append(b.add[at.rse], n)
+	b.pending[at.file.Name]++
+}
+
+func (r *run) newFile(file client.DIDName, meta fields) client.NewFile {
+	return client.NewFile{Scope: file.Scope, Name: file.Name, Bytes: meta.size(), Adler32: meta.adler32(), MD5: meta.text("md5"), Meta: r.history(meta)}
 }
 
 // stateLetters are how requests write the states of replicas.
 var stateLetters = map[string]string{
-	"AVAILABLE": "A", stateUnavailable: "U", "BAD": "D", stateTemporary: "T",
+	stateAvailable: "A", stateUnavailable: "U", stateBad: "D", stateTemporary: "T", stateBeingDeleted: "B",
 }
 
 func (r *run) changeReplicas(ctx context.Context, b *fileBatch) error {
 	for rse, files := range b.add {
-		if err := r.addReplicas(ctx, rse, files); err != nil {
+		err := r.addReplicas(ctx, rse, files, func(f client.NewFile, err error) {
+			b.pending[f.Name]--
+			r.refuseNew(kindReplica, f.Scope+":"+f.Name+" at "+rse, err)
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -125,8 +153,7 @@ func (r *run) changeReplicas(ctx context.Context, b *fileBatch) error {
 	return nil
 }
 
-func (r *run) addReplicas(ctx context.Context, rse string, files []client.NewFile) error {
-	refuse := func(f client.NewFile, err error) { r.refuse(kindReplica, f.Scope+":"+f.Name+" at "+rse, err) }
+func (r *run) addReplicas(ctx context.Context, rse string, files []client.NewFile, refuse func(client.NewFile, error)) error {
 	if r.system.rucio {
 		return r.addToRucio(ctx, rse, files, refuse)
 	}
@@ -143,22 +170,30 @@ func (r *run) addReplicas(ctx context.Context, rse string, files []client.NewFil
 
 // removeReplicas removes replicas of a file later, as one item.
 func (r *run) removeReplicas(kind string, file client.DIDName, gone map[string]replica) {
+	// One that is being deleted goes by itself. Those at a volatile RSE have never been copied.
+	maps.DeleteFunc(gone, func(rse string, one replica) bool {
+		return one.state == stateBeingDeleted && r.system.rucio || r.owners.storages[rse].Volatile
+	})
 	if len(gone) == 0 {
 		return
 	}
 	rses := slices.Sorted(maps.Keys(gone))
-	item := file.Scope + ":" + file.Name
+	item := nameOf(file)
 	if kind == kindReplica {
 		item += " at " + strings.Join(rses, ", ")
 	}
-	r.remove(rankReplica, kind, item, func(ctx context.Context) error {
+	r.remove(rankReplica, removal{kind: kind, item: item, did: file, rses: rses, do: func(ctx context.Context) (refusal error) {
 		for _, rse := range rses {
-			if err := r.removeReplica(ctx, file, rse); err != nil && !errors.Is(err, client.ErrNotFound) {
+			switch err := r.removeReplica(ctx, file, rse); {
+			case err == nil || errors.Is(err, client.ErrNotFound):
+			case isRefusal(err) || errors.Is(err, errHeldBack):
+				refusal = err
+			default:
 				return err
 			}
 		}
-		return nil
-	})
+		return refusal
+	}})
 }
 
 // removeReplica removes a replica. If a rule locks it, the source's rule has chosen another RSE: the
@@ -171,22 +206,19 @@ func (r *run) removeReplica(ctx context.Context, file client.DIDName, rse string
 		return err
 	}
 	if r.system.rucio {
-		return fmt.Errorf("%w; run rucio-judge-cleaner --run-once and rucio-judge-evaluator --run-once, then repeat the copy", err)
+		return fmt.Errorf("%w; %s", err, adviceCleaner)
 	}
 	for found, err := range r.target.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{file}, AllStates: true, IgnoreAvailability: true}) {
 		if err != nil || found.States[rse] == stateBeingDeleted { // a mover has it, and no rule
 			return err
 		}
 	}
-	var rules []string
-	for rule, err := range r.target.RulesOfFile(ctx, file) {
-		if err != nil {
-			return err
-		}
-		rules = append(rules, rule.ID)
+	rules, err := collect(r.target.RulesOfFile(ctx, file))
+	if err != nil {
+		return err
 	}
-	for _, id := range rules {
-		if err := r.endRule(ctx, id); err != nil {
+	for i := range rules {
+		if err := r.endRule(ctx, &rules[i]); err != nil {
 			return err
 		}
 	}

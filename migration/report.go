@@ -66,6 +66,16 @@ type Report struct {
 	Unplaced int64 `json:"files_without_replica"`
 	// Seconds is how long the run took.
 	Seconds float64 `json:"seconds"`
+	// Tables accounts for every record of the source. It is empty if the run did not get to its end.
+	Tables []Table `json:"tables,omitempty"`
+	// Changed has items that the target cannot have exactly as the source does.
+	Changed []Note `json:"changed,omitempty"`
+	// WithoutEffect has settings that are copied, and have an effect only in Rucio.
+	WithoutEffect []Note `json:"without_effect,omitempty"`
+	// NotReadable says what a server does not tell, so that it is neither copied nor counted.
+	NotReadable []string `json:"not_readable,omitempty"`
+	// Reaper is nil unless the target is a Rucio.
+	Reaper *Reaping `json:"reaper,omitempty"`
 }
 
 // Differences returns how many items differed.
@@ -91,6 +101,8 @@ type tally struct {
 	began    time.Time
 	compared int64
 	report   Report
+	// compares is set if the run changes nothing, so that missing items stay so.
+	compares bool
 }
 
 // count returns the entry of a kind. The caller holds the lock.
@@ -108,6 +120,9 @@ func (t *tally) see(kind string, n int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.count(kind).Compared += int64(n)
+	if n > 0 {
+		t.enter(kind, int64(n), 0, "", "")
+	}
 	if t.compared += int64(n); t.cfg.Progress != nil {
 		t.cfg.Progress(kind, t.compared)
 	}
@@ -119,7 +134,9 @@ func (t *tally) differ(d Difference) {
 	c := t.count(d.Kind)
 	switch d.Change {
 	case Add:
-		c.Added++
+		if c.Added++; t.compares {
+			t.enter(d.Kind, 0, 1, d.Item, whyMissing)
+		}
 	case Update:
 		c.Updated++
 	case Remove:
@@ -139,10 +156,12 @@ func (t *tally) refuse(kind, item string, err error) {
 	}
 }
 
-func (t *tally) unplaced(n int) {
+// unplaced leaves out a file without a replica.
+func (t *tally) unplaced(item, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.report.Unplaced += int64(n)
+	t.report.Unplaced++
+	t.enter(kindFile, 0, 1, item, reason)
 }
 
 func (t *tally) lacksLogin(user string) {
@@ -158,5 +177,10 @@ func (t *tally) finish() Report {
 	defer t.mu.Unlock()
 	t.report.Seconds = time.Since(t.began).Seconds()
 	slices.Sort(t.report.Users)
+	sortNotes(t.report.Changed)
+	sortNotes(t.report.WithoutEffect)
+	for _, table := range t.report.Tables {
+		sortNotes(table.LeftOut)
+	}
 	return t.report
 }

@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
-	"strings"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
@@ -17,12 +17,22 @@ import (
 const (
 	kindRule = "rule"
 
-	ruleOK      = "OK"
-	ruleWaiting = "WAITING_APPROVAL"
+	ruleOK        = "OK"
+	ruleWaiting   = "WAITING_APPROVAL"
+	ruleSuspended = "SUSPENDED"
 
 	// rulesSize is how many rules are made with one request.
 	rulesSize = 500
 )
+
+// rule is a rule with all that is copied.
+type rule struct {
+	client.Rule
+	Priority     uint32 `json:"priority"`
+	Meta         string `json:"meta"`
+	EndOfLife    string `json:"eol_at"`
+	Subscription string `json:"subscription_id"`
+}
 
 // ruleKey identifies a rule on both sides, where it has different ids. An account can have only one such rule.
 type ruleKey struct {
@@ -35,106 +45,174 @@ func keyOf(rule *client.Rule) ruleKey {
 	return ruleKey{client.DIDName{Scope: rule.Scope, Name: rule.Name}, rule.Account, rule.RSEExpression, rule.Copies}
 }
 
+func (r *rule) key() ruleKey { return keyOf(&r.Rule) }
+
 func (k ruleKey) String() string {
 	return fmt.Sprintf("%s for %d copies of %s:%s at %s", k.account, k.copies, k.did.Scope, k.did.Name, k.expression)
 }
 
-// rulesOf lists the rules of a scope's DIDs without those that have ended: Rucio shows them until a daemon has removed
-// them.
-func rulesOf(ctx context.Context, api *client.Client, scope string) iter.Seq2[*client.Rule, error] {
-	return func(yield func(*client.Rule, error) bool) {
-		for rule, err := range api.ListRules(ctx, map[string]string{"scope": scope}) {
-			if err == nil && hasEnded(text(rule.ExpiresAt)) {
-				continue
-			}
-			if !yield(&rule, err) {
-				return
-			}
+// isOver reports whether the cleaner of its server removes a rule. Rucio shows such a rule until that daemon has run.
+func isOver(rule *client.Rule) bool {
+	return hasEnded(text(rule.ExpiresAt)) && !rule.Locked && rule.ChildID == nil
+}
+
+// ruleSet has the rules of a scope's DIDs at one server.
+type ruleSet struct {
+	all   []*rule
+	byKey map[ruleKey]*rule
+	byID  map[string]*rule
+}
+
+func (r *run) readRules(ctx context.Context, api *client.Client, scope string) (ruleSet, error) {
+	set := ruleSet{byKey: map[ruleKey]*rule{}, byID: map[string]*rule{}}
+	for one, err := range client.Lines[rule](ctx, api, []string{"rules"}, url.Values{"scope": {scope}}, nil) {
+		if api != r.source && isUnknown(err) { // it has refused the scope
+			break
+		}
+		if err != nil {
+			return set, err
+		}
+		set.all, set.byID[one.ID] = append(set.all, &one), &one
+		if set.byKey[one.key()] == nil || !isOver(&one.Rule) {
+			set.byKey[one.key()] = &one
 		}
 	}
+	return set, nil
+}
+
+// whyOver returns why a rule of the source is not copied, or "".
+func (r *run) whyOver(one *rule) string {
+	switch {
+	case isOver(&one.Rule):
+		return "its lifetime has ended, and the source is about to remove it"
+	case r.ended.has(one.key().did):
+		return whyEnded
+	}
+	return ""
 }
 
 // findEndedRules looks for rules that are gone at the source. They are removed before the replicas that they lock.
 func (r *run) findEndedRules(ctx context.Context, scope string) error {
-	kept := map[ruleKey]bool{}
-	for rule, err := range rulesOf(ctx, r.source, scope) {
-		if err != nil {
-			return sourceError(err)
-		}
-		kept[keyOf(rule)] = true
+	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (ruleSet, error) { return r.readRules(ctx, api, scope) })
+	if err != nil {
+		return err
 	}
-	for rule, err := range rulesOf(ctx, r.target, scope) {
-		if err != nil {
-			return targetError(err)
+	for _, is := range here.all {
+		if want := there.byKey[is.key()]; want != nil && r.whyOver(want) == "" {
+			continue
 		}
-		if key, id := keyOf(rule), rule.ID; !kept[key] {
-			r.remove(rankRule, kindRule, key.String(), func(ctx context.Context) error { return r.endRule(ctx, id) })
+		one := removal{
+			kind: kindRule, item: is.key().String(), did: is.key().did, rule: is.ID,
+			do:   func(ctx context.Context) error { return r.endRule(ctx, &is.Rule) },
+			keep: func(ctx context.Context) error { return r.keepRule(ctx, is) },
+		}
+		if !isOver(&is.Rule) {
+			r.remove(rankRule, one)
+		} else if r.guard != nil { // Rucio's cleaner removes it as soon as it runs, which may delete files too
+			r.later(rankRule, one)
 		}
 	}
 	return nil
 }
 
-// newRule are the options of rules that can be made together. expires stands for NewRule.Lifetime.
-type newRule struct {
-	client.NewRule
-	expires string
+// keepRule keeps Rucio's daemons from removing a rule, by its own lifetime or with its DID.
+func (r *run) keepRule(ctx context.Context, is *rule) error {
+	did := is.key().did
+	here, err := r.readMetadata(ctx, r.target, []client.DIDName{did}, false)
+	if err == nil && here.fixed[did.Name].text(keyExpired) != "" {
+		err = r.target.SetLifetime(ctx, did, nil)
+	}
+	if err == nil && is.ExpiresAt != nil {
+		err = r.setOptions(ctx, is.ID, options{"lifetime": nil})
+	}
+	return err
 }
 
 // compareRules adds the rules that are missing and updates those that differ. All replicas are there, so
 // that rules are satisfied at once where the source's are.
 func (r *run) compareRules(ctx context.Context, scope string) error {
-	here := map[ruleKey]client.Rule{}
-	// One that has ended is there too: if the source's goes on, its end is moved, because a Rucio refuses another like it.
-	for rule, err := range r.target.ListRules(ctx, map[string]string{"scope": scope}) {
-		if err != nil {
-			return targetError(err)
-		}
-		here[keyOf(&rule)] = rule
+	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (ruleSet, error) { return r.readRules(ctx, api, scope) })
+	if err != nil {
+		return err
 	}
-	missing, n := map[newRule][]ruled{}, 0
-	for rule, err := range rulesOf(ctx, r.source, scope) {
-		if err != nil {
-			return sourceError(err)
+	missing := map[newRule][]client.DIDName{}
+	var wanted []*rule
+	for _, want := range there.all {
+		if why := r.whyOver(want); why != "" {
+			r.skip(kindRule, want.key().String(), why)
+			continue
 		}
 		r.see(kindRule, 1)
-		if is, found := here[keyOf(rule)]; found {
-			again, err := r.updateRule(ctx, rule, &is)
-			if err != nil {
+		wanted = append(wanted, want)
+		// One that has ended at the target counts too: its end is moved, because a Rucio refuses another like it.
+		add := here.byKey[want.key()] == nil
+		if !add {
+			if add, err = r.compareRule(ctx, pairOf(want, there, here)); err != nil {
 				return targetError(err)
-			}
-			if !again {
-				continue
 			}
 		}
-		options := optionsOf(rule)
-		missing[options] = append(missing[options], ruled{keyOf(rule).did, rule.CreatedAt})
-		if n++; n == rulesSize {
-			if err := r.addMissingRules(ctx, missing); err != nil {
-				return targetError(err)
-			}
-			missing, n = map[newRule][]ruled{}, 0
+		if add {
+			missing[optionsOf(want)] = append(missing[optionsOf(want)], want.key().did)
 		}
 	}
-	return targetError(r.addMissingRules(ctx, missing))
+	err = r.addMissingRules(ctx, missing)
+	if err == nil && r.copies && len(missing) > 0 {
+		here, err = r.readRules(ctx, r.target, scope)
+	}
+	if err != nil {
+		return targetError(err)
+	}
+	return targetError(r.updateRules(ctx, wanted, there, here))
 }
 
-// ruled is a DID for which a rule was made at the source, and when.
-type ruled struct {
-	did     client.DIDName
-	created string
+// newRule are the options of rules that can be made together. The others are set afterwards.
+type newRule struct {
+	account, expression, grouping, weight, sources, activity, comment, notify string
+	copies                                                                    int
+	priority                                                                  uint32
+	locked, purges, ignoresAvailability, waits                                bool
+	// expires is when the rule ends, and begins when it starts to lock replicas, "" for now.
+	expires, begins string
 }
 
-func optionsOf(rule *client.Rule) newRule {
-	return newRule{client.NewRule{
-		Copies: rule.Copies, RSEExpression: rule.RSEExpression, Account: rule.Account, Grouping: rule.Grouping, Weight: text(rule.Weight),
-		SourceExpression: text(rule.SourceExpression), Activity: rule.Activity, Comment: text(rule.Comment), Locked: rule.Locked,
-		PurgeReplicas: rule.PurgeReplicas, IgnoreAvailability: rule.IgnoreAvailability, AskApproval: rule.State == ruleWaiting,
-		Notify: notifyOf(rule),
-	}, text(rule.ExpiresAt)}
+func optionsOf(want *rule) newRule {
+	n := newRule{
+		account: want.Account, expression: want.RSEExpression, grouping: want.Grouping, weight: text(want.Weight), sources: text(want.SourceExpression),
+		activity: want.Activity, comment: text(want.Comment), notify: notifyOf(want), copies: want.Copies, priority: want.Priority,
+		locked: want.Locked, purges: want.PurgeReplicas, ignoresAvailability: want.IgnoreAvailability, waits: want.State == ruleWaiting,
+		expires: text(want.ExpiresAt),
+	}
+	if want.State == "INJECT" && !hasEnded(want.CreatedAt) {
+		n.begins = want.CreatedAt
+	}
+	if want.ChildID != nil && n.expires != "" {
+		n.expires = afterChild
+	}
+	return n
+}
+
+// afterChild stands for the end of a rule that waits for another one. The end is set once that one exists. Until then the rule has a
+// distant end and not none, because servers lock endless rules at tapes, and refuse them at staging areas.
+const afterChild = "2100-01-01T00:00:00"
+
+func (n *newRule) body(dids []client.DIDName) map[string]any {
+	body := map[string]any{
+		"dids": dids, "account": n.account, "copies": n.copies, "rse_expression": n.expression, "priority": n.priority, "notify": n.notify,
+		"locked": n.locked, "purge_replicas": n.purges, "ignore_availability": n.ignoresAvailability, "ask_approval": n.waits,
+		"grouping": n.grouping, "weight": n.weight, "source_replica_expression": n.sources, "activity": n.activity, "comment": n.comment,
+	}
+	maps.DeleteFunc(body, func(_ string, value any) bool { text, is := value.(string); return is && text == "" })
+	if n.expires != "" {
+		body["lifetime"] = max(time.Until(parseTime(n.expires)), time.Second).Seconds()
+	}
+	if n.begins != "" {
+		body["delay_injection"] = int64(max(time.Until(parseTime(n.begins)), time.Second).Seconds())
+	}
+	return body
 }
 
 // notifyOf returns the letter of when the account of a rule is told about it.
-func notifyOf(rule *client.Rule) string { return cmp.Or(rule.Notification, "NO")[:1] }
+func notifyOf(rule *rule) string { return cmp.Or(rule.Notification, "NO")[:1] }
 
 func text(s *string) string {
 	if s == nil {
@@ -143,164 +221,82 @@ func text(s *string) string {
 	return *s
 }
 
-func (r *run) addMissingRules(ctx context.Context, missing map[newRule][]ruled) error {
-	for options, all := range missing {
-		dids := make([]client.DIDName, len(all))
-		for i, one := range all {
-			dids[i] = one.did
-		}
-		known, err := r.existing(ctx, dids)
-		if err != nil {
-			return err
-		}
-		var some []ruled
-		for _, one := range all {
-			if known[one.did] { // else it has no replicas, or has been added since the source was listed
-				some = append(some, one)
-				r.differ(Difference{Kind: kindRule, Item: options.key(one.did), Change: Add})
+func (r *run) addMissingRules(ctx context.Context, missing map[newRule][]client.DIDName) error {
+	var all []client.DIDName
+	for _, dids := range missing {
+		all = append(all, dids...)
+	}
+	known, err := r.existing(ctx, all)
+	if err != nil {
+		return err
+	}
+	for options, dids := range missing {
+		dids = slices.DeleteFunc(dids, func(did client.DIDName) bool {
+			if known[did] {
+				r.differ(Difference{Kind: kindRule, Item: options.key(did), Change: Add})
+			} else {
+				r.leaveOut(kindRule, options.key(did), "its DID is not at the target, or has no replica")
 			}
-		}
-		if !r.copies || len(some) == 0 {
-			continue
-		}
-		if err := r.whileActive(ctx, options.Account, func() error { return r.addRules(ctx, options, some) }); err != nil {
-			return err
+			return !known[did]
+		})
+		for some := range slices.Chunk(dids, rulesSize) {
+			if !r.copies {
+				break
+			}
+			if err := r.whileActive(ctx, options.account, func() error { return r.addRules(ctx, options, some) }); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
 func (n *newRule) key(did client.DIDName) string {
-	return ruleKey{did, n.Account, n.RSEExpression, n.Copies}.String()
+	return ruleKey{did, n.account, n.expression, n.copies}.String()
 }
 
-// addRules makes one rule for each DID. It ignores the limits of the account: they may have been lowered since the
-// rule was made at the source.
-func (r *run) addRules(ctx context.Context, options newRule, all []ruled) error {
-	if options.expires != "" {
-		options.Lifetime = max(time.Until(parseTime(options.expires)), time.Second)
-	}
-	return inParts(all, func(some []ruled) error {
-		dids := make([]client.DIDName, len(some))
-		for i, one := range some {
-			dids[i] = one.did
+// addRules makes one rule for each DID. An RSE may have been closed since the rule was made at the source, and the limits of the
+// account lowered. No limit applies to a rule that asks for approval, which updateRules gives it.
+func (r *run) addRules(ctx context.Context, options newRule, dids []client.DIDName) error {
+	return inParts(dids, func(some []client.DIDName) error {
+		add := func(n newRule) error {
+			return r.target.Call(ctx, http.MethodPost, []string{"rules"}, n.body(some), nil)
 		}
-		ids, err := r.target.AddRules(ctx, dids, options.NewRule)
-		if hasClass(err, "InsufficientAccountLimit") || err != nil && len(some) == 1 && isRefusal(err) {
-			ids, err = r.addApproved(ctx, options.NewRule, dids)
-		}
-		if err != nil {
+		err := add(options)
+		if !hasClass(err, "InsufficientAccountLimit") && (len(some) > 1 || !isRefusal(err)) {
 			return err
 		}
-		return r.dateRules(ctx, some, ids)
-	}, func(one ruled, err error) { r.refuse(kindRule, options.key(one.did), err) })
+		for _, way := range []struct{ waits, ignores bool }{{true, false}, {false, true}, {true, true}} {
+			other := options
+			other.waits, other.ignoresAvailability = options.waits || way.waits, options.ignoresAvailability || way.ignores
+			if failure := add(other); !isRefusal(failure) {
+				return failure
+			}
+		}
+		return err
+	}, func(did client.DIDName, err error) { r.refuseNew(kindRule, options.key(did), err) })
 }
 
-// dateRules tells the target when new rules were made at the source.
-func (r *run) dateRules(ctx context.Context, all []ruled, ids []string) error {
-	g, dating := errgroup.WithContext(ctx)
-	g.SetLimit(r.cfg.Clients)
-	for i, id := range ids {
-		if created := all[i].created; r.system.keepsTimes() && isPast(created) {
-			g.Go(func() error {
-				err := r.target.UpdateRule(dating, id, client.RuleUpdate{CreatedAt: &created})
-				if err != nil && isRefusal(err) { // it has ended by itself
-					return nil
-				}
-				return err
-			})
+// endRule ends a rule at once, also one that is locked or waits for another.
+func (r *run) endRule(ctx context.Context, is *client.Rule) error {
+	err := r.reprieve(ctx, keyOf(is).did)
+	if err == nil && is.ChildID != nil {
+		if err = r.setOptions(ctx, is.ID, options{"child_rule_id": nil}); hasClass(err, "InputValidationError") {
+			err = nil // the child has released it meanwhile
 		}
 	}
-	return g.Wait()
-}
-
-// addApproved makes rules that are approved, to which no limit applies, and which may use RSEs that cannot
-// be written to now.
-func (r *run) addApproved(ctx context.Context, rule client.NewRule, dids []client.DIDName) ([]string, error) {
-	approve := !rule.AskApproval
-	rule.AskApproval, rule.IgnoreAvailability = true, true
-	ids, err := r.target.AddRules(ctx, dids, rule)
-	if err != nil || !approve {
-		return ids, err
+	first := options{"locked": false}
+	if r.guard.keepsCache(is.ID) {
+		first["purge_replicas"] = false
 	}
-	for _, id := range ids {
-		if err := r.target.JudgeRule(ctx, id, true, rule.Comment); err != nil {
-			return nil, err
-		}
-	}
-	return ids, nil
-}
-
-// updateRule makes the options of a rule equal. If no request can do that, it ends the rule, and the caller makes it again.
-// A Rucio keeps its rule: it refuses another like it until a daemon has removed the one that has ended.
-func (r *run) updateRule(ctx context.Context, want, is *client.Rule) (again bool, err error) {
-	update, detail := changesOf(want, is)
-	if r.system.keepsTimes() && isPast(want.CreatedAt) && !sameTime(want.CreatedAt, is.CreatedAt) {
-		update.CreatedAt, detail = &want.CreatedAt, append(detail, keyCreated)
-	}
-	fixed := fixedChanges(want, is)
-	again, detail = len(fixed) > 0 && !r.system.rucio, append(detail, fixed...)
-	if len(detail) == 0 {
-		return false, nil
-	}
-	name := keyOf(want).String()
-	r.differ(Difference{Kind: kindRule, Item: name, Change: Update, Detail: strings.Join(detail, ", ")})
-	switch {
-	case !r.copies || !again && update == client.RuleUpdate{}:
-		return false, nil
-	case again:
-		return true, r.endRule(ctx, is.ID)
-	}
-	err = r.target.UpdateRule(ctx, is.ID, update)
-	if err != nil && isRefusal(err) {
-		r.refuse(kindRule, name, err)
-		return false, nil
-	}
-	return false, err
-}
-
-// fixedChanges returns the names of what differs and no request can change. If only the source's rule is satisfied, the
-// target's waits for copies at other RSEs, and a new one finds the replicas that exist.
-func fixedChanges(want, is *client.Rule) (names []string) {
-	if want.State == ruleOK && is.State != ruleOK {
-		names = append(names, is.State+" instead of "+ruleOK)
-	}
-	if notifyOf(want) != notifyOf(is) {
-		names = append(names, "notify")
-	}
-	return names
-}
-
-// changesOf returns what makes the options of a rule equal, and their names.
-func changesOf(want, is *client.Rule) (update client.RuleUpdate, names []string) {
-	if !sameTime(text(want.ExpiresAt), text(is.ExpiresAt)) {
-		if update.Endless = want.ExpiresAt == nil; !update.Endless {
-			left := time.Until(parseTime(*want.ExpiresAt))
-			update.Lifetime = &left
-		}
-		names = append(names, "end")
-	}
-	if want.Locked != is.Locked {
-		update.Locked, names = &want.Locked, append(names, "locked")
-	}
-	if comment := text(want.Comment); comment != text(is.Comment) {
-		update.Comment, names = &comment, append(names, "comment")
-	}
-	if want.Activity != is.Activity {
-		update.Activity, names = &want.Activity, append(names, "activity")
-	}
-	if want.PurgeReplicas != is.PurgeReplicas {
-		update.PurgeReplicas, names = &want.PurgeReplicas, append(names, "purge_replicas")
-	}
-	return update, names
-}
-
-// endRule ends a rule at once, also a locked one.
-func (r *run) endRule(ctx context.Context, id string) error {
-	unlocked, past := false, -time.Second
-	err := r.target.UpdateRule(ctx, id, client.RuleUpdate{Locked: &unlocked})
 	if err == nil {
-		err = r.target.UpdateRule(ctx, id, client.RuleUpdate{Lifetime: &past})
+		err = r.setOptions(ctx, is.ID, first)
+	}
+	if err == nil {
+		err = r.setOptions(ctx, is.ID, options{"lifetime": -1})
+	}
+	if hasClass(err, "InvalidRSEExpression") { // all that a Rucio can do is to end it within an hour
+		err = r.target.DeleteRule(ctx, is.ID, false)
 	}
 	if errors.Is(err, client.ErrNotFound) {
 		return nil // it has ended by itself

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"net/http"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -25,8 +28,22 @@ type run struct {
 	system system
 	// zeroPriority is that of the source.
 	zeroPriority zeroPriority
+	origin       origin
 	owners       owners
 	removals     removals
+	// guard is nil unless the target is a Rucio.
+	guard *guard
+	// activating is held while an account is active only to be given something.
+	activating sync.Mutex
+	// ended are collections that the source is about to remove. overdue are those that a locked rule keeps, with their ends.
+	ended   shared[client.DIDName, bool]
+	overdue shared[client.DIDName, string]
+	// damaged are files with a bad or unavailable replica at the source.
+	damaged    shared[client.DIDName, bool]
+	anyDamaged atomic.Bool
+	// repairing are the ids of rules of the target that wait only for such files.
+	repairing shared[string, bool]
+	outages   map[spot]outage
 }
 
 // Copy makes the target equal to the source: it adds what is missing, updates what differs, and removes
@@ -42,59 +59,102 @@ func start(ctx context.Context, cfg Config, copies bool) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	r := &run{tally: &tally{cfg: &cfg, began: time.Now()}, cfg: cfg, source: cfg.Source, target: cfg.Target, copies: copies}
+	r := &run{tally: &tally{cfg: &cfg, began: time.Now(), compares: !copies}, cfg: cfg, source: cfg.Source, target: cfg.Target, copies: copies}
 	r.removals.most = cfg.MaxDelete
-	err = r.all(ctx)
+	if err = r.all(ctx); err != nil && !errors.Is(err, ErrTooManyRemovals) {
+		r.report.Tables = nil
+	}
 	return r.finish(), err
 }
 
 // all compares everything in an order in which each item finds what it refers to.
 func (r *run) all(ctx context.Context) error {
-	self, err := r.target.Whoami(ctx)
-	if err != nil {
-		return targetError(err)
-	}
-	r.self = self.Account
-	if r.system, err = readSystem(ctx, r.target); err != nil {
-		return targetError(err)
-	}
-	if r.zeroPriority, err = readZeroPriority(ctx, r.source); err != nil {
-		return sourceError(err)
-	}
-	if r.owners, err = readOwners(ctx, r.source); err != nil {
-		return sourceError(err)
-	}
-	scopes, err := r.scopes(ctx)
+	scopes, err := r.begin(ctx)
 	if err != nil {
 		return err
 	}
-	if err := r.compareReferences(ctx, referenceKinds); err != nil {
-		return err
+	each := func(step func(context.Context, string) error) func(context.Context) error {
+		return func(ctx context.Context) error { return eachScope(ctx, scopes, step) }
 	}
-	for _, step := range []func(context.Context, string) error{
-		r.compareFiles, r.compareCollections, r.compareContents, r.findEndedRules,
-	} {
-		if err := eachScope(ctx, scopes, step); err != nil {
-			return err
+	references := func(kinds []references) func(context.Context) error {
+		return func(ctx context.Context) error { return r.compareReferences(ctx, kinds) }
+	}
+	var (
+		outages []outage
+		tooMany error
+	)
+	steps := []func(context.Context) error{
+		func(ctx context.Context) error { return targetError(r.renameRSEs(ctx)) },
+		references(referenceKinds),
+		func(ctx context.Context) (err error) {
+			r.outages, outages, err = readOutages(ctx, r.source)
+			return sourceError(err)
+		},
+		r.startGuard, each(r.compareFiles), each(r.compareCollections), each(r.compareContents), each(r.findEndedRules),
+		references(subscriptionKinds), r.compareDeclarations,
+		func(ctx context.Context) error { return r.compareOutages(ctx, outages) },
+	}
+	remove := func(ctx context.Context) error {
+		err := r.removeAll(ctx)
+		if errors.Is(err, ErrTooManyRemovals) {
+			tooMany, err = err, nil
 		}
-	}
-	if err := r.compareReferences(ctx, subscriptionKinds); err != nil {
 		return err
 	}
-	if err := r.compareDeclarations(ctx); err != nil {
-		return fmt.Errorf("declarations: %w", err)
+	if r.system.rucio { // new rules lock replicas before old ones release them
+		steps = append(steps, each(r.compareRules), each(r.compareTombstones), remove)
+	} else { // a rule must not choose a replica that is about to go
+		steps = append(steps, remove, each(r.compareRules), each(r.compareTombstones))
 	}
-	// A rule must not choose a replica that is about to go.
-	tooMany := r.removeAll(ctx)
-	if tooMany != nil && !errors.Is(tooMany, ErrTooManyRemovals) {
-		return tooMany
-	}
-	for _, step := range []func(context.Context, string) error{r.compareHistories, r.compareRules} {
-		if err := eachScope(ctx, scopes, step); err != nil {
+	for _, step := range append(steps, r.compareOverdue, each(r.compareHistories), r.compareLosses, r.compareQuarantine, r.balance) {
+		if err := step(ctx); err != nil {
 			return err
 		}
 	}
 	return tooMany
+}
+
+// begin finds out what both servers are, and returns the scopes to copy.
+func (r *run) begin(ctx context.Context) ([]string, error) {
+	self, err := r.target.Whoami(ctx)
+	if err != nil {
+		return nil, targetError(err)
+	}
+	r.self = self.Account
+	if r.system, err = readSystem(ctx, r.target); err != nil {
+		return nil, targetError(err)
+	}
+	if r.zeroPriority, err = readZeroPriority(ctx, r.source); err != nil {
+		return nil, sourceError(err)
+	}
+	if err = r.readOrigin(ctx); err != nil {
+		return nil, sourceError(err)
+	}
+	if r.cfg.UnlockedAsCache && (!r.origin.isRucioAPI() || !r.system.setsTombstones) {
+		return nil, fmt.Errorf("%w: unlocked replicas become a cache only in a copy from Rucio's API to a Dapple with feature level 10; "+
+			"other sources tell their tombstones", ErrConfig)
+	}
+	if r.owners, err = readOwners(ctx, r.source); err != nil {
+		return nil, sourceError(err)
+	}
+	if err := r.readSourceAccounts(ctx); err != nil {
+		return nil, err
+	}
+	return r.scopes(ctx)
+}
+
+func (r *run) startGuard(ctx context.Context) (err error) {
+	if r.system.rucio {
+		r.guard, err = newGuard(ctx, r)
+	}
+	return err
+}
+
+const whyScope = "in a scope that was not asked for"
+
+// covers reports whether the DIDs of a scope are copied.
+func (r *run) covers(scope string) bool {
+	return len(r.cfg.Scopes) == 0 || slices.Contains(r.cfg.Scopes, scope)
 }
 
 // scopes returns the scopes to copy.
@@ -162,6 +222,22 @@ func isRefusal(err error) bool {
 	}
 	return answer.Status >= 400 && answer.Status < 500 || errors.Is(err, client.ErrBlocked) ||
 		answer.Class == "UnsupportedOperation" || answer.Status == http.StatusInternalServerError && answer.Node == ""
+}
+
+// isUnknown reports whether a read failed because the server lacks an item, or takes no item of that name.
+func isUnknown(err error) bool {
+	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) || hasClass(err, "AccountNotFound") // at times with 500
+}
+
+// collect reads a list to its end.
+func collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
+	for one, err := range list {
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, one)
+	}
+	return all, nil
 }
 
 // hasClass reports whether an error is an answer of a class, which the API's errors have for programs.

@@ -14,7 +14,7 @@ import (
 
 // subscriptionKinds come after the collections: a subscription makes rules for new ones, and those that are
 // copied have the source's rules.
-var subscriptionKinds = []references{{"subscription", listSubscriptions, nil}}
+var subscriptionKinds = []references{{kind: "subscription", list: listSubscriptions}}
 
 // listSubscriptions lists the subscriptions that are to be there. Those of the target that have ended are
 // listed too: their names are taken, and they can be changed, but not removed.
@@ -24,18 +24,20 @@ func listSubscriptions(ctx context.Context, r *run, api *client.Client, _ string
 			return nil, err
 		}
 		ended := s.State == "INACTIVE" || hasEnded(text(s.ExpiresAt))
-		if api == r.source && (ended || !slices.Contains(r.owners.accounts, s.Account)) {
-			continue
-		}
 		path, options := []string{"subscriptions", s.Account, s.Name}, optionsOfSubscription(&s)
 		one := reference{
-			name: s.Account + " " + s.Name, ends: text(s.ExpiresAt),
+			name: s.Account + " " + s.Name, ends: text(s.ExpiresAt), owner: s.Account,
 			value: fmt.Sprint(canonical(json.RawMessage(s.Filter)), " ", canonical(json.RawMessage(s.Rules)), " ", text(s.Comment), " ", s.Priority, " ", s.Retroactive),
 			add:   request{http.MethodPost, path, options}, update: request{http.MethodPut, path, options},
 		}
-		if ended {
+		switch {
+		case api == r.source && ended:
+			one.leftOut = "it has ended"
+		case api == r.source && !slices.Contains(r.owners.accounts, s.Account):
+			one.leftOut = "its account is deleted, or the source does not list it"
+		case ended:
 			one.value = "ended"
-		} else {
+		default:
 			one.remove = request{http.MethodPut, path, map[string]any{"options": map[string]string{"state": "I"}}}
 		}
 		list = append(list, one)

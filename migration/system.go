@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
@@ -13,6 +14,8 @@ import (
 type system struct {
 	// rucio is set for a Rucio, which lacks some requests of a Dapple.
 	rucio bool
+	// setsTombstones is set for a Dapple that takes any tombstone for a replica.
+	setsTombstones bool
 	// past are the keys of a DID's past that can be set.
 	past []string
 	// zeroPriority is what the priority 0 of a protocol means there.
@@ -21,6 +24,9 @@ type system struct {
 
 // timesLevel is the feature level of a Dapple since which admins can say when DIDs and rules were made.
 const timesLevel = 9
+
+// tombstonesLevel is the feature level of a Dapple since which admins can set any tombstone, and say where files were lost.
+const tombstonesLevel = 10
 
 func readSystem(ctx context.Context, target *client.Client) (system, error) {
 	status, err := target.ClusterStatus(ctx)
@@ -31,7 +37,29 @@ func readSystem(ctx context.Context, target *client.Client) (system, error) {
 	case err != nil || status.FeatureLevel < timesLevel:
 		return system{past: []string{keyAccessed, keyAccesses}}, err
 	}
-	return system{past: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses}}, nil
+	return system{past: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses}, setsTombstones: status.FeatureLevel >= tombstonesLevel}, nil
+}
+
+// origin is what kind of server the source is.
+type origin struct{ rucio, database bool }
+
+func (o origin) isRucioAPI() bool { return o.rucio && !o.database }
+
+func (r *run) readOrigin(ctx context.Context) error {
+	if r.origin.rucio = r.zeroPriority != zeroAsHere; !r.origin.rucio {
+		return nil
+	}
+	version, err := r.source.Ping(ctx)
+	if r.origin.database = strings.Contains(version, " in PostgreSQL "); !r.origin.database {
+		for _, what := range []string{
+			"tombstones of replicas: movers never delete Rucio's cache, unless unlocked replicas are made a cache",
+			"suspended accounts that own nothing, and the attributes and identities of all suspended accounts",
+			"the default accounts of identities", "the ends of temporary unavailabilities", "quarantined files",
+		} {
+			r.cannotRead(what + " (Rucio's API does not tell them, its database does)")
+		}
+	}
+	return err
 }
 
 // keepsTimes reports whether the target can store when a DID or rule was made.
@@ -55,15 +83,16 @@ func (r *run) addToRucio(ctx context.Context, rse string, files []client.NewFile
 }
 
 // attachable returns which of some DIDs any server has, without lost files.
-func attachable(ctx context.Context, api *client.Client, dids []client.DIDName) (didSet, error) {
+func (r *run) attachable(ctx context.Context, api *client.Client, dids []client.DIDName) (didSet, error) {
 	known := didSet{}
-	for some := range slices.Chunk(dids, batchSize) {
-		for one, err := range api.MetadataOfMany(ctx, some, client.FixedMetadata) {
-			if err != nil {
-				return nil, err
-			}
-			if did := fields(one); !isLost(did) {
-				known[client.DIDName{Scope: did.text("scope"), Name: did.text("name")}] = true
+	for some := range byScope(dids) {
+		found, err := r.readMetadata(ctx, api, some, false)
+		if err != nil {
+			return nil, err
+		}
+		for _, did := range some {
+			if one := found.fixed[did.Name]; one != nil && !isLost(one) {
+				known[did] = true
 			}
 		}
 	}
@@ -76,7 +105,7 @@ func (r *run) detachable(ctx context.Context, gone []client.DIDName) ([]client.D
 	if !r.system.rucio {
 		return gone, nil
 	}
-	known, err := attachable(ctx, r.source, gone)
+	known, err := r.attachable(ctx, r.source, gone)
 	return slices.DeleteFunc(gone, func(did client.DIDName) bool { return !known[did] }), sourceError(err)
 }
 
@@ -87,6 +116,5 @@ func (r *run) dropReplica(ctx context.Context, file client.DIDName, rse string) 
 	if !r.system.rucio || !errors.Is(err, client.ErrDenied) {
 		return err
 	}
-	doomed := map[string]string{"rse": rse, "scope": file.Scope, "name": file.Name}
-	return r.target.Call(ctx, http.MethodPost, []string{"replicas", "tombstone"}, map[string]any{"replicas": []any{doomed}}, nil)
+	return r.setTombstone(ctx, spot{file, rse})
 }

@@ -7,18 +7,20 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// declarationsQuery returns the declarations of replicas at an RSE as bad or suspicious.
+// declarationsQuery returns the declarations of replicas in a state, at an RSE or at all.
 var declarationsQuery = `
 	SELECT row_to_json(t)::text FROM (
-		SELECT scope, name, $1 AS rse, CASE state::text WHEN 'B' THEN 'BAD' WHEN 'S' THEN 'SUSPICIOUS' END AS state, ` + timeText("created_at") + ` AS created_at
-		FROM bad_replicas WHERE ` + ofRSE + ` AND state = $2 AND created_at >= coalesce($3::text::timestamp, '-infinity')) t`
+		SELECT b.scope, b.name, r.rse, ` + timeText("b.created_at") + ` AS created_at, b.reason, ` + timeText("b.expires_at") + ` AS expires_at,
+			CASE b.state::text WHEN 'B' THEN 'BAD' WHEN 'S' THEN 'SUSPICIOUS' WHEN 'T' THEN 'TEMPORARY_UNAVAILABLE' WHEN 'L' THEN 'LOST' END AS state
+		FROM rses r JOIN bad_replicas b ON b.rse_id = r.id
+		WHERE NOT r.deleted AND $1 IN ('', r.rse) AND b.state = $2 AND b.created_at >= coalesce($3::text::timestamp, '-infinity')) t`
 
-// listDeclarations lists the declarations at an RSE that are in force.
+// listDeclarations lists the declarations that are in force.
 func (d *Database) listDeclarations(r *http.Request, out io.Writer) error {
 	asked := r.URL.Query()
 	rse, state, since := asked.Get("rse"), asked.Get("state"), asked.Get("younger_than")
-	if rse == "" || state != "B" && state != "S" {
-		return unsupported("only declarations as bad or suspicious at an RSE are read from a database")
+	if state != "T" && state != "L" && (rse == "" || state != "B" && state != "S") {
+		return unsupported("only declarations as unavailable or lost, and as bad or suspicious at an RSE, are read from a database")
 	}
 	var after *string
 	if since != "" {

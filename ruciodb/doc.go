@@ -2,7 +2,8 @@
 // read a whole catalogue, to which Rucio's server would be too slow.
 //
 // It owns the SQL and what Rucio's server makes of the rows, such as PFNs. It serves the reads that
-// package migration sends, and answers each like the server, without the keys that it does not use. It never
+// package migration sends, and answers each like the server, without the keys that it does not use. It also
+// serves some reads of a Dapple, for what Rucio's server does not tell, and counts the tables. It never
 // writes: its connections refuse to.
 //
 // Start with database.go (Open, Database). transport.go lets a client.Client send its requests here

@@ -14,18 +14,18 @@ const scanSize = 20_000
 // that it read, from which the next statement continues.
 var namesQuery = `
 	WITH next AS (
-		SELECT scope, name, did_type::text AS letter, suppressed, bytes, length FROM dids WHERE scope = $1 AND name > $2 ORDER BY name LIMIT $4
+		SELECT scope, name, did_type::text AS letter, bytes, length FROM dids WHERE scope = $1 AND name > $2 ORDER BY name LIMIT $4
 	)
-	SELECT name, CASE WHEN letter = ANY($3::text[]) AND NOT suppressed THEN
+	SELECT name, CASE WHEN letter = ANY($3::text[]) THEN
 		json_build_object('scope', scope, 'name', name, 'did_type', ` + didType("letter") + `, 'bytes', bytes, 'length', length)::text ELSE '' END
-	FROM next WHERE letter = ANY($3::text[]) AND NOT suppressed OR name = (SELECT max(name) FROM next) ORDER BY name`
+	FROM next WHERE letter = ANY($3::text[]) OR name = (SELECT max(name) FROM next) ORDER BY name`
 
 // searchTypes are the letters of the types that a search can ask for.
 var searchTypes = map[string][]string{
 	"all": {"F", "D", "C"}, "collection": {"D", "C"}, "container": {"C"}, "dataset": {"D"}, "file": {"F"},
 }
 
-// listNames lists the DIDs of a scope.
+// listNames lists the DIDs of a scope, also the suppressed ones that Rucio's searches hide.
 func (d *Database) listNames(r *http.Request, out io.Writer) error {
 	asked := r.URL.Query()
 	types := searchTypes[asked.Get("type")]

@@ -1,6 +1,7 @@
 package ruciodb
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -25,7 +26,7 @@ func (r *read) sql() string { return r.form.before + r.rows + r.form.after }
 type owner struct{ key, class, sql string }
 
 var (
-	anAccount = &owner{"account", "AccountNotFound", `SELECT 1 FROM accounts WHERE account = $1 AND status = 'ACTIVE'`}
+	anAccount = &owner{"account", "AccountNotFound", `SELECT 1 FROM accounts WHERE account = $1 AND status <> 'DELETED'`}
 	anRSE     = &owner{"rse", "RSENotFound", `SELECT 1 FROM rses WHERE rse = $1 AND NOT deleted`}
 )
 
@@ -55,11 +56,11 @@ var reads = [...]read{
 	// The version is the last or the first one of Rucio in which the priorities of protocols mean the same.
 	{"GET /ping", nil, lines, `
 		SELECT CASE WHEN atthasdef THEN '38.6.0' ELSE '39.0.0' END || ' in PostgreSQL ' || current_setting('server_version') AS version ` + priorityColumn},
-	{"GET /accounts", nil, lines, `SELECT account, account_type AS type, email FROM accounts WHERE status = 'ACTIVE' ORDER BY account`},
+	{"GET /accounts/{account}", anAccount, lines, `SELECT account, account_type, status, email FROM accounts WHERE account = $1`},
 	{"GET /accounts/{account}/attr", anAccount, list, `
 		SELECT json_build_object('key', key, 'value', ` + attributeValue + `) AS value FROM account_attr_map WHERE account = $1`},
 	{"GET /accounts/{account}/identities", anAccount, lines, `
-		SELECT m.identity_type AS type, m.identity, i.email FROM account_map m
+		SELECT m.identity_type AS type, m.identity, i.email, coalesce(m.is_default, false) AS "default" FROM account_map m
 		JOIN identities i ON i.identity = m.identity AND i.identity_type::text = m.identity_type::text WHERE m.account = $1`},
 	{"GET /accounts/{account}/limits/local", anAccount, object, `
 		SELECT r.rse AS key, ` + limitValue + ` AS value FROM account_limits l JOIN rses r ON r.id = l.rse_id WHERE l.account = $1`},
@@ -69,7 +70,7 @@ var reads = [...]read{
 	{"GET /scopes/owner", nil, list, `SELECT json_build_object('scope', scope, 'account', account) AS value FROM scopes WHERE status <> 'D'`},
 	{"GET /rses", nil, lines, `
 		SELECT replace(id::text, '-', '') AS id, rse, rse_type, deterministic, volatile, staging_area, availability_read, availability_write,
-			availability_delete, city, region_code, country_name, continent, time_zone, longitude, latitude
+			availability_delete, city, region_code, country_name, continent, time_zone, longitude, latitude, "ISP", "ASN", qos_class
 		FROM rses WHERE NOT deleted ORDER BY rse`},
 	{"GET /rses/{rse}/attr", anRSE, object, `SELECT key, ` + attributeValue + ` AS value FROM rse_attr_map WHERE ` + ofRSE},
 	{"GET /rses/{rse}/limits", anRSE, object, `SELECT name AS key, value FROM rse_limits WHERE ` + ofRSE},
@@ -83,18 +84,48 @@ var reads = [...]read{
 		FROM subscriptions`},
 	// The number of declarations of a day. Rucio leaves out a state without any.
 	{"GET /replicas/bad/summary", nil, lines, `
-		SELECT r.rse, ` + timeText("b.day") + ` AS created_at, b.reason, b.bad AS "BAD", b.suspicious AS "SUSPICIOUS" FROM (
+		SELECT r.rse, ` + timeText("b.day") + ` AS created_at, b.reason, b.bad AS "BAD", b.suspicious AS "SUSPICIOUS",
+			b.recovered AS "RECOVERED", b.deleted AS "DELETED" FROM (
 			SELECT rse_id, date_trunc('day', created_at) AS day, reason, count(*) FILTER (WHERE state = 'B') AS bad,
-				count(*) FILTER (WHERE state = 'S') AS suspicious
-			FROM bad_replicas WHERE state IN ('B', 'S') GROUP BY 1, 2, 3) b JOIN rses r ON r.id = b.rse_id AND NOT r.deleted`},
+				count(*) FILTER (WHERE state = 'S') AS suspicious, count(*) FILTER (WHERE state = 'R') AS recovered,
+				count(*) FILTER (WHERE state = 'D') AS deleted
+			FROM bad_replicas WHERE state IN ('B', 'S', 'R', 'D') GROUP BY 1, 2, 3) b JOIN rses r ON r.id = b.rse_id AND NOT r.deleted`},
+}
+
+// optionalReads are of tables that a role need not be allowed to read. Their answer is then an error.
+var optionalReads = [...]read{
+	{"GET /config", nil, object, `SELECT section AS key, json_object_agg(opt, value) AS value FROM configs GROUP BY section`},
+	{"GET /requests/transfer_limits", nil, lines, `
+		SELECT rse_expression, activity, CASE direction::text WHEN 'S' THEN 'SOURCE' ELSE 'DESTINATION' END AS direction, max_transfers, volume, strategy
+		FROM transfer_limits`},
+}
+
+var (
+	accountsQuery   = lines.before + `SELECT account, account_type AS type, email FROM accounts WHERE status::text = $1 ORDER BY account` + lines.after
+	quarantineQuery = lines.before + `SELECT path, scope, name, bytes FROM quarantined_replicas WHERE ` + ofRSE + lines.after
+)
+
+// listing returns a read whose statement takes a parameter of the query, or a default.
+func (d *Database) listing(sql, parameter, byDefault string) reader {
+	return func(r *http.Request, out io.Writer) error {
+		found, err := query(r.Context(), d, pgx.RowTo[string], sql, cmp.Or(r.URL.Query().Get(parameter), byDefault))
+		if err != nil {
+			return err
+		}
+		return write(out, found...)
+	}
 }
 
 // route registers all reads.
 func (d *Database) route() {
-	for _, one := range reads {
+	for _, one := range append(reads[:], optionalReads[:]...) {
 		d.handle(one.pattern, func(r *http.Request, out io.Writer) error { return d.read(r, out, &one) })
 	}
+	d.handle("GET /accounts", d.listing(accountsQuery, "account_status", "ACTIVE"))
+	d.handle("GET /replicas/quarantine", d.listing(quarantineQuery, "rse", ""))
+	d.handle("GET /tables", d.countTables)
 	d.handle("GET /rses/{rse}", d.getRSE)
+	d.handle("POST /replicas/exists", d.listDetails)
 	d.handle("POST /replicas/list", d.listReplicas)
 	d.handle("POST /dids/bulkmeta", d.listMetadata)
 	d.handle("POST /dids/bulkfiles", d.listFiles)
@@ -111,7 +142,7 @@ func (d *Database) route() {
 func statements() []string {
 	all := []string{
 		anAccount.sql, anRSE.sql, didQuery, storageQuery, replicasQuery, fixedMetadataQuery, ownMetadataQuery, namesQuery, contentsQuery, rulesQuery,
-		declarationsQuery,
+		declarationsQuery, accountsQuery, namedRulesQuery,
 	}
 	for _, one := range reads {
 		all = append(all, one.sql())

@@ -10,7 +10,8 @@ import (
 
 // replicasQuery returns a row for each replica of some files. A file without one has a row too.
 const replicasQuery = `
-	SELECT d.did_type = 'F', d.scope, d.name, d.bytes, d.adler32, d.md5, s.rse, r.path, ` + replicaState + `
+	SELECT d.did_type = 'F', d.scope, d.name, d.bytes, d.adler32, d.md5, s.rse, r.path, ` + replicaState + `,
+		coalesce(r.lock_cnt > 0, false), to_char(r.tombstone, 'YYYY-MM-DD"T"HH24:MI:SS.US')
 	FROM ` + didsOf + `
 	LEFT JOIN replicas r ON r.scope = d.scope AND r.name = d.name
 	LEFT JOIN rses s ON s.id = r.rse_id AND NOT s.deleted
@@ -26,6 +27,8 @@ type replicaRow struct {
 	Bytes            *int64
 	Adler32, MD5     *string
 	RSE, Path, State *string
+	Locked           bool
+	Tombstone        *string
 }
 
 // replicas is a file with its replicas, as the API has it.
@@ -95,4 +98,46 @@ func (f *replicas) add(row *replicaRow, storages map[string]*storage) {
 	if pfn := at.pfn(f.Scope, f.Name, row.Path); pfn != "" {
 		f.RSEs[*row.RSE] = []string{pfn}
 	}
+}
+
+// detail is a replica as a Dapple describes it to a copy. Path is "" if it is not known.
+type detail struct {
+	RSE       string  `json:"rse"`
+	State     *string `json:"state"`
+	Path      string  `json:"path"`
+	Locked    bool    `json:"locked"`
+	Tombstone *string `json:"tombstone"`
+}
+
+// listDetails lists the replicas of files with what Rucio's server does not tell: their tombstones, and their paths
+// whatever the protocols can read.
+func (d *Database) listDetails(r *http.Request, out io.Writer) error {
+	var body struct {
+		DIDs    dids
+		Details bool
+	}
+	if err := decode(r, &body); err != nil {
+		return err
+	}
+	if !body.Details {
+		return unsupported("only the details of replicas are read from a database")
+	}
+	storages, err := d.storages(r.Context())
+	if err != nil {
+		return err
+	}
+	scopes, names := body.DIDs.columns()
+	rows, err := query(r.Context(), d, pgx.RowToStructByPos[replicaRow], replicasQuery, scopes, names)
+	for lines := json.NewEncoder(out); len(rows) > 0 && err == nil; {
+		file, details := rows[0], []detail{}
+		for ; len(rows) > 0 && rows[0].Scope == file.Scope && rows[0].Name == file.Name; rows = rows[1:] {
+			if row := &rows[0]; row.RSE != nil {
+				details = append(details, detail{*row.RSE, row.State, storages[*row.RSE].path(row.Scope, row.Name, row.Path), row.Locked, row.Tombstone})
+			}
+		}
+		if file.IsFile {
+			err = lines.Encode(map[string]any{"scope": file.Scope, "name": file.Name, "type": "FILE", "replicas": details})
+		}
+	}
+	return err
 }

@@ -1,6 +1,7 @@
 package ruciodb
 
 import (
+	"cmp"
 	"io"
 	"net/http"
 
@@ -11,16 +12,22 @@ import (
 const rulesSize = 10_000
 
 // rulesQuery returns the next rules of a scope's DIDs in the order of a unique index.
-var rulesQuery = `
+var rulesQuery = rulesSelect + ` AND (r.name, r.account, r.rse_expression, r.copies) > ($2, $3, $4, $5)
+	ORDER BY r.name, r.account, r.rse_expression, r.copies LIMIT $6`
+
+// namedRulesQuery returns the rules of one DID.
+var namedRulesQuery = rulesSelect + ` AND r.name = $2`
+
+var rulesSelect = `
 	SELECT r.name, r.account, r.rse_expression, r.copies, (SELECT row_to_json(t)::text FROM (
 		SELECT replace(r.id::text, '-', '') AS id, r.account, r.scope, r.name, ` + didType("r.did_type") + ` AS did_type, ` + ruleState + ` AS state, r.error,
 			r.rse_expression, r.copies, CASE r.grouping::text WHEN 'A' THEN 'ALL' WHEN 'D' THEN 'DATASET' WHEN 'N' THEN 'NONE' END AS grouping,
 			r.activity, r.comments, r.locked, r.weight, r.source_replica_expression, r.purge_replicas, r.ignore_availability,
 			` + timeText("r.created_at") + ` AS created_at, ` + timeText("r.expires_at") + ` AS expires_at, replace(r.child_rule_id::text, '-', '') AS child_rule_id,
 			CASE r.notification::text WHEN 'Y' THEN 'YES' WHEN 'N' THEN 'NO' WHEN 'C' THEN 'CLOSE' WHEN 'P' THEN 'PROGRESS' END AS notification,
-			r.locks_ok_cnt, r.locks_replicating_cnt, r.locks_stuck_cnt) t)
-	FROM rules r WHERE r.scope = $1 AND (r.name, r.account, r.rse_expression, r.copies) > ($2, $3, $4, $5)
-	ORDER BY r.name, r.account, r.rse_expression, r.copies LIMIT $6`
+			r.locks_ok_cnt, r.locks_replicating_cnt, r.locks_stuck_cnt, r.priority, r.meta, ` + timeText("r.eol_at") + ` AS eol_at,
+			replace(r.subscription_id::text, '-', '') AS subscription_id) t)
+	FROM rules r WHERE r.scope = $1`
 
 const ruleState = `CASE r.state::text WHEN 'R' THEN 'REPLICATING' WHEN 'O' THEN 'OK' WHEN 'S' THEN 'STUCK' WHEN 'U' THEN 'SUSPENDED'
 	WHEN 'W' THEN 'WAITING_APPROVAL' WHEN 'I' THEN 'INJECT' END`
@@ -35,6 +42,13 @@ type ruleRow struct {
 // listRules lists the rules of the DIDs of a scope.
 func (d *Database) listRules(r *http.Request, out io.Writer) error {
 	asked := r.URL.Query()
+	if asked.Has("scope") && asked.Has("name") && len(asked) == 2 {
+		found, err := query(r.Context(), d, pgx.RowToStructByPos[ruleRow], namedRulesQuery, asked.Get("scope"), asked.Get("name"))
+		for _, one := range found {
+			err = cmp.Or(err, write(out, one.Line))
+		}
+		return err
+	}
 	if asked.Get("scope") == "" || len(asked) != 1 {
 		return unsupported("only the rules of a scope are read from a database")
 	}

@@ -113,13 +113,19 @@ func (d *Database) newStorage(text string) (name string, s *storage, err error) 
 
 // pfn returns the PFN of a replica, "" if it has none. path is what the database has.
 func (s *storage) pfn(scope, name string, path *string) string {
+	if known := s.path(scope, name, path); known != "" && s.protocol != nil {
+		return s.protocol.PFN(known)
+	}
+	return ""
+}
+
+// path returns the path of a replica, "" if it is not known. stored is what the database has. s may be nil.
+func (s *storage) path(scope, name string, stored *string) string {
 	switch {
-	case s.protocol == nil:
-		return ""
-	case path != nil:
-		return s.protocol.PFN(*path)
-	case s.paths != nil:
-		return s.protocol.PFN(s.paths.Path(scope, name))
+	case stored != nil:
+		return *stored
+	case s != nil && s.paths != nil:
+		return s.paths.Path(scope, name)
 	}
 	return ""
 }

@@ -20,14 +20,15 @@ type migrateCmd struct {
 	cli.Session `embed:""`
 	Source      migrationSource `embed:""`
 
-	Scope         []string `help:"Copy only the DIDs and rules of these scopes." placeholder:"SCOPE"`
-	Rate          *float64 `help:"Maximum number of requests per second to the source; 0 is no limit. By default it is 20, and none for a database."`
-	Clients       int      `default:"4" help:"Number of batches that are compared at a time."`
-	MaxDelete     int      `default:"1000" help:"Remove nothing if more items than this are gone at the source."`
-	FixedMetadata bool     `help:"Leave out the keys of files' metadata that clients have added. A Rucio needs a second per 1,000 files for them."`
-	Verify        bool     `xor:"verify" help:"Only compare: print what differs and change nothing."`
-	SkipVerify    bool     `xor:"verify" help:"Do not compare again after the copy."`
-	JSON          bool     `name:"json" help:"Print JSON: one object per difference, then the report."`
+	Scope           []string `help:"Copy only the DIDs and rules of these scopes." placeholder:"SCOPE"`
+	Rate            *float64 `help:"Maximum number of requests per second to the source; 0 is no limit. By default it is 20, and none for a database."`
+	Clients         int      `default:"4" help:"Number of batches that are compared at a time."`
+	MaxDelete       int      `default:"1000" help:"Remove nothing if more items than this are gone at the source."`
+	FixedMetadata   bool     `help:"Leave out the keys of files' metadata that clients have added. A Rucio needs a second per 1,000 files for them."`
+	UnlockedAsCache bool     `help:"Let movers delete replicas that no rule locks when they need space. It is for a copy from Rucio's API, which does not tell tombstones."`
+	Verify          bool     `xor:"verify" help:"Only compare: print what differs and change nothing."`
+	SkipVerify      bool     `xor:"verify" help:"Do not compare again after the copy."`
+	JSON            bool     `name:"json" help:"Print JSON: one object per difference, then the report."`
 }
 
 // Run copies and compares. Any difference that is left at the end is a failure.
@@ -59,6 +60,7 @@ func (m *migrateCmd) Run(ctx context.Context, s *cli.Streams) error {
 		defer target.Close()
 		err = m.run(ctx, s, migration.Config{
 			Source: source, Target: target, Scopes: m.Scope, Clients: m.Clients, MaxDelete: m.MaxDelete, FixedMetadata: m.FixedMetadata,
+			UnlockedAsCache: m.UnlockedAsCache, Reaping: func(r migration.Reaping) { fmt.Fprintln(s.Err, r) },
 		})
 		switch {
 		case ctx.Err() != nil && errors.Is(err, context.Canceled):
@@ -88,7 +90,7 @@ func (m *migrateCmd) run(ctx context.Context, s *cli.Streams, cfg migration.Conf
 		case m.SkipVerify:
 			return nil
 		}
-		cfg.Refused = nil
+		cfg.Refused, cfg.Reaping = nil, nil
 	}
 	cfg.Differs = m.printer(s)
 	report, err := m.step(ctx, s, cfg, migration.Compare)
@@ -149,6 +151,51 @@ func printMigration(w io.Writer, r *migration.Report) error {
 	if len(r.Users) > 0 {
 		fmt.Fprintf(t, "no password yet: %s\n", strings.Join(r.Users, ", "))
 	}
+	if err := t.Flush(); err != nil {
+		return err
+	}
+	printLedger(t, r)
 	fmt.Fprintf(t, "%.1f s\n", r.Seconds)
 	return t.Flush()
+}
+
+// printLedger prints what became of the records of the source.
+func printLedger(w io.Writer, r *migration.Report) {
+	if len(r.Tables) > 0 {
+		fmt.Fprintln(w, "TABLE\tRECORDS\tCOPIED\tLEFT OUT")
+	}
+	for _, t := range r.Tables {
+		about := map[bool]string{true: "~"}[t.Estimated]
+		fmt.Fprintf(w, "%s\t%s%d\t%d\t%s%d\n", t.Table, about, t.Records, t.Copied, about, t.Records-t.Copied)
+	}
+	for _, t := range r.Tables {
+		printNotes(w, "left out: "+t.Table, t.LeftOut)
+	}
+	printNotes(w, "changed: ", r.Changed)
+	printNotes(w, "no effect: ", r.WithoutEffect)
+	for _, what := range r.NotReadable {
+		fmt.Fprintln(w, "not readable:", what)
+	}
+	if r.Reaper != nil {
+		fmt.Fprintf(w, "%s%s\n", r.Reaper, someItems(r.Reaper.Items, r.Reaper.Files+r.Reaper.CachedFiles))
+	}
+}
+
+func printNotes(w io.Writer, label string, notes []migration.Note) {
+	for _, n := range notes {
+		fmt.Fprintf(w, "%s%s: %d: %s%s\n", label, n.Kind, n.Count, n.Reason, someItems(n.Items, n.Count))
+	}
+}
+
+// someItems returns the first names of n items as the end of a line.
+func someItems(items []string, n int64) string {
+	const shown = 10
+	if len(items) == 0 {
+		return ""
+	}
+	text := ": " + strings.Join(items[:min(len(items), shown)], ", ")
+	if n > shown {
+		text += ", ... (--json names more)"
+	}
+	return text
 }

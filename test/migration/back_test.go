@@ -79,6 +79,9 @@ func addLost(t *testing.T, server testrucio.Server, c *client.Client) {
 	require.NoError(t, err)
 	_, err = admin.Exec(t.Context(), `DELETE FROM replicas WHERE name = 'meanwhile/lost'`)
 	require.NoError(t, err)
+	// No daemon has removed what has expired. everyState has such a rule.
+	_, err = admin.Exec(t.Context(), `UPDATE dids SET expired_at = NULL WHERE name LIKE 'more%'; UPDATE rules SET expires_at = NULL WHERE name LIKE 'more%'`)
+	require.NoError(t, err)
 	require.NoError(t, admin.Close(t.Context()))
 }
 

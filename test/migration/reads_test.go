@@ -19,7 +19,7 @@ import (
 
 // leftOut are keys of Rucio's answers that no copy needs, and that are not read from the database.
 var leftOut = map[string][]string{
-	"/rses": {"ASN", "ISP", "availability", "created_at", "deleted", "deleted_at", "qos_class", "updated_at", "vo"},
+	"/rses": {"availability", "created_at", "deleted", "deleted_at", "updated_at", "vo"},
 	"/rses/NONDET": {
 		"availability", "credentials", "domain", "qos_class", "sign_url", "verify_checksum",
 	},
@@ -28,16 +28,18 @@ var leftOut = map[string][]string{
 	"/replicas/list":                {"pfns"},
 	"/dids/bulkfiles":               {"adler32", "bytes", "events", "guid"},
 	"/dids/bulkmeta": {
-		"availability", "complete", "deleted_at", "is_archive", "is_new", "length", "obsolete", "suppressed",
+		"complete", "deleted_at", "is_archive", "is_new", "length", "obsolete", "suppressed",
 	},
 	"/subscriptions":        {"created_at", "expired_at", "id", "last_processed", "updated_at"},
 	"/replicas/bad/summary": {"rse_id"},
 	"/replicas/bad/states":  {"rse_id", "updated_at"},
 	"/rules": {
-		"bytes", "deleted_at", "eol_at", "ignore_account_limit", "meta", "priority", "split_container", "stuck_at",
-		"subscription_id", "updated_at",
+		"bytes", "deleted_at", "ignore_account_limit", "split_container", "stuck_at", "updated_at",
 	},
 }
+
+// added are keys that only the database tells.
+var added = map[string][]string{"/accounts/alice/identities": {"default"}, "/replicas/bad/states": {"reason", "expires_at"}}
 
 // compareReads compares each read of a copy with the answer of Rucio's server on the same database.
 func compareReads(t *testing.T, rucio testrucio.Server, database *ruciodb.Database) {
@@ -78,7 +80,7 @@ func compareReads(t *testing.T, rucio testrucio.Server, database *ruciodb.Databa
 			require.NoError(t, err)
 			path, _, _ := strings.Cut(read.path, "?")
 			want := without(ask(t, http.DefaultTransport, token, read.method, rucio.URL+read.path, body), leftOut[path])
-			got := ask(t, database, token, read.method, "http://rucio"+read.path, body)
+			got := without(ask(t, database, token, read.method, "http://rucio"+read.path, body), added[path])
 			// Rucio leaves out the numbers of this one that are 0.
 			for _, difference := range (jsondiff.Rules{Superset: path == "/replicas/bad/summary"}).Compare(want, got) {
 				t.Error(difference)

@@ -42,6 +42,7 @@ func TestFromRucio(t *testing.T) {
 	t.Run("database", func(t *testing.T) { converge(t, api, 100_000, &writes, reader) })
 	t.Run("reads", func(t *testing.T) { compareReads(t, rucio, database) })
 	t.Run("back", func(t *testing.T) { returnToRucio(t, rucio, api, reader) })
+	t.Run("states", func(t *testing.T) { everyState(t, rucio, api, reader) })
 }
 
 // openDatabase reads Rucio's database as a role that may do nothing else.
@@ -81,7 +82,11 @@ func converge(t *testing.T, rucio *client.Client, round int, writes *atomic.Int6
 	require.NoError(t, err)
 	t.Logf("last copy, after %d writes: %+v", writes.Load(), report)
 
-	cfg.Differs = func(d migration.Difference) { t.Errorf("after the last copy: %s", d) }
+	cfg.Differs = func(d migration.Difference) {
+		if d.Kind != "tombstone" || cfg.Source == sources[0] { // a copy through the API lacks them
+			t.Errorf("after the last copy: %s", d)
+		}
+	}
 	for _, cfg.Source = range sources {
 		report, err = migration.Compare(t.Context(), cfg)
 		require.NoError(t, err)

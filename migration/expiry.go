@@ -1,0 +1,99 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/url"
+	"slices"
+	"sync"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+const whyEnded = "the lifetime of the collection has ended, and the source is about to remove it"
+
+// shared is a map that many goroutines may use.
+type shared[K comparable, V any] struct {
+	mu  sync.Mutex
+	all map[K]V
+}
+
+func (s *shared[K, V]) put(key K, value V) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.all == nil {
+		s.all = map[K]V{}
+	}
+	s.all[key] = value
+}
+
+func (s *shared[K, V]) get(key K) (value V, found bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	value, found = s.all[key]
+	return value, found
+}
+
+func (s *shared[K, V]) has(key K) bool {
+	_, found := s.get(key)
+	return found
+}
+
+func (s *shared[K, V]) snapshot() map[K]V {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.all)
+}
+
+// judgeEnd notes a collection of the source whose lifetime has passed. It has ended unless it has a locked rule.
+func (r *run) judgeEnd(ctx context.Context, did client.DIDName, end string) error {
+	if !hasEnded(end) {
+		return nil
+	}
+	kept, err := hasLockedRule(ctx, r.source, did)
+	if kept {
+		r.overdue.put(did, end)
+	} else if err == nil {
+		r.ended.put(did, true)
+	}
+	return sourceError(err)
+}
+
+func hasLockedRule(ctx context.Context, api *client.Client, did client.DIDName) (bool, error) {
+	rules, err := collect(client.Lines[rule](ctx, api, []string{"rules"}, url.Values{"scope": {did.Scope}, "name": {did.Name}}, nil))
+	return slices.ContainsFunc(rules, func(one rule) bool { return one.Locked && one.Name == did.Name }), err
+}
+
+// reprieve takes the passed lifetime from a collection of the target before its rules change, because the target removes
+// it as soon as no rule is locked. compareOverdue gives the lifetime back.
+func (r *run) reprieve(ctx context.Context, did client.DIDName) error {
+	if !r.overdue.has(did) {
+		return nil
+	}
+	if err := r.target.SetLifetime(ctx, did, nil); !errors.Is(err, client.ErrNotFound) {
+		return err
+	}
+	return nil
+}
+
+// compareOverdue compares the lifetimes that have passed, of collections that a locked rule keeps. It comes after the rules.
+func (r *run) compareOverdue(ctx context.Context) error {
+	for did, end := range r.overdue.snapshot() {
+		here, err := r.readMetadata(ctx, r.target, []client.DIDName{did}, false)
+		if err != nil {
+			return targetError(err)
+		}
+		if to := here.fixed[did.Name]; to == nil || sameTime(end, to.text(keyExpired)) {
+			continue
+		}
+		kept, err := hasLockedRule(ctx, r.target, did)
+		if err == nil && kept { // else the rule is the difference
+			err = r.setMetadata(ctx, kindCollection, nil, []*metadataChange{newMetadataChange(did, map[string]any{"lifetime": secondsUntil(end)}, nil)})
+		}
+		if err != nil {
+			return targetError(err)
+		}
+	}
+	return nil
+}

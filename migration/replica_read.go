@@ -1,0 +1,117 @@
+package migration
+
+import (
+	"context"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// replica is where a file is at an RSE, and in what state.
+type replica struct {
+	// path is "" if the server does not tell it.
+	state, path string
+	// detailed is set if the server tells locked and tombstone, which Rucio's API does not.
+	detailed, locked bool
+	// tombstone is from when the replica may be deleted, "" for never.
+	tombstone string
+}
+
+// obsolete is the tombstone of a replica that is deleted at once, and not only if its RSE needs space.
+const obsolete = "1970-01-01T00:00:00.000000"
+
+func (r replica) mustGo() bool { return r.state == stateBeingDeleted || r.tombstone == obsolete }
+
+// isThere reports whether the stored file exists and is good.
+func (r replica) isThere() bool { return r.state == stateAvailable || r.state == stateTemporary }
+
+// spot names a replica.
+type spot struct {
+	file client.DIDName
+	rse  string
+}
+
+func (s spot) String() string { return nameOf(s.file) + " at " + s.rse }
+
+// replicasByFile are replicas by the name of their file, and by RSE.
+type replicasByFile map[string]map[string]replica
+
+// readReplicas reads the replicas of files of one scope in all states.
+func (r *run) readReplicas(ctx context.Context, api *client.Client, files []client.DIDName) (replicasByFile, error) {
+	rucio, rses := r.origin.isRucioAPI(), r.owners.storages
+	if api != r.source {
+		rucio = r.system.rucio
+		if r.guard != nil {
+			rses = r.guard.rses
+		}
+	}
+	if !rucio {
+		if all, err := readDetails(ctx, api, files); all != nil || err != nil {
+			return all, err
+		}
+	}
+	all := replicasByFile{}
+	for _, domain := range []string{"", "lan"} { // some RSEs, such as tapes, cannot be read from elsewhere
+		var err error
+		if files, err = all.list(ctx, api, rses, files, domain); err != nil || len(files) == 0 {
+			return all, err
+		}
+	}
+	return all, nil
+}
+
+// list adds replicas with the paths in their PFNs, and returns the files of which it still lacks a path.
+func (all replicasByFile) list(ctx context.Context, api *client.Client, rses storages, files []client.DIDName, domain string) (rest []client.DIDName, err error) {
+	query := client.ReplicaQuery{DIDs: files, AllStates: true, IgnoreAvailability: true, OnlyOwn: true, Domain: domain}
+	for file, err := range api.ListReplicas(ctx, query) {
+		if err != nil {
+			return nil, err
+		}
+		replicas, lacks := map[string]replica{}, false
+		for rse, state := range file.States {
+			one := replica{state: state, path: all[file.Name][rse].path}
+			if pfns := file.RSEs[rse]; len(pfns) > 0 && one.path == "" {
+				one.path = rses[rse].pathOf(slices.Min(pfns))
+			}
+			replicas[rse], lacks = one, lacks || one.path == "" && len(rses[rse].folders) > 0
+		}
+		if all[file.Name] = replicas; lacks {
+			rest = append(rest, client.DIDName{Scope: file.Scope, Name: file.Name})
+		}
+	}
+	return rest, nil
+}
+
+// readDetails reads replicas from a Dapple or a database. It returns nil for a Dapple that is too old to tell details.
+func readDetails(ctx context.Context, api *client.Client, files []client.DIDName) (replicasByFile, error) {
+	type line struct {
+		Name, Type string
+		Replicas   []struct {
+			RSE, State, Path, Tombstone string
+			Locked                      bool
+		}
+	}
+	all := replicasByFile{}
+	for file, err := range client.Lines[line](ctx, api, []string{"replicas", "exists"}, nil, map[string]any{"dids": files, "details": true}) {
+		switch {
+		case err != nil:
+			return nil, err
+		case file.Type != typeFile:
+			continue
+		case file.Replicas == nil:
+			return nil, nil
+		}
+		all[file.Name] = map[string]replica{}
+		for _, d := range file.Replicas {
+			one := replica{state: d.State, path: cleanPath(d.Path), detailed: true, locked: d.Locked}
+			switch {
+			case d.State == stateBeingDeleted: // the time is the end of a mover's lease
+				one.tombstone = obsolete
+			case !d.Locked: // no reaper heeds the tombstone of a locked replica
+				one.tombstone = d.Tombstone
+			}
+			all[file.Name][d.RSE] = one
+		}
+	}
+	return all, nil
+}

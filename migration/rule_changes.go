@@ -1,0 +1,249 @@
+package migration
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// options are changes of a rule that one request makes.
+type options map[string]any
+
+func (r *run) setOptions(ctx context.Context, id string, set options) error {
+	return r.target.Call(ctx, http.MethodPut, []string{"rules", id}, map[string]any{"options": set}, nil)
+}
+
+// rulePair is a rule on both sides.
+type rulePair struct {
+	want, is *rule
+	// child is the target's counterpart of the rule that want waits for, or nil.
+	child *rule
+}
+
+func pairOf(want *rule, there, here ruleSet) rulePair {
+	p := rulePair{want: want, is: here.byKey[want.key()]}
+	if child := there.byID[text(want.ChildID)]; child != nil {
+		p.child = here.byKey[child.key()]
+	}
+	return p
+}
+
+// cannotWait reports whether the rule waits for another one at the source, and cannot at the target.
+func (p rulePair) cannotWait() bool {
+	return p.want.ChildID != nil && (p.child == nil || p.child.State == ruleOK && text(p.is.ChildID) != p.child.ID)
+}
+
+// ruleChange is a request that changes a rule, with the names of what differs.
+type ruleChange struct {
+	names []string
+	set   options
+	// needed is set if later changes must not be made without this one.
+	needed bool
+}
+
+// compareRule reports what differs in a rule. If no request can change that, it ends the rule, and the caller makes it again.
+// A Rucio keeps its rule: it refuses another like it until a daemon has removed the one that has ended.
+func (r *run) compareRule(ctx context.Context, p rulePair) (again bool, err error) {
+	fixed, err := r.fixedChanges(ctx, p)
+	if err != nil {
+		return false, err
+	}
+	var names []string
+	for _, c := range r.changesOf(p) {
+		names = append(names, c.names...)
+	}
+	if names = append(names, fixed...); len(names) == 0 {
+		return false, nil
+	}
+	name := p.want.key().String()
+	r.differ(Difference{Kind: kindRule, Item: name, Change: Update, Detail: strings.Join(names, ", ")})
+	if !r.copies || len(fixed) == 0 || r.system.rucio {
+		return false, nil
+	}
+	if err = r.endRule(ctx, &p.is.Rule); isRefusal(err) {
+		r.refuse(kindRule, name, err)
+		return false, nil
+	}
+	return true, err
+}
+
+// fixedChanges returns the names of what differs and no request can change. If only the source's rule is satisfied, the
+// target's waits for copies at other RSEs, and a new one finds the replicas that exist.
+func (r *run) fixedChanges(ctx context.Context, p rulePair) (names []string, err error) {
+	want, is := p.want, p.is
+	switch {
+	case is.State == ruleSuspended && want.State != ruleSuspended && !r.system.rucio:
+		names = append(names, is.State+" instead of "+want.State)
+	case want.State == ruleOK && !slices.Contains([]string{ruleOK, ruleWaiting, ruleSuspended}, is.State):
+		if repairs, err := r.onlyRepairs(ctx, is); err != nil {
+			return nil, err
+		} else if !repairs {
+			names = append(names, is.State+" instead of "+ruleOK)
+		}
+	}
+	for _, c := range []struct{ name, want, is string }{
+		{"notify", notifyOf(want), notifyOf(is)}, {"grouping", want.Grouping, is.Grouping}, {"weight", text(want.Weight), text(is.Weight)},
+	} {
+		if c.want != c.is {
+			names = append(names, c.name)
+		}
+	}
+	return names, nil
+}
+
+// onlyRepairs reports whether a rule of the target waits only for files with a bad or unavailable replica. The source's
+// rule is satisfied until a daemon has seen that replica.
+func (r *run) onlyRepairs(ctx context.Context, is *rule) (repairs bool, err error) {
+	if !r.anyDamaged.Load() {
+		return false, nil
+	}
+	for lock, err := range r.target.LocksOf(ctx, is.ID) {
+		if isRefusal(err) {
+			return false, nil
+		}
+		if err != nil {
+			return false, err
+		}
+		if lock.State != ruleOK {
+			if repairs = r.damaged.has(client.DIDName{Scope: lock.Scope, Name: lock.Name}); !repairs {
+				return false, nil
+			}
+		}
+	}
+	if repairs {
+		r.repairing.put(is.ID, true)
+		r.alter(kindRule, is.key().String(), "satisfied at the source, but the target already replaces a bad or unavailable replica")
+	}
+	return repairs, nil
+}
+
+// changesOf returns the requests that make a rule equal, in their order.
+func (r *run) changesOf(p rulePair) (changes []ruleChange) {
+	want, is := p.want, p.is
+	change := func(differs bool, name, key string, value any) {
+		if differs {
+			changes = append(changes, ruleChange{names: []string{name}, set: options{key: value}})
+		}
+	}
+	state := is.State + " instead of " + want.State
+	change(is.State == ruleWaiting && want.State != ruleWaiting, state, "approve", true)
+	change(is.State == ruleSuspended && want.State != ruleSuspended && r.system.rucio, state, "state", "stuck") // its repairer goes on
+	change(text(want.Comment) != text(is.Comment), "comment", "comment", want.Comment)
+	change(want.Activity != is.Activity, "activity", "activity", want.Activity)
+	change(want.PurgeReplicas != is.PurgeReplicas, "purge_replicas", "purge_replicas", want.PurgeReplicas)
+	change(want.Priority != is.Priority, "priority", "priority", want.Priority)
+	change(canonical(want.meta()) != canonical(is.meta()), "meta", "meta", want.meta())
+	// A server drops the expression when it replaces a bad replica.
+	change(text(want.SourceExpression) != text(is.SourceExpression) && (is.SourceExpression != nil || !r.repairing.has(is.ID)),
+		"source_replica_expression", "source_replica_expression", want.SourceExpression)
+	change(!r.system.rucio && !sameTime(want.EndOfLife, is.EndOfLife), keyEndOfLife, keyEndOfLife, textOrNil(want.EndOfLife))
+	change(r.system.keepsTimes() && isPast(want.CreatedAt) && !sameTime(want.CreatedAt, is.CreatedAt), keyCreated, keyCreated, want.CreatedAt)
+	if want.State == ruleSuspended && is.State != ruleSuspended {
+		changes = append(changes, ruleChange{names: []string{state}, set: options{"state": "suspended", "cancel_requests": true}})
+	}
+	return append(changes, p.endChanges()...)
+}
+
+// meta returns the metadata of a rule as JSON.
+func (r *rule) meta() json.RawMessage {
+	if json.Valid([]byte(r.Meta)) {
+		return json.RawMessage(r.Meta)
+	}
+	text, _ := json.Marshal(textOrNil(r.Meta)) // does not fail
+	return text
+}
+
+// endChanges returns the changes of when a rule ends. A rule never has a lifetime that has passed without the lock or
+// the child that keeps it.
+func (p rulePair) endChanges() (changes []ruleChange) {
+	end, isEnd := text(p.want.ExpiresAt), text(p.is.ExpiresAt)
+	child := func(id any) {
+		changes = append(changes, ruleChange{names: []string{"child"}, set: options{"child_rule_id": id}, needed: true})
+	}
+	switch {
+	case p.want.ChildID != nil && !p.cannotWait():
+		if text(p.is.ChildID) != p.child.ID {
+			child(p.child.ID)
+		}
+	case p.is.ChildID != nil:
+		child(nil)
+		isEnd = "" // it goes with the child
+	}
+	if p.cannotWait() && hasEnded(end) && !p.want.Locked {
+		end = ""
+	}
+	last := ruleChange{set: options{}}
+	if !sameTime(end, isEnd) {
+		last.names, last.set["lifetime"] = append(last.names, "end"), secondsUntil(end)
+	}
+	if p.want.Locked != p.is.Locked {
+		last.names, last.set["locked"] = append(last.names, "locked"), p.want.Locked
+	}
+	if len(last.set) > 0 {
+		changes = append(changes, last)
+	}
+	return changes
+}
+
+// updateRules makes the options of rules equal. New rules get those here that no request takes for many rules at once.
+func (r *run) updateRules(ctx context.Context, wanted []*rule, there, here ruleSet) error {
+	g, updating := errgroup.WithContext(ctx)
+	g.SetLimit(r.cfg.Clients)
+	for _, want := range wanted {
+		p := pairOf(want, there, here)
+		if p.is == nil {
+			continue
+		}
+		r.noteRule(p)
+		if changes := r.changesOf(p); r.copies && len(changes) > 0 {
+			g.Go(func() error { return r.updateRule(updating, p, changes) })
+		}
+	}
+	return g.Wait()
+}
+
+func (r *run) updateRule(ctx context.Context, p rulePair, changes []ruleChange) error {
+	if p.is.Locked && !p.want.Locked {
+		if err := r.reprieve(ctx, p.want.key().did); err != nil {
+			return err
+		}
+	}
+	for _, c := range changes {
+		err := r.setOptions(ctx, p.is.ID, c.set)
+		switch {
+		case errors.Is(err, client.ErrNotFound): // it has ended by itself
+			return nil
+		case isRefusal(err):
+			if r.refuse(kindRule, p.want.key().String(), err); c.needed {
+				return nil
+			}
+		case err != nil:
+			return err
+		}
+	}
+	return nil
+}
+
+// noteRule notes what a rule cannot have at the target.
+func (r *run) noteRule(p rulePair) {
+	want, is := p.want, p.is
+	for reason, applies := range map[string]bool{
+		"the rule that it waits for is satisfied or missing at the target: it does not end by itself": p.cannotWait(),
+		"it no longer belongs to its subscription":                                                    want.Subscription != "" && is.Subscription == "",
+		"stuck at the source; the target tries again":                                                 want.State == "STUCK" && is.State != want.State,
+		"it waits for approval at the source, but not at the target":                                  want.State == ruleWaiting && is.State != want.State,
+		"ignore_availability differs, because RSEs are closed or no request changes it":               want.IgnoreAvailability != is.IgnoreAvailability,
+		"Rucio's API does not set eol_at":                                                             r.system.rucio && !sameTime(want.EndOfLife, is.EndOfLife),
+	} {
+		if applies {
+			r.alter(kindRule, want.key().String(), reason)
+		}
+	}
+}

@@ -1,0 +1,135 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// storage is an RSE with the folders that its protocols reach.
+type storage struct {
+	client.RSE
+	// folders begin with those that can be written to, because a Rucio takes only their PFNs.
+	folders []folder
+}
+
+// folder is where a protocol keeps the files of an RSE.
+type folder struct{ client.Protocol }
+
+// storages are RSEs by name.
+type storages map[string]storage
+
+func readStorages(ctx context.Context, api *client.Client) (storages, error) {
+	all := storages{}
+	for rse, err := range api.ListRSEs(ctx, "") {
+		if err != nil {
+			return nil, err
+		}
+		all[rse.RSE] = storage{RSE: rse}
+	}
+	for _, name := range all.names() {
+		details, err := api.GetRSE(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		s := all[name]
+		for _, p := range details.Protocols {
+			s.folders = append(s.folders, folder{p})
+		}
+		slices.SortStableFunc(s.folders, func(a, b folder) int { return cmp.Compare(min(b.WAN.Write, 1), min(a.WAN.Write, 1)) })
+		all[name] = s
+	}
+	return all, nil
+}
+
+func (s storages) names() []string { return slices.Sorted(maps.Keys(s)) }
+
+// cleanPath returns a path with one slash before each part, or "" for none.
+func cleanPath(p string) string {
+	if p == "" {
+		return ""
+	}
+	return path.Clean("/" + p)
+}
+
+// pathOf returns the part of a PFN that the catalogue stores: what comes after the prefix of a protocol. It is
+// "" if the RSE has no such protocol.
+func (s storage) pathOf(pfn string) (shortest string) {
+	pfn, _, _ = strings.Cut(pfn, "&#multirange=") // which Rucio appends at some RSEs
+	scheme, address, _ := strings.Cut(pfn, "://")
+	_, whole, _ := strings.Cut(address, "/")
+	if _, behind, found := strings.Cut(whole, "?SFN="); found {
+		whole = behind
+	}
+	for _, f := range s.folders {
+		if rest, found := f.within(cleanPath(whole)); found && f.Scheme == scheme && (shortest == "" || len(rest) < len(shortest)) {
+			shortest = rest
+		}
+	}
+	return shortest
+}
+
+// pfn returns a PFN of a path, "" if there is none.
+func (s storage) pfn(path string) string {
+	if len(s.folders) == 0 || path == "" {
+		return ""
+	}
+	return s.folders[0].pfn(path)
+}
+
+// overlaps reports whether two RSEs can have the same stored file.
+func (s storage) overlaps(other storage) bool {
+	return s.anyPair(other, func(a, b folder) bool {
+		_, below := a.within(b.whole("x"))
+		_, above := b.within(a.whole("x"))
+		return below || above
+	})
+}
+
+// sameFile reports whether a path here and a path at another RSE are the same stored file.
+func (s storage) sameFile(path string, other storage, otherPath string) bool {
+	return s.anyPair(other, func(a, b folder) bool { return a.whole(path) == b.whole(otherPath) })
+}
+
+// anyPair reports whether two RSEs have folders at the same server for which is holds.
+func (s storage) anyPair(other storage, is func(a, b folder) bool) bool {
+	for _, a := range s.folders {
+		if slices.ContainsFunc(other.folders, func(b folder) bool { return a.sameServer(b) && is(a, b) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// sameServer reports whether two folders may be on the same storage. A host serves its files by several schemes, each at its port.
+func (f folder) sameServer(other folder) bool {
+	return strings.EqualFold(cmp.Or(f.Hostname, "localhost"), cmp.Or(other.Hostname, "localhost")) &&
+		(f.Scheme != other.Scheme || f.Scheme == "file" || f.Port == other.Port || f.Port == 0 || other.Port == 0)
+}
+
+// whole returns the path of a file at the server.
+func (f folder) whole(path string) string { return cleanPath(f.Prefix + "/" + path) }
+
+// within returns the part of a path at the server that is below the folder.
+func (f folder) within(whole string) (rest string, found bool) {
+	rest, found = strings.CutPrefix(whole, strings.TrimSuffix(f.whole(""), "/")+"/")
+	return "/" + rest, found
+}
+
+func (f folder) pfn(path string) string {
+	address := f.Hostname
+	if strings.Contains(address, ":") && !strings.HasPrefix(address, "[") {
+		address = "[" + address + "]"
+	}
+	if f.Port != 0 {
+		address += ":" + strconv.Itoa(f.Port)
+	}
+	prefix := strings.TrimSuffix("/"+strings.TrimPrefix(f.Prefix, "/"), "/")
+	return f.Scheme + "://" + address + f.WebService + prefix + "/" + strings.TrimPrefix(path, "/")
+}

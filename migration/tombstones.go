@@ -1,0 +1,145 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+const kindTombstone = "tombstone"
+
+// newTombstone is an item of a request that sets tombstones. Tombstone is nil for none.
+type newTombstone struct {
+	Scope     string  `json:"scope"`
+	Name      string  `json:"name"`
+	RSE       string  `json:"rse"`
+	Tombstone *string `json:"tombstone"`
+}
+
+func (n newTombstone) String() string { return n.Scope + ":" + n.Name + " at " + n.RSE }
+
+// compareTombstones compares from when the replicas of a scope may be deleted. It comes after the rules, because
+// the target sets and removes tombstones as rules go and come.
+func (r *run) compareTombstones(ctx context.Context, scope string) error {
+	if r.origin.isRucioAPI() && !r.cfg.UnlockedAsCache {
+		return nil
+	}
+	list, err := listNames(ctx, r.source, scope, "file")
+	if err != nil {
+		return sourceError(err)
+	}
+	defer list.close()
+	return r.eachBatch(ctx, list, scope, batchSize, r.compareTombstoneBatch)
+}
+
+func (r *run) compareTombstoneBatch(ctx context.Context, files []client.DIDName) error {
+	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (replicasByFile, error) {
+		if api == r.source && r.origin.isRucioAPI() || api != r.source && r.system.rucio {
+			return nil, nil
+		}
+		return readDetails(ctx, api, files)
+	})
+	switch {
+	case err != nil:
+		return err
+	case there == nil && !r.origin.isRucioAPI():
+		r.cannotRead("tombstones of replicas: upgrade the source")
+		return nil
+	case r.system.rucio:
+		r.tombstonesToRucio(files, there)
+		return nil
+	case !r.system.setsTombstones || here == nil:
+		r.cannotRead("tombstones at the target: new replicas get theirs, but comparing and changing them needs feature level 10")
+		return nil
+	}
+	var changes []newTombstone
+	for _, file := range files {
+		for rse, is := range here[file.Name] {
+			at := spot{file, rse}
+			want, found := there[file.Name][rse]
+			if there == nil {
+				want, found = r.asCache(is)
+			}
+			if found && r.tombstoneDiffers(at, want, is) {
+				changes = append(changes, newTombstone{file.Scope, file.Name, rse, textOrNil(want.tombstone)})
+			}
+		}
+	}
+	if !r.copies {
+		return nil
+	}
+	return targetError(inParts(changes, func(some []newTombstone) error {
+		return r.target.Call(ctx, http.MethodPut, []string{"replicas", "tombstone"}, map[string]any{"replicas": some}, nil)
+	}, func(one newTombstone, err error) { r.refuse(kindTombstone, one.String(), err) }))
+}
+
+// asCache returns what a replica is to be with Config.UnlockedAsCache. While a rule is missing, its replicas only seem to be unlocked.
+func (r *run) asCache(is replica) (want replica, changes bool) {
+	want = replica{state: is.state, tombstone: time.Now().UTC().Format(tombstoneLayout)}
+	return want, !is.locked && is.tombstone == "" && is.state == stateAvailable && !r.lacksProtection()
+}
+
+// lacksProtection reports whether the target may lack a rule or an attachment of the source.
+func (t *tally) lacksProtection() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(t.report.Counts, func(c Count) bool {
+		return (c.Kind == kindRule || c.Kind == kindAttachment || c.Kind == kindCollection) && (c.Refused > 0 || t.compares && c.Added > 0)
+	})
+}
+
+const tombstoneLayout = "2006-01-02T15:04:05.000000"
+
+// tombstoneDiffers compares the tombstone of a replica. The target deals with bad replicas itself.
+func (r *run) tombstoneDiffers(at spot, want, is replica) bool {
+	if want.locked && !is.locked && is.isThere() {
+		r.alter(kindReplica, at.String(), "locked only at the source, as by a rule that has ended: it has no tombstone until Rucio's cleaner has run and you copy again")
+	}
+	if want.tombstone == "" && is.tombstone == "" || want.state == stateBad {
+		return false
+	}
+	r.see(kindTombstone, 1)
+	switch {
+	case want.tombstone == is.tombstone || is.state == stateBeingDeleted:
+		return false
+	case is.locked:
+		r.alter(kindTombstone, at.String(), "a rule at the target locks the replica, so it has no tombstone")
+		return false
+	}
+	r.differ(Difference{Kind: kindTombstone, Item: at.String(), Change: Update, Detail: cmp.Or(is.tombstone, "none") + " instead of " + cmp.Or(want.tombstone, "none")})
+	return true
+}
+
+// tombstonesToRucio marks replicas that the source would delete at once. Rucio's API cannot read tombstones, nor set others.
+func (r *run) tombstonesToRucio(files []client.DIDName, there replicasByFile) {
+	for _, file := range files {
+		for rse, want := range there[file.Name] {
+			at := spot{file, rse}
+			switch {
+			case want.tombstone == "" || want.state == stateBeingDeleted || want.state == stateCopying:
+			case want.tombstone != obsolete:
+				r.alter(kindTombstone, at.String(), "Rucio's API cannot make a replica a cache: it stays, unless Rucio has or sets a tombstone itself")
+			default:
+				r.later(rankReplica, removal{kind: kindTombstone, item: at.String(), did: file, rses: []string{rse}, do: func(ctx context.Context) error {
+					err := r.setTombstone(ctx, at)
+					if hasClass(err, "ReplicaIsLocked") {
+						r.alter(kindTombstone, at.String(), "Rucio still locks the replica; "+adviceCleaner)
+						return nil
+					}
+					return err
+				}})
+			}
+		}
+	}
+}
+
+func textOrNil(text string) *string {
+	if text == "" {
+		return nil
+	}
+	return &text
+}

@@ -1,0 +1,145 @@
+package ruciodb
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// The branches of a CASE that say why no read returns a row t. $1 are the scopes that are copied, or null for all.
+const (
+	hiddenScope = ` WHEN t.scope NOT IN (SELECT scope FROM scopes WHERE status <> 'D') THEN 'in a deleted scope'
+		WHEN t.scope <> ALL($1::text[]) THEN 'in a scope that was not asked for'`
+	hiddenRSE     = ` WHEN t.rse_id IN (SELECT id FROM rses WHERE deleted) THEN 'at a deleted RSE'`
+	hiddenAccount = ` WHEN t.account IN (SELECT account FROM accounts WHERE status = 'DELETED') THEN 'of a deleted account'`
+	hiddenNone    = ` WHEN false THEN ''`
+)
+
+// copiedTables are the tables that a copy reads, with the rows that it does not see.
+var copiedTables = map[string]string{
+	"accounts":         ` WHEN status = 'DELETED' THEN 'deleted; it is added as suspended if it owns scopes or rules'`,
+	"account_attr_map": hiddenAccount, "account_map": hiddenAccount, "account_limits": hiddenAccount, "account_glob_limits": hiddenAccount,
+	"scopes":       ` WHEN status = 'D' THEN 'deleted'`,
+	"rses":         ` WHEN deleted THEN 'deleted'`,
+	"rse_attr_map": hiddenRSE, "rse_limits": hiddenRSE, "rse_protocols": hiddenRSE, "quarantined_replicas": hiddenRSE, "bad_replicas": hiddenRSE,
+	"distances": ` WHEN EXISTS (SELECT FROM rses WHERE deleted AND id IN (src_rse_id, dest_rse_id)) THEN 'at a deleted RSE'
+		WHEN src_rse_id = dest_rse_id THEN 'from an RSE to itself'`,
+	"dids":     hiddenScope + ` WHEN did_type::text NOT IN ('F', 'D', 'C') THEN 'neither file, dataset nor container'`,
+	"did_meta": hiddenScope + ` WHEN jsonb_typeof(meta) IS DISTINCT FROM 'object' OR meta = '{}' THEN 'it has no keys'`,
+	"contents": hiddenScope, "rules": hiddenScope, "replicas": hiddenScope + hiddenRSE,
+	"subscriptions": hiddenNone, "configs": hiddenNone, "transfer_limits": hiddenNone,
+}
+
+// whyNotCopied returns why a copy does not read a table.
+func whyNotCopied(table string) string {
+	switch table {
+	case "identities":
+		return "identities are copied with their accounts, and counted in account_map"
+	case "locks", "dataset_locks", "requests", "sources", "transfer_hops", "collection_replicas", "account_usage", "rse_transfer_limits":
+		return "the target derives this from rules, replicas and limits"
+	case "rse_usage":
+		return "the target counts its replicas; the space that storage reports must be reported again"
+	case "archive_contents":
+		return "the content of archives is not copied"
+	case "bad_pfns":
+		return "declarations that rucio-minos has not processed: run it before the last copy"
+	case "tokens", "oauth_requests", "heartbeats", "messages", "alembic_version", "vos":
+		return "the state of Rucio's own servers and daemons"
+	}
+	switch {
+	case strings.HasPrefix(table, "updated_"):
+		return "the work of Rucio's own daemons"
+	case strings.Contains(table, "_hist") || strings.HasPrefix(table, "deleted_"):
+		return "history is not copied"
+	}
+	return "this table is not copied"
+}
+
+// tablesQuery returns the tables beside Rucio's, with the planner's number of rows, and whether the role may count them.
+const tablesQuery = `
+	SELECT relname::text, greatest(reltuples, 0)::bigint, has_any_column_privilege(oid, 'SELECT') FROM pg_class
+	WHERE relkind IN ('r', 'p') AND NOT relispartition AND relnamespace = (SELECT relnamespace FROM pg_class WHERE oid = 'replicas'::regclass)
+	ORDER BY 1`
+
+type tableRow struct {
+	Name     string
+	Estimate int64
+	Readable bool
+}
+
+// exactRows is the size up to which a table that is not copied is counted. Histories may have billions of rows.
+const exactRows = 1_000_000
+
+// tableCount is the number of rows of a table. Hidden counts those that no read returns, by reason.
+type tableCount struct {
+	Table     string           `json:"table"`
+	Records   int64            `json:"records"`
+	Estimated bool             `json:"estimated"`
+	Hidden    map[string]int64 `json:"hidden"`
+	Error     string           `json:"error,omitempty"`
+}
+
+// countTables counts the rows of all tables, so that a copy can account for each.
+func (d *Database) countTables(r *http.Request, out io.Writer) error {
+	all, err := query(r.Context(), d, pgx.RowToStructByPos[tableRow], tablesQuery)
+	if err != nil {
+		return err
+	}
+	var denied []string
+	for _, table := range all {
+		c := tableCount{Table: table.Name, Hidden: map[string]int64{}}
+		_, copied := copiedTables[table.Name]
+		if !table.Readable {
+			denied = append(denied, table.Name)
+		}
+		if !table.Readable || !copied && table.Estimate > exactRows {
+			c.Records, c.Estimated, c.Hidden[whyNotCopied(table.Name)] = table.Estimate, true, table.Estimate
+		} else if err := d.countTable(r.Context(), &c, r.URL.Query()["scope"]); err != nil {
+			return err
+		}
+		if err := json.NewEncoder(out).Encode(c); err != nil {
+			return err
+		}
+	}
+	if len(denied) == 0 {
+		return nil
+	}
+	return json.NewEncoder(out).Encode(tableCount{Table: strings.Join(denied, ", "), Error: "the role may not read them, so their sizes are estimates"})
+}
+
+func (d *Database) countTable(ctx context.Context, c *tableCount, scopes []string) error {
+	type group struct {
+		Reason string
+		Rows   int64
+	}
+	hidden, copied := copiedTables[c.Table]
+	if !copied {
+		hidden = hiddenNone
+	}
+	var args []any
+	if strings.Contains(hidden, "$1") {
+		args = append(args, scopes)
+	}
+	sql := `SELECT CASE` + hidden + ` ELSE '' END, count(*) FROM ` + pgx.Identifier{c.Table}.Sanitize() + ` t GROUP BY 1`
+	groups, err := query(ctx, d, pgx.RowToStructByPos[group], sql, args...)
+	if failure := (*pgconn.PgError)(nil); errors.As(err, &failure) { // such as a table that is too large for statement_timeout
+		c.Error = failure.Message
+		return nil
+	}
+	for _, g := range groups {
+		c.Records += g.Rows
+		if !copied {
+			g.Reason = whyNotCopied(c.Table)
+		}
+		if g.Reason != "" {
+			c.Hidden[g.Reason] += g.Rows
+		}
+	}
+	return err
+}

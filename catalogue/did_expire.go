@@ -62,6 +62,8 @@ type didWork struct {
 	looks int
 	// orphans are constituents that must be removed with their archive.
 	orphans []kv.Ref
+	// endsEmptied is set if a closed dataset expires when its last file is removed.
+	endsEmptied bool
 }
 
 func newDIDWork(tx changes.Tx, at kv.Stamp, limit int) (*didWork, error) {

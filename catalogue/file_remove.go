@@ -2,6 +2,7 @@ package catalogue
 
 import (
 	"fmt"
+	"strconv"
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
@@ -151,8 +152,28 @@ func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) 
 		if err := did.Detach(w.tx, w.at, parent, ref, d, events); err != nil {
 			return after, false, err
 		}
+		if w.endsEmptied && !d.Lost {
+			if err := w.endIfEmptied(parent); err != nil {
+				return after, false, err
+			}
+		}
 	}
 	return after, true, nil
+}
+
+// endIfEmptied ends the lifetime of a closed dataset that has no files left, as Rucio removes one. A
+// dataset with a rule stays, because the rule would go with it.
+func (w *didWork) endIfEmptied(ref kv.Ref) error {
+	d, err := did.MustLoad(w.tx, ref)
+	if err != nil || d.Open || d.Length > 0 || d.Hidden || d.Ruled {
+		return err
+	}
+	end := did.MetadataEntry{Key: did.MetaExpiredAt, Value: strconv.FormatInt(w.at.Time, 10)}
+	if err := did.PutMetadata(w.tx, w.at, ref, d, []did.MetadataEntry{end}); err != nil {
+		return err
+	}
+	did.Put(w.tx, ref, d)
+	return nil
 }
 
 // removeFiles removes a file without replicas, and the constituents that only it contained, as far as the

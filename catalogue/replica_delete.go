@@ -26,7 +26,7 @@ func DeleteReplicas(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas) ([]by
 			return nil, err
 		}
 	}
-	return nil, deleteReplicas(tx, at, element, files)
+	return nil, deleteReplicas(tx, at, element, files, false)
 }
 
 // DeleteReaped is DeleteReplicas for the mover that has the leases of the replicas.
@@ -48,7 +48,7 @@ func DeleteReaped(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas) error {
 	if err != nil {
 		return err
 	}
-	return deleteReplicas(tx, at, element, files)
+	return deleteReplicas(tx, at, element, files, element.TrashDays() > 0)
 }
 
 func planDeletion(v kv.View, at kv.Stamp, c *command.DeleteReplicas) (*rse.RSE, []doomedFile, error) {
@@ -117,7 +117,8 @@ func checkDeletion(v kv.View, at kv.Stamp, rse *rse.RSE, names []*command.Replic
 const removalWork = 1000
 
 // deleteReplicas deletes replicas that have been checked. An error is a failure of the store.
-func deleteReplicas(tx changes.Tx, at kv.Stamp, element *rse.RSE, files []doomedFile) error {
+// If the files are in the trash, their datasets stay, so that a restore can put them back.
+func deleteReplicas(tx changes.Tx, at kv.Stamp, element *rse.RSE, files []doomedFile, inTrash bool) error {
 	var (
 		counters rse.CounterChanges
 		bad      badEdits
@@ -129,6 +130,11 @@ func deleteReplicas(tx changes.Tx, at kv.Stamp, element *rse.RSE, files []doomed
 	inSteps, err := kv.Reached(tx, kv.Level8)
 	if err != nil {
 		return err
+	}
+	if !inTrash {
+		if w.endsEmptied, err = kv.Reached(tx, kv.Level10); err != nil {
+			return err
+		}
 	}
 	for _, f := range files {
 		if f.d.Constituent {

@@ -12,7 +12,7 @@ import (
 )
 
 // Programs keep options of their own in Rucio's configuration and read them again. Dapple keeps them too, but none
-// changes what it does. What does so is a setting of the cluster.
+// changes what apply does. What does so is a setting of the cluster. Lists read kv.OptionSiteCache.
 
 const (
 	// MaxOptions is how many options there may be, and how many one command may change: a client that reads

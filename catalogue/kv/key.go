@@ -253,7 +253,7 @@ func IsReference(key []byte) bool {
 	case TableRSECounter, TableRSEUsage, TableRSESpace:
 		return false
 	case tableSystem:
-		return string(key[1:]) == systemSchema || bytes.HasPrefix(key[1:], []byte(systemSetting))
+		return string(key[1:]) == systemSchema || bytes.HasPrefix(key[1:], []byte(systemSetting)) || isListOption(key[1:])
 	default:
 		return key[0] >= TableAccount && key[0] <= TableCopyLimit
 	}

@@ -48,8 +48,14 @@ type ListedFile struct {
 	Replicas []ListedReplica
 	// Parents are the collections above the file, nearest first, if the query asks for them.
 	Parents []did.FullName
-	ref     ListedRef
+	// Multirange is set if the RSE of a replica has AttributeMultirange.
+	Multirange bool
+	ref        ListedRef
 }
+
+// AttributeMultirange marks an RSE whose storage cannot serve several ranges in one response. Its value
+// is the number of connections that ROOT opens instead.
+const AttributeMultirange = "simulate_multirange"
 
 // ListedRef identifies a file in a list, so that ReplicaList.Again can return it again.
 type ListedRef struct {
@@ -425,6 +431,7 @@ func (l *ReplicaList) choose(r *did.Replica) (*listedRSE, error) {
 	if !rse.shown {
 		return nil, nil
 	}
+	l.row.Multirange = l.row.Multirange || rse.multirange
 	return rse, nil
 }
 

@@ -12,10 +12,10 @@ import (
 
 // listedRSE is what lists of replicas need to know about an RSE.
 type listedRSE struct {
-	rse       *rse.RSE
-	shown     bool
-	algorithm string
-	protocols []listedProtocol
+	rse               *rse.RSE
+	shown, multirange bool
+	algorithm         string
+	protocols         []listedProtocol
 	// archives returns the protocols for files in archives: also XRootD, which can read from them.
 	archives func() []listedProtocol
 }
@@ -29,6 +29,7 @@ type listedProtocol struct {
 func (l *ReplicaList) newListedRSE(rse *rse.RSE) *listedRSE {
 	listed := &listedRSE{rse: rse, algorithm: rse.PathAlgorithm()}
 	listed.shown = rse.Deleted == 0 && (l.only == nil || l.only[rse.ID]) && (rse.AvailableRead || l.q.IgnoreAvailability)
+	_, listed.multirange = rse.Attribute(AttributeMultirange)
 	if listed.shown {
 		listed.protocols = l.q.selectProtocols(rse)
 	}

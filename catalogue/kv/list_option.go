@@ -1,0 +1,26 @@
+package kv
+
+import "bytes"
+
+// Options of Rucio's configuration that lists of replicas read. They are reference data, so a list
+// reads them from memory. Other options are not: movers write theirs often.
+const (
+	// OptionSiteCache is followed by the name of a site, and has the address of the site's cache.
+	OptionSiteCache = "root-proxy-internal/"
+	// OptionSignatureLifetime has the seconds that signatures last if the client names none.
+	OptionSignatureLifetime = "credentials/signature_lifetime"
+)
+
+// GetOption returns the value of the option SECTION/OPTION as JSON, or "" if there is none.
+func GetOption(v View, name string) (string, error) {
+	b, found, err := v.Get(SystemKey(systemOption + name))
+	if err != nil || !found {
+		return "", err
+	}
+	s, err := parseSetting(name, b)
+	return s.Value, err
+}
+
+func isListOption(name []byte) bool {
+	return bytes.HasPrefix(name, []byte(systemOption+OptionSiteCache)) || string(name) == systemOption+OptionSignatureLifetime
+}

@@ -17,7 +17,7 @@ type NewFile struct {
 	Adler32 string         `json:"adler32,omitempty"`
 	MD5     string         `json:"md5,omitempty"`
 	PFN     string         `json:"pfn,omitempty"`
-	State   string         `json:"state,omitempty"` // the letter of a state
+	State   string         `json:"state,omitempty"` // the letter or name of a state
 	Meta    map[string]any `json:"meta,omitempty"`
 	// Tombstone is the time from which movers may delete the replica, such as 2026-01-31T06:00:00.
 	Tombstone string `json:"tombstone,omitempty"`
@@ -31,7 +31,7 @@ type newFiles struct {
 
 // AddReplicas registers replicas at an RSE. If any file is refused, none is registered.
 func (c *Client) AddReplicas(ctx context.Context, rse string, files []NewFile) error {
-	return c.write(ctx, http.MethodPost, "/replicas", newFiles{RSE: rse, Files: files})
+	return c.write(ctx, http.MethodPost, "/replicas", newFiles{RSE: rse, Files: withLetters(files, (*NewFile).state)})
 }
 
 // Added is the result of AddReplicasReporting for one file.
@@ -59,12 +59,13 @@ func (c *Client) AddExistingReplicas(ctx context.Context, rse string, files []Ne
 }
 
 func (c *Client) addReporting(ctx context.Context, files newFiles) (added []Added, err error) {
+	files.Files = withLetters(files.Files, (*NewFile).state)
 	return added, c.call(ctx, request{
 		method: http.MethodPost, path: "/replicas", query: url.Values{"on_error": {"report"}}, body: files,
 	}, &added)
 }
 
-// NewState is the new state of a replica, given as a letter: A is AVAILABLE, U UNAVAILABLE, C
+// NewState is the new state of a replica, given as a letter or name: A is AVAILABLE, U UNAVAILABLE, C
 // COPYING, B BEING_DELETED, D BAD and T TEMPORARY_UNAVAILABLE.
 type NewState struct {
 	Scope string `json:"scope"`
@@ -79,7 +80,31 @@ type NewState struct {
 
 // UpdateStates atomically changes the states of replicas at an RSE.
 func (c *Client) UpdateStates(ctx context.Context, rse string, states []NewState) error {
-	return c.write(ctx, http.MethodPut, "/replicas", map[string]any{"rse": rse, "files": states})
+	return c.write(ctx, http.MethodPut, "/replicas", map[string]any{"rse": rse, "files": withLetters(states, (*NewState).state)})
+}
+
+func (f *NewFile) state() *string  { return &f.State }
+func (s *NewState) state() *string { return &s.State }
+
+var stateLetters = map[string]string{
+	"AVAILABLE": "A", "UNAVAILABLE": "U", "COPYING": "C", "BEING_DELETED": "B", "BAD": "D", "TEMPORARY_UNAVAILABLE": "T",
+}
+
+// withLetters returns the items with letters for the names of states, which nodes of earlier
+// releases refuse. It does not change the caller's items.
+func withLetters[T any](items []T, state func(*T) *string) []T {
+	copied := false
+	for i := range items {
+		letter, named := stateLetters[*state(&items[i])]
+		if !named {
+			continue
+		}
+		if !copied {
+			items, copied = append([]T(nil), items...), true
+		}
+		*state(&items[i]) = letter
+	}
+	return items
 }
 
 // Versioned names the replica of a file with the version that it must have.

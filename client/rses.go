@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -145,6 +146,8 @@ func (c *Client) AddProtocol(ctx context.Context, rse string, p Protocol) error 
 type RSEDetails struct {
 	RSE
 	Protocols []Protocol `json:"protocols"`
+	// ExtendedAttributes has those of all protocols. If several have a key, the last one counts.
+	ExtendedAttributes map[string]any `json:"-"`
 }
 
 // GetRSE returns an RSE.
@@ -158,13 +161,14 @@ func (c *Client) GetRSE(ctx context.Context, rse string) (RSEDetails, error) {
 		}
 	}
 	err := c.call(ctx, request{method: http.MethodGet, path: path("rses", rse)}, &answer)
-	details := RSEDetails{RSE: answer.RSE, Protocols: make([]Protocol, len(answer.Protocols))}
+	details := RSEDetails{RSE: answer.RSE, Protocols: make([]Protocol, len(answer.Protocols)), ExtendedAttributes: map[string]any{}}
 	for i, p := range answer.Protocols {
 		details.Protocols[i] = p.Protocol
 		details.Protocols[i].LAN, details.Protocols[i].WAN = p.Domains.LAN, p.Domains.WAN
 		var extended map[string]any // they may be any JSON
 		if json.Unmarshal(p.Extended, &extended) == nil {
 			details.Protocols[i].WebService, _ = extended["web_service_path"].(string)
+			maps.Copy(details.ExtendedAttributes, extended)
 		}
 	}
 	return details, err

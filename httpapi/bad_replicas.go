@@ -37,6 +37,7 @@ func declareBad(req *edge.Request) {
 	body := req.Fields()
 	pfns, replicas, err := decodeTargets(body.Object, req.Limits().Items, "replicas", "pfns")
 	body.Check(err)
+	body.CheckGuess(len(pfns)+len(replicas), "pfns")
 	message := &command.DeclareBad{
 		Pfns: pfns, Replicas: replicas, Reason: body.OptionalString("reason"), Force: body.FlexibleBool("force", false),
 	}
@@ -65,6 +66,7 @@ func declareBadDIDs(req *edge.Request) {
 	}
 	names, err := rucio.PathScopes(req.HasPathNames).ReadLooseDIDs(body.Object, req.Limits().Items)
 	body.Check(err)
+	body.CheckGuess(len(names), "dids")
 	message := &command.DeclareBad{ByDids: true, Reason: body.OptionalString("reason")}
 	body.OptionalTime("expires_at") // has no effect, as in Rucio
 	if body.Err != nil {
@@ -85,8 +87,9 @@ func declareSuspicious(req *edge.Request) {
 		return
 	}
 	body := req.Fields()
-	pfns, replicas, err := decodeTargets(body.Object, req.Limits().Items, "pfns")
+	pfns, replicas, err := decodeTargets(body.Object, req.Limits().Items, "pfns", "replicas")
 	body.Check(err)
+	body.CheckGuess(len(pfns)+len(replicas), "pfns")
 	message := &command.DeclareSuspicious{Pfns: pfns, Replicas: replicas, Reason: did.ReportReason(body.OptionalString("reason"))}
 	if result, ok := req.Propose(command.TypeDeclareSuspicious, message); ok {
 		notDeclared(req, result.Payload, false)
@@ -179,6 +182,7 @@ func notDeclared(req *edge.Request, payload []byte, list bool) {
 func declareBadPFNs(req *edge.Request) {
 	body := req.Fields()
 	message := &command.DeclareBadPFNs{Pfns: body.Strings("pfns", req.Limits().Items)}
+	body.CheckGuess(len(message.Pfns), "pfns")
 	state, err := declaredState(body.Object)
 	body.Check(err)
 	message.State, message.Reason, message.ExpiresAt = state, body.OptionalString("reason"), body.OptionalTime("expires_at")
@@ -188,7 +192,7 @@ func declareBadPFNs(req *edge.Request) {
 	req.ProposeCreated(command.TypeDeclareBadPFNs, message)
 }
 
-// declaredState reads the name of the state that PFNs are declared to be in.
+// declaredState reads the name or letter of the state that PFNs are declared to be in.
 func declaredState(fields rucio.Object) (uint32, error) {
 	text, err := fields.RequiredString("state")
 	if err != nil {
@@ -196,7 +200,7 @@ func declaredState(fields rucio.Object) (uint32, error) {
 	}
 	state, known := command.ParseBadState(text)
 	switch {
-	case known && len(text) > 1 && (state == command.BadStateBad || state == command.BadStateSuspicious ||
+	case known && (state == command.BadStateBad || state == command.BadStateSuspicious ||
 		state == command.BadStateTemporarilyUnavailable):
 		return uint32(state), nil
 	case text == command.BadStateLost.String(): // apply takes it only for files that are lost already

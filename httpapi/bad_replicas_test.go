@@ -166,7 +166,7 @@ func TestDeclareBadPFNs(t *testing.T) {
 	for body, class := range map[string]string{
 		`{"pfns": ["` + pfnA1 + `"]}`:                                                                               "KeyError",
 		`{"pfns": ["` + pfnA1 + `"], "state": null}`:                                                                "InvalidObject",
-		`{"pfns": ["` + pfnA1 + `"], "state": "B"}`:                                                                 "ValueError",
+		`{"pfns": ["` + pfnA1 + `"], "state": "R"}`:                                                                 "ValueError",
 		`{"pfns": ["` + pfnA1 + `"], "state": "RECOVERED"}`:                                                         "ValueError",
 		`{"pfns": ["` + pfnA1 + `"], "state": "TEMPORARY_UNAVAILABLE"}`:                                             "InputValidationError",
 		`{"pfns": ["` + pfnA1 + `"], "state": "TEMPORARY_UNAVAILABLE", "expires_at": "2100-01-01T00:00:00.000000"}`: "InputValidationError",

@@ -5,12 +5,24 @@ info:
   title: Dapple
   version: '1'
   license: {name: Apache-2.0, identifier: Apache-2.0}
-  description: Rucio's REST API for a replicated catalogue of file replicas, and what Dapple adds. Every path works with and without a slash at
-    its end. A body of type application/x-json-stream is one JSON value a line; its schema is that of a line. A list that breaks off in the middle
-    ends with a broken connection, never properly. Every answer carries X-Dapple-Node, X-Dapple-Index and, where a leader was ever heard of,
-    the seconds since then in X-Dapple-Leader-Contact; a read tells its level in X-Dapple-Consistency. A path that there is not is 404
-    `NotFound`, one that Rucio has and this program does not 404 `UnsupportedOperation`, a method that a path does not have 405
-    `UnsupportedOperation`.
+  description: |
+    Rucio's REST API for a replicated catalogue of file replicas, and the routes that Dapple adds.
+
+    To try a request, log in first with `GET /auth/userpass`. This page then sends the token for you. Requests change the real catalogue.
+
+    - Every path works with and without a trailing slash.
+    - A list of type `application/x-json-stream` has one JSON value per line, and its schema describes one line. If a list fails
+      midway, the node drops the connection.
+    - Responses have the headers `X-Dapple-Node` and `X-Dapple-Index`. `X-Dapple-Leader-Contact` has the seconds since the node last
+      heard from a leader, and `X-Dapple-Consistency` has the level of a read.
+    - An unknown path returns 404 `NotFound`. A path of Rucio that Dapple does not serve returns 404 `UnsupportedOperation`.
+      A method that the path does not support returns 405 `UnsupportedOperation`.
+tags:
+  - {name: auth, description: Log in and get a token}
+  - {name: replicas, description: Where the copies of files are}
+  - {name: dids, description: 'Files, datasets, containers and their metadata'}
+  - {name: rules, description: 'How many copies to keep, and where'}
+  - {name: rses, description: Storage elements and their protocols}
 security: [{token: []}, {bearer: []}]
 paths:
   /openapi.json:
@@ -24,9 +36,20 @@ paths:
   /docs:
     get:
       tags: [system]
-      summary: This document for people.
+      summary: This document as an interactive page.
       responses:
         '200': {description: A page., content: {text/html: {schema: {type: string}}}}
+        '503': {$ref: '#/components/responses/Busy'}
+      security: []
+  /docs/{file}:
+    get:
+      tags: [system]
+      summary: A script or style sheet of that page.
+      parameters: [{name: file, in: path, required: true, schema: {type: string}, example: page.js}]
+      responses:
+        '200': {description: The file., content: {text/javascript: {schema: {type: string}}, text/css: {schema: {type: string}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '404': {$ref: '#/components/responses/NotFound'}
         '503': {$ref: '#/components/responses/Busy'}
       security: []
 components:
@@ -82,8 +105,9 @@ components:
       name: Idempotency-Key
       in: header
       schema: {type: string, minLength: 1, maxLength: 255}
-      description: A name for this write, of the account's choosing. A repeat with the same key within `--idempotency-window` takes no other
-        effect and is answered as the first, with `X-Dapple-Repeated`; another request with it is 422.
+      description: A unique name for this write, so that you can retry it safely. If your account repeats the request with the same key
+        within `--idempotency-window`, nothing changes again. You get the first response, with the header `X-Dapple-Repeated`.
+        A different request with the same key gets 422.
   responses:
     SeveralAccounts:
       description: The identity has several accounts, none of them as its default, and the request names none. No token is given; the accounts

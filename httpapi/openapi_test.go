@@ -1,6 +1,9 @@
 package httpapi
 
 import (
+	"bytes"
+	"compress/gzip"
+	"io"
 	"net/http"
 	"regexp"
 	"strings"
@@ -11,6 +14,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
@@ -68,10 +72,21 @@ func TestAPIDocument(t *testing.T) {
 	require.Equal(t, "3.1.0", got.Value(t).(map[string]any)["openapi"])
 	page := ts.Do("GET", "/docs", "", func(r *http.Request) { r.Header.Del(rucio.HeaderToken) }).Want(t, 200, "")
 	require.Equal(t, "text/html; charset=utf-8", page.Header().Get("Content-Type"))
-	require.NotContains(t, page.Body.String(), "<script")
-	routes, _, _ := strings.Cut(page.Body.String(), `<section id="schemas">`)
-	require.NotContains(t, routes, "`", "code is marked as code")
-	for _, part := range []string{"/replicas/exists", "NewReplicas", "<code>max_stale</code>", "POST", "<details>"} {
-		require.Contains(t, page.Body.String(), part)
+	require.Contains(t, page.Header().Get("Content-Security-Policy"), "default-src 'none'")
+	require.NotContains(t, page.Header().Get("Content-Security-Policy"), "unsafe")
+	files := regexp.MustCompile(`(?:src|href)="(/docs/[^"]+)"`).FindAllStringSubmatch(page.Body.String(), -1)
+	require.Len(t, files, 4)
+	for _, file := range files {
+		plain := ts.Do("GET", file[1], "", apitest.Header(rucio.HeaderToken, ""), apitest.Header("Accept-Encoding", "gzip;q=0")).Want(t, 200, "")
+		require.Contains(t, strings.ToLower(plain.Body.String()), "swagger", file[1])
+		if packed := ts.Do("GET", file[1], "", apitest.Header("Accept-Encoding", "gzip")); plain.Body.Len() > 10_000 {
+			require.Equal(t, "gzip", packed.Header().Get("Content-Encoding"))
+			unpacked, err := gzip.NewReader(packed.Body)
+			require.NoError(t, err)
+			b, err := io.ReadAll(unpacked)
+			require.NoError(t, err)
+			require.True(t, bytes.Equal(plain.Body.Bytes(), b), file[1])
+		}
 	}
+	ts.Do("GET", "/docs/oauth2-redirect.html", "").Want(t, 404, "KeyNotFound")
 }

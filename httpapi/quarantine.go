@@ -27,6 +27,7 @@ func quarantine(req *edge.Request) {
 	body := req.Fields()
 	message, err := readQuarantine(body.Object, req.Limits().Items)
 	body.Check(err)
+	body.CheckGuess(len(message.GetFiles()), "replicas")
 	if body.Err == nil && len(message.Files) == 0 {
 		req.WriteEmpty()
 		return

@@ -50,7 +50,7 @@ func (r *replicaLists) redirectMetalink(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	l.query.IgnoreAvailability, l.query.ResolveArchives = true, true
+	l.query.IgnoreAvailability, l.query.ResolveArchives, l.cacheSite = true, true, req.Query("site")
 	r.sendReplicas(req, l)
 }
 

@@ -55,6 +55,10 @@ type replicaListing struct {
 	times bool
 	// signedFor is how many seconds the signatures of PFNs at object stores last, 0 for none.
 	signedFor int64
+	// signsByDefault is set if the configuration may replace signedFor: the client has named no time.
+	signsByDefault bool
+	// cacheSite is the site through whose cache the PFNs lead, if it has one. Then cache precedes them.
+	cacheSite, cache string
 }
 
 const maxPFNsAFile = -1
@@ -142,6 +146,7 @@ func pfnOrder(name string) (geo.Order, error) {
 func (l *replicaListing) readBody(body *rucio.Fields, limit int, scopes rucio.PathScopes) {
 	dids, err := scopes.ReadLooseDIDs(body.Object, limit)
 	body.Check(err)
+	body.CheckGuess(len(dids), "dids", "schemes", "client_location")
 	schemes, err := listedSchemes(body.Object, limit)
 	body.Check(err)
 	expression := body.OptionalString("rse_expression")
@@ -159,9 +164,9 @@ func (l *replicaListing) readBody(body *rucio.Fields, limit int, scopes rucio.Pa
 	l.versions, l.times = body.FlexibleBool("versions", false), body.FlexibleBool("times", false)
 	l.client, err = geo.ReadClient(body.Object)
 	body.Check(err)
-	l.query.Site = l.client.Site
+	l.query.Site, l.cacheSite = l.client.Site, l.client.Site
 	if l.contentType != edge.TypeReplicas { // Rucio has no binary list, and its readers store and publish PFNs
-		l.signedFor = signing.DefaultSeconds
+		l.signedFor, l.signsByDefault = signing.DefaultSeconds, !body.Has("signature_lifetime")
 	}
 	l.signedFor = body.OptionalInt("signature_lifetime", l.signedFor)
 	l.query.UpdatedAfter, err = updatedAfter(body.Object)
@@ -223,6 +228,10 @@ func (r *replicaLists) sendReplicas(req *edge.Request, l *replicaListing) {
 		st.Finish(err)
 		return
 	}
+	if err := l.readOptions(v, r.signer.Keys != ""); err != nil {
+		st.Finish(err)
+		return
+	}
 	signer := r.signer.List(req, v, l.signedFor)
 	st.Finish(l.write(st, v, list, sorter, &signer, req.Context().Err))
 }
@@ -262,6 +271,9 @@ func (l *replicaListing) write(st *edge.Stream, v kv.View, list *query.ReplicaLi
 				return err
 			}
 		}
+		if l.cache != "" || f.Multirange {
+			l.applySettings(f.PFNs)
+		}
 		if st.NeedsIDs() {
 			id = append(append(append(id[:0], f.Scope...), ':'), f.Name...)
 		}
@@ -297,10 +309,16 @@ func (l *replicaListing) makeURLs(v kv.View, signer *signing.List, f *query.List
 		}
 		p.PFN = address
 	}
-	for i := 0; changed && i < len(pfns); i++ {
-		pfns[i].Repeated = slices.ContainsFunc(pfns[:i], func(o query.ListedPFN) bool { return o.PFN == pfns[i].PFN })
+	if changed {
+		markRepeated(pfns)
 	}
 	return nil
+}
+
+func markRepeated(pfns []query.ListedPFN) {
+	for i := range pfns {
+		pfns[i].Repeated = slices.ContainsFunc(pfns[:i], func(o query.ListedPFN) bool { return o.PFN == pfns[i].PFN })
+	}
 }
 
 var listedDomains = []string{rse.DomainWAN, rse.DomainLAN, rse.DomainAll}

@@ -18,7 +18,7 @@ func FuzzReplicaLists(f *testing.F) {
 			return
 		}
 		list := rucio.Fields{Object: fields}
-		new(replicaListing).readBody(&list, 100)
+		new(replicaListing).readBody(&list, 100, func(string) bool { return false })
 		for _, err := range []error{
 			list.Err, third(rucio.ReadStateChanges(fields["files"], 100)), third(rucio.ReadDeletions(fields["files"], 100)),
 			second(rucio.ReadLooseDIDs(fields, 100)), third(decodeTargets(fields, 100, "replicas", "pfns")), second(readQuarantine(fields, 100)),

@@ -74,6 +74,7 @@ func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
 	body := req.Fields()
 	items, err := rucio.OptionalItems(body.Object, "replicas", req.Limits().Items)
 	body.Check(err)
+	body.CheckGuess(len(items), "replicas")
 	message := &command.SetTombstones{}
 	for _, item := range items {
 		replica := rucio.Fields{Object: item}

@@ -52,7 +52,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaStates'}}}
+        content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaStateChanges'}}}
       responses:
         '200': {description: Done., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -208,17 +208,17 @@ components:
         scope: {type: string}
         name: {type: string}
         bytes: {type: integer, description: A size in bytes., minimum: 0}
-        adler32: {type: [string, 'null']}
-        md5: {type: [string, 'null']}
-        pfn: {type: [string, 'null'], description: Needed at an RSE that is not deterministic.}
+        adler32: {type: string}
+        md5: {type: string}
+        pfn: {type: string, description: Needed at an RSE that is not deterministic.}
         meta:
-          type: [object, 'null']
+          type: object
           description: |
             Metadata of a file that is new. Admins can also set `created_at` and `updated_at`, for data that is older than the
             cluster. `created_at` counts for the replica too.
-        state: {type: [string, 'null'], description: The letter of a state.}
+        state: {type: string, description: 'A state by name or letter, such as AVAILABLE or A.'}
         tombstone:
-          type: [string, number, boolean, object, array, 'null']
+          type: [string, 'null']
           description: When the replica may be deleted.
     NewReplicas:
       type: object
@@ -239,7 +239,7 @@ components:
         ExceptionClass: {type: string}
         ExceptionMessage: {type: string}
       additionalProperties: false
-    ReplicaStates:
+    ReplicaStateChanges:
       type: object
       required: [rse, files]
       properties:
@@ -252,7 +252,7 @@ components:
             properties:
               scope: {type: string}
               name: {type: string}
-              state: {type: string, description: The letter of a state.}
+              state: {type: string, description: 'A state by name or letter, such as AVAILABLE or A.'}
               path: {type: string}
               adler32: {type: string, description: Of the uploaded file. An upload of other data is refused.}
               md5: {type: string, description: Of the uploaded file.}

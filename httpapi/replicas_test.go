@@ -111,7 +111,7 @@ func TestReplicaBodiesRefused(t *testing.T) {
 		{`{"scope": "s", "name": "x", "bytes": 1, "adler32": null}`, 400, "InvalidObject"},
 		{`{"scope": "s", "name": "x", "bytes": 1, "md5": "0cc737eb"}`, 400, "InvalidObject"},
 		{`{"scope": "s", "name": "x", "bytes": 1, "state": "X"}`, 400, "InvalidObject"},
-		{`{"scope": "s", "name": "x", "bytes": 1, "state": "AVAILABLE"}`, 400, "InvalidObject"},
+		{`{"scope": "s", "name": "x", "bytes": 1, "state": "available"}`, 400, "InvalidObject"},
 		{`{"scope": "s", "name": "x", "bytes": 1, "pfn": 7}`, 400, "InvalidObject"},
 		{`{"scope": "s", "name": "x", "bytes": 1, "meta": []}`, 400, "InvalidObject"},
 		{`{"scope": "s", "name": "x", "bytes": 1, "colour": "red"}`, 400, "InvalidObject"},

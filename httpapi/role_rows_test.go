@@ -40,6 +40,7 @@ var roleRows = []roleRow{
 	{"GET", "/metrics", "/metrics", "", everybody, ownRoute + "Prometheus has no token; see docs/operate/security.md"},
 	{"GET", "/openapi.json", "/openapi.json", "", everybody, ownRoute + "a description"},
 	{"GET", "/docs", "/docs", "", everybody, ownRoute + "a description"},
+	{"GET", "/docs/:file", "/docs/page.js", "", everybody, ownRoute + "a part of that page"},
 	{"GET", "/cluster/status", "/cluster/status", "", adminsOnly, ownRoute + "shows addresses"},
 	{"GET", "/cluster/digest", "/cluster/digest?index=7", "", adminsOnly, ownRoute + "costs a scan on each node"},
 	{"GET", "/cluster/backup", "/cluster/backup", "", adminsOnly, ownRoute + "holds everything, also what signs tokens; admins could act as root anyway"},

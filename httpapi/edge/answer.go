@@ -2,8 +2,11 @@ package edge
 
 import (
 	"bytes"
+	"compress/gzip"
 	"encoding/json"
+	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -52,8 +55,12 @@ func (req *Request) WritePage(body []byte) { req.WritePageAs(http.StatusOK, body
 // WritePageAs answers with an HTML page, which may run no scripts, load nothing and be shown in no
 // frame.
 func (req *Request) WritePageAs(status int, body []byte) {
-	req.Header("Content-Security-Policy",
-		"default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
+	req.WritePageWith("default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'", status, body)
+}
+
+// WritePageWith answers with an HTML page that has a content security policy of its own.
+func (req *Request) WritePageWith(policy string, status int, body []byte) {
+	req.Header("Content-Security-Policy", policy)
 	req.Header("X-Frame-Options", "DENY")
 	req.Header("Referrer-Policy", "no-referrer")
 	req.Write(status, typeHTML, body)
@@ -64,7 +71,28 @@ const heldBack = 2 << 10
 
 // Write sends a whole answer, compressed if it is long and the client accepts that.
 func (req *Request) Write(status int, contentType string, body []byte) {
-	body = req.compress(body)
+	req.writeEncoded(status, contentType, req.compress(body))
+}
+
+// WriteGzipped answers 200 with a body that is stored compressed. After an error, nothing was sent.
+func (req *Request) WriteGzipped(contentType string, body []byte) error {
+	req.dependsOn(varyEncoding)
+	if bestEncoding(strings.Join(req.Request.Header.Values("Accept-Encoding"), ",")+",zstd;q=0") == "gzip" {
+		req.Header("Content-Encoding", "gzip")
+	} else {
+		plain, err := gzip.NewReader(bytes.NewReader(body))
+		if err == nil {
+			body, err = io.ReadAll(plain)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	req.writeEncoded(http.StatusOK, contentType, body)
+	return nil
+}
+
+func (req *Request) writeEncoded(status int, contentType string, body []byte) {
 	if len(body) > heldBack {
 		req.ExtendWrite()
 	}
@@ -126,12 +154,17 @@ func (req *Request) compress(body []byte) []byte {
 }
 
 // Negotiate picks the content type that the client prefers among offers, the first of equal ones.
-// If the client accepts none, it answers 406 and ok is false.
+// If the client accepts none, it answers 406 and ok is false. A client that accepts JSON but no
+// offer is given TypeLines, and the Stream sends the lines as one array.
 func (req *Request) Negotiate(offers ...string) (chosen string, ok bool) {
 	req.dependsOn(varyAccept)
 	accept := strings.Join(req.Request.Header.Values("Accept"), ",")
 	if chosen = bestOffer(accept, offers); chosen != "" {
 		return chosen, true
+	}
+	if slices.Contains(offers, TypeLines) && bestOffer(accept, []string{TypeJSON}) != "" {
+		req.asArray = true
+		return TypeLines, true
 	}
 	req.Fail(command.Errorf(command.CodeNotAcceptable, "the requested content type %s is not supported; use %s",
 		accept, strings.Join(offers, " or ")))

@@ -31,6 +31,8 @@ type Request struct {
 	wanted *page
 	// byItem is set for a list that does not follow the scans that it is made of.
 	byItem bool
+	// asArray is set if the client accepts a list only as one JSON array.
+	asArray bool
 
 	body   heldBody
 	fields rucio.Fields // see Fields

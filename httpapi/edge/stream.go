@@ -61,11 +61,13 @@ type Stream struct {
 	packed  bytes.Buffer
 	// uncompressed is set where that would gain nothing.
 	uncompressed bool
+	// array is nil unless the lines are sent as one JSON array.
+	array *jsonArray
 }
 
 // Stream begins an answer with status 200. The caller must call Finish at its end.
 func (req *Request) Stream(contentType string) *Stream {
-	return &Stream{node: req.Node, req: req, contentType: contentType}
+	return req.StreamQuery(contentType, nil, nil)
 }
 
 // Uncompressed returns the stream for bytes that are compressed already, or not worth compressing.
@@ -77,7 +79,11 @@ func (st *Stream) Uncompressed() *Stream {
 // StreamQuery is Stream for the lines of a query: v is what View returned, and gather what Paged
 // returned for it.
 func (req *Request) StreamQuery(contentType string, v *QueryView, gather *PageFilter) *Stream {
-	return &Stream{node: req.Node, req: req, contentType: contentType, query: v, gather: gather}
+	st := &Stream{node: req.Node, req: req, contentType: contentType, query: v, gather: gather}
+	if req.asArray && contentType == TypeLines {
+		st.contentType, st.array = TypeJSON, &jsonArray{}
+	}
+	return st
 }
 
 // Lines returns how many lines have been put.
@@ -223,11 +229,12 @@ func (st *Stream) begin() (err error) {
 
 // pack returns what the buffer holds as it is sent, so that the client can read all of it.
 func (st *Stream) pack() ([]byte, error) {
+	plain := st.array.of(st.buffer)
 	if st.encoder == nil {
-		return st.buffer, nil
+		return plain, nil
 	}
 	st.packed.Reset()
-	_, err := st.encoder.Write(st.buffer)
+	_, err := st.encoder.Write(plain)
 	if err == nil {
 		err = st.encoder.Flush()
 	}
@@ -268,9 +275,12 @@ func (st *Stream) Finish(err error) {
 	if left := st.req.Context().Err(); left != nil && st.broken == nil {
 		st.broken = left // the query has ended for that
 	}
+	if st.array != nil {
+		st.array.complete = err == nil
+	}
 	switch {
 	case err == nil && st.broken == nil && !st.sent && !st.uncompressed:
-		st.req.Write(http.StatusOK, st.contentType, st.buffer)
+		st.req.Write(http.StatusOK, st.contentType, st.array.of(st.buffer))
 		return
 	case err == nil && st.end() == nil:
 		return

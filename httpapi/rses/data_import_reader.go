@@ -96,6 +96,9 @@ func (r *importReader) readRSE(name string, item rucio.Object) (err error) {
 	}
 	for i, p := range protocols {
 		maps.DeleteFunc(p, func(key string, _ json.RawMessage) bool { return !p.Has(key) })
+		if p.Has("port") {
+			p["port"] = unquotedNumber(p["port"])
+		}
 		settings, err := protocolSettings(p)
 		if missing := p.Require("scheme", "hostname", "port"); missing != nil {
 			err = missing
@@ -142,6 +145,7 @@ func importedLimits(item rucio.Object) (limits []*command.RSELimit, err error) {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if err == nil {
 			var value int64
+			given[name] = unquotedNumber(given[name])
 			value, err = given.OptionalInt(name, 0)
 			limits = append(limits, &command.RSELimit{Name: name, Value: value})
 		}

@@ -102,7 +102,8 @@ func setAvailability(body rucio.Object, s *command.RSESettings) error {
 	if !body.Has("availability") {
 		return nil
 	}
-	n, err := body.OptionalUint("availability", 7, 0)
+	// Scripts that convert the exports of information systems write the number as a text.
+	n, err := rucio.Object{"availability": unquotedNumber(body["availability"])}.OptionalUint("availability", 7, 0)
 	if err != nil {
 		return err
 	}
@@ -148,4 +149,12 @@ func newPathAlgorithm(req *edge.Request, body rucio.Object) (*string, error) {
 		return nil, err
 	}
 	return &name, nil
+}
+
+// unquotedNumber returns the number in a text of digits, and any other value unchanged.
+func unquotedNumber(value []byte) []byte {
+	if digits := bytes.Trim(value, `"`); len(digits) > 0 && len(bytes.Trim(digits, "0123456789")) == 0 {
+		return digits
+	}
+	return value
 }

@@ -286,17 +286,18 @@ func checksum(item Object, key string, pattern *regexp.Regexp) (string, error) {
 	return text, err
 }
 
-// childState reads the state of a replica by its letter; 0 where there is none.
+// childState reads the state of a replica by its letter or name; 0 where there is none.
 func childState(item Object) (uint32, error) {
 	text, err := item.OptionalString("state")
 	if err != nil || text == "" {
 		return 0, err
 	}
-	if len(text) != 1 || !command.IsReplicaState(uint32(text[0])) {
+	state, known := command.ParseReplicaState(text)
+	if !known {
 		return 0, command.Errorf(command.CodeInvalidObject,
 			"Problem validating dids: '%.40s' is no state of replicas: the states are %s", text, strings.Join(stateLetters, ", "))
 	}
-	return uint32(text[0]), nil
+	return uint32(state), nil
 }
 
 // ReadMetadata reads the object of metadata under "meta" into compact JSON by key, nil where it is

@@ -1,5 +1,13 @@
 package rucio
 
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/command"
+)
+
 // Fields reads an object field by field and keeps the first error, so that a handler checks for it once,
 // after the last field. Its methods are those of Object.
 //
@@ -87,4 +95,26 @@ func (f *Fields) Strings(key string, limit int) []string {
 	texts, err := DecodeStrings(raw, key, limit)
 	f.Check(err)
 	return texts
+}
+
+// CheckGuess refuses a body that has its items under a wrong key, such as "pfn" for "pfns": the
+// request would succeed and do nothing. items is how many the right key has. Other unknown keys are
+// ignored, as in Rucio. known are the route's other keys with lists or objects.
+func (f *Fields) CheckGuess(items int, right string, known ...string) {
+	if items > 0 {
+		return
+	}
+	for _, key := range slices.Sorted(maps.Keys(f.Object)) {
+		if key != right && !slices.Contains(known, key) && namesItems(key, f.Object[key]) {
+			f.Check(command.Errorf(command.CodeInvalidValue, "the key '%.64s' is unknown, and the request names nothing: list the items under '%s'", key, right))
+		}
+	}
+}
+
+// namesItems reports whether a value is a list or an object with content, or one item under a key for it.
+func namesItems(key string, value []byte) bool {
+	if len(bytes.Trim(value, "[]{}\" \t\r\n")) == 0 {
+		return false
+	}
+	return value[0] == '[' || value[0] == '{' || value[0] == '"' && slices.Contains([]string{"pfn", "url", "path", "did", "name"}, key)
 }

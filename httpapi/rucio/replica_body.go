@@ -376,10 +376,11 @@ func (s *itemScanner) stateField(i int, item *fileItem) error {
 	if err != nil {
 		return err
 	}
-	if len(b) != 1 || !command.IsReplicaState(uint32(b[0])) {
-		return s.invalid(i, "'"+Abridge(b)+"' is not one of '"+strings.Join(stateLetters, "', '")+"'")
+	state, known := command.ParseReplicaState(string(b))
+	if !known {
+		return s.invalid(i, "'"+Abridge(b)+"' is not one of '"+strings.Join(stateLetters, "', '")+"', nor a name such as 'AVAILABLE'")
 	}
-	item.State = uint32(b[0])
+	item.State = uint32(state)
 	item.given |= fieldState
 	return nil
 }

@@ -1,0 +1,139 @@
+package httpapi
+
+import (
+	_ "embed"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+)
+
+// operationIDs has a line "METHOD PATH ID" per operation. Generated clients name their methods by
+// these ids, so never change one that was released.
+//
+//go:embed openapi_ids.txt
+var operationIDs string
+
+//go:embed openapi_examples.yml
+var examplesText []byte
+
+// example is a request to an operation, and the response to it.
+type example struct {
+	Operation string
+	// Parameters are those of the path and of the query.
+	Parameters map[string]string
+	// Response is one line if the response is a list.
+	Request, Response any
+}
+
+func readExamples() (all []example, err error) {
+	if err := yaml.Unmarshal(examplesText, &all); err != nil {
+		return nil, fmt.Errorf("openapi_examples.yml: %w", err)
+	}
+	return all, nil
+}
+
+// object is a JSON object of the document.
+type object = map[string]any
+
+// below returns the object under a path of keys, or nil.
+func below(value any, keys ...string) object {
+	o, _ := value.(object)
+	for _, key := range keys {
+		o, _ = o[key].(object)
+	}
+	return o
+}
+
+// completeOperations gives the operations of the document their ids and examples.
+func completeOperations(document object) error {
+	written := map[string]string{}
+	for line := range strings.Lines(operationIDs) {
+		if words := strings.Fields(line); len(words) == 3 {
+			written[words[0]+" "+words[1]] = words[2]
+		}
+	}
+	byID := map[string]object{}
+	for path, item := range below(document, "paths") {
+		for method := range below(item) {
+			operation := below(item, method)
+			id, found := written[strings.ToUpper(method)+" "+path]
+			if own, has := operation["operationId"].(string); has {
+				id = own
+			} else if !found {
+				id = derivedID(method, path)
+			}
+			if byID[id] != nil {
+				return fmt.Errorf("%s %s: another operation has the id %s", method, path, id)
+			}
+			operation["operationId"], byID[id] = id, operation
+			describeArray(below(operation, "responses", "200"))
+		}
+	}
+	examples, err := readExamples()
+	for _, e := range examples {
+		if byID[e.Operation] == nil {
+			return fmt.Errorf("openapi_examples.yml: no operation has the id %s", e.Operation)
+		}
+		e.addTo(byID[e.Operation])
+	}
+	return err
+}
+
+// derivedID makes an id of the method and the path alone, so that other routes do not change it:
+// GET /rses/{rse}/trash-size is getRsesTrashSizeByRse.
+func derivedID(method, path string) string {
+	var (
+		fixed     string
+		variables []string
+	)
+	for segment := range strings.SplitSeq(path, "/") {
+		name := ""
+		for _, word := range strings.FieldsFunc(segment, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
+			name += strings.ToUpper(word[:1]) + word[1:]
+		}
+		if strings.HasPrefix(segment, "{") {
+			variables = append(variables, name)
+		} else {
+			fixed += name
+		}
+	}
+	if len(variables) > 0 {
+		fixed += "By" + strings.Join(variables, "And")
+	}
+	return method + fixed
+}
+
+// describeArray says that a list is also sent as an array. It adds no media type: oapi-codegen would
+// then decode every type that contains "json" as that array, also the lines.
+func describeArray(response object) {
+	if content := below(response, "content"); content[edge.TypeLines] != nil && content[edge.TypeJSON] == nil {
+		response["description"] = fmt.Sprint(response["description"], " With `Accept: application/json`, the lines come as one array.")
+	}
+}
+
+// addTo adds the example to an operation. A test checks that no part of it is left out.
+func (e *example) addTo(operation object) {
+	parameters, _ := operation["parameters"].([]any)
+	for _, p := range parameters {
+		name, _ := below(p)["name"].(string)
+		if value, found := e.Parameters[name]; found {
+			below(p)["example"] = value
+		}
+	}
+	if media := below(operation, "requestBody", "content", edge.TypeJSON); media != nil && e.Request != nil {
+		media["example"] = e.Request
+	}
+	responses := below(operation, "responses")
+	content := below(responses, slices.Min(slices.Collect(maps.Keys(responses))), "content")
+	for _, kind := range [...]string{edge.TypeLines, edge.TypeJSON} {
+		if media := below(content, kind); media != nil && e.Response != nil {
+			media["example"] = e.Response
+		}
+	}
+}

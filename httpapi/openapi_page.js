@@ -1,0 +1,45 @@
+"use strict";
+
+// search finds operations by method, path, summary and id. Swagger UI by itself finds only tags.
+function search(tags, phrase) {
+  const words = phrase.toLowerCase().split(/\s+/);
+  const matches = (o) => {
+    const text = [o.get("method"), o.get("path"), o.getIn(["operation", "summary"]), o.getIn(["operation", "operationId"])].join(" ").toLowerCase();
+    return words.every((word) => text.includes(word));
+  };
+  return tags.map((tag) => tag.update("operations", (all) => all.filter(matches))).filter((tag) => tag.get("operations").size > 0);
+}
+
+// Reads come before writes on the same path.
+const methods = ["get", "post", "put", "delete", "options"];
+
+// position orders the operations of a tag by path, but the login with a password comes first.
+function position(o) {
+  return (o.get("path") === "/auth/userpass" ? "" : o.get("path")) + " " + methods.indexOf(o.get("method"));
+}
+
+const viewer = SwaggerUIBundle({
+  url: "/openapi.json",
+  dom_id: "#api",
+  plugins: [() => ({
+    fn: { opsFilter: search },
+    wrapComponents: {
+      FilterContainer: (Filter, system) => (props) => system.React.createElement("div", {
+        ref: (box) => box?.querySelector("input")?.setAttribute("placeholder", "Search by path, method or summary"),
+      }, system.React.createElement(Filter, props)),
+    },
+  })],
+  filter: true,
+  deepLinking: true,
+  defaultModelsExpandDepth: 0,
+  validatorUrl: null,
+  operationsSorter: (a, b) => (position(a) < position(b) ? -1 : 1),
+  // After a login on this page, the following requests carry its token. It is kept only in memory.
+  responseInterceptor: (response) => {
+    const token = response.headers["x-rucio-auth-token"];
+    if (token) {
+      viewer.preauthorizeApiKey("token", token);
+    }
+    return response;
+  },
+});

@@ -1,0 +1,86 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/query"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+)
+
+// maxSiteName is the longest name of an option. It bounds the keys that clients make a node look up.
+const maxSiteName = 250
+
+// readOptions reads the options of Rucio's configuration that change a list. Both are reference
+// data, and so in memory.
+func (l *replicaListing) readOptions(v kv.View, signs bool) (err error) {
+	if l.cacheSite != "" && len(l.cacheSite) <= maxSiteName && l.query.Domain != rse.DomainLAN {
+		if l.cache, err = siteCache(v, l.cacheSite); err != nil {
+			return err
+		}
+	}
+	if !signs || !l.signsByDefault {
+		return nil
+	}
+	value, err := kv.GetOption(v, kv.OptionSignatureLifetime)
+	if seconds, notNumber := strconv.ParseInt(value, 10, 64); notNumber == nil {
+		l.signedFor = seconds
+	}
+	return err
+}
+
+// siteCache returns the text that precedes a PFN so that it leads through the cache of a site, or "".
+func siteCache(v kv.View, site string) (string, error) {
+	value, err := kv.GetOption(v, kv.OptionSiteCache+site)
+	if err != nil || !strings.HasPrefix(value, `"`) {
+		return "", err
+	}
+	var address string
+	if err := json.Unmarshal([]byte(value), &address); err != nil || address == "" {
+		return "", err
+	}
+	return "root://" + address + "//", nil
+}
+
+// applySettings changes the sorted PFNs of a file as the site's cache and the RSEs' attributes ask.
+func (l *replicaListing) applySettings(pfns []query.ListedPFN) {
+	// The readers of the binary list take all that follows the host for a path.
+	changed, hasOptions := false, l.contentType != edge.TypeReplicas
+	for i := range pfns {
+		p := &pfns[i]
+		if l.cache != "" && isCached(p, l.cacheSite) {
+			changed, p.PFN = true, l.cache+p.PFN
+		}
+		if !hasOptions {
+			continue
+		}
+		if value, found := p.RSE.Attribute(query.AttributeMultirange); found {
+			connections, _ := strconv.Atoi(value) // Rucio takes 1 for a value that is no positive number
+			changed, p.PFN = true, p.PFN+"&#multirange=false&nconnections="+strconv.Itoa(max(connections, 1))
+		}
+	}
+	if changed {
+		markRepeated(pfns)
+	}
+}
+
+// uncachedHosts are the object stores that Rucio keeps away from caches, which drop signatures.
+var uncachedHosts = [...]string{"storage.googleapis.com", "atlas-google-cloud.cern.ch", "amazonaws.com"}
+
+// isCached reports whether the site's clients read a PFN through its cache.
+func isCached(p *query.ListedPFN, clientSite string) bool {
+	scheme, _, _ := strings.Cut(p.PFN, ":")
+	if p.Domain == rse.DomainLAN || scheme != "root" && scheme != "http" && scheme != "https" {
+		return false
+	}
+	for _, host := range uncachedHosts {
+		if strings.Contains(p.Host, host) {
+			return false
+		}
+	}
+	site, _ := p.RSE.Attribute(rse.AttributeSite)
+	return site != clientSite
+}

@@ -1,0 +1,117 @@
+package openapi
+
+import (
+	"bytes"
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protodesc"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/descriptorpb"
+	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+const binaryList = "application/vnd.dapple.replicas+protobuf"
+
+// newFile returns an empty message File, as protoc reads it from the published schema.
+func newFile(t *testing.T) *dynamicpb.Message {
+	t.Helper()
+	if _, err := exec.LookPath("protoc"); err != nil {
+		t.Skip("protoc is not installed")
+	}
+	compiled := filepath.Join(t.TempDir(), "replicas.pb")
+	out, err := exec.CommandContext(t.Context(), "protoc", "-I../../docs/reference", "-o"+compiled, "replicas.proto").CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	b, err := os.ReadFile(compiled)
+	require.NoError(t, err)
+	var set descriptorpb.FileDescriptorSet
+	require.NoError(t, proto.Unmarshal(b, &set))
+	schema, err := protodesc.NewFile(set.File[0], nil)
+	require.NoError(t, err)
+	return dynamicpb.NewMessage(schema.Messages().ByName("File"))
+}
+
+// requireComplete checks that a message has every field of the schema, and no other one. Of a list
+// of messages, it checks the first.
+func requireComplete(t *testing.T, m protoreflect.Message) {
+	t.Helper()
+	require.Empty(t, m.GetUnknown(), m.Descriptor().Name())
+	for i, fields := 0, m.Descriptor().Fields(); i < fields.Len(); i++ {
+		require.True(t, m.Has(fields.Get(i)), fields.Get(i).FullName())
+		if fields.Get(i).Message() != nil {
+			requireComplete(t, m.Get(fields.Get(i)).List().Get(0).Message())
+		}
+	}
+}
+
+func TestTheServerFollowsTheProto(t *testing.T) {
+	file, s := newFile(t), newSite(t)
+	const f = `{"scope": "s", "name": "f", "bytes": 5, "adler32": "0cc737eb", "md5": "5d41402abc4b2a76b9719d911017c592"}`
+	// A file in an archive has client_extract. Its own replica, which has the version, has no protocol.
+	s.call("POST", "/rses/BARE", "{}")
+	s.call("POST", "/replicas", `{"rse": "BARE", "files": [`+f+`]}`)
+	s.call("POST", "/replicas", `{"rse": "DISK", "files": [{"scope": "s", "name": "all.zip", "bytes": 9}]}`)
+	s.call("POST", "/dids/s/all.zip/dids", `{"dids": [`+f+`]}`)
+	s.call("POST", "/dids/s/ds", `{"type": "DATASET", "dids": [`+f+`]}`)
+	const query = `{"dids": [{"scope": "s", "name": "f"}], "versions": true, "times": true, "resolve_parents": true}`
+	_, b := s.call("POST", "/replicas/list", query, "Accept", binaryList)
+	list := bytes.NewReader(b)
+	require.NoError(t, protodelim.UnmarshalFrom(list, file))
+	require.Zero(t, list.Len())
+	requireComplete(t, file)
+
+	var line struct{ Versions map[string]json.Number }
+	_, b = s.call("POST", "/replicas/list", query)
+	require.NoError(t, json.Unmarshal(b, &line))
+	own := file.Get(file.Descriptor().Fields().ByName("replicas")).List().Get(0).Message()
+	updated := own.Descriptor().Fields().ByName("updated_at")
+	require.Equal(t, time.Now().Year()/100, time.UnixMicro(int64(own.Get(updated).Uint())).Year()/100, "microseconds")
+	own.Clear(updated)
+	require.JSONEq(t, `{"scope": "s", "name": "f", "bytes": "5", "adler32": "0cc737eb", "md5": "5d41402abc4b2a76b9719d911017c592",
+		"replicas": [{"rse": "BARE", "state": "AVAILABLE", "version": "`+line.Versions["BARE"].String()+`"}, {"rse": "DISK", "state": "AVAILABLE"}],
+		"pfns": [{"url": "davs://se.example:443/d/s/all.zip?xrdcl.unzip=f", "rse": "DISK", "domain": "zip", "priority": 1, "clientExtract": true}],
+		"parents": ["s:ds"]}`, protojson.Format(file))
+}
+
+func TestTheClientFollowsTheProto(t *testing.T) {
+	file := newFile(t)
+	require.NoError(t, protojson.Unmarshal([]byte(`{"scope": "s", "name": "f", "bytes": 5, "adler32": "a", "md5": "m", "parents": ["s:ds"],
+		"replicas": [{"rse": "DISK", "state": "COPYING", "version": 7, "updated_at": 8}],
+		"pfns": [{"url": "u", "rse": "DISK", "domain": "wan", "priority": 3, "client_extract": true}]}`), file))
+	requireComplete(t, file)
+	var list bytes.Buffer
+	for range 2 {
+		_, err := protodelim.MarshalTo(&list, file)
+		require.NoError(t, err)
+	}
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", binaryList)
+		_, _ = w.Write(list.Bytes())
+	}))
+	defer node.Close()
+	api, err := client.New(client.Config{URLs: []string{node.URL}, Token: "t"})
+	require.NoError(t, err)
+	var got []client.Replicas
+	for f, err := range api.ListReplicas(t.Context(), client.ReplicaQuery{Versions: true, Parents: true}) {
+		require.NoError(t, err)
+		got = append(got, f)
+	}
+	want := client.Replicas{
+		Scope: "s", Name: "f", Bytes: 5, Adler32: "a", MD5: "m", Parents: []string{"s:ds"},
+		States: map[string]string{"DISK": "COPYING"}, Versions: map[string]uint64{"DISK": 7}, RSEs: map[string][]string{"DISK": {"u"}},
+		PFNs: map[string]client.PFN{"u": {RSE: "DISK", Domain: "wan", Priority: 3}},
+	}
+	require.Equal(t, []client.Replicas{want, want}, got)
+}

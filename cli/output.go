@@ -303,3 +303,10 @@ func visible(text string) string {
 
 // acts reports whether a terminal does something else with a character than to show it.
 func acts(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
+
+// warn prints each sentence on the standard error, so that piped output does not change.
+func (s *Streams) warn(sentences []string) {
+	for _, sentence := range sentences {
+		fmt.Fprintln(s.Err, "dapple: warning:", visible(sentence))
+	}
+}

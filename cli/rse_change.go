@@ -13,6 +13,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/rseattr"
 )
 
 type rseAddCmd struct {
@@ -70,6 +71,7 @@ func (a *rseAttributeCmd) Run(ctx context.Context, s *Streams) error {
 			if err != nil {
 				return err
 			}
+			defer s.warn(rseattr.Notes(all))
 			return printItem(s, &a.Format, all, valueFields(all)...)
 		}
 		for _, key := range a.Delete {
@@ -81,6 +83,7 @@ func (a *rseAttributeCmd) Run(ctx context.Context, s *Streams) error {
 			if err := api.SetRSEAttribute(ctx, a.RSE, set.key, set.value); err != nil {
 				return err
 			}
+			s.warn(rseattr.Notes(map[string]any{set.key: set.value}))
 		}
 		return s.done(nil, "changed the attributes of %s", a.RSE)
 	})
@@ -181,6 +184,7 @@ func (i *rseImportCmd) Run(ctx context.Context, s *Streams) error {
 		return err
 	}
 	return i.Do(s, func(api *client.Client) error {
+		s.warn(rseattr.DocumentNotes(document))
 		if !i.DryRun {
 			return s.done(api.ImportData(ctx, document), "imported %s", i.File)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli/internal/custody"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/rseattr"
 	"github.com/dustin/go-humanize"
 )
 
@@ -131,6 +132,7 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 		if r.Attributes, err = api.RSEAttributes(ctx, c.RSE); err != nil {
 			return err
 		}
+		defer s.warn(append(rseattr.Notes(r.Attributes), rseattr.ProtocolNotes(r.ExtendedAttributes)...))
 		fields := []field{
 			{"rse", c.RSE},
 			{"type", r.Type},

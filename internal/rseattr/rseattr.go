@@ -4,6 +4,8 @@
 package rseattr
 
 import (
+	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 )
@@ -14,7 +16,7 @@ const (
 	noTool     = "movers make the copies, and use neither Globus nor BitTorrent"
 	noStaging  = "movers do not stage files from tape"
 	noMultihop = "movers copy directly, without intermediate RSEs"
-	noTokens   = "movers get their tokens from the --storage-token-file or --storage-tokens flag"
+	noTokens   = "movers get their tokens from --storage-token-file or --storage-token-folder"
 	noSource   = "free space comes from the usage source \"storage\" and the limit MaxSpaceAvailable"
 	noPolicy   = "no built-in permission reads it"
 	noCacheMap = "Dapple asks no virtual placement service; set the site's cache in root-proxy-internal"
@@ -152,6 +154,38 @@ func notes[V any](all map[string]V, kind string, noEffect func(string) (string, 
 		if why, ignored := noEffect(key); ignored {
 			list = append(list, "the "+kind+" "+key+" has no effect in Dapple: "+why)
 		}
+	}
+	return list
+}
+
+// DocumentNotes returns a sentence for each setting without effect in a document of POST /import,
+// with the RSEs that have the setting. It skips malformed parts, which the import itself reports.
+func DocumentNotes(document []byte) (list []string) {
+	var read struct {
+		RSEs map[string]struct {
+			Attributes map[string]json.RawMessage
+			Protocols  []struct {
+				Extended map[string]json.RawMessage `json:"extended_attributes"`
+			}
+		}
+	}
+	_ = json.Unmarshal(document, &read)
+	rses := map[string][]string{} // by note
+	for _, name := range slices.Sorted(maps.Keys(read.RSEs)) {
+		extended := map[string]json.RawMessage{}
+		for _, p := range read.RSEs[name].Protocols {
+			maps.Copy(extended, p.Extended)
+		}
+		for _, note := range append(Notes(read.RSEs[name].Attributes), ProtocolNotes(extended)...) {
+			rses[note] = append(rses[note], name)
+		}
+	}
+	for _, note := range slices.Sorted(maps.Keys(rses)) {
+		at := rses[note][0]
+		if more := len(rses[note]) - 1; more > 0 {
+			at += fmt.Sprintf(" and %d more", more)
+		}
+		list = append(list, at+": "+note)
 	}
 	return list
 }

@@ -187,7 +187,7 @@ var imports = map[string][]string{
 	"storagecheck": {"client", "command", "dump", "storage"},
 	"shadow":       {"internal/jsondiff"},
 
-	"cli":         {"client", "cli/internal/columns", "cli/internal/custody", "internal/durable", "internal/severity", "internal/typo", "internal/password", "internal/units"},
+	"cli":         {"client", "internal/rseattr", "cli/internal/columns", "cli/internal/custody", "internal/durable", "internal/severity", "internal/typo", "internal/password", "internal/units"},
 	"cli/operate": {"cli", "client", "internal/units"},
 
 	"cmd/dapple/internal/flagvalue": {"internal/units"},
@@ -228,6 +228,7 @@ var imports = map[string][]string{
 	"internal/slots":     {},
 	"internal/severity":  {},
 	"internal/typo":      {},
+	"internal/rseattr":   {},
 	"internal/units":     {},
 	"internal/tracing":   {},
 	"internal/version":   {},

@@ -3,6 +3,10 @@ paths:
     get:
       tags: [auth]
       summary: Log in with `X-Rucio-Username` and `X-Rucio-Password`.
+      parameters:
+        - {name: X-Rucio-Username, in: header, schema: {type: string}}
+        - {name: X-Rucio-Password, in: header, schema: {type: string, format: password}}
+        - {name: X-Rucio-Account, in: header, schema: {type: string}, description: Needed if the user has several accounts and no default.}
       responses:
         '200':
           description: The token is in `X-Rucio-Auth-Token`, its end in `X-Rucio-Auth-Token-Expires`, the account in `X-Rucio-Auth-Account`.

@@ -32,7 +32,7 @@ func header(name, value string) RequestEditorFn {
 func main() {
 	ctx, url := context.Background(), os.Args[1]
 	login := must(must(NewClientWithResponses(url)).LogInWithPasswordWithResponse(ctx,
-		header("X-Rucio-Username", os.Args[2]), header("X-Rucio-Password", os.Args[3])))
+		&LogInWithPasswordParams{XRucioUsername: &os.Args[2], XRucioPassword: &os.Args[3]}))
 	fmt.Println("login:", login.StatusCode())
 	api := must(NewClientWithResponses(url, WithRequestEditorFn(header("X-Rucio-Auth-Token", login.HTTPResponse.Header.Get("X-Rucio-Auth-Token")))))
 	list := func(name string) {

@@ -59,7 +59,7 @@ type chooser struct {
 type candidate struct {
 	*rse.RSE
 	weight float64
-	// crowded is set if the RSE lacks free space: it is chosen only if there is no other.
+	// crowded is set if the RSE lacks free space or is in place: it is chosen only if there is no other.
 	crowded bool
 }
 
@@ -179,7 +179,7 @@ func (s *settler) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.candidates = append(c.candidates, candidate{element, weight, crowded})
+		c.candidates = append(c.candidates, candidate{element, weight, crowded || s.isInPlace(element)})
 	}
 	if !s.strict {
 		s.left -= min((len(s.crowded)-known)/roomCost, maxEvaluation)
@@ -197,6 +197,12 @@ func (s *settler) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error) {
 		s.left -= min(c.allowance.Cost()/roomCost, maxEvaluation)
 	}
 	return c, err
+}
+
+// isInPlace reports whether an RSE is a person's folder that was catalogued as it is, since kv.Level10.
+func (s *settler) isInPlace(element *rse.RSE) bool {
+	value, _ := element.Attribute("in_place")
+	return s.level10 && value == "true"
 }
 
 // isCrowded reports whether an RSE has less free space than it is to keep.

@@ -21,6 +21,7 @@ markdown_extensions:
 nav:
   - Dapple: index.md
   - Start:
+      - Catalogue your files: start/your-files.md
       - Quick start: start/quick-start.md
       - Concepts: start/concepts.md
   - Use:

@@ -13,6 +13,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/locations"
 	"github.com/dapple-catalogue/dapple/internal/rseattr"
 )
 
@@ -22,11 +23,16 @@ type rseAddCmd struct {
 	NonDeterministic bool     `env:"-" help:"Files keep the path with which they are registered. Otherwise it follows from their name."`
 	Volatile         bool     `env:"-" help:"The RSE may delete files by itself, as a cache does."`
 	Protocol         []string `env:"-" sep:"none" help:"Where clients reach the RSE. Without it, files there have no PFN." placeholder:"SCHEME://HOST:PORT/PREFIX"`
+	JSON             bool     `name:"json" env:"-" help:"Print the RSE as JSON."`
 	RSE              string   `arg:"" name:"rse" help:"Name of the new RSE."`
+	Location         *string  `arg:"" optional:"" name:"path-or-url" help:"A local folder or the URL of a server. Copies there get the path SCOPE/NAME, and you get a quota."`
 }
 
 // Run adds the RSE and then its protocols.
 func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
+	if a.Location != nil {
+		return a.addLocation(ctx, s)
+	}
 	protocols := make([]client.Protocol, len(a.Protocol))
 	for i, address := range a.Protocol {
 		var err error
@@ -48,11 +54,39 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 				return fmt.Errorf("%s was added, but not its protocol %s: %w", a.RSE, a.Protocol[i], err)
 			}
 		}
+		if a.JSON {
+			return a.print(ctx, s, api)
+		}
 		if len(protocols) == 0 {
 			return s.done(nil, "added the RSE %s; to tell clients how to reach it: dapple rse set-protocol %s ADDRESS", a.RSE, a.RSE)
 		}
 		return s.done(nil, "added the RSE %s", a.RSE)
 	})
+}
+
+// addLocation is the short form.
+func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
+	if len(a.Protocol) > 0 || a.NonDeterministic || a.Volatile || a.Type != "DISK" {
+		return usageError("a path or URL does not go with --protocol, --type, --non-deterministic or --volatile: give the address with --protocol")
+	}
+	protocol, err := locations.Parse(*a.Location)
+	if err != nil {
+		return usageError("%w", err)
+	}
+	return a.Do(s, func(api *client.Client) error {
+		if err := locations.Add(ctx, api, a.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil || !a.JSON {
+			return err
+		}
+		return a.print(ctx, s, api)
+	})
+}
+
+func (a *rseAddCmd) print(ctx context.Context, s *Streams, api *client.Client) error {
+	added, err := api.GetRSE(ctx, a.RSE)
+	if err != nil {
+		return err
+	}
+	return printItem(s, &Format{JSON: true}, added)
 }
 
 type rseAttributeCmd struct {

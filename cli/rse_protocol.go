@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/locations"
 )
 
 type rseProtocolsCmd struct {
@@ -136,37 +136,13 @@ func deleteProtocol(ctx context.Context, api *client.Client, rse string, p clien
 	return api.Call(ctx, http.MethodDelete, []string{"rses", rse, "protocols", p.Scheme}, nil, nil)
 }
 
-const maxPort = 65535
-
-// defaultImpl is the class with which Rucio's clients use a protocol.
-const defaultImpl = "rucio.rse.protocols.gfal.Default"
-
 // parseProtocol reads a protocol that serves reads, writes and deletions from everywhere.
 func parseProtocol(address string) (client.Protocol, error) {
-	u, err := url.Parse(address)
-	if err == nil && u.User != nil || err != nil && strings.Contains(address, "@") { // the message must not repeat it
-		return client.Protocol{}, usageError("%w", client.ErrLoginInAddress)
+	p, err := locations.ParseAddress(address)
+	if err != nil {
+		return p, usageError("%w", err)
 	}
-	if err != nil || u.Scheme == "" || u.Opaque != "" {
-		return client.Protocol{}, usageError("%q is not SCHEME://HOST:PORT/PREFIX", address)
-	}
-	service, prefix := "", u.Path
-	if u.RawQuery != "" {
-		const file = "SFN=" // of an SRM
-		after, found := strings.CutPrefix(u.RawQuery, file)
-		if !found || u.Scheme != "srm" {
-			return client.Protocol{}, usageError("%q is not SCHEME://HOST:PORT/PREFIX", address)
-		}
-		service, prefix = u.Path+"?"+file, after
-	}
-	port := 0
-	if u.Port() != "" {
-		if port, err = strconv.Atoi(u.Port()); err != nil || port > maxPort {
-			return client.Protocol{}, usageError("%s: the port must be up to %d", address, maxPort)
-		}
-	}
-	on := client.Priorities{Read: 1, Write: 1, Delete: 1}
-	return client.Protocol{Scheme: u.Scheme, Hostname: u.Hostname(), Port: port, WebService: service, Prefix: prefix, Impl: defaultImpl, LAN: on, WAN: on}, nil
+	return p, nil
 }
 
 // addressOf writes a protocol as --protocol of dapple rse add takes it.

@@ -1,11 +1,16 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/localcopies"
+	"github.com/dapple-catalogue/dapple/internal/storageflags"
 )
 
 type ruleAddCmd struct {
@@ -17,6 +22,8 @@ type ruleAddCmd struct {
 	Comment     string   `env:"-" help:"Why the rule is needed." placeholder:"TEXT"`
 	AskApproval bool     `env:"-" help:"Let the rule wait until an admin approves it."`
 	Notify      upper    `env:"-" placeholder:"Y" enum:"Y,C,P,N," default:"" help:"Tell the owner when all copies are there: Y, or C for once the dataset is closed too."`
+	Wait        bool     `env:"-" help:"Show progress until the copies exist, and make those in your local folders."`
+	Waiting     waiting  `embed:""`
 	DID         didName  `arg:"" name:"scope:name" help:"The file, dataset or container."`
 	Copies      copies   `arg:"" help:"Number of copies of each file."`
 	Expression  string   `arg:"" help:"RSE expression of where the copies may be." predictor:"rse"`
@@ -24,23 +31,111 @@ type ruleAddCmd struct {
 
 // Run adds the rule and prints its id.
 func (a *ruleAddCmd) Run(ctx context.Context, s *Streams) error {
+	if !a.Wait && len(a.Waiting.Folder) > 0 {
+		return usageError("--folder goes with --wait")
+	}
+	wait, err := localcopies.Config{}, error(nil)
+	if a.Wait {
+		if wait, err = a.Waiting.config(s); err != nil {
+			return err
+		}
+	}
 	return a.Do(s, func(api *client.Client) error {
-		ids, err := api.AddRules(ctx, []client.DIDName{client.DIDName(a.DID)}, client.NewRule{
+		rule := client.NewRule{
 			Copies: int(a.Copies), RSEExpression: a.Expression, Account: a.Owner, Lifetime: time.Duration(a.Lifetime), Grouping: string(a.Grouping),
 			Activity: a.Activity, Comment: a.Comment, AskApproval: a.AskApproval, Notify: string(a.Notify),
-		})
-		for _, id := range ids {
-			fmt.Fprintln(s.Out, id)
 		}
-		if err != nil || !isTerminal(s.Err) {
+		ids, err := api.AddRules(ctx, []client.DIDName{client.DIDName(a.DID)}, rule)
+		if a.Wait && errors.Is(err, client.ErrConflict) { // so that an interrupted command can be repeated
+			ids, err = localcopies.SameRule(ctx, api, client.DIDName(a.DID), rule, err)
+			if err == nil {
+				fmt.Fprintln(s.Err, "the rule exists already")
+			}
+		}
+		if err != nil {
 			return a.explain(ctx, api, err)
 		}
-		for _, id := range ids {
+		if !a.Waiting.JSON {
+			fmt.Fprintln(s.Out, strings.Join(ids, "\n"))
+		}
+		if a.Wait {
+			return a.Waiting.wait(ctx, s, api, wait, ids)
+		}
+		return a.report(ctx, s, api, ids)
+	})
+}
+
+// report describes the new rules to a program or on a terminal.
+func (a *ruleAddCmd) report(ctx context.Context, s *Streams, api *client.Client, ids []string) error {
+	for _, id := range ids {
+		if a.Waiting.JSON {
+			made, err := api.GetRule(ctx, id)
+			if err == nil {
+				err = printItem(s, &Format{JSON: true}, made)
+			}
+			if err != nil {
+				return fmt.Errorf("the rule %s was added: %w", id, err)
+			}
+		} else if isTerminal(s.Err) {
 			if made, err := api.GetRule(ctx, id); err == nil {
 				_ = s.done(nil, "added the rule: %d files in place, %d to copy", made.LocksOK, made.LocksReplicating+made.LocksStuck)
 			}
 		}
-		return nil
+	}
+	return nil
+}
+
+// waiting has the flags of the commands that wait for rules.
+type waiting struct {
+	JSON    bool               `name:"json" env:"-" help:"Print the rule as JSON."`
+	Folder  []string           `env:"-" sep:"none" help:"Another folder of this host in which files may be read and written." placeholder:"PATH"`
+	Storage storageflags.Flags `embed:"" prefix:"storage-"`
+}
+
+func (w *waiting) config(s *Streams) (localcopies.Config, error) {
+	web, err := w.Storage.OpenForUser(TLSConfig, ReadSecret)
+	if err != nil {
+		err = &exitError{ExitUsage, err}
+	}
+	return localcopies.Config{Folders: w.Folder, Web: web, Hosts: w.Storage.Hosts, Err: s.Err}, err
+}
+
+func (w *waiting) wait(ctx context.Context, s *Streams, api *client.Client, cfg localcopies.Config, ids []string) error {
+	cfg.Client = api
+	rules, err := localcopies.Wait(ctx, cfg, ids)
+	for i := range rules {
+		if w.JSON {
+			err = cmp.Or(err, printItem(s, &Format{JSON: true}, rules[i]))
+		} else if err == nil {
+			fmt.Fprintf(s.Err, "all %d copies of the rule exist\n", rules[i].LocksOK)
+		}
+	}
+	return err
+}
+
+type ruleWaitCmd struct {
+	Session `embed:""`
+	Waiting waiting `embed:""`
+	Rule    string  `arg:"" help:"Id of the rule or its first digits, or SCOPE:NAME for all rules of a DID." predictor:"rule"`
+}
+
+// Run waits until the rules are OK.
+func (c *ruleWaitCmd) Run(ctx context.Context, s *Streams) error {
+	wait, err := c.Waiting.config(s)
+	if err != nil {
+		return err
+	}
+	return c.Do(s, func(api *client.Client) (err error) {
+		ids := []string{""}
+		if scope, name, isDID := strings.Cut(c.Rule, ":"); !isDID {
+			ids[0], err = wholeRuleID(ctx, api, c.Rule)
+		} else if ids, err = localcopies.RulesOf(ctx, api, client.DIDName{Scope: scope, Name: name}); err == nil && len(ids) == 0 {
+			err = &exitError{ExitNotFound, fmt.Errorf("%s has no rule: add one with dapple rule add", c.Rule)}
+		}
+		if err != nil {
+			return err
+		}
+		return c.Waiting.wait(ctx, s, api, wait, ids)
 	})
 }
 

@@ -18,6 +18,7 @@ type ruleCmd struct {
 	Show    ruleShowCmd    `cmd:"" help:"Show a rule, and why it is stuck."`
 	Locks   ruleLocksCmd   `cmd:"" help:"List the replicas that a rule locks or waits for."`
 	Add     ruleAddCmd     `cmd:"" help:"Ask for copies of a file, dataset or container."`
+	Wait    ruleWaitCmd    `cmd:"" help:"Show progress until the copies of a rule exist, and make those in your local folders."`
 	Update  ruleUpdateCmd  `cmd:"" help:"Change a rule."`
 	Move    ruleMoveCmd    `cmd:"" help:"Move the copies of a rule to other RSEs."`
 	Approve ruleApproveCmd `cmd:"" help:"Approve a rule that waits for it."`

@@ -13,9 +13,11 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cli/operate"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/addcmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/copycmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/flagvalue"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/trashcmd"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/verifycmd"
 
 	"github.com/alecthomas/kong"
 )
@@ -25,6 +27,8 @@ type commandLine struct {
 	cli.Commands `embed:"" group:"catalogue"`
 	Put          copycmd.Put       `cmd:"" group:"catalogue" help:"Upload files and folders into a dataset."`
 	Get          copycmd.Get       `cmd:"" group:"catalogue" help:"Download files, datasets and containers into a folder."`
+	Add          addcmd.Command    `cmd:"" group:"catalogue" help:"Catalogue a folder in place, with checksums."`
+	Verify       verifycmd.Command `cmd:"" group:"catalogue" help:"Read every copy, and name the damaged, changed and missing ones."`
 	Trash        trashcmd.Commands `cmd:"" group:"catalogue" help:"List and restore deleted files, or destroy them early."`
 	Import       importCmd         `cmd:"" group:"catalogue" help:"Register files, replicas and datasets from a list."`
 	Dump         dumpCmd           `cmd:"" group:"catalogue" help:"Write the files and replicas of a catalogue to a file."`

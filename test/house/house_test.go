@@ -181,13 +181,13 @@ var imports = map[string][]string{
 	"bench":        {"client", "internal/httpload"},
 	"importer":     {"client", "command", "dump", "internal/units"},
 	"migration":    {"client"},
-	"mover":        {"client", "dump", "storage"},
+	"mover":        {"client", "dump", "storage", "internal/adler"},
 	"notify":       {"client", "internal/durable"},
 	"ruciodb":      {"client", "catalogue/rse"},
 	"storagecheck": {"client", "command", "dump", "storage"},
 	"shadow":       {"internal/jsondiff"},
 
-	"cli":         {"client", "internal/rseattr", "cli/internal/columns", "cli/internal/custody", "internal/durable", "internal/severity", "internal/typo", "internal/password", "internal/units"},
+	"cli":         {"client", "internal/rseattr", "cli/internal/columns", "cli/internal/custody", "internal/durable", "internal/severity", "internal/typo", "internal/password", "internal/units", "internal/localcopies", "internal/locations", "internal/storageflags"},
 	"cli/operate": {"cli", "client", "internal/units"},
 
 	"cmd/dapple/internal/flagvalue": {"internal/units"},
@@ -203,11 +203,28 @@ var imports = map[string][]string{
 		"cmd/dapple/internal/trashcmd", "cmd/dapple/internal/upgradecmd",
 		"cmd/dapple/internal/flagvalue", "internal/units",
 		"internal/storageflags", "cmd/dapple/internal/copycmd",
+		"internal/storageflags",
+		"cmd/dapple/internal/addcmd", "cmd/dapple/internal/verifycmd",
 	},
 
 	"internal/storageflags": {"storage"},
 	"cmd/dapple/internal/copycmd": {
 		"cli", "client", "mover", "storage", "internal/adler", "internal/filetree", "internal/localcopies", "internal/locations", "internal/progress", "internal/storageflags",
+	},
+
+	"internal/adler":       {},
+	"internal/filetree":    {"internal/adler"},
+	"internal/localcopies": {"client", "mover", "storage", "internal/filetree", "internal/locations", "internal/progress"},
+	"internal/locations":   {"client"},
+	"internal/progress":    {},
+	"internal/spool":       {},
+
+	"cmd/dapple/internal/findings": {"internal/filetree", "internal/progress"},
+	"cmd/dapple/internal/addcmd": {
+		"cli", "client", "cmd/dapple/internal/findings", "internal/filetree", "internal/locations", "internal/progress", "internal/spool",
+	},
+	"cmd/dapple/internal/verifycmd": {
+		"cli", "client", "mover", "cmd/dapple/internal/findings", "internal/locations", "internal/progress", "internal/spool", "internal/storageflags",
 	},
 
 	"internal/boltcheck": {},

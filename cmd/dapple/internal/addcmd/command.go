@@ -1,0 +1,161 @@
+// Package addcmd has the command that catalogues a folder in place.
+//
+// Start with command.go. target.go finds or creates the RSE, scan.go decides which files to read, and register.go
+// sends them to the catalogue.
+package addcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
+	"github.com/dapple-catalogue/dapple/internal/locations"
+	"github.com/dapple-catalogue/dapple/internal/progress"
+)
+
+// Command is `dapple add`.
+type Command struct {
+	cli.Session `embed:""`
+	RSE         string `name:"rse" env:"-" help:"Name for the folder's new RSE; by default the folder's name in capitals." placeholder:"NAME"`
+	Prefix      string `env:"-" help:"Folder to put before the names of new files, such as 2026/run1." placeholder:"PATH"`
+	Parallel    int    `env:"-" default:"8" help:"Number of files that are read at a time."`
+	JSON        bool   `name:"json" help:"Print the result as JSON."`
+	Folder      string `arg:"" help:"Local folder. Its files stay where they are."`
+	Dataset     string `arg:"" name:"scope:dataset" help:"Dataset that gets the files. It and its scope are created if they are missing."`
+}
+
+// mostParallel keeps the open files below the usual limit.
+const mostParallel = 256
+
+func usageError(format string, args ...any) error {
+	return cli.WithCode(cli.ExitUsage, fmt.Errorf(format, args...))
+}
+
+// Run registers the new files of the folder, and reports the known ones that are changed or missing.
+func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
+	r, protocol, err := c.check()
+	if err != nil {
+		return err
+	}
+	return c.Do(s, func(api *client.Client) error {
+		r.api = api
+		if err := r.prepare(ctx, c.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
+			return err
+		}
+		r.report = findings.New(s.Out, c.JSON, progress.Show(s.Err, r.status))
+		err := r.run(ctx)
+		result := r.summary()
+		if err = errors.Join(err, r.report.Close(result)); err != nil {
+			return err
+		}
+		if result.Added > 0 {
+			r.adviseWait(ctx, s)
+		}
+		return result.failure()
+	})
+}
+
+// check refuses wrong arguments before anything is created.
+func (c *Command) check() (*run, client.Protocol, error) {
+	var none client.Protocol
+	scope, name, _ := strings.Cut(c.Dataset, ":")
+	if scope == "" || name == "" {
+		return nil, none, usageError("%q is not SCOPE:DATASET, such as lab:all", c.Dataset)
+	}
+	if c.Parallel < 1 || c.Parallel > mostParallel {
+		return nil, none, usageError("--parallel must be from 1 to %d", mostParallel)
+	}
+	r := &run{dataset: client.DIDName{Scope: scope, Name: name}, parallel: c.Parallel}
+	if c.Prefix != "" {
+		r.prefix = strings.TrimSuffix(c.Prefix, "/") + "/"
+		if slices.ContainsFunc([]string{"//", "/./", "/../"}, func(part string) bool { return strings.Contains("/"+r.prefix, part) }) {
+			return nil, none, usageError("--prefix %q is not a relative path without . and .., such as 2026/run1", c.Prefix)
+		}
+	}
+	protocol, err := locations.FolderProtocol(c.Folder)
+	if err != nil {
+		return nil, none, usageError("%w", err)
+	}
+	folder, err := os.Open(protocol.Prefix)
+	if err != nil {
+		return nil, none, usageError("the folder cannot be read: %w", err)
+	}
+	r.folder = protocol.Prefix
+	return r, protocol, folder.Close()
+}
+
+func (r *run) status() string {
+	return fmt.Sprintf("%s added, %s known, %s read", findings.Number(r.added.Load(), "file/files"),
+		humanize.Comma(r.unchanged.Load()), humanize.Bytes(uint64(r.bytesRead.Load())))
+}
+
+// adviseWait says how to get the copies that the dataset's rules want of the new files.
+func (r *run) adviseWait(ctx context.Context, s *cli.Streams) {
+	for rule, err := range r.api.RulesOf(ctx, r.dataset) {
+		if err == nil && rule.State != "OK" {
+			fmt.Fprintln(s.Err, "the new files need more copies; to make them: dapple rule wait", locations.Quote(rule.Scope+":"+rule.Name))
+			return
+		}
+	}
+}
+
+// The results of findings.
+const (
+	changed  = "changed"
+	missing  = "missing"
+	skipped  = "skipped"
+	notAdded = "not_added"
+)
+
+// summary is the result of a run.
+type summary struct {
+	Dataset string `json:"dataset"`
+	RSE     string `json:"rse"`
+	// Added files have the size Bytes. Read is how many files were read for their checksums.
+	Added     int64 `json:"added"`
+	Bytes     int64 `json:"bytes"`
+	Read      int64 `json:"read"`
+	Unchanged int64 `json:"unchanged"`
+	Changed   int64 `json:"changed"`
+	Missing   int64 `json:"missing"`
+	Skipped   int64 `json:"skipped"`
+	NotAdded  int64 `json:"not_added"`
+}
+
+func (r *run) summary() *summary {
+	return &summary{
+		Dataset: r.dataset.Scope + ":" + r.dataset.Name, RSE: r.place.Name,
+		Added: r.added.Load(), Bytes: r.bytesAdded.Load(), Read: r.read.Load(), Unchanged: r.unchanged.Load(),
+		Changed: r.report.Count(changed), Missing: r.report.Count(missing), Skipped: r.report.Count(skipped), NotAdded: r.report.Count(notAdded),
+	}
+}
+
+func (s *summary) String() string {
+	text := fmt.Sprintf("added %s (%s) to %s, %d unchanged, %d changed, %d missing",
+		findings.Number(s.Added, "file/files"), humanize.Bytes(uint64(s.Bytes)), s.Dataset, s.Unchanged, s.Changed, s.Missing)
+	if s.Skipped > 0 {
+		text += fmt.Sprintf(", %d skipped", s.Skipped)
+	}
+	if s.NotAdded > 0 {
+		text += fmt.Sprintf(", %d not added", s.NotAdded)
+	}
+	return text
+}
+
+func (s *summary) failure() error {
+	switch {
+	case s.NotAdded > 0:
+		return fmt.Errorf("%s could not be added; correct the causes, and run the command again", findings.Number(s.NotAdded, "file or folder/files or folders"))
+	case s.Changed+s.Missing > 0:
+		return cli.WithCode(findings.ExitCode, errors.New("some files are changed or missing; the catalogue keeps them as they were registered"))
+	}
+	return nil
+}

@@ -1,0 +1,147 @@
+package addcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/locations"
+)
+
+// readFile is a file with its content on the disk.
+type readFile struct {
+	file
+	content filetree.File
+}
+
+const (
+	// A batch is sent when it has smallestBatch files and no more are ready, or when its first file has waited for batchTime.
+	smallestBatch, largestBatch = 1000, 2000
+	batchTime                   = time.Second
+)
+
+func (r *run) registerAll(ctx context.Context, ready <-chan readFile) error {
+	var batch []readFile
+	for first := range ready {
+		if batch == nil {
+			if err := r.checkOpen(ctx); err != nil {
+				return err
+			}
+		}
+		batch = collect(append(batch[:0], first), ready)
+		r.stamps.flush()
+		if err := r.register(ctx, r.stillUnchanged(batch)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func collect(batch []readFile, ready <-chan readFile) []readFile {
+	for due := time.After(batchTime); len(batch) < smallestBatch || len(batch) < largestBatch && len(ready) > 0; {
+		select {
+		case f, open := <-ready:
+			if !open {
+				return batch
+			}
+			batch = append(batch, f)
+		case <-due:
+			return batch
+		}
+	}
+	return batch
+}
+
+func (r *run) checkOpen(ctx context.Context) error {
+	dataset, err := r.api.GetDID(ctx, r.dataset)
+	if name := r.dataset.Scope + ":" + r.dataset.Name; err == nil && !dataset.Open {
+		return cli.WithCode(cli.ExitConflict, fmt.Errorf("%s is closed; to add the new files, first run: dapple did reopen %s", name, locations.Quote(name)))
+	}
+	return err
+}
+
+// stillUnchanged leaves out files that were edited since they were read. Movers would take an edit from before
+// the registration for damage, and repair it.
+func (r *run) stillUnchanged(batch []readFile) []readFile {
+	return slices.DeleteFunc(batch, func(f readFile) bool {
+		edited := !f.content.Unchanged(r.local(f.Path))
+		if edited {
+			r.found(notAdded, f.Path, filetree.ErrChanging.Error())
+		}
+		return edited
+	})
+}
+
+// register registers files, and attaches those that are accepted.
+func (r *run) register(ctx context.Context, batch []readFile) error {
+	if len(batch) == 0 {
+		return nil
+	}
+	files := make([]client.NewFile, len(batch))
+	for i, f := range batch {
+		files[i] = client.NewFile{Scope: f.DID.Scope, Name: f.DID.Name, Bytes: f.content.Bytes, Adler32: f.content.Adler32, MD5: f.content.MD5, PFN: r.address + f.Path}
+	}
+	results, err := r.api.AddExistingReplicas(ctx, r.place.Name, files)
+	answer := (*client.Error)(nil)
+	switch {
+	case errors.Is(err, client.ErrInvalid) && len(batch) > 1: // one name spoils the request, or it is too large
+		if err := r.register(ctx, batch[:len(batch)/2]); err != nil {
+			return err
+		}
+		return r.register(ctx, batch[len(batch)/2:])
+	case errors.Is(err, client.ErrInvalid) && errors.As(err, &answer):
+		r.found(notAdded, batch[0].Path, answer.Message)
+		return nil
+	case errors.Is(err, client.ErrDenied) && errors.As(err, &answer):
+		return cli.WithCode(cli.ExitDenied, fmt.Errorf("your account may not register files at %s: ask an administrator to run this command, "+
+			"or to change the permission add_replicas (%s)", r.place.Name, answer.Message))
+	case err != nil:
+		return err
+	case len(results) != len(batch):
+		return fmt.Errorf("register %d files: the response has %d items", len(batch), len(results))
+	}
+	return r.attach(ctx, batch, results)
+}
+
+func (r *run) attach(ctx context.Context, batch []readFile, results []client.Added) error {
+	var (
+		children []client.DIDName
+		bytes    uint64
+	)
+	for i, f := range batch {
+		switch result := results[i]; {
+		case result.Status != http.StatusCreated || result.PathKept:
+			r.found(notAdded, f.Path, reasonOf(&result))
+		case f.InDataset: // it has got its MD5
+			r.unchanged.Add(1)
+		default:
+			children, bytes = append(children, f.DID), bytes+f.content.Bytes
+		}
+	}
+	if len(children) == 0 {
+		return nil
+	}
+	if err := r.api.AttachMany(ctx, []client.Attachment{{Scope: r.dataset.Scope, Name: r.dataset.Name, Children: children}}, true); err != nil {
+		return err
+	}
+	r.added.Add(int64(len(children)))
+	r.bytesAdded.Add(int64(bytes))
+	return nil
+}
+
+func reasonOf(result *client.Added) string {
+	const hint = "; --prefix gives the new files other names"
+	switch {
+	case result.PathKept:
+		return result.Scope + ":" + result.Name + " exists with another path at this RSE" + hint
+	case result.Status == http.StatusConflict:
+		return result.Message + hint
+	}
+	return result.Message
+}

@@ -1,0 +1,276 @@
+package addcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"iter"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/locations"
+	"github.com/dapple-catalogue/dapple/internal/spool"
+)
+
+// run is one run of the command. One goroutine lists, several read files, and one registers them. The catalogue
+// alone says what is done, so a run that was killed needs no repair.
+type run struct {
+	api      *client.Client
+	dataset  client.DIDName
+	folder   string
+	prefix   string
+	parallel int
+	target
+	report *findings.Report
+	stamps *stamps
+
+	added, unchanged, read, bytesAdded, bytesRead atomic.Int64
+}
+
+// file is a file of the folder or of the catalogue. Its fields are exported for package spool.
+type file struct {
+	// Path is its path at the RSE.
+	Path string
+	// DID is empty unless the catalogue has a replica at that path. Sums are those of the catalogue then.
+	DID client.DIDName
+	filetree.Sums
+	Available, InDataset bool
+}
+
+// lookupSize is how many paths one request looks up.
+const lookupSize = 1000
+
+func (r *run) run(ctx context.Context) error {
+	r.stamps = openStamps(r.place.ID)
+	defer r.stamps.close()
+	group, ctx := errgroup.WithContext(ctx)
+	files, ready := make(chan file, lookupSize), make(chan readFile, largestBatch)
+	group.Go(func() error {
+		defer close(files)
+		return r.list(ctx, func(f file) error { return send(ctx, files, f) })
+	})
+	group.Go(func() error {
+		defer close(ready)
+		var readers sync.WaitGroup
+		for range r.parallel {
+			readers.Go(func() {
+				for f := range files {
+					if one, wanted := r.examine(ctx, &f); ctx.Err() != nil || wanted && send(ctx, ready, one) != nil {
+						return
+					}
+				}
+			})
+		}
+		readers.Wait()
+		return ctx.Err()
+	})
+	group.Go(func() error { return r.registerAll(ctx, ready) })
+	return group.Wait()
+}
+
+func send[T any](ctx context.Context, to chan<- T, value T) error {
+	select {
+	case to <- value:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// list visits the files that the dataset has in the folder, and then the other files of the folder.
+func (r *run) list(ctx context.Context, visit func(file) error) error {
+	var listed keys
+	if r.hadFiles {
+		for f, err := range spool.All(r.replicas(ctx, []client.DIDName{r.dataset})) {
+			if f.InDataset = true; err == nil {
+				listed, err = append(listed, keyOf(f.Path)), visit(f)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		listed.sort()
+	}
+	var paths []string
+	for e := range filetree.Walk(r.folder, r.leave) {
+		path := strings.TrimSuffix(r.below+e.Path, "/.")
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case len(listed) > 0 && listed.has(keyOf(path)):
+		case e.Err != nil:
+			r.found(notAdded, path, e.Err.Error())
+		case e.Skipped != "":
+			r.found(skipped, path, e.Skipped)
+		default:
+			paths = append(paths, path)
+		}
+		if len(paths) == lookupSize {
+			if err := r.lookUp(ctx, paths, visit); err != nil {
+				return err
+			}
+			paths = paths[:0]
+		}
+	}
+	return r.lookUp(ctx, paths, visit)
+}
+
+// leave keeps the walk out of other RSEs: a stored file must not be the replica at two of them.
+func (r *run) leave(path string) (why string) {
+	folder := r.local(r.below + path)
+	if name := r.nested[folder]; name != "" {
+		return fmt.Sprintf("it is the RSE %s; if you have catalogued it, this adds its files: dapple add %s %s",
+			name, locations.Quote(folder), locations.Quote(r.dataset.Scope+":"+r.dataset.Name))
+	}
+	return ""
+}
+
+// replicas lists the replicas that the files of DIDs have in the folder.
+func (r *run) replicas(ctx context.Context, dids []client.DIDName) iter.Seq2[file, error] {
+	query := client.ReplicaQuery{DIDs: dids, RSEs: r.place.Name, Schemes: []string{"file"}, Domain: "all", AllStates: true, IgnoreAvailability: true, OnlyOwn: true}
+	return func(yield func(file, error) bool) {
+		for one, err := range r.api.ListReplicas(ctx, query) {
+			path, within := r.pathOf(one.RSEs[r.place.Name])
+			f := file{
+				Path: path, DID: client.DIDName{Scope: one.Scope, Name: one.Name}, Available: one.States[r.place.Name] == "AVAILABLE",
+				Sums: filetree.Sums{Bytes: one.Bytes, Adler32: strings.ToLower(one.Adler32), MD5: strings.ToLower(one.MD5)},
+			}
+			if (within || err != nil) && !yield(f, err) {
+				return
+			}
+		}
+	}
+}
+
+// lookUp visits files that are not in the dataset. Those of another dataset, or of a run that was killed, keep their DIDs.
+func (r *run) lookUp(ctx context.Context, paths []string, visit func(file) error) error {
+	known, err := r.known(ctx, paths)
+	if err != nil {
+		return err
+	}
+	for _, path := range paths {
+		f := known[path]
+		f.Path = path
+		if err := visit(f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *run) known(ctx context.Context, paths []string) (map[string]file, error) {
+	if !r.hadFiles || len(paths) == 0 {
+		return nil, nil
+	}
+	pfns := make([]string, len(paths))
+	for i, path := range paths {
+		pfns[i] = r.address + path
+	}
+	var dids []client.DIDName
+	for found, err := range r.api.DIDsOfPFNsAt(ctx, r.place.Name, pfns) {
+		if errors.Is(err, client.ErrInvalid) { // one path is too long, or they are too many
+			return r.knownInHalves(ctx, paths)
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, did := range found {
+			dids = append(dids, did)
+		}
+	}
+	known := map[string]file{}
+	if len(dids) == 0 {
+		return known, nil
+	}
+	for f, err := range r.replicas(ctx, dids) {
+		if err != nil {
+			return nil, err
+		}
+		known[f.Path] = f
+	}
+	return known, nil
+}
+
+func (r *run) knownInHalves(ctx context.Context, paths []string) (map[string]file, error) {
+	known := map[string]file{}
+	for half := range slices.Chunk(paths, (len(paths)+1)/2) {
+		if len(paths) == 1 { // its registration says what is wrong with it
+			break
+		}
+		some, err := r.known(ctx, half)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(known, some)
+	}
+	return known, nil
+}
+
+func (r *run) found(result, path, reason string) {
+	r.report.Add(findings.Finding{Result: result, Path: path, Reason: reason})
+}
+
+// examine returns a file with its checksums if it is to be registered or attached. Otherwise it reports or counts the file.
+func (r *run) examine(ctx context.Context, f *file) (one readFile, wanted bool) {
+	if f.DID.Name == "" {
+		f.DID = client.DIDName{Scope: r.dataset.Scope, Name: r.prefix + f.Path}
+		content, ok := r.hash(ctx, f.Path)
+		return readFile{*f, content}, ok
+	}
+	content, same := r.compare(ctx, f)
+	if same && f.InDataset && (f.MD5 != "" || !f.Available) {
+		r.unchanged.Add(1)
+		return one, false
+	}
+	return readFile{*f, content}, same
+}
+
+// compare reports whether a file is as the catalogue knows it. It reads the file unless it has a stamp.
+func (r *run) compare(ctx context.Context, f *file) (content filetree.File, same bool) {
+	info, err := os.Lstat(r.local(f.Path))
+	switch {
+	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR):
+		if f.Available { // otherwise it is a copy that has not arrived
+			r.found(missing, f.Path, "")
+		}
+	case err != nil:
+		r.found(notAdded, f.Path, filetree.Cause(err).Error())
+	case !info.Mode().IsRegular():
+		r.found(changed, f.Path, "it is no longer a regular file")
+	case uint64(info.Size()) != f.Bytes:
+		r.found(changed, f.Path, fmt.Sprintf("it has %d bytes, the catalogue says %d", info.Size(), f.Bytes))
+	default:
+		if content = (filetree.File{Sums: f.Sums, Modified: info.ModTime()}); r.stamps.has(f.Path, content) {
+			return content, true
+		}
+		if content, same = r.hash(ctx, f.Path); same && (differ(f.MD5, content.MD5) || differ(f.Adler32, content.Adler32)) {
+			r.found(changed, f.Path, "its checksum differs from the catalogue")
+			return content, false
+		}
+	}
+	return content, same
+}
+
+func differ(known, found string) bool { return known != "" && known != found }
+
+func (r *run) hash(ctx context.Context, path string) (filetree.File, bool) {
+	content, err := filetree.Read(ctx, r.local(path), func(n int) { r.bytesRead.Add(int64(n)) })
+	if err == nil {
+		r.read.Add(1)
+		r.stamps.add(path, content)
+	} else if ctx.Err() == nil {
+		r.found(notAdded, path, filetree.Cause(err).Error())
+	}
+	return content, err == nil
+}

@@ -1,0 +1,163 @@
+package addcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/locations"
+)
+
+// target is the RSE of a folder.
+type target struct {
+	place locations.Place
+	// root is the RSE's folder on this host, and below the given folder's path in it: "", or ending in a slash.
+	root, below string
+	// address begins the PFNs of its files.
+	address string
+	// nested has the names of other RSEs within the given folder, by their folders.
+	nested map[string]string
+	// hadFiles is unset if the catalogue had no replica there, so that no file can be known.
+	hadFiles bool
+}
+
+// prepare finds or creates the RSE, the scope and the dataset. It checks first, so that a refusal creates nothing.
+func (r *run) prepare(ctx context.Context, name string, protocol client.Protocol, say func(string)) error {
+	all, err := locations.All(ctx, r.api)
+	if err != nil {
+		return err
+	}
+	r.locate(all)
+	isNew := r.root == ""
+	if !isNew {
+		err = r.checkExisting(ctx, name, say)
+	} else if name, err = r.newName(ctx, all, name); err == nil {
+		err = locations.CheckMayCreate(ctx, r.api, name, protocol)
+	}
+	if err != nil {
+		return err
+	}
+	if err := locations.EnsureDataset(ctx, r.api, r.dataset, say); err != nil {
+		return err
+	}
+	if isNew {
+		r.root = r.folder
+		r.place, err = locations.AddInPlace(ctx, r.api, name, protocol, say)
+	} else if r.hadFiles, err = r.place.HasFiles(ctx, r.api); err == nil {
+		err = locations.Name(r.api, r.folder)
+	}
+	if err != nil {
+		return err
+	}
+	return r.setAddress()
+}
+
+// locate finds the innermost RSE that has the folder, and the RSEs within the folder.
+func (r *run) locate(all []locations.Place) {
+	r.nested = map[string]string{}
+	for _, p := range all {
+		if p.Folder == "" {
+			continue
+		}
+		switch real := p.RealFolder(); {
+		case locations.Within(r.folder, real) && len(real) > len(r.root):
+			r.place, r.root = p, real
+			r.below = strings.TrimLeft(strings.TrimPrefix(r.folder, real)+"/", "/")
+		case locations.Within(real, r.folder):
+			r.nested[real] = p.Name
+		}
+	}
+}
+
+// checkExisting refuses an RSE at which the files would not be safe, or would need other paths.
+func (r *run) checkExisting(ctx context.Context, name string, say func(string)) error {
+	p := &r.place
+	refuse := func(format string, args ...any) error {
+		return cli.WithCode(cli.ExitConflict, fmt.Errorf("%s belongs to the RSE %s, "+format, append([]any{r.folder, p.Name}, args...)...))
+	}
+	attributes, err := r.api.RSEAttributes(ctx, p.Name)
+	switch {
+	case err != nil:
+		return err
+	case name != "" && name != p.Name:
+		return refuse("so it cannot become %s: leave out --rse", name)
+	case p.Deterministic:
+		return refuse("where Dapple chooses the paths: to store files there, use dapple put")
+	case p.Deletable && attributes[locations.InPlace] != true:
+		return refuse("where movers may delete files; first run: dapple rse update %s --no-delete", p.Name)
+	case p.Deletable:
+		say(fmt.Sprintf("movers may delete files at %s; to prevent that: dapple rse update %s --no-delete", p.Name, p.Name))
+	}
+	if r.below != "" {
+		say(fmt.Sprintf("%s is within the RSE %s, so the names of its files begin with %s", r.folder, p.Name, r.prefix+r.below))
+	}
+	return nil
+}
+
+var noNameCharacters = regexp.MustCompile(`[^A-Z0-9]+`)
+
+// longestName is how much of a folder's name an RSE's name takes.
+const longestName = 40
+
+// newName returns the wanted name, or else the first free one that is like the folder's.
+func (r *run) newName(ctx context.Context, all []locations.Place, wanted string) (string, error) {
+	letters := strings.Map(withoutAccent, norm.NFD.String(strings.ToUpper(path.Base(r.folder))))
+	base := noNameCharacters.ReplaceAllString(letters, "_")
+	base = cmp.Or(wanted, strings.Trim(base[:min(len(base), longestName)], "_"), "FOLDER")
+	for n, name := 2, base; ; n, name = n+1, base+"_"+strconv.Itoa(n) {
+		i := slices.IndexFunc(all, func(p locations.Place) bool { return p.Name == name })
+		if i < 0 {
+			return name, nil
+		}
+		if unfinished, err := all[i].IsUnfinished(ctx, r.api, true); err != nil || unfinished {
+			return name, err
+		}
+		if wanted != "" {
+			return "", cli.WithCode(cli.ExitConflict, fmt.Errorf("the RSE %s exists already with another location: choose another name", name))
+		}
+	}
+}
+
+func withoutAccent(r rune) rune {
+	if r >= '\u0300' && r <= '\u036f' {
+		return -1
+	}
+	return r
+}
+
+func (t *target) setAddress() error {
+	i := slices.IndexFunc(t.place.Protocols, func(p client.Protocol) bool { return p.Scheme == "file" })
+	if i < 0 {
+		return fmt.Errorf("the RSE %s has lost its folder: run the command again", t.place.Name)
+	}
+	p := t.place.Protocols[i]
+	if t.address = "file://" + p.Hostname; p.Port != 0 {
+		t.address += ":" + strconv.Itoa(p.Port)
+	}
+	t.address += strings.TrimSuffix(t.place.Folder, "/") + "/"
+	return nil
+}
+
+// local returns the name on this host of a path at the RSE.
+func (t *target) local(path string) string { return strings.TrimSuffix(t.root, "/") + "/" + path }
+
+// pathOf returns the path at the RSE of the first PFN that is within the given folder.
+func (t *target) pathOf(pfns []string) (string, bool) {
+	for _, pfn := range pfns {
+		_, name, _ := strings.Cut(strings.TrimPrefix(pfn, "file://"), "/")
+		name, found := strings.CutPrefix(path.Clean("/"+name), strings.TrimSuffix(t.place.Folder, "/")+"/")
+		if found && strings.HasPrefix(name, t.below) {
+			return name, true
+		}
+	}
+	return "", false
+}

@@ -1,0 +1,127 @@
+// Package verifycmd has the command that reads every copy of a file, dataset or container.
+package verifycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
+	"github.com/dapple-catalogue/dapple/internal/progress"
+	"github.com/dapple-catalogue/dapple/internal/storageflags"
+	"github.com/dapple-catalogue/dapple/mover"
+)
+
+// Command is `dapple verify`.
+type Command struct {
+	cli.Session `embed:""`
+	RSEs        string             `name:"rses" env:"-" help:"Only the copies at the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
+	Folder      []string           `env:"-" sep:"none" help:"Another folder of this host whose results the catalogue is to record." placeholder:"PATH"`
+	Parallel    int                `env:"-" default:"8" help:"Number of copies that are read at a time."`
+	Stall       time.Duration      `env:"-" default:"2m" help:"How long a storage may send nothing before a copy counts as unreadable."`
+	Storage     storageflags.Flags `embed:"" prefix:"storage-"`
+	JSON        bool               `name:"json" help:"Print the result as JSON."`
+	DID         string             `arg:"" name:"scope:name" help:"The file, dataset or container."`
+}
+
+// mostParallel keeps the open files below the usual limit.
+const mostParallel = 256
+
+// Run reads the copies, and prints those that are not right.
+func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
+	scope, name, _ := strings.Cut(c.DID, ":")
+	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
+	switch {
+	case scope == "" || name == "":
+		err = fmt.Errorf("%q is not SCOPE:NAME", c.DID)
+	case c.Parallel < 1 || c.Parallel > mostParallel:
+		err = fmt.Errorf("--parallel must be from 1 to %d", mostParallel)
+	case c.Stall <= 0:
+		err = errors.New("--stall must be more than 0")
+	}
+	if err != nil {
+		return cli.WithCode(cli.ExitUsage, err)
+	}
+	return c.Do(s, func(api *client.Client) error {
+		r := &run{api: api, did: client.DIDName{Scope: scope, Name: name}, expression: c.RSEs}
+		folders, err := r.survey(ctx, c.Folder)
+		if err != nil {
+			return err
+		}
+		reader, err := mover.New(mover.Config{
+			Client: api, OtherWork: true, Parallel: c.Parallel, Stall: c.Stall, Folders: folders, Hosts: c.Storage.Hosts, Web: web, Logger: slog.New(slog.DiscardHandler),
+		})
+		if err != nil {
+			return err
+		}
+		return r.verify(ctx, s, reader, c.JSON)
+	})
+}
+
+func (r *run) verify(ctx context.Context, s *cli.Streams, reader *mover.Mover, asJSON bool) error {
+	r.report = findings.New(s.Out, asJSON, progress.Show(s.Err, func() string {
+		return fmt.Sprintf("%s right, %s read", findings.Number(r.right.Load(), "copy/copies"), humanize.Bytes(uint64(reader.Findings().Bytes)))
+	}))
+	recorded, err := reader.Verify(ctx, mover.Verification{Files: r.files(ctx), Records: r.records, Found: r.found})
+	result := r.summary(recorded, reader.Findings().Bytes)
+	if err = errors.Join(err, r.report.Close(result)); err != nil {
+		return err
+	}
+	r.advise(s, result)
+	return result.failure(r.expression)
+}
+
+// summary is the result of a run. Files counts files, WithoutChecksum too, and the other numbers count copies.
+type summary struct {
+	Files           int64 `json:"files"`
+	Read            int64 `json:"read"`
+	Bytes           int64 `json:"bytes"`
+	Damaged         int64 `json:"damaged"`
+	Changed         int64 `json:"changed"`
+	Missing         int64 `json:"missing"`
+	Unreadable      int64 `json:"unreadable"`
+	NotCopied       int64 `json:"not_copied"`
+	WithoutChecksum int64 `json:"without_checksum"`
+	Recorded        int64 `json:"recorded"`
+}
+
+func (r *run) summary(recorded, bytes int64) *summary {
+	count := func(result mover.Result) int64 { return r.report.Count(string(result)) }
+	return &summary{
+		Files: r.listed, Read: r.read.Load(), Bytes: bytes, Damaged: count(mover.Damaged), Changed: count(mover.Changed), Missing: count(mover.Missing),
+		Unreadable: count(mover.Unreadable), NotCopied: count(notCopied), WithoutChecksum: r.withoutChecksum, Recorded: recorded,
+	}
+}
+
+func (s *summary) String() string {
+	text := fmt.Sprintf("read %s of %s (%s), %d damaged, %d changed, %d missing", findings.Number(s.Read, "copy/copies"),
+		findings.Number(s.Files, "file/files"), humanize.Bytes(uint64(s.Bytes)), s.Damaged, s.Changed, s.Missing)
+	if s.Unreadable > 0 {
+		text += fmt.Sprintf(", %d unreadable", s.Unreadable)
+	}
+	if s.NotCopied > 0 {
+		text += fmt.Sprintf(", %d not copied yet", s.NotCopied)
+	}
+	return text
+}
+
+func (s *summary) failure(expression string) error {
+	switch {
+	case s.Damaged+s.Changed+s.Missing > 0:
+		return cli.WithCode(findings.ExitCode, fmt.Errorf("%d damaged, %d changed, %d missing", s.Damaged, s.Changed, s.Missing))
+	case s.Unreadable > 0:
+		return cli.WithCode(findings.ExitCode, fmt.Errorf("%s could not be read", findings.Number(s.Unreadable, "copy/copies")))
+	case s.NotCopied > 0:
+		return cli.WithCode(findings.ExitCode, fmt.Errorf("rules still wait for %s", findings.Number(s.NotCopied, "copy/copies")))
+	case s.Read == 0 && expression != "":
+		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("there is no copy at %s, so nothing was verified", expression))
+	}
+	return nil
+}

@@ -171,7 +171,7 @@ func (w *waiter) judge(ctx context.Context, failure string) error {
 	}
 	w.note("waiting for a mover")
 	idle, waits := time.Since(w.moved), slices.ContainsFunc(w.open, func(r client.Rule) bool { return r.LocksReplicating > 0 })
-	if waits && w.OnlyOwn || idle >= w.Patience || idle >= w.Patience/10 && w.hasNoMover(ctx) { // a mover may just be starting
+	if waits && w.OnlyOwn || idle >= w.Patience || idle >= w.Patience/10 && (len(w.away) > 0 || w.hasNoMover(ctx)) { // a mover may just be starting
 		return w.explainWaiting(ctx)
 	}
 	return nil

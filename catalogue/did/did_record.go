@@ -348,9 +348,10 @@ func ParseRecordInto(d *DID, b []byte) error {
 		d.MD5 = r.Checksum(flags&didMD5 != 0, flags&didMD5Text != 0, 16)
 		var last uint32
 		for range r.Count(5) {
-			replica := readReplica(r, d, last, b[0])
+			replicas = append(replicas, Replica{})
+			replica := &replicas[len(replicas)-1] // filled in place, because copying it costs as much as decoding it
+			readReplica(r, replica, d, last, b[0])
 			last = replica.RSE
-			replicas = append(replicas, replica)
 		}
 		d.Replicas = replicas
 		if flags&didBadSince != 0 {
@@ -373,8 +374,9 @@ func ParseRecordInto(d *DID, b []byte) error {
 	return r.Done()
 }
 
-func readReplica(r *kv.RecordReader, d *DID, last uint32, format byte) Replica {
-	v := Replica{RSE: last + r.Uint32(), State: command.ReplicaState(r.Byte())}
+func readReplica(r *kv.RecordReader, v *Replica, d *DID, last uint32, format byte) {
+	v.RSE = last + r.Uint32()
+	v.State = command.ReplicaState(r.Byte())
 	var flags uint64
 	if format < didFormatCustody {
 		flags = uint64(r.Byte())
@@ -404,9 +406,8 @@ func readReplica(r *kv.RecordReader, d *DID, last uint32, format byte) Replica {
 		v.Uploader = r.Uint32()
 	}
 	if flags >= replicaClaimant {
-		readCustody(r, &v, flags)
+		readCustody(r, v, flags)
 	}
-	return v
 }
 
 // Replica returns the index of the replica at an RSE, or the index at which it would be inserted and false.

@@ -1,0 +1,168 @@
+"""The steps of docs/tools/moving-from-rucio.md, with a comparison after each."""
+import time
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+import catalogue
+import compare
+import dapple_api
+import disks
+import rucio_tables
+import work
+from api import USER, Refused
+from records import Catalogue, did_item
+from report import KINDS, Report
+from servers import Dapple, Failed, Rucio, dapple_node
+from user import User
+
+DATABASE, REST = "the database", "the REST API"
+
+
+class Trip:
+    """The round trip of one catalogue."""
+
+    def __init__(self, rucio: Rucio, binary: Path, folder: Path, seed: int) -> None:
+        folder.mkdir()
+        self.rucio, self.binary, self.folder, self.seed = rucio, binary, folder, seed
+        self.world = catalogue.new_world(seed, folder / "disks")
+        self.faults: set[str] = set()
+        self.began = time.monotonic()
+
+    def run(self) -> int:
+        """Prints the faults, and returns their number."""
+        self.rucio.reset()
+        catalogue.fill(self.rucio, self.world)
+        self.judge("fill Rucio", [])
+        with dapple_node(self.binary, self.folder / "database") as cluster:
+            with dapple_node(self.binary, self.folder / "rest") as second:
+                clusters = {DATABASE: cluster, REST: second}
+                self.copy_in("first copy", clusters)
+                catalogue.change(self.rucio, self.world)
+                self.copy_in("second copy", clusters)
+                catalogue.change_again(self.rucio, self.world)
+                self.copy_in("last copy", clusters)
+            before, copied = self.read_rucio(), self.read(cluster)
+            self.judge("work with a mover", self.work_with_mover(cluster, before))
+            self.judge("work without a mover", self.work(cluster, work.AFTER_MOVER))
+            self.go_back(cluster, before, copied)
+        return len(self.faults)
+
+    def judge(self, step: str, faults: Iterable[str]) -> None:
+        """Prints the faults of a step that no earlier step had."""
+        new = [fault for fault in dict.fromkeys(faults) if fault not in self.faults]
+        self.faults.update(new)
+        print(f"seed {self.seed}, {time.monotonic() - self.began:3.0f} s: {step}", flush=True)
+        for fault in new:
+            print(f"    FAIL {fault}", flush=True)
+
+    def read_rucio(self) -> Catalogue:
+        return rucio_tables.catalogue_of(rucio_tables.dump(self.rucio))
+
+    def read(self, cluster: Dapple) -> Catalogue:
+        return dapple_api.read(cluster.api, {row["account"] for row in self.rucio.sql("SELECT account FROM accounts")})
+
+    def copy_in(self, step: str, clusters: dict[str, Dapple]) -> None:
+        tables = rucio_tables.dump(self.rucio)
+        source = rucio_tables.catalogue_of(tables)
+        for way, cluster in clusters.items():
+            self.rucio.forget()
+            origin = [self.rucio.database] if way == DATABASE else [self.rucio.url, "--from-user", USER, "--from-password-file", cluster.password]
+            report = Report(cluster.command("migrate", "--json", "--rate", 0, "--from", *origin))
+            target = self.read(cluster)
+            # Nothing writes to Rucio during the copy, so the command must reach exit code 0.
+            faults = [*exit_code(report, 0), *compare.moved_in(source, target, report, way == DATABASE),
+                      *compare.totals(tables, source, target, report, way == DATABASE)]
+            self.judge(f"{step} from {way}", (f"from {way}: {fault}" for fault in faults))
+        self.judge(f"{step} has only read", self.untouched(tables))
+
+    def untouched(self, before: rucio_tables.Tables) -> Iterator[str]:
+        after = rucio_tables.dump(self.rucio)
+        for table in KINDS:
+            if sorted(map(repr, before[table])) != sorted(map(repr, after[table])):
+                yield f"{table}: a command that must only read has changed Rucio's table"
+
+    def work(self, cluster: Dapple, steps: list[work.Step]) -> Iterator[str]:
+        for step in steps:
+            try:
+                step(User(cluster.api, self.world))
+            except (Refused, IndexError) as error:  # IndexError: a rule is missing
+                yield f"the cluster cannot do {getattr(step, '__name__', step)}: {error}"
+
+    def work_with_mover(self, cluster: Dapple, before: Catalogue) -> Iterator[str]:
+        """A greedy mover deletes Rucio's cache, makes the copies that rules wait for, and keeps every file that Rucio used."""
+        stored, sets = disks.stored(self.world.root), self.world.sets
+        yield from self.work(cluster, work.BEFORE_MOVER)
+        # The second run deletes what the copies of the first have released.
+        for _ in range(2):
+            done = cluster.command("mover", "--once", "--greedy", "--folder", self.world.root, "--rses", f"*\\{catalogue.FAR}")
+            if done.returncode != 0:
+                yield f"the mover exits with {done.returncode}: {done.stderr[-500:]}"
+        now, user = disks.stored(self.world.root), User(cluster.api, self.world)
+        moved = {did_item(file.did()) for file in sets["rule-moved"].files}
+        for replica in before.replicas:
+            if replica.in_use and replica.did not in moved and now.get(replica.location or "") != stored.get(replica.location or ""):
+                yield f"{replica.item}: Rucio used this file, and a mover has deleted it"
+        a, b, c = self.world.disks
+        for name, rse, wanted in (("cached", a, False), ("purged", b, False), ("cached-second-copy", b, False), ("suspended", c, False),
+                                  ("waiting", b, False), ("replicating", b, True), ("approved-in-rucio", b, True),
+                                  ("approved-in-cluster", b, True), ("rule-moved", b, True), ("new-copied", c, True)):
+            if any(user.path(rse, file).exists() != wanted for file in sets[name].files):
+                yield f"after the mover, files of the dataset {name} are {'missing' if wanted else 'stored'} at {rse}"
+
+    def copy_back(self, cluster: Dapple, *flags: str) -> Report:
+        self.rucio.forget()
+        return Report(cluster.command("migrate", "--json", "--rate", 0, *flags, "--from", cluster.url, "--from-user", USER,
+                                      "--from-password-file", cluster.password, url=self.rucio.url))
+
+    def go_back(self, cluster: Dapple, before: Catalogue, copied: Catalogue) -> None:
+        source, stored, tables = self.read(cluster), disks.stored(self.world.root), rucio_tables.dump(self.rucio)
+        preview = self.copy_back(cluster, "--verify")
+        self.judge("preview of the way back", [*exit_code(preview, 1), *self.untouched(tables)])
+        first = self.copy_back(cluster)
+        self.rucio.run("cleaner", "evaluator")
+        second = self.copy_back(cluster)
+        self.judge("way back", [*exit_code(first, 0, 1), *exit_code(second, 0, 1)])
+
+        # The undertaker needs a second cycle for a dataset in a container.
+        self.rucio.run("injector", "transmogrifier", "evaluator", "cleaner", "undertaker", "undertaker", "evaluator", "reaper")
+        # Rucio would have deleted these without any migration.
+        doomed = {replica.location for replica in before.replicas if replica.doomed or replica.released}
+        unused = {replica.location for replica in before.replicas if replica.released or not replica.locked and replica.tombstone}
+        unused |= {replica.location for replica in before.replicas + source.replicas if replica.state == "BAD" or replica.awaited}
+        announced = [one + two for one, two in zip(first.announced(), second.announced())]
+        conflicts = {did_item(self.world.sets["made-again"].files[0].did())}
+        self.judge("Rucio's daemons", [
+            *compare.moved_back(source, self.read_rucio(), before, copied, second, conflicts),
+            *self.deletions("the reaper", source, stored, doomed, announced[0], announced[1])])
+
+        self.rucio.run("necromancer", "reaper", greedy=True)
+        self.judge("a reaper that needs space", [
+            *self.deletions("a reaper that needs space", source, stored, unused, announced[0] + announced[2], announced[1] + announced[3]),
+            *self.listed_files_exist(conflicts)])
+        if not stored.keys() - disks.stored(self.world.root).keys():
+            raise Failed("the reaper has deleted no file, so the check proves nothing")
+
+    def deletions(self, actor: str, source: Catalogue, stored: dict[str, disks.Content], expected: set[str | None], files: int,
+                  size: int) -> Iterator[str]:
+        now = disks.stored(self.world.root)
+        gone = {path: content for path, content in stored.items() if now.get(path) != content}
+        for replica in source.replicas:
+            if replica.in_use and replica.location in gone:
+                yield f"{replica.item}: the cluster uses this file, and Rucio has deleted it"
+        sizes = [content.size for path, content in gone.items() if path not in expected]
+        if len(sizes) > files or sum(sizes) > size:
+            names = ", ".join(sorted(Path(path).name for path in gone if path not in expected))
+            yield f"{actor} has deleted {len(sizes)} files ({sum(sizes)} bytes), but {files} ({size} bytes) were announced: {names}"
+
+    def listed_files_exist(self, conflicts: set[str]) -> Iterator[str]:
+        now, rucio = disks.stored(self.world.root), self.read_rucio()
+        for replica in rucio.replicas:
+            file = rucio.tables["dids"][replica.did].values
+            if replica.in_use and replica.did not in conflicts and now.get(replica.location or "") != (file["bytes"], file["adler32"]):
+                yield f"{replica.item}: Rucio lists it as {replica.state}, but the disk does not have this file"
+
+
+def exit_code(report: Report, *allowed: int) -> Iterator[str]:
+    if report.exit_code not in allowed:
+        lines = [*report.errors.splitlines(), *(" ".join(map(str, line.values())) for line in report.differences)]
+        yield f"migrate exits with {report.exit_code}: " + " | ".join(line[:200] for line in lines[:8])

@@ -252,7 +252,8 @@ def change_again(rucio: Rucio, world: World) -> None:
     user = User(rucio.api, world)
     user.api.put("/accounts/dan", {"status": "ACTIVE"})
     user.set_open(world.sets["late"], False)
-    rucio.run("transmogrifier", "evaluator")
+    # Until the abacus has counted the replicas, Rucio takes every RSE for empty and lets the way back delete it.
+    rucio.run("transmogrifier", "evaluator", "abacus")
 
 
 def grow(user: User, dataset: Collection, rse: str) -> None:

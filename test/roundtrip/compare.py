@@ -23,6 +23,9 @@ ESSENTIAL = {
     "replicas": {MISSING, "state", "location"},
     "rules": {MISSING, "locked", "priority", "child", "expires_at", "held"},
 }
+# Rucio keeps these rows of a deleted RSE or account.
+KEPT_AFTER_DELETION = {"rses", "rse_attr_map", "rse_protocols", "rse_limits", "distances", "account_attr_map", "account_map",
+                       "account_limits"}
 # Words with which the report can say that Rucio's REST API does not show a table or a field.
 UNREADABLE = {
     ("replicas", "tombstone"): "tombstone",
@@ -147,6 +150,8 @@ def moved_back(dapple: Catalogue, rucio: Catalogue, before: Catalogue, copied: C
         if what in (MISSING, EXTRA) and (awaited(dapple, difference) or awaited(rucio, difference)):
             continue
         if what == MISSING and difference.passing and removed(dapple, difference):
+            continue
+        if what == EXTRA and difference.passing and table in KEPT_AFTER_DELETION:
             continue
         if unchanged(difference, before, copied, dapple, rucio):
             continue

@@ -20,6 +20,7 @@ from api import PASSWORD, TIMEOUT_SECONDS, USER, Api, Json
 ROOT = Path(__file__).resolve().parents[2]
 # The module of each daemon, and the arguments of its function run_once.
 DAEMONS: dict[str, tuple[str, Json]] = {
+    "abacus": ("abacus.rse", {}),
     "cleaner": ("judge.cleaner", {"paused_rules": {}}),
     "evaluator": ("judge.evaluator", {"paused_dids": {}, "did_limit": 10000}),
     "injector": ("judge.injector", {"paused_rules": {}}),

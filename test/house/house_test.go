@@ -143,7 +143,7 @@ var imports = map[string][]string{
 		"catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/rule",
 		"catalogue/subscription", "command",
 	},
-	"httpapi/accounts": {"httpapi/auth", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/names", "catalogue/account", "command"},
+	"httpapi/accounts": {"catalogue/kv", "httpapi/auth", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/names", "catalogue/account", "command"},
 	"httpapi/rses": {
 		"httpapi/auth", "httpapi/edge", "httpapi/rucio", "httpapi/rules", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account",
 		"catalogue/rse", "catalogue/did", "catalogue/exchange", "command",
@@ -180,7 +180,7 @@ var imports = map[string][]string{
 	"client":       {},
 	"bench":        {"client", "internal/httpload"},
 	"importer":     {"client", "command", "dump", "internal/units"},
-	"migration":    {"client"},
+	"migration":    {"internal/rseattr", "client"},
 	"mover":        {"client", "dump", "storage", "internal/adler"},
 	"notify":       {"client", "internal/durable"},
 	"ruciodb":      {"client", "catalogue/rse"},

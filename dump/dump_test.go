@@ -27,6 +27,9 @@ func TestReplicaLine(t *testing.T) {
 	old, err := ParseReplica(strings.TrimSuffix(line, "\tA\n"))
 	require.NoError(t, err)
 	require.Empty(t, old.State)
+	longer, err := ParseReplica(strings.TrimSuffix(line, "\n") + "\t2026-02-01 00:00:00\t")
+	require.NoError(t, err)
+	require.Equal(t, example, longer)
 	for _, wrong := range []string{"", "a\tb", strings.Replace(line, "\t7\t", "\t-7\t", 1), line + "\tmore"} {
 		_, err := ParseReplica(wrong)
 		require.ErrorContains(t, err, "not a line of a replica dump", "%q", wrong)

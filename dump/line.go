@@ -25,7 +25,7 @@ func EachLine(name string, from io.Reader, visit func(number int, line []byte) e
 			return advance, line, err
 		}
 		count := bytes.Count(line, []byte{'\t'}) + 1
-		hasState := count == columns && line[len(line)-1] != '\t'
+		hasState := count > columns || count == columns && line[len(line)-1] != '\t'
 		if data[advance-1] != '\n' && hadState && !hasState && count >= oldColumns {
 			return 0, nil, errors.New("the dump breaks off in this line: copy it again, or end it with a line break if it is complete")
 		}

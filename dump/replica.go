@@ -46,7 +46,8 @@ const (
 	oldColumns = 8 // without a state
 )
 
-// ParseReplica reads the line of a replica, without its line break.
+// ParseReplica reads the line of a replica, without its line break. It ignores columns behind the state, as
+// Rucio's auditor does.
 func ParseReplica(line string) (r Replica, err error) {
 	var column [columns]string
 	count, rest, more := 0, line, true
@@ -54,7 +55,7 @@ func ParseReplica(line string) (r Replica, err error) {
 		column[count], rest, more = strings.Cut(rest, "\t")
 		count++
 	}
-	if more || count < oldColumns {
+	if more && len(column[8]) != 1 || count < oldColumns {
 		return r, fmt.Errorf("not a line of a replica dump: it must have %d columns separated by tabs", columns)
 	}
 	r = Replica{

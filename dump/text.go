@@ -25,6 +25,8 @@ var (
 	beginUTF8 = []byte{0xef, 0xbb, 0xbf}
 	// beginZip is also that of an Excel workbook.
 	beginZip = []byte("PK\x03")
+	// beginOffice is that of an .xls file.
+	beginOffice = []byte{0xd0, 0xcf, 0x11, 0xe0}
 )
 
 // text reads the text in a source. It looks at the beginning on the first read, so that opening a pipe does not wait for
@@ -128,7 +130,9 @@ func decode(from *bufio.Reader) (*bufio.Reader, error) {
 	mark, _ := from.Peek(4) // the next read returns the error
 	switch {
 	case bytes.HasPrefix(mark, beginZip):
-		return from, errors.New("this is an Excel workbook or a ZIP archive: save the table as CSV")
+		return from, errors.New("this is an Excel workbook or a ZIP archive: save the table as CSV, or give dapple import the name of the .xlsx file")
+	case bytes.HasPrefix(mark, beginOffice):
+		return from, errors.New("this is an old or encrypted Excel workbook: save the table as CSV, or as .xlsx without a password")
 	case bytes.HasPrefix(mark, beginUTF8):
 		_, err := from.Discard(len(beginUTF8))
 		return from, err

@@ -28,6 +28,10 @@ type replicas struct {
 	isFile bool
 	// changed is the time from which on a change makes a replica unsettled; the zero time is never.
 	changed time.Time
+	// measures is set if the sizes and checksums are needed too.
+	measures bool
+	// pathless counts the available replicas without a path.
+	pathless int64
 }
 
 // recordOf returns the record of a replica, with the replica's own spelling of the path if that is not the clean one.
@@ -40,6 +44,16 @@ func (r *replicas) recordOf(replica *dump.Replica) record {
 	return said
 }
 
+// add passes on the records of a replica.
+func (r *replicas) add(replica *dump.Replica, add func(record) error) error {
+	if r.measures {
+		if err := add(knownMeasure(replica.Bytes, replica.Checksum).record(cleanPath(replica.Path), catalogued)); err != nil {
+			return err
+		}
+	}
+	return add(r.recordOf(replica))
+}
+
 // read passes on the records of a dump, and returns how many replicas are available. doubtful is set if the state
 // of one of them is updated.
 func (r *replicas) read(from io.Reader, add func(record) error) (count int64, doubtful bool, err error) {
@@ -48,7 +62,6 @@ func (r *replicas) read(from io.Reader, add func(record) error) (count int64, do
 		limit = dump.FormatTime(r.changed)
 	}
 	found, other := false, "" // RSEs
-	pathless := 0
 	err = dump.EachLine(r.name, from, func(_ int, text []byte) error {
 		replica, err := dump.ParseReplica(string(text))
 		if err != nil {
@@ -64,7 +77,7 @@ func (r *replicas) read(from io.Reader, add func(record) error) (count int64, do
 		}
 		if replica.Path == "" { // it is unknown where that file would be
 			if replica.State == available {
-				pathless++
+				r.pathless++
 			}
 			return nil
 		}
@@ -81,14 +94,14 @@ func (r *replicas) read(from io.Reader, add func(record) error) (count int64, do
 				replica.State, doubtful = updated, true
 			}
 		}
-		return add(r.recordOf(&replica))
+		return r.add(&replica, add)
 	})
 	switch {
 	case err != nil:
 	case !found && other != "":
 		err = fmt.Errorf("%s has no replica at %s, but others, for example at %s: take a dump of %[2]s", r.name, r.rse, other)
-	case count == 0 && pathless > 0 && r.isFile:
-		err = fmt.Errorf("%s has no path for any of its %d replicas at %s, so all files would look dark: take the dump with dapple dump", r.name, pathless, r.rse)
+	case count == 0 && r.pathless > 0 && r.isFile:
+		err = fmt.Errorf("%s has no path for any of its %d replicas at %s, so all files would look dark: take the dump with dapple dump", r.name, r.pathless, r.rse)
 	}
 	return count, doubtful, err
 }

@@ -8,11 +8,12 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/dump"
+	"github.com/dapple-catalogue/dapple/internal/listing"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// ListingFile returns the listing in a file with one path per line, which may be compressed with gzip
-// or zstd.
+// ListingFile returns the listing in a file, which may be compressed. It has only the paths: see
+// Config.ListingName.
 func ListingFile(name string) storage.Listing {
 	return func(ctx context.Context, visit func(storage.File) error) error {
 		from, err := dump.Open(name)
@@ -20,7 +21,12 @@ func ListingFile(name string) storage.Listing {
 			return err
 		}
 		defer from.Close()
-		err = dump.EachLine(name, from, func(_ int, line []byte) error { return visit(storage.File{Path: string(line)}) })
+		err = listing.Read(name, from, func(e listing.Entry) error {
+			if e.IsDir {
+				return nil
+			}
+			return visit(storage.File{Path: e.Path})
+		})
 		return cmp.Or(err, ctx.Err())
 	}
 }

@@ -19,6 +19,9 @@ const (
 	both   source = 'c' // the catalogue, if it was asked only once
 
 	foreign source = 'f' // the catalogue, about a replica of another RSE
+
+	listedMeasure source = 'l' // the listing, about the size and checksums of a file
+	catalogued    source = 'k' // the catalogue, about the same
 )
 
 // available is the letter of the state in which a replica must be in the storage.
@@ -30,6 +33,7 @@ const available = string(rune(command.StateAvailable))
 //     is written differently
 //   - from the storage: notDark, if the file cannot be dark, and after a tab the storage's own path, if
 //     it is written differently
+//   - about size and checksums: the parts of a measure
 //
 // No path contains a zero byte, so the records of a path follow each other when they are sorted.
 type record string
@@ -63,6 +67,8 @@ type entry struct {
 	after       string
 	scope, name string // of a replica
 	own         string // path of the replica as the catalogue writes it
+
+	listed, known measure
 }
 
 // add adds a record of the path, without the path and the zero byte.
@@ -71,11 +77,17 @@ func (e *entry) add(said string) error {
 		return fmt.Errorf("damaged record of %s", e.path)
 	}
 	from := source(said[0])
-	if from == foreign {
+	switch from {
+	case foreign:
 		e.foreign = true
 		return nil
-	}
-	if from == stored {
+	case listedMeasure:
+		e.listed = parseMeasure(said[1:])
+		return nil
+	case catalogued:
+		e.known = parseMeasure(said[1:])
+		return nil
+	case stored:
 		flag, own, differs := strings.Cut(said[1:], "\t")
 		if !differs {
 			own = e.path

@@ -1,6 +1,7 @@
 package storagecheck
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// Config says what to compare. Client, RSE, Listing, Lost and Dark are required.
+// Config says what to compare. Client, RSE, Listing or ListingName, Lost and Dark are required.
 //
 // The catalogue changes while the storage is listed, so its state is needed from before and from after
 // that. Without Before, After and ListedAt, Run asks the catalogue, lists the storage and asks again.
@@ -22,6 +23,10 @@ type Config struct {
 	RSE    string
 	// Listing lists the storage.
 	Listing storage.Listing
+	// ListingName is a file with a listing that was made earlier, and replaces Listing. Run compares the sizes and checksums
+	// in it too, and calls Differs, if set, for each file that differs from the catalogue's.
+	ListingName string
+	Differs     func(file client.DIDName, why string)
 	// Exists, if set, is asked for each file that the listing lacks. A file is lost only if the storage says that it
 	// does not have it. Doubtful is called with the others, one at a time: err is nil for a file that is there
 	// although it was not listed, and otherwise says why the storage did not tell.
@@ -68,6 +73,12 @@ type Summary struct {
 	Trashed int64 `json:"trashed,omitempty"`
 	// Foreign are the listed files that belong to another RSE with an overlapping prefix. They are not dark.
 	Foreign int64 `json:"foreign,omitempty"`
+	// Differing are the files that have another size or checksum in the listing than in the catalogue. Uncompared have
+	// a rounded size there, or a checksum of a kind that the catalogue lacks.
+	Differing  int64 `json:"differing,omitempty"`
+	Uncompared int64 `json:"uncompared,omitempty"`
+	// Pathless are the available replicas without a path. Their files look dark.
+	Pathless int64 `json:"pathless,omitempty"`
 }
 
 // ErrConfig is what Run returns, wrapped, for settings that do not fit together.
@@ -88,6 +99,16 @@ type check struct {
 	asked   int64
 	step    string
 	files   int64 // of the step
+
+	// settled is the time until which a file must have been written to be dark.
+	settled time.Time
+	// listedPath and knownPath are examples from the listing and the catalogue; matched is set once both have a path.
+	listedPath, knownPath string
+	matched               bool
+	// spelling is nil unless the listing is in a file. measures is set if that has sizes or checksums.
+	spelling *spelling
+	measures bool
+	unsure   []*entry // whose checksums to ask for
 }
 
 // The steps of a check, as passed to Progress.
@@ -142,7 +163,10 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 		err = c.passTo("")
 	}
 	if err == nil {
-		err = c.prove()
+		err = c.checkMatched()
+	}
+	if err == nil {
+		err = errors.Join(c.prove(), c.weighUnsure())
 	}
 	if cfg.Witnesses != nil {
 		*cfg.Witnesses = c.listed
@@ -151,14 +175,35 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 }
 
 // read adds the records of the storage and of the catalogue.
-func (c *check) read(ctx context.Context, add func(record) error) error {
+func (c *check) read(ctx context.Context, add func(record) error) (err error) {
+	if c.ListingName != "" {
+		err = c.readListed(ctx, add)
+	} else {
+		err = c.readCatalogues(ctx, add, func() error { return c.readStorage(ctx, add) })
+	}
+	switch {
+	case err != nil:
+		return err
+	case c.summary.Listed == 0 && c.summary.Elsewhere > 0:
+		return fmt.Errorf("no listed file is in %s, where %s keeps its files:%sname the folder of the RSE in the listing with --prefix",
+			strings.Join(c.folders, " or "), c.RSE, c.sides())
+	case c.summary.Listed == 0 && c.summary.Replicas > 0:
+		return fmt.Errorf("the storage has no file, but the catalogue has %d replicas at %s: make sure that the storage is mounted and the listing complete",
+			c.summary.Replicas, c.RSE)
+	}
+	c.begin(stepCompare)
+	return nil
+}
+
+// readCatalogues adds the records of the catalogue from before and after a listing, and calls list between the two.
+func (c *check) readCatalogues(ctx context.Context, add func(record) error, list func() error) error {
 	once := c.Before == "" && !c.ListedAt.IsZero()
 	if !once {
 		if err := c.readCatalogue(ctx, before, c.Before, add); err != nil {
 			return err
 		}
 	}
-	if err := c.readStorage(ctx, add); err != nil {
+	if err := list(); err != nil {
 		return err
 	}
 	last := after
@@ -173,11 +218,6 @@ func (c *check) read(ctx context.Context, add func(record) error) error {
 			return err
 		}
 	}
-	if c.summary.Listed == 0 && c.summary.Replicas > 0 {
-		return fmt.Errorf("the storage has no file, but the catalogue has %d replicas at %s: make sure that the storage is mounted and the listing complete",
-			c.summary.Replicas, c.RSE)
-	}
-	c.begin(stepCompare)
 	return nil
 }
 
@@ -196,14 +236,14 @@ func (c *check) readCatalogue(ctx context.Context, from source, name string, add
 		return err
 	}
 	defer text.Close()
-	lines := replicas{name: name, rse: c.RSE, from: from, isFile: isFile}
+	lines := replicas{name: name, rse: c.RSE, from: from, isFile: isFile, measures: c.measures && from != before}
 	if from == both {
 		lines.changed = c.ListedAt
 	}
 	c.begin(stepCatalogue)
-	count, doubtful, err := lines.read(text, func(r record) error { c.count(); return add(r) })
+	count, doubtful, err := lines.read(text, func(r record) error { c.see(r); return add(r) })
 	if from != before {
-		c.summary.Replicas = count
+		c.summary.Replicas, c.summary.Pathless = count, lines.pathless
 	}
 	if err == nil && doubtful {
 		c.changed, err = readChanges(ctx, c.Client, c.RSE, c.ListedAt)
@@ -211,45 +251,62 @@ func (c *check) readCatalogue(ctx context.Context, from source, name string, add
 	return err
 }
 
+// see notes a record of the catalogue.
+func (c *check) see(r record) {
+	path, said, _ := strings.Cut(string(r), "\x00")
+	if source(said[0]) == catalogued {
+		return
+	}
+	c.count()
+	c.knownPath = cmp.Or(c.knownPath, path)
+	if c.spelling != nil {
+		c.spelling.see(path)
+	}
+}
+
 // readStorage adds the records of the listing.
 func (c *check) readStorage(ctx context.Context, add func(record) error) error {
-	settled, example := time.Now().Add(-c.MinAge), ""
+	c.settled = time.Now().Add(-c.MinAge)
 	c.begin(stepStorage)
-	err := c.Listing(ctx, func(f storage.File) error {
-		c.count()
-		if strings.HasSuffix(f.Path, "/") { // some listings also name folders
-			return nil
-		}
-		relative, own, found := c.folders.relative(f.Path)
-		if !found {
-			c.summary.Elsewhere++
-			example = f.Path
-			return nil
-		}
-		if relative == "" { // the folder itself
-			return nil
-		}
-		if strings.Contains(own, "\x00") {
-			return fmt.Errorf("the path %.100q has a zero byte: list one path per line", own)
-		}
-		if inTrash(relative) {
-			if !strings.HasSuffix(relative, storage.TrashFolder) {
-				c.summary.Trashed++
-			}
-			return add(storageRecord(relative, own, false)) // an older release may have registered it
-		}
-		c.summary.Listed++
-		c.listed.add(own, c.summary.Listed)
-		isRecent := f.Modified.After(settled)       // and may still be registered
-		isLine := !strings.ContainsAny(own, "\r\n") // or the list of dark files would name others
-		return add(storageRecord(relative, own, !isRecent && !f.Alias && isLine))
+	return c.Listing(ctx, func(f storage.File) error {
+		_, err := c.addStored(f, add)
+		return err
 	})
-	if err == nil && c.summary.Listed == 0 && c.summary.Elsewhere > 0 {
-		err = fmt.Errorf("no listed file is in %s, where %s keeps its files, for example %s; name the folder of the RSE in the listing with --prefix",
-			strings.Join(c.folders, " or "), c.RSE, example)
-	}
-	return err
 }
+
+// addStored adds the record of a listed file. It returns the path by which the file is compared, or "" if it is not.
+func (c *check) addStored(f storage.File, add func(record) error) (string, error) {
+	c.count()
+	if strings.HasSuffix(f.Path, "/") { // some listings also name folders
+		return "", nil
+	}
+	if c.summary.Listed < exampleAfter {
+		c.listedPath = f.Path
+	}
+	relative, own, found := c.folders.relative(f.Path)
+	switch {
+	case !found:
+		c.summary.Elsewhere++
+		return "", nil
+	case relative == "": // the folder itself
+		return "", nil
+	case strings.Contains(own, "\x00"):
+		return "", fmt.Errorf("the path %.100q has a zero byte: list one path per line", own)
+	case inTrash(relative):
+		if !strings.HasSuffix(relative, storage.TrashFolder) {
+			c.summary.Trashed++
+		}
+		return "", add(storageRecord(relative, own, false)) // an older release may have registered it
+	}
+	c.summary.Listed++
+	c.listed.add(own, c.summary.Listed)
+	isRecent := f.Modified.After(c.settled)     // and may still be registered
+	isLine := !strings.ContainsAny(own, "\r\n") // or the list of dark files would name others
+	return relative, add(storageRecord(relative, own, !isRecent && !f.Alias && isLine))
+}
+
+// exampleAfter is how many listed files are passed over for an example, because the first may be titles or folders.
+const exampleAfter = 10
 
 // judge tells lost and dark files.
 func (c *check) judge(e *entry) (err error) {
@@ -258,6 +315,7 @@ func (c *check) judge(e *entry) (err error) {
 		return err
 	}
 	e.settle(c.changed)
+	c.matched = c.matched || len(e.stored) > 0 && e.before+e.after != ""
 	switch {
 	case e.after == unsettled:
 		c.summary.Changed++
@@ -270,6 +328,8 @@ func (c *check) judge(e *entry) (err error) {
 		c.summary.Foreign += int64(len(e.stored))
 	case e.dark():
 		c.dark.add(e)
+	default:
+		err = c.weigh(e)
 	}
 	return err
 }

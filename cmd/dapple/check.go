@@ -27,7 +27,7 @@ import (
 // checkCmd compares the storage of an RSE with the catalogue.
 type checkCmd struct {
 	RSE         string   `name:"rse" required:"" help:"RSE to check."`
-	StorageDump string   `help:"File with the paths that the storage holds, one per line; gzip, bzip2 and zstd are unpacked." placeholder:"FILE"`
+	StorageDump string   `help:"File with the paths that the storage holds: one per line, SynCat XML, or the output of md5sum, rclone lsjson and other tools; gzip, bzip2 and zstd are unpacked." placeholder:"FILE"`
 	Storage     string   `help:"List the storage now: URL of the folder of the RSE, as file://, https://, davs:// or s3://BUCKET/PREFIX; by default, a protocol of the RSE. With --storage-dump, it is only asked for the files that the listing lacks." placeholder:"URL"`
 	BeforeDump  string   `help:"Replica dump from before the storage was listed." placeholder:"FILE"`
 	AfterDump   string   `help:"Replica dump from after the storage was listed." placeholder:"FILE"`
@@ -35,7 +35,7 @@ type checkCmd struct {
 	Prefix      []string `help:"Folder of the RSE in the listing; by default the prefixes of its protocols." placeholder:"PATH"`
 	Output      string   `help:"The results are in PATH.lost and PATH.dark; by default PATH is the name of the RSE." placeholder:"PATH"`
 	JSON        bool     `name:"json" help:"Print the summary as JSON."`
-	Strict      bool     `name:"fail-on-findings" help:"Exit with code 21 if a file is lost or dark."`
+	Strict      bool     `name:"fail-on-findings" help:"Exit with code 21 if a file is lost or dark, or differs in the listing."`
 
 	DeclareLost    bool               `help:"Declare the lost replicas bad. The storage must say of each that it does not have the file."`
 	Reason         string             `default:"missing from the storage" help:"Reason that the declarations give."`
@@ -77,8 +77,30 @@ type checked struct {
 	DarkFile    string `json:"dark_file"`
 	Declared    int64  `json:"declared"`
 	Quarantined int64  `json:"quarantined"`
+	// Warnings are also printed to standard error.
+	Warnings []string `json:"warnings,omitempty"`
 
 	witnesses storagecheck.Witnesses
+}
+
+// warn prints a line, and keeps it for the JSON.
+func (r *checked) warn(w io.Writer, format string, args ...any) {
+	line := oneLine(fmt.Sprintf(format, args...))
+	r.Warnings = append(r.Warnings, strings.TrimPrefix(line, "warning: "))
+	fmt.Fprintln(w, line)
+}
+
+// warnOfSummary says what makes a result doubtful.
+func (r *checked) warnOfSummary(w io.Writer) {
+	if r.Lost > 0 && r.Lost == r.Replicas || r.Dark > 0 && r.Dark == r.Listed {
+		r.warn(w, "warning: all replicas look lost, or all files dark: make sure that the listing and the dumps are complete and of this RSE, and that --storage or --prefix names its folder")
+	}
+	if r.Uncompared > 0 {
+		r.warn(w, "warning: the checksums or sizes of %d listed files were not used: the catalogue has no checksum of that kind, or the size is rounded", r.Uncompared)
+	}
+	if r.Pathless > 0 {
+		r.warn(w, "warning: %d replicas have no path in the catalogue or its dump, so their files look dark", r.Pathless)
+	}
 }
 
 // Run writes the lists of lost and dark files, and acts on them if it was asked to.
@@ -104,6 +126,9 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err == nil && k.Strict && result.Lost+result.Dark > 0 {
 			err = cli.WithCode(exitFindings, fmt.Errorf("%d files are lost and %d are dark at %s", result.Lost, result.Dark, k.RSE))
 		}
+		if err == nil && k.Strict && result.Differing > 0 {
+			err = cli.WithCode(exitFindings, fmt.Errorf("%d files at %s differ from the catalogue", result.Differing, k.RSE))
+		}
 		return err
 	})
 }
@@ -112,7 +137,7 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 func (k *checkCmd) check(ctx context.Context, s *cli.Streams, c *client.Client, tree *storage.Tree) (result checked, err error) {
 	result.RSE = k.RSE
 	result.LostFile, result.DarkFile = k.outputs()
-	doubts := unconfirmed{out: s.Err}
+	doubts := unconfirmed{warn: func(format string, args ...any) { result.warn(s.Err, format, args...) }}
 	if result.Summary, err = k.compare(ctx, s.Err, c, tree, &result, doubts.add); err != nil {
 		return result, err
 	}
@@ -123,9 +148,7 @@ func (k *checkCmd) check(ctx context.Context, s *cli.Streams, c *client.Client, 
 	if result.Foreign > 0 {
 		fmt.Fprintf(s.Err, "%d files belong to other RSEs with an overlapping prefix, and are not dark\n", result.Foreign)
 	}
-	if all := result.Summary; all.Lost > 0 && all.Lost == all.Replicas || all.Dark > 0 && all.Dark == all.Listed {
-		fmt.Fprintln(s.Err, "warning: all replicas look lost, or all files dark: make sure that the listing and the dumps are complete and of this RSE, and that --storage or --prefix names its folder")
-	}
+	result.warnOfSummary(s.Err)
 	err = k.act(ctx, s, c, tree.Exists, &result)
 	if result.Unknown > 0 {
 		err = errors.Join(err, fmt.Errorf("%d files are not listed, and the storage does not say whether it has them: nothing was done about them", result.Unknown))
@@ -224,10 +247,16 @@ func (k *checkCmd) compare(
 	if k.DeclareLost {
 		most = &k.MaxLost
 	}
+	differing := 0
+	differs := func(file client.DIDName, why string) {
+		if differing++; differing <= shownRefusals {
+			files.warn(terminal, "differs: %s:%s: %s", file.Scope, file.Name, why)
+		}
+	}
 	show, done := progress(terminal)
 	summary, err = storagecheck.Run(ctx, storagecheck.Config{
 		Client: c, RSE: k.RSE, Listing: tree.List, Exists: tree.Exists, Doubtful: doubtful, Folders: k.Prefix, Before: k.BeforeDump, After: k.AfterDump, ListedAt: k.ListedAt.Time, MinAge: time.Duration(k.MinAge),
-		MaxLost: most, Witnesses: &files.witnesses, Lost: lost, Dark: dark, Progress: func(step string, files int64) {
+		ListingName: k.StorageDump, Differs: differs, MaxLost: most, Witnesses: &files.witnesses, Lost: lost, Dark: dark, Progress: func(step string, files int64) {
 			if show != nil {
 				show(fmt.Sprintf("%s: %d files", step, files), 0)
 			}
@@ -268,7 +297,7 @@ func (k *checkCmd) declare(ctx context.Context, s *cli.Streams, c *client.Client
 		refused := 0
 		result.Declared, err = storagecheck.DeclareLost(ctx, c, k.RSE, k.Reason, from, exists, result.witnesses, func(why string) {
 			if refused++; refused <= shownRefusals {
-				fmt.Fprintln(s.Err, "not declared:", oneLine(why))
+				result.warn(s.Err, "not declared: %s", why)
 			}
 		})
 		return err
@@ -283,7 +312,7 @@ func (k *checkCmd) quarantine(ctx context.Context, s *cli.Streams, c *client.Cli
 		refused := 0
 		result.Quarantined, err = storagecheck.QuarantineDark(ctx, c, k.RSE, from, exists, func(path string, why error) {
 			if refused++; refused <= shownRefusals {
-				fmt.Fprintf(s.Err, "not quarantined: %q: %s\n", path, oneLine(why.Error()))
+				result.warn(s.Err, "not quarantined: %q: %s", path, why)
 			}
 		})
 		return err
@@ -301,7 +330,7 @@ func withFile(name string, do func(from io.Reader) error) error {
 
 // unconfirmed collects unlisted files whose loss the storage did not confirm.
 type unconfirmed struct {
-	out     io.Writer
+	warn    func(format string, args ...any)
 	unknown int
 	// folders counts the files that are there although they are not listed.
 	folders map[string]int
@@ -316,7 +345,7 @@ func (d *unconfirmed) add(file string, err error) {
 		return
 	}
 	if d.unknown++; d.unknown <= shownRefusals {
-		fmt.Fprintf(d.out, "perhaps lost: %q: %s\n", file, oneLine(err.Error()))
+		d.warn("perhaps lost: %q: %s", file, err)
 	}
 }
 
@@ -334,10 +363,10 @@ func oneLine(text string) string {
 func (d *unconfirmed) print() {
 	for i, folder := range slices.Sorted(maps.Keys(d.folders)) {
 		if i == shownRefusals {
-			fmt.Fprintf(d.out, "warning: the same in %d more folders\n", len(d.folders)-i)
+			d.warn("warning: the same in %d more folders", len(d.folders)-i)
 			break
 		}
-		fmt.Fprintf(d.out, "warning: the folder %q has files that its listing lacks (%d of the catalogue's): the storage may not be able to read it\n", folder, d.folders[folder])
+		d.warn("warning: the folder %q has files that its listing lacks (%d of the catalogue's): the storage may not be able to read it", folder, d.folders[folder])
 	}
 }
 
@@ -361,6 +390,9 @@ func (k *checkCmd) report(w io.Writer, r *checked, asked bool) error {
 		fmt.Fprintf(w, "%d lost\n%d dark\n", r.Lost, r.Dark)
 	} else {
 		fmt.Fprintf(w, "%d lost: %s\n%d dark: %s\n", r.Lost, r.LostFile, r.Dark, r.DarkFile)
+	}
+	if r.Differing > 0 {
+		fmt.Fprintf(w, "%d files have another size or checksum in the listing\n", r.Differing)
 	}
 	if !asked && r.Lost > 0 {
 		fmt.Fprintln(w, "only the listing says so: with --storage, the storage is asked for each lost file")

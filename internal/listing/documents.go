@@ -1,0 +1,137 @@
+package listing
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"golang.org/x/text/encoding/charmap"
+)
+
+// maxEntry bounds the length of an element or object in bytes, so that none without an end is held in memory.
+const maxEntry = 4 << 20
+
+var errBreaksOff = fmt.Errorf("the listing breaks off, or has an entry of more than %d bytes: copy it again", maxEntry)
+
+// synCatEntry is a file in SynCat XML. dCache writes elements, and DPM attributes.
+type synCatEntry struct {
+	Name          string `xml:"name,attr"`
+	SizeAttribute string `xml:"size,attr"`
+	Size          string `xml:"size"`
+	Checksums     []struct {
+		Kind  string `xml:"name,attr"`
+		Value string `xml:",chardata"`
+	} `xml:"checksum"`
+}
+
+func readSynCat(from io.Reader, visit func(Entry) error) error {
+	limited := &io.LimitedReader{R: from}
+	decoder := xml.NewDecoder(limited)
+	decoder.CharsetReader = inCharset
+	for {
+		limited.N = maxEntry
+		token, err := decoder.Token()
+		if errors.Is(err, io.EOF) && limited.N > 0 {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("not a complete listing in SynCat XML: %w", err)
+		}
+		start, isStart := token.(xml.StartElement)
+		if !isStart || start.Name.Local != "entry" {
+			continue
+		}
+		var given synCatEntry
+		if err := decoder.DecodeElement(&given, &start); err != nil {
+			return fmt.Errorf("not a complete listing in SynCat XML: %w", err)
+		}
+		if given.Name == "" {
+			return errors.New("an entry has no name")
+		}
+		if err := visit(given.entry()); err != nil {
+			return err
+		}
+	}
+}
+
+func (s *synCatEntry) entry() (e Entry) {
+	e.setPath(s.Name)
+	e.setSize(cmp.Or(s.Size, s.SizeAttribute))
+	for _, sum := range s.Checksums {
+		e.setChecksum(sum.Kind, sum.Value)
+	}
+	e.Unusable = e.Unusable && e.Adler32+e.MD5 == ""
+	return e
+}
+
+// inCharset decodes a document. One in UTF-16 has been decoded when it was opened.
+func inCharset(name string, from io.Reader) (io.Reader, error) {
+	switch strings.ToLower(name) {
+	case "utf8", "utf-16", "us-ascii", "ascii":
+		return from, nil
+	case "iso-8859-1", "latin1":
+		return charmap.ISO8859_1.NewDecoder().Reader(from), nil
+	}
+	return nil, errors.New("save it in UTF-8")
+}
+
+// readObjects reads the output of rclone lsjson: objects, in an array or not.
+func readObjects(from *bufio.Reader, visit func(Entry) error) error {
+	head, _ := from.Peek(from.Buffered())
+	inArray := strings.HasPrefix(strings.TrimSpace(string(head)), "[")
+	limited := &io.LimitedReader{R: from, N: maxEntry}
+	decoder := json.NewDecoder(limited)
+	if inArray {
+		_, _ = decoder.Token() // it was peeked
+	}
+	for number := 1; decoder.More(); number++ {
+		limited.N = maxEntry
+		var text json.RawMessage
+		if err := decoder.Decode(&text); err != nil {
+			return fmt.Errorf("object %d: %w: %w", number, errBreaksOff, err)
+		}
+		e, err := ParseObject(text)
+		if err == nil {
+			err = visit(e)
+		}
+		if err != nil {
+			return fmt.Errorf("object %d: %w", number, err)
+		}
+	}
+	if inArray {
+		if _, err := decoder.Token(); err != nil {
+			return errBreaksOff
+		}
+	}
+	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
+		return cmp.Or(err, errors.New("there is more after the array: join the listings into one array"))
+	}
+	return nil
+}
+
+// ParseObject reads an object of rclone lsjson.
+func ParseObject(text []byte) (e Entry, err error) {
+	var given struct {
+		Path   string
+		Size   json.Number
+		IsDir  bool
+		Hashes map[string]string
+	}
+	if json.Unmarshal(text, &given) != nil || given.Path == "" {
+		return e, fmt.Errorf("%.200s is not an object of rclone lsjson, with a Path and a Size", text)
+	}
+	e.Path, e.IsDir = given.Path, given.IsDir
+	if given.Size != "-1" { // unknown
+		e.setSize(strings.TrimSuffix(string(given.Size), ".0"))
+	}
+	for kind, sum := range given.Hashes {
+		e.setChecksum(kind, sum)
+	}
+	e.Unusable = e.Unusable && e.Adler32+e.MD5 == ""
+	return e, nil
+}

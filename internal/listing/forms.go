@@ -1,0 +1,110 @@
+package listing
+
+import (
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+const dateTime = `[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9]{2}:[0-9]{2}:[0-9]{2}`
+
+// forms are tried in this order.
+var forms = []Form{
+	{"md5sum", regexp.MustCompile(`^(?P<more>\\)?(?:(?P<sum>[0-9a-fA-F]{32,128}) [ *](?P<path>.+)|` +
+		`(?:MD5|SHA[0-9]+) ?\((?P<path>.+)\) ?= (?P<sum>[0-9a-fA-F]+))$`), unescapeSum},
+	{"eos find", regexp.MustCompile(`^(?:path|url)=(?:"(?P<path>.+?)"|(?P<path>.+?))(?P<more>(?: +[a-z_]+=\S*)*) *$`), takeKeys},
+	{"xrdfs ls -l", regexp.MustCompile(`^(?:(?P<kind>d)|-)[-rwxsStT]{3,9} +(?:` + dateTime + ` +(?P<size>[0-9]+)|` +
+		`\S+ +\S+ +(?P<size>[0-9]+) +` + dateTime + `) (?P<path>.+)$`), nil},
+	{"aws s3 ls", regexp.MustCompile(`^(?:` + dateTime + ` +(?P<size>[0-9.]+ (?:Bytes?|[KMGTP]iB)|[0-9]+)| +PRE) (?P<path>.+)$`), nil},
+	{"rclone ls", regexp.MustCompile(`^(?P<size>[ 0-9]{8}[0-9]+) (?:` + dateTime + `\.[0-9]{9} )?(?P<path>.+)$`), nil},
+	{"an S3 inventory", regexp.MustCompile(`^"[a-z0-9][a-z0-9._-]*","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), takeInventory},
+	{"path|size|time|checksum", regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|[^|]*(?:\|(?P<sum>[^|]*).*)?)?$`), nil},
+	{"paths and sizes with tabs", regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t[^\t]*(?:\t(?P<sum>[^\t]*).*)?)?$`), nil},
+}
+
+// address is the part of a URL before the path. The bucket of s3:// is in its place, and SRM has a service behind it.
+var address = regexp.MustCompile(`^(?:s3://[^/]+/|[a-z][a-z0-9+]*://[^/]*(?:/[^?]*\?SFN=)?)`)
+
+func (e *Entry) setPath(path string) {
+	if strings.Contains(path, "://") {
+		path = address.ReplaceAllLiteralString(path, "")
+	}
+	e.Path, e.IsDir = path, strings.HasSuffix(path, "/")
+}
+
+func (e *Entry) setSize(text string) {
+	if text = strings.TrimSpace(text); text != "" {
+		size, err := strconv.ParseUint(text, 10, 64)
+		e.Bytes, e.Sized, e.Unusable = size, err == nil, err != nil
+	}
+}
+
+// IsUnknown reports whether a text is what programs write in the place of a value that they lack.
+func IsUnknown(text string) bool {
+	switch strings.ToLower(text) {
+	case "", "-", "none", "null", "nan", "n/a", "na", `\n`:
+		return true
+	}
+	return false
+}
+
+// setChecksum takes a checksum that may name its kind, as in AD:0cc737eb. Without a kind, its length tells.
+func (e *Entry) setChecksum(kind, text string) {
+	text = strings.ToLower(strings.TrimSpace(text))
+	if named, digits, found := strings.Cut(text, ":"); found {
+		kind, text = named, digits
+	}
+	if IsUnknown(text) {
+		return
+	}
+	kind = strings.ToLower(kind)
+	isHex := strings.Trim(text, "0123456789abcdef") == ""
+	switch {
+	case isHex && len(text) <= 8 && (kind == "" || kind == "ad" || kind == "adler" || kind == "adler32"):
+		e.Adler32 = strings.Repeat("0", 8-len(text)) + text
+	case isHex && len(text) == 32 && (kind == "" || kind == "md" || kind == "md5"):
+		e.MD5 = text
+	default:
+		e.Unusable = true
+	}
+}
+
+var sumEscapes = strings.NewReplacer(`\\`, `\`, `\n`, "\n", `\r`, "\r")
+
+// unescapeSum reads the name in a line that md5sum has marked with a backslash.
+func unescapeSum(e *Entry, group func(string) string) {
+	if group("more") != "" {
+		e.Path = sumEscapes.Replace(e.Path)
+	}
+}
+
+// takeKeys reads the KEY=VALUE behind a path.
+func takeKeys(e *Entry, group func(string) string) {
+	values := map[string]string{}
+	for pair := range strings.FieldsSeq(group("more")) {
+		key, value, _ := strings.Cut(pair, "=")
+		values[key] = strings.Trim(value, `"`)
+	}
+	e.setSize(values["size"])
+	e.setChecksum(values["checksumtype"], values["checksum"]+values["xs"])
+}
+
+// takeInventory reads the columns behind a key, which is URL-encoded. An inventory of all versions has three more
+// before the size. The ETag behind the time is not always an MD5.
+func takeInventory(e *Entry, group func(string) string) {
+	if key, err := url.QueryUnescape(e.Path); err == nil {
+		e.setPath(key)
+	}
+	cells := strings.Split(strings.ReplaceAll(group("more"), `"`, ""), ",")[1:]
+	if len(cells) >= 3 && (cells[1] == "true" || cells[1] == "false") {
+		if cells[1] != "true" || cells[2] == "true" { // an older version, or the mark of a deletion
+			e.Path = ""
+		}
+		cells = cells[3:]
+	}
+	if len(cells) > 0 {
+		e.setSize(cells[0])
+		e.Unusable = len(cells) > 2
+	}
+}

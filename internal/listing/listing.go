@@ -1,0 +1,138 @@
+// Package listing reads lists of stored files as sites and tools write them (docs/reference/formats.md).
+// It finds the form from the first lines, and holds only those in memory.
+package listing
+
+import (
+	"bufio"
+	"bytes"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/dump"
+)
+
+// Entry is a file or a folder of a listing.
+type Entry struct {
+	// Path is as the listing has it, without the scheme and host of a URL.
+	Path  string
+	IsDir bool
+	// Bytes is the size, if Sized is set.
+	Bytes uint64
+	Sized bool
+	// Adler32 and MD5 have all their digits in lower case, or are "".
+	Adler32, MD5 string
+	// Unusable is set if the entry has only a rounded size, or only a checksum of another kind.
+	Unusable bool
+}
+
+// HeadLength is how many bytes of a listing decide about its form.
+const HeadLength = 64 << 10
+
+var (
+	beginXML  = regexp.MustCompile(`^\s*<(\?xml|dump[\s>])`)
+	beginJSON = regexp.MustCompile(`^\s*(\[\s*)?\{\s*"|^\s*\[\s*\]\s*$`)
+)
+
+// Read visits the entries of a listing. An error begins with the name of the listing.
+func Read(name string, from io.Reader, visit func(Entry) error) error {
+	text := bufio.NewReaderSize(from, HeadLength)
+	head, err := text.Peek(HeadLength)
+	if err != nil && err != io.EOF { //nolint:errorlint // a reader returns io.EOF itself
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	switch {
+	case beginXML.Match(head):
+		err = readSynCat(text, visit)
+	case beginJSON.Match(head):
+		err = readObjects(text, visit)
+	default:
+		form := FindForm(head)
+		return dump.EachLine(name, text, func(_ int, line []byte) error {
+			e, err := form.Parse(string(line))
+			if err != nil || e.Path == "" {
+				return err
+			}
+			return visit(e)
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	return nil
+}
+
+// Form is a way to write one entry per line.
+type Form struct {
+	// Name says in messages who writes this form. It is "" for bare paths.
+	Name string
+	// pattern has the groups path and, if the form has them, size, sum, kind and more.
+	pattern *regexp.Regexp
+	// finish corrects an entry by the other groups.
+	finish func(e *Entry, group func(string) string)
+}
+
+// headLines is how many lines decide about the form.
+const headLines = 50
+
+// FindForm returns the form of most of the first lines of a listing.
+func FindForm(head []byte) Form {
+	var lines []string
+	for line := range bytes.Lines(head) {
+		if text := strings.TrimRight(string(line), "\r\n"); !remark.MatchString(text) {
+			lines = append(lines, text)
+		}
+		if len(lines) == headLines {
+			break
+		}
+	}
+	for _, form := range forms {
+		fitting := 0
+		for _, line := range lines {
+			if form.pattern.MatchString(line) {
+				fitting++
+			}
+		}
+		if 2*fitting > len(lines) {
+			return form
+		}
+	}
+	return Form{}
+}
+
+// remark is a line beside the entries: empty, a comment, a header, or a total.
+var remark = regexp.MustCompile(`^\s*$|^#|^(?i)\W*(bucket\W+)?(path|name|key|file)\W+(size|bytes)\b|^\s*Total (Objects|Size): `)
+
+// Parse reads a line without its line break. The path is "" if the line names no file.
+func (f Form) Parse(line string) (e Entry, err error) {
+	if f.pattern == nil {
+		if strings.TrimSpace(line) != "" {
+			e.setPath(line)
+		}
+		return e, nil
+	}
+	part := f.pattern.FindStringSubmatch(line)
+	if part == nil || line[0] == '#' && remark.MatchString(line) {
+		if remark.MatchString(line) {
+			return e, nil
+		}
+		return e, fmt.Errorf("%.200q is not a line of %s, as the other lines are", line, f.Name)
+	}
+	group := func(name string) string {
+		for i, found := range f.pattern.SubexpNames() {
+			if found == name && part[i] != "" {
+				return part[i]
+			}
+		}
+		return ""
+	}
+	e.setPath(group("path"))
+	e.setSize(group("size"))
+	e.setChecksum("", group("sum"))
+	e.IsDir = e.IsDir || group("kind") != ""
+	if f.finish != nil {
+		f.finish(&e, group)
+	}
+	return e, nil
+}

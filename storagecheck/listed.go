@@ -1,0 +1,156 @@
+package storagecheck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/dump"
+	"github.com/dapple-catalogue/dapple/internal/listing"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// ErrNoMatch is what Run returns, wrapped, if a file with a listing has none of the catalogue's files.
+var ErrNoMatch = errors.New("nothing in the listing matches the catalogue")
+
+// sampledEntries is how many entries of a listing show where its relative paths begin.
+const sampledEntries = 50_000
+
+// spelling finds out how a listing in a file writes the paths of the catalogue.
+type spelling struct {
+	// bases are the folders with which relative paths may begin, such as rucio/. The first is "".
+	bases []string
+	// sample has the first relative paths. hits counts for each base the paths of the catalogue that are among them.
+	sample map[string]bool
+	hits   []int
+	// base is the one with most hits.
+	base string
+	// padded are the paths of the catalogue that really end in white space.
+	padded map[string]bool
+}
+
+func newSpelling(roots folders, head []listing.Entry) *spelling {
+	s := &spelling{bases: []string{""}, sample: map[string]bool{}, padded: map[string]bool{}}
+	for _, e := range head {
+		if !strings.HasPrefix(e.Path, "/") {
+			s.sample[cleanPath(trimPadding(e.Path))] = true
+		}
+	}
+	for _, folder := range append(slices.Clone(roots), "/rucio/") { // Rucio's auditor always allows that one
+		for _, rest, _ := strings.Cut(folder, "/"); rest != ""; _, rest, _ = strings.Cut(rest, "/") {
+			s.bases = append(s.bases, rest)
+		}
+	}
+	s.hits = make([]int, len(s.bases))
+	return s
+}
+
+func trimPadding(path string) string { return strings.TrimRight(path, " \t\r") }
+
+// see notes a path of the catalogue.
+func (s *spelling) see(path string) {
+	if trimPadding(path) != path {
+		s.padded[path] = true
+	}
+	for i := 0; i < len(s.bases) && len(s.sample) > 0; i++ {
+		if s.sample[s.bases[i]+path] {
+			s.hits[i]++
+		}
+	}
+}
+
+// decide chooses the base when the catalogue has been read.
+func (s *spelling) decide() { s.base = s.bases[slices.Index(s.hits, slices.Max(s.hits))] }
+
+// readListed adds the records of the catalogue and of a listing in a file. The listing was made before, so it is read
+// last, apart from a sample: the catalogue shows how its paths are meant.
+func (c *check) readListed(ctx context.Context, add func(record) error) error {
+	from, err := dump.Open(c.ListingName)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	var head []listing.Entry
+	var failed error // of the catalogue, which is no fault of a line
+	begin := func() error {
+		c.spelling = newSpelling(c.folders, head)
+		c.measures = slices.ContainsFunc(head, func(e listing.Entry) bool { return measureOf(&e) != measure{} })
+		if failed = c.readCatalogues(ctx, add, func() error { return nil }); failed != nil {
+			return failed
+		}
+		c.spelling.decide()
+		c.begin(stepStorage)
+		for _, e := range head {
+			if err := c.addListed(&e, add); err != nil {
+				return err
+			}
+		}
+		head = nil
+		return nil
+	}
+	err = listing.Read(c.ListingName, from, func(e listing.Entry) error {
+		if c.spelling != nil {
+			return c.addListed(&e, add)
+		}
+		if head = append(head, e); len(head) < sampledEntries {
+			return nil
+		}
+		return begin()
+	})
+	if err == nil && c.spelling == nil {
+		err = begin()
+	}
+	return cmp.Or(failed, err)
+}
+
+// addListed adds the records of an entry.
+func (c *check) addListed(e *listing.Entry, add func(record) error) error {
+	if e.IsDir {
+		return nil
+	}
+	path := e.Path
+	if base := c.spelling.base; base != "" && !strings.HasPrefix(path, "/") {
+		rest, found := strings.CutPrefix(strings.TrimPrefix(path, "./"), base)
+		if !found {
+			if cleanPath(path)+"/" != base {
+				c.summary.Elsewhere++
+			}
+			return nil
+		}
+		path = "./" + rest
+	}
+	if trimmed := trimPadding(path); trimmed != path {
+		if relative, _, _ := c.folders.relative(path); !c.spelling.padded[relative] {
+			path = trimmed
+		}
+	}
+	relative, err := c.addStored(storage.File{Path: path}, add)
+	if err != nil || relative == "" {
+		return err
+	}
+	if e.Unusable {
+		c.summary.Uncompared++
+	}
+	if m := measureOf(e); m != (measure{}) {
+		return add(m.record(relative, listedMeasure))
+	}
+	return nil
+}
+
+// sides shows a path of the listing and one of the catalogue.
+func (c *check) sides() string {
+	return fmt.Sprintf("\n  the listing has:   %.300q\n  the catalogue has: %.300q, below %s\n", c.listedPath, c.knownPath, strings.Join(c.folders, " or "))
+}
+
+// checkMatched fails if a listing in a file has files, and none of them is known. Its form or its folder is wrong then.
+// A storage that was listed just now can really have lost everything.
+func (c *check) checkMatched() error {
+	if c.ListingName == "" || c.matched || c.summary.Replicas == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s: %w of %s, so nothing was done:%smake sure that the listing is of this RSE and in a known form, and name the folder of the RSE in it with --prefix",
+		c.ListingName, ErrNoMatch, c.RSE, c.sides())
+}

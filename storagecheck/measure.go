@@ -1,0 +1,116 @@
+package storagecheck
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/listing"
+)
+
+// measure is what a listing or the catalogue says about the content of a file. An unknown part is "".
+type measure struct{ bytes, adler32, md5 string }
+
+func measureOf(e *listing.Entry) measure {
+	m := measure{adler32: e.Adler32, md5: e.MD5}
+	if e.Sized {
+		m.bytes = strconv.FormatUint(e.Bytes, 10)
+	}
+	return m
+}
+
+// knownMeasure takes a size and checksums from the catalogue or a replica dump, where they may lack leading zeros.
+func knownMeasure(bytes uint64, checksums ...string) measure {
+	m := measure{bytes: strconv.FormatUint(bytes, 10)}
+	for _, sum := range checksums {
+		switch sum = strings.ToLower(sum); {
+		case listing.IsUnknown(sum):
+		case len(sum) <= 8:
+			m.adler32 = strings.Repeat("0", 8-len(sum)) + sum
+		default:
+			m.md5 = sum
+		}
+	}
+	return m
+}
+
+func (m measure) record(path string, from source) record {
+	return record(path + "\x00" + string(rune(from)) + m.bytes + "\t" + m.adler32 + "\t" + m.md5)
+}
+
+func parseMeasure(text string) (m measure) {
+	m.bytes, text, _ = strings.Cut(text, "\t")
+	m.adler32, m.md5, _ = strings.Cut(text, "\t")
+	return m
+}
+
+// difference says how a listed file differs from the known one, or returns "".
+func (m measure) difference(known measure) string {
+	for _, part := range [...][3]string{{"size", m.bytes, known.bytes}, {"Adler-32", m.adler32, known.adler32}, {"MD5", m.md5, known.md5}} {
+		if part[1] != "" && part[2] != "" && part[1] != part[2] {
+			return fmt.Sprintf("its %s is %s in the listing and %s in the catalogue", part[0], part[1], part[2])
+		}
+	}
+	return ""
+}
+
+// lacksChecksum reports whether the known file has no checksum of a kind that the listed one has.
+func (m measure) lacksChecksum(known measure) bool {
+	return m.adler32+m.md5 != "" && (m.adler32 == "" || known.adler32 == "") && (m.md5 == "" || known.md5 == "")
+}
+
+// weigh compares a listed file with the catalogue's. A replica dump has only one checksum, so the catalogue may have to
+// be asked for the other.
+func (c *check) weigh(e *entry) error {
+	if e.listed == (measure{}) || e.before != available || e.after != available {
+		return nil
+	}
+	if c.differs(e) || !e.listed.lacksChecksum(e.known) {
+		return nil
+	}
+	unsure := *e
+	if c.unsure = append(c.unsure, &unsure); len(c.unsure) < actBatch {
+		return nil
+	}
+	return c.weighUnsure()
+}
+
+func (c *check) differs(e *entry) bool {
+	why := e.listed.difference(e.known)
+	if why != "" {
+		c.summary.Differing++
+		if c.Differs != nil {
+			c.Differs(client.DIDName{Scope: e.scope, Name: e.name}, why)
+		}
+	}
+	return why != ""
+}
+
+func (c *check) weighUnsure() error {
+	unsure := c.unsure
+	if c.unsure = nil; len(unsure) == 0 {
+		return nil
+	}
+	query := client.ReplicaQuery{AllStates: true, OnlyOwn: true}
+	for _, e := range unsure {
+		query.DIDs = append(query.DIDs, client.DIDName{Scope: e.scope, Name: e.name})
+	}
+	known := map[client.DIDName]measure{}
+	for file, err := range c.Client.ListReplicas(c.ctx, query) {
+		if errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) { // the dumps are of another catalogue
+			break
+		}
+		if err != nil {
+			return fmt.Errorf("read the checksums of listed files: %w", err)
+		}
+		known[client.DIDName{Scope: file.Scope, Name: file.Name}] = knownMeasure(file.Bytes, file.Adler32, file.MD5)
+	}
+	for i, e := range unsure {
+		if e.known = known[query.DIDs[i]]; !c.differs(e) && e.listed.lacksChecksum(e.known) {
+			c.summary.Uncompared++
+		}
+	}
+	return nil
+}

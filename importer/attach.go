@@ -121,13 +121,15 @@ func (r *importRun) attach(ctx context.Context, pairs []membership) error {
 		return r.attach(ctx, pairs[half:])
 	}
 	if strings.HasSuffix(err.Error(), " is closed") {
-		return r.refuseNew(ctx, pairs, fmt.Errorf("%w: to add files, open it with dapple did reopen, import again, and close it", err))
+		return r.refuseNew(ctx, pairs, fmt.Errorf("%w: %s", err, adviceClosed))
 	}
 	for _, p := range pairs {
 		r.refuse(p.item, p.where(), err)
 	}
 	return nil
 }
+
+const adviceClosed = "to add files, open it with dapple did reopen, import again, and close it"
 
 // refuseNew refuses the files that are not in a closed dataset already.
 func (r *importRun) refuseNew(ctx context.Context, pairs []membership, why error) error {

@@ -42,6 +42,8 @@ type savedPosition struct {
 	Sources []savedSource `json:"sources"`
 	// Dataset is that of lines that name none. It must be the same for all of them.
 	Dataset client.DIDName `json:"dataset"`
+	// Options are the other settings that change what a line means.
+	Options string `json:"options,omitempty"`
 	position
 	// Refused counts items, so that a resumed import reports them too.
 	Refused int64 `json:"refused"`
@@ -74,7 +76,7 @@ func openCheckpoint(cfg Config, sources []Source, refused func() int64) (*checkp
 	text, err := os.ReadFile(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		c.saved.Sources, c.saved.Dataset = now, cfg.Dataset
+		c.saved.Sources, c.saved.Dataset, c.saved.Options = now, cfg.Dataset, cfg.options()
 		probe, err := dump.Create(file) // before anything is imported
 		if err != nil {
 			return nil, fmt.Errorf("%w: checkpoint: %w", ErrConfig, err)
@@ -90,6 +92,9 @@ func openCheckpoint(cfg Config, sources []Source, refused func() int64) (*checkp
 	if n := c.saved.Source; n < 0 || n >= len(c.saved.Sources) {
 		return nil, fmt.Errorf("%w: %s is no checkpoint of an import: its position is in none of its sources", ErrConfig, file)
 	}
+	if c.saved.Options != cfg.options() {
+		return nil, fmt.Errorf("%w: the checkpoint %s is of an import with %q, not %q; remove it to start at the beginning", ErrConfig, file, c.saved.Options, cfg.options())
+	}
 	c.resumed = true
 	return c, c.matches(now, cfg.Dataset)
 }
@@ -98,7 +103,7 @@ func openCheckpoint(cfg Config, sources []Source, refused func() int64) (*checkp
 // dataset.
 func (c *checkpoint) matches(now []savedSource, dataset client.DIDName) error {
 	const advice = "remove the checkpoint to start at the beginning"
-	if was, is := names(c.saved.Sources), names(now); !slices.Equal(was, is) {
+	if was, is := sourceNames(c.saved.Sources), sourceNames(now); !slices.Equal(was, is) {
 		return fmt.Errorf("%w: the checkpoint %s is of an import of %q, not of %q; %s", ErrConfig, c.file, was, is, advice)
 	}
 	if was := c.saved.Dataset; was != dataset {
@@ -114,7 +119,7 @@ func (c *checkpoint) matches(now []savedSource, dataset client.DIDName) error {
 	return nil
 }
 
-func names(sources []savedSource) (all []string) {
+func sourceNames(sources []savedSource) (all []string) {
 	for _, s := range sources {
 		all = append(all, s.Name)
 	}

@@ -1,9 +1,14 @@
 package importer
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/listing"
 )
 
 const (
@@ -11,7 +16,19 @@ const (
 	md5Digits     = 32
 )
 
-var checksum = regexp.MustCompile(`^([0-9a-fA-F]{1,8}|[0-9a-fA-F]{32})$`)
+// The kinds of checksums.
+const (
+	kindAdler32 = "adler32"
+	kindMD5     = "md5"
+)
+
+var (
+	hexadecimal = regexp.MustCompile(`^[0-9a-fA-F]+$`)
+	// decimalAdler32 has too many digits for a hexadecimal one.
+	decimalAdler32 = regexp.MustCompile(`^[1-9][0-9]{8,9}(\.0)?$`)
+)
+
+var errDecimal = errors.New("looks like an Adler-32 in decimal digits: write it in hexadecimal ones")
 
 // fullAdler32 returns a checksum with its leading zeros, which some sources leave out.
 func fullAdler32(text string) string {
@@ -21,29 +38,48 @@ func fullAdler32(text string) string {
 	return strings.Repeat("0", max(0, adler32Digits-len(text))) + text
 }
 
-// checksums returns a checksum as what it is: an MD5 has more digits.
-func checksums(text string) (adler32, md5 string) {
-	if len(text) == md5Digits {
-		return "", text
+// checkShortAdler32 refuses a checksum that may be a decimal number or a word, if no file of that size can have it. Its
+// lower half is 1 plus the sum of the bytes.
+func checkShortAdler32(text string, bytes uint64) error {
+	if !hexadecimal.MatchString(text) || len(text) >= adler32Digits || len(text) > adler32Digits/2 && strings.Trim(text, "0123456789") != "" {
+		return nil
 	}
-	return fullAdler32(text), ""
+	sum, err := strconv.ParseUint(text, 16, 32)
+	if err != nil || sum == 0 || sum&0xffff > 1+255*min(bytes, 0xffff) {
+		return fmt.Errorf("%q is too short for an Adler-32, and with leading zeros it is none of a file of %d bytes: write %d hexadecimal digits, or nothing",
+			text, bytes, adler32Digits)
+	}
+	return nil
 }
 
-// parseChecksum reads one that may name its kind, such as adler32:0cc737eb. A spreadsheet may have taken it for a
-// number.
-func parseChecksum(text string) (adler32, md5 string, err error) {
-	kind, digits, named := strings.Cut(text, ":")
-	switch kind = strings.ToLower(kind); {
-	case !named:
-		digits = text
-	case kind != "adler32" && kind != "ad" && kind != "md5":
-		return "", "", fmt.Errorf("%q is neither adler32 nor md5", text)
-	case (kind == "md5") != (len(digits) == md5Digits):
-		return "", "", fmt.Errorf("%q has the wrong number of digits: an MD5 has %d, an Adler-32 up to %d", text, md5Digits, adler32Digits)
+// parseChecksum reads a checksum of a kind, or of either kind if that is "". The text may name its kind, as in
+// adler32:0cc737eb. An Adler-32 may lack leading zeros. Both results are "" for a placeholder such as None.
+func parseChecksum(kind, text string) (adler32, md5 string, err error) {
+	if listing.IsUnknown(text) {
+		return "", "", nil
 	}
-	if !checksum.MatchString(digits) {
+	digits := strings.TrimPrefix(text, "0x")
+	if named, rest, found := strings.Cut(text, ":"); found {
+		if kind, digits = strings.ToLower(named), rest; kind == "ad" {
+			kind = kindAdler32
+		}
+		if kind != kindAdler32 && kind != kindMD5 {
+			return "", "", fmt.Errorf("%q is neither adler32 nor md5", text)
+		}
+	}
+	switch {
+	case kind != kindMD5 && decimalAdler32.MatchString(digits):
+		return "", "", fmt.Errorf("%q %w", text, errDecimal)
+	case !hexadecimal.MatchString(digits):
 		return "", "", fmt.Errorf("%q is no Adler-32 or MD5 in hexadecimal digits; in a spreadsheet, format the column as text", text)
+	case kind != kindMD5 && len(digits) <= adler32Digits:
+		return digits, "", nil
+	case kind != kindAdler32 && len(digits) == md5Digits:
+		return "", digits, nil
 	}
-	adler32, md5 = checksums(digits)
-	return adler32, md5, nil
+	if other := map[int]string{40: "SHA-1", 64: "SHA-256", 128: "SHA-512"}[len(digits)]; other != "" {
+		return "", "", fmt.Errorf("%q looks like a %s: the catalogue keeps only Adler-32 and MD5, so give one of these, or leave the column out", text, other)
+	}
+	return "", "", fmt.Errorf("%q has the wrong number of digits for %s: it has %d, an MD5 has %d, and an Adler-32 up to %d",
+		text, cmp.Or(kind, "a checksum"), len(digits), md5Digits, adler32Digits)
 }

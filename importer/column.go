@@ -1,12 +1,15 @@
 package importer
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
 // column reads the cells of a table under one title.
@@ -20,6 +23,7 @@ const (
 	aboutName = "name"
 	aboutSize = "size"
 	aboutRSE  = "RSE"
+	aboutPath = "path" // which is the name too, if the table has none
 )
 
 // columns are those of an import by the letters and digits of their titles.
@@ -35,15 +39,16 @@ var columns = map[string]column{
 	"filesize":        {aboutSize, setSize},
 	"sizebytes":       {aboutSize, setSize},
 	"sizeinbytes":     {aboutSize, setSize},
-	"checksum":        {"", setChecksum},
-	"adler32":         {"", setChecksum},
-	"md5":             {"", setChecksum},
+	"checksum":        {"", setChecksum("")},
+	"adler32":         {"", setChecksum(kindAdler32)},
+	"md5":             {"", setChecksum(kindMD5)},
+	"md5sum":          {"", setChecksum(kindMD5)},
 	"rse":             {aboutRSE, setRSE},
 	"rsereplica":      {aboutRSE, setListedRSE}, // RSE: REPLICA
 	"statersereplica": {aboutRSE, setListedRSE}, // (STATE) RSE: REPLICA
 	"state":           {"", func(l *line, cell string) error { return agree(&l.State, strings.ToUpper(cell)) }},
 	"pfn":             {"", func(l *line, cell string) error { return agree(&l.PFN, cell) }},
-	"path":            {"", func(l *line, cell string) error { return agree(&l.Path, cell) }},
+	"path":            {aboutPath, func(l *line, cell string) error { return agree(&l.Path, cell) }},
 	"createdat":       {"", func(l *line, cell string) error { return agree(&l.Created, cell) }},
 	"dataset":         {"", func(l *line, cell string) error { return agree(&l.dataset, cell) }},
 }
@@ -64,22 +69,21 @@ func setDID(l *line, cell string) error  { return agree(&l.DID, cell) }
 func setRSE(l *line, cell string) error  { return agree(&l.RSE, cell) }
 
 func setSize(l *line, cell string) error {
-	size, err := parseSize(cell)
+	size, err := units.ParseFileSize(cell)
 	if err != nil {
 		return err
 	}
 	return agree(&l.Bytes, json.Number(strconv.FormatUint(size, 10)))
 }
 
-func setChecksum(l *line, cell string) error {
-	adler32, md5, err := parseChecksum(cell)
-	if err != nil {
-		return err
+func setChecksum(kind string) func(*line, string) error {
+	return func(l *line, cell string) error {
+		adler32, md5, err := parseChecksum(kind, cell)
+		if fullAdler32(adler32) == fullAdler32(l.Adler32) {
+			adler32 = ""
+		}
+		return cmp.Or(err, agree(&l.MD5, md5), agree(&l.Adler32, adler32))
 	}
-	if md5 != "" {
-		return agree(&l.MD5, md5)
-	}
-	return agree(&l.Adler32, adler32)
 }
 
 // listedReplica is how Rucio's commands print a replica, with its state only if all states were asked for.

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
 )
 
 // Config says where to import to and how. Targets, and User with Password or Token, are required.
@@ -30,6 +32,18 @@ type Config struct {
 	Create bool
 	// Dataset is the dataset of lines that name none; the zero value is none.
 	Dataset client.DIDName
+	// Scope and RSE are those of entries that name none; "" for none.
+	Scope, RSE string
+	// PathNames makes the scopes that Create adds accept any path as a name.
+	PathNames bool
+	// Meta are the columns, or keys of JSON objects, that are metadata of the files. "*" stands for all that an import does
+	// not know. With Meta, an entry without an RSE describes a file that the catalogue has.
+	Meta []string
+	// Folder is the folder on this host to which the paths of a storage listing are relative. By default that is the
+	// RSE's folder, the working folder, or that of the source's name. The files there tell the sizes that the listing lacks.
+	Folder string
+	// Warning, if set, is called at the end for each kind of input that had no effect or is doubtful.
+	Warning func(string)
 	// Checkpoint is a file that keeps how far the import has come; "" for none. If it exists, Run
 	// resumes there. The sources must be the same, from their beginning, and have a Version. Run removes
 	// the file when all is imported.
@@ -75,11 +89,27 @@ func (c Config) withDefaults() (Config, error) {
 	case (c.Dataset.Scope == "") != (c.Dataset.Name == ""):
 		return c, fmt.Errorf("%w: a dataset needs a scope and a name", ErrConfig)
 	}
+	for _, key := range c.Meta {
+		if err := mirror.New(nil).CheckMetadata(map[string]any{key: nil}); err != nil {
+			return c, fmt.Errorf("%w: --meta: %w: rename the column", ErrConfig, err)
+		}
+	}
 	return c, nil
 }
 
+// options writes the settings that change what a line means, as flags.
+func (c Config) options() string {
+	var flags []string
+	for _, flag := range [][2]string{{"--scope", c.Scope}, {"--rse", c.RSE}, {"--meta", strings.Join(c.Meta, ",")}, {"--folder", c.Folder}} {
+		if flag[1] != "" {
+			flags = append(flags, flag[:]...)
+		}
+	}
+	return strings.Join(flags, " ")
+}
+
 // connect makes a client for each target, which asks that one first and stays with the node that answers.
-func (c Config) connect() (all []*client.Client, err error) {
+func (c Config) connect(attempts int) (all []*client.Client, err error) {
 	if len(c.Targets) == 0 {
 		return nil, fmt.Errorf("%w: no target", ErrConfig)
 	}

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
+	"net/http"
 
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
 )
 
 // ErrMissing is returned, wrapped, if a scope or an RSE is missing.
@@ -17,20 +19,23 @@ type destinations struct {
 	client  *client.Client
 	account string
 	create  bool
-	scopes  map[string]bool
+	scopes  map[string]client.OwnedScope
 	rses    map[string]bool // by name, whether it is deterministic
-	// folders caches the PFNs of the folders in which RSEs keep their files.
-	folders map[string]string
+	// read caches the RSEs whose paths matter, and settings those of the cluster.
+	read     map[string]*rse.RSE
+	settings *mirror.Cluster
+	// rehearsal, if set, is asked instead of adding anything.
+	rehearsal *rehearsal
 }
 
 func findPlaces(ctx context.Context, c *client.Client, cfg Config) (*destinations, error) {
-	p := &destinations{client: c, account: cfg.Account, create: cfg.Create, scopes: map[string]bool{}, rses: map[string]bool{}, folders: map[string]string{}}
-	scopes, err := c.Scopes(ctx)
+	p := &destinations{client: c, account: cfg.Account, create: cfg.Create, scopes: map[string]client.OwnedScope{}, rses: map[string]bool{}, read: map[string]*rse.RSE{}}
+	scopes, err := c.ScopeOwners(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("list scopes: %w", err)
 	}
 	for _, scope := range scopes {
-		p.scopes[scope] = true
+		p.scopes[scope.Scope] = scope
 	}
 	for rse, err := range c.ListRSEs(ctx, "") {
 		if err != nil {
@@ -41,58 +46,80 @@ func findPlaces(ctx context.Context, c *client.Client, cfg Config) (*destination
 	return p, nil
 }
 
-// scope makes sure that a scope is there.
-func (p *destinations) scope(ctx context.Context, scope string) error {
-	if p.scopes[scope] {
+// scope makes sure that a scope is there. With pathNames, one that is added accepts any path as a name.
+func (p *destinations) scope(ctx context.Context, scope string, pathNames bool) (err error) {
+	switch _, known := p.scopes[scope]; {
+	case known:
 		return nil
-	}
-	if !p.create {
+	case !p.create:
 		return fmt.Errorf("scope %s %w", scope, ErrMissing)
+	case p.rehearsal != nil:
+		err = p.rehearsal.addScope(ctx, scope)
+	case pathNames:
+		err = p.client.AddPathScope(ctx, p.account, scope)
+	default:
+		err = p.client.AddScope(ctx, p.account, scope)
 	}
-	if err := there(p.client.AddScope(ctx, p.account, scope)); err != nil {
+	if there(err) != nil {
 		return fmt.Errorf("add scope %s: %w", scope, err)
 	}
-	p.scopes[scope] = true
+	p.scopes[scope] = client.OwnedScope{Scope: scope, Account: p.account, PathNames: pathNames}
 	return nil
 }
 
 // rse makes sure that an RSE is there. One that is added is deterministic and has no protocol.
 func (p *destinations) rse(ctx context.Context, rse string) (deterministic bool, err error) {
-	if deterministic, known := p.rses[rse]; known {
+	switch deterministic, known := p.rses[rse]; {
+	case known:
 		return deterministic, nil
-	}
-	if !p.create {
+	case !p.create:
 		return false, fmt.Errorf("RSE %s %w", rse, ErrMissing)
+	case p.rehearsal != nil:
+		if err = p.rehearsal.addRSE(ctx, rse); err == nil {
+			p.read[rse], err = p.settings.RSE(&client.RSEDetails{RSE: client.RSE{RSE: rse, Deterministic: true, Writable: true}}, "")
+		}
+	default:
+		err = p.client.AddRSE(ctx, rse, client.RSESettings{})
 	}
-	if err := there(p.client.AddRSE(ctx, rse, client.RSESettings{})); err != nil {
+	if there(err) != nil {
 		return false, fmt.Errorf("add RSE %s: %w", rse, err)
 	}
 	p.rses[rse] = true
 	return true, nil
 }
 
-// errCutPath refuses a path that the catalogue would store only in part.
-var errCutPath = errors.New("a PFN ends at ?, so rename the file")
+// readSettings reads the settings of the cluster, once.
+func (p *destinations) readSettings(ctx context.Context) error {
+	if p.settings != nil {
+		return nil
+	}
+	var settings map[string]string
+	if err := p.client.Call(ctx, http.MethodGet, []string{"cluster", "settings"}, nil, &settings); err != nil && !errors.Is(err, client.ErrNotFound) {
+		return fmt.Errorf("read the settings of the cluster: %w", err)
+	}
+	p.settings = mirror.New(settings)
+	return nil
+}
 
-// pfn returns the PFN of a path at an RSE, by one of its protocols.
-func (p *destinations) pfn(ctx context.Context, rse, path string) (string, error) {
-	if strings.Contains(path, "?") {
-		return "", fmt.Errorf("path %q: %w", path, errCutPath)
+// details returns an RSE that is there. The caller must not modify it.
+func (p *destinations) details(ctx context.Context, name string) (*rse.RSE, error) {
+	if known := p.read[name]; known != nil {
+		return known, nil
 	}
-	folder, known := p.folders[rse]
-	if !known {
-		details, err := p.client.GetRSE(ctx, rse)
-		if err != nil {
-			return "", err
-		}
-		if len(details.Protocols) == 0 {
-			return "", fmt.Errorf("RSE %s is not deterministic and has no protocol, which would say where its files are", rse)
-		}
-		first := details.Protocols[0]
-		folder = fmt.Sprintf("%s://%s:%d/%s/", first.Scheme, first.Hostname, first.Port, strings.Trim(first.Prefix, "/"))
-		p.folders[rse] = folder
+	if err := p.readSettings(ctx); err != nil {
+		return nil, err
 	}
-	return folder + strings.TrimLeft(path, "/"), nil
+	details, err := p.client.GetRSE(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	attributes, err := p.client.RSEAttributes(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	algorithm, _ := attributes[rse.AttributePathAlgorithm].(string)
+	p.read[name], err = p.settings.RSE(&details, algorithm)
+	return p.read[name], err
 }
 
 // there ignores the error for an item that exists already.

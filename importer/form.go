@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/dapple-catalogue/dapple/dump"
+	"github.com/dapple-catalogue/dapple/internal/listing"
 )
 
 // itemPosition locates an item in a list: a line, from 1, or an object of a JSON array.
@@ -26,16 +27,21 @@ func (p itemPosition) in(source string) string {
 type entry struct {
 	itemPosition
 	length int // in bytes
-	text   []byte
-	// row reads a row of a table, which has no text.
-	row func() (*item, error)
+	// read returns the file of the entry, nil if it has none, or what is wrong with it.
+	read func() (*item, error)
 }
 
-func (e *entry) parse() (*item, error) {
-	if e.row != nil {
-		return e.row()
-	}
-	return parse(e.text)
+// reading says what a list leaves unsaid, see Config.
+type reading struct {
+	scope, rse string
+	meta       []string
+	// ignored is called with the columns that a table has beyond those of an import.
+	ignored func(Ignored)
+}
+
+// textEntry returns the entry of a line or a JSON object.
+func (o reading) textEntry(at itemPosition, text []byte) entry {
+	return entry{itemPosition: at, length: len(text), read: func() (*item, error) { return o.parse(text) }}
 }
 
 // form reads the entries of a list. An error begins with the name of the list and a place in it.
@@ -49,14 +55,13 @@ const (
 	maxEntry = 4 << 20
 )
 
-// readList visits the entries of a list in any form. ignored is called with the columns that a table has beyond those
-// of an import.
-func readList(name string, from io.Reader, ignored func(Ignored), visit func(entry) error) error {
+// readList visits the entries of a list in any form.
+func (o reading) readList(name string, from io.Reader, visit func(entry) error) error {
 	text := bufio.NewReaderSize(from, headLength)
 	for {
 		_, err := text.Peek(text.Buffered() + 1) // waits for more; an error comes again with the next read
 		head, _ := text.Peek(text.Buffered())
-		if read := findForm(head, err != nil, ignored); read != nil {
+		if read := o.findForm(head, err != nil); read != nil {
 			return read(name, text, visit)
 		}
 	}
@@ -64,8 +69,8 @@ func readList(name string, from io.Reader, ignored func(Ignored), visit func(ent
 
 // findForm returns the form of a list that begins with head, or nil if it takes more of the list to tell. There is
 // no more if head is complete.
-func findForm(head []byte, complete bool, ignored func(Ignored)) form {
-	if read, known := findObjects(bytes.TrimSpace(head), complete); read != nil || !known {
+func (o reading) findForm(head []byte, complete bool) form {
+	if read, known := o.findObjects(bytes.TrimSpace(head), complete); read != nil || !known {
 		return read
 	}
 	offset, titles := 0, 0
@@ -77,14 +82,14 @@ func findForm(head []byte, complete bool, ignored func(Ignored)) form {
 		switch text := bytes.TrimSpace(line); {
 		case len(text) == 0:
 		case isEntry(line):
-			return eachLine
+			return o.eachLine
 		default:
 			titles++
 			if text[0] == '#' && !complete && !hasLine(head[offset+len(line):]) {
 				return nil
 			}
-			if t := newTable(string(line)); t != nil && (text[0] != '#' || !isEntry(head[offset+len(line):])) {
-				t.offset, t.line, t.ignored = offset, number, ignored
+			if t := o.newTable(string(line)); t != nil && (text[0] != '#' || !isEntry(head[offset+len(line):])) {
+				t.offset, t.line = offset, number
 				return t.each
 			}
 		}
@@ -92,12 +97,33 @@ func findForm(head []byte, complete bool, ignored func(Ignored)) form {
 			break
 		}
 	}
-	return eachLine
+	return o.findListing(head[:min(offset, len(head))])
+}
+
+// findListing returns the form of a list that has no header, and does not begin with an entry.
+func (o reading) findListing(head []byte) form {
+	f := listing.FindForm(head)
+	isPaths := o.scope != "" && o.rse != "" && !bytes.ContainsAny(head, "\t{")
+	if f.Name != "" || isPaths {
+		return o.eachStored(f)
+	}
+	return o.eachLine
+}
+
+// HasHeader reports whether a text is a table that an import with these columns of metadata reads.
+func HasHeader(text io.Reader, meta []string) bool {
+	lines, o := bufio.NewScanner(io.LimitReader(text, headLength)), reading{meta: meta}
+	for titles := 0; titles < headLines && lines.Scan(); titles += min(1, len(lines.Bytes())) {
+		if o.newTable(lines.Text()) != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // findObjects returns the form of a list that begins with an array, or with an object of several lines, and nil for any
 // other. known is false if it takes more of the list to tell.
-func findObjects(start []byte, complete bool) (read form, known bool) {
+func (o reading) findObjects(start []byte, complete bool) (read form, known bool) {
 	if len(start) == 0 || start[0] != '{' && start[0] != '[' {
 		return nil, true
 	}
@@ -106,7 +132,7 @@ func findObjects(start []byte, complete bool) (read form, known bool) {
 	case next == 0 && !complete:
 		return nil, false
 	case start[0] == '[' && (next == '{' || next == ']'), start[0] == '{' && bytes.IndexByte(space, '\n') >= 0:
-		return objects{inArray: start[0] == '['}.each, true
+		return objects{reading: o, inArray: start[0] == '['}.each, true
 	}
 	return nil, true
 }
@@ -142,12 +168,12 @@ func isEntry(text []byte) bool {
 }
 
 // eachLine reads lines of JSON and of replica dumps.
-func eachLine(name string, from *bufio.Reader, visit func(entry) error) error {
+func (o reading) eachLine(name string, from *bufio.Reader, visit func(entry) error) error {
 	return dump.EachLine(name, from, func(number int, line []byte) error {
 		if line = bytes.TrimSpace(line); len(line) == 0 {
 			return nil
 		}
-		return visit(entry{itemPosition: itemPosition{number: number}, length: len(line), text: line})
+		return visit(o.textEntry(itemPosition{number: number}, line))
 	})
 }
 

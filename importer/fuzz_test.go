@@ -11,12 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/dump"
+	"github.com/dapple-catalogue/dapple/internal/listing"
+	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
 // itemsOf reads a list in any form. A refused entry is nil.
 func itemsOf(pieces ...io.Reader) (items []*item, err error) {
-	err = readList("in", io.MultiReader(pieces...), nil, func(e entry) error {
-		i, refused := e.parse()
+	err = reading{}.readList("in", io.MultiReader(pieces...), func(e entry) error {
+		i, refused := e.read()
 		if refused != nil {
 			i = nil
 		}
@@ -46,7 +48,7 @@ func FuzzList(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string, place uint16) {
 		whole, failed := itemsOf(strings.NewReader(text))
 		for _, i := range whole {
-			require.True(t, i == nil || i.file.Scope != "" && i.file.Name != "" && len(i.replicas) > 0, "%+v", i)
+			require.True(t, i == nil || i.file.Scope != "" && i.file.Name != "" && len(i.replicas)+len(i.meta) > 0, "%+v", i)
 		}
 		cut := int(place) % (len(text) + 1)
 		pieces, err := itemsOf(strings.NewReader(text[:cut]), strings.NewReader(text[cut:]))
@@ -72,12 +74,13 @@ func FuzzCells(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if size, err := parseSize(text); err == nil {
+		if size, err := units.ParseFileSize(text); err == nil {
 			if exact, isNumber := new(big.Rat).SetString(text); isNumber {
 				require.Equal(t, exact.RatString(), new(big.Int).SetUint64(size).String())
 			}
 		}
-		if adler32, md5, err := parseChecksum(text); err == nil {
+		if adler32, md5, err := parseChecksum("", text); err == nil && !listing.IsUnknown(text) {
+			adler32 = fullAdler32(adler32)
 			require.True(t, len(adler32) == adler32Digits && md5 == "" || adler32 == "" && len(md5) == md5Digits)
 			require.True(t, strings.HasSuffix(text, strings.TrimLeft(adler32+md5, "0")))
 			if kind, _, named := strings.Cut(text, ":"); named {

@@ -6,24 +6,31 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"unicode/utf8"
 
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/listing"
+	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
 // line is one file of the input: what docs/reference/formats.md describes, or a line of a listing of replicas.
 type line struct {
-	Scope    string           `json:"scope"`
-	Name     string           `json:"name"`
-	Bytes    json.Number      `json:"bytes"`
-	Adler32  string           `json:"adler32"`
-	MD5      string           `json:"md5"`
-	Created  string           `json:"created_at"`
-	Replicas []lineReplica    `json:"replicas"`
-	Dataset  *client.DIDName  `json:"dataset"`
-	Datasets []client.DIDName `json:"datasets"`
+	Scope    string        `json:"scope"`
+	Name     string        `json:"name"`
+	Bytes    json.Number   `json:"bytes"`
+	Adler32  string        `json:"adler32"`
+	MD5      string        `json:"md5"`
+	Created  string        `json:"created_at"`
+	Replicas []lineReplica `json:"replicas"`
+	Dataset  *lineDataset  `json:"dataset"`
+	Datasets []lineDataset `json:"datasets"`
+	// PathNames is set if the scope accepts any path as a name.
+	PathNames bool                       `json:"path_names"`
+	Meta      map[string]json.RawMessage `json:"meta"`
 
 	row
 
@@ -36,6 +43,12 @@ type line struct {
 	Parents    json.RawMessage `json:"parents"`
 	Versions   json.RawMessage `json:"versions"`
 	SpaceToken json.RawMessage `json:"space_token"`
+}
+
+type lineDataset struct {
+	Scope     string `json:"scope"`
+	Name      string `json:"name"`
+	PathNames bool   `json:"path_names"`
 }
 
 type lineReplica struct {
@@ -64,20 +77,31 @@ type item struct {
 	file     client.NewFile
 	replicas []replica
 	datasets []client.DIDName
+	meta     map[string]any
+	// pathScopes are the scopes of which the list says that their names are paths. pathNames is set if the file's is one.
+	pathScopes []string
+	pathNames  bool
+	// unsized says why the file has no size, and badDate why it has no creation time although the list has one.
+	unsized, badDate error
+	// dumped is set for a line of a replica dump, and stored for one of a storage listing. unusable is listing.Entry.Unusable.
+	dumped, stored, unusable bool
 }
 
 // replica is one copy of a file. A listed one has a PFN that is only told where the RSE needs it.
 type replica struct {
 	rse, state, pfn string
 	listed          bool
-	path            string // from a replica dump, below the prefix of the RSE
+	path            string   // below the prefix of the RSE
+	at              *rse.RSE // nil unless its paths matter
 }
 
 // did names the file in messages.
 func (i *item) did() string { return i.file.Scope + ":" + i.file.Name }
 
+func (i *item) name() client.DIDName { return client.DIDName{Scope: i.file.Scope, Name: i.file.Name} }
+
 // parse reads a line: JSON, or one of a replica dump. The error says what is wrong with it.
-func parse(text []byte) (*item, error) {
+func (o reading) parse(text []byte) (*item, error) {
 	if !utf8.Valid(text) {
 		return nil, errors.New("the line is not in UTF-8: save the list in that encoding")
 	}
@@ -85,9 +109,14 @@ func parse(text []byte) (*item, error) {
 		return parseDumped(string(text))
 	}
 	if text[0] != '{' {
-		return nil, errors.New("not a line of an import: it is neither a JSON object, nor a line of a replica dump, nor below the header of a table")
+		return nil, errors.New("not a line of an import: it is neither a JSON object, nor a line of a replica dump, nor below the header of a table. " +
+			"A list of bare paths needs --scope and --rse")
+	}
+	if isStoredObject(text) {
+		return o.parseStoredObject(text)
 	}
 	var l line
+	text, meta := o.takeMeta(text)
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&l); err != nil {
@@ -98,7 +127,17 @@ func parse(text []byte) (*item, error) {
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
 		return nil, errors.New("more than one JSON value in a line")
 	}
-	return l.item()
+	l.meta = meta
+	for key, value := range l.Meta {
+		l.setMeta(key, value)
+	}
+	return o.item(&l)
+}
+
+func decodeStrictly(text []byte, into any) error {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	return decoder.Decode(into)
 }
 
 // again reads a line that was refused once more if only its dataset is a text, as in a table.
@@ -113,9 +152,7 @@ func (l *line) again(text []byte, err error) error {
 			*line
 			Dataset string `json:"dataset"`
 		}{line: l}
-		decoder := json.NewDecoder(bytes.NewReader(text))
-		decoder.DisallowUnknownFields()
-		if err = decoder.Decode(&named); !errors.As(err, &wrong) {
+		if err = decodeStrictly(text, &named); !errors.As(err, &wrong) {
 			l.dataset = named.Dataset
 			return err
 		}
@@ -124,42 +161,67 @@ func (l *line) again(text []byte, err error) error {
 }
 
 // item returns the file of a line, or what is wrong with it.
-func (l *line) item() (*item, error) {
-	if err := l.complete(); err != nil {
+func (o reading) item(l *line) (*item, error) {
+	if err := l.complete(o.scope); err != nil {
 		return nil, err
 	}
-	switch {
-	case l.Scope == "" || l.Name == "":
-		return nil, errors.New("scope and name are required")
-	case l.Bytes == "":
-		return nil, errors.New("bytes is required")
+	if l.Scope == "" || l.Name == "" {
+		return nil, errors.New("scope and name are required: name the scope in the list, or with --scope")
 	}
-	size, err := parseSize(string(l.Bytes))
-	if err != nil {
-		return nil, fmt.Errorf("bytes: %w", err)
+	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Adler32: fullAdler32(l.Adler32), MD5: l.MD5}, meta: l.meta, dumped: l.dumped}
+	if err := i.takeSize(l, len(o.meta)+len(l.meta) > 0); err != nil {
+		return nil, err
 	}
-	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Bytes: size, Adler32: fullAdler32(l.Adler32), MD5: l.MD5}, datasets: l.Datasets}
 	i.created(l.Created)
-	if l.Dataset != nil {
-		i.datasets = append(i.datasets, *l.Dataset)
+	if l.PathNames {
+		i.pathScopes = []string{l.Scope}
 	}
-	for _, d := range i.datasets {
+	if l.Dataset != nil {
+		l.Datasets = append(l.Datasets, *l.Dataset)
+	}
+	for _, d := range l.Datasets {
 		if d.Scope == "" || d.Name == "" {
 			return nil, errors.New("a dataset needs a scope and a name")
 		}
+		if i.datasets = append(i.datasets, client.DIDName{Scope: d.Scope, Name: d.Name}); d.PathNames {
+			i.pathScopes = append(i.pathScopes, d.Scope)
+		}
 	}
-	return i, i.take(l)
+	return i, i.take(l, o)
+}
+
+// takeSize takes the size of a line. With optional, the catalogue may tell it.
+func (i *item) takeSize(l *line, optional bool) (err error) {
+	switch {
+	case l.Bytes == "" && optional:
+		i.unsized = errNoSize
+		return nil
+	case l.Bytes == "":
+		return errors.New("bytes is required")
+	}
+	if i.file.Bytes, err = units.ParseFileSize(string(l.Bytes)); err != nil {
+		return fmt.Errorf("bytes: %w", err)
+	}
+	if i.file.Bytes > math.MaxInt64 {
+		return fmt.Errorf("bytes: %s is too large for a size in bytes", l.Bytes)
+	}
+	return checkShortAdler32(l.Adler32, i.file.Bytes)
 }
 
 // created notes when a file was made, "" if the list does not say so.
-func (i *item) created(at string) {
-	if at != "" {
+func (i *item) created(text string) {
+	if listing.IsUnknown(text) {
+		return
+	}
+	if at, err := apiTime(text); err != nil {
+		i.badDate = fmt.Errorf("created_at: %w", err)
+	} else {
 		i.file.Meta = map[string]any{"created_at": at}
 	}
 }
 
 // take takes the replicas of a line.
-func (i *item) take(l *line) error {
+func (i *item) take(l *line, o reading) error {
 	for _, r := range l.Replicas {
 		i.replicas = append(i.replicas, replica{rse: r.RSE, state: r.State, pfn: r.PFN})
 	}
@@ -167,8 +229,13 @@ func (i *item) take(l *line) error {
 		i.replicas = append(i.replicas, l.replica())
 	}
 	i.takeListed(l)
-	if len(i.replicas) == 0 {
-		return errors.New("no replicas")
+	switch {
+	case len(i.replicas) > 0:
+	case o.rse != "":
+		l.RSE = o.rse
+		i.replicas = append(i.replicas, l.replica())
+	case len(o.meta)+len(i.meta) == 0 || l.PFN+l.Path+l.State != "" && !l.pathIsName:
+		return errors.New("no replicas: name the RSE in the list, or with --rse")
 	}
 	seen := make([]string, 0, len(i.replicas))
 	for n := range i.replicas {

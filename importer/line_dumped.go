@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -26,8 +27,12 @@ func parseDumped(text string) (*item, error) {
 	if r.Scope == "" || r.Name == "" || r.RSE == "" {
 		return nil, errors.New("RSE, scope and name are required")
 	}
-	i := &item{file: client.NewFile{Scope: r.Scope, Name: r.Name, Bytes: r.Bytes}}
-	i.file.Adler32, i.file.MD5 = checksums(r.Checksum)
+	i := &item{file: client.NewFile{Scope: r.Scope, Name: r.Name, Bytes: r.Bytes}, dumped: true}
+	adler32, md5, err := parseChecksum("", r.Checksum)
+	if err = cmp.Or(err, checkShortAdler32(adler32, r.Bytes)); err != nil {
+		return nil, err
+	}
+	i.file.Adler32, i.file.MD5 = fullAdler32(adler32), md5
 	if isTime(r.Created) { // some programs leave a dash or their own number there
 		i.created(r.Created)
 	}

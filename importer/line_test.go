@@ -12,7 +12,7 @@ import (
 
 func TestParse(t *testing.T) {
 	t.Parallel()
-	i, err := parse([]byte(`{"scope":"s","name":"n","bytes":0,"adler32":null,"md5":null,"replicas":[{"rse":"A","state":"COPYING","pfn":"p"},{"rse":"B"}],` +
+	i, err := reading{}.parse([]byte(`{"scope":"s","name":"n","bytes":0,"adler32":null,"md5":null,"replicas":[{"rse":"A","state":"COPYING","pfn":"p"},{"rse":"B"}],` +
 		`"dataset":{"scope":"s","name":"d"},"datasets":[{"scope":"s","name":"e"}]}`))
 	require.NoError(t, err)
 	require.Equal(t, &item{
@@ -25,7 +25,7 @@ func TestParse(t *testing.T) {
 // A listing names replicas in other words; copies within an archive are not the file's own.
 func TestParseListing(t *testing.T) {
 	t.Parallel()
-	i, err := parse([]byte(`{"scope":"s","name":"n","bytes":3,"md5":null,"adler32":"0cc737eb","pfns":{"z://1":{"rse_id":"i","rse":"ZIP","domain":"zip","priority":1},` +
+	i, err := reading{}.parse([]byte(`{"scope":"s","name":"n","bytes":3,"md5":null,"adler32":"0cc737eb","pfns":{"z://1":{"rse_id":"i","rse":"ZIP","domain":"zip","priority":1},` +
 		`"p://1":{"rse":"A","domain":"wan"},"p://2":{"rse":"A","domain":"wan"}},"rses":{"ZIP":["z://1"],"A":["p://1","p://2"]},` +
 		`"states":{"A":"AVAILABLE","OFF":"UNAVAILABLE","ZIP":"AVAILABLE"},"parents":["s:d"],"versions":{"A":1}}`))
 	require.NoError(t, err)
@@ -52,7 +52,7 @@ func TestParseRefuses(t *testing.T) {
 		`{"scope":"s","name":"n","bytes":1,"replicas":[{"rse":"A","path":"p"}]}`:             `"path"`,
 		`[]`: "not a line",
 	} {
-		_, err := parse([]byte(text))
+		_, err := reading{}.parse([]byte(text))
 		require.ErrorContains(t, err, want, text)
 	}
 }

@@ -10,7 +10,10 @@ import (
 )
 
 // objects reads JSON objects that take several lines each, or that are in an array.
-type objects struct{ inArray bool }
+type objects struct {
+	reading
+	inArray bool
+}
 
 func (o objects) each(name string, from *bufio.Reader, visit func(entry) error) error {
 	limited := &bounded{from: from, left: maxEntry}
@@ -26,7 +29,7 @@ func (o objects) each(name string, from *bufio.Reader, visit func(entry) error) 
 		if err = decoder.Decode(&text); err != nil {
 			break
 		}
-		if err := visit(entry{itemPosition: at, length: len(text), text: text}); err != nil {
+		if err := visit(o.textEntry(at, text)); err != nil {
 			return fmt.Errorf("%s: %w", at.in(name), err)
 		}
 	}

@@ -2,6 +2,9 @@ package importer
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"maps"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -17,23 +20,71 @@ type File struct {
 // Replica is one copy of a File.
 type Replica struct{ RSE, State, PFN string }
 
-// Preview reads the sources as Run does and visits each file, but asks no cluster.
+// ErrUnreached is what Rehearse returns, wrapped, if it cannot ask the cluster. It has read no source then.
+var ErrUnreached = errors.New("the cluster cannot be asked")
+
+// reachTime is how long Rehearse waits for the first answers of the cluster.
+const reachTime = 10 * time.Second
+
+// Preview reads the sources as Run does and visits each file, but asks no cluster. It refuses the items that no
+// cluster accepts.
 func Preview(ctx context.Context, cfg Config, visit func(File), sources ...Source) (Summary, error) {
-	r := &importRun{cfg: cfg, sources: sources}
-	r.tally.start, r.tally.refusedTo = time.Now(), cfg.Refused
-	for n := range sources {
-		err := r.read(ctx, n, func(i *item, _ int) {
-			file := File{NewFile: i.file, Datasets: i.datasets}
-			for _, one := range i.replicas {
-				file.Replicas = append(file.Replicas, Replica{one.rse, one.state, one.pfn})
-			}
-			r.tally.file(i)
-			r.tally.replicas.Add(int64(len(i.replicas)))
-			visit(file)
-		})
-		if err != nil {
-			return r.tally.summary(), err
-		}
+	r, err := newRehearsingRun(cfg, visit, sources)
+	if err != nil {
+		return Summary{}, err
 	}
-	return r.tally.summary(), nil
+	r.dates = true
+	return r.rehearse(ctx)
+}
+
+// Rehearse is like Preview, but also compares the files with the catalogue. It writes nothing, and refuses the items that
+// Run would refuse.
+func Rehearse(ctx context.Context, cfg Config, visit func(File), sources ...Source) (Summary, error) {
+	r, err := newRehearsingRun(cfg, visit, sources)
+	if err != nil {
+		return Summary{}, err
+	}
+	if r.clients, err = r.cfg.connect(1); err != nil {
+		return Summary{}, fmt.Errorf("%w: %w", ErrUnreached, err)
+	}
+	defer r.close()
+	reaching, stop := context.WithTimeout(ctx, reachTime)
+	defer stop()
+	if err = r.begin(reaching); err == nil {
+		err = r.places.readSettings(reaching)
+	}
+	if err != nil {
+		return Summary{}, fmt.Errorf("%w: %w", ErrUnreached, err)
+	}
+	r.places.rehearsal = r.rehearsal
+	return r.rehearse(ctx)
+}
+
+func newRehearsingRun(cfg Config, visit func(File), sources []Source) (*importRun, error) {
+	cfg.Checkpoint = ""
+	r, err := newRun(cfg, sources)
+	if err == nil {
+		r.rehearsal, err = newRehearsal(r, visit)
+	}
+	return r, err
+}
+
+func (r *importRun) rehearse(ctx context.Context) (Summary, error) {
+	if err := r.rehearsal.readSchemas(); err != nil {
+		return Summary{}, err
+	}
+	return r.run(ctx)
+}
+
+// previewOf returns an item for a visitor.
+func previewOf(i *item) File {
+	file := File{NewFile: i.file, Datasets: i.datasets}
+	if len(i.meta) > 0 {
+		file.Meta = maps.Clone(i.meta)
+		maps.Copy(file.Meta, i.file.Meta)
+	}
+	for _, one := range i.replicas {
+		file.Replicas = append(file.Replicas, Replica{one.rse, one.state, one.pfn})
+	}
+	return file
 }

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
 
+	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/client"
 )
 
@@ -100,7 +102,10 @@ func (r *importRun) registered(b batch, added []client.Added, registered *regist
 
 // refuse reports that something about a file was refused.
 func (r *importRun) refuse(i *item, where string, err error) {
-	r.tally.refuse(Refusal{Source: r.sources[i.source].Name, Line: i.number, Object: i.object, Item: i.did() + " " + where, Err: err})
+	if strings.Contains(err.Error(), "validating name") && strings.HasPrefix(where, "at ") && !i.pathNames && names.CheckPathName(i.file.Name) == nil {
+		r.note(i, "names were refused that a scope for paths accepts: add one with dapple scope add --path-names, or import with --create --path-names", "")
+	}
+	r.tally.refuse(Refusal{Source: r.sources[i.source].Name, Line: i.number, Object: i.object, Item: strings.TrimSuffix(i.did()+" "+where, " "), Err: err})
 }
 
 // isRefusal reports whether an error is about the items of the request or their RSE. A repeat would not help, and the
@@ -108,6 +113,8 @@ func (r *importRun) refuse(i *item, where string, err error) {
 func isRefusal(err error) bool {
 	var answer *client.Error
 	switch {
+	case errors.As(err, new(unfit)):
+		return true
 	case !errors.As(err, &answer) || errors.Is(err, client.ErrUnauthenticated):
 		return false
 	case errors.Is(err, client.ErrBlocked):

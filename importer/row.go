@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
-
-	"github.com/dapple-catalogue/dapple/client"
 )
 
 // row is what a row of a table says in other words than a line, or a line as a program makes it of a table.
@@ -21,11 +19,26 @@ type row struct {
 
 	dataset string // SCOPE:NAME, or a name in the scope of the file
 	listed  bool   // the PFN is that of a listing
+	dumped  bool   // the row is of a replica dump
+	// pathIsName is set if the row has no other name.
+	pathIsName bool
+	meta       map[string]any
 }
 
-// complete says in the words of a line what the row says.
-func (l *line) complete() error {
-	if l.DID == "" && l.Scope == "" && strings.Contains(l.Name, ":") {
+func (r *row) setMeta(key string, value any) {
+	if r.meta == nil {
+		r.meta = map[string]any{}
+	}
+	r.meta[key] = value
+}
+
+// completeName finds the scope and the name of a row. standard is the scope of rows that name none, or "".
+func (l *line) completeName(standard string) error {
+	if l.pathIsName = l.Name == "" && l.DID == ""; l.pathIsName {
+		l.Name = l.Path
+	}
+	l.Name, l.Path = strings.TrimPrefix(l.Name, "./"), strings.TrimPrefix(l.Path, "./") // as find writes them
+	if scope, _, found := strings.Cut(l.Name, ":"); found && l.DID == "" && l.Scope == "" && !l.pathIsName && scope == cmp.Or(standard, scope) {
 		l.DID, l.Name = l.Name, ""
 	}
 	if l.DID != "" {
@@ -37,16 +50,24 @@ func (l *line) complete() error {
 			return err
 		}
 	}
+	l.Scope = cmp.Or(l.Scope, standard)
+	return nil
+}
+
+// complete says in the words of a line what the row says.
+func (l *line) complete(scope string) error {
+	if err := l.completeName(scope); err != nil {
+		return err
+	}
 	if l.dataset != "" {
 		scope, name, found := strings.Cut(l.dataset, ":")
 		if !found {
 			scope, name = l.Scope, l.dataset
 		}
-		l.Dataset = &client.DIDName{Scope: scope, Name: name}
+		l.Dataset = &lineDataset{Scope: scope, Name: name}
 	}
 	if l.Checksum != "" {
-		adler32, md5, err := parseChecksum(l.Checksum)
-		if err = cmp.Or(err, agree(&l.Adler32, adler32), agree(&l.MD5, md5)); err != nil {
+		if err := setChecksum("")(l, l.Checksum); err != nil {
 			return err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
 )
 
 const (
@@ -49,6 +50,13 @@ type importRun struct {
 	resume     position
 	checkpoint *checkpoint
 	tally      tally
+	notes      notes
+	// used has the flags that had an effect.
+	used map[string]bool
+	// empty is a cluster without settings, which checks metadata.
+	empty *mirror.Cluster
+	// rehearsal is nil unless nothing is to be written.
+	rehearsal *rehearsal
 }
 
 // Run imports all lines of the sources, in constant memory. It reports and counts refused items and
@@ -56,42 +64,64 @@ type importRun struct {
 // cluster that cannot be reached or has no room for minutes, or the end of ctx. A read of a source
 // may outlast ctx; Run does not wait for it. Importing the same lines again is harmless.
 func Run(ctx context.Context, cfg Config, sources ...Source) (Summary, error) {
-	cfg, err := cfg.withDefaults()
+	r, err := newRun(cfg, sources)
 	if err != nil {
 		return Summary{}, err
 	}
-	r := &importRun{cfg: cfg, sources: sources, requests: semaphore.NewWeighted(int64(cfg.Clients))}
-	r.tally.start, r.tally.refusedTo = time.Now(), cfg.Refused
-	if r.checkpoint, err = openCheckpoint(cfg, sources, r.tally.refused.Load); err != nil {
-		return Summary{}, err
-	}
-	r.resume = r.checkpoint.saved.position
-	r.tally.refused.Store(r.checkpoint.saved.Refused)
 	if r.checkpoint.resumed && cfg.Resuming != nil {
 		cfg.Resuming(sources[r.resume.Source].Name, r.resume.Line+1)
 	}
-	if r.clients, err = cfg.connect(); err != nil {
+	if r.clients, err = r.cfg.connect(attempts); err != nil {
 		return Summary{}, err
 	}
-	defer func() {
-		for _, c := range r.clients {
-			c.Close()
-		}
-	}()
-	if r.datasets, err = lru.New[client.DIDName, struct{}](knownDatasets); err != nil {
+	defer r.close()
+	if err := r.begin(ctx); err != nil {
 		return Summary{}, err
 	}
-	if r.places, err = findPlaces(ctx, r.clients[0], cfg); err != nil {
-		return Summary{}, err
+	return r.run(ctx)
+}
+
+func newRun(cfg Config, sources []Source) (*importRun, error) {
+	cfg, err := cfg.withDefaults()
+	if err != nil {
+		return nil, err
+	}
+	r := &importRun{cfg: cfg, sources: sources, requests: semaphore.NewWeighted(int64(cfg.Clients)), used: map[string]bool{}, empty: mirror.New(nil)}
+	r.tally.start, r.tally.refusedTo = time.Now(), cfg.Refused
+	if r.checkpoint, err = openCheckpoint(cfg, sources, r.tally.refused.Load); err != nil {
+		return nil, err
+	}
+	r.resume = r.checkpoint.saved.position
+	r.tally.refused.Store(r.checkpoint.saved.Refused)
+	r.datasets, err = lru.New[client.DIDName, struct{}](knownDatasets)
+	return r, err
+}
+
+// begin asks the cluster what it has and can do.
+func (r *importRun) begin(ctx context.Context) (err error) {
+	if r.places, err = findPlaces(ctx, r.clients[0], r.cfg); err != nil {
+		return err
 	}
 	status, err := r.clients[0].ClusterStatus(ctx) // only admins see it
 	r.dates = err == nil && status.FeatureLevel >= datesLevel
+	return nil
+}
+
+func (r *importRun) close() {
+	for _, c := range r.clients {
+		c.Close()
+	}
+}
+
+// run imports the sources, and reports the progress meanwhile.
+func (r *importRun) run(ctx context.Context) (Summary, error) {
 	watching, stop := context.WithCancel(ctx)
 	var progress sync.WaitGroup
 	progress.Go(func() { r.watch(watching) })
-	err = r.all(ctx)
+	err := r.all(ctx)
 	stop()
 	progress.Wait()
+	r.warn()
 	if err == nil {
 		err = r.checkpoint.finish()
 	}
@@ -128,12 +158,17 @@ func (r *importRun) all(ctx context.Context) error {
 		window, size = nil, 0
 		last := items[len(items)-1]
 		end := r.checkpoint.begin(position{last.source, last.number})
+		done := make(chan struct{})
 		group.Go(func() error {
+			defer close(done)
 			if err := r.window(ctx, items); err != nil {
 				return err
 			}
 			return end()
 		})
+		if r.rehearsal != nil { // the reader uses it too
+			<-done
+		}
 	}
 	var failed error
 	for n := range r.sources {
@@ -159,63 +194,31 @@ func (r *importRun) all(ctx context.Context) error {
 func (r *importRun) read(ctx context.Context, n int, visit func(i *item, length int)) error {
 	name := r.sources[n].Name
 	text := io.TeeReader(newInterruptible(ctx, r.sources[n]), (*counter)(&r.tally.read))
-	err := readList(name, text, r.cfg.Ignored, func(e entry) error {
+	err := reading{r.cfg.Scope, r.cfg.RSE, r.cfg.Meta, r.cfg.Ignored}.readList(name, text, func(e entry) error {
 		if ctx.Err() != nil || r.resume.covers(n, e.number) {
 			return ctx.Err()
 		}
+		i, err := e.read()
+		if i == nil && err == nil || errors.Is(err, errNoPlace) {
+			return err
+		}
 		r.tally.lines.Add(1)
-		i, err := e.parse()
 		if err != nil {
 			r.tally.refuse(Refusal{Source: name, Line: e.number, Object: e.object, Err: err})
 			return nil
 		}
 		i.source, i.itemPosition = n, e.itemPosition
-		if err := r.settle(ctx, i); isRefusal(err) || errors.Is(err, errCutPath) { // of a path, or of a new scope or RSE
+		if err := r.settle(ctx, i); isRefusal(err) { // of a path, or of a new scope or RSE
 			r.tally.refuse(Refusal{Source: name, Line: e.number, Object: e.object, Item: i.did(), Err: err})
 			return nil
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", i.did(), err)
 		}
+		r.noteUse(i)
 		visit(i, e.length)
 		return nil
 	})
 	return cmp.Or(ctx.Err(), err)
-}
-
-// settle gives a file its dataset and checks that the places that it names are there.
-func (r *importRun) settle(ctx context.Context, i *item) error {
-	if len(i.datasets) == 0 && r.cfg.Dataset.Name != "" {
-		i.datasets = []client.DIDName{r.cfg.Dataset}
-	}
-	if r.places == nil { // a preview
-		return nil
-	}
-	if !r.dates {
-		i.file.Meta = nil
-	}
-	if err := r.places.scope(ctx, i.file.Scope); err != nil {
-		return err
-	}
-	for _, d := range i.datasets {
-		if err := r.places.scope(ctx, d.Scope); err != nil {
-			return err
-		}
-	}
-	for n := range i.replicas {
-		deterministic, err := r.places.rse(ctx, i.replicas[n].rse)
-		if err != nil {
-			return err
-		}
-		if deterministic && i.replicas[n].listed {
-			i.replicas[n].pfn = "" // it follows from the name, and the host may be another here
-		}
-		if path := i.replicas[n].path; !deterministic && path != "" {
-			if i.replicas[n].pfn, err = r.places.pfn(ctx, i.replicas[n].rse, path); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 // counter counts bytes.

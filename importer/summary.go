@@ -20,6 +20,8 @@ type Summary struct {
 	Refused int64
 	// WithoutChecksum counts the files whose lines have neither an adler32 nor an md5.
 	WithoutChecksum int64
+	// Described counts the files whose metadata were set.
+	Described int64
 	// Elapsed is the time since the beginning.
 	Elapsed time.Duration
 }
@@ -57,7 +59,7 @@ func (r Refusal) String() string {
 type tally struct {
 	start                                                     time.Time
 	read, lines, files, replicas, datasets, attached, refused atomic.Int64
-	withoutChecksum                                           atomic.Int64
+	withoutChecksum, described                                atomic.Int64
 
 	mu        sync.Mutex // calls of refusedTo
 	refusedTo func(Refusal)
@@ -66,7 +68,7 @@ type tally struct {
 // file counts a file that has a replica.
 func (t *tally) file(i *item) {
 	t.files.Add(1)
-	if i.file.Adler32 == "" && i.file.MD5 == "" {
+	if i.file.Adler32 == "" && i.file.MD5 == "" && len(i.replicas) > 0 {
 		t.withoutChecksum.Add(1)
 	}
 }
@@ -83,6 +85,7 @@ func (t *tally) refuse(r Refusal) {
 func (t *tally) summary() Summary {
 	return Summary{
 		Read: t.read.Load(), Lines: t.lines.Load(), Files: t.files.Load(), Replicas: t.replicas.Load(), Datasets: t.datasets.Load(),
-		Attached: t.attached.Load(), Refused: t.refused.Load(), WithoutChecksum: t.withoutChecksum.Load(), Elapsed: time.Since(t.start),
+		Attached: t.attached.Load(), Refused: t.refused.Load(), WithoutChecksum: t.withoutChecksum.Load(), Described: t.described.Load(),
+		Elapsed: time.Since(t.start),
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
 // Ignored are columns of a table that an import does not know.
@@ -28,29 +30,33 @@ type table struct {
 	separator    rune
 	titles       []string
 	columns      []column // set is nil for one that is ignored
-	ignored      func(Ignored)
+	keys         []string // of metadata, by column; "" for none
+	reading
+	// dumped is set for a replica dump, and decimal once a row has shown that checksums are in decimal digits.
+	dumped, decimal bool
 }
 
 // newTable returns the table with this header, or nil if the line is none: it names fewer than two columns of an
 // import, or none with the name of a file. A row of a replica dump stands for the header that it lacks.
-func newTable(header string) (best *table) {
+func (o reading) newTable(header string) (best *table) {
 	most := 1
 	for _, separator := range separators {
-		t := &table{separator: separator}
+		t := &table{separator: separator, reading: o}
 		titles, err := t.reader(strings.NewReader(header)).Read()
 		if err != nil {
 			continue
 		}
 		if isDumpRow(titles) {
-			return dumpTable(separator)
+			return o.dumpTable(separator, len(titles))
 		}
 		known, named := 0, false
 		for _, title := range titles {
 			c, found := columnOf(title)
 			t.titles, t.columns = append(t.titles, strings.TrimSpace(title)), append(t.columns, c)
-			if found {
+			key := o.metaKey(strings.TrimSpace(title), found)
+			if t.keys = append(t.keys, key); found || key != "" {
 				known++
-				named = named || c.about == aboutName
+				named = named || c.about == aboutName || c.about == aboutPath
 			}
 		}
 		if named && known > most {
@@ -64,16 +70,22 @@ func newTable(header string) (best *table) {
 var dumpTitles = []string{"RSE", "scope", "name", "checksum", "size", "created_at", "path", "", "state"}
 
 func isDumpRow(cells []string) bool {
-	if len(cells) != len(dumpTitles) {
+	if last := len(dumpTitles) - 1; len(cells) <= last || len(cells) > last+1 && !isState(cells[last]) {
 		return false
 	}
-	_, err := parseSize(cells[4])
+	_, err := units.ParseFileSize(cells[4])
 	return err == nil
 }
 
-func dumpTable(separator rune) *table {
-	t := &table{separator: separator, titles: dumpTitles}
-	for _, title := range dumpTitles {
+func isState(cell string) bool {
+	_, known := letter(cell)
+	return known && len(cell) == 1
+}
+
+func (o reading) dumpTable(separator rune, width int) *table {
+	t := &table{separator: separator, titles: make([]string, width), keys: make([]string, width), reading: o, dumped: true}
+	copy(t.titles, dumpTitles)
+	for _, title := range t.titles {
 		c, _ := columnOf(title)
 		t.columns = append(t.columns, c)
 	}
@@ -82,10 +94,20 @@ func dumpTable(separator rune) *table {
 
 // check returns an error if the table lacks a column that an import needs.
 func (t *table) check() error {
-	for _, about := range []string{aboutSize, aboutRSE} {
-		if !slices.ContainsFunc(t.columns, func(c column) bool { return c.about == about }) {
-			return fmt.Errorf("the table has no column for the %s of the files: give it the title %q", about, strings.ToLower(about))
+	has := func(about string) bool {
+		return slices.ContainsFunc(t.columns, func(c column) bool { return c.about == about })
+	}
+	for _, key := range t.meta {
+		if key != otherColumns && !slices.Contains(t.keys, key) {
+			return fmt.Errorf("the table has no column %q for --meta: its columns are %s", key, strings.Join(t.titles, ", "))
 		}
+	}
+	switch {
+	case len(t.meta) > 0:
+	case !has(aboutSize):
+		return errors.New(`the table has no column for the size of the files: give it the title "size", or name its columns of metadata with --meta`)
+	case !has(aboutRSE) && t.rse == "":
+		return errors.New(`the table has no column for the RSE of the files: give it the title "rse", or name the RSE with --rse`)
 	}
 	return nil
 }
@@ -126,7 +148,7 @@ func (t *table) each(name string, from *bufio.Reader, visit func(entry) error) e
 		}
 		if err == nil && (wrong != nil || !t.isEmpty(cells)) {
 			length := int(rows.InputOffset() - start)
-			err = visit(entry{itemPosition: at, length: length, row: func() (*item, error) { return t.parse(cells, wrong) }})
+			err = visit(entry{itemPosition: at, length: length, read: func() (*item, error) { return t.parse(cells, wrong) }})
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", at.in(name), err)
@@ -137,7 +159,7 @@ func (t *table) each(name string, from *bufio.Reader, visit func(entry) error) e
 func (t *table) reportIgnored(name string) {
 	var ignored []string
 	for i, c := range t.columns {
-		if c.set == nil && t.titles[i] != "" {
+		if c.set == nil && t.titles[i] != "" && t.keys[i] == "" {
 			ignored = append(ignored, t.titles[i])
 		}
 	}
@@ -151,7 +173,8 @@ func (t *table) isEmpty(cells []string) bool {
 	hasText := func(cell string) bool {
 		return strings.ContainsFunc(cell, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) })
 	}
-	return !slices.ContainsFunc(cells, hasText) || slices.EqualFunc(cells, t.titles, func(cell, title string) bool { return strings.TrimSpace(cell) == title })
+	isTotal := t.separator == '|' && len(cells) == 1 && strings.HasPrefix(cells[0], "Total ") // below a table of Rucio
+	return !slices.ContainsFunc(cells, hasText) || isTotal || slices.EqualFunc(cells, t.titles, func(cell, title string) bool { return strings.TrimSpace(cell) == title })
 }
 
 // parse reads the cells of a row, or says what is wrong with its quotation marks.
@@ -159,7 +182,7 @@ func (t *table) parse(cells []string, wrong *csv.ParseError) (*item, error) {
 	if wrong != nil {
 		return nil, fmt.Errorf("the quotation mark at character %d is in the middle of a text: double it, and put the text into quotation marks", wrong.Column)
 	}
-	l := &line{}
+	l := &line{row: row{dumped: t.dumped}}
 	for i, cell := range cells {
 		cell = strings.TrimSpace(cell)
 		switch {
@@ -167,14 +190,34 @@ func (t *table) parse(cells []string, wrong *csv.ParseError) (*item, error) {
 			continue
 		case i >= len(t.columns):
 			return nil, fmt.Errorf("the row has %d columns and the header %d: put a text with the separator %q into quotation marks", len(cells), len(t.columns), t.separator)
-		case t.columns[i].set == nil:
+		case t.columns[i].set == nil && t.keys[i] == "":
 			continue
 		case !utf8.ValidString(cell):
 			return nil, fmt.Errorf("column %s: %q is not in UTF-8: save the table in that encoding", t.titles[i], cell)
 		}
-		if err := t.columns[i].set(l, cell); err != nil {
+		if err := t.set(l, i, cell); err != nil {
 			return nil, fmt.Errorf("column %s: %w", t.titles[i], err)
 		}
 	}
-	return l.item()
+	if t.decimal && len(l.Adler32) > 1 && strings.Trim(l.Adler32, "0123456789") == "" && l.Adler32[0] != '0' {
+		return nil, fmt.Errorf("the checksum %q is ambiguous, because an earlier row has one in decimal digits: write all in hexadecimal ones", l.Adler32)
+	}
+	return t.item(l)
+}
+
+// set reads the cell of a column.
+func (t *table) set(l *line, column int, cell string) error {
+	if key := t.keys[column]; key != "" {
+		value, err := metaValue(key, cell, t.separator == ';')
+		if err != nil {
+			return err
+		}
+		l.setMeta(key, value)
+	}
+	if t.columns[column].set == nil {
+		return nil
+	}
+	err := t.columns[column].set(l, cell)
+	t.decimal = t.decimal || errors.Is(err, errDecimal)
+	return err
 }

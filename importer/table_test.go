@@ -118,7 +118,7 @@ func TestRefusedRows(t *testing.T) {
 		`s,f,1.23457E+11,1,R`:    `"1.23457E+11" has lost its last digits in a spreadsheet`,
 		`s,f,1.23457e+11,1,R`:    `"1.23457e+11" was rounded to 6 digits`,
 		`s,f,1,crc32:1a2b3c4d,R`: `"crc32:1a2b3c4d" is neither adler32 nor md5`,
-		`s,f,12 GB,1,R`:          `"12 GB" is not a size in bytes`,
+		`s,f,12 GB,1,R`:          `"12 GB" is rounded: give the size in bytes`,
 		`s,f,1e30,1,R`:           `"1e30" is too large`,
 		`s,f,1,1.2E+45,R`:        `column Checksum: "1.2E+45" is no Adler-32 or MD5`,
 		`s,f,,1,R`:               "in:2: bytes is required",
@@ -134,7 +134,7 @@ func TestRefusedRows(t *testing.T) {
 	}
 	_, refused, err := preview(t, "did,size,rse,scope,adler32,checksum\ns:f,1,R,t,,\ns:f,1,R,s,1,2\n")
 	require.NoError(t, err)
-	require.Equal(t, []string{`in:2: it is both "t" and "s"`, `in:3: column checksum: it is both "00000001" and "00000002"`}, refused)
+	require.Equal(t, []string{`in:2: it is both "t" and "s"`, `in:3: column checksum: it is both "1" and "2"`}, refused)
 }
 
 // A list that cannot be read to its end ends the import, and says where.

@@ -9,14 +9,24 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// window registers the replicas of files, and then puts the files into their datasets.
+// window registers the replicas of files, and then sets their metadata and puts them into their datasets.
 func (r *importRun) window(ctx context.Context, items []*item) error {
 	registered := &registry{there: make(map[*item]bool, len(items))}
-	err := each(ctx, r, byRSE(items, r.cfg.Batch), func(ctx context.Context, b batch) error { return r.register(ctx, b, registered) })
+	items, err := r.complete(ctx, items, registered.there)
+	if err != nil {
+		return err
+	}
+	if r.rehearsal != nil {
+		return r.rehearsal.window(ctx, items, registered.there)
+	}
+	err = each(ctx, r, byRSE(items, r.cfg.Batch), func(ctx context.Context, b batch) error { return r.register(ctx, b, registered) })
 	for i := range registered.there {
 		r.tally.file(i)
 	}
 	if err != nil {
+		return err
+	}
+	if err := each(ctx, r, slices.Collect(slices.Chunk(r.descriptions(items, registered.there), r.cfg.Batch)), r.describe); err != nil {
 		return err
 	}
 	pairs, datasets := memberships(items, registered.there)

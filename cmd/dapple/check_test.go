@@ -84,7 +84,7 @@ func TestCheckRefusesFlags(t *testing.T) {
 		"goes with --undo":             {"--storage", "file:///x", "--datasets", "x"},
 		"leave out":                    {"--storage", "file:///x", "--listed-at", "2026-01-01T00:00:00Z"},
 		"is in the future":             {"--storage-dump", "x", "--listed-at", "2999-01-01T00:00:00Z"},
-		"such as 2026-01-31T06:00:00Z": {"--storage-dump", "x", "--listed-at", "2026-01-01"},
+		"such as 2026-01-31T06:00:00Z": {"--storage-dump", "x", "--listed-at", "yesterday"},
 		"begins with none of":          {"--storage", "root://x"},
 		"neither a number":             {"--storage", "file:///x", "--max-lost", "many"},
 	} {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -19,8 +20,9 @@ import (
 
 // dumpCmd writes what the catalogue holds.
 type dumpCmd struct {
-	To  string `arg:"" name:"file" help:"File to write, compressed if it ends in .gz or .zst; - is standard output. With --rse, it may end in .parquet. {rse} in the name makes one file per RSE."`
-	RSE string `name:"rse" help:"Write the replicas at the RSEs of this expression, in the format of Rucio's replica dumps; * is every RSE." placeholder:"EXPRESSION"`
+	To   string `arg:"" name:"file" help:"File to write, compressed if it ends in .gz or .zst; - is standard output. With --rse, it may end in .parquet. {rse} in the name makes one file per RSE."`
+	RSE  string `name:"rse" help:"Write the replicas at the RSEs of this expression, in the format of Rucio's replica dumps; * is every RSE." placeholder:"EXPRESSION"`
+	JSON bool   `name:"json" env:"-" help:"Print the name of the file and the log index of the dump as JSON."`
 
 	Session cli.Session `embed:""`
 }
@@ -29,6 +31,8 @@ type dumpCmd struct {
 func (d *dumpCmd) Run(ctx context.Context, s *cli.Streams) error {
 	perRSE, isParquet := strings.Contains(d.To, dump.Placeholder), strings.HasSuffix(d.To, dump.EndingParquet)
 	switch {
+	case d.JSON && d.To == "-":
+		return cli.WithCode(exitUsage, errors.New("--json and the dump would both go to standard output: name a file"))
 	case (perRSE || isParquet) && d.RSE == "":
 		return cli.WithCode(exitUsage, fmt.Errorf("%s can only hold replicas: name their RSEs with --rse, or write --rse '*'", d.To))
 	case perRSE && isParquet: // each would need memory for many rows
@@ -56,6 +60,9 @@ func (d *dumpCmd) Run(ctx context.Context, s *cli.Streams) error {
 		done()
 		if err != nil {
 			return fmt.Errorf("the dump broke off: %w", err)
+		}
+		if d.JSON {
+			return json.NewEncoder(s.Out).Encode(map[string]any{"file": d.To, "index": from.Index})
 		}
 		fmt.Fprintf(s.Err, "%s: the catalogue at index %d\n", d.To, from.Index)
 		return nil

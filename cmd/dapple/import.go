@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/workbook"
 	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/importer"
 )
@@ -23,11 +25,17 @@ type importCmd struct {
 	Batch       int      `default:"1000" help:"Maximum number of items per request."`
 	Create      bool     `help:"Add missing scopes and RSEs. The RSEs are deterministic and have no protocol."`
 	Dataset     string   `help:"Dataset for lines that name none." placeholder:"SCOPE:NAME"`
-	DryRun      bool     `env:"-" help:"Read the files, show the first items as they are understood, and import nothing."`
+	PathNames   bool     `env:"-" help:"The scopes that --create adds accept any path as a name, also with spaces and accents."`
+	Scope       string   `env:"-" help:"Scope for lines that name none." predictor:"scope"`
+	RSE         string   `name:"rse" env:"-" help:"RSE for lines that name none." predictor:"rse"`
+	Meta        []string `env:"-" help:"Columns to store as metadata of the files; * is all that are not imported otherwise. For files that are registered, the table needs no size and no RSE." placeholder:"COLUMN"`
+	Folder      string   `env:"-" type:"existingdir" help:"Folder to which the paths of md5sum or another listing are relative; its files tell missing sizes. By default that of the RSE, or the current one." placeholder:"PATH"`
+	JSON        bool     `name:"json" env:"-" help:"Print the summary as JSON."`
+	DryRun      bool     `env:"-" help:"Check the files as an import does, show the first items as they are understood, and import nothing. Without a login, the catalogue is not compared."`
 	// Checkpoint and Rejects are for long imports.
 	Checkpoint string   `help:"File that keeps how far the import has come. If it exists, the import resumes there. A complete import removes it." placeholder:"FILE"`
 	Rejects    string   `help:"File to which every refused item is appended, with its line and the reason." placeholder:"FILE"`
-	Files      []string `arg:"" optional:"" name:"file" help:"Files to import; - or none is standard input."`
+	Files      []string `arg:"" optional:"" name:"file" help:"Files to import: tables, .xlsx workbooks, JSON, replica dumps, or listings such as those of md5sum and rclone lsjson; - or none is standard input."`
 }
 
 // shownRefusals is how many refusals are printed; the rest is counted.
@@ -39,11 +47,12 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
-	login, err := i.login(s)
-	if err != nil {
-		return err
+	login, offline := i.login(s)
+	if offline != nil && !i.DryRun {
+		return offline
 	}
-	sources, size, closeAll, err := openSources(i.Files)
+	result := &imported{DryRun: i.DryRun, stderr: s.Err}
+	sources, size, closeAll, err := openSources(i.Files, i.Meta, result.warn)
 	if err != nil {
 		return err
 	}
@@ -53,77 +62,60 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return err
 	}
 	defer rejects.Close()
-	refused := 0
 	cfg := importer.Config{
+		Targets: login.URLs, User: login.User, Password: login.Password, Token: login.Token, Account: login.Account, TLS: login.TLS,
 		Clients: i.Clients, Batch: i.Batch, Create: i.Create, Dataset: dataset, Checkpoint: i.Checkpoint,
+		Scope: i.Scope, RSE: i.RSE, PathNames: i.PathNames, Meta: i.Meta, Folder: i.Folder,
 		Resuming: func(source string, line int) { fmt.Fprintf(s.Err, "resuming at %s:%d\n", source, line) },
 		Ignored: func(t importer.Ignored) {
-			fmt.Fprintf(s.Err, "%s:%d: columns that are not imported: %s\n", t.Source, t.Line, oneLine(strings.Join(t.Columns, ", ")))
+			result.warn(fmt.Sprintf("%s:%d: columns that are not imported: %s", t.Source, t.Line, strings.Join(t.Columns, ", ")))
 		},
+		Warning: func(text string) { result.warn("warning: " + text) },
 		Refused: func(r importer.Refusal) {
 			rejects.add(r)
-			if refused++; refused <= shownRefusals {
-				fmt.Fprintln(s.Err, r)
-			}
+			result.refuse(r)
 		},
 	}
-	if i.DryRun {
-		return errors.Join(i.preview(ctx, s, cfg, sources), rejects.err)
-	}
-	cfg.Targets, cfg.User, cfg.Password, cfg.Token, cfg.Account, cfg.TLS = login.URLs, login.User, login.Password, login.Token, login.Account, login.TLS
 	show, done := progress(s.Err)
 	cfg.Progress = importProgress(show, size)
-	summary, err := importer.Run(ctx, cfg, sources...)
+	var summary importer.Summary
+	if i.DryRun {
+		summary, err = result.rehearse(ctx, cfg, sources, offline)
+	} else {
+		summary, err = importer.Run(ctx, cfg, sources...)
+	}
 	done()
-	switch {
-	case errors.Is(err, importer.ErrConfig):
+	if errors.Is(err, importer.ErrConfig) {
 		return cli.WithCode(exitUsage, err)
+	}
+	err = i.explain(ctx, &login, err)
+	if err == nil || summary.Lines > 0 || i.DryRun {
+		err = errors.Join(err, result.print(s.Out, summary, i.JSON))
+	}
+	return cmp.Or(errors.Join(err, rejects.err), result.failure())
+}
+
+// explain says what to do about an error that has ended an import.
+func (i *importCmd) explain(ctx context.Context, login *client.Config, err error) error {
+	switch {
 	case errors.Is(err, importer.ErrMissing) && !i.Create:
 		err = fmt.Errorf("%w; --create adds it", err)
 	case errors.Is(err, client.ErrUnauthenticated) && login.Token != "":
 		err = cli.WithCode(cli.ExitLogin, fmt.Errorf("%w; log in again with: dapple login, and repeat the import: what is registered already does no harm", err))
-	case ctx.Err() != nil && errors.Is(err, context.Canceled):
+	case ctx.Err() != nil && errors.Is(err, context.Canceled) && !i.DryRun:
 		err = errors.New("interrupted; repeat the import to complete it: what is registered already does no harm")
 	default:
-		err = i.Explain(&login, err)
-	}
-	if err == nil || summary.Lines > 0 {
-		printSummary(s.Out, summary)
-		warnOfChecksums(s.Err, summary)
-	}
-	err = errors.Join(err, rejects.err)
-	if err == nil && summary.Refused > 0 {
-		err = fmt.Errorf("%d items were refused", summary.Refused)
-		if summary.Refused > shownRefusals {
-			err = fmt.Errorf("%w, of which the first %d are shown", err, shownRefusals)
-		}
+		err = i.Explain(login, err)
 	}
 	return err
 }
 
-// login returns how to reach the nodes, which a dry run does not need.
+// login returns how to reach the nodes.
 func (i *importCmd) login(s *cli.Streams) (client.Config, error) {
-	if i.DryRun {
-		return client.Config{}, nil
-	}
 	if len(i.Target) > 0 {
 		i.URL = i.Target
 	}
 	return i.ClientConfig(s, i.Account)
-}
-
-func printSummary(w io.Writer, s importer.Summary) {
-	fmt.Fprintf(w, "%d lines, %d files, %d replicas, %d datasets created, %d files in datasets, %d refused\n",
-		s.Lines, s.Files, s.Replicas, s.Datasets, s.Attached, s.Refused)
-	fmt.Fprintf(w, "%.1f s: %.0f files/s, %.0f replicas/s\n", s.Elapsed.Seconds(), s.Rate(s.Files), s.Rate(s.Replicas))
-}
-
-// warnOfChecksums reports the files that the input leaves unprotected.
-func warnOfChecksums(w io.Writer, s importer.Summary) {
-	if s.WithoutChecksum > 0 {
-		fmt.Fprintf(w, "%d of %d files have no checksum in the input, so damage to them can go unnoticed. "+
-			"Import them again with adler32 or md5, or let a mover copy or scrub them.\n", s.WithoutChecksum, s.Files)
-	}
 }
 
 // importProgress shows how much of the input is read. Where its size is not known the bar stays
@@ -151,8 +143,8 @@ func didName(text string) (client.DIDName, error) {
 }
 
 // openSources opens the files of an import, and returns their size together, 0 where it is not
-// known.
-func openSources(names []string) (sources []importer.Source, size int64, closeAll func(), err error) {
+// known. A workbook has a source for each sheet with a table; warn is called for the others.
+func openSources(names, meta []string, warn func(string)) (sources []importer.Source, size int64, closeAll func(), err error) {
 	var opened []io.Closer
 	closeAll = func() {
 		for _, c := range opened {
@@ -173,6 +165,15 @@ func openSources(names []string) (sources []importer.Source, size int64, closeAl
 			closeAll()
 			return nil, 0, nil, err
 		}
+		if workbook.Is(f) {
+			book, sheets, err := openSheets(f, meta, warn)
+			if err != nil {
+				closeAll()
+				return nil, 0, nil, fmt.Errorf("%s: %w", name, err)
+			}
+			opened, sources, known = append(opened, book), append(sources, sheets...), false
+			continue
+		}
 		unpacked, err := dump.Unpack(name, f)
 		if err != nil {
 			f.Close()
@@ -185,7 +186,7 @@ func openSources(names []string) (sources []importer.Source, size int64, closeAl
 		isFile := err == nil && info.Mode().IsRegular()
 		if isFile {
 			size += info.Size()
-			source.Version = fmt.Sprintf("%d bytes of %s", info.Size(), info.ModTime().UTC().Format(time.RFC3339Nano))
+			source.Version = versionOf(info)
 		}
 		known = known && isFile && !dump.IsPacked(name)
 		sources = append(sources, source)
@@ -194,4 +195,35 @@ func openSources(names []string) (sources []importer.Source, size int64, closeAl
 		size = 0
 	}
 	return sources, size, closeAll, nil
+}
+
+func versionOf(info os.FileInfo) string {
+	return fmt.Sprintf("%d bytes of %s", info.Size(), info.ModTime().UTC().Format(time.RFC3339Nano))
+}
+
+// openSheets returns the sheets of a workbook that are visible and have a table. It closes the file.
+func openSheets(f *os.File, meta []string, warn func(string)) (book *workbook.Book, sources []importer.Source, err error) {
+	defer f.Close()
+	info, err := f.Stat()
+	if err == nil {
+		book, err = workbook.Open(f.Name())
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, sheet := range book.Sheets() {
+		name := fmt.Sprintf("%s[%s]", f.Name(), sheet.Name)
+		switch {
+		case sheet.Hidden:
+			warn(name + ": the sheet is hidden, and is not imported")
+		case !importer.HasHeader(book.CSV(sheet.Name), meta):
+			warn(name + ": the sheet has no header with a column for the name, and is not imported")
+		default:
+			sources = append(sources, importer.Source{Name: name, Reader: book.CSV(sheet.Name), Version: versionOf(info)})
+		}
+	}
+	if len(sources) == 0 {
+		return nil, nil, errors.Join(errors.New(`no sheet has a table of files: give the columns titles such as "name" and "size"`), book.Close())
+	}
+	return book, sources, nil
 }

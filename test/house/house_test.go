@@ -179,18 +179,21 @@ var imports = map[string][]string{
 	// Clients of the API. The Go client is a library for others: nothing of the server comes with it.
 	"client":       {},
 	"bench":        {"client", "internal/httpload"},
-	"importer":     {"client", "command", "dump", "internal/units"},
+	"importer":     {"catalogue/names", "catalogue/rse", "importer/internal/mirror", "internal/listing", "client", "command", "dump", "internal/units"},
 	"migration":    {"internal/rseattr", "client"},
 	"mover":        {"client", "dump", "storage", "internal/adler"},
 	"notify":       {"client", "internal/durable"},
 	"ruciodb":      {"client", "catalogue/rse"},
-	"storagecheck": {"client", "command", "dump", "storage"},
+	"storagecheck": {"internal/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/jsondiff"},
 
 	"cli":         {"client", "internal/rseattr", "cli/internal/columns", "cli/internal/custody", "internal/durable", "internal/severity", "internal/typo", "internal/password", "internal/units", "internal/localcopies", "internal/locations", "internal/storageflags"},
 	"cli/operate": {"cli", "client", "internal/units"},
 
 	"cmd/dapple/internal/flagvalue": {"internal/units"},
+	"cmd/dapple/internal/workbook":  {},
+	"internal/listing":              {"dump"},
+	"importer/internal/mirror":      {"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "client", "command"},
 
 	"cli/internal/columns":         {},
 	"cli/internal/custody":         {"client"},
@@ -201,7 +204,7 @@ var imports = map[string][]string{
 		"backup", "storage", "bench", "cli", "cli/operate", "client", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
 		"internal/authority", "internal/connlimit", "internal/halt", "internal/logfile", "internal/logqueue", "internal/openfiles", "internal/version",
 		"cmd/dapple/internal/trashcmd", "cmd/dapple/internal/upgradecmd",
-		"cmd/dapple/internal/flagvalue", "internal/units",
+		"cmd/dapple/internal/flagvalue", "cmd/dapple/internal/workbook", "internal/units",
 		"internal/storageflags", "cmd/dapple/internal/copycmd",
 		"internal/storageflags",
 		"cmd/dapple/internal/addcmd", "cmd/dapple/internal/verifycmd",

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/xuri/excelize/v2"
+)
+
+// decoded returns what a command has printed.
+func decoded(t *testing.T, text string) (object map[string]any) {
+	t.Helper()
+	require.NoError(t, json.Unmarshal([]byte(text), &object), text)
+	return object
+}
+
+func TestImportAsPeopleHaveIt(t *testing.T) {
+	t.Parallel()
+	const md5 = "d41d8cd98f00b204e9800998ecf8427e"
+	do, folder := asRoot(t), t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(folder, "run"), 0o700))
+	for name, content := range map[string]string{"run/a b.txt": "abc", "run/b": "abcd", "dark": "abcde"} {
+		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(content), 0o600))
+	}
+	do(0, "rse", "add", "LAB", "--non-deterministic", "--protocol", "file://localhost"+folder)
+	do(0, "rse", "add", "HASHED", "--protocol", "file://localhost/hashed")
+	do(0, "scope", "add", "plain")
+	into := []string{"import", "--create", "--scope", "lab", "--rse", "LAB"}
+	file := func(name string) map[string]any {
+		t.Helper()
+		out, _ := do(0, "did", "meta", "--json", name)
+		return decoded(t, out)
+	}
+
+	t.Run("listings", func(t *testing.T) {
+		sums := writeFile(t, md5+"  ./run/a b.txt\n"+md5+"  gone\n")
+		_, said := do(exitFailure, "import", sums)
+		require.Contains(t, said, "give them with --scope and --rse")
+		out, said := do(exitFailure, append(into, "--path-names", "--json", sums)...)
+		require.Contains(t, said, ":2: lab:gone: the list has no size for it")
+		require.Subset(t, decoded(t, out), map[string]any{"files": 1.0, "refused": 1.0})
+		require.Subset(t, file("lab:run/a b.txt"), map[string]any{"bytes": 3.0, "md5": md5})
+		do(0, append(into, "--folder", filepath.Join(folder, "run"), writeFile(t, `[{"Path":"sub","IsDir":true},{"Path":"b","Size":4,"IsDir":false}]`))...)
+		do(0, append(into, writeFile(t, "dark\n"))...)
+		out, _ = do(0, "replica", "list", "--json", "lab:run/b", "lab:dark")
+		require.Contains(t, out, folder+`/run/b"`)
+		require.Contains(t, out, `"bytes":5`)
+	})
+
+	t.Run("metadata", func(t *testing.T) {
+		do(0, append(into, "--meta", "temp", writeFile(t, "path,size,temp\nm1,1,1\n"))...)
+		_, said := do(exitFailure, "import", "--scope", "lab", "--meta", "*", writeFile(t, "Name;temp;id;ok\nm1;12,5;007;TRUE\nunknown;1;;\n"))
+		require.Contains(t, said, ":3: lab:unknown: the catalogue has no such file")
+		do(0, "import", writeFile(t, `{"did":"lab:m1","meta":{"organism":"rat"}}`))
+		require.Subset(t, file("lab:m1"), map[string]any{"temp": 12.5, "id": "007", "ok": true, "organism": "rat"})
+		_, said = do(exitFailure, append(into, "--meta", "tmp", writeFile(t, "name,size,temp\nm1,1,1\n"))...)
+		require.Contains(t, said, `no column "tmp"`)
+	})
+
+	t.Run("path at a deterministic RSE", func(t *testing.T) {
+		_, said := do(exitFailure, "import", writeFile(t, "scope,name,size,rse,path\nplain,a.txt,2,HASHED,a.txt\n"))
+		require.Contains(t, said, "--non-deterministic")
+		_, said = do(0, "import", writeFile(t, "HASHED\tplain\tdumped\tNone\t1\t-\tplain/aa/bb/dumped\t-\tA\t-\t\n"))
+		require.Contains(t, said, "at other paths than the dump has")
+	})
+
+	t.Run("a dry run refuses what the import refuses", func(t *testing.T) {
+		do(0, "import", "--dataset", "plain:closed", writeFile(t, "did,size,rse,path\nplain:known,1,LAB,known\n"))
+		do(0, "did", "close", "plain:closed")
+		list := writeFile(t, strings.Join([]string{
+			"did,size,rse,path,created_at,dataset", "plain:good,1,HASHED,,2024-03-04T06:00:00+02:00,", "plain:a b,1,HASHED,,,", "plain:swap,1,HASHED,,04.03.2024,",
+			"plain:future,1,HASHED,,2999-01-01,", "plain:known,2,HASHED,,,", "plain:taken,1,LAB,known,,", "plain:pathless,1,LAB,,,", "plain:late,1,HASHED,,,closed",
+			"plain:closed,1,HASHED,,,", "plain:x,1,lower,,,", "plain:up,1,LAB,../up,,", "plain:known,1,LAB,known,,closed", "plain:odd,1,HASHED,,,no name",
+		}, "\n"))
+		lines := func(more ...string) (refused []float64) {
+			out, _ := do(exitFailure, append([]string{"import", "--create", "--json", list}, more...)...)
+			for _, one := range decoded(t, out)["refusals"].([]any) {
+				refused = append(refused, one.(map[string]any)["line"].(float64))
+			}
+			return refused
+		}
+		before, _ := do(0, "dump", "-")
+		want := []float64{3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 14}
+		require.ElementsMatch(t, want, lines("--dry-run"))
+		after, _ := do(0, "dump", "-")
+		require.Equal(t, before, after)
+		require.ElementsMatch(t, want, lines())
+		require.Equal(t, "Mon, 04 Mar 2024 04:00:00 UTC", file("plain:good")["created_at"])
+	})
+
+	t.Run("dump as JSON", func(t *testing.T) {
+		out, _ := do(0, "dump", "--json", filepath.Join(t.TempDir(), "files"))
+		require.Positive(t, decoded(t, out)["index"])
+		do(exitUsage, "dump", "--json", "-")
+	})
+}
+
+func TestImportOfAWorkbook(t *testing.T) {
+	t.Parallel()
+	book, name := excelize.NewFile(), filepath.Join(t.TempDir(), "files.xlsx")
+	_, err := book.NewSheet("Files")
+	require.NoError(t, errors.Join(err, book.SetCellValue("Sheet1", "A1", "Notes on the first run"),
+		book.SetSheetRow("Files", "A3", &[]any{"Scope", "File name", "Size", "Created at", "temp"}),
+		book.SetSheetRow("Files", "A4", &[]any{"lab", "a.tif", 123456789012, time.Date(2024, 3, 4, 6, 0, 0, 0, time.UTC), 0.1}),
+		book.SetSheetRow("Files", "A6", &[]any{"lab", "b.tif", "much"}), book.SaveAs(name)))
+	var out bytes.Buffer
+	require.Equal(t, exitFailure, run(t.Context(), []string{"import", "--dry-run", "--rse", "R", "--meta", "*", name}, &out, &out), out.String())
+	require.Regexp(t, `lab:a.tif +123456789012 +- +R A +- +created_at="2024-03-04 06:00:00" temp=0.1\n`, out.String())
+	require.Contains(t, out.String(), "files.xlsx[Sheet1]: the sheet has no header")
+	require.Contains(t, out.String(), `files.xlsx[Files]:6: column Size: "much"`)
+}

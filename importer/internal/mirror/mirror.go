@@ -1,0 +1,100 @@
+// Package mirror holds the settings of a cluster in memory, so that an import can run the server's own
+// checks of names, paths and metadata without writing anything.
+package mirror
+
+import (
+	"cmp"
+	"encoding/json"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// records are a catalogue's records by key. The checks only read single ones.
+type records map[string][]byte
+
+func (r records) Get(key []byte) ([]byte, bool, error) {
+	value, found := r[string(key)]
+	return value, found, nil
+}
+func (r records) Scan(_, _ []byte, _ func(key, value []byte) (bool, error)) error { return nil }
+func (r records) Put(key, value []byte)                                           { r[string(key)] = value }
+func (r records) Delete(key []byte)                                               { delete(r, string(key)) }
+
+// Cluster is a catalogue that has only settings. It is not safe for concurrent use.
+type Cluster struct{ records records }
+
+// New returns a cluster with the settings that differ from their defaults.
+func New(settings map[string]string) *Cluster {
+	c := &Cluster{records{}}
+	kv.PutFeatureLevel(c.records, kv.NewestFeatureLevel)
+	for name, value := range settings {
+		kv.PutSetting(c.records, name, value)
+	}
+	return c
+}
+
+// Schemas returns the syntax of names in the cluster. Without a cluster, it returns all, the default one first.
+func Schemas(c *Cluster) (all []*names.Schema, err error) {
+	clusters := []*Cluster{c}
+	if c == nil {
+		clusters[0] = New(nil)
+		for _, name := range names.SchemaNames() {
+			clusters = append(clusters, New(map[string]string{names.SettingSchema: name}))
+		}
+	}
+	for _, one := range clusters {
+		schema, err := names.SchemaOf(one.records)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, schema)
+	}
+	return all, nil
+}
+
+// RSE returns an RSE as the server has it, as far as its paths and PFNs depend on that. algorithm is its attribute
+// lfn2pfn_algorithm, or "".
+func (c *Cluster) RSE(details *client.RSEDetails, algorithm string) (*rse.RSE, error) {
+	r := &rse.RSE{
+		Name: details.RSE.RSE, Deterministic: details.Deterministic, Volatile: details.Volatile, AvailableWrite: details.Writable,
+		Attributes: []rse.Attribute{{Key: rse.AttributePathAlgorithm, Value: algorithm}},
+	}
+	for _, p := range details.Protocols {
+		extended, err := json.Marshal(map[string]string{"web_service_path": p.WebService})
+		if err != nil {
+			return nil, err
+		}
+		r.Protocols = append(r.Protocols, rse.Protocol{
+			Scheme: p.Scheme, Hostname: p.Hostname, Port: p.Port, Prefix: p.Prefix, Impl: p.Impl, ExtendedAttributes: string(extended),
+			LAN: rse.Priorities{Write: p.LAN.Write}, WAN: rse.Priorities{Write: p.WAN.Write},
+		})
+	}
+	c.records.Put(kv.IDKey(kv.TableRSE, 1), rse.AppendRecord(nil, r))
+	return rse.ByID(c.records, 1)
+}
+
+// CheckMetadata returns the error of the server for metadata that no file can have.
+func (c *Cluster) CheckMetadata(meta map[string]any) error {
+	values := make(map[string]string, len(meta))
+	for key, value := range meta {
+		text, err := json.Marshal(value)
+		if err != nil {
+			return err
+		}
+		values[key] = string(text)
+	}
+	entries, err := did.ValidateMetadata(c.records, kv.Stamp{Time: time.Now().UnixMicro()}, command.TypeFile, values)
+	return cmp.Or(err, did.CheckMetadataBytes("the file", did.MetadataBytes(entries)))
+}
+
+// IsTime reports whether the API defines a metadata key as a time.
+func IsTime(key string) bool {
+	field, found := did.FindMetadataField(key)
+	return found && field.Kind == did.MetaTime
+}

@@ -1,0 +1,129 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// knownDID is what the catalogue has under a name.
+type knownDID struct {
+	Scope   string
+	Name    string
+	Type    string
+	Bytes   uint64
+	Adler32 string
+	MD5     string
+	Open    bool
+}
+
+// lookUp returns those of some DIDs that exist.
+func (r *importRun) lookUp(ctx context.Context, dids []client.DIDName) (map[client.DIDName]knownDID, error) {
+	found := map[client.DIDName]knownDID{}
+	if r.places == nil {
+		return found, nil
+	}
+	for some := range slices.Chunk(dids, r.cfg.Batch) {
+		if err := r.lookUpSome(ctx, some, found); err != nil {
+			return nil, err
+		}
+	}
+	return found, nil
+}
+
+// lookUpSome sends one request. A refused one is split in halves: no DID has a malformed name.
+func (r *importRun) lookUpSome(ctx context.Context, dids []client.DIDName, found map[client.DIDName]knownDID) error {
+	for meta, err := range r.client().MetadataOfMany(ctx, dids, "DID_COLUMN") {
+		switch {
+		case errors.Is(err, client.ErrInvalid) && len(dids) > 1:
+			return errors.Join(r.lookUpSome(ctx, dids[:len(dids)/2], found), r.lookUpSome(ctx, dids[len(dids)/2:], found))
+		case errors.Is(err, client.ErrInvalid), errors.Is(err, client.ErrNotFound):
+			return nil
+		case err != nil:
+			return fmt.Errorf("look files up: %w", err)
+		}
+		var d knownDID
+		for key, into := range map[string]any{
+			"scope": &d.Scope, "name": &d.Name, "did_type": &d.Type, "bytes": &d.Bytes, "adler32": &d.Adler32, "md5": &d.MD5, "is_open": &d.Open,
+		} {
+			if value := meta[key]; value != nil {
+				if err := json.Unmarshal(value, into); err != nil {
+					return fmt.Errorf("look files up: %s: %w", key, err)
+				}
+			}
+		}
+		found[client.DIDName{Scope: d.Scope, Name: d.Name}] = d
+	}
+	return nil
+}
+
+// agrees returns an error if a file contradicts the known one.
+func (d *knownDID) agrees(f *client.NewFile) error {
+	differs := func(known, given string) bool { return known != "" && given != "" && !strings.EqualFold(known, given) }
+	switch {
+	case d.Type != "FILE":
+		return fmt.Errorf("it already exists as a %s", d.Type)
+	case d.Bytes != f.Bytes:
+		return fmt.Errorf("the file is known with %d bytes, not %d", d.Bytes, f.Bytes)
+	case differs(d.Adler32, f.Adler32):
+		return fmt.Errorf("the file is known with adler32 %s, not %s", d.Adler32, f.Adler32)
+	case differs(d.MD5, f.MD5):
+		return fmt.Errorf("the file is known with md5 %s, not %s", d.MD5, f.MD5)
+	}
+	return nil
+}
+
+// complete handles the items that depend on a known file: those without a size take it, and those without a replica
+// are there. It returns the items that are not refused.
+func (r *importRun) complete(ctx context.Context, items []*item, there map[*item]bool) ([]*item, error) {
+	depends := func(i *item) bool { return i.unsized != nil || len(i.replicas) == 0 }
+	var dids []client.DIDName
+	for _, i := range items {
+		if depends(i) {
+			dids = append(dids, i.name())
+		}
+	}
+	known, err := r.lookUp(ctx, dids)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(items, func(i *item) bool {
+		if !depends(i) {
+			return false
+		}
+		d, found := known[i.name()]
+		var err error
+		switch {
+		case found:
+			if i.unsized != nil {
+				i.file.Bytes = d.Bytes
+			}
+			err = d.agrees(&i.file)
+		case len(i.replicas) > 0:
+			err = i.unsized
+		case r.places != nil:
+			err = errors.New("the catalogue has no such file: to register it, give its size, and its RSE in a column or with --rse")
+		}
+		if err != nil {
+			r.refuse(i, "", err)
+		} else if len(i.replicas) == 0 {
+			there[i] = true
+			r.noteUnusedChecksums(i, &d)
+		}
+		return err != nil
+	}), nil
+}
+
+// noteUnusedChecksums warns of a checksum that only a registration could store.
+func (r *importRun) noteUnusedChecksums(i *item, d *knownDID) {
+	if d.Type != "" && (i.file.Adler32 != "" && d.Adler32 == "" || i.file.MD5 != "" && d.MD5 == "") {
+		r.note(i, "checksums are not stored without an RSE: name it with --rse", "")
+	}
+	i.file.Adler32, i.file.MD5 = cmp.Or(d.Adler32, i.file.Adler32), cmp.Or(d.MD5, i.file.MD5)
+}

@@ -1,0 +1,155 @@
+package importer
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
+	"github.com/dapple-catalogue/dapple/internal/units"
+)
+
+// otherColumns stands in Config.Meta for all columns that an import does not know.
+const otherColumns = "*"
+
+var (
+	// number has no leading zeros: 007 is a text.
+	number       = regexp.MustCompile(`^(?:(-)|\+)?(0|[1-9][0-9]*)?(?:([.,])([0-9]+))?([eE][-+]?[0-9]+)?$`)
+	threeDecimal = regexp.MustCompile(`^[-+]?[1-9][0-9]{0,2},[0-9]{3}$`)
+)
+
+// metaValue reads the cell of a metadata key. Numbers and booleans keep their type. decimalComma is set for tables of
+// countries that write 1,5.
+func metaValue(key, cell string, decimalComma bool) (any, error) {
+	switch part := number.FindStringSubmatch(cell); {
+	case key == "lifetime":
+		d, err := units.ParseDuration(cell)
+		return int64(d.Seconds()), err
+	case mirror.IsTime(key):
+		return apiTime(cell)
+	case strings.EqualFold(cell, "true"), strings.EqualFold(cell, "false"):
+		return strings.EqualFold(cell, "true"), nil
+	case part == nil || part[2]+part[4] == "":
+		return cell, nil
+	case part[3] == "," && (!decimalComma || threeDecimal.MatchString(cell)):
+		return nil, fmt.Errorf("%q is ambiguous: a comma can stand before decimals, before thousands or in a list. Write decimals with a point, and a list with a space", cell)
+	default:
+		text := part[1] + strings.Repeat("0", 1-min(1, len(part[2]))) + strings.TrimSuffix(part[2]+"."+part[4], ".") + part[5]
+		if _, err := strconv.ParseFloat(text, 64); err != nil { // an id such as 12e9999
+			return cell, nil
+		}
+		return json.Number(text), nil
+	}
+}
+
+// apiTime reads a time, and writes it as the API takes it.
+func apiTime(text string) (string, error) {
+	at, err := units.ParseTime(text)
+	return at.Format(apiTimeLayout), err
+}
+
+const apiTimeLayout = "2006-01-02 15:04:05.999999"
+
+// takeMeta takes the keys that are metadata out of a JSON object, and returns the rest.
+func (o reading) takeMeta(text []byte) (rest []byte, meta map[string]any) {
+	var all map[string]json.RawMessage
+	if len(o.meta) == 0 || json.Unmarshal(text, &all) != nil { // the next reader says what is wrong
+		return text, nil
+	}
+	meta = map[string]any{}
+	for title, value := range all {
+		known := isLineKey(title)
+		if key := o.metaKey(title, known); key != "" && !bytes.Equal(value, []byte("null")) {
+			meta[key] = value
+		}
+		if !known && o.metaKey(title, known) != "" {
+			delete(all, title)
+		}
+	}
+	rest, _ = json.Marshal(all) // it was JSON
+	return rest, meta
+}
+
+func isLineKey(key string) bool {
+	text, _ := json.Marshal(map[string]any{key: nil})
+	return decodeStrictly(text, &line{}) == nil
+}
+
+// metaKey returns the metadata key of a column, or "". known is set if an import knows the column.
+func (o reading) metaKey(title string, known bool) string {
+	for _, key := range o.meta {
+		if strings.EqualFold(key, title) {
+			return key
+		}
+	}
+	if !known && slices.Contains(o.meta, otherColumns) {
+		return title
+	}
+	return ""
+}
+
+// description is the metadata of a file, and the first item that has some.
+type description struct {
+	item *item
+	meta map[string]any
+}
+
+// descriptions joins the metadata of the items of each file that is there. It refuses an item that contradicts another.
+func (r *importRun) descriptions(items []*item, there map[*item]bool) (all []description) {
+	index := map[client.DIDName]int{}
+	for _, i := range items {
+		if len(i.meta) == 0 || !there[i] {
+			continue
+		}
+		n, found := index[i.name()]
+		if !found {
+			index[i.name()], all = len(all), append(all, description{i, i.meta})
+			continue
+		}
+		if key := contradiction(all[n].meta, i.meta); key != "" {
+			r.refuse(i, aboutMeta, fmt.Errorf("%s has another value in %s", key, all[n].item.in(r.sources[all[n].item.source].Name)))
+			continue
+		}
+		maps.Copy(all[n].meta, i.meta)
+	}
+	return all
+}
+
+const aboutMeta = "(metadata)"
+
+// contradiction returns a key that has different values, or "".
+func contradiction(one, other map[string]any) string {
+	for _, key := range slices.Sorted(maps.Keys(other)) {
+		if value, found := one[key]; found && fmt.Sprint(value) != fmt.Sprint(other[key]) {
+			return key
+		}
+	}
+	return ""
+}
+
+// describe sets metadata in one request. A refused request is split in halves down to one file.
+func (r *importRun) describe(ctx context.Context, some []description) error {
+	dids := make([]client.DIDMetadata, len(some))
+	for n, d := range some {
+		dids[n] = client.DIDMetadata{Scope: d.item.file.Scope, Name: d.item.file.Name, Meta: d.meta}
+	}
+	switch err := r.client().SetMetadataOfMany(ctx, dids); {
+	case err == nil:
+		r.tally.described.Add(int64(len(some)))
+	case !isRefusal(err):
+		return fmt.Errorf("set metadata: %w", err)
+	case len(some) == 1:
+		r.refuse(some[0].item, aboutMeta, err)
+	default:
+		return errors.Join(r.describe(ctx, some[:len(some)/2]), r.describe(ctx, some[len(some)/2:]))
+	}
+	return nil
+}

@@ -1,0 +1,127 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// unfit is an error that refuses one item before any request.
+type unfit struct{ error }
+
+func (u unfit) Unwrap() error { return u.error }
+
+// refusing marks an error, if there is one, as that of an item.
+func refusing(err error) error {
+	if err == nil {
+		return nil
+	}
+	return unfit{err}
+}
+
+// settle gives a file its dataset and its PFNs, and checks that the places that it names are there.
+func (r *importRun) settle(ctx context.Context, i *item) error {
+	if len(i.datasets) == 0 && r.cfg.Dataset.Name != "" {
+		i.datasets = []client.DIDName{r.cfg.Dataset}
+	}
+	if err := r.settleValues(i); err != nil {
+		return unfit{err}
+	}
+	if r.places == nil { // a preview without a cluster
+		if i.stored {
+			return refusing(r.locate(i, nil))
+		}
+		return nil
+	}
+	for _, d := range append([]client.DIDName{i.name()}, i.datasets...) {
+		if err := r.places.scope(ctx, d.Scope, r.cfg.PathNames || slices.Contains(i.pathScopes, d.Scope)); err != nil {
+			return err
+		}
+	}
+	i.pathNames = r.places.scopes[i.file.Scope].PathNames
+	for n := range i.replicas {
+		if err := r.settleReplica(ctx, i, &i.replicas[n]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// settleValues checks the creation time and the metadata.
+func (r *importRun) settleValues(i *item) error {
+	switch {
+	case r.dates && i.badDate != nil:
+		return i.badDate
+	case !r.dates && (i.file.Meta != nil || i.badDate != nil):
+		i.file.Meta = nil
+		r.note(i, "creation times are not imported: only admins can set them, in a cluster of feature level 9 or higher", "")
+	}
+	if len(i.meta) == 0 {
+		return nil
+	}
+	return r.empty.CheckMetadata(i.meta)
+}
+
+func (r *importRun) settleReplica(ctx context.Context, i *item, one *replica) error {
+	deterministic, err := r.places.rse(ctx, one.rse)
+	if err != nil {
+		return err
+	}
+	if deterministic && one.listed {
+		one.pfn = "" // it follows from the name, and the host may be another here
+	}
+	if one.path == "" && r.rehearsal == nil {
+		return nil
+	}
+	if one.at, err = r.places.details(ctx, one.rse); err != nil {
+		return err
+	}
+	if i.stored {
+		if err := r.locate(i, one.at); err != nil {
+			return unfit{err}
+		}
+	}
+	if strings.Contains(one.path, `\`) {
+		r.note(i, `a \ in a path is taken as part of a name: if it separates folders, write /`, "")
+	}
+	switch {
+	case one.path == "":
+	case deterministic:
+		return r.checkPath(i, one.path, one.at)
+	default:
+		one.pfn, err = pfnOf(one.at, one.path, i.pathNames)
+	}
+	return err
+}
+
+// checkPath refuses a path that is not the one which a deterministic RSE computes. For a replica dump it only warns: that
+// may be of another catalogue, and the RSE gets its algorithm later.
+func (r *importRun) checkPath(i *item, given string, at *rse.RSE) error {
+	computed := at.Path(i.file.Scope, i.file.Name)
+	if relative, _ := belowPrefix(given, at); samePath(given, computed) || samePath(cmp.Or(relative, given), computed) {
+		return nil
+	}
+	advice := "if the files keep their own paths, use an RSE that was added with: dapple rse add --non-deterministic"
+	if i.dumped {
+		r.note(i, fmt.Sprintf("%s is deterministic, and looks for files at other paths than the dump has; %s", at.Name, advice), fmt.Sprintf("%s instead of %s", computed, given))
+		return nil
+	}
+	return unfit{fmt.Errorf("%s is deterministic, and would look for the file at %s, not at the path %s; %s", at.Name, computed, given, advice)}
+}
+
+// pfnOf returns the PFN of a path at an RSE, by one of its protocols. A ? ends a PFN, unless the names of the scope are paths.
+func pfnOf(at *rse.RSE, path string, pathNames bool) (string, error) {
+	if strings.Contains(path, "?") && !pathNames {
+		return "", unfit{fmt.Errorf("path %q: a PFN ends at ?, so rename the file", path)}
+	}
+	if len(at.Protocols) == 0 {
+		return "", fmt.Errorf("RSE %s is not deterministic and has no protocol, which would say where its files are", at.Name)
+	}
+	first := at.Protocols[0]
+	return fmt.Sprintf("%s://%s:%d/%s/%s", first.Scheme, first.Hostname, first.Port, strings.Trim(first.Prefix, "/"), strings.TrimLeft(path, "/")), nil
+}

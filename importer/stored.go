@@ -1,0 +1,175 @@
+package importer
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/dump"
+	"github.com/dapple-catalogue/dapple/internal/listing"
+)
+
+// errNoPlace ends the import of a storage listing.
+var errNoPlace = errors.New("names no scope and no RSE: give them with --scope and --rse")
+
+// eachStored reads a listing of a storage with one path per line, such as the output of md5sum.
+func (o reading) eachStored(f listing.Form) form {
+	return func(name string, from *bufio.Reader, visit func(entry) error) error {
+		if o.scope == "" || o.rse == "" {
+			return fmt.Errorf("%s: the output of %s %w", name, f.Name, errNoPlace)
+		}
+		return dump.EachLine(name, from, func(number int, text []byte) error {
+			e, err := f.Parse(string(text))
+			if err == nil && (e.Path == "" || e.IsDir) {
+				return nil
+			}
+			if unquoted, wrong := strconv.Unquote(e.Path); wrong == nil && f.Name == "" && e.Path[0] == '"' { // as in a list of dark files
+				e.Path = unquoted
+			}
+			return visit(entry{itemPosition: itemPosition{number: number}, length: len(text), read: func() (*item, error) {
+				if err != nil {
+					return nil, err
+				}
+				return o.storedItem(&e)
+			}})
+		})
+	}
+}
+
+// isStoredObject reports whether a JSON object is one of rclone lsjson.
+func isStoredObject(text []byte) bool {
+	return bytes.Contains(text, []byte(`"IsDir"`)) && bytes.Contains(text, []byte(`"Path"`))
+}
+
+// parseStoredObject reads an object of rclone lsjson. A folder is nil.
+func (o reading) parseStoredObject(text []byte) (*item, error) {
+	if o.scope == "" || o.rse == "" {
+		return nil, fmt.Errorf("the output of rclone lsjson %w", errNoPlace)
+	}
+	e, err := listing.ParseObject(text)
+	if err != nil || e.IsDir {
+		return nil, err
+	}
+	return o.storedItem(&e)
+}
+
+var errNoSize = errors.New("the list has no size for it, and the catalogue does not know it")
+
+// storedItem returns the file of an entry of a storage listing. Its path is its name until locate has seen the RSE.
+func (o reading) storedItem(e *listing.Entry) (*item, error) {
+	if !utf8.ValidString(e.Path) {
+		return nil, fmt.Errorf("%q is not in UTF-8: save the list in that encoding, or rename the file", e.Path)
+	}
+	name := strings.TrimPrefix(e.Path, "./")
+	i := &item{
+		file:     client.NewFile{Scope: o.scope, Name: name, Bytes: e.Bytes, Adler32: e.Adler32, MD5: e.MD5},
+		replicas: []replica{{rse: o.rse, state: "A", path: name}},
+		stored:   true, unusable: e.Unusable,
+	}
+	if !e.Sized {
+		i.unsized = errNoSize
+	}
+	return i, nil
+}
+
+// locate gives a file of a storage listing its path at the RSE, its name and, from the file itself, its size. at is
+// nil without a cluster.
+func (r *importRun) locate(i *item, at *rse.RSE) error {
+	if i.unusable {
+		r.note(i, "rounded sizes, and checksums other than Adler-32 and MD5, are not imported", "")
+	}
+	listed, own := i.file.Name, localFolder(at)
+	folders := []string{".", filepath.Dir(r.sources[i.source].Name)}
+	switch {
+	case r.cfg.Folder != "":
+		folders = []string{r.cfg.Folder}
+	case own != "":
+		folders = []string{own}
+	}
+	local := findLocal(i, listed, folders)
+	relative, found := relativePath(listed, local, r.cfg.Folder, own, at)
+	if !found {
+		return fmt.Errorf("%s is not in the folder of %s: name the folder that stands for the RSE with --folder", listed, i.replicas[0].rse)
+	}
+	i.replicas[0].path, i.file.Name = relative, relative
+	for rest, more := relative, at != nil && at.Deterministic; more; _, rest, more = strings.Cut(rest, "/") {
+		if samePath(at.Path(i.file.Scope, rest), relative) {
+			i.file.Name = rest
+			break
+		}
+	}
+	return nil
+}
+
+// localFolder returns the folder of an RSE on this host, or "".
+func localFolder(at *rse.RSE) string {
+	for n := 0; at != nil && n < len(at.Protocols); n++ {
+		if p := at.Protocols[n]; p.Scheme == "file" {
+			if info, err := os.Stat(p.Prefix); err == nil && info.IsDir() {
+				return p.Prefix
+			}
+		}
+	}
+	return ""
+}
+
+// findLocal takes a missing size from the first folder that has the file. It returns the absolute path that the file has
+// in the first folder.
+func findLocal(i *item, listed string, folders []string) (first string) {
+	for _, folder := range folders {
+		local := filepath.FromSlash(listed)
+		if !filepath.IsAbs(local) {
+			local = filepath.Join(folder, local)
+		}
+		if first == "" {
+			first, _ = filepath.Abs(local) // without a working folder, it is in no RSE
+		}
+		if i.unsized == nil {
+			break
+		}
+		if info, err := os.Stat(local); err == nil && info.Mode().IsRegular() {
+			i.file.Bytes, i.unsized = uint64(info.Size()), nil
+		}
+	}
+	if i.unsized != nil {
+		i.unsized = fmt.Errorf("%w. There is no file %s either: name the folder with --folder, or list it with rclone lsjson -R --hash", i.unsized, first)
+	}
+	return first
+}
+
+// relativePath returns the path of a listed file below the folder of its RSE. local is its path on this host, named is
+// the folder that the user has named, and own is that of the RSE on this host.
+func relativePath(listed, local, named, own string, at *rse.RSE) (string, bool) {
+	for _, folder := range []string{own, named} {
+		if absolute, err := filepath.Abs(folder); err == nil && folder != "" {
+			if relative, err := filepath.Rel(absolute, local); err == nil && filepath.IsLocal(relative) {
+				return filepath.ToSlash(relative), true
+			}
+		}
+	}
+	if !path.IsAbs(listed) || at == nil {
+		return strings.TrimLeft(listed, "/"), true
+	}
+	return belowPrefix(listed, at)
+}
+
+// belowPrefix returns an absolute path relative to the prefix of one of an RSE's protocols.
+func belowPrefix(absolute string, at *rse.RSE) (string, bool) {
+	for _, p := range at.Protocols {
+		if relative, found := strings.CutPrefix(path.Clean(absolute), strings.TrimSuffix(path.Clean("/"+p.Prefix), "/")+"/"); found {
+			return relative, true
+		}
+	}
+	return "", false
+}
+
+func samePath(one, other string) bool { return path.Clean("/"+one) == path.Clean("/"+other) }

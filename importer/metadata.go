@@ -22,8 +22,10 @@ const otherColumns = "*"
 
 var (
 	// number has no leading zeros: 007 is a text.
-	number       = regexp.MustCompile(`^(?:(-)|\+)?(0|[1-9][0-9]*)?(?:([.,])([0-9]+))?([eE][-+]?[0-9]+)?$`)
-	threeDecimal = regexp.MustCompile(`^[-+]?[1-9][0-9]{0,2},[0-9]{3}$`)
+	number = regexp.MustCompile(`^(?:(-)|\+)?(0|[1-9][0-9]*)?(?:([.,])([0-9]+))?([eE][-+]?[0-9]+)?$`)
+	// printedNumber has separators of thousands, or wide digits. As a text, no comparison would find it.
+	printedNumber = regexp.MustCompile(`^[-+]?[1-9][0-9]{0,2}(([,'’\pZ][0-9]{3})+[.,][0-9]+|(,[0-9]{3}){2,}|(['’\x{a0}\x{202f}][0-9]{3})+|(\.[0-9]{3})+,[0-9]+)$|^[０-９．]+$`)
+	threeDecimal  = regexp.MustCompile(`^[-+]?[1-9][0-9]{0,2},[0-9]{3}$`)
 )
 
 // metaValue reads the cell of a metadata key. Numbers and booleans keep their type. decimalComma is set for tables of
@@ -37,6 +39,8 @@ func metaValue(key, cell string, decimalComma bool) (any, error) {
 		return apiTime(cell)
 	case strings.EqualFold(cell, "true"), strings.EqualFold(cell, "false"):
 		return strings.EqualFold(cell, "true"), nil
+	case printedNumber.MatchString(cell):
+		return nil, fmt.Errorf("%q would be stored as a text: write the number with the digits 0 to 9 and a decimal point, without separators of thousands", cell)
 	case part == nil || part[2]+part[4] == "":
 		return cell, nil
 	case part[3] == "," && (!decimalComma || threeDecimal.MatchString(cell)):

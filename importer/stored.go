@@ -96,6 +96,9 @@ func (r *importRun) locate(i *item, at *rse.RSE) error {
 		folders = []string{own}
 	}
 	local := findLocal(i, listed, folders)
+	if _, err := os.Stat(local); err != nil && own != "" && i.unsized == nil {
+		r.note(i, "listed files are not in the folder of their RSE: if the listing is of a folder below it, name that with --folder", local)
+	}
 	relative, found := relativePath(listed, local, r.cfg.Folder, own, at)
 	if !found {
 		return fmt.Errorf("%s is not in the folder of %s: name the folder that stands for the RSE with --folder", listed, i.replicas[0].rse)
@@ -141,7 +144,7 @@ func findLocal(i *item, listed string, folders []string) (first string) {
 		}
 	}
 	if i.unsized != nil {
-		i.unsized = fmt.Errorf("%w. There is no file %s either: name the folder with --folder, or list it with rclone lsjson -R --hash", i.unsized, first)
+		i.unsized = fmt.Errorf("%w. There is no file %q either: name the folder with --folder, or list it with rclone lsjson -R --hash", i.unsized, first)
 	}
 	return first
 }

@@ -38,8 +38,10 @@ func TestCheckReadsListingsOfSites(t *testing.T) {
 	require.NoError(t, os.WriteFile(dumped, []byte(strings.ReplaceAll(stdout, "\n", "\t2026-02-01 00:00:00\t\n")), 0o600))
 	check := func(code int, listing string, more ...string) string {
 		t.Helper()
-		stdout, stderr := do(code, append([]string{"check", "--rse", "R", "--json", "--output", output, "--before-dump", dumped, "--after-dump", dumped,
-			"--storage-dump", writeFile(t, listing)}, more...)...)
+		stdout, stderr := do(code, append([]string{
+			"check", "--rse", "R", "--json", "--output", output, "--before-dump", dumped, "--after-dump", dumped,
+			"--storage-dump", writeFile(t, listing),
+		}, more...)...)
 		if result = (checked{}); stdout != "" {
 			require.NoError(t, json.Unmarshal([]byte(stdout), &result))
 		}

@@ -39,67 +39,64 @@ func TestImportAsPeopleHaveIt(t *testing.T) {
 		return decoded(t, out)
 	}
 
-	t.Run("listings", func(t *testing.T) {
-		sums := writeFile(t, md5+"  ./run/a b.txt\n"+md5+"  gone\n")
-		_, said := do(exitFailure, "import", sums)
-		require.Contains(t, said, "give them with --scope and --rse")
-		out, said := do(exitFailure, append(into, "--path-names", "--json", sums)...)
-		require.Contains(t, said, ":2: lab:gone: the list has no size for it")
-		require.Subset(t, decoded(t, out), map[string]any{"files": 1.0, "refused": 1.0})
-		require.Subset(t, file("lab:run/a b.txt"), map[string]any{"bytes": 3.0, "md5": md5})
-		do(0, append(into, "--folder", filepath.Join(folder, "run"), writeFile(t, `[{"Path":"sub","IsDir":true},{"Path":"b","Size":4,"IsDir":false}]`))...)
-		do(0, append(into, writeFile(t, "dark\n"))...)
-		out, _ = do(0, "replica", "list", "--json", "lab:run/b", "lab:dark")
-		require.Contains(t, out, folder+`/run/b"`)
-		require.Contains(t, out, `"bytes":5`)
-	})
+	var out, said string
 
-	t.Run("metadata", func(t *testing.T) {
-		do(0, append(into, "--meta", "temp", writeFile(t, "path,size,temp\nm1,1,1\n"))...)
-		_, said := do(exitFailure, "import", "--scope", "lab", "--meta", "*", writeFile(t, "Name;temp;id;ok\nm1;12,5;007;TRUE\nunknown;1;;\n"))
-		require.Contains(t, said, ":3: lab:unknown: the catalogue has no such file")
-		do(0, "import", writeFile(t, `{"did":"lab:m1","meta":{"organism":"rat"}}`))
-		require.Subset(t, file("lab:m1"), map[string]any{"temp": 12.5, "id": "007", "ok": true, "organism": "rat"})
-		_, said = do(exitFailure, append(into, "--meta", "tmp", writeFile(t, "name,size,temp\nm1,1,1\n"))...)
-		require.Contains(t, said, `no column "tmp"`)
-	})
+	// Listings.
+	sums := writeFile(t, md5+"  ./run/a b.txt\n"+md5+"  gone\n")
+	_, said = do(exitFailure, "import", sums)
+	require.Contains(t, said, "give them with --scope and --rse")
+	out, said = do(exitFailure, append(into, "--path-names", "--json", sums)...)
+	require.Contains(t, said, ":2: lab:gone: the list has no size for it")
+	require.Subset(t, decoded(t, out), map[string]any{"files": 1.0, "refused": 1.0})
+	require.Subset(t, file("lab:run/a b.txt"), map[string]any{"bytes": 3.0, "md5": md5})
+	do(0, append(into, "--folder", filepath.Join(folder, "run"), writeFile(t, `[{"Path":"sub","IsDir":true},{"Path":"b","Size":4,"IsDir":false}]`))...)
+	do(0, append(into, writeFile(t, "dark\n"))...)
+	out, _ = do(0, "replica", "list", "--json", "lab:run/b", "lab:dark")
+	require.Contains(t, out, folder+`/run/b"`)
+	require.Contains(t, out, `"bytes":5`)
 
-	t.Run("path at a deterministic RSE", func(t *testing.T) {
-		_, said := do(exitFailure, "import", writeFile(t, "scope,name,size,rse,path\nplain,a.txt,2,HASHED,a.txt\n"))
-		require.Contains(t, said, "--non-deterministic")
-		_, said = do(0, "import", writeFile(t, "HASHED\tplain\tdumped\tNone\t1\t-\tplain/aa/bb/dumped\t-\tA\t-\t\n"))
-		require.Contains(t, said, "at other paths than the dump has")
-	})
+	// Metadata.
+	do(0, append(into, "--meta", "temp", writeFile(t, "path,size,temp\nm1,1,1\n"))...)
+	_, said = do(exitFailure, "import", "--scope", "lab", "--meta", "*", writeFile(t, "Name;temp;id;ok\nm1;12,5;007;TRUE\nunknown;1;;\n"))
+	require.Contains(t, said, ":3: lab:unknown: the catalogue has no such file")
+	do(0, "import", writeFile(t, `{"did":"lab:m1","meta":{"organism":"rat"}}`))
+	require.Subset(t, file("lab:m1"), map[string]any{"temp": 12.5, "id": "007", "ok": true, "organism": "rat"})
+	_, said = do(exitFailure, append(into, "--meta", "tmp", writeFile(t, "name,size,temp\nm1,1,1\n"))...)
+	require.Contains(t, said, `no column "tmp"`)
 
-	t.Run("a dry run refuses what the import refuses", func(t *testing.T) {
-		do(0, "import", "--dataset", "plain:closed", writeFile(t, "did,size,rse,path\nplain:known,1,LAB,known\n"))
-		do(0, "did", "close", "plain:closed")
-		list := writeFile(t, strings.Join([]string{
-			"did,size,rse,path,created_at,dataset", "plain:good,1,HASHED,,2024-03-04T06:00:00+02:00,", "plain:a b,1,HASHED,,,", "plain:swap,1,HASHED,,04.03.2024,",
-			"plain:future,1,HASHED,,2999-01-01,", "plain:known,2,HASHED,,,", "plain:taken,1,LAB,known,,", "plain:pathless,1,LAB,,,", "plain:late,1,HASHED,,,closed",
-			"plain:closed,1,HASHED,,,", "plain:x,1,lower,,,", "plain:up,1,LAB,../up,,", "plain:known,1,LAB,known,,closed", "plain:odd,1,HASHED,,,no name",
-		}, "\n"))
-		lines := func(more ...string) (refused []float64) {
-			out, _ := do(exitFailure, append([]string{"import", "--create", "--json", list}, more...)...)
-			for _, one := range decoded(t, out)["refusals"].([]any) {
-				refused = append(refused, one.(map[string]any)["line"].(float64))
-			}
-			return refused
+	// Path at a deterministic RSE.
+	_, said = do(exitFailure, "import", writeFile(t, "scope,name,size,rse,path\nplain,a.txt,2,HASHED,a.txt\n"))
+	require.Contains(t, said, "--non-deterministic")
+	_, said = do(0, "import", writeFile(t, "HASHED\tplain\tdumped\tNone\t1\t-\tplain/aa/bb/dumped\t-\tA\t-\t\n"))
+	require.Contains(t, said, "at other paths than the dump has")
+
+	// A dry run refuses what the import refuses.
+	do(0, "import", "--dataset", "plain:closed", writeFile(t, "did,size,rse,path\nplain:known,1,LAB,known\n"))
+	do(0, "did", "close", "plain:closed")
+	list := writeFile(t, strings.Join([]string{
+		"did,size,rse,path,created_at,dataset", "plain:good,1,HASHED,,2024-03-04T06:00:00+02:00,", "plain:a b,1,HASHED,,,", "plain:swap,1,HASHED,,04.03.2024,",
+		"plain:future,1,HASHED,,2999-01-01,", "plain:known,2,HASHED,,,", "plain:taken,1,LAB,known,,", "plain:pathless,1,LAB,,,", "plain:late,1,HASHED,,,closed",
+		"plain:closed,1,HASHED,,,", "plain:x,1,lower,,,", "plain:up,1,LAB,../up,,", "plain:known,1,LAB,known,,closed", "plain:odd,1,HASHED,,,no name",
+	}, "\n"))
+	lines := func(more ...string) (refused []float64) {
+		out, _ = do(exitFailure, append([]string{"import", "--create", "--json", list}, more...)...)
+		for _, one := range decoded(t, out)["refusals"].([]any) {
+			refused = append(refused, one.(map[string]any)["line"].(float64))
 		}
-		before, _ := do(0, "dump", "-")
-		want := []float64{3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 14}
-		require.ElementsMatch(t, want, lines("--dry-run"))
-		after, _ := do(0, "dump", "-")
-		require.Equal(t, before, after)
-		require.ElementsMatch(t, want, lines())
-		require.Equal(t, "Mon, 04 Mar 2024 04:00:00 UTC", file("plain:good")["created_at"])
-	})
+		return refused
+	}
+	before, _ := do(0, "dump", "-")
+	want := []float64{3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 14}
+	require.ElementsMatch(t, want, lines("--dry-run"))
+	after, _ := do(0, "dump", "-")
+	require.Equal(t, before, after)
+	require.ElementsMatch(t, want, lines())
+	require.Equal(t, "Mon, 04 Mar 2024 04:00:00 UTC", file("plain:good")["created_at"])
 
-	t.Run("dump as JSON", func(t *testing.T) {
-		out, _ := do(0, "dump", "--json", filepath.Join(t.TempDir(), "files"))
-		require.Positive(t, decoded(t, out)["index"])
-		do(exitUsage, "dump", "--json", "-")
-	})
+	// Dump as JSON.
+	out, _ = do(0, "dump", "--json", filepath.Join(t.TempDir(), "files"))
+	require.Positive(t, decoded(t, out)["index"])
+	do(exitUsage, "dump", "--json", "-")
 }
 
 func TestImportOfAWorkbook(t *testing.T) {

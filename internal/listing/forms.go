@@ -19,6 +19,7 @@ var forms = []Form{
 	{"aws s3 ls", regexp.MustCompile(`^(?:` + dateTime + ` +(?P<size>[0-9.]+ (?:Bytes?|[KMGTP]iB)|[0-9]+)| +PRE) (?P<path>.+)$`), nil},
 	{"rclone ls", regexp.MustCompile(`^(?P<size>[ 0-9]{8}[0-9]+) (?:` + dateTime + `\.[0-9]{9} )?(?P<path>.+)$`), nil},
 	{"an S3 inventory", regexp.MustCompile(`^"[a-z0-9][a-z0-9._-]*","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), takeInventory},
+	{"an S3 inventory that a spreadsheet has saved", regexp.MustCompile(`^"?[a-z0-9][a-z0-9._-]*"?[,;\t]"?(?P<path>[^",;\t]+)"?[,;\t]"?(?P<size>[0-9]+)"?[,;\t]"?[0-9-]{10}T`), takeInventory},
 	{"path|size|time|checksum", regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|[^|]*(?:\|(?P<sum>[^|]*).*)?)?$`), nil},
 	{"paths and sizes with tabs", regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t[^\t]*(?:\t(?P<sum>[^\t]*).*)?)?$`), nil},
 }
@@ -96,7 +97,7 @@ func takeInventory(e *Entry, group func(string) string) {
 	if key, err := url.QueryUnescape(e.Path); err == nil {
 		e.setPath(key)
 	}
-	cells := strings.Split(strings.ReplaceAll(group("more"), `"`, ""), ",")[1:]
+	cells := strings.Split(`"`+strings.TrimSuffix(group("more"), `"`), `","`)[1:]
 	if len(cells) >= 3 && (cells[1] == "true" || cells[1] == "false") {
 		if cells[1] != "true" || cells[2] == "true" { // an older version, or the mark of a deletion
 			e.Path = ""
@@ -105,6 +106,6 @@ func takeInventory(e *Entry, group func(string) string) {
 	}
 	if len(cells) > 0 {
 		e.setSize(cells[0])
-		e.Unusable = len(cells) > 2
+		e.Unusable = e.Unusable || len(cells) > 2
 	}
 }

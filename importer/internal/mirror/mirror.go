@@ -22,9 +22,11 @@ func (r records) Get(key []byte) ([]byte, bool, error) {
 	value, found := r[string(key)]
 	return value, found, nil
 }
+
 func (r records) Scan(_, _ []byte, _ func(key, value []byte) (bool, error)) error { return nil }
 func (r records) Put(key, value []byte)                                           { r[string(key)] = value }
-func (r records) Delete(key []byte)                                               { delete(r, string(key)) }
+
+func (r records) Delete(key []byte) { delete(r, string(key)) }
 
 // Cluster is a catalogue that has only settings. It is not safe for concurrent use.
 type Cluster struct{ records records }

@@ -57,7 +57,7 @@ func Open(name string) (*Book, error) {
 	}
 	if err != nil {
 		if file != nil {
-			file.Close()
+			_ = file.Close()
 		}
 		return nil, unreadable(err)
 	}
@@ -74,7 +74,7 @@ func checkParts(name string) error {
 	if err != nil {
 		return unreadable(err)
 	}
-	defer archive.Close()
+	defer archive.Close() //nolint:errcheck // it is only read
 	var all, other uint64
 	sheets := 0
 	for _, part := range archive.File {
@@ -115,7 +115,7 @@ func (b *Book) Close() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, rows := range b.rows {
-		rows.Close()
+		_ = rows.Close() // a read has returned its error
 	}
 	return b.file.Close()
 }

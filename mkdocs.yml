@@ -77,6 +77,7 @@ nav:
       - Formats: reference/formats.md
       - Mover details: reference/use-mover.md
       - Migration details: reference/use-migration.md
+      - Differences between releases: reference/release-differences.md
       - Differences from Rucio: reference/rucio-differences.md
       - RSE attributes: reference/rse-attributes.md
       - Rucio's methods and tests: reference/rucio-methods.md

@@ -117,8 +117,8 @@ func (c *planCheck) checkBadCopy(p *plannedFile, r *did.Replica, lost bool) erro
 	}
 	switch {
 	case bad:
-		return command.Errorf(command.CodeReplicaExists, "%s:%s has a bad replica at %s: register it at another RSE, "+
-			"or have an administrator set the replica to AVAILABLE", p.scope, p.ref.Name, c.plan.rse.Name)
+		return badCopyError{command.Errorf(command.CodeReplicaExists, "%s:%s has a bad replica at %s: register it at another RSE, "+
+			"or have an administrator set the replica to AVAILABLE", p.scope, p.ref.Name, c.plan.rse.Name)}
 	case r.MustGo():
 		return command.Errorf(command.CodeReplicaExists, "the replica of %s:%s at %s is about to be deleted: register it at another RSE, "+
 			"or here once it is gone", p.scope, p.ref.Name, c.plan.rse.Name)

@@ -49,6 +49,8 @@ type plannedFile struct {
 	adopts, lends bool
 	// filled has the checksums that a known file gets.
 	filled custody.Checksums
+	// replaced is the lost file whose name a new file takes, or nil.
+	replaced *did.DID
 }
 
 // checkNewReplicas checks files that are to be registered at an RSE, but no permissions, nor whether the
@@ -73,7 +75,7 @@ func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.New
 		}
 	}
 	c := planCheck{
-		v: v, at: at, schema: schema, paths: pathCheck{rse: rse, schema: schema}, attached: attached,
+		v: v, at: at, schema: schema, paths: pathCheck{rse: rse, schema: schema}, attached: attached, reports: report != nil,
 		plan:      &replicaPlan{rse: rse, account: issuer.ID, files: make([]plannedFile, 0, len(files))},
 		tombstone: defaultTombstone(at, rse),
 		uploads:   uploads,
@@ -95,6 +97,9 @@ func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.New
 			return nil, err
 		}
 	}
+	if len(c.plan.files) == 0 && c.skipped != nil {
+		return nil, c.skipped
+	}
 	return c.plan, c.checkSum()
 }
 
@@ -102,7 +107,7 @@ func (c *planCheck) next(i int, named []namedFile) error {
 	if i > 0 && named[i].ref == named[i-1].ref {
 		return command.Errorf(command.CodeInvalidValue, "File %s:%s is named twice", named[i].file.Scope, named[i].file.Name)
 	}
-	return c.add(i, named[i])
+	return c.skipBad(c.add(i, named[i]))
 }
 
 type namedFile struct {
@@ -158,6 +163,9 @@ type planCheck struct {
 	records  []did.DID
 	replicas []did.Replica
 	key      []byte
+	// reports is set if single files may be refused. Otherwise, skipped is the refusal of the first file that is left out.
+	reports bool
+	skipped error
 }
 
 func (c *planCheck) add(i int, n namedFile) error {
@@ -173,7 +181,7 @@ func (c *planCheck) add(i int, n namedFile) error {
 		return err
 	}
 	planned := plannedFile{ref: n.ref, scope: f.Scope, d: &c.records[i], item: n.item}
-	found, err := c.load(&planned)
+	found, err := c.loadUnlessReplaced(&planned, f)
 	if err != nil {
 		return err
 	}
@@ -362,8 +370,8 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 			f.writeKept(tx, p.rse.ID)
 			continue
 		}
-		if f.isNew {
-			tx.Note(at, did.Added(f.ref, f.d))
+		if err := f.begin(tx, at); err != nil {
+			return err
 		}
 		if err := did.PutMetadata(tx, at, f.ref, f.d, f.meta); err != nil {
 			return err

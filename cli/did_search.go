@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"iter"
 	"path"
 	"strings"
@@ -42,7 +43,7 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 		columns = append(columns, Col("LAST READ", func(d *client.FoundDID) string { return Moment(d.AccessedAt) }))
 	}
 	return l.Do(s, func(api *client.Client) error {
-		found := findDIDs(ctx, api, search, !l.ForPrograms())
+		found := findDIDs(ctx, api, search, s.Err, !l.ForPrograms())
 		if l.Sort == "size" {
 			largest, _, err := largest(found, cmp.Or(l.Limit, 100), bytesOfFound)
 			if err != nil {
@@ -84,9 +85,9 @@ func (l *didListCmd) search() (client.DIDSearch, error) {
 	return search, nil
 }
 
-// findDIDs searches one scope after the other if that of the search has an asterisk. With mustExist, a
-// scope in which nothing is found must exist.
-func findDIDs(ctx context.Context, api *client.Client, search client.DIDSearch, mustExist bool) iter.Seq2[client.FoundDID, error] {
+// findDIDs searches one scope after the other if that of the search has an asterisk. With mustExist, it
+// warns if nothing is found because the scope does not exist.
+func findDIDs(ctx context.Context, api *client.Client, search client.DIDSearch, warnings io.Writer, mustExist bool) iter.Seq2[client.FoundDID, error] {
 	return func(yield func(client.FoundDID, error) bool) {
 		pattern, scopes := search.Scope, []string{search.Scope}
 		matching := func() (matching []string, err error) {
@@ -97,7 +98,7 @@ func findDIDs(ctx context.Context, api *client.Client, search client.DIDSearch, 
 				}
 			}
 			if err == nil && len(matching) == 0 {
-				err = &exitError{ExitNotFound, fmt.Errorf("no scope is called %s", pattern)}
+				fmt.Fprintf(warnings, "warning: no scope is called %s\n", pattern)
 			}
 			return matching, err
 		}
@@ -117,7 +118,7 @@ func findDIDs(ctx context.Context, api *client.Client, search client.DIDSearch, 
 				}
 			}
 		}
-		if found || !mustExist {
+		if found || !mustExist || len(scopes) == 0 {
 			return
 		}
 		if _, err := matching(); err != nil {

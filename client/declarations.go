@@ -27,6 +27,8 @@ type DeclarationQuery struct {
 	State string
 	// RSE is the name of an RSE, or empty for all RSEs.
 	RSE string
+	// File selects the declarations about one file, if it has a name. Nodes of 0.1.0 ignore it.
+	File DIDName
 	// Since omits declarations from before this time.
 	Since time.Time
 	// Details requests the account and reason of each declaration. Rucio does not support it.
@@ -39,6 +41,10 @@ func (c *Client) ListDeclarations(ctx context.Context, q DeclarationQuery) iter.
 	query := url.Values{"state": {q.State}}
 	if q.RSE != "" {
 		query.Set("rse", q.RSE)
+	}
+	if q.File.Name != "" {
+		query.Set("scope", q.File.Scope)
+		query.Set("name", q.File.Name)
 	}
 	if !q.Since.IsZero() {
 		query.Set("younger_than", q.Since.UTC().Format("2006-01-02T15:04:05.000000"))

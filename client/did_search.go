@@ -3,10 +3,12 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"iter"
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 )
 
 // DIDSearch selects DIDs in a scope. Empty fields match all DIDs.
@@ -23,7 +25,7 @@ type DIDSearch struct {
 	// set. A value is a string, a number, a boolean, or nil for a missing value.
 	Any []map[string]any
 	// Current requests live sizes, and AccessedAt and CreatedAt in FoundDID. Rucio does not support
-	// it.
+	// it. A node of 0.1.0 answers as if it were not set.
 	Current bool
 	// Limit is the maximum number of DIDs, or 0 for no limit.
 	Limit int
@@ -68,5 +70,23 @@ func (c *Client) SearchDIDs(ctx context.Context, s DIDSearch) iter.Seq2[FoundDID
 		}
 		query.Set("filters", string(filters))
 	}
-	return lines[FoundDID](ctx, c, request{method: http.MethodGet, path: path("dids", s.Scope, "dids", "search"), query: query})
+	return func(yield func(FoundDID, error) bool) {
+		for found, err := range lines[FoundDID](ctx, c, request{method: http.MethodGet, path: path("dids", s.Scope, "dids", "search"), query: query}) {
+			if s.Current && lacksCurrent(err) {
+				plain := s
+				plain.Current = false
+				c.SearchDIDs(ctx, plain)(yield)
+				return
+			}
+			if !yield(found, err) {
+				return
+			}
+		}
+	}
+}
+
+// lacksCurrent reports whether a node of 0.1.0 has refused DIDSearch.Current.
+func lacksCurrent(err error) bool {
+	var refusal *Error
+	return errors.As(err, &refusal) && refusal.Status == http.StatusBadRequest && strings.Contains(refusal.Message, "'long'")
 }

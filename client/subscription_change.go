@@ -50,6 +50,9 @@ func (c *Client) AddSubscription(ctx context.Context, account, name string, o Su
 
 // UpdateSubscription changes a subscription. One that has ended becomes active again.
 func (c *Client) UpdateSubscription(ctx context.Context, account, name string, o SubscriptionOptions) error {
+	if o.Lifetime != nil && *o.Lifetime == 0 { // the API takes 0 for no change
+		o.Lifetime = new(-time.Second)
+	}
 	return c.write(ctx, http.MethodPut, path("subscriptions", account, name), o.addTo(map[string]any{}))
 }
 

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"iter"
 	"net/http"
 	"strconv"
@@ -39,7 +40,7 @@ func declareBad(req *edge.Request) {
 	body.Check(err)
 	body.CheckGuess(len(pfns)+len(replicas), "pfns")
 	message := &command.DeclareBad{
-		Pfns: pfns, Replicas: replicas, Reason: body.OptionalString("reason"), Force: body.FlexibleBool("force", false),
+		Pfns: pfns, Replicas: replicas, Reason: cutReason(body.OptionalString("reason")), Force: body.FlexibleBool("force", false),
 	}
 	if body.Err != nil {
 		req.Fail(body.Err)
@@ -54,6 +55,12 @@ func declareBad(req *edge.Request) {
 	}
 }
 
+// maxReason is how many characters of a reason are stored.
+const maxReason = 255
+
+// cutReason returns the beginning of a long reason. Programs pass on the error texts of storage.
+func cutReason(text string) string { return fmt.Sprintf("%.*s", maxReason, text) }
+
 // maxRepeatedRSE bounds the name of the RSE that the command repeats for each DID. No RSE has a longer one.
 const maxRepeatedRSE = 255
 
@@ -62,12 +69,12 @@ func declareBadDIDs(req *edge.Request) {
 	body := req.Fields()
 	rse := body.RequiredString("rse")
 	if len(rse) > maxRepeatedRSE {
-		body.Check(command.Errorf(command.CodeInvalidValue, "'rse' has %d bytes, and the limit is %d", len(rse), maxRepeatedRSE))
+		body.Check(command.Errorf(command.CodeRSENotFound, "'rse' has %d bytes, and the limit is %d", len(rse), maxRepeatedRSE))
 	}
 	names, err := rucio.PathScopes(req.HasPathNames).ReadLooseDIDs(body.Object, req.Limits().Items)
 	body.Check(err)
 	body.CheckGuess(len(names), "dids")
-	message := &command.DeclareBad{ByDids: true, Reason: body.OptionalString("reason")}
+	message := &command.DeclareBad{ByDids: true, Reason: cutReason(body.OptionalString("reason"))}
 	body.OptionalTime("expires_at") // has no effect, as in Rucio
 	if body.Err != nil {
 		req.Fail(body.Err)
@@ -90,7 +97,7 @@ func declareSuspicious(req *edge.Request) {
 	pfns, replicas, err := decodeTargets(body.Object, req.Limits().Items, "pfns", "replicas")
 	body.Check(err)
 	body.CheckGuess(len(pfns)+len(replicas), "pfns")
-	message := &command.DeclareSuspicious{Pfns: pfns, Replicas: replicas, Reason: did.ReportReason(body.OptionalString("reason"))}
+	message := &command.DeclareSuspicious{Pfns: pfns, Replicas: replicas, Reason: cutReason(did.ReportReason(body.OptionalString("reason")))}
 	if result, ok := req.Propose(command.TypeDeclareSuspicious, message); ok {
 		notDeclared(req, result.Payload, false)
 	}
@@ -189,6 +196,7 @@ func declareBadPFNs(req *edge.Request) {
 	if command.BadState(state) == command.BadStateSuspicious {
 		message.Reason = did.ReportReason(message.Reason)
 	}
+	message.Reason = cutReason(message.Reason)
 	req.ProposeCreated(command.TypeDeclareBadPFNs, message)
 }
 

@@ -55,21 +55,24 @@ func TestDeclareBad(t *testing.T) {
 	ts.Do("POST", "/replicas/bad/dids", `{"rse": "TWO", "dids": [{"scope": "s", "name": "a"}]}`, apitest.As("joe")).Want(t, 401, "AccessDenied")
 }
 
-// TestReasonsAreShort declares replicas with the longest reason that there is room for in Rucio, and
-// one more character.
-func TestReasonsAreShort(t *testing.T) {
-	ts := newReplicaServer(t)
+// A reason is cut to the length that there is room for in Rucio.
+func TestLongReasonsAreCut(t *testing.T) {
+	ts, declared := newReplicaServer(t), 0
 	for path, body := range map[string]string{
 		"/replicas/suspicious": `{"pfns": ["` + pfnA1 + `"], "reason": "%s"}`,
 		"/replicas/bad":        `{"replicas": ["` + pfnA1 + `"], "reason": "%s"}`,
 		"/replicas/bad/dids":   `{"rse": "TWO", "dids": [{"scope": "s", "name": "a"}], "reason": "%s"}`,
 		"/replicas/bad/pfns":   `{"pfns": ["` + pfnA1 + `"], "state": "BAD", "reason": "%s"}`,
 	} {
-		refused := ts.Do("POST", path, fmt.Sprintf(body, strings.Repeat("é", 256)))
-		refused.Want(t, 400, "InvalidObject")
-		require.Contains(t, refused.Raw("ExceptionMessage"), "Problem validating reason: it has 256 characters, and 255 are allowed")
-		ts.Do("POST", path, fmt.Sprintf(body, strings.Repeat("é", 255))).Want(t, 201, "")
+		ts.Do("POST", path, fmt.Sprintf(body, strings.Repeat("é", 300))).Want(t, 201, "")
 	}
+	for _, state := range []string{"B", "S"} {
+		for _, line := range ts.Do("GET", "/replicas/bad/states?long=true&state="+state, "").Want(t, 200, "").Lines(t) {
+			require.Equal(t, strings.Repeat("é", 255), line.(map[string]any)["reason"])
+			declared++
+		}
+	}
+	require.GreaterOrEqual(t, declared, 2)
 }
 
 func TestListBad(t *testing.T) {

@@ -57,7 +57,6 @@ var fixedValues = [...]struct {
 	// Lists of replicas.
 	{"POST", "/replicas/list", listA + `, "domain": "WAN"}`, 400, "ValueError", "WAN", "wan, lan, all or null"},
 	{"POST", "/replicas/list", listA + `, "domain": "both"}`, 400, "ValueError", "both", "wan, lan, all or null"},
-	{"POST", "/replicas/list", listA + `, "domain": ""}`, 400, "ValueError", "''", "wan, lan, all or null"},
 	{"POST", "/replicas/list", listA + `, "sort": "nosuch"}`, 400, "SortingAlgorithmNotSupported", "nosuch", "'geoip', 'custom_table'"},
 	{"POST", "/replicas/list?select=nosuch&sort=geoip", listA + "}", 400, "SortingAlgorithmNotSupported", "nosuch", "'geoip'"},
 	{"POST", "/replicas/list?sort=geoip", listA + `, "sort": "nosuch"}`, 400, "SortingAlgorithmNotSupported", "nosuch", "'geoip'"},

@@ -331,7 +331,7 @@ func listedDomain(fields rucio.Object) (string, error) {
 		return "", nil
 	}
 	domain, err := fields.RequiredString(key)
-	if err == nil && !slices.Contains(listedDomains, domain) {
+	if err == nil && domain != "" && !slices.Contains(listedDomains, domain) {
 		err = command.Errorf(command.CodeInvalidValue,
 			"'%s' must be one of %s or null, not '%.64s'", key, strings.Join(listedDomains, ", "), domain)
 	}

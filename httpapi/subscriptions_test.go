@@ -137,16 +137,16 @@ func TestSubscriptionsOfAccountsByPattern(t *testing.T) {
 	require.Empty(t, ts.Do("GET", "/subscriptions/root/other/rules/states", "").Want(t, 200, "").Lines(t))
 }
 
-func TestLifetimeOfZeroEndsASubscription(t *testing.T) {
+func TestOnlyANegativeLifetimeEndsASubscription(t *testing.T) {
 	ts, _ := ruleServer(t)
-	for _, lifetime := range []string{"0", "-1"} {
+	for lifetime, state := range map[string]string{"0": "UPDATED", "0.0": "UPDATED", "-1": "INACTIVE"} {
 		name := "s" + lifetime
 		subscribe(t, ts, name, `"lifetime": null`, 201, "")
 		ts.Do("PUT", "/subscriptions/root/"+name, `{"options": {"lifetime": `+lifetime+`}}`).Want(t, 201, "")
 		ts.Do("PUT", "/subscriptions/root/"+name, `{"options": {"comments": "changed"}}`).Want(t, 201, "")
 		shown := shownSubscription(t, ts, name)
-		require.Equal(t, "INACTIVE", shown["state"])
-		require.NotNil(t, shown["expired_at"])
+		require.Equal(t, state, shown["state"])
+		require.Equal(t, state == "INACTIVE", shown["expired_at"] != nil)
 	}
 }
 

@@ -125,6 +125,9 @@ func (m *Mover) deleteFile(ctx context.Context, job *deletionJob) error {
 		v, refusal = m.proveDeletion(ctx, &deletion{deletionJob: job, file: file, pfn: pfn, info: info})
 		return v, refusal
 	}})
+	if refusal == nil && isBrokenLink(pfn, err) {
+		err = m.deleteLink(ctx, &deletion{deletionJob: job, file: file, pfn: pfn})
+	}
 	if refusal != nil {
 		m.silentDeletions.Delete(job.RSE)
 	} else {

@@ -33,7 +33,7 @@ func (m *Mover) proveDeletion(ctx context.Context, d *deletion) (verdict, error)
 	if shared, err := m.isShared(ctx, d); shared || err != nil {
 		return verdict{}, err
 	}
-	if err := checkDescription(d.info, &d.DeletionJob); err != nil && !d.mayDiffer() {
+	if err := checkDescription(d.info, &d.DeletionJob); err != nil && !d.mayDiffer() && !m.learnBad(ctx, d) {
 		return verdict{}, fmt.Errorf("not deleted, because it is not the file that the catalogue knows; declare the replica bad "+
 			"to give the file up, or delete the replica from the catalogue to keep the file: %w", differenceError{err})
 	}

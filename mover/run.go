@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -58,6 +59,9 @@ type Config struct {
 	Hosts []string
 	// Web is how to reach storage by HTTP. Its client should have no timeout, because of Stall.
 	Web storage.WebAccess
+	// HTTP and Token, a bearer token for all storage, are the spellings of 0.1.0. They apply if Web lacks them.
+	HTTP  *http.Client
+	Token string
 	// Logger takes failures as warnings, and what was done at level debug; nil is slog.Default().
 	Logger *slog.Logger
 }
@@ -129,6 +133,7 @@ func New(cfg Config) (*Mover, error) {
 	cfg.Idle = cmp.Or(cfg.Idle, 10*time.Second)
 	cfg.Stall = cmp.Or(cfg.Stall, DefaultStall)
 	cfg.Logger = cmp.Or(cfg.Logger, slog.Default())
+	cfg.Web = cfg.web()
 	replicas, err := storage.OpenReplicas(cfg.Folders, cfg.Web)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)

@@ -102,6 +102,16 @@ type Config struct {
 	// blocks, the node drops lines and keeps running. Close waits up to 2 s for the last lines.
 	Logger  *slog.Logger `kong:"-"`
 	Version string       `kong:"-"`
+
+	// The remaining fields are the spellings of 0.1.0. One that is not zero overrides the setting that has replaced it.
+	// None may have the name of an embedded setting, because kong would then drop that flag.
+	WriteTimeout, IndexTimeout, StreamTimeout, QueryTimeout, BodyTimeout time.Duration     `kong:"-"`
+	ChangesHeartbeat, HeartbeatTimeout, ElectionTimeout, LeaseTimeout    time.Duration     `kong:"-"`
+	MaxBody, MaxBodiesInFlight                                           int64             `kong:"-"`
+	MaxItems, MaxConnections, MaxConnectionsPerSource, MaxLongReads      int               `kong:"-"`
+	PasswordMinLength, ChangesReaders, ChangesReadersPerAccount          int               `kong:"-"`
+	OIDCIssuers                                                          map[string]string `kong:"-"`
+	NoConsole                                                            bool              `kong:"-"`
 }
 
 // Tuning are the settings that few need to touch. The nodes of `dapple dev` take them too.

@@ -6,13 +6,17 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/trash"
 )
 
-// DeleteRSE executes command.DeleteRSE: it deletes an RSE that holds no files, with the local limits
-// and the usage there. Global limits stay, since their expressions may select other RSEs.
+// DeleteRSE executes command.DeleteRSE: it deletes an RSE that holds no files, with the local limits,
+// the usage and the trash there. Global limits stay, since their expressions may select other RSEs.
 func DeleteRSE(tx changes.Tx, at kv.Stamp, c *command.DeleteRSE) ([]byte, error) {
 	r, err := rse.Get(tx, c.Name)
 	if err != nil {
+		return nil, err
+	}
+	if err := forgetTrash(tx, at, r); err != nil {
 		return nil, err
 	}
 	if _, err := rse.Delete(tx, at, c); err != nil {
@@ -35,4 +39,33 @@ func DeleteRSE(tx changes.Tx, at kv.Stamp, c *command.DeleteRSE) ([]byte, error)
 		tx.Delete(key)
 	}
 	return nil, nil
+}
+
+// maxForgotten is how many entries of the trash one command forgets. All writes wait for it.
+const maxForgotten = 10_000
+
+// forgetTrash forgets the trash of an RSE that is about to be deleted. The files stay on the storage, which may be dead.
+// It writes nothing if rse.Delete will refuse the command.
+func forgetTrash(tx changes.Tx, at kv.Stamp, r *rse.RSE) error {
+	size, err := rse.TrashSizeOf(tx, r.ID)
+	if err != nil || size.Files == 0 || size.Files > maxForgotten {
+		return err
+	}
+	if err := account.AuthorizeOn(tx, at.Issuer, account.ActionDeleteRSE, r, r.Name); err != nil {
+		return err
+	}
+	held, err := rse.GetCounters(tx, r.ID)
+	if err != nil || held.Total().Files != 0 {
+		return err
+	}
+	entries, err := kv.Collect(trash.At(tx, r.ID))
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if err := trash.Delete(tx, e); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -271,9 +271,9 @@ func TestDIDsAndReplicas(t *testing.T) {
 	u.fails(cli.ExitNotFound, "s:f2", "did show s:f2")
 
 	u.fails(cli.ExitUsage, "has no scope", "did list :f1")
-	u.fails(cli.ExitNotFound, "no scope is called nope", "did list nope")
 	require.Empty(t, u.prints("did list nope --json"))
-	u.fails(cli.ExitNotFound, "no scope is called n*", "did list n*:x")
+	_, _, warning := u.run("did list nope")
+	require.Contains(t, warning, "no scope is called nope")
 	require.Empty(t, u.prints("did list s:nothing -o {{.name}}"))
 	u.fails(cli.ExitNotFound, "s:f1 has no metadata key none", "did meta s:f1 --delete none")
 	u.fails(cli.ExitUsage, "s:f1 is a file", "did delete s:f1")

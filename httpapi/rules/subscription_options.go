@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -28,7 +29,7 @@ func newSubscription(req *edge.Request, options rucio.Object) (*command.Subscrip
 		fields.Check(checkFilter(options["filter"]))
 		filter, err := spaced(options["filter"])
 		fields.Check(err)
-		o.Filter = &filter
+		o.Filter = new(quotedSize.ReplaceAllString(filter, "$1$2"))
 	}
 	if options.Has("replication_rules") {
 		fields.Check(readWanted(req, options["replication_rules"], o))
@@ -67,11 +68,9 @@ func readLifetime(options rucio.Object, o *command.SubscriptionOptions) error {
 	if math.Abs(days*day) > maxSeconds {
 		return command.Errorf(command.CodeInvalidObject, "'lifetime' is over %.0f days", maxSeconds/day)
 	}
-	seconds := cmp.Or(int64(math.Floor(days*day)), 1) // 0 would deactivate it until its next change
-	if days == 0 {
-		seconds = -1 // it is over
+	if days != 0 { // 0 changes nothing, as in Rucio
+		o.Lifetime = new(cmp.Or(int64(math.Floor(days*day)), 1)) // 0 would deactivate it until its next change
 	}
-	o.Lifetime = &seconds
 	return nil
 }
 
@@ -115,14 +114,14 @@ func checkNew(options rucio.Object) error {
 }
 
 // dropUnchanged removes the options that change nothing. An empty value does not, as in Rucio, but for
-// the lifetime: noLifetime is the only way to ask for none, and 0 ends the subscription.
+// the lifetime: noLifetime is the only way to ask for none.
 func dropUnchanged(options rucio.Object) {
 	maps.DeleteFunc(options, func(key string, value json.RawMessage) bool {
 		switch key {
 		case "state":
 			return false
 		case "lifetime":
-			return string(value) == "null" || string(value) == `""`
+			return isEmpty(value) && string(value) != noLifetime
 		default:
 			return isEmpty(value)
 		}
@@ -138,6 +137,9 @@ func isEmpty(raw json.RawMessage) bool {
 var filterKinds = map[string]string{
 	"[": "datatype prod_step stream_name project scope account", `"`: "pattern excluded_pattern group provenance grouping", "tf": "split_rule",
 }
+
+// quotedSize finds a bound on the average file size whose number is in quotes.
+var quotedSize = regexp.MustCompile(`([{ ]"m(?:in|ax)_avg_file_size": )"((?:0|[1-9]\d*)(?:\.\d+)?)"`)
 
 // checkFilter refuses values of the wrong type. The catalogue understands more of them than Rucio takes.
 func checkFilter(raw json.RawMessage) error {

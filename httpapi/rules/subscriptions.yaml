@@ -140,7 +140,7 @@ components:
           items: {type: object, additionalProperties: true}
           description: The options of the rules, as for `POST /rules`. `"*"` copies are one at each RSE.
         comments: {type: [string, 'null']}
-        lifetime: {oneOf: [{type: [number, 'null']}, {type: boolean, enum: [false]}], description: 'Days. `false` takes the end away. For a change, 0 ends the subscription.'}
+        lifetime: {oneOf: [{type: [number, 'null']}, {type: boolean, enum: [false]}], description: 'Days. `false` takes the end away. 0 changes nothing, and a negative number ends the subscription.'}
         retroactive: {type: [boolean, 'null'], description: Only stored.}
         priority: {type: [integer, 'null'], minimum: 0, description: Lower ones are matched first.}
         state: {type: [string, 'null'], enum: [A, I, N, U, B, null], description: 'For a change: I ends the subscription, and any other change makes it active again.'}

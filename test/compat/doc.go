@@ -4,6 +4,8 @@
 //     nodes killed with kill -9, with the answers that the release gave.
 //   - What was written for it keeps working. testdata has lists of what each release offers: flags,
 //     variables, the OpenAPI document, metrics, exit codes and the exported names of package client.
+//     It also has the outcomes of the requests and command lines in the folder scripts, which the
+//     tests replay. allowed_test.go lists each difference with its reason.
 //
 // scripts/record-release makes all of it from a commit.
 package compat

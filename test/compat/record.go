@@ -2,7 +2,6 @@ package compat
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -24,7 +23,7 @@ var clusters = []struct {
 	nodes int
 }{{"one", 1}, {"three", 3}}
 
-// Record makes the folder of a release: its lists, and data folders with the answers that it gives.
+// Record makes the folder of a release: its lists, data folders with the answers that it gives, and its behaviour.
 func Record(ctx context.Context, commit, folder string) error {
 	source, program, err := Release(ctx, commit)
 	if err != nil {
@@ -48,7 +47,7 @@ func Record(ctx context.Context, commit, folder string) error {
 			return fmt.Errorf("%s of %s: %w", name, commit, err)
 		}
 	}
-	return nil
+	return RecordBehaviour(ctx, commit, folder)
 }
 
 // recordCluster fills a cluster, writes its answers to output.json, kills it and packs its folders
@@ -176,22 +175,5 @@ func (q question) each() []Answer {
 	return all
 }
 
-// answers reads what recordData has written.
-func answers(name string) ([]Answer, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	var all []Answer
-	d := json.NewDecoder(f)
-	d.UseNumber()
-	for d.More() {
-		var a Answer
-		if err := d.Decode(&a); err != nil {
-			return nil, err
-		}
-		all = append(all, a)
-	}
-	return all, nil
-}
+// answers reads what recordCluster has written.
+func answers(name string) ([]Answer, error) { return readAll[Answer](name) }

@@ -41,7 +41,7 @@ var imports = map[string][]string{
 		"catalogue/limit", "catalogue/transfer", "catalogue/rule", "catalogue/subscription", "catalogue/internal/custody", "command",
 	},
 
-	"catalogue/limit":    {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
+	"catalogue/limit":    {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command", "internal/trash"},
 	"catalogue/transfer": {"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"catalogue/subscription": {
 		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/rule", "command", "internal/share",

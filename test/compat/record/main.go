@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"os"
 	"os/signal"
@@ -13,10 +14,16 @@ import (
 )
 
 func main() {
+	only := flag.Bool("behaviour", false, "record only the outcomes of the scripts, and keep the other files")
+	flag.Parse()
+	record := compat.Record
+	if *only {
+		record = compat.RecordBehaviour
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	for _, commit := range os.Args[1:] {
-		if err := compat.Record(ctx, commit, filepath.Join("test/compat/testdata", commit)); err != nil {
+	for _, commit := range flag.Args() {
+		if err := record(ctx, commit, filepath.Join("test/compat/testdata", commit)); err != nil {
 			fmt.Fprintln(os.Stderr, "record:", err)
 			os.Exit(1)
 		}

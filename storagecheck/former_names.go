@@ -1,0 +1,53 @@
+package storagecheck
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// This file keeps the names of 0.1.0 whose code is now in package storage.
+
+// File is a file in a listing.
+type File = storage.File
+
+// Listing lists all files of a storage.
+type Listing = storage.Listing
+
+// Access is how ListingStorage reaches storage.
+type Access struct {
+	// HTTP reaches WebDAV servers. Token is their bearer token, "" for none.
+	HTTP  *http.Client
+	Token string
+	// S3 makes a client for s3:// locations.
+	S3 func() (*minio.Client, error)
+}
+
+// ListingStorage returns the listing of the folder at a URL, as storage.OpenTree does. Its errors are ErrConfig.
+func ListingStorage(location string, access Access) (Listing, error) {
+	if u, err := url.Parse(location); err == nil && u.Scheme == "s3" && u.Host != "" && access.S3 != nil {
+		store, err := access.S3()
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrConfig, err)
+		}
+		return storage.ListBucket(store, u.Host, strings.Trim(u.Path, "/")), nil
+	}
+	tree, err := storage.OpenTree(location, storage.Access{Web: storage.WebAccess{HTTP: access.HTTP, Token: access.token}})
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
+	}
+	return tree.List, nil
+}
+
+// token is a storage.WebAccess.Token in which no host has a token of its own.
+func (a Access) token(host string) (string, error) {
+	if host != "" {
+		return "", nil
+	}
+	return a.Token, nil
+}

@@ -1,0 +1,45 @@
+package compat
+
+const (
+	first, second, third = "2344e2c", "f97131b", "cda8fd51"
+	before020            = first + " " + second
+	since010             = second + " " + third
+
+	// asIn020 is the reason where the releases differ from each other, and no answer serves both.
+	asIn020 = "the answer of 0.2.0 stays"
+)
+
+// allowed lists how today's node and commands differ from those of the releases.
+var allowed = []allowance{
+	{first, `"password": "abc"`, `status: 201 became 400`, "a hole: passwords have a minimum length"},
+	{first, `GET /accounts/idle`, `.*email: "" became null`, asIn020},
+	{first, `lfn2pfn_algorithm .*unknown`, `status: 201 became 400`, "a wrong result: an unknown algorithm gave the paths of another"},
+	{first, `GET /replicas/quarantine`, `status: 400 became 200`, "the route is new"},
+	{first, `vary PUT /rses/VARIED/limits`, `.value=null: 200 became 400`, "null is no limit; both later releases refuse it"},
+	{first, `vary POST /replicas/list`, `.(domain|schemes)="(7|\$\{long\})": 200 became 400`, "a wrong result: a misspelt value was accepted"},
+	{first, `=wrong dapple import`, `status: 1 became 5`, asIn020},
+	{before020, `POST /replicas .*"name": "last", "bytes": 10, "adler32": "0cc737eb"\}\]`, `status: 201 became 409`, "a wrong result: nothing was registered, and the replica stayed bad"},
+	{second, `DELETE /replicas .*leased`, `status: 200 became 409`, "a hole: the mover could delete a new copy"},
+	{second, `subscriptions/root/never`, `status: 201 became 400`, "a wrong result: the filter can never match"},
+	{second, `vary (POST|PUT) /subscriptions`, `.options.filter.(project|scope)=\[\]: 201 became 400`, "a wrong result: the filter can never match"},
+	{second, `vary POST /subscriptions`, `.*min_avg_file_size=(""|"\$\{long\}"|true|\[\]|\{\}): 201 became 400`, "a wrong result: a bound that is no number was ignored"},
+	{second, `GET /subscriptions/root/failing`, `.*state: "ACTIVE" became "BROKEN"`, asIn020},
+	{second, `dapple did meta s:set$`, ` new: "own:  1"`, asIn020},
+	{second, `dapple did (list s|content)`, `.*"s:set  DATASET  -.*" became .*|.*(bytes|length): null became \d+`, asIn020},
+	{second, `dapple cluster status`, ` new: "writes are accepted .*`, asIn020},
+	{since010, `rse add LOGIN`, `status: 0 became 2`, "a wrong result: the login in the address was dropped without a word"},
+	{third, `dapple did list none$`, `status: 7 became 0`, "0.1.0 accepted it; a warning names the scope"},
+	{since010, `dapple check --rse ONE$`, `status: 2 became 0`, "the flags that were missing now have a default"},
+	{third, `lost-grace=soon`, `status: 1 became 2`, "the command refuses the value itself, as a usage error"},
+
+	// 0.2.0 refused or misread these requests, which now have the outcome of 0.1.0 again.
+	{third, `POST /replicas/(bad|suspicious).*\$\{long\}`, `status: 400 became 201`, "a long reason is cut"},
+	{third, `dapple replica bad .*long`, `status: 1 became 0`, "a long reason is cut"},
+	{third, `beside-bad`, `status: (409 became 201|404 became 200)`, "a bad replica does not stop the other files"},
+	{third, `"name": "last", "bytes": 99`, `status: 409 became 201`, "the name of a lost file takes other content"},
+	{third, `GET /dids/s/last`, `.*(adler32|bytes): .*`, "the name of a lost file takes other content"},
+	{third, `GET /subscriptions/root/raw`, `.*(expired_at|lifetime|state): .*`, "a lifetime of 0 changes nothing"},
+	{third, `GET /dids/s/raw.1/rules`, ` new: .*`, "a lifetime of 0 changes nothing"},
+	{third, `POST /subscriptions/root/sized`, `status: 400 became 201`, "a size may be in quotes"},
+	{third, `GET /dids/s/sized.1/rules`, ` new: .*`, "a size may be in quotes"},
+}

@@ -21,7 +21,7 @@ import (
 
 const (
 	demoScope = "demo"
-	// demoGroup is a second account, which keeps the calibration data where it has arrived.
+	// demoGroup is a second account, with a quota.
 	demoGroup = "analysis"
 	// demoRuns bounds the datasets that arrive, one every demoPause.
 	demoRuns  = 200
@@ -78,12 +78,14 @@ func (c *demo) setUp(ctx context.Context) error {
 	if err := c.UpdateRSE(ctx, "WEST_DISK", client.RSEUpdate{Writable: &writable}); err != nil {
 		return err
 	}
-	if err := c.addDataset(ctx, "calibration", "WEST_DISK"); err != nil {
+	err := errors.Join(
+		c.SetAccountLimit(ctx, demoGroup, "NORTH_DISK", 1e7),
+		c.SetRSELimit(ctx, "NORTH_DISK", "MinFreeSpace", 1), // so that the mover measures the disk
+	)
+	if err != nil {
 		return err
 	}
-	calibration := []client.DIDName{{Scope: demoScope, Name: "calibration"}}
-	_, err := c.AddRules(ctx, calibration, client.NewRule{Account: demoGroup, Copies: 1, RSEExpression: "NORTH_DISK"})
-	return err
+	return c.addDataset(ctx, "calibration", "WEST_DISK")
 }
 
 func (c *demo) addRSE(ctx context.Context, rse string) error {
@@ -102,10 +104,7 @@ func (c *demo) addRSE(ctx context.Context, rse string) error {
 		return err
 	}
 	site, _, _ := strings.Cut(rse, "_")
-	return errors.Join(
-		c.SetRSEAttribute(ctx, rse, "site", site), c.SetRSELimit(ctx, rse, "MinFreeSpace", 1), // so that the mover measures the disk
-		c.SetAccountLimit(ctx, "root", rse, 1e9), c.SetAccountLimit(ctx, demoGroup, rse, 1e7),
-	)
+	return errors.Join(c.SetRSEAttribute(ctx, rse, "site", site), c.SetAccountLimit(ctx, "root", rse, 1e9))
 }
 
 // takeData adds a dataset from time to time.

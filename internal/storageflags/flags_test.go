@@ -1,4 +1,4 @@
-package storageflags
+package storageflags_test
 
 import (
 	"os"
@@ -8,22 +8,23 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/storageflags"
 )
 
 func TestATokenOfAUserNeedsItsHosts(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "token")
 	require.NoError(t, os.WriteFile(file, []byte("secret\n"), 0o600))
-	_, err := (&Flags{TokenFile: file}).OpenForUser(cli.TLSConfig, cli.ReadSecret)
+	_, err := (&storageflags.Flags{TokenFile: file}).OpenForUser(cli.TLSConfig, cli.ReadSecret)
 	require.ErrorContains(t, err, "--storage-hosts")
 
-	web, err := (&Flags{TokenFile: file, Hosts: []string{"localhost"}}).OpenForUser(cli.TLSConfig, cli.ReadSecret)
+	web, err := (&storageflags.Flags{TokenFile: file, Hosts: []string{"localhost"}}).OpenForUser(cli.TLSConfig, cli.ReadSecret)
 	require.NoError(t, err)
 	token, err := web.Token("")
 	require.NoError(t, err)
 	require.Equal(t, "secret", token)
 
-	for flag, flags := range map[string]Flags{"--storage-ca": {CA: file}, "--storage-token-file": {TokenFile: file + "-missing", Hosts: []string{"localhost"}}} {
+	for flag, flags := range map[string]storageflags.Flags{"--storage-ca": {CA: file}, "--storage-token-file": {TokenFile: file + "-missing", Hosts: []string{"localhost"}}} {
 		_, err = flags.OpenForUser(cli.TLSConfig, cli.ReadSecret)
 		require.ErrorContains(t, err, flag)
 	}

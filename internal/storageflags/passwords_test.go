@@ -1,4 +1,4 @@
-package storageflags
+package storageflags_test
 
 import (
 	"os"
@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/storageflags"
 )
 
 func TestStoragePasswords(t *testing.T) {
@@ -15,7 +16,7 @@ func TestStoragePasswords(t *testing.T) {
 	open := func(name, content string) (func(string) (string, error), error) {
 		folder := t.TempDir()
 		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(content), 0o600))
-		return openStoragePasswords(folder, cli.ReadSecret)
+		return storageflags.OpenPasswords(folder, cli.ReadSecret)
 	}
 	password, err := open("nas.example.org:8443", "lab:p:w\n")
 	require.NoError(t, err)

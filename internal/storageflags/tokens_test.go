@@ -1,14 +1,14 @@
-package storageflags
+package storageflags_test
 
 import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/storageflags"
 )
 
 func TestStorageTokens(t *testing.T) {
@@ -21,19 +21,14 @@ func TestStorageTokens(t *testing.T) {
 	}
 	common := write("common", "common\n")
 	write("dcache.example.org", "own\n")
-	tokens, err := openStorageTokens(common, folder, cli.ReadSecret)
+	tokens, err := storageflags.OpenTokens(common, folder, cli.ReadSecret)
 	require.NoError(t, err)
 	of := func(host string) string {
-		token, err := tokens.of(host)
+		token, err := tokens.Of(host)
 		require.NoError(t, err)
 		return token
 	}
-	expire := func() {
-		for host, read := range tokens.read {
-			read.at = time.Time{}
-			tokens.read[host] = read
-		}
-	}
+	expire := tokens.Expire
 	for host, want := range map[string]string{"": "common", "dcache.example.org": "own", "eos.example.org": "", "..": "", "../common": "", ".": ""} {
 		require.Equal(t, want, of(host), host)
 	}
@@ -46,17 +41,17 @@ func TestStorageTokens(t *testing.T) {
 
 	write("eos.example.org", "")
 	expire()
-	_, err = tokens.of("eos.example.org")
+	_, err = tokens.Of("eos.example.org")
 	require.ErrorIs(t, err, cli.ErrNoSecret, "it does not get the common one")
-	_, err = openStorageTokens(common, folder, cli.ReadSecret)
+	_, err = storageflags.OpenTokens(common, folder, cli.ReadSecret)
 	require.ErrorIs(t, err, cli.ErrNoSecret)
 
-	_, err = openStorageTokens("", filepath.Join(folder, "missing"), cli.ReadSecret)
+	_, err = storageflags.OpenTokens("", filepath.Join(folder, "missing"), cli.ReadSecret)
 	require.ErrorContains(t, err, "--storage-token-folder")
-	none, err := openStorageTokens("", "", cli.ReadSecret)
+	none, err := storageflags.OpenTokens("", "", cli.ReadSecret)
 	require.NoError(t, err)
 	for _, host := range []string{"", "dcache.example.org"} {
-		token, err := none.of(host)
+		token, err := none.Of(host)
 		require.NoError(t, err)
 		require.Empty(t, token)
 	}

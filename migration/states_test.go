@@ -74,8 +74,12 @@ func TestStatesAndOptionsOfRules(t *testing.T) {
 	_, err := p.source.AddRules(t.Context(), []client.DIDName{did("c")}, client.NewRule{Copies: 1, RSEExpression: "TAPE", AskApproval: true})
 	require.NoError(t, err)
 	for _, set := range []object{
-		{"comment": "waits"}, {"approve": true}, {"priority": 5, "meta": object{"task": 7}, "source_replica_expression": "DISK"},
-		{"state": "suspended"}, {"state": "stuck", "boost_rule": true}, {"meta": nil, "source_replica_expression": nil},
+		{"comment": "waits"},
+		{"approve": true},
+		{"priority": 5, "meta": object{"task": 7}, "source_replica_expression": "DISK"},
+		{"state": "suspended"},
+		{"state": "stuck", "boost_rule": true},
+		{"meta": nil, "source_replica_expression": nil},
 	} {
 		changeRule(t, p.source, "c", "TAPE", set)
 		p.copied(t)

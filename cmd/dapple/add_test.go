@@ -155,8 +155,10 @@ func TestAddNamesWhatItLeavesOut(t *testing.T) {
 	for range 2 {
 		code, out, _ := l.run("add data lab:all")
 		require.Equal(t, cli.ExitFailure, code, out)
-		for _, want := range []string{`not added: "bad\xff": the name is not UTF-8`, "not added: all: ", "not added: " + long + ": ",
-			"skipped: link: symbolic link\n", "skipped: void: empty folder\n", "2 skipped, 3 not added\n"} {
+		for _, want := range []string{
+			`not added: "bad\xff": the name is not UTF-8`, "not added: all: ", "not added: " + long + ": ",
+			"skipped: link: symbolic link\n", "skipped: void: empty folder\n", "2 skipped, 3 not added\n",
+		} {
 			require.Contains(t, out, want)
 		}
 		require.Equal(t, []string{"good"}, l.names("lab:all"))

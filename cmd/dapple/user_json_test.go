@@ -17,11 +17,16 @@ func TestResultsAsJSON(t *testing.T) {
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	u.prints("rse add DISK")
 	for _, c := range [][2]string{
-		{"version", "version"}, {"cluster-key", "key"}, {"tls init --dir " + dir, "certificate"},
-		{"tls node n --host h --dir " + dir, "key"}, {"cluster backup " + dir + "/b.backup", "digest"},
+		{"version", "version"},
+		{"cluster-key", "key"},
+		{"tls init --dir " + dir, "certificate"},
+		{"tls node n --host h --dir " + dir, "key"},
+		{"cluster backup " + dir + "/b.backup", "digest"},
 		{"cluster restore " + dir + "/b.backup --node-id n --data-dir " + dir + "/new", "cluster"},
 		{"cluster recover --data-dir " + dir + "/new", "node"},
-		{"token rotate-key", "id"}, {"token keys", "keys"}, {"account add-mover m DISK", "password"},
+		{"token rotate-key", "id"},
+		{"token keys", "keys"},
+		{"account add-mover m DISK", "password"},
 	} {
 		var result map[string]any
 		require.NoError(t, json.Unmarshal([]byte(u.prints(c[0]+" --json")), &result), c[0])

@@ -62,8 +62,8 @@ func (w *waiter) explainHalt(ctx context.Context, r *client.Rule) error {
 // fullestQuota returns the RSE of a rule at which its account has a quota with the least room, or "".
 func (w *waiter) fullestQuota(ctx context.Context, r *client.Rule) (fullest string) {
 	selected := map[string]bool{}
-	for rse := range w.Client.ListRSEs(ctx, r.RSEExpression) { // an error selects none
-		selected[rse.RSE] = true
+	for rse, err := range w.Client.ListRSEs(ctx, r.RSEExpression) {
+		selected[rse.RSE] = err == nil
 	}
 	least := int64(0)
 	for u, err := range w.Client.AccountUsage(ctx, r.Account, "") {
@@ -102,8 +102,10 @@ func (w *waiter) explainWaiting(ctx context.Context) error {
 	targets := slices.Sorted(maps.Keys(files))
 	involved, failure := slices.Clone(targets), ""
 	for _, rse := range targets {
-		for file := range w.Client.Exists(ctx, []client.DIDName{files[rse]}, "") { // an error names no sources
-			involved = append(involved, file.RSEs...)
+		for file, err := range w.Client.Exists(ctx, []client.DIDName{files[rse]}, "") {
+			if err == nil { // the advice is of use without the sources
+				involved = append(involved, file.RSEs...)
+			}
 		}
 		if request, err := w.Client.GetCopyRequest(ctx, files[rse], rse); err == nil && request.Attempts > 0 && request.Error != nil {
 			failure = "the last attempt to copy to " + rse + " has failed: " + filetree.Printable(*request.Error)

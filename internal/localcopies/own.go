@@ -37,11 +37,11 @@ func (w *waiter) survey(ctx context.Context) (err error) {
 		return err
 	}
 	for _, folder := range w.Folders {
-		real, err := locations.Canonical(folder)
+		resolved, err := locations.Canonical(folder)
 		if err != nil {
 			return fmt.Errorf("--folder: %w", err)
 		}
-		w.named = append(w.named, real)
+		w.named = append(w.named, resolved)
 	}
 	all, err := locations.All(ctx, w.Client)
 	if err != nil {

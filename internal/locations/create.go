@@ -94,8 +94,8 @@ func nameIfFolder(api *client.Client, p client.Protocol) error {
 // compare reports whether the place has the location of a protocol, and whether one of the two is within the other.
 func (p *Place) compare(other client.Protocol) (same, overlaps bool) {
 	theirs := path.Clean("/" + other.Prefix)
-	for _, own := range p.Protocols {
-		own, prefix := ServerProtocol(own), path.Clean("/"+own.Prefix)
+	for _, given := range p.Protocols {
+		own, prefix := ServerProtocol(given), path.Clean("/"+given.Prefix)
 		if own.Scheme == "file" {
 			prefix = (&Place{Folder: prefix}).RealFolder()
 		}

@@ -80,24 +80,24 @@ func Canonical(path string) (string, error) {
 	if path == "" {
 		return "", errors.New("the path is empty")
 	}
-	real, err := filepath.EvalSymlinks(path) // before Abs, which would drop link/..
+	resolved, err := filepath.EvalSymlinks(path) // before Abs, which would drop link/..
 	if parent, base := filepath.Split(strings.TrimRight(path, "/")); errors.Is(err, fs.ErrNotExist) && base != "" && base != "." {
 		if _, broken := os.Lstat(path); broken == nil {
 			return "", fmt.Errorf("%s is a symbolic link that leads nowhere", path)
 		}
-		real, err = Canonical(parent + ".")
-		return filepath.Join(real, base), err
+		resolved, err = Canonical(parent + ".")
+		return filepath.Join(resolved, base), err
 	} else if errors.Is(err, fs.ErrNotExist) && parent != "" {
 		return Canonical(strings.TrimRight(parent, "/"))
 	}
-	if err != nil || filepath.IsAbs(real) {
-		return real, err
+	if err != nil || filepath.IsAbs(resolved) {
+		return resolved, err
 	}
 	here, err := os.Getwd()
 	if err == nil {
 		here, err = filepath.EvalSymlinks(here)
 	}
-	return filepath.Join(here, real), err
+	return filepath.Join(here, resolved), err
 }
 
 // Within reports whether a clean path is a folder or below it.

@@ -61,8 +61,8 @@ func get(ctx context.Context, api *client.Client, name string) (p Place, err err
 
 // RealFolder is Folder without symbolic links, as far as this host has it.
 func (p *Place) RealFolder() string {
-	if real, err := Canonical(p.Folder); err == nil {
-		return filepath.ToSlash(real)
+	if resolved, err := Canonical(p.Folder); err == nil {
+		return filepath.ToSlash(resolved)
 	}
 	return p.Folder
 }
@@ -110,6 +110,6 @@ func (p *Place) IsWithin(folders []string) bool {
 	if p.Folder == "" || len(folders) == 0 {
 		return false
 	}
-	real := p.RealFolder()
-	return slices.ContainsFunc(folders, func(folder string) bool { return Within(real, folder) })
+	resolved := p.RealFolder()
+	return slices.ContainsFunc(folders, func(folder string) bool { return Within(resolved, folder) })
 }

@@ -24,12 +24,11 @@ type Flags struct {
 	TokenOverHTTP bool     `name:"token-over-http" help:"Send tokens and passwords over http:// too, where others can read them."`
 }
 
-// TLSReader and SecretReader are the types of cli.TLSConfig and cli.ReadSecret. Callers pass them in,
-// because package cli imports this one.
-type (
-	TLSReader    func(prefix, ca, cert, key string) (*tls.Config, error)
-	SecretReader func(file string) (string, error)
-)
+// TLSReader is the type of cli.TLSConfig. Callers pass it in, because package cli imports this one.
+type TLSReader func(prefix, ca, cert, key string) (*tls.Config, error)
+
+// SecretReader is the type of cli.ReadSecret.
+type SecretReader func(file string) (string, error)
 
 // Open reads the files that the flags name.
 func (f *Flags) Open(readTLS TLSReader, readSecret SecretReader) (web storage.WebAccess, err error) {

@@ -68,12 +68,12 @@ func (r *run) locate(all []locations.Place) {
 		if p.Folder == "" {
 			continue
 		}
-		switch real := p.RealFolder(); {
-		case locations.Within(r.folder, real) && len(real) > len(r.root):
-			r.place, r.root = p, real
-			r.below = strings.TrimLeft(strings.TrimPrefix(r.folder, real)+"/", "/")
-		case locations.Within(real, r.folder):
-			r.nested[real] = p.Name
+		switch resolved := p.RealFolder(); {
+		case locations.Within(r.folder, resolved) && len(resolved) > len(r.root):
+			r.place, r.root = p, resolved
+			r.below = strings.TrimLeft(strings.TrimPrefix(r.folder, resolved)+"/", "/")
+		case locations.Within(resolved, r.folder):
+			r.nested[resolved] = p.Name
 		}
 	}
 }

@@ -161,11 +161,11 @@ func (p pathOwners) claimPath(name string, did uint64) error {
 		return conflictError("another file of this download needs the path " + file + ": get this one into another folder")
 	}
 	for folder := path.Dir(file); folder != "."; folder = path.Dir(folder) {
-		key := maphash.String(p.seed, folder)
-		if p.owners[key] != isFolder {
+		above := maphash.String(p.seed, folder)
+		if p.owners[above] != isFolder {
 			return conflictError("another file of this download has the path of its folder " + folder + ": get this one into another folder")
 		}
-		p.owners[key] = isFolder
+		p.owners[above] = isFolder
 	}
 	p.owners[key] = did
 	return nil

@@ -168,11 +168,11 @@ func TestGetResumesALargeFile(t *testing.T) {
 	finish(target, rest)
 
 	for content, requests := range map[string][]string{strings.Repeat("x", sent): {rest, whole}, all["large"]: nil, all["large"] + "x": {whole}} {
-		target, part := interrupted()
+		into, part := interrupted()
 		require.NoError(t, os.WriteFile(part, []byte(content), 0o644))
-		finish(target, requests...)
+		finish(into, requests...)
 		require.NoError(t, os.WriteFile(part, nil, 0o644))
-		finish(target)
+		finish(into)
 	}
 
 	target, part := interrupted()

@@ -49,11 +49,11 @@ func (r *run) survey(ctx context.Context, more []string) (folders []string, err 
 		return nil, err
 	}
 	for _, folder := range more {
-		real, err := locations.Canonical(folder)
+		resolved, err := locations.Canonical(folder)
 		if err != nil {
 			return nil, cli.WithCode(cli.ExitUsage, fmt.Errorf("--folder: %w", err))
 		}
-		named = append(named, real)
+		named = append(named, resolved)
 	}
 	all, err := locations.All(ctx, r.api)
 	r.away, r.unnamed = map[string]error{}, map[string]string{}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"regexp"
 	"cmp"
 	"context"
 	"fmt"
@@ -17,7 +18,7 @@ type didListCmd struct {
 	Session   `embed:""`
 	Format    `embed:""`
 	Type      string   `env:"-" default:"all" enum:"all,collection,dataset,container,file" help:"all, collection, dataset, container or file."`
-	Where     []string `env:"-" sep:"none" help:"Condition on the metadata, such as run_number=7, events.gt=1000 or project=None for no value. All must hold." placeholder:"KEY=VALUE"`
+	Where     []string `env:"-" sep:"none" help:"Condition on the metadata, such as run_number=7, 'events>=1000' or project=None for no value. All must hold." placeholder:"KEY=VALUE"`
 	UnreadFor Duration `env:"-" help:"Only what is older than this and was not read since." placeholder:"365d"`
 	Sort      string   `env:"-" default:"name" enum:"name,size" help:"name, or size for the largest first, 100 lines unless --limit says otherwise."`
 	Limit     int      `env:"-" help:"Largest number of lines." placeholder:"N"`
@@ -65,9 +66,12 @@ func (l *didListCmd) search() (client.DIDSearch, error) {
 		return search, usageError("%q has no scope: give SCOPE or SCOPE:PATTERN", l.Names)
 	}
 	for _, condition := range l.Where {
-		key, value, found := strings.Cut(condition, "=")
-		if !found || key == "" {
-			return search, usageError("--where %q is not KEY=VALUE", condition)
+		key, value := splitCondition(condition)
+		if key == "" {
+			return search, usageError("--where %q is not KEY=VALUE, or a comparison such as temp>=10", condition)
+		}
+		if earlier, twice := search.Conditions[key]; twice && earlier != value {
+			return search, usageError("--where has two such conditions on %s: give one", key)
 		}
 		if option, taken := searchOptions[key]; taken {
 			return search, usageError("--where does not search by %s: use %s", key, option)
@@ -83,6 +87,31 @@ func (l *didListCmd) search() (client.DIDSearch, error) {
 	}
 	search.Current = l.Type != "file" || len(l.Where) > 0 || l.UnreadFor > 0 || l.Sort == "size" // open datasets have a size then
 	return search, nil
+}
+
+// operators are the suffixes of keys by which the API compares.
+var operators = map[string]string{"=": "", "!=": ".ne", "<": ".lt", "<=": ".lte", ">": ".gt", ">=": ".gte"}
+
+// comparisons split a condition at its first equals sign or, if it has none, at < or >.
+var comparisons = []*regexp.Regexp{regexp.MustCompile(`(?s)^([^=]*?)( *)([!<>]?=)(.*)$`), regexp.MustCompile(`(?s)^(.*?)( *)([<>])(.*)$`)}
+
+// splitCondition returns the key with the suffix of its operator, or "" for no condition. Spaces after the
+// operator belong to the value, unless there are spaces before it too.
+func splitCondition(condition string) (key, value string) {
+	for _, comparison := range comparisons {
+		parts := comparison.FindStringSubmatch(condition)
+		if parts == nil {
+			continue
+		}
+		if key, value = parts[1], parts[4]; key == "" {
+			break
+		}
+		if parts[2] != "" || parts[3] != "=" {
+			value = strings.TrimLeft(value, " ")
+		}
+		return key + operators[parts[3]], value
+	}
+	return "", ""
 }
 
 // findDIDs searches one scope after the other if that of the search has an asterisk. With mustExist, it

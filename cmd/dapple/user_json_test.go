@@ -66,3 +66,19 @@ func TestMissingQuotaAndStuckCopiesAreNamed(t *testing.T) {
 	require.Zero(t, code)
 	require.Contains(t, problem, "stuck rules for TWO: 1")
 }
+
+func TestWhereCompares(t *testing.T) {
+	u := newUser(t)
+	u.logIn(testcluster.Start(t, 1).URLs(), "")
+	for _, words := range []string{"scope add s", "did add s:a", "did add s:b", "did meta s:a temp=9 kind=x>y", "did meta s:b temp=10 kind=rat"} {
+		u.prints(words)
+	}
+	for condition, want := range map[string]string{
+		"temp>=10": "b", "temp > 9": "b", "temp<10": "a", "temp<= 10": "ab", "kind!=rat": "a", "kind = rat": "b", "kind=x>y": "a", "temp.gt=9": "b",
+	} {
+		got := u.printsArgs("did", "list", "s", "--where", condition, "-o", "{{.name}}")
+		require.Equal(t, want, strings.ReplaceAll(got, "\n", ""), condition)
+	}
+	u.fails(cli.ExitUsage, "is not KEY=VALUE", "did list s --where >=1")
+	u.fails(cli.ExitUsage, "two such conditions", "did list s --where temp=9 --where temp=10")
+}

@@ -52,9 +52,13 @@ func (m *replicaModel) follow(declared bool, names ...string) {
 
 // add registers files. doomed tells which of them have a replica at the RSE that is to be deleted.
 func (m *replicaModel) add(rse string, files []*command.NewFile, doomed map[string]bool) bool {
-	seen := map[string]bool{}
+	seen, skipped := map[string]bool{}, 0
 	for _, f := range files {
 		size, known := m.sizes[f.Name]
+		if known && size != f.Bytes && m.lost[f.Name] && m.copies(f.Name) == 0 { // other content takes the name
+			known = false
+			delete(m.lost, f.Name)
+		}
 		if seen[f.Name] || known && size != f.Bytes {
 			return false
 		}
@@ -66,10 +70,13 @@ func (m *replicaModel) add(rse string, files []*command.NewFile, doomed map[stri
 			m.upload[key], m.doubt[key] = m.states[key] == command.StateCopying, false
 			m.follow(false, f.Name)
 		} else if m.lost[f.Name] && !m.arrives(key) || !m.lost[f.Name] && m.isUseless(key, f, doomed[f.Name]) {
-			return false
+			if !m.lost[f.Name] && m.states[key] != command.StateBad && !strings.Contains(m.bad[key], "B") {
+				return false
+			}
+			skipped++ // a bad replica does not stop the other files
 		}
 	}
-	return true
+	return skipped < len(files)
 }
 
 // arrives reports whether a replica is being uploaded.

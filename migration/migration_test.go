@@ -244,8 +244,8 @@ func TestRemovals(t *testing.T) {
 		{"rule", func() error {
 			return c.UpdateRule(ctx, all(t, c.RulesOf(ctx, did("set")))[0].ID, client.RuleUpdate{Lifetime: &past})
 		}},
+		{"dataset", func() error { return c.SetLifetime(ctx, did("set"), &past) }}, // before its last file, which would end it too
 		{"file", func() error { return c.DeleteReplicas(ctx, "DISK", []client.DIDName{did("a")}) }},
-		{"dataset", func() error { return c.SetLifetime(ctx, did("set"), &past) }},
 		{"distance", remove("rses", "DISK", "distances", "TAPE")},
 		{"protocol", remove("rses", "DISK", "protocols", "davs")},
 		{"attribute", func() error { return c.DeleteRSEAttribute(ctx, "DISK", "tier") }},

@@ -61,6 +61,9 @@ func TestOnlyTheGateDestroysFiles(t *testing.T) {
 		"mover.gate: Delete", "mover.gate: Rename",
 		"mover.transfer: Write", "mover.transfer: Write", // both get the Content of mover.write
 		"mover.write: Content with Displace",
+		"cmd/dapple/internal/copycmd.write: Write", "cmd/dapple/internal/copycmd.write: Content that replaces nothing",
+		// put deletes only the rest of its own broken upload, after it has found the same bytes at the start of the local file.
+		"cmd/dapple/internal/copycmd.compareStored: Delete",
 	}, found)
 }
 
@@ -106,8 +109,15 @@ func isDangerous(pkg string, used types.Object) bool {
 
 func describeContent(literal *ast.CompositeLit) string {
 	for _, element := range literal.Elts {
-		if field, is := element.(*ast.KeyValueExpr); is && types.ExprString(field.Key) == "Displace" && strings.HasPrefix(types.ExprString(field.Value), "m.displacer(") {
+		field, is := element.(*ast.KeyValueExpr)
+		if !is || types.ExprString(field.Key) != "Displace" {
+			continue
+		}
+		switch value := types.ExprString(field.Value); {
+		case strings.HasPrefix(value, "m.displacer("):
 			return "Content with Displace"
+		case value == "neverDisplace":
+			return "Content that replaces nothing"
 		}
 	}
 	return "Content that overwrites"

@@ -78,6 +78,8 @@ func (f *localFile) beginning(w *watch, size uint64) (filetree.Sums, error) {
 	return readSums(w.reader(file), size)
 }
 
+func neverDisplace(context.Context) error { return storage.ErrExists }
+
 // write uploads a file unless the storage has it. It never replaces a file.
 func (u *upload) write(ctx context.Context, f *localFile) error {
 	if f.stored {
@@ -99,7 +101,7 @@ func (u *upload) write(ctx context.Context, f *localFile) error {
 				return compare(got, f.Sums)
 			},
 			Mine:     func(context.Context) bool { return true },
-			Displace: func(context.Context) error { return storage.ErrExists },
+			Displace: neverDisplace,
 		})
 		if errors.Is(err, storage.ErrExists) { // another run may have written the same file
 			if found := f.compareStored(ctx, w); !errors.Is(found, storage.ErrMissing) {

@@ -134,7 +134,7 @@ func testTasksByKeyboard(t *testing.T, s *site) {
 			h.reach("rse")
 			h.do(chromedp.KeyEvent("CERN_DATADISK\t2PB"))
 			h.enter()
-			h.see("root may use 2PB at CERN_DATADISK.")
+			h.see("root may use 2 PB at CERN_DATADISK.")
 		}},
 		{"mend a stuck rule", 3, func(h *hands) {
 			h.search(stuck[0])

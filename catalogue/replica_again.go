@@ -4,13 +4,10 @@ import (
 	"cmp"
 	"errors"
 
-	"github.com/dapple-catalogue/dapple/catalogue/changes"
-	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/command"
 )
 
-// kv.Level9 refused two registrations of bad and lost files that kv.Level8 had accepted. kv.Level10 accepts them again.
+// kv.Level9 refused a whole registration because of one bad replica. kv.Level10 accepts the other files, as kv.Level8 did.
 
 // badCopyError refuses to register a file where its replica is bad.
 type badCopyError struct{ error }
@@ -32,39 +29,5 @@ func (c *planCheck) skipBad(refusal error) error {
 		return cmp.Or(err, bad.error)
 	}
 	c.skipped = cmp.Or(c.skipped, bad.error)
-	return nil
-}
-
-// loadUnlessReplaced is load, but reports a lost file as missing if the registration replaces it. That needs other
-// content, no replica left, and an account that may vouch for the lost file.
-func (c *planCheck) loadUnlessReplaced(p *plannedFile, f *command.NewFile) (bool, error) {
-	found, err := c.load(p)
-	d := p.d
-	if !found || !d.Lost || len(d.Replicas) > 0 || d.Constituent || d.Archive || c.attached != nil || checkKnown(f, d, false) == nil {
-		return found, err
-	}
-	if replaces, err := kv.Reached(c.v, kv.Level10); err != nil || !replaces {
-		return true, err
-	}
-	if _, leaving, err := LoadFileStep(c.v, p.ref); err != nil || leaving { // it is still in datasets
-		return true, err
-	}
-	if vouches, err := c.plan.witness.Vouches(p.ref, d); err != nil || !vouches {
-		return true, err
-	}
-	p.replaced = new(*d)
-	return false, nil
-}
-
-// begin notes a new file, after it has deleted the lost file that had the name.
-func (p *plannedFile) begin(tx changes.Tx, at kv.Stamp) error {
-	if p.replaced != nil {
-		if err := did.DeleteFile(tx, at, p.ref, p.replaced); err != nil {
-			return err
-		}
-	}
-	if p.isNew {
-		tx.Note(at, did.Added(p.ref, p.d))
-	}
 	return nil
 }

@@ -55,10 +55,6 @@ func (m *replicaModel) add(rse string, files []*command.NewFile, doomed map[stri
 	seen, skipped := map[string]bool{}, 0
 	for _, f := range files {
 		size, known := m.sizes[f.Name]
-		if known && size != f.Bytes && m.lost[f.Name] && m.copies(f.Name) == 0 { // other content takes the name
-			known = false
-			delete(m.lost, f.Name)
-		}
 		if seen[f.Name] || known && size != f.Bytes {
 			return false
 		}

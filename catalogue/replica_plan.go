@@ -49,8 +49,6 @@ type plannedFile struct {
 	adopts, lends bool
 	// filled has the checksums that a known file gets.
 	filled custody.Checksums
-	// replaced is the lost file whose name a new file takes, or nil.
-	replaced *did.DID
 }
 
 // checkNewReplicas checks files that are to be registered at an RSE, but no permissions, nor whether the
@@ -181,7 +179,7 @@ func (c *planCheck) add(i int, n namedFile) error {
 		return err
 	}
 	planned := plannedFile{ref: n.ref, scope: f.Scope, d: &c.records[i], item: n.item}
-	found, err := c.loadUnlessReplaced(&planned, f)
+	found, err := c.load(&planned)
 	if err != nil {
 		return err
 	}
@@ -370,8 +368,8 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 			f.writeKept(tx, p.rse.ID)
 			continue
 		}
-		if err := f.begin(tx, at); err != nil {
-			return err
+		if f.isNew {
+			tx.Note(at, did.Added(f.ref, f.d))
 		}
 		if err := did.PutMetadata(tx, at, f.ref, f.d, f.meta); err != nil {
 			return err

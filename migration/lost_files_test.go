@@ -28,10 +28,12 @@ func TestLostFiles(t *testing.T) {
 	for key, want := range map[string]any{"availability": "LOST", "adler32": "00000007", "project": "p", keyCreated: made} {
 		require.Equal(t, want, meta[key], key)
 	}
+	other := []client.NewFile{{Scope: "data", Name: "back", Bytes: 8, Adler32: "00000008"}}
+	require.Error(t, p.target.AddReplicas(ctx, "TAPE", other), "other content is refused")
 
 	past := -time.Second
 	require.NoError(t, p.source.SetLifetime(ctx, did("gone"), &past))
-	other := []client.NewFile{{Scope: "data", Name: "back", Bytes: 7, Adler32: "00000007"}}
+	other[0].Bytes, other[0].Adler32 = 7, "00000007"
 	require.NoError(t, p.source.AddReplicas(ctx, "DISK", other))
 	require.Equal(t, map[string]Count{kindReplica: {Added: 1}, kindFile: {Removed: 1}}, p.copied(t))
 	meta, err = p.target.Metadata(ctx, did("back"))

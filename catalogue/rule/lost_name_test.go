@@ -66,11 +66,12 @@ func TestALostFileKeepsItsName(t *testing.T) {
 	}
 }
 
-func TestTheLostFileGetsItsNameBack(t *testing.T) {
+func TestOnlyTheLostFileGetsItsNameBack(t *testing.T) {
 	s := lostStore(t)
 	register := func(bytes uint64) error {
 		return try(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "TWO", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: bytes}}})
 	}
+	require.Equal(t, command.CodeFileMismatch, command.CodeOf(register(11)))
 	taken := &command.AddDIDs{Dids: []*command.NewCollection{{Scope: "s", Name: "a", Type: uint32(command.TypeDataset)}}}
 	require.Equal(t, command.CodeDIDExists, command.CodeOf(try(s, catalogue.AddDIDs, taken)))
 	require.True(t, s.file("a").Lost)

@@ -266,6 +266,7 @@ func TestDIDsAndReplicas(t *testing.T) {
 	u.fails(cli.ExitUsage, "s:f2 is a file", "did delete s:f2")
 	u.prints("replica delete DISK s:f2")
 	require.Equal(t, "s:f1\ns:f2\n", u.prints("did list s --type file --where availability=LOST -o {{.scope}}:{{.name}}"))
+	u.fails(cli.ExitConflict, "known with", "replica add DISK s:f2 7")
 	u.prints("did delete s:f2")
 	u.fails(cli.ExitNotFound, "s:f2", "did show s:f2")
 

@@ -17,6 +17,8 @@ var gone = map[string]string{
 	`answer GET /dids/{scope}/{name}/(associated_)?rules 200  \w+`: "the list was always empty; now it has rules",
 	`body POST /dids/{scope}/{name} \.rules \w+`:                   "any value was ignored; now it is a list of rules",
 
+	`body POST /replicas \.files\[\]\.((adler32|md5|meta|pfn|state) null|tombstone (array|boolean|number|object))`: "only the description has changed: it made generated clients send values that nodes refuse",
+
 	`answer GET /config(/{section}(/{option})?)? 200 .* string`: "settings are still text; options that programs set keep their types",
 
 	`(flag|variable) dapple serve .*(httptls-|tlsca|HTTPTLS_|TLSCA).*`: "hidden; TestEarlierSpellings in cmd/dapple shows that they work",

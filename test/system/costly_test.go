@@ -89,7 +89,7 @@ func costlyRequests(names []string) []costlyRequest {
 		{"files with long metadata", "POST", "/replicas", `{"rse": "SITE_SCRATCHDISK", "files": [` + list(`{"scope": "user.joe", "name": "m%s", "bytes": 1, "meta": {"own": "`+text(500)+`"}}`) + `]}`, done},
 		{"files with 6 KB of metadata", "POST", "/replicas", `{"rse": "SITE_SCRATCHDISK", "files": [` + list(`{"scope": "user.joe", "name": "n%s", "bytes": 1, "meta": {"own": "`+text(6000)+`"}}`) + `]}`, tooMuch},
 		{"suspicious, long reason", "POST", "/replicas/suspicious", `{"reason": "` + text(255) + `", "pfns": [` + list(at) + `]}`, done},
-		{"suspicious, reason of 1 MB", "POST", "/replicas/suspicious", `{"reason": "` + text(1<<20) + `", "pfns": [` + list(at) + `]}`, []int{http.StatusBadRequest}},
+		{"suspicious, reason of 1 MB", "POST", "/replicas/suspicious", `{"reason": "` + text(1<<20) + `", "pfns": [` + list(at) + `]}`, done}, // it is cut
 		{"unknown PFNs", "POST", "/replicas/suspicious", `{"reason": "x", "pfns": [` + list(`"davs://nowhere/`+text(550)+`%s"`) + `]}`, done},
 		{"datasets", "POST", "/dids", `[` + list(`{"scope": "user.joe", "name": "d%s", "type": "DATASET", "meta": {"own": "`+text(500)+`"}}`) + `]`, done},
 		{"a dataset", "POST", "/dids/user.joe/set", `{"type": "DATASET"}`, done},

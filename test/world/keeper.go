@@ -176,12 +176,13 @@ func (k *keeper) checkUnmounted(site string) {
 	}
 }
 
-// explainAtLength gives a reason that is longer than any the catalogue may store, on each node and for each file.
+// explainAtLength gives rules a comment that is longer than any the catalogue may store, on each node and for each file.
 func (k *keeper) explainAtLength(site string) {
 	ctx, cancel := deadline(30 * time.Second)
 	defer cancel()
-	if _, err := k.DeclareBadAt(ctx, site, k.datasets[0].files, strings.Repeat("x", 1000)); err == nil {
-		k.world.fail("limits", "a reason of 1,000 characters is accepted")
+	rule := client.NewRule{Copies: 1, RSEExpression: site, Comment: strings.Repeat("x", 10_000)}
+	if _, err := k.AddRules(ctx, k.datasets[0].files, rule); err == nil {
+		k.world.fail("limits", "a comment of 10,000 characters is accepted")
 	}
 }
 

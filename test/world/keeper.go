@@ -176,13 +176,13 @@ func (k *keeper) checkUnmounted(site string) {
 	}
 }
 
-// explainAtLength gives rules a comment that is longer than any the catalogue may store, on each node and for each file.
+// explainAtLength asks for a lease with a text that is longer than any command may carry. No handler has a limit of its own for it.
 func (k *keeper) explainAtLength(site string) {
 	ctx, cancel := deadline(30 * time.Second)
 	defer cancel()
-	rule := client.NewRule{Copies: 1, RSEExpression: site, Comment: strings.Repeat("x", 10_000)}
-	if _, err := k.AddRules(ctx, k.datasets[0].files, rule); err == nil {
-		k.world.fail("limits", "a comment of 10,000 characters is accepted")
+	lease := client.Lease{RSEExpression: site, Limit: 1, Seconds: 1, Mover: &client.MoverAbilities{Schemes: []string{strings.Repeat("x", 1000)}}}
+	if _, err := k.LeaseCopies(ctx, lease); err == nil {
+		k.world.fail("limits", "a scheme of 1,000 characters is accepted")
 	}
 }
 

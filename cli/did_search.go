@@ -1,13 +1,13 @@
 package cli
 
 import (
-	"regexp"
 	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"iter"
 	"path"
+	"regexp"
 	"strings"
 	"time"
 

@@ -16,19 +16,19 @@ import (
 // didModel is a simple model of the DIDs in scope s: maps that are copied before each command and
 // restored if it is refused.
 type didModel struct {
-	kinds    map[string]command.DIDType
-	closed   map[string]bool
-	mono     map[string]bool
-	replicas map[[2]string]bool // file, RSE
-	edges    map[[2]string]bool // collection, child
-	packed   map[[2]string]bool // archive, file
-	ended    map[string]endedModel
-	kept     map[[2]string]string // collection, child -> which of the two keeps the attachment
-	created  map[string]int64     // imported times of creation
-	bad      map[[2]string]bool   // file, RSE
-	waits    map[string]bool      // files without a good replica
-	lost     map[string]bool      // files that waited when they lost their last replica
-	level9   bool                 // files wait since kv.Level9
+	kinds           map[string]command.DIDType
+	closed          map[string]bool
+	mono            map[string]bool
+	replicas        map[[2]string]bool // file, RSE
+	edges           map[[2]string]bool // collection, child
+	packed          map[[2]string]bool // archive, file
+	ended           map[string]endedModel
+	kept            map[[2]string]string // collection, child -> which of the two keeps the attachment
+	created         map[string]int64     // imported times of creation
+	bad             map[[2]string]bool   // file, RSE
+	waits           map[string]bool      // files without a good replica
+	lost            map[string]bool      // files that waited when they lost their last replica
+	level9, level10 bool                 // files wait since kv.Level9
 }
 
 // endedModel is what the catalogue keeps of an expired collection besides its attachments.
@@ -43,7 +43,7 @@ func (m *didModel) clone() *didModel {
 	return &didModel{
 		kinds: maps.Clone(m.kinds), closed: maps.Clone(m.closed), mono: maps.Clone(m.mono), replicas: maps.Clone(m.replicas), edges: maps.Clone(m.edges), packed: maps.Clone(m.packed),
 		ended: maps.Clone(m.ended), kept: maps.Clone(m.kept), created: maps.Clone(m.created),
-		bad: maps.Clone(m.bad), waits: maps.Clone(m.waits), lost: maps.Clone(m.lost), level9: m.level9,
+		bad: maps.Clone(m.bad), waits: maps.Clone(m.waits), lost: maps.Clone(m.lost), level9: m.level9, level10: m.level10,
 	}
 }
 
@@ -125,6 +125,7 @@ func has(edges map[[2]string]bool, column int, name string) bool {
 // register adds replicas. It returns false if that is refused. Where files are attached, a bad replica does not matter
 // unless it was the last.
 func (m *didModel) register(rse string, names []string, attached bool) bool {
+	skipped := 0
 	for _, name := range names {
 		if t, known := m.kinds[name]; known && t != command.TypeFile {
 			return false
@@ -135,10 +136,13 @@ func (m *didModel) register(rse string, names []string, attached bool) bool {
 			delete(m.waits, name)
 			delete(m.lost, name)
 		} else if m.waits[name] || m.level9 && m.bad[at] && !attached {
-			return false
+			if !m.level10 || attached {
+				return false
+			}
+			skipped++ // a bad replica does not stop the other files
 		}
 	}
-	return true
+	return skipped == 0 || skipped < len(names)
 }
 
 // declare makes a replica bad, if there is one. Declaring it again changes nothing.

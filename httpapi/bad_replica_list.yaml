@@ -2,19 +2,19 @@ paths:
   /replicas/bad/states:
     get:
       tags: [replicas]
-      summary: What was declared.
+      summary: List declarations about bad, suspicious and temporarily unavailable replicas.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {name: state, in: query, schema: {type: string}}
         - {name: scope, in: query, schema: {type: string}}
-        - {name: name, in: query, schema: {type: string}, description: Only declarations about this file of the scope.}
+        - {name: name, in: query, schema: {type: string}, description: Lists only declarations about this file. Requires `scope`.}
         - {name: rse, in: query, schema: {type: string}}
         - {name: younger_than, in: query, schema: {type: string}}
         - {name: older_than, in: query, schema: {type: string}}
         - {name: limit, in: query, schema: {type: string}}
         - {name: list_pfns, in: query, schema: {type: string}}
-        - {name: long, in: query, schema: {type: string}, description: 'true adds who made each declaration, the reason, and when it ends.'}
+        - {name: long, in: query, schema: {type: string}, description: 'If true, adds the account, the reason and the expiry of each declaration.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -22,7 +22,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line; with list_pfns a PFN.
+          description: One JSON value per line. With `list_pfns`, each line is a PFN.
           content:
             application/x-json-stream: {schema: {type: [string, number, boolean, object, array, 'null']}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -33,7 +33,7 @@ paths:
   /replicas/bad/summary:
     get:
       tags: [replicas]
-      summary: Counts of what was declared.
+      summary: Count the declarations about replicas.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -48,7 +48,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/BadSummary'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -59,10 +59,10 @@ components:
   schemas:
     BadSummary:
       type: object
-      description: Counts by state, of one day, RSE and reason.
+      description: The counts by state, for one day, RSE and reason.
       required: [rse_id, rse, created_at, reason]
       properties:
         rse_id: {type: string}
         rse: {type: string}
-        created_at: {type: string, description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        created_at: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
         reason: {type: [string, 'null']}

@@ -2,14 +2,14 @@ paths:
   /replicas/bad:
     post:
       tags: [replicas]
-      summary: Declare bad.
+      summary: Declare replicas bad.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Declaration'}}}
       responses:
         '201':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/NotDeclared'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -24,14 +24,14 @@ paths:
   /replicas/badreplicas:
     post:
       tags: [replicas]
-      summary: Declare bad.
+      summary: Declare replicas bad.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Declaration'}}}
       responses:
         '201':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/NotDeclared'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -53,7 +53,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/DeclarationOfDIDs'}}}
       responses:
         '201':
-          description: What could not be declared.
+          description: The replicas that could not be declared.
           content: {application/json: {schema: {type: array, items: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -74,7 +74,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/DeclarationOfPFNs'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -88,14 +88,14 @@ paths:
   /replicas/suspicious:
     post:
       tags: [replicas]
-      summary: Declare suspicious.
+      summary: Declare replicas suspicious.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Declaration'}}}
       responses:
         '201':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/NotDeclared'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -109,7 +109,7 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     get:
       tags: [replicas]
-      summary: The suspicious replicas.
+      summary: List the suspicious replicas.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -123,7 +123,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content:
             application/json:
               schema: {type: array, items: {$ref: '#/components/schemas/SuspiciousReplica'}}
@@ -164,7 +164,7 @@ components:
     NotDeclared:
       type: object
       additionalProperties: {type: array, items: {type: string}}
-      description: What could not be declared and why, by RSE.
+      description: The replicas that could not be declared, with the reasons, by RSE.
     SuspiciousReplica:
       type: object
       required: [scope, name, rse, rse_id, cnt, created_at]
@@ -174,5 +174,5 @@ components:
         rse: {type: string}
         rse_id: {type: string}
         cnt: {type: integer}
-        created_at: {type: string, description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        created_at: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
       additionalProperties: false

@@ -2,7 +2,7 @@ paths:
   /changes:
     get:
       tags: [changes]
-      summary: The events after a revision, and those that come.
+      summary: Stream the events after a revision, and then new events as they happen.
       parameters:
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
@@ -12,24 +12,24 @@ paths:
         - name: since
           in: query
           schema: {type: string}
-          description: The revision of the last event that was seen, 0 for all that are kept; without it only what comes.
+          description: The revision of the last event that you have seen, or 0 for all retained events. Without it, you get only new events.
         - name: follow
           in: query
           schema: {type: string}
-          description: false ends the answer at the present state.
+          description: If false, the response ends at the current state.
         - name: until
           in: query
           schema: {type: string}
-          description: The revision of the last event to send. The answer ends there, or at the present state.
-        - {name: scope, in: query, schema: {type: string}, description: How the scope begins.}
-        - {name: name, in: query, schema: {type: string}, description: 'Name of a DID, whole; also as the child of an attachment.'}
-        - {name: kind, in: query, schema: {type: string}, description: 'Kinds with commas: `replica.added`, or `replica` for all of them.'}
-        - {name: rse_expression, in: query, schema: {type: string}, description: Events at these RSEs only.}
+          description: The revision of the last event to send. The response ends there, or at the current state if that comes first.
+        - {name: scope, in: query, schema: {type: string}, description: Selects the scopes that begin with this text.}
+        - {name: name, in: query, schema: {type: string}, description: 'Selects the DIDs with exactly this name, also as the child of an attachment.'}
+        - {name: kind, in: query, schema: {type: string}, description: 'Kinds of events, separated by commas. `replica.added` is one kind, and `replica` is the whole group.'}
+        - {name: rse_expression, in: query, schema: {type: string}, description: Selects the events at these RSEs.}
         - {name: heartbeat, in: query, schema: {type: string}, description: 'Time between heartbeats, from 1s to 5m.'}
-        - {name: Last-Event-ID, in: header, schema: {type: string}, description: Takes the place of since.}
+        - {name: Last-Event-ID, in: header, schema: {type: string}, description: Replaces `since` when a reader of Server-Sent Events reconnects.}
       responses:
         '200':
-          description: One event a line, or an event stream.
+          description: One event per line, or a stream of Server-Sent Events.
           content:
             application/x-json-stream: {schema: {$ref: '#/components/schemas/Change'}}
             text/event-stream: {schema: {type: string}}
@@ -38,7 +38,7 @@ paths:
         '406': {$ref: '#/components/responses/NotAcceptable'}
         '409': {$ref: '#/components/responses/Conflict'}
         '410':
-          description: What came after that revision is no longer kept.
+          description: The events after that revision have been trimmed from the feed.
           headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
           content: {application/octet-stream: {schema: {$ref: '#/components/schemas/ChangesGone'}}}
         '503': {$ref: '#/components/responses/Busy'}
@@ -50,24 +50,24 @@ components:
       properties:
         ExceptionClass: {type: string}
         ExceptionMessage: {type: string}
-        oldest: {type: integer, description: The oldest revision to go on from.}
+        oldest: {type: integer, description: The oldest revision from which you can resume.}
         index: {type: integer, description: The log index of the oldest event that is kept.}
       additionalProperties: false
     Change:
       type: object
-      description: An event; what does not apply to its kind is left out.
+      description: An event. Fields that do not apply to its kind are omitted.
       required: [revision, index, time, kind]
       properties:
-        revision: {type: integer, description: 'The position: a reader goes on with since=revision.'}
+        revision: {type: integer, description: 'The position of the event in the feed. To resume after the event, send this value as `since`.'}
         index: {type: integer, description: Index of the log entry.}
         time: {type: string, description: 'Log time in UTC, RFC 3339 with microseconds.'}
-        kind: {type: string, description: 'What has happened, such as `replica.added`, or `heartbeat`.'}
+        kind: {type: string, description: 'The kind of event, such as `replica.added` or `heartbeat`.'}
         scope: {type: string}
         name: {type: string}
         rse: {type: string}
-        old: {type: string, description: The state before.}
-        new: {type: string, description: The state after.}
-        account: {type: string, description: Who made the change; missing where the cluster itself did.}
+        old: {type: string, description: The state before the change.}
+        new: {type: string, description: The state after the change.}
+        account: {type: string, description: The account that made the change. It is omitted if the cluster itself made the change.}
         type: {type: string}
         child_scope: {type: string}
         child_name: {type: string}
@@ -79,6 +79,6 @@ components:
         path: {type: string}
         tombstone: {type: string}
         key: {type: string}
-        value: {type: [string, number, boolean, object, array, 'null'], description: null where the key is gone.}
+        value: {type: [string, number, boolean, object, array, 'null'], description: 'The new value, or null if the key was removed.'}
         reason: {type: string}
       additionalProperties: false

@@ -2,13 +2,13 @@ paths:
   /dids/attachments:
     post:
       tags: [dids]
-      summary: Attach to many.
+      summary: Attach DIDs to several collections.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Attachments'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -23,7 +23,7 @@ paths:
   /dids/bulkfiles:
     post:
       tags: [dids]
-      summary: The files of many DIDs.
+      summary: List the files of several DIDs.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -38,7 +38,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/DIDNames'}}}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/File'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -49,7 +49,7 @@ paths:
   /dids/{scope}/{name}/dids:
     get:
       tags: [dids]
-      summary: Its content.
+      summary: List the direct children of a collection.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -59,7 +59,7 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -67,7 +67,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Child'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -76,7 +76,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     post:
       tags: [dids]
-      summary: Attach.
+      summary: Attach DIDs to a collection.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: scope, in: path, required: true, schema: {type: string}}
@@ -84,12 +84,12 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Children'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -103,7 +103,7 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
     delete:
       tags: [dids]
-      summary: Detach.
+      summary: Detach DIDs from a collection.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: scope, in: path, required: true, schema: {type: string}}
@@ -111,12 +111,12 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Children'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -129,8 +129,8 @@ paths:
   /dids/{scope}/{name}/dids/history:
     get:
       tags: [dids]
-      summary: What was once in it and no longer is.
-      description: Nothing of it is kept, so the list is empty, also for a DID that does not exist.
+      summary: List the former children of a collection.
+      description: Dapple does not record detached content, so the list is always empty, even for a DID that does not exist.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -140,7 +140,7 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -148,7 +148,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Child'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -158,7 +158,7 @@ paths:
   /dids/{scope}/{name}/files:
     get:
       tags: [dids]
-      summary: The files below it.
+      summary: List the files below a DID, at any depth.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -168,7 +168,7 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
         - {name: long, in: query, schema: {type: string}}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
@@ -177,7 +177,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/File'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -187,7 +187,7 @@ paths:
   /dids/{scope}/{name}/parents:
     get:
       tags: [dids]
-      summary: The collections that it is in.
+      summary: List the collections that contain a DID.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -197,7 +197,7 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -205,7 +205,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Parent'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -215,7 +215,7 @@ paths:
   /archives/{scope}/{name}/files:
     get:
       tags: [dids]
-      summary: The constituents of an archive.
+      summary: List the files inside an archive.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -225,7 +225,7 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -233,7 +233,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Child'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -251,8 +251,8 @@ components:
         account: {type: [string, 'null']}
     Attachments:
       type: [string, number, boolean, object, array, 'null']
-      description: Parents with the children to attach. In an object, `ignore_duplicate` skips what is attached already, and
-        `into_closed` also attaches to closed collections, for accounts that may reopen them.
+      description: The collections with the children to attach. If the body is an object, `ignore_duplicate` skips children that are already attached.
+        `into_closed` also attaches to closed collections, if the account may reopen them.
     Child:
       type: object
       required: [scope, name, type, bytes, adler32, md5]

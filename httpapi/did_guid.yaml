@@ -2,8 +2,8 @@ paths:
   /dids/{guid}/guid:
     get:
       tags: [dids]
-      summary: The collections that the file of a GUID is in.
-      description: There is no index by GUID; a lookup that takes longer than `--index-timeout` is answered 503.
+      summary: List the collections that contain the file with a GUID.
+      description: There is no index by GUID. A lookup that takes longer than `--index-timeout` gets 503.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -16,7 +16,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/DIDName'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}

@@ -2,13 +2,13 @@ paths:
   /dids/resurrect:
     post:
       tags: [dids]
-      summary: Bring back datasets and containers that have ended, as they were.
+      summary: Restore expired datasets and containers with their content.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/DIDName'}}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}

@@ -2,7 +2,7 @@ paths:
   /dids/bulkmeta:
     post:
       tags: [dids]
-      summary: The metadata of many DIDs.
+      summary: Get the metadata of several DIDs.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -17,7 +17,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/DIDNamesWithPlugin'}}}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Metadata'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -28,14 +28,14 @@ paths:
   /dids/bulkdidsmeta:
     post:
       tags: [dids]
-      summary: Set the metadata of many DIDs.
+      summary: Set the metadata of several DIDs.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewMetadataOfMany'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -49,14 +49,14 @@ paths:
   /dids/{scope}/{name}/meta:
     get:
       tags: [dids]
-      summary: Its metadata.
+      summary: Get the metadata of a DID.
       parameters:
         - {name: scope, in: path, required: true, schema: {type: string}}
         - name: name
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
         - {name: plugin, in: query, schema: {type: string}}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
@@ -65,7 +65,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/Metadata'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -74,7 +74,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     post:
       tags: [dids]
-      summary: Set metadata.
+      summary: Set metadata of a DID.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: scope, in: path, required: true, schema: {type: string}}
@@ -82,12 +82,12 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewMetadata'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -108,12 +108,12 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewMetadata'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -126,7 +126,7 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     delete:
       tags: [dids]
-      summary: Delete a key.
+      summary: Delete a metadata key of a DID.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: scope, in: path, required: true, schema: {type: string}}
@@ -134,10 +134,10 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
         - {name: key, in: query, schema: {type: string}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -150,7 +150,7 @@ paths:
   /dids/{scope}/{name}/meta/{key}:
     post:
       tags: [dids]
-      summary: Set one key.
+      summary: Set one metadata key of a DID.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: scope, in: path, required: true, schema: {type: string}}
@@ -158,13 +158,13 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
         - {name: key, in: path, required: true, schema: {type: string}}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Value'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -181,7 +181,7 @@ components:
     NewMetadata:
       type: object
       required: [meta]
-      description: Admins can also set `created_at`, `updated_at` and, of a collection, `closed_at`, to times in the past.
+      description: Admins can also set `created_at`, `updated_at` and a collection's `closed_at` to times in the past.
       properties:
         meta: {type: object}
         recursive: {type: [string, number, boolean, object, array, 'null']}

@@ -2,7 +2,7 @@ paths:
   /dids/sample:
     post:
       tags: [dids]
-      summary: Make a dataset of some files of a DID, chosen at random.
+      summary: Create a dataset with a random sample of the files of a DID.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -16,7 +16,7 @@ paths:
                 input_name: {type: string}
                 output_scope: {type: string}
                 output_name: {type: string}
-                nbfiles: {type: [integer, string], description: How many files the dataset gets at most.}
+                nbfiles: {type: [integer, string], description: The maximum number of files in the new dataset.}
       responses:
         '201': {description: Created., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}

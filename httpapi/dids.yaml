@@ -8,7 +8,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewDIDs'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -23,7 +23,7 @@ paths:
   /dids/{scope}:
     get:
       tags: [dids]
-      summary: The DIDs of a scope.
+      summary: List the DIDs of a scope.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -38,7 +38,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/ScopeDID'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -48,14 +48,14 @@ paths:
   /dids/{scope}/{name}:
     get:
       tags: [dids]
-      summary: A DID.
+      summary: Get a DID.
       parameters:
         - {name: scope, in: path, required: true, schema: {type: string}}
         - name: name
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
         - {name: dynamic, in: query, schema: {type: string}}
         - {name: dynamic_depth, in: query, schema: {type: string}, description: FILE or DATASET.}
         - {$ref: '#/components/parameters/Consistency'}
@@ -65,7 +65,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/DID'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -82,12 +82,12 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewDID'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -102,14 +102,14 @@ paths:
   /dids/{scope}/{name}/status:
     get:
       tags: [dids]
-      summary: A DID.
+      summary: Get a DID.
       parameters:
         - {name: scope, in: path, required: true, schema: {type: string}}
         - name: name
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
         - {name: dynamic, in: query, schema: {type: string}}
         - {name: dynamic_depth, in: query, schema: {type: string}, description: FILE or DATASET.}
         - {$ref: '#/components/parameters/Consistency'}
@@ -119,7 +119,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/DID'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -128,7 +128,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     put:
       tags: [dids]
-      summary: Close or reopen.
+      summary: Close or reopen a collection.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: scope, in: path, required: true, schema: {type: string}}
@@ -136,12 +136,12 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Status'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -182,6 +182,6 @@ components:
         adler32: {type: [string, 'null']}
         open: {type: boolean}
         monotonic: {type: boolean}
-        expired_at: {type: [string, 'null'], description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        expired_at: {type: [string, 'null'], description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
       additionalProperties: false
     Status: {type: object, required: [open], properties: {open: {type: boolean}}}

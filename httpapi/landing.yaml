@@ -2,7 +2,7 @@ paths:
   /:
     get:
       tags: [system]
-      summary: What answers here, its version, and where things are.
+      summary: Get the product name, the version, and links to the main pages.
       responses:
         '200':
           description: JSON, or a page for browsers.

@@ -28,15 +28,15 @@ paths:
   /openapi.json:
     get:
       tags: [system]
-      summary: This document.
+      summary: Get this OpenAPI document.
       responses:
-        '200': {description: The answer., content: {application/json: {schema: {type: object}}}}
+        '200': {description: The result., content: {application/json: {schema: {type: object}}}}
         '503': {$ref: '#/components/responses/Busy'}
       security: []
   /docs:
     get:
       tags: [system]
-      summary: This document as an interactive page.
+      summary: Show this document as an interactive page.
       responses:
         '200': {description: A page., content: {text/html: {schema: {type: string}}}}
         '503': {$ref: '#/components/responses/Busy'}
@@ -44,7 +44,7 @@ paths:
   /docs/{file}:
     get:
       tags: [system]
-      summary: A script or style sheet of that page.
+      summary: Get a script or style sheet of the interactive page.
       parameters: [{name: file, in: path, required: true, schema: {type: string}, example: page.js}]
       responses:
         '200': {description: The file., content: {text/javascript: {schema: {type: string}}, text/css: {schema: {type: string}}}}
@@ -58,49 +58,51 @@ components:
     bearer:
       type: http
       scheme: bearer
-      description: A token of an OpenID Connect issuer, or one of the cluster.
+      description: A token of this cluster or of an OpenID Connect issuer.
   parameters:
     Consistency:
       name: consistency
       in: query
       schema: {type: string, enum: [local, session, bounded, linearizable]}
-      description: How fresh the state must be that is read. Without it, session where the request brings a session, else local.
+      description: How fresh the data of the read must be. The default is `session` if the request has a session cookie or a minimum index, and `local`
+        otherwise.
     ConsistencyHeader:
       name: X-Dapple-Consistency
       in: header
       schema: {type: string, enum: [local, session, bounded, linearizable]}
-      description: The same as `consistency`; both must not differ.
+      description: The same as `consistency`. If you send both, they must be equal.
     MaxStale:
       name: max_stale
       in: query
       schema: {type: string}
-      description: For bounded, how long ago this node may have heard from a leader; `500ms`, or a number of seconds.
+      description: For `bounded` reads, the maximum time since this node last heard from a leader. Give a duration such as `500ms`, or a number of
+        seconds.
     MaxStaleHeader:
       name: X-Dapple-Max-Stale
       in: header
       schema: {type: string}
-      description: The same as `max_stale`; both must not differ.
+      description: The same as `max_stale`. If you send both, they must be equal.
     MinIndex:
       name: X-Dapple-Min-Index
       in: header
       schema: {type: integer, minimum: 0}
-      description: An index of the log that the state must have reached, but for local.
+      description: A log index that the node must have applied before it responds. A `local` read ignores it.
     PageSize:
       name: page_size
       in: query
       schema: {type: string}
-      description: The number of lines of a page, 1 to 10000. `X-Dapple-Next` has the cursor of the next page, and is absent on the last one; an
-        answer to GET has `Link` with rel="next" too.
+      description: The number of lines per page, from 1 to 10000. `X-Dapple-Next` has the cursor of the next page, and is absent on the last page. A
+        response to GET also has `Link` with rel="next".
     Limit:
       name: limit
       in: query
       schema: {type: string}
-      description: As `page_size`.
+      description: The same as `page_size`.
     After:
       name: after
       in: query
       schema: {type: string}
-      description: The cursor of the page before. It belongs to the same request with the same filters; any node takes it.
+      description: The cursor from the previous page. Send it with the same request and the same filters, to any node.
     IdempotencyKey:
       name: Idempotency-Key
       in: header
@@ -110,63 +112,64 @@ components:
         A different request with the same key gets 422.
   responses:
     SeveralAccounts:
-      description: The identity has several accounts, none of them as its default, and the request names none. No token is given; the accounts
-        are in the body and in `X-Rucio-Auth-Accounts`. Every read with a token of OpenID Connect may be answered so; a write is 401.
+      description: The identity has several accounts and no default account, and the request names none. The response has no token, and lists the accounts
+        in the body and in `X-Rucio-Auth-Accounts`. Any read with the token of an OpenID Connect issuer can get this response. A write gets 401
+        instead.
       headers: {X-Rucio-Auth-Accounts: {schema: {type: string}, description: 'The accounts, separated by commas.'}}
       content: {application/octet-stream: {schema: {type: array, items: {type: string}}}}
     Preflight:
-      description: What a page of another origin may send, in `Access-Control-*`.
+      description: The headers `Access-Control-*` say what a page from another origin may send.
       content: {text/html: {schema: {type: string}}}
     BadRequest:
-      description: The request is malformed; the class says how.
+      description: The request is malformed. The exception class says how.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     Unauthorized:
-      description: '`CannotAuthenticate`: no token, or one that is unknown, expired or revoked, or `AccessDenied`: the account may not do that.'
+      description: The token is missing, unknown, expired or revoked (`CannotAuthenticate`), or the account lacks permission (`AccessDenied`).
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     NotFound:
-      description: Something that the request names is not there.
+      description: An item in the request does not exist.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     NotAcceptable:
-      description: No type that the client accepts.
+      description: The route cannot produce any type that `Accept` allows.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     Conflict:
-      description: It is there already, or does not fit what is.
+      description: The item already exists, or conflicts with the catalogue.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     Locked:
-      description: A rule protects a replica; the message names it.
+      description: A rule locks a replica. The message names the rule.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     PreconditionFailed:
-      description: A file that is known with another size or checksum.
+      description: A file is already registered with another size or checksum.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     OtherVersions:
-      description: Replicas have other versions than those that the request names; nothing was done.
+      description: A replica has another version than the request names. Nothing was changed.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/VersionMismatch'}}}
     TooLarge:
-      description: Too many bytes or items.
+      description: The request has too many bytes or items.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     Unprocessable:
-      description: A value that is not allowed here, or an `Idempotency-Key` that was used for another request.
+      description: A value is not allowed here, or the `Idempotency-Key` was used for another request.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     Unsupported:
-      description: '`UnsupportedOperation`, or a fault of the server.'
+      description: The operation is not supported (`UnsupportedOperation`), or the server has failed.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     Busy:
-      description: Nothing was done; try again later.
+      description: Nothing was changed. Try again later.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     TooMuch:
-      description: Nothing was done, because this client was refused too often, for example for wrong passwords. Try again after `Retry-After`.
+      description: Nothing was changed, because this client was refused too often, for example for wrong passwords. Try again after `Retry-After`.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}, Retry-After: {schema: {type: integer}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     OutcomeUnknown:
@@ -174,7 +177,7 @@ components:
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
     NoSpace:
-      description: Nothing was done, because disks of the cluster are nearly full. Deletes and reads go on.
+      description: Nothing was changed, because the disks of the cluster are nearly full. Reads and deletions still work.
       headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}, Retry-After: {schema: {type: integer}}}
       content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}}
   schemas:
@@ -182,8 +185,8 @@ components:
       type: object
       required: [ExceptionClass, ExceptionMessage]
       properties:
-        ExceptionClass: {type: string, description: What a client makes its exception of.}
-        ExceptionMessage: {type: string, description: 'What is wrong with which item, for people.'}
+        ExceptionClass: {type: string, description: The name of Rucio's exception class. Programs should match on this field.}
+        ExceptionMessage: {type: string, description: 'An explanation for people, which can change.'}
       additionalProperties: false
     VersionMismatch:
       type: object
@@ -191,10 +194,10 @@ components:
       properties:
         ExceptionClass: {type: string}
         ExceptionMessage: {type: string}
-        count: {type: integer, description: How many replicas have other versions.}
+        count: {type: integer, description: The number of replicas whose version did not match.}
         items:
           type: array
-          description: The first 1000 of them.
+          description: The first 1000 replicas whose version did not match.
           items:
             type: object
             required: [scope, name, if_version, version]
@@ -202,7 +205,7 @@ components:
               scope: {type: string}
               name: {type: string}
               if_version: {type: integer}
-              version: {type: [integer, 'null'], description: null where there is no such replica.}
+              version: {type: [integer, 'null'], description: 'The current version, or null if the replica does not exist.'}
             additionalProperties: false
       additionalProperties: false
     DIDName:
@@ -223,8 +226,8 @@ components:
         rse: {type: string}
         rse_id: {type: string}
         state: {type: string}
-        created_at: {type: string, description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
-        updated_at: {type: string, description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        created_at: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        updated_at: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
       additionalProperties: false
     ScopeDID:
       type: object
@@ -246,7 +249,8 @@ components:
     Priorities:
       type: object
       additionalProperties: {type: [integer, 'null']}
-      description: 'Priorities by operation: 1 is tried first, null and 0 are off; in a protocol without a priority above 0, 0 is the first.'
+      description: The priorities by operation. 1 is tried first, and null and 0 disable the operation. If a protocol has no priority above 0, 0 is tried
+        first.
     Protocol:
       type: object
       required: [scheme, hostname, port, prefix, impl, domains, extended_attributes]
@@ -276,7 +280,8 @@ components:
         missing_space:
           type: integer
           minimum: -1
-          description: Bytes that the RSE lacks of its `MinFreeSpace`, or -1 if its free space is unknown. Only RSEs with that limit have it.
+          description: The number of bytes by which the RSE's free space falls short of its `MinFreeSpace`, or -1 if the free space is unknown. Only RSEs with
+            that limit have this field.
         credentials: {type: [string, number, boolean, object, array, 'null']}
         domain: {type: array, items: {type: string}}
         lfn2pfn_algorithm: {type: string}

@@ -3,10 +3,10 @@ paths:
     get:
       tags: [replicas]
       summary: List the quarantined files at an RSE.
-      description: For accounts that may release them.
+      description: Allowed for accounts that may release quarantined files.
       parameters:
         - {name: rse, in: query, required: true, schema: {type: string}}
-        - {name: older_than, in: query, schema: {type: string}, description: Leave out those that were quarantined later.}
+        - {name: older_than, in: query, schema: {type: string}, description: Omits the files that were quarantined after this time.}
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
@@ -16,7 +16,7 @@ paths:
         - {$ref: '#/components/parameters/MaxStaleHeader'}
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
-        '200': {description: 'In order of path, with the PFNs by which they can be deleted.', content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Quarantined'}}}}
+        '200': {description: 'The files, sorted by path, with the PFNs at which they can be deleted.', content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Quarantined'}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -25,7 +25,7 @@ paths:
     delete:
       tags: [replicas]
       summary: Release files from quarantine.
-      description: The catalogue forgets them. It does not delete them from the storage.
+      description: The catalogue removes their entries. The files stay on the storage.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -49,13 +49,13 @@ paths:
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
     post:
       tags: [replicas]
-      summary: Note files that the catalogue does not know.
+      summary: Quarantine dark files, which are on the storage but not in the catalogue.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Quarantine'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}

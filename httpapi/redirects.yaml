@@ -2,11 +2,11 @@ paths:
   /redirect/{scope}/{name}:
     get:
       tags: [replicas]
-      summary: A redirection to the best replica of a file.
+      summary: Redirect to the best replica of a file.
       parameters:
         - &scope {name: scope, in: path, required: true, schema: {type: string}}
-        - &name {name: name, in: path, required: true, schema: {type: string}, description: 'May hold slashes, plain or as %2F.'}
-        - &schemes {name: schemes, in: query, schema: {type: string}, description: 'Schemes with commas between them. Without one, those that HTTP clients know.'}
+        - &name {name: name, in: path, required: true, schema: {type: string}, description: 'The name can contain slashes, either plain or as %2F.'}
+        - &schemes {name: schemes, in: query, schema: {type: string}, description: 'Schemes, separated by commas. The default is the schemes that HTTP clients support.'}
         - &select {name: select, in: query, schema: {type: string}}
         - &sort {name: sort, in: query, schema: {type: string}}
         - {name: rse, in: query, schema: {type: string}, description: The RSE to read from.}
@@ -28,7 +28,7 @@ paths:
   /redirect/{scope}/{name}/metalink:
     get:
       tags: [replicas]
-      summary: The replicas of a DID as a metalink.
+      summary: List the replicas of a DID as a metalink.
       parameters: [*scope, *name, *schemes, *select, *sort, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses:
         '200': {description: A metalink., content: {application/metalink4+xml: {schema: {type: string}}}}

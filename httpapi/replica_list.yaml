@@ -2,7 +2,7 @@ paths:
   /replicas/{scope}/{name}:
     get:
       tags: [replicas]
-      summary: The replicas of a DID.
+      summary: List the replicas of a DID.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -11,7 +11,7 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
         - {name: schemes, in: query, schema: {type: string}}
         - {name: select, in: query, schema: {type: string}}
         - {name: sort, in: query, schema: {type: string}}
@@ -24,7 +24,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line, or a metalink.
+          description: One JSON value per line, or a metalink.
           content:
             application/x-json-stream: {schema: {$ref: '#/components/schemas/Replica'}}
             application/metalink4+xml: {schema: {type: string}}
@@ -37,7 +37,7 @@ paths:
   /replicas/list:
     post:
       tags: [replicas]
-      summary: The replicas of many DIDs.
+      summary: List the replicas of several DIDs.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -55,7 +55,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaQuery'}}}
       responses:
         '200':
-          description: One JSON value a line, or a metalink.
+          description: One JSON value per line, or a metalink.
           content:
             application/x-json-stream: {schema: {$ref: '#/components/schemas/Replica'}}
             application/metalink4+xml: {schema: {type: string}}
@@ -74,7 +74,7 @@ components:
         dids: {type: array, items: {$ref: '#/components/schemas/DIDName'}}
         schemes:
           type: [string, number, boolean, object, array, 'null']
-          description: Schemes of the PFNs to show, a list, or a text with commas.
+          description: The schemes of the PFNs to show, as a list or as a text with commas.
         rse_expression: {type: [string, 'null']}
         all_states: {type: [boolean, 'null'], description: Lists replicas in any state.}
         ignore_availability:
@@ -82,19 +82,19 @@ components:
           description: Lists replicas at RSEs that are not available for reading too.
         client_location:
           type: [string, number, boolean, object, array, 'null']
-          description: 'Where the client is: an object with ip, fqdn, site, latitude and longitude.'
+          description: The client's location, as an object with ip, fqdn, site, latitude and longitude.
         domain:
           type: [string, 'null']
           enum: [wan, lan, all, null]
-          description: wan, lan or all; null for LAN at the site of the client and WAN elsewhere.
+          description: wan, lan or all. With null, RSEs at the client's site use lan, and all others use wan.
         sort: {type: [string, 'null'], description: 'geoip, distance, closeness or random.'}
         nrandom:
           type: [string, number, boolean, object, array, 'null']
-          description: How many files to pick by chance.
-        resolve_archives: {type: [boolean, 'null'], description: Lists the archives that files are in too.}
+          description: Returns this many files, chosen at random.
+        resolve_archives: {type: [boolean, 'null'], description: Also lists the replicas of archives that contain the files.}
         resolve_parents: {type: [boolean, 'null'], description: Adds the collections above each file.}
         versions: {type: [boolean, 'null'], description: Adds the versions of the replicas.}
-        times: {type: [boolean, 'null'], description: Adds when the replicas were last changed.}
+        times: {type: [boolean, 'null'], description: Adds the time of each replica's last change.}
         updated_after:
           type: [string, number, boolean, object, array, 'null']
           description: Leaves out replicas that were changed before this time.
@@ -127,7 +127,7 @@ components:
               priority: {type: integer}
               client_extract: {type: boolean}
             additionalProperties: false
-          description: 'By PFN: where it leads.'
+          description: The details of each PFN, such as its RSE and priority.
         rses:
           type: object
           additionalProperties: {type: array, items: {type: string}}
@@ -142,10 +142,10 @@ components:
         versions:
           type: object
           additionalProperties: {type: integer}
-          description: The version by RSE, where versions were asked for.
+          description: The version at each RSE, if the request asked for `versions`.
         updated_at:
           type: object
-          additionalProperties: {type: string, description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
-          description: When the replica last changed, by RSE, where times were asked for.
-        parents: {type: array, items: {type: string}, description: '`scope:name` of the collections above.'}
+          additionalProperties: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+          description: The time of the replica's last change at each RSE, if the request asked for `times`.
+        parents: {type: array, items: {type: string}, description: 'The collections above the file, as `scope:name`.'}
       additionalProperties: false

@@ -2,7 +2,7 @@ paths:
   /replicas/{scope}:
     get:
       tags: [replicas]
-      summary: 'Always refused: a name is missing.'
+      summary: Always fails, because the path has no DID name.
       parameters: [{name: scope, in: path, required: true, schema: {type: string}},
         {$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
@@ -20,19 +20,20 @@ paths:
         - name: on_error
           in: query
           schema: {type: string}
-          description: fail (all or none) or report.
+          description: With `fail`, either all files are registered or none. With `report`, the valid files are registered, and the response has a status for
+            each file.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewReplicas'}}}
       responses:
         '201':
-          description: Done.
+          description: The request succeeded.
           content:
             text/html: {schema: {type: string}}
             application/json:
               schema: {type: array, items: {$ref: '#/components/schemas/AddedReplica'}}
         '207':
-          description: Some were refused; with `on_error=report` 201 has the same list.
+          description: Some files were refused. With `on_error=report`, the status 201 has the same list.
           content:
             application/json:
               schema: {type: array, items: {$ref: '#/components/schemas/AddedReplica'}}
@@ -48,13 +49,13 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     put:
       tags: [replicas]
-      summary: Change states.
+      summary: Change the states of replicas.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaStateChanges'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -67,13 +68,13 @@ paths:
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
     delete:
       tags: [replicas]
-      summary: Delete replicas.
+      summary: Delete replicas from the catalogue.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaNames'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -87,13 +88,13 @@ paths:
   /replicas/tombstone:
     post:
       tags: [replicas]
-      summary: Mark for deletion.
+      summary: Mark replicas for deletion.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicasAt'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -113,7 +114,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Tombstones'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -127,7 +128,7 @@ paths:
   /replicas/dids:
     post:
       tags: [replicas]
-      summary: The DIDs of PFNs.
+      summary: Find the DIDs of PFNs.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -142,7 +143,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/PFNs'}}}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/PFNMatch'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -153,7 +154,7 @@ paths:
   /replicas/getdidsfromreplicas:
     post:
       tags: [replicas]
-      summary: The DIDs of PFNs.
+      summary: Find the DIDs of PFNs.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -168,7 +169,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/PFNs'}}}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/PFNMatch'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -213,9 +214,8 @@ components:
         pfn: {type: string, description: Needed at an RSE that is not deterministic.}
         meta:
           type: object
-          description: |
-            Metadata of a file that is new. Admins can also set `created_at` and `updated_at`, for data that is older than the
-            cluster. `created_at` counts for the replica too.
+          description: The metadata of a new file. Admins can also set `created_at` and `updated_at`, for data that is older than the cluster. `created_at`
+            applies to the replica too.
         state: {type: string, description: 'A state by name or letter, such as AVAILABLE or A.'}
         tombstone:
           type: [string, 'null']
@@ -229,13 +229,13 @@ components:
         ignore_availability: {type: boolean}
     AddedReplica:
       type: object
-      description: What became of one item.
+      description: The result for one item.
       required: [scope, name, status]
       properties:
         scope: {type: string}
         name: {type: string}
-        status: {type: integer, description: The status that the item would have been answered with alone.}
-        path_kept: {type: boolean, description: 'Only on a replica that existed and keeps the path that it had, not that of the PFN.'}
+        status: {type: integer, description: The status that a request with only this item would have received.}
+        path_kept: {type: boolean, description: 'Present if the replica already existed, and kept its path instead of taking the PFN''s path.'}
         ExceptionClass: {type: string}
         ExceptionMessage: {type: string}
       additionalProperties: false
@@ -254,8 +254,8 @@ components:
               name: {type: string}
               state: {type: string, description: 'A state by name or letter, such as AVAILABLE or A.'}
               path: {type: string}
-              adler32: {type: string, description: Of the uploaded file. An upload of other data is refused.}
-              md5: {type: string, description: Of the uploaded file.}
+              adler32: {type: string, description: A checksum of the uploaded file. The request is refused if it differs from the registered one.}
+              md5: {type: string, description: A checksum of the uploaded file.}
               if_version: {type: integer, minimum: 1, description: The version that the replica must have.}
     ReplicaNames:
       type: object

@@ -2,13 +2,13 @@ paths:
   /accounts/{account}/attr:
     get:
       tags: [accounts]
-      summary: Its attributes.
+      summary: List the attributes of an account.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
         - {name: account, in: path, required: true, schema: {type: string}}
-        - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, the account may be suspended.'}
+        - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, the route also works for a suspended account.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -16,7 +16,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content:
             application/json:
               schema: {type: array, items: {$ref: '#/components/schemas/AccountAttribute'}}
@@ -39,7 +39,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content:
             application/json: {schema: {type: [string, number, boolean, object, array, 'null']}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -49,7 +49,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     post:
       tags: [accounts]
-      summary: Add an attribute.
+      summary: Add an attribute to an account.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: account, in: path, required: true, schema: {type: string}}
@@ -58,7 +58,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Value'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -71,13 +71,13 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     delete:
       tags: [accounts]
-      summary: Delete an attribute.
+      summary: Delete an attribute of an account.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: key, in: path, required: true, schema: {type: string}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}

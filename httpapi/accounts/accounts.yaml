@@ -2,13 +2,13 @@ paths:
   /accounts:
     get:
       tags: [accounts]
-      summary: The accounts.
+      summary: List the accounts.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
         - {name: account_type, in: query, schema: {type: string}, description: 'USER, GROUP or SERVICE.'}
-        - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, the suspended accounts instead of the active ones.'}
+        - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, lists the suspended accounts instead of the active ones.'}
         - {name: identity, in: query, schema: {type: string}}
         - {name: status, in: query, schema: {type: string}}
         - {$ref: '#/components/parameters/Consistency'}
@@ -18,7 +18,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/ListedAccount'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -28,12 +28,12 @@ paths:
   /accounts/whoami:
     get:
       tags: [accounts]
-      summary: The account of the token.
+      summary: Get the account that the token belongs to.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/Account'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -43,13 +43,13 @@ paths:
   /accounts/{account}:
     get:
       tags: [accounts]
-      summary: An account.
+      summary: Get an account.
       parameters: [{name: account, in: path, required: true, schema: {type: string}},
         {$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/Account'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -64,7 +64,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewAccount'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -83,7 +83,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/AccountChange'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -95,10 +95,10 @@ paths:
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
     delete:
       tags: [accounts]
-      summary: Take an account out of use.
+      summary: Mark an account as deleted.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: account, in: path, required: true, schema: {type: string}}]
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -111,15 +111,14 @@ paths:
   /accounts/{account}/permissions/{action}:
     get:
       tags: [accounts]
-      summary: Whether an account may apply an action to something, and why.
-      description: >-
-        The action has the name that the setting `permission/<action>` has. A permission that was just changed counts on the
-        nodes that have applied the change.
+      summary: Check whether an account may perform an action, and why.
+      description: Actions are named as in the settings `permission/<action>`. A changed permission takes effect on each node when that node applies the
+        change.
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: action, in: path, required: true, schema: {type: string}}
         - {name: object, in: query, schema: {type: array, items: {type: string}},
-          description: 'What the action is about: an account, an RSE, and a scope or `SCOPE:NAME`, in this order, as far as the action has them.'}
+          description: 'The objects of the action, in this order: an account, an RSE, and a scope or `SCOPE:NAME`. Omit those that the action does not have.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -127,7 +126,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/PermissionAnswer'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -141,15 +140,15 @@ components:
       required: [allowed, because, permission, source]
       properties:
         allowed: {type: boolean}
-        because: {type: string, description: 'The conditions that allow it, or what refuses it.'}
-        permission: {type: string, description: 'Who may do it, in the language of `permission/<action>`.'}
-        source: {type: string, description: 'The setting or policy that says so, or `default`.'}
+        because: {type: string, description: 'The conditions that allow the action, or the reason for refusing it.'}
+        permission: {type: string, description: 'Who may perform the action, in the syntax of `permission/<action>`.'}
+        source: {type: string, description: 'The setting or policy that defines the permission, or `default`.'}
       additionalProperties: false
     NewAccount:
       type: object
       required: [type, email]
       properties: {type: {type: string}, email: {type: [string, 'null']}}
-    AccountChange: {type: object, description: 'status, email or account_type with its new value.', properties: {}}
+    AccountChange: {type: object, description: 'The new values of `status`, `email` or `account_type`.', properties: {}}
     Account:
       type: object
       required: [account, account_type, status, email, created_at, updated_at, suspended_at, deleted_at]
@@ -158,10 +157,10 @@ components:
         account_type: {type: string}
         status: {type: string}
         email: {type: [string, 'null']}
-        created_at: {type: string, description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
-        updated_at: {type: string, description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
-        suspended_at: {type: [string, 'null'], description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
-        deleted_at: {type: [string, 'null'], description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        created_at: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        updated_at: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        suspended_at: {type: [string, 'null'], description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        deleted_at: {type: [string, 'null'], description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
       additionalProperties: false
     ListedAccount:
       type: object

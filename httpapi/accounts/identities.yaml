@@ -2,14 +2,14 @@ paths:
   /accounts/{account}/identities:
     get:
       tags: [accounts]
-      summary: Its identities.
+      summary: List the identities of an account.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
         - {name: account, in: path, required: true, schema: {type: string}}
-        - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, the account may be suspended.'}
-        - {name: long, in: query, schema: {type: string}, description: 'With true, each line says whether the account is the default of the identity.'}
+        - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, the route also works for a suspended account.'}
+        - {name: long, in: query, schema: {type: string}, description: 'If true, each line says whether this account is the identity''s default account.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -17,7 +17,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Identity'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -26,13 +26,13 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     post:
       tags: [accounts]
-      summary: Let an identity act as the account.
+      summary: Let an identity log in to an account.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: account, in: path, required: true, schema: {type: string}}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewIdentity'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -45,13 +45,13 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     delete:
       tags: [accounts]
-      summary: Take an identity away.
+      summary: Remove an identity from an account.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: account, in: path, required: true, schema: {type: string}}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewIdentity'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -64,10 +64,10 @@ paths:
   /identities/{account}/userpass:
     put:
       tags: [accounts]
-      summary: Add the user name and password in the headers.
+      summary: Let the user name and password in the headers log in to an account.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: account, in: path, required: true, schema: {type: string}}]
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -81,10 +81,10 @@ paths:
   /identities/{account}/x509:
     put:
       tags: [accounts]
-      summary: Add the holder of the client certificate of the request, with the address in `X-Rucio-Email`.
+      summary: Let the request's client certificate log in to an account. `X-Rucio-Email` has the holder's email address.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: account, in: path, required: true, schema: {type: string}}]
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -98,7 +98,7 @@ paths:
   /identities/{identity}/{type}/accounts:
     get:
       tags: [accounts]
-      summary: The accounts of an identity.
+      summary: List the accounts of an identity.
       parameters:
         - {name: identity, in: path, required: true, schema: {type: string}}
         - {name: type, in: path, required: true, schema: {type: string}}
@@ -109,7 +109,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {type: array, items: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -119,7 +119,7 @@ paths:
   /identities/accounts:
     get:
       tags: [accounts]
-      summary: The accounts of the identity in the query.
+      summary: List the accounts of the identity that the query names.
       parameters:
         - {name: identity_key, in: query, schema: {type: string}}
         - {name: type, in: query, schema: {type: string}}
@@ -130,7 +130,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {type: array, items: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}

@@ -2,7 +2,7 @@ paths:
   /accounts/{account}/scopes:
     get:
       tags: [accounts]
-      summary: The scopes that it owns.
+      summary: List the scopes that an account owns.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -15,7 +15,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {type: array, items: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -31,7 +31,7 @@ paths:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: scope, in: path, required: true, schema: {type: string}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -51,7 +51,7 @@ paths:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: scope, in: path, required: true, schema: {type: string}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -65,7 +65,7 @@ paths:
   /scopes:
     get:
       tags: [scopes]
-      summary: The scopes.
+      summary: List the scopes.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -77,7 +77,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {type: array, items: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -87,7 +87,7 @@ paths:
   /scopes/owner:
     get:
       tags: [scopes]
-      summary: The scopes with their owners.
+      summary: List the scopes with their owners.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -99,7 +99,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content:
             application/json:
               schema: {type: array, items: {$ref: '#/components/schemas/ScopeOwner'}}
@@ -111,7 +111,7 @@ paths:
   /scopes/{account}/scopes:
     get:
       tags: [scopes]
-      summary: The scopes of an account.
+      summary: List the scopes of an account.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -124,7 +124,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {type: array, items: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -140,7 +140,7 @@ paths:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: scope, in: path, required: true, schema: {type: string}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -153,13 +153,13 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     put:
       tags: [scopes]
-      summary: Give a scope to the account.
+      summary: Give a scope to another account.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: scope, in: path, required: true, schema: {type: string}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}

@@ -9,7 +9,7 @@ paths:
         - {name: X-Rucio-Account, in: header, schema: {type: string}, description: Needed if the user has several accounts and no default.}
       responses:
         '200':
-          description: The token is in `X-Rucio-Auth-Token`, its end in `X-Rucio-Auth-Token-Expires`, the account in `X-Rucio-Auth-Account`.
+          description: '`X-Rucio-Auth-Token` has the token, `X-Rucio-Auth-Token-Expires` its expiry, and `X-Rucio-Auth-Account` the account.'
           content: {application/octet-stream: {schema: {type: string}}}
         '206': {$ref: '#/components/responses/SeveralAccounts'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -17,7 +17,7 @@ paths:
       security: []
     options:
       tags: [auth]
-      summary: The preflight of a browser.
+      summary: Respond to a browser's CORS preflight request.
       responses:
         '200': {$ref: '#/components/responses/Preflight'}
       security: []
@@ -27,7 +27,7 @@ paths:
       summary: Log in with a client certificate.
       responses:
         '200':
-          description: The token is in `X-Rucio-Auth-Token`, its end in `X-Rucio-Auth-Token-Expires`, the account in `X-Rucio-Auth-Account`.
+          description: '`X-Rucio-Auth-Token` has the token, `X-Rucio-Auth-Token-Expires` its expiry, and `X-Rucio-Auth-Account` the account.'
           content: {application/octet-stream: {schema: {type: string}}}
         '206': {$ref: '#/components/responses/SeveralAccounts'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -35,7 +35,7 @@ paths:
       security: []
     options:
       tags: [auth]
-      summary: The preflight of a browser.
+      summary: Respond to a browser's CORS preflight request.
       responses:
         '200': {$ref: '#/components/responses/Preflight'}
       security: []
@@ -45,7 +45,7 @@ paths:
       summary: The same as `/auth/x509`.
       responses:
         '200':
-          description: The token is in `X-Rucio-Auth-Token`, its end in `X-Rucio-Auth-Token-Expires`, the account in `X-Rucio-Auth-Account`.
+          description: '`X-Rucio-Auth-Token` has the token, `X-Rucio-Auth-Token-Expires` its expiry, and `X-Rucio-Auth-Account` the account.'
           content: {application/octet-stream: {schema: {type: string}}}
         '206': {$ref: '#/components/responses/SeveralAccounts'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -53,17 +53,17 @@ paths:
       security: []
     options:
       tags: [auth]
-      summary: The preflight of a browser.
+      summary: Respond to a browser's CORS preflight request.
       responses:
         '200': {$ref: '#/components/responses/Preflight'}
       security: []
   /auth/x509_proxy:
     get:
       tags: [auth]
-      summary: The same as `/auth/x509`, which takes proxy certificates too.
+      summary: The same as `/auth/x509`, which also accepts proxy certificates.
       responses:
         '200':
-          description: The token is in `X-Rucio-Auth-Token`, its end in `X-Rucio-Auth-Token-Expires`, the account in `X-Rucio-Auth-Account`.
+          description: '`X-Rucio-Auth-Token` has the token, `X-Rucio-Auth-Token-Expires` its expiry, and `X-Rucio-Auth-Account` the account.'
           content: {application/octet-stream: {schema: {type: string}}}
         '206': {$ref: '#/components/responses/SeveralAccounts'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -71,7 +71,7 @@ paths:
       security: []
     options:
       tags: [auth]
-      summary: The preflight of a browser.
+      summary: Respond to a browser's CORS preflight request.
       responses:
         '200': {$ref: '#/components/responses/Preflight'}
       security: []
@@ -80,77 +80,77 @@ paths:
       tags: [auth]
       summary: Begin a login at an OpenID Connect issuer, with a browser.
       parameters:
-        - {name: X-Rucio-Client-Authorize-Issuer, in: header, schema: {type: string}, description: 'The name of the issuer, the first one by default.'}
-        - {name: X-Rucio-Client-Authorize-Polling, in: header, schema: {type: string}, description: '`True` if the client asks until the user has logged in. Otherwise the user gets a code for it.'}
-        - {name: X-Dapple-Console, in: header, schema: {type: string}, description: The page of the web console that the login is for.}
+        - {name: X-Rucio-Client-Authorize-Issuer, in: header, schema: {type: string}, description: The name of the issuer. The default is the first issuer.}
+        - {name: X-Rucio-Client-Authorize-Polling, in: header, schema: {type: string}, description: '`True` if the client polls until the user has logged in. Otherwise the user gets a code to copy into the client.'}
+        - {name: X-Dapple-Console, in: header, schema: {type: string}, description: The page of the web console to open after the login.}
       responses:
         '200':
-          description: '`X-Rucio-OIDC-Auth-URL` is the address for the browser of the user. It is valid for 5 minutes.'
+          description: '`X-Rucio-OIDC-Auth-URL` is the URL that the user must open in a browser. It is valid for 5 minutes.'
           content: {application/octet-stream: {schema: {type: string}}}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '503': {$ref: '#/components/responses/Busy'}
       security: []
     options:
       tags: [auth]
-      summary: The preflight of a browser.
+      summary: Respond to a browser's CORS preflight request.
       responses:
         '200': {$ref: '#/components/responses/Preflight'}
       security: []
   /auth/oidc_redirect:
     get:
       tags: [auth]
-      summary: Go on with a login at an issuer. The query is the one of the address from `/auth/oidc`, or the code that the user got.
+      summary: Continue a login at an issuer. The query is that of the URL from `/auth/oidc`, or the code that the user received.
       parameters:
-        - {name: X-Rucio-Client-Fetch-Token, in: header, schema: {type: string}, description: '`True` for the token. Otherwise the answer is for a browser.'}
+        - {name: X-Rucio-Client-Fetch-Token, in: header, schema: {type: string}, description: '`True` requests the token. Otherwise the response is meant for a browser.'}
       responses:
         '200':
-          description: The token, as from `/auth/userpass`, or a page that asks the user whether to log in a program.
+          description: The token, as from `/auth/userpass`, or a page that asks the user to confirm the login of a program.
           content: {application/octet-stream: {schema: {type: string}}, text/html: {schema: {type: string}}}
         '206': {$ref: '#/components/responses/SeveralAccounts'}
-        '303': {description: To the issuer., content: {text/html: {schema: {type: string}}}}
+        '303': {description: A redirect to the issuer., content: {text/html: {schema: {type: string}}}}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '503': {$ref: '#/components/responses/Busy'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
       security: []
     options:
       tags: [auth]
-      summary: The preflight of a browser.
+      summary: Respond to a browser's CORS preflight request.
       responses:
         '200': {$ref: '#/components/responses/Preflight'}
       security: []
   /auth/oidc_code:
     get:
       tags: [auth]
-      summary: Where an issuer sends the browser back to.
+      summary: Receive the browser after its login at an issuer.
       parameters:
         - {name: state, in: query, schema: {type: string}}
         - {name: code, in: query, schema: {type: string}}
         - {name: error, in: query, schema: {type: string}}
         - {name: error_description, in: query, schema: {type: string}}
-        - {name: iss, in: query, schema: {type: string}, description: The issuer that answers. Some leave it out.}
+        - {name: iss, in: query, schema: {type: string}, description: The issuer that sends the response. Some issuers omit it.}
       responses:
-        '200': {description: 'A page for the user, with the code where the client waits for one.', content: {text/html: {schema: {type: string}}}}
+        '200': {description: A page for the user. It shows the code if the client is waiting for one., content: {text/html: {schema: {type: string}}}}
         '206': {$ref: '#/components/responses/SeveralAccounts'}
-        '303': {description: To the web console., content: {text/html: {schema: {type: string}}}}
+        '303': {description: A redirect to the web console., content: {text/html: {schema: {type: string}}}}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '503': {$ref: '#/components/responses/Busy'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
       security: []
     options:
       tags: [auth]
-      summary: The preflight of a browser.
+      summary: Respond to a browser's CORS preflight request.
       responses:
         '200': {$ref: '#/components/responses/Preflight'}
       security: []
   /auth/oidc_refresh:
     get:
       tags: [auth]
-      summary: When the token ends, for Rucio's clients. There is never a new one.
+      summary: Tell Rucio's clients when their token expires. This route never issues a new token.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
         '200':
-          description: '`X-Rucio-Auth-Token` is the token of the request, and `X-Rucio-Auth-Token-Expires` its end in seconds since 1970.'
+          description: '`X-Rucio-Auth-Token` is the token of the request, and `X-Rucio-Auth-Token-Expires` is its expiry in seconds since 1970.'
           content: {application/octet-stream: {schema: {type: string}}}
         '206': {$ref: '#/components/responses/SeveralAccounts'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -158,14 +158,14 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     options:
       tags: [auth]
-      summary: The preflight of a browser.
+      summary: Respond to a browser's CORS preflight request.
       responses:
         '200': {$ref: '#/components/responses/Preflight'}
       security: []
   /auth/validate:
     get:
       tags: [auth]
-      summary: What the token is good for.
+      summary: Validate a token, and return its owner.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
@@ -178,20 +178,21 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     options:
       tags: [auth]
-      summary: The preflight of a browser.
+      summary: Respond to a browser's CORS preflight request.
       responses:
         '200': {$ref: '#/components/responses/Preflight'}
       security: []
   /auth/renew:
     get:
       tags: [auth]
-      summary: Get a token that ends later, for one of a login with a password.
-      description: If the login cannot last longer, the answer has the token of the request. To revoke one of these tokens is to revoke all.
+      summary: Exchange the token of a password login for one that expires later.
+      description: If the login cannot be extended, the response has the token of the request. Revoking one token of a login revokes all its renewed
+        tokens too.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
         '200':
-          description: The token is in `X-Rucio-Auth-Token`, its end in `X-Rucio-Auth-Token-Expires`, the account in `X-Rucio-Auth-Account`.
+          description: '`X-Rucio-Auth-Token` has the token, `X-Rucio-Auth-Token-Expires` its expiry, and `X-Rucio-Auth-Account` the account.'
           content: {application/octet-stream: {schema: {type: string}}}
         '206': {$ref: '#/components/responses/SeveralAccounts'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -206,7 +207,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Revocation'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -218,7 +219,7 @@ paths:
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
     options:
       tags: [auth]
-      summary: The preflight of a browser.
+      summary: Respond to a browser's CORS preflight request.
       responses:
         '200': {$ref: '#/components/responses/Preflight'}
       security: []
@@ -231,7 +232,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewPassword'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -247,7 +248,7 @@ components:
       properties:
         account: {type: string}
         identity: {type: string}
-        lifetime: {type: string, description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        lifetime: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
         audience: {type: [string, number, boolean, object, array, 'null']}
         authz_scope: {type: [string, number, boolean, object, array, 'null']}
         vo: {type: string}
@@ -255,14 +256,14 @@ components:
     Revocation:
       type: object
       properties:
-        token: {type: string, description: 'One token,'}
-        account: {type: string, description: or all of an account.}
+        token: {type: string, description: The token to revoke.}
+        account: {type: string, description: 'The account whose tokens to revoke, instead of one token.'}
       additionalProperties: false
     NewPassword:
       type: object
       required: [password]
       properties:
         password: {type: string, description: The new password.}
-        current: {type: string, description: 'The present one, to change your own,'}
-        identity: {type: string, description: or the user name whose password is reset.}
+        current: {type: string, description: 'Your current password, if you change your own password.'}
+        identity: {type: string, description: 'The user name whose password to reset, if you are an admin.'}
       additionalProperties: false

@@ -2,20 +2,20 @@ paths:
   /cluster/signing-keys:
     get:
       tags: [system]
-      summary: The keys that sign tokens, the newest last, without what is secret of them; for root.
+      summary: List the keys that sign tokens, the newest last, without their secrets. Requires root.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
-        '200': {description: The answer., content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/SigningKey'}}}}}
+        '200': {description: The result., content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/SigningKey'}}}}}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '406': {$ref: '#/components/responses/NotAcceptable'}
         '503': {$ref: '#/components/responses/Busy'}
     post:
       tags: [system]
-      summary: Make a key, which signs tokens from now on; for root. Tokens of earlier keys stay valid.
+      summary: Create a key that signs all new tokens. Tokens signed with earlier keys stay valid. Requires root.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       responses:
-        '201': {description: Its id., content: {application/json: {schema: {type: object, properties: {id: {type: string}}}}}}
+        '201': {description: The id of the new key., content: {application/json: {schema: {type: object, properties: {id: {type: string}}}}}}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '422': {$ref: '#/components/responses/Unprocessable'}
         '503': {$ref: '#/components/responses/Busy'}
@@ -23,10 +23,10 @@ paths:
   /cluster/signing-keys/{key}:
     delete:
       tags: [system]
-      summary: Delete a key that no longer signs; for root. The tokens that it has signed become invalid.
+      summary: Delete a key that no longer signs new tokens. All tokens that it has signed become invalid. Requires root.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: key, in: path, required: true, schema: {type: string}}]
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
@@ -38,5 +38,5 @@ components:
     SigningKey:
       type: object
       required: [id, created_at, signs]
-      properties: {id: {type: string}, created_at: {type: string}, signs: {type: boolean, description: Whether it signs new tokens.}}
+      properties: {id: {type: string}, created_at: {type: string}, signs: {type: boolean, description: Whether this key signs new tokens.}}
       additionalProperties: false

@@ -2,13 +2,13 @@ paths:
   /dumps/files:
     get:
       tags: [system]
-      summary: Every file with its replicas and datasets, as 'dapple import' reads them; for root and admins.
-      description: All lines hold at the log index that X-Dapple-Index names. A list that ends cleanly is complete.
+      summary: Dump every file with its replicas and datasets, in the format of `dapple import`. Requires root or an admin.
+      description: All lines show the catalogue at the log index in `X-Dapple-Index`. A list that ends cleanly is complete.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/DumpedFile'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -18,16 +18,16 @@ paths:
   /dumps/replicas:
     get:
       tags: [system]
-      summary: Every replica at some RSEs, in the format of Rucio's replica dumps; for root, admins and the movers of these RSEs.
-      description: All lines hold at the log index that X-Dapple-Index names. A list that ends cleanly is complete.
-        A page may have fewer lines than asked for, or none, although there are more.
-        The columns are RSE, scope, name, Adler-32, size, creation date, path, update date and letter of the state, separated by tabs.
-      parameters: [{name: rse_expression, in: query, schema: {type: string}, description: All RSEs if it is missing.},
+      summary: Dump the replicas at some RSEs, in the format of Rucio's replica dumps. Requires root, an admin or a mover of these RSEs.
+      description: All lines show the catalogue at the log index in `X-Dapple-Index`. A list that ends cleanly is complete. A page can be short or empty
+        even if more pages follow. Tabs separate the columns, which are RSE, scope, name, Adler-32, size, creation date, path, update date and
+        state letter.
+      parameters: [{name: rse_expression, in: query, schema: {type: string}, description: An RSE expression. The default is all RSEs.},
         {$ref: '#/components/parameters/PageSize'}, {$ref: '#/components/parameters/After'},
         {$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
-        '200': {description: One replica a line., content: {text/tab-separated-values: {schema: {type: string}}}}
+        '200': {description: One replica per line., content: {text/tab-separated-values: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}

@@ -3,8 +3,8 @@ paths:
     post:
       tags: [movers]
       summary: Lease copies to make.
-      description: The most urgent copies that nobody else has. Whoever dies with a lease loses it at its end, and somebody else gets the copy; so a
-        copy may be made twice. A source may be missing, and the copy then has to be reported as failed.
+      description: Returns the most urgent copies that no other mover has leased. If a mover dies, its lease expires and another mover gets the copy, so a
+        copy can be made twice. If a job has no source, report it as failed.
       parameters: [&key {$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         content:
@@ -12,20 +12,20 @@ paths:
             schema:
               type: object
               properties:
-                rse_expression: {type: string, description: Where the copies are to be; anywhere if it is missing.}
-                limit: &limit {type: integer, minimum: 0, default: 100, description: 'How many at most. More than 1,000 are never given at once.'}
+                rse_expression: {type: string, description: Selects the destination RSEs. The default is all RSEs.}
+                limit: &limit {type: integer, minimum: 0, default: 100, description: 'The maximum number of jobs. One lease never has more than 1,000.'}
                 seconds: &seconds {type: integer, minimum: 0, maximum: 86400, default: 600, description: How long the lease lasts.}
                 mover: &mover
                   type: [object, 'null']
-                  description: What the mover can do. It gets only such jobs. A mover that does not say it gets all.
+                  description: The storage that the mover can reach. The mover gets only jobs that it can perform. Without this field, it can get any job.
                   properties:
-                    schemes: {type: array, items: {type: string}, maxItems: 100, description: 'The protocols that it speaks, such as davs.'}
-                    hosts: {type: array, items: {type: string}, maxItems: 100, description: 'The servers that it may use, or domains such as .example.org; all if it is missing.'}
-                    folders: {type: array, items: {type: string}, maxItems: 100, description: 'The folders of its host that file:// may use.'}
-                    folder_rses: {type: [string, 'null'], description: RSE expression of the RSEs whose files are in these folders; all if it is missing.}
+                    schemes: {type: array, items: {type: string}, maxItems: 100, description: 'The protocols that the mover supports, such as davs.'}
+                    hosts: {type: array, items: {type: string}, maxItems: 100, description: 'The servers, or domains such as .example.org, that the mover may use. The default is all servers.'}
+                    folders: {type: array, items: {type: string}, maxItems: 100, description: The folders on the mover's host that file:// may use.}
+                    folder_rses: {type: [string, 'null'], description: An expression for the RSEs whose files are in these folders. The default is all RSEs.}
       responses:
         '200':
-          description: The copies, and when the lease ends.
+          description: The leased copies, and the expiry of the lease.
           content:
             application/json:
               schema:
@@ -48,8 +48,8 @@ paths:
   /transfers/renew:
     post:
       tags: [movers]
-      summary: Keep copies for longer.
-      description: A copy that is not in the answer has ended, or somebody else has it; there is no use in going on with it.
+      summary: Extend the leases of copies.
+      description: If a copy is missing from the response, it is no longer needed or another mover has leased it. Abandon that copy.
       parameters: [*key]
       requestBody:
         required: true
@@ -63,7 +63,7 @@ paths:
                 seconds: *seconds
       responses:
         '200':
-          description: The copies that the mover still has, and when their lease ends.
+          description: The copies that the mover still holds, and the new expiry of their lease.
           content:
             application/json:
               schema:
@@ -74,9 +74,9 @@ paths:
   /transfers/report:
     post:
       tags: [movers]
-      summary: Say what became of copies.
-      description: A copy that is `done` makes its replica AVAILABLE, if nobody else has leased it since. One that has `failed` is tried again after
-        1 minute, then 2; after the third time its rules are STUCK and show the reason. A report that comes twice changes nothing more.
+      summary: Report the results of copies.
+      description: The outcome `done` makes the replica AVAILABLE, unless another mover has leased the copy since. A `failed` copy is retried after 1
+        minute, and again after 2 minutes. After the third failure, its rules become STUCK and show the reason. Sending a report twice is safe.
       parameters: [*key]
       requestBody: &report
         required: true
@@ -87,14 +87,14 @@ paths:
               required: [reports]
               properties: {reports: {type: array, maxItems: 10000, items: {$ref: '#/components/schemas/JobReport'}}}
       responses: &reported
-        '200': {description: Taken., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The report was accepted., content: {text/html: {schema: {type: string}}}}
         <<: *refusals
   /deletions/lease:
     post:
       tags: [movers]
       summary: Lease replicas to delete.
-      description: Those whose tombstone has passed, longest ago first. They are BEING_DELETED from then on, so that nobody reads them any more and no
-        rule takes them. Until they are reported or the lease ends, clients cannot delete them or change their state.
+      description: Returns the replicas whose tombstone has passed, the oldest tombstone first. They become BEING_DELETED, so that clients no longer read
+        them and rules no longer lock them. Until the mover reports or the lease expires, clients cannot delete them or change their state.
       parameters: [*key]
       requestBody:
         content:
@@ -102,14 +102,14 @@ paths:
             schema:
               type: object
               properties:
-                rse_expression: {type: string, description: Where to delete; everywhere if it is missing.}
+                rse_expression: {type: string, description: Selects the RSEs at which to delete. The default is all RSEs.}
                 limit: *limit
                 seconds: *seconds
                 mover: *mover
-                greedy: {type: boolean, default: false, description: Also replicas that may stay as a cache while there is space.}
+                greedy: {type: boolean, default: false, description: Also leases replicas that could stay as a cache while there is free space.}
       responses:
         '200':
-          description: The replicas, and when the lease ends.
+          description: The leased replicas, and the expiry of the lease.
           content:
             application/json:
               schema:
@@ -123,21 +123,20 @@ paths:
   /deletions/report:
     post:
       tags: [movers]
-      summary: Say what became of replicas to delete.
-      description: A replica that is `done` leaves the catalogue if nobody else has leased it since, and so does its file with the last one. One that has `failed` is given again after 10 minutes.
-        A report that comes twice changes nothing more.
+      summary: Report the results of deletions.
+      description: The outcome `done` removes the replica from the catalogue, unless another mover has leased it since. A file is removed with its last
+        replica. A `failed` deletion is leased again after 10 minutes. Sending a report twice is safe.
       parameters: [*key]
       requestBody: *report
       responses: *reported
   /deletions/storages:
     get:
       tags: [movers]
-      summary: Storages to ask for their free space.
-      description: >-
-        Those of RSEs that keep space free (limit `MinFreeSpace`) and that no mover has asked within the last minute.
-        Report what they say with `PUT /rses/{rse}/usage` and the source `storage`, and with `stored` as it is here.
+      summary: List the storage systems whose free space a mover should measure.
+      description: Lists the RSEs that have the limit `MinFreeSpace` and that no mover has measured within the last minute. Report each result with `PUT
+        /rses/{rse}/usage` and the source `storage`. Include the value `stored` from this list.
       parameters:
-        - {name: rse_expression, in: query, schema: {type: string}, description: Which RSEs; all if it is missing.}
+        - {name: rse_expression, in: query, schema: {type: string}, description: An RSE expression. The default is all RSEs.}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -145,7 +144,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The storages.
+          description: The storage systems.
           content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Storage'}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -156,9 +155,8 @@ paths:
     post:
       tags: [movers]
       summary: Mark a replica as changed if its file was modified after it was registered or copied.
-      description: Send it for a file that is not what the catalogue says, before you declare it damaged, and for a file without a checksum,
-        before you report one. A changed replica stays AVAILABLE, is listed as SUSPICIOUS, is not repaired, and does not count as a good copy.
-        Below feature level 10, the answer is 503.
+      description: Call this route before you declare a file damaged, and before you report the checksum of a file that had none. A changed replica stays
+        AVAILABLE, is listed as SUSPICIOUS, is not repaired, and does not count as a good copy. Below feature level 10, the response is 503.
       parameters: [*key]
       requestBody:
         required: true
@@ -171,10 +169,10 @@ paths:
                 rse: {type: string}
                 scope: {type: string}
                 name: {type: string}
-                reason: {type: string, maxLength: 255, description: How the file differs.}
+                reason: {type: string, maxLength: 255, description: How the file differs from the catalogue.}
                 modified_us: {type: integer, minimum: 1, description: 'The modification time of the file, in microseconds since 1970.'}
                 clock_us: {type: integer, minimum: 1, description: 'The current time by the clock of the storage, in microseconds since 1970.'}
-                if_version: {type: integer, description: 'The version that the replica had when it was read. If it has another one, the answer is 412.'}
+                if_version: {type: integer, description: 'The version that the replica had when it was read. If the version has changed, the response is 412.'}
       responses:
         '200':
           description: Whether the replica counts as changed.
@@ -189,10 +187,10 @@ paths:
   /replicas/damaged:
     post:
       tags: [movers]
-      summary: Declare a replica bad that was read and is not what the catalogue says.
-      description: Rules then copy the file again. If it cannot be read at another RSE, the replica is declared SUSPICIOUS instead, and stays AVAILABLE.
-        Read the file twice before, and another one of the same storage. At each RSE, up to 100 replicas are declared in an hour, or as many as its attribute
-        `damaged_per_hour` says; the answer is 503 then.
+      summary: Declare a replica bad after you have read it and found it damaged.
+      description: Rules then copy the file again. If no other RSE has a readable copy, the replica is declared SUSPICIOUS instead, and stays AVAILABLE.
+        Before you call this route, read the file twice, and read another file on the same storage. Each RSE accepts 100 declarations per hour,
+        or the number in its attribute `damaged_per_hour`. Further requests get 503.
       parameters: [*key]
       requestBody:
         required: true
@@ -206,10 +204,10 @@ paths:
                 scope: {type: string}
                 name: {type: string}
                 reason: {type: string, maxLength: 255, description: What is wrong with the file.}
-                if_version: {type: integer, description: 'The version that the replica had when it was read. If it has another one, the answer is 412.'}
+                if_version: {type: integer, description: 'The version that the replica had when it was read. If the version has changed, the response is 412.'}
       responses:
         '201':
-          description: What the replica was declared to be.
+          description: The state with which the replica was declared.
           content:
             application/json:
               schema:
@@ -225,8 +223,8 @@ components:
       required: [rse, pfns, stored]
       properties:
         rse: {type: string}
-        pfns: {type: array, items: {type: string}, description: 'The folder with all its files, by each protocol, the preferred one first.'}
-        stored: {type: integer, description: How many bytes the catalogue knows to be there., minimum: 0}
+        pfns: {type: array, items: {type: string}, description: 'The URL of the RSE''s root folder for each protocol, the preferred one first.'}
+        stored: {type: integer, description: The number of bytes that the catalogue counts at the RSE., minimum: 0}
     Job:
       type: object
       required: [scope, name, rse, lease]
@@ -234,17 +232,17 @@ components:
         scope: {type: string}
         name: {type: string}
         rse: {type: string}
-        lease: {type: integer, description: Tells the lease from all others of the same job.}
+        lease: {type: integer, description: Identifies this lease among all leases of the same job.}
     JobReport:
       type: object
       required: [scope, name, rse, lease, outcome]
       properties:
         <<: *job
-        outcome: {type: string, enum: [done, failed, returned], description: '`returned` means not tried: somebody else may have the job at once.'}
-        reason: {type: string, description: Why it failed. 250 bytes of it are kept.}
-        cause: {type: string, description: 'The group that a failure belongs to: `no_source`, `refused` by a storage, `damaged` source, `stalled`, `no_room` or `other`. Any other text counts as `other`.'}
-        source: {type: string, description: The RSE that a copy came from; `/reports/moved` counts it.}
-        adler32: {type: string, description: 'With `md5`, the checksums of a done copy. The file gets those that it lacks.'}
+        outcome: {type: string, enum: [done, failed, returned], description: '`returned` means that the job was not attempted, so another mover can lease it at once.'}
+        reason: {type: string, description: Why the job failed. The first 250 bytes are stored.}
+        cause: {type: string, description: 'The category of a failure: `no_source`, `refused`, `damaged`, `stalled`, `no_room` or `other`. Any other text counts as `other`.'}
+        source: {type: string, description: The RSE from which the file was copied. `/reports/moved` uses it.}
+        adler32: {type: string, description: 'The Adler-32 of a finished copy. If the catalogue lacks this checksum or `md5`, it stores the reported one.'}
         md5: {type: string}
     Deletion:
       type: object
@@ -255,46 +253,48 @@ components:
           bytes: {type: integer}
           adler32: {type: [string, 'null']}
           md5: {type: [string, 'null']}
-          pfns: {type: array, items: {type: string}, description: 'Where to delete the file, the preferred one first.'}
+          pfns: {type: array, items: {type: string}, description: 'The URLs at which to delete the file, the preferred one first.'}
         lost:
           type: boolean
-          description: The replica was declared bad and may be the last copy. Make sure that it is damaged, because nothing brings the file back.
+          description: The replica was declared bad and may be the last copy. Verify the damage before you delete it, because the deletion can be final.
         others:
           type: array
-          description: Up to 32 replicas of the file that stay. If one is the same file on the storage, report the job as done and delete nothing.
+          description: Up to 32 other replicas of the file, which stay. If one of them is the same file on the storage, report the job as done and delete
+            nothing.
           items:
             type: object
             required: [rse, pfns]
             properties: {rse: {type: string}, pfns: {type: array, items: {type: string}}}
         unproven:
           type: boolean
-          description: The replica was UNAVAILABLE. Its copy may have failed because it is one of the others, by another address.
-            Since feature level 10, a replica that was BAD has this flag too.
-        trash: {type: string, enum: ['on', 'off', unsupported], description: Whether the RSE has a trash. It is unsupported below feature level 10.}
-        unchanged_since: &unchanged {type: integer, description: 'A file with a later modification time has been changed. In microseconds since 1970.'}
-        never_arrived_since: {type: integer, description: When a replica was requested that has never been available. An older file is not its file.}
+          description: The replica was UNAVAILABLE. Its copy may have failed because its address leads to the same stored file as another replica. From
+            feature level 10 on, a replica that was BAD has this flag too.
+        trash: {type: string, enum: ['on', 'off', unsupported], description: 'Whether the RSE has a trash. Below feature level 10, the value is `unsupported`.'}
+        unchanged_since: &unchanged {type: integer, description: A time in microseconds since 1970. A file with a later modification time has been changed.}
+        never_arrived_since: {type: integer, description: 'The time at which the replica was requested, if it has never been available. An older file at its path is not this replica''s file.'}
         shared_with: {type: string, description: A replica of another DID has the same file. Report the job as done and delete nothing.}
         survivor:
           type: object
-          description: The replica that stays until this job is reported or its lease ends. Without one, this may be the last copy.
+          description: Another replica of the file, which cannot be deleted until this job is reported or its lease expires. If there is none, the job may
+            delete the last copy.
           required: [rse, pfns, proven]
           properties:
             rse: {type: string}
-            pfns: {type: array, items: {type: string}, description: Where this mover can read it.}
-            proven: {type: boolean, description: 'A mover has written or read it, and nothing has put it in doubt since.'}
-            forgeable: {type: boolean, description: 'A stranger has supplied it, so that its adler32 proves nothing.'}
+            pfns: {type: array, items: {type: string}, description: The URLs at which this mover can read that replica.}
+            proven: {type: boolean, description: 'A mover has written or read that replica, and it has not been reported or changed since.'}
+            forgeable: {type: boolean, description: 'An account that cannot vouch for the file supplied that replica, so a matching Adler-32 does not prove its content.'}
             unchanged_since: *unchanged
     Copy:
       type: object
       required: [scope, name, rse, lease, bytes, adler32, md5, pfns, activity, priority, attempts, sources]
       properties:
         <<: *deletion
-        pfns: {type: array, items: {type: string}, description: 'Where to write the copy, the preferred one first.'}
+        pfns: {type: array, items: {type: string}, description: 'The URLs at which to write the copy, the preferred one first.'}
         activity: {type: string}
         priority: {type: integer}
-        attempts: {type: integer, description: How often movers have failed.}
-        unvouched: {type: boolean, description: 'A stranger has registered the destination. Accept a file that is there by its md5, or compare it with a source.'}
+        attempts: {type: integer, description: The number of failed attempts so far.}
+        unvouched: {type: boolean, description: 'An account that cannot vouch for the file has registered the destination. Accept an existing file there only if its MD5 is right, or if it equals a source.'}
         sources:
           type: array
-          description: Where to read the file, the nearest first.
+          description: The RSEs from which the file can be read, the nearest first.
           items: {type: object, required: [rse, pfns], properties: {rse: {type: string}, pfns: {type: array, items: {type: string}}}}

@@ -5,7 +5,7 @@ paths:
       summary: List the files in the trash.
       description: An account sees the files whose DID or scope it owns. It sees all files at the RSEs where it may delete replicas or is the mover.
       parameters:
-        - {name: rse_expression, in: query, schema: {type: string}, description: Which RSEs; all if it is missing.}
+        - {name: rse_expression, in: query, schema: {type: string}, description: An RSE expression. The default is all RSEs.}
         - {name: scope, in: query, schema: {type: string}}
         - {name: name, in: query, schema: {type: string}, description: Needs `scope`.}
         - {$ref: '#/components/parameters/PageSize'}
@@ -18,7 +18,7 @@ paths:
         - &minIndex {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The oldest first. With a scope, they are in the order of their names.
+          description: The entries, the oldest first. With a scope, they are sorted by name.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/TrashEntry'}}}
         <<: &readRefusals
           '400': {$ref: '#/components/responses/BadRequest'}
@@ -29,21 +29,21 @@ paths:
   /trash/usage:
     get:
       tags: [movers]
-      summary: The size of the trash of each RSE that has files in it.
+      summary: Get the size of the trash at each RSE that has files in its trash.
       parameters: [{name: rse, in: query, schema: {type: string}, description: 'Only this RSE, even if its trash is empty.'},
         *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses:
         '404': {$ref: '#/components/responses/NotFound'}
         '200':
-          description: In the order of the RSEs' names. The list is empty below feature level 10.
+          description: The sizes, sorted by the name of the RSE. The list is empty below feature level 10.
           content: {application/json: {schema: &usages {type: array, items: {$ref: '#/components/schemas/TrashUsage'}}}}
         <<: *readRefusals
   /trash/restore:
     post:
       tags: [movers]
       summary: Ask movers to restore files, all or none.
-      description: For the owner of the DID or its scope, and for accounts that may delete replicas at the RSE. If a name or path is in use, the answer is 409.
-        An entry leaves the list when a mover has restored it. If that fails, the entry is `KEPT` again and has an `error`.
+      description: Allowed for the owner of the DID or its scope, and for accounts that may delete replicas at the RSE. If a name or path is in use, the
+        response is 409. An entry leaves the list when a mover has restored it. If that fails, the entry is `KEPT` again and has an `error`.
       parameters: [&key {$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody: &ids
         required: true
@@ -68,7 +68,7 @@ paths:
     post:
       tags: [movers]
       summary: Ask movers to purge files before they expire, all or none.
-      description: For accounts that may delete replicas at the RSE.
+      description: Allowed for accounts that may delete replicas at the RSE.
       parameters: [*key]
       requestBody: *ids
       responses: *done
@@ -91,34 +91,36 @@ paths:
                 scope: {type: string}
                 name: {type: string}
                 lease: {type: integer, minimum: 0, description: The lease of the deletion or the copy.}
-                repair: {type: boolean, default: false, description: The lease is that of a copy that replaces the file.}
+                repair: {type: boolean, default: false, description: Set this if the lease belongs to a copy that replaces the file.}
                 path: {type: string, description: 'A quarantined path, instead of scope, name and lease.'}
-                bytes: {type: integer, minimum: 0, description: The size on the storage.}
+                bytes: {type: integer, minimum: 0, description: The size of the file on the storage.}
                 mover_time: &moverTime {type: integer, description: 'The mover''s clock, in microseconds since 1970.'}
                 seconds: &seconds {type: integer, minimum: 0, maximum: 86400, default: 600, description: How long the lease lasts.}
-                mover: &mover {type: [object, 'null'], description: 'What the mover can do, as for `/deletions/lease`.'}
+                mover: &mover {type: [object, 'null'], description: 'The storage that the mover can reach, as in `/deletions/lease`.'}
       responses:
         '200':
-          description: The entry, if the trash is on. A quarantined file gets one in any case, so that it can go back if it was registered meanwhile.
+          description: The new entry, if the RSE has a trash. A quarantined file always gets an entry, so that it can be moved back if it was registered in
+            the meantime.
           content:
             application/json:
               schema:
                 type: object
                 required: [trash]
                 properties:
-                  trash: {type: string, enum: ['on', 'off', unsupported], description: It is unsupported below feature level 10.}
+                  trash: {type: string, enum: ['on', 'off', unsupported], description: 'Whether the RSE has a trash. Below feature level 10, the value is `unsupported`.'}
                   id: {type: integer}
                   lease: {type: integer}
                   path: {type: string, description: The file's path below the prefix of the RSE.}
-                  trash_path: {type: string, description: Its path in the trash.}
-                  declared_bad: {type: boolean, description: For a repair without a trash.}
-                  unchanged_since: {type: integer, description: 'For a repair without a trash: as for a deletion.'}
+                  trash_path: {type: string, description: The file's path in the trash.}
+                  declared_bad: {type: boolean, description: Set only for a repair at an RSE without a trash.}
+                  unchanged_since: {type: integer, description: Set only for a repair at an RSE without a trash. It has the same meaning as in a deletion job.}
         <<: *refusals
   /trash/lease:
     post:
       tags: [movers]
-      summary: Lease files of the trash.
-      description: The state of an entry is its task. Look for a file that is `MOVING`, move one that is `RESTORING` back, and delete one that is `PURGING`.
+      summary: Lease work on files in the trash.
+      description: The state of an entry says what the mover must do. For `MOVING`, check whether the file has reached the trash. For `RESTORING`, move
+        the file back. For `PURGING`, delete the file.
       parameters: [*key]
       requestBody:
         required: true
@@ -128,8 +130,8 @@ paths:
               type: object
               required: [mover_time]
               properties:
-                rse_expression: {type: string, description: Which RSEs; all if it is missing.}
-                limit: {type: integer, minimum: 0, default: 100, description: 'How many at most. A lease has at most 1,000, of which 50 are restores.'}
+                rse_expression: {type: string, description: An RSE expression. The default is all RSEs.}
+                limit: {type: integer, minimum: 0, default: 100, description: 'The maximum number of entries. One lease has at most 1,000, of which at most 50 are restores.'}
                 purge: {type: boolean, default: false, description: Also lease files to delete.}
                 mover_time: *moverTime
                 seconds: *seconds
@@ -149,8 +151,8 @@ paths:
   /trash/report:
     post:
       tags: [movers]
-      summary: Say what became of leased files of the trash.
-      description: A report counts only with the last lease of its entry. One request can report at most 50 restores.
+      summary: Report the results of leased work on the trash.
+      description: A report counts only if it names the latest lease of its entry. One request can report at most 50 restores.
       parameters: [*key]
       requestBody:
         required: true
@@ -170,16 +172,15 @@ paths:
                       id: {type: integer, minimum: 0}
                       lease: {type: integer, minimum: 0}
                       outcome: {type: string, enum: [done, failed, returned]}
-                      reason: {type: string, description: Why it failed. 250 bytes of it are kept.}
-                      missing: {type: boolean, description: 'A file that was `MOVING` never reached the trash, so its entry is forgotten.'}
+                      reason: {type: string, description: Why the job failed. The first 250 bytes are stored.}
+                      missing: {type: boolean, description: 'The file of a `MOVING` entry never reached the trash, so the catalogue removes the entry.'}
       responses: *done
   /deletions/paths:
     post:
       tags: [movers]
-      summary: Find the replicas whose files have some PFNs.
-      description: >-
-        It looks at all RSEs and all states, and ignores the spelling: repeated slashes, the case of the host, default ports, and the scheme.
-        A PFN is not escaped, so `?` and `#` belong to its path.
+      summary: Find the replicas that are stored at some PFNs.
+      description: The search covers all RSEs and all states. It ignores repeated slashes, the case of the host, default ports, and the scheme. A PFN is
+        not escaped, so `?` and `#` belong to its path.
       parameters: [*consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       requestBody:
         required: true
@@ -190,7 +191,7 @@ paths:
               required: [pfns]
               properties:
                 pfns: {type: array, maxItems: 1000, items: {type: string}}
-                rse: {type: string, description: The RSE of the PFNs. Then the same files are also looked for by its other protocols.}
+                rse: {type: string, description: 'The RSE of the PFNs. If you name it, the search also covers the same paths under its other protocols.'}
       responses:
         '200':
           description: The replicas, and the prefixes of all `file` protocols, among which a mover can look for symbolic links.
@@ -222,16 +223,16 @@ components:
         bytes: {type: integer, description: The size of the file in the trash.}
         adler32: {type: [string, 'null'], description: Null if the file may have other content.}
         md5: {type: [string, 'null']}
-        path: {type: string, description: Where the file was below the prefix of the RSE.}
-        trash_path: {type: string, description: Where it is.}
+        path: {type: string, description: 'The file''s original path, below the prefix of the RSE.'}
+        trash_path: {type: string, description: The file's path in the trash.}
         trash_pfns: {type: array, items: {type: string}, description: The URLs of the file in the trash.}
         deleted_at: {type: string}
         expires_at: {type: string}
-        deleted_by: {type: [string, 'null'], description: 'The account that set the tombstone or owned the rule, and else that of the mover.'}
+        deleted_by: {type: [string, 'null'], description: 'The account that set the tombstone or owned the rule. If there is none, the account of the mover.'}
         cause: {type: string, enum: [rule_ended, detached, tombstone, no_space, cached, bad, repair, quarantine]}
         reason: {type: string, description: The cause in a sentence.}
         rule_id: {type: [string, 'null'], description: The last rule that locked the replica.}
-        replica: {type: boolean, description: A restore registers the file again. Otherwise it only moves the file back.}
+        replica: {type: boolean, description: 'If true, a restore registers the replica again. Otherwise it only moves the file back.'}
         state: {type: string, enum: [MOVING, KEPT, RESTORING, PURGING]}
         error: {type: [string, 'null'], description: Why the last restore or purge failed.}
         lease: {type: integer, description: Only in a lease.}

@@ -2,10 +2,9 @@ paths:
   /replicas/verified:
     post:
       tags: [movers]
-      summary: Report replicas that a mover has read to their end.
-      description: >-
-        A replica that is what the catalogue says becomes vouched for and verified, and its file gets the checksums that it lacks.
-        Send both checksums of the bytes that you have read. Only the movers of the RSE may report.
+      summary: Report replicas that a mover has read in full.
+      description: A replica that matches the catalogue becomes vouched for and verified, and its file gets any checksum that it lacks. Send both
+        checksums of the bytes that you have read. Only the movers of the RSE may report.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -28,10 +27,10 @@ paths:
                       adler32: {type: [string, 'null']}
                       md5: {type: [string, 'null']}
                       if_version: {type: integer, minimum: 0, description: The version that the replica had when it was read.}
-                      compared: {type: boolean, description: The content is that of a replica that is vouched for.}
+                      compared: {type: boolean, description: 'Set this if you have compared the content with a replica that is vouched for, and both are equal.'}
       responses:
         '200':
-          description: The files whose readings do not count. The others are verified.
+          description: The files that were not accepted as verified. All other files are now verified.
           content:
             application/json:
               schema:
@@ -52,7 +51,7 @@ paths:
   /verification:
     get:
       tags: [movers]
-      summary: How many replicas are vouched for and verified, by RSE.
+      summary: Count the replicas that are vouched for and verified, by RSE.
       description: Counts the replicas that are AVAILABLE or TEMPORARY_UNAVAILABLE. Without a DID, the node reads all files of the catalogue.
       parameters:
         - &rse {name: rse, in: query, schema: {type: string}, description: Only this RSE.}
@@ -68,7 +67,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: A line for each RSE, in order of name. For a file, each line is one replica.
+          description: One line per RSE, sorted by name. For a file, each line is one replica.
           content:
             application/x-json-stream:
               schema:
@@ -78,12 +77,12 @@ paths:
                   rse: {type: string}
                   files: {type: integer}
                   bytes: {type: integer}
-                  unvouched: {type: integer, description: How many of the files only a stranger has registered here.}
-                  verified: {type: integer, description: 'How many a mover has written or read, and nothing has put in doubt since.'}
+                  unvouched: {type: integer, description: The number of replicas that were registered only by an account that cannot vouch for the file.}
+                  verified: {type: integer, description: 'The number of replicas that a mover has written or read, and that have not been reported or changed since.'}
                   without_checksum: {type: integer}
-                  changed: {type: integer, description: Files that were modified after their registration.}
-                  verified_at: {type: [string, 'null'], description: The latest verification.}
-                  oldest_verified_at: {type: [string, 'null'], description: The earliest among the verified files.}
+                  changed: {type: integer, description: The number of files that were modified after their registration.}
+                  verified_at: {type: [string, 'null'], description: The time of the latest verification.}
+                  oldest_verified_at: {type: [string, 'null'], description: The time of the earliest verification among the verified files.}
         <<: &refusals
           '400': {$ref: '#/components/responses/BadRequest'}
           '401': {$ref: '#/components/responses/Unauthorized'}
@@ -93,7 +92,7 @@ paths:
   /verification/unvouched:
     get:
       tags: [movers]
-      summary: The replicas that only a stranger has registered.
+      summary: List the replicas that were registered only by an account that cannot vouch for the file.
       parameters:
         - *rse
         - {$ref: '#/components/parameters/PageSize'}
@@ -106,7 +105,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The replicas in every state.
+          description: The replicas, in all states.
           content:
             application/x-json-stream:
               schema:

@@ -2,9 +2,9 @@ paths:
   /cluster/backup:
     get:
       tags: [system]
-      summary: A backup of the whole catalogue, from this node's state; for root and admins.
-      description: The backup holds the state as of one log index, which X-Dapple-Index names, with password hashes and signing keys.
-        A backup that ends early is recognised by 'dapple cluster verify'. A node makes one at a time.
+      summary: Stream a backup of the whole catalogue from this node. Requires root or an admin.
+      description: The backup has the state at the log index in `X-Dapple-Index`, including password hashes and signing keys. `dapple cluster verify`
+        detects an incomplete backup. A node makes one backup at a time.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:

@@ -2,35 +2,35 @@ paths:
   /cluster/settings:
     get:
       tags: [system]
-      summary: The settings of the cluster that do not have their default values, by name.
+      summary: List the cluster settings that differ from their defaults, by name.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
-        '200': {description: The answer., content: {application/json: {schema: {type: object, additionalProperties: {type: string}}}}}
+        '200': {description: The result., content: {application/json: {schema: {type: object, additionalProperties: {type: string}}}}}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '406': {$ref: '#/components/responses/NotAcceptable'}
         '503': {$ref: '#/components/responses/Busy'}
   /cluster/settings/{setting}:
     get:
       tags: [system]
-      summary: One setting of the cluster; null if it has its default value.
+      summary: Get one cluster setting, or null if it has its default value.
       parameters: [{name: setting, in: path, required: true, schema: {type: string}}, {$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
-        '200': {description: The answer., content: {application/json: {schema: {type: object, additionalProperties: {type: [string, 'null']}}}}}
+        '200': {description: The result., content: {application/json: {schema: {type: object, additionalProperties: {type: [string, 'null']}}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '406': {$ref: '#/components/responses/NotAcceptable'}
         '503': {$ref: '#/components/responses/Busy'}
     put:
       tags: [system]
-      summary: Change a setting of the cluster; for root.
+      summary: Change a cluster setting. Requires root.
       parameters: [{name: setting, in: path, required: true, schema: {type: string}}]
       requestBody:
         required: true
         content: {application/json: {schema: {type: object, required: [value], properties: {value: {type: string}}}}}
       responses:
-        '200': {description: It is set., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The setting was changed., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '409': {$ref: '#/components/responses/Conflict'}
@@ -38,10 +38,10 @@ paths:
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
     delete:
       tags: [system]
-      summary: Take a setting of the cluster back to its default value; for root.
+      summary: Reset a cluster setting to its default value. Requires root.
       parameters: [{name: setting, in: path, required: true, schema: {type: string}}]
       responses:
-        '200': {description: It has its default value., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The setting has its default value., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '409': {$ref: '#/components/responses/Conflict'}

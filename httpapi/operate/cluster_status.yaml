@@ -2,12 +2,12 @@ paths:
   /cluster/status:
     get:
       tags: [system]
-      summary: Leader, members and indexes; for root and admins.
+      summary: Get the leader, the members and their log indexes. Requires root or an admin.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/ClusterStatus'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -17,19 +17,19 @@ paths:
   /cluster/digest:
     get:
       tags: [system]
-      summary: A digest of the state, the same on all nodes; for root and admins.
+      summary: Get a digest of the state, which must be the same on all nodes. Requires root or an admin.
       parameters:
         - name: index
           in: query
           schema: {type: string}
-          description: The log index of the digest; none for a new one.
+          description: The log index of an earlier digest. Without it, the nodes compute a new digest.
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
         - {$ref: '#/components/parameters/MaxStaleHeader'}
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
-        '200': {description: The answer., content: {application/json: {schema: {type: object}}}}
+        '200': {description: The result., content: {application/json: {schema: {type: object}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -60,33 +60,33 @@ components:
               address: {type: string}
               http: {type: string}
               role: {type: string, enum: [voter, learner]}
-              leader: {type: boolean, description: Whether it leads.}
+              leader: {type: boolean, description: Whether this member is the leader.}
               version: {type: string, description: The version of the program.}
-              feature_level: {type: integer, description: 'The newest feature level that the program knows.'}
+              feature_level: {type: integer, description: The highest feature level that the member's version supports.}
               waits: {type: string, description: 'Why a learner has no vote yet, or never gets one.'}
-              last_contact_seconds: {type: number, description: 'How long ago the member last answered the leader.'}
-              lag: {type: integer, description: 'Entries of the log that the member has yet to apply, where it answers.'}
+              last_contact_seconds: {type: number, description: The time since the member last responded to the leader.}
+              lag: {type: integer, description: 'The number of log entries that the member has not applied yet, if the member responds.'}
               reachable: {type: boolean, description: 'Whether the leader reaches the member or, without a leader, whether this node does.'}
               fault: {type: string, description: 'What is wrong with the member, if it is not healthy.'}
-              unreachable_since: {type: string, description: 'Since when the member has not answered, as Mon, 02 Jan 2006 15:04:05 UTC.'}
-              unreachable_seconds: {type: number, description: 'How long that is, in seconds.'}
-        last_backup: {type: string, description: 'When the last whole backup that a member knows was begun, scheduled or by hand, as Mon, 02 Jan 2006 15:04:05 UTC. It is missing if there is none.'}
-        membership: {type: string, description: 'A name of the present members with their roles; changes of the membership take it, so that two operators cannot cross.'}
+              unreachable_since: {type: string, description: 'The time since which the member has not responded, such as Mon, 02 Jan 2006 15:04:05 UTC.'}
+              unreachable_seconds: {type: number, description: The number of seconds for which the member has not responded.}
+        last_backup: {type: string, description: 'The start time of the latest complete backup that any member knows, whether scheduled or manual, such as Mon, 02 Jan 2006 15:04:05 UTC. It is omitted if there is none.'}
+        membership: {type: string, description: 'Identifies the current members and their roles. Send it with a membership change, so that the change fails if another operator has made one in the meantime.'}
         writes:
           type: object
           properties:
             accepted: {type: boolean, description: Whether the cluster accepts writes.}
-            cause: {type: string, enum: [no_leader, no_majority, disk_low, not_ready, no_member], description: Why it does not. The metric dapple_cluster_writes_refused has the same values.}
-            reason: {type: string, description: 'The same for people, with the names of the nodes.'}
+            cause: {type: string, enum: [no_leader, no_majority, disk_low, not_ready, no_member], description: Why writes are refused. The metric dapple_cluster_writes_refused has the same values.}
+            reason: {type: string, description: 'The cause as a sentence for people, with the names of the nodes.'}
         voters:
           type: object
           properties:
             total: {type: integer}
             reachable: {type: integer}
-            writing: {type: integer, description: 'How many can take part in writes: they are reachable, their logs keep up, and their disks have room.'}
-            needed: {type: integer, description: How many must be able to write.}
-            tolerates: {type: integer, description: 'How many more can be lost; negative if writes have stopped.'}
-            advice: {type: string, description: 'What had better be changed about the number of voters.'}
+            writing: {type: integer, description: 'The number of voters that can take part in writes: they are reachable, their logs keep up, and their disks have free space.'}
+            needed: {type: integer, description: The number of voters that a write needs.}
+            tolerates: {type: integer, description: The number of further voters that can be lost. It is negative if writes have stopped.}
+            advice: {type: string, description: A suggestion for a better number of voters.}
         alarms:
           type: array
           description: 'Faults of members that need an operator; the metric dapple_cluster_alarms counts them by reason.'
@@ -96,4 +96,4 @@ components:
               reason: {type: string, enum: [replication_stalled, disk_low, state_differs, diverged, rolled_back, clock_differs, backup_failed, archive_behind, settings_differ]}
               member: {type: string}
               message: {type: string}
-              since: {type: string, description: 'Since when, as Mon, 02 Jan 2006 15:04:05 UTC.'}
+              since: {type: string, description: 'The start of the alarm, such as Mon, 02 Jan 2006 15:04:05 UTC.'}

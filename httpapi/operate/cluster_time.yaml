@@ -2,7 +2,7 @@ paths:
   /cluster/time:
     put:
       tags: [system]
-      summary: Confirm the clock of a single voter after a jump, so that expiry resumes; for root and admins.
+      summary: Confirm the clock of a single voter after a jump, so that expiry resumes. Requires root or an admin.
       description: Send it to the voter. It ends the alarm `clock_jumped`, and changes nothing if there is no such alarm.
         The response is 400 if the clock of the node is more than a minute from `time`.
       requestBody:
@@ -10,7 +10,7 @@ paths:
         content: {application/json: {schema: {type: object, required: [time], properties: {
           time: {type: string, description: 'The present time in the form of RFC 3339, such as 2026-03-01T09:12:00Z.'}}}}}
       responses:
-        '200': {description: Done.}
+        '200': {description: The request succeeded.}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '413': {$ref: '#/components/responses/TooLarge'}

@@ -2,14 +2,14 @@ paths:
   /cluster/join-tokens:
     post:
       tags: [system]
-      summary: Make a token that lets one new node join the cluster, once; for root.
+      summary: Create a one-time token that lets a new node join the cluster. Requires root.
       requestBody:
         required: true
         content: {application/json: {schema: {type: object, properties: {
-          lifetime: {type: integer, description: 'In seconds; 3600 by default and 86400 at most.'},
-          digest: {type: string, description: 'SHA-256 in hexadecimal of a token that the client has made. A request with an Idempotency-Key needs it.'}}}}}
+          lifetime: {type: integer, description: 'The lifetime in seconds. The default is 3600, and the maximum is 86400.'},
+          digest: {type: string, description: The hexadecimal SHA-256 of a token that the client has generated. It is required if the request has an Idempotency-Key.}}}}}
       responses:
-        '201': {description: 'The token, unless the client has made it.', content: {application/json: {schema: {type: object, properties: {token: {type: string}, lifetime: {type: integer},
+        '201': {description: 'The token, unless the client has generated it.', content: {application/json: {schema: {type: object, properties: {token: {type: string}, lifetime: {type: integer},
           flags: {type: array, items: {type: string}, description: 'Flags of `dapple serve` that the new node needs. NAME stands for its id.'}}}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}

@@ -2,20 +2,20 @@ paths:
   /ping:
     get:
       tags: [system]
-      summary: The version.
+      summary: Get the version.
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/Version'}}}
         '503': {$ref: '#/components/responses/Busy'}
       security: []
   /healthz:
     get:
       tags: [system]
-      summary: The node is alive.
+      summary: Check that the node is alive.
       responses:
         '200':
-          description: It is.
+          description: The node is alive.
           content:
             text/html: {schema: {type: string}}
             application/json: {schema: {type: [string, number, boolean, object, array, 'null']}}
@@ -24,10 +24,10 @@ paths:
   /readyz:
     get:
       tags: [system]
-      summary: The node serves what the cluster has committed.
+      summary: Check that the node is ready to serve reads and writes.
       responses:
         '200':
-          description: It does.
+          description: The node is ready.
           content:
             text/html: {schema: {type: string}}
             application/json: {schema: {type: [string, number, boolean, object, array, 'null']}}
@@ -36,7 +36,7 @@ paths:
   /metrics:
     get:
       tags: [system]
-      summary: Metrics for Prometheus.
+      summary: Get metrics for Prometheus.
       responses:
         '200': {description: The metrics., content: {text/plain: {schema: {type: string}}}}
         '503': {$ref: '#/components/responses/Busy'}

@@ -2,8 +2,8 @@ paths:
   /config:
     get:
       tags: [system]
-      summary: The configuration as Rucio shows it, by section and option; for admins.
-      description: The section `policy` has settings of the cluster under Rucio's names. All other options are only kept.
+      summary: Get the configuration in Rucio's format, by section and option. Requires an admin.
+      description: The section `policy` has cluster settings under Rucio's names. Dapple only stores the other options.
       parameters: &fresh
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
@@ -20,10 +20,9 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     post:
       tags: [system]
-      summary: Sets options of the configuration; for admins.
-      description: |
-        Each option of the section `policy` is a setting of the cluster: it must be alone in the body, and is for root.
-        All others are only kept and shown again, and change nothing. There may be 500, with up to 4,096 bytes each.
+      summary: Set options of the configuration. Requires an admin.
+      description: Each option of the section `policy` is a cluster setting. It requires root, and must be the only option in the body. Dapple only stores
+        and returns the other options. It stores up to 500 options, with up to 4,096 bytes each.
       requestBody:
         required: true
         content:
@@ -31,7 +30,7 @@ paths:
             schema: {type: object, additionalProperties: {type: object, additionalProperties: true}}
             example: {transfers: {batch: 5, enabled: true}}
       responses:
-        '201': {description: Set., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The configuration was changed., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '409': {$ref: '#/components/responses/Conflict'}
@@ -40,7 +39,7 @@ paths:
   /config/{section}:
     get:
       tags: [system]
-      summary: One section of the configuration; for admins.
+      summary: Get one section of the configuration. Requires an admin.
       parameters:
         - {name: section, in: path, required: true, schema: {type: string}}
         - {$ref: '#/components/parameters/Consistency'}
@@ -57,7 +56,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     delete:
       tags: [system]
-      summary: Removes a section of the configuration; for admins.
+      summary: Remove a section of the configuration. Requires an admin.
       parameters:
         - {name: section, in: path, required: true, schema: {type: string}}
       responses:
@@ -71,7 +70,7 @@ paths:
   /config/{section}/{option}:
     get:
       tags: [system]
-      summary: One option of the configuration; for admins.
+      summary: Get one option of the configuration. Requires an admin.
       parameters:
         - {name: section, in: path, required: true, schema: {type: string}}
         - {name: option, in: path, required: true, schema: {type: string}}
@@ -89,7 +88,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     delete:
       tags: [system]
-      summary: Removes an option of the configuration, or takes a setting back to its default; for admins.
+      summary: Remove an option of the configuration, or reset a setting to its default. Requires an admin.
       parameters:
         - {name: section, in: path, required: true, schema: {type: string}}
         - {name: option, in: path, required: true, schema: {type: string}}
@@ -104,13 +103,13 @@ paths:
   /config/{section}/{option}/{value}:
     put:
       tags: [system]
-      summary: Sets an option of the configuration, as older clients do; for admins.
+      summary: Set an option of the configuration, as older clients do. Requires an admin.
       parameters:
         - {name: section, in: path, required: true, schema: {type: string}}
         - {name: option, in: path, required: true, schema: {type: string}}
         - {name: value, in: path, required: true, schema: {type: string}}
       responses:
-        '201': {description: Set., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The configuration was changed., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '409': {$ref: '#/components/responses/Conflict'}

@@ -2,7 +2,8 @@ paths:
   /cluster/upgrade:
     get:
       tags: [system]
-      summary: The stored settings that start to delete or declare when the feature level rises to that of this node; for root and admins.
+      summary: List the stored settings that start to delete data or declare replicas bad when the feature level rises to this node's level. Requires
+        root or an admin.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
@@ -22,7 +23,7 @@ paths:
                       type: object
                       required: [level, rse, setting, action, files, bytes, records, at_least]
                       properties:
-                        level: {type: integer, description: The feature level from which the setting acts.}
+                        level: {type: integer, description: The feature level from which the setting takes effect.}
                         rse: {type: string, description: Empty for a setting of the whole catalogue.}
                         setting: {type: string}
                         action: {type: string, description: What will happen.}

@@ -2,7 +2,7 @@ paths:
   /reports/usage:
     get:
       tags: [reports]
-      summary: What the rules of every account lock at every RSE.
+      summary: Report the space that the rules of each account lock at each RSE.
       description: It lists only accounts for which you have the permission get_account_usage.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
@@ -17,7 +17,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/UsageReport'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -27,12 +27,12 @@ paths:
   /reports/growth:
     get:
       tags: [reports]
-      summary: What was stored at the end of each week, the oldest first.
+      summary: Report the amount of data stored at the end of each week, the oldest week first.
       description: The last row is the present week so far.
       parameters:
-        - {name: account, in: query, schema: {type: string}, description: What the rules of this account locked instead.}
+        - {name: account, in: query, schema: {type: string}, description: Reports the space that the rules of this account locked instead.}
         - {name: rse_expression, in: query, schema: {type: string}, description: Only these RSEs.}
-        - {name: weeks, in: query, schema: {type: integer, minimum: 1, maximum: 52, default: 12}, description: 'How many weeks, the present one included.'}
+        - {name: weeks, in: query, schema: {type: integer, minimum: 1, maximum: 52, default: 12}, description: 'The number of weeks, including the current one.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -40,7 +40,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/GrowthReport'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -50,13 +50,13 @@ paths:
   /reports/moved:
     get:
       tags: [reports]
-      summary: What movers copied from which RSE to which in each week.
+      summary: Report the data that movers copied between each pair of RSEs, per week.
       description: It counts the copies that rules asked for and movers reported, for 52 weeks.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
-        - {name: weeks, in: query, schema: {type: integer, minimum: 1, maximum: 52, default: 12}, description: 'How many weeks, the present one included.'}
+        - {name: weeks, in: query, schema: {type: integer, minimum: 1, maximum: 52, default: 12}, description: 'The number of weeks, including the current one.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -64,7 +64,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/MovedReport'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -74,8 +74,8 @@ paths:
   /reports/transfers:
     get:
       tags: [reports]
-      summary: 'How the copies to each RSE get on: the queue, and what movers did in the last 24 hours.'
-      description: RSEs to which nothing is copied, and nothing was in that time, are left out.
+      summary: Report the waiting, running and failed copies to each RSE, and the copies of the last 24 hours.
+      description: RSEs without pending copies and without copies in the last 24 hours are omitted.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -88,7 +88,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/TransferReport'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -98,7 +98,7 @@ paths:
   /reports/links:
     get:
       tags: [reports]
-      summary: What movers copied from which RSE to which in the last 24 hours, and what failed.
+      summary: Report the successful and failed copies between each pair of RSEs in the last 24 hours.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -110,7 +110,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/LinkReport'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -120,13 +120,14 @@ paths:
   /reports/datasets:
     get:
       tags: [reports]
-      summary: The largest datasets, the largest first.
-      description: The answer covers one part of the datasets. While `next` is not null, ask again with it as `from`, and merge the rows. Empty datasets do not count, and a file counts in each of its datasets, however many replicas it has.
+      summary: List the largest datasets, the largest first.
+      description: One response covers only a part of the datasets. While `next` is not null, send it as `from` in another request, and merge the rows.
+        Empty datasets are omitted. A file counts once in each of its datasets, regardless of its number of replicas.
       parameters:
-        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}, description: How many datasets the answer has at most.}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}, description: The maximum number of datasets in the response.}
         - {name: scope, in: query, schema: {type: string}, description: Only datasets of this scope.}
-        - {name: from, in: query, schema: {type: string}, description: '`next` of the part before; without it, the report begins.'}
-        - {name: part, in: query, schema: {type: integer, minimum: 1, maximum: 20000, default: 20000}, description: How many collections this part reads at most.}
+        - {name: from, in: query, schema: {type: string}, description: The value `next` of the previous response. Omit it in the first request.}
+        - {name: part, in: query, schema: {type: integer, minimum: 1, maximum: 20000, default: 20000}, description: The maximum number of collections that this request reads.}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -134,7 +135,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/DatasetReport'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -144,13 +145,14 @@ paths:
   /reports/space:
     get:
       tags: [reports]
-      summary: The size of all datasets by a key of their metadata, the largest first.
-      description: The answer covers one part of the datasets. While `next` is not null, ask again with it as `from`, and add up the rows of the same value. Empty datasets do not count, and a file counts in each of its datasets, however many replicas it has.
+      summary: Report the size of all datasets for each value of a metadata key, the largest first.
+      description: One response covers only a part of the datasets. While `next` is not null, send it as `from` in another request, and add up the rows
+        with the same value. Empty datasets are omitted. A file counts once in each of its datasets, regardless of its number of replicas.
       parameters:
         - {name: by, in: query, required: true, schema: {type: string}, description: 'A key of the metadata, such as `project`, or `scope` or `account`. Times are summed up by month.'}
         - {name: scope, in: query, schema: {type: string}, description: Only datasets of this scope.}
-        - {name: from, in: query, schema: {type: string}, description: '`next` of the part before; without it, the report begins.'}
-        - {name: part, in: query, schema: {type: integer, minimum: 1, maximum: 20000, default: 20000}, description: How many collections this part reads at most.}
+        - {name: from, in: query, schema: {type: string}, description: The value `next` of the previous response. Omit it in the first request.}
+        - {name: part, in: query, schema: {type: integer, minimum: 1, maximum: 20000, default: 20000}, description: The maximum number of collections that this request reads.}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -158,7 +160,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/SpaceReport'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -175,7 +177,7 @@ components:
         rse: {type: string}
         files: &files {type: integer, minimum: 0}
         bytes: &bytes {type: integer, minimum: 0}
-        bytes_limit: {type: [integer, 'null'], minimum: -1, description: 'The local limit; null if there is none, -1 for no bound.'}
+        bytes_limit: {type: [integer, 'null'], minimum: -1, description: 'The account''s quota at the RSE. It is null if there is none, and -1 if it is unlimited.'}
       additionalProperties: false
     GrowthReport:
       type: array
@@ -186,8 +188,8 @@ components:
           week: &week {type: string, description: 'The Monday on which the week began, `2026-01-05`, in UTC.'}
           files: *files
           bytes: *bytes
-          grown_bytes: {type: [integer, 'null'], description: More than a week before; null if that is not known.}
-          complete: {type: boolean, description: 'False if some RSEs held files then whose history begins later, so that the sums are too low.'}
+          grown_bytes: {type: [integer, 'null'], description: 'The growth since the previous week, or null if that week is unknown.'}
+          complete: {type: boolean, description: False if some RSEs held files before their history began. The sums are then too low.}
         additionalProperties: false
     MovedReport:
       type: object
@@ -208,13 +210,13 @@ components:
         rse: {type: string}
         waiting: {type: integer, minimum: 0, description: Copies that no mover has tried yet.}
         running: {type: integer, minimum: 0, description: Copies that movers have leased.}
-        failed: {type: integer, minimum: 0, description: Copies that have failed and are tried again.}
-        waiting_since: {type: [string, 'null'], description: Since when the copy that has waited longest could be leased. Null if none waits for a mover.}
+        failed: {type: integer, minimum: 0, description: Copies that have failed and will be retried.}
+        waiting_since: {type: [string, 'null'], description: The time at which the oldest waiting copy became ready to lease. Null if no copy is waiting for a mover.}
         files: &dayFiles {type: integer, minimum: 0, description: Files copied in the last 24 hours.}
         bytes: &dayBytes {type: integer, minimum: 0}
         failures: &failures
           type: object
-          description: 'Failed attempts in the last 24 hours by cause: `no_source`, `refused` by a storage, `damaged` source, `stalled`, `no_room` or `other`.'
+          description: 'Failed attempts in the last 24 hours by cause: `no_source`, `refused`, `damaged`, `stalled`, `no_room` or `other`.'
           additionalProperties: {type: integer, minimum: 1}
       additionalProperties: false
     LinkReport:
@@ -245,8 +247,8 @@ components:
               created_at: {type: string}
               accessed_at: {type: [string, 'null'], description: Null if no client has reported a read.}
             additionalProperties: false
-        datasets_read: &read {type: integer, minimum: 0, description: How many datasets this part has read.}
-        next: &next {type: [string, 'null'], description: The parameter `from` of the next part; null if this was the last one.}
+        datasets_read: &read {type: integer, minimum: 0, description: The number of datasets that this request has read.}
+        next: &next {type: [string, 'null'], description: 'The parameter `from` for the next request, or null if the report is complete.'}
       additionalProperties: false
     SpaceReport:
       type: object

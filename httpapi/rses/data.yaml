@@ -2,13 +2,14 @@ paths:
   /export:
     get:
       tags: [system]
-      summary: All RSEs with their settings and distances in one document, as `/import` and Rucio take it; for root and admins.
+      summary: Export all RSEs with their settings and distances as one document, which `/import` and Rucio accept. Requires root or an admin.
       parameters:
         - {name: distance, in: query, schema: {type: boolean}, description: 'False leaves the distances out.'}
         - name: accounts
           in: query
           schema: {type: boolean}
-          description: True adds the active accounts with their identities, without passwords. Rucio's import deletes all other accounts.
+          description: True adds the active accounts with their identities, without passwords. If Rucio imports such a document, it deletes all other
+            accounts.
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -26,21 +27,20 @@ paths:
   /import:
     post:
       tags: [system]
-      summary: Add and change what a document names; for root and admins.
-      description: >-
-        Nothing is deleted, and what is missing or null stays as it is. All of the document takes effect or nothing.
-        With more distances than a request may have items, it takes effect in steps, and can be sent again after a failure.
+      summary: Add and change the RSEs, distances and accounts in a document. Requires root or an admin.
+      description: Nothing is deleted, and values that are missing or null stay unchanged. The import is atomic, unless the document has more distances
+        than `--max-items`. It is then applied in steps, and you can send it again after a failure.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
-        - {name: dry_run, in: query, schema: {type: boolean}, description: True changes nothing and answers what would change.}
+        - {name: dry_run, in: query, schema: {type: boolean}, description: 'If true, nothing changes, and the response lists the planned changes.'}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/ImportedDocument'}}}
       responses:
         '200':
-          description: What would change.
+          description: The planned changes.
           content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/PlannedChange'}}}}
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -71,7 +71,7 @@ components:
         src_rse_id: {type: string}
         dest_rse_id: {type: string}
         distance: {type: integer}
-        ranking: {type: integer, description: The distance again.}
+        ranking: {type: integer, description: The same value as the distance.}
         created_at: {type: string}
         updated_at: {type: string}
       additionalProperties: false
@@ -105,43 +105,43 @@ components:
       additionalProperties: false
     ImportedRSE:
       type: object
-      description: Besides these, the properties of an RSE as PUT `/rses/{rse}` takes them. Other keys are ignored.
+      description: An RSE can also have the properties that PUT `/rses/{rse}` accepts. Other keys are ignored.
       properties:
         attributes: {type: object, additionalProperties: {type: [string, number, boolean, 'null']}}
         protocols:
           type: array
-          description: One with the same scheme, host name and port is changed.
+          description: If the RSE has a protocol with the same scheme, host name and port, that protocol is changed.
           items:
             type: object
             required: [scheme, hostname, port]
             properties: {scheme: {type: string}, hostname: {type: string}, port: {type: [integer, string]}}
         MinFreeSpace: {type: [integer, 'null']}
         limits: {type: object, additionalProperties: {type: integer}, description: The other limits by name.}
-        lfn2pfn_algorithm: {type: [string, 'null'], description: Wins over the attribute.}
-        verify_checksum: {type: [boolean, 'null'], description: Wins over the attribute.}
+        lfn2pfn_algorithm: {type: [string, 'null'], description: Overrides the attribute with the same name.}
+        verify_checksum: {type: [boolean, 'null'], description: Overrides the attribute with the same name.}
     ImportedAccount:
       type: object
       required: [account]
       properties:
         account: {type: string}
         email: {type: [string, 'null']}
-        account_type: {type: [string, 'null'], description: 'USER, GROUP or SERVICE. A new account is a USER without it.'}
+        account_type: {type: [string, 'null'], description: 'USER, GROUP or SERVICE. The default for a new account is USER.'}
         identities:
           type: array
-          description: Who may log in to the account, besides those who may already.
+          description: Identities to add to the account. Its existing identities stay.
           items:
             type: object
             required: [type, identity]
             properties:
               type: {type: string}
               identity: {type: string}
-              email: {type: [string, 'null'], description: That of the account if it is missing.}
+              email: {type: [string, 'null'], description: The default is the email address of the account.}
               password:
                 type: [string, 'null']
-                description: A new user name without one cannot log in until an admin sets its password.
+                description: A new user name without a password cannot log in until an admin sets one.
     PlannedChange:
       type: object
-      description: An event as the change feed would have it.
+      description: An event in the format of the change feed.
       required: [kind]
       properties:
         kind: {type: string}

@@ -2,13 +2,13 @@ paths:
   /rses/{rse}/attr:
     get:
       tags: [rses]
-      summary: Its attributes.
+      summary: List the attributes of an RSE.
       parameters: [{name: rse, in: path, required: true, schema: {type: string}},
         {$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content:
             application/json:
               schema:
@@ -33,7 +33,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content:
             application/json:
               schema:
@@ -46,7 +46,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     post:
       tags: [rses]
-      summary: Set an attribute.
+      summary: Set an attribute of an RSE.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
@@ -55,7 +55,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Value'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -68,13 +68,13 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     delete:
       tags: [rses]
-      summary: Delete an attribute.
+      summary: Delete an attribute of an RSE.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
         - {name: key, in: path, required: true, schema: {type: string}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}

@@ -2,7 +2,7 @@ paths:
   /rses/{rse}/distances/{destination}:
     get:
       tags: [rses]
-      summary: 'The distance from one RSE to another: a list of one, or none.'
+      summary: Get the distance from one RSE to another, as a list with one item or none.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -16,7 +16,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content:
             application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Distance'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -26,7 +26,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     post:
       tags: [rses]
-      summary: Add a distance.
+      summary: Add a distance between two RSEs.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
@@ -35,7 +35,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewDistance'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -48,7 +48,7 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     put:
       tags: [rses]
-      summary: Change a distance.
+      summary: Change a distance between two RSEs.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
@@ -57,7 +57,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewDistance'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -70,14 +70,14 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     delete:
       tags: [rses]
-      summary: Delete a distance.
+      summary: Delete a distance between two RSEs.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
         - {name: destination, in: path, required: true, schema: {type: string}}
         - {name: bidirectional, in: query, schema: {type: string}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -105,6 +105,6 @@ components:
         dest_rse: {type: string}
         distance: {type: integer}
         ranking: {type: integer}
-        created_at: {type: string, description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
-        updated_at: {type: string, description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        created_at: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        updated_at: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
       additionalProperties: false

@@ -2,7 +2,7 @@ paths:
   /rses/{rse}/protocols:
     get:
       tags: [rses]
-      summary: Its protocols.
+      summary: List the protocols of an RSE.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -19,7 +19,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content:
             application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Protocol'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -48,7 +48,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/RSE'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -57,7 +57,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     post:
       tags: [rses]
-      summary: Add a protocol.
+      summary: Add a protocol to an RSE.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
@@ -66,7 +66,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewProtocol'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -79,7 +79,7 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     put:
       tags: [rses]
-      summary: Change the protocol.
+      summary: Change a protocol of an RSE.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
@@ -88,7 +88,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewProtocol'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -101,13 +101,13 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     delete:
       tags: [rses]
-      summary: Delete protocols.
+      summary: Delete protocols of an RSE.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
         - {name: scheme, in: path, required: true, schema: {type: string}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -120,7 +120,7 @@ paths:
   /rses/{rse}/protocols/{scheme}/{hostname}:
     put:
       tags: [rses]
-      summary: Change the protocol.
+      summary: Change a protocol of an RSE.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
@@ -130,7 +130,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewProtocol'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -143,14 +143,14 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     delete:
       tags: [rses]
-      summary: Delete protocols.
+      summary: Delete protocols of an RSE.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
         - {name: scheme, in: path, required: true, schema: {type: string}}
         - {name: hostname, in: path, required: true, schema: {type: string}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -163,7 +163,7 @@ paths:
   /rses/{rse}/protocols/{scheme}/{hostname}/{port}:
     put:
       tags: [rses]
-      summary: Change the protocol.
+      summary: Change a protocol of an RSE.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
@@ -174,7 +174,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewProtocol'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -187,7 +187,7 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     delete:
       tags: [rses]
-      summary: Delete protocols.
+      summary: Delete protocols of an RSE.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
@@ -195,7 +195,7 @@ paths:
         - {name: hostname, in: path, required: true, schema: {type: string}}
         - {name: port, in: path, required: true, schema: {type: string}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -208,13 +208,13 @@ paths:
   /rses/{rse}/lfns2pfns:
     get:
       tags: [rses]
-      summary: PFNs of names.
+      summary: Get the PFNs that files have at an RSE.
       parameters:
         - {name: rse, in: path, required: true, schema: {type: string}}
         - name: lfn
           in: query
           schema: {type: string}
-          description: '`scope:name`, as often as wanted.'
+          description: A file as `scope:name`. Repeat the parameter for several files.
         - {name: scheme, in: query, schema: {type: string}}
         - {name: domain, in: query, schema: {type: string}, description: wan or lan.}
         - {name: operation, in: query, schema: {type: string}, description: 'read, write, delete, third_party_copy_read or third_party_copy_write.'}
@@ -225,7 +225,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content:
             application/json: {schema: {type: object, additionalProperties: {type: string}}}
         '400': {$ref: '#/components/responses/BadRequest'}

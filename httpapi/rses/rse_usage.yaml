@@ -2,7 +2,7 @@ paths:
   /rses/{rse}/usage:
     get:
       tags: [rses]
-      summary: What is stored at it, by source.
+      summary: Get the used and free space of an RSE, as each source reports it.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -17,7 +17,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Usage'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -26,13 +26,13 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     put:
       tags: [rses]
-      summary: Report the space of an RSE.
+      summary: Report the used and free space of an RSE.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: rse, in: path, required: true, schema: {type: string}}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewUsage'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -46,7 +46,7 @@ paths:
   /rses/{rse}/usage/history:
     get:
       tags: [rses]
-      summary: What the catalogue counted at the end of each day, and the last 1000 reports of each source, the latest first.
+      summary: List the usage of an RSE at the end of each day, and the last 1000 reports of each source, the latest first.
       description: The source `rucio` is the catalogue's own count, at the end of each day on which it changed, for about a year.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
@@ -61,7 +61,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Usage'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -71,13 +71,13 @@ paths:
   /rses/{rse}/limits:
     get:
       tags: [rses]
-      summary: Its limits.
+      summary: Get the limits of an RSE.
       parameters: [{name: rse, in: path, required: true, schema: {type: string}},
         {$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/Limits'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -86,13 +86,13 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     put:
       tags: [rses]
-      summary: Set a limit.
+      summary: Set a limit of an RSE.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: rse, in: path, required: true, schema: {type: string}}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewLimit'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -105,13 +105,13 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     delete:
       tags: [rses]
-      summary: Delete a limit.
+      summary: Delete a limit of an RSE.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: rse, in: path, required: true, schema: {type: string}}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/LimitName'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -134,8 +134,8 @@ components:
         free: {type: [integer, 'null'], description: A size in bytes., minimum: 0}
         total: {type: integer, description: A size in bytes., minimum: 0}
         files: {type: [integer, 'null']}
-        updated_at: {type: string, description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
-        account_usages: {type: array, items: {}, description: "What the rules of each account lock, with `account`, `used` and `percentage`."}
+        updated_at: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        account_usages: {type: array, items: {}, description: 'The space that the rules of each account lock, with `account`, `used` and `percentage`.'}
       additionalProperties: false
     NewUsage:
       type: object
@@ -148,7 +148,8 @@ components:
         stored:
           type: [integer, 'null']
           minimum: 0
-          description: How many bytes `/deletions/storages` told before the storage was asked. What has come and gone since counts.
+          description: The value `stored` that `/deletions/storages` returned before you measured the storage. Dapple uses it to account for replicas that
+            were added or deleted since.
     Limits: {type: object, additionalProperties: {type: integer}, description: Limits by name.}
     NewLimit:
       type: object

@@ -2,7 +2,7 @@ paths:
   /rses:
     get:
       tags: [rses]
-      summary: The RSEs, all or those of an expression.
+      summary: List all RSEs, or those that match an expression.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -15,7 +15,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/ListedRSE'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -25,13 +25,13 @@ paths:
   /rses/{rse}:
     get:
       tags: [rses]
-      summary: An RSE with its protocols.
+      summary: Get an RSE with its protocols.
       parameters: [{name: rse, in: path, required: true, schema: {type: string}},
         {$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/RSE'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -45,7 +45,7 @@ paths:
       requestBody:
         content: {application/json: {schema: {$ref: '#/components/schemas/RSESettings'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -64,7 +64,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/RSESettings'}}}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -76,10 +76,10 @@ paths:
         '422': {$ref: '#/components/responses/Unprocessable'}
     delete:
       tags: [rses]
-      summary: Take an RSE out of use.
+      summary: Delete an RSE.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: rse, in: path, required: true, schema: {type: string}}]
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -94,12 +94,12 @@ components:
     RSESettings:
       type: object
       description: 'Properties of an RSE: deterministic, volatile, staging_area, rse_type, availability_read, availability_write, availability_delete,
-        city, region_code, country_name, continent, time_zone, ISP, ASN, longitude, latitude, qos_class; name to rename. A new RSE also takes
-        lfn2pfn_algorithm, hash, identity, default or the name of a path algorithm of the cluster.'
+        city, region_code, country_name, continent, time_zone, ISP, ASN, longitude, latitude and qos_class. `name` renames the RSE. A new RSE
+        also accepts `lfn2pfn_algorithm`, which is hash, identity, default or the name of one of the cluster''s path algorithms.'
       properties: {}
     ListedRSE:
       type: object
       required: [rse]
       properties:
         rse: {type: string}
-        missing_space: {type: integer, minimum: -1, description: 'As in the answer for one RSE.'}
+        missing_space: {type: integer, minimum: -1, description: As in the response for one RSE.}

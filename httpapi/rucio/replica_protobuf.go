@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 )
 
-// The numbers of the fields in the messages of docs/reference/formats.md.
+// The numbers of the fields in the messages of docs/reference/replicas.proto.
 const (
 	fileScope, fileName, fileBytes, fileAdler32, fileMD5, fileReplica, filePFN, fileParent = 1, 2, 3, 4, 5, 6, 7, 8
 	replicaRSE, replicaState, replicaVersion, replicaUpdated                               = 1, 2, 3, 4

@@ -2,7 +2,7 @@ paths:
   /accounts/{account}/usage/local:
     get: &listLocalUsage
       tags: [accounts]
-      summary: What the rules of an account lock, for each RSE where it has locks or a limit.
+      summary: List the space that the rules of an account lock, for each RSE where it has locks or a quota.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -15,7 +15,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/LocalAccountUsage'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -26,7 +26,7 @@ paths:
   /accounts/{account}/usage/local/{rse}:
     get: &getLocalUsage
       tags: [accounts]
-      summary: What the rules of an account lock at an RSE; nothing if it has neither locks nor a limit there.
+      summary: Get the space that the rules of an account lock at an RSE. The list is empty if it has neither locks nor a quota there.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -40,7 +40,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/LocalAccountUsage'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -51,7 +51,7 @@ paths:
   /accounts/{account}/usage/global:
     get:
       tags: [accounts]
-      summary: What counts against each global limit of an account.
+      summary: List the space that counts against each global quota of an account.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -64,7 +64,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/GlobalAccountUsage'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -74,7 +74,7 @@ paths:
   /accounts/{account}/usage/global/{expression}:
     get:
       tags: [accounts]
-      summary: What the rules of an account lock at the RSEs of an expression together.
+      summary: Get the space that the rules of an account lock at all RSEs of an expression together.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -88,7 +88,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/GlobalAccountUsage'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -98,7 +98,7 @@ paths:
   /accounts/{account}/usage/history/{rse}:
     get:
       tags: [accounts]
-      summary: What the rules of an account locked at an RSE at the end of each day on which that changed, for about a year.
+      summary: List the space that an account's rules locked at an RSE, at the end of each day with a change, for about a year.
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: rse, in: path, required: true, schema: {type: string}}
@@ -109,7 +109,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/AccountUsageHistory'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -119,7 +119,7 @@ paths:
   /rses/{rse}/accounts/usage:
     get:
       tags: [rses]
-      summary: What the rules of each account lock at an RSE, for accounts that have locks or a limit there.
+      summary: List the space that the rules of each account lock at an RSE, for the accounts that have locks or a quota there.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -132,7 +132,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/RSEAccountUsage'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -149,8 +149,8 @@ components:
         rse: {type: string}
         bytes: &bytes {type: integer, minimum: 0, description: A file counts once for each rule that locks it.}
         files: &files {type: integer, minimum: 0}
-        bytes_limit: &limit {type: number, description: '0 if there is none; `1e999` for no bound.'}
-        bytes_remaining: &remaining {type: number, description: Less than 0 if more is locked than the limit allows.}
+        bytes_limit: &limit {type: number, description: 'The quota. It is 0 if there is none, and `1e999` if it is unlimited.'}
+        bytes_remaining: &remaining {type: number, description: Negative if the rules lock more than the quota allows.}
       additionalProperties: false
     GlobalAccountUsage:
       type: object
@@ -162,7 +162,7 @@ components:
       items:
         type: object
         required: [bytes, files, updated_at]
-        properties: {bytes: *bytes, files: *files, updated_at: {type: string, description: 'A time, `2026-01-01T10:00:00`.'}}
+        properties: {bytes: *bytes, files: *files, updated_at: {type: string, description: A time such as `2026-01-01T10:00:00`.}}
         additionalProperties: false
     RSEAccountUsage:
       type: object
@@ -173,5 +173,5 @@ components:
         account: {type: string}
         used_files: *files
         used_bytes: *bytes
-        quota_bytes: {type: [integer, 'null'], minimum: -1, description: 'The local limit; null if there is none, -1 for no bound.'}
+        quota_bytes: {type: [integer, 'null'], minimum: -1, description: 'The account''s quota at the RSE. It is null if there is none, and -1 if it is unlimited.'}
       additionalProperties: false

@@ -3,11 +3,10 @@ paths:
     post:
       tags: [rules]
       summary: Register files whose names are paths, with the datasets and containers above them.
-      description: >-
-        For DIRAC. All files are registered, or none. The scope is the second segment of a path. The directory of a file is its dataset, and the
-        directories above are containers; those that are missing are made. Each new file gets a rule at its RSE, and each new dataset a rule
-        for ANY=true. Files that exist are skipped, so a request can be repeated. If a path needs a dataset where a container is, or the other
-        way round, the answer is 405.
+      description: This route is for DIRAC. Either all files are registered, or none. The scope is the second segment of a path. The directory of a file
+        is its dataset, and the directories above it are containers. Missing collections are created. Each new file gets a rule at its RSE, and
+        each new dataset gets a rule for ANY=true. Existing files are skipped, so you can repeat a request. If a path needs a dataset where a
+        container exists, or the reverse, the response is 405.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -43,5 +42,5 @@ components:
               guid: {type: [string, 'null']}
               pfn: {type: [string, 'null']}
               meta: {type: [object, 'null']}
-        ignore_availability: {type: [boolean, 'null'], description: 'Also register at RSEs that are closed for writing, if you may.'}
+        ignore_availability: {type: [boolean, 'null'], description: 'Also registers files at RSEs that are closed for writing, if your account may do so.'}
         parents_metadata: {type: [object, 'null'], description: Metadata of new datasets and containers by their names.}

@@ -2,7 +2,7 @@ paths:
   /rules/{rule}/locks:
     get:
       tags: [rules]
-      summary: The locks of a rule on replicas. A rule that does not exist has none.
+      summary: List the locks of a rule. The list is empty if the rule does not exist.
       parameters:
         - {name: rule, in: path, required: true, schema: {type: string}, description: The id of the rule.}
         - &pageSize {$ref: '#/components/parameters/PageSize'}
@@ -15,7 +15,7 @@ paths:
         - &minIndex {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One lock a line.
+          description: One lock per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/ReplicaLock'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -25,8 +25,8 @@ paths:
   /rules/{rule}/neighbours:
     get:
       tags: [rules]
-      summary: Where which rules lock files of a rule.
-      description: The rule itself is among them. A rule that does not exist has none.
+      summary: List the rules that lock any of a rule's files, with their RSEs.
+      description: The list includes the rule itself. It is empty if the rule does not exist.
       parameters:
         - {name: rule, in: path, required: true, schema: {type: string}, description: The id of the rule.}
         - *consistency
@@ -47,7 +47,7 @@ paths:
                   properties:
                     rule_id: {type: string}
                     rse: {type: string}
-                    files: {type: integer, description: How many files of the rule the other one locks there.}
+                    files: {type: integer, description: The number of the rule's files that the listed rule locks at this RSE.}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -57,7 +57,7 @@ paths:
   /locks/{rse}:
     get:
       tags: [rules]
-      summary: The locks on datasets at an RSE.
+      summary: List the locks on datasets at an RSE.
       parameters:
         - {name: rse, in: path, required: true, schema: {type: string}}
         - &didType {name: did_type, in: query, required: true, schema: {type: string, enum: [dataset]}}
@@ -71,7 +71,7 @@ paths:
         - *minIndex
       responses: &datasetLocks
         '200':
-          description: One lock a line.
+          description: One lock per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/DatasetLock'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -81,10 +81,10 @@ paths:
   /locks/{scope}/{name}:
     get:
       tags: [rules]
-      summary: The locks on a dataset.
+      summary: List the locks on a dataset.
       parameters:
         - {name: scope, in: path, required: true, schema: {type: string}}
-        - {name: name, in: path, required: true, schema: {type: string}, description: 'May hold slashes, plain or as %2F.'}
+        - {name: name, in: path, required: true, schema: {type: string}, description: 'The name can contain slashes, either plain or as %2F.'}
         - *didType
         - *pageSize
         - *after
@@ -98,7 +98,7 @@ paths:
   /locks/bulk_locks_for_dids:
     post:
       tags: [rules]
-      summary: The locks on some datasets, and on those of some containers. Unknown names are skipped.
+      summary: List the locks on several datasets, or on the datasets of several containers. Unknown names are skipped.
       parameters: [*pageSize, *after, *limit, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       requestBody:
         required: true
@@ -119,7 +119,7 @@ paths:
                       type: {type: [string, 'null'], enum: [dataset, container, null], description: A DID of another type has no locks.}
       responses:
         '200':
-          description: One lock a line.
+          description: One lock per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/DatasetLock'}}}
         '400':
           description: The body is not valid, has an unknown type, or names a file without a type.
@@ -139,5 +139,5 @@ components:
       required: [scope, name, rse_id, rse, state, rule_id, account]
       properties:
         state: {type: string, enum: [OK, REPLICATING, STUCK]}
-        length: {type: [integer, 'null'], description: Files of the dataset when it was last closed.}
+        length: {type: [integer, 'null'], description: The number of files that the dataset had when it was last closed.}
         bytes: {type: [integer, 'null']}

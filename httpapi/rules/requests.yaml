@@ -2,12 +2,12 @@ paths:
   /requests/{scope}/{name}/{rse}:
     get:
       tags: [rules]
-      summary: The request for a copy of a file at an RSE.
-      description: A request ends when the copy is there, or when no rule wants it any more.
+      summary: Get the request to copy a file to an RSE.
+      description: A request is removed when the copy exists, or when no rule needs it any more.
       parameters:
         - &scope {name: scope, in: path, required: true, schema: {type: string}}
-        - &name {name: name, in: path, required: true, schema: {type: string}, description: 'May hold slashes, plain or as %2F.'}
-        - &rse {name: rse, in: path, required: true, schema: {type: string}, description: Where the copy is to be.}
+        - &name {name: name, in: path, required: true, schema: {type: string}, description: 'The name can contain slashes, either plain or as %2F.'}
+        - &rse {name: rse, in: path, required: true, schema: {type: string}, description: The destination RSE.}
         - &consistency {$ref: '#/components/parameters/Consistency'}
         - &consistencyHeader {$ref: '#/components/parameters/ConsistencyHeader'}
         - &maxStale {$ref: '#/components/parameters/MaxStale'}
@@ -23,10 +23,9 @@ paths:
   /requests/history/{scope}/{name}/{rse}:
     get:
       tags: [rules]
-      summary: The last attempt to copy a file to an RSE.
-      description: |
-        An attempt is in the history when the copy is there (`DONE`) or a mover has failed (`FAILED`).
-        Each RSE keeps the last 5,000 of either. Requests that were taken back are in no history.
+      summary: Get the last attempt to copy a file to an RSE.
+      description: An attempt enters the history when the copy exists (`DONE`) or a mover has failed (`FAILED`). Each RSE keeps the last 5,000 of each
+        kind. Cancelled requests are not in the history.
       parameters: [*scope, *name, *rse, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses:
         '200': {description: The attempt., content: {application/json: {schema: {$ref: '#/components/schemas/PastRequest'}}}}
@@ -38,13 +37,13 @@ paths:
   /requests/list:
     get:
       tags: [rules]
-      summary: The requests for copies from some RSEs to others.
-      description: A request has a source only while a mover has it, so that those that are QUEUED are in no list.
+      summary: List the requests for copies between RSEs.
+      description: A request has a source only while a mover holds its lease, so QUEUED requests are not listed.
       parameters:
-        - &states {name: request_states, in: query, required: true, schema: {type: string}, description: 'Letters with commas between them, such as `Q,S`.'}
+        - &states {name: request_states, in: query, required: true, schema: {type: string}, description: 'State letters, separated by commas, such as `Q,S`.'}
         - &sourceRSE {name: src_rse, in: query, schema: {type: string}}
         - &destinationRSE {name: dst_rse, in: query, schema: {type: string}}
-        - &sourceSite {name: src_site, in: query, schema: {type: string}, description: Instead of `src_rse`; the RSEs whose attribute `site` is this.}
+        - &sourceSite {name: src_site, in: query, schema: {type: string}, description: 'Selects the source RSEs by their attribute `site`, instead of by `src_rse`.'}
         - &destinationSite {name: dst_site, in: query, schema: {type: string}}
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -55,7 +54,7 @@ paths:
         - *maxStaleHeader
         - *minIndex
       responses:
-        '200': {description: One request a line., content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Request'}}}}
+        '200': {description: One request per line., content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Request'}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -64,22 +63,22 @@ paths:
   /requests/history/list:
     get:
       tags: [rules]
-      summary: Attempts to copy files from some RSEs to others.
-      description: For each destination first what has failed (`F`), then what is done (`D`), each from the last one on.
+      summary: List past attempts to copy files between RSEs.
+      description: For each destination, the failures (`F`) come first and then the finished copies (`D`). Within each group, the latest attempt comes
+        first.
       parameters:
         - *states
         - *sourceRSE
         - *destinationRSE
         - *sourceSite
         - *destinationSite
-        - {name: offset, in: query, schema: {type: integer, minimum: 0, default: 0}, description: How many are left out first.}
-        - {name: limit, in: query, schema: {type: integer, minimum: 0, default: 100}, description: How many are listed at most; 0 for all.}
+        - {name: offset, in: query, schema: {type: integer, minimum: 0, default: 0}, description: The number of attempts to skip first.}
+        - {name: limit, in: query, schema: {type: integer, minimum: 0, default: 100}, description: 'The maximum number of attempts, or 0 for all.'}
         - name: latest
           in: query
           schema: {type: boolean, default: false}
-          description: |
-            List up to 1,000 attempts at all destinations by their time, the latest first, without `offset`.
-            If `src_rse` is `*`, attempts without a source are there too.
+          description: Lists up to 1,000 attempts at all destinations, the latest first. It does not work with `offset`. If `src_rse` is `*`, the list
+            includes attempts without a source.
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - *consistency
@@ -88,7 +87,7 @@ paths:
         - *maxStaleHeader
         - *minIndex
       responses:
-        '200': {description: One attempt a line., content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/PastRequest'}}}}
+        '200': {description: One attempt per line., content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/PastRequest'}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -97,10 +96,8 @@ paths:
   /requests/metrics:
     get:
       tags: [rules]
-      summary: What was copied between RSEs in the last hour and in the last six.
-      description: |
-        One object for each pair of RSEs between which files were copied or that have a distance.
-        Tries are counted in periods of ten minutes.
+      summary: Report the copies between RSEs in the last hour and in the last six hours.
+      description: One object for each pair of RSEs that has copies or a distance. Attempts are counted in periods of ten minutes.
       parameters:
         - *sourceRSE
         - *destinationRSE
@@ -148,11 +145,11 @@ components:
         rule_id: {type: [string, 'null']}
         account: {type: [string, 'null']}
         activity: {type: string}
-        retry_count: {type: integer, description: How often movers had failed before.}
+        retry_count: {type: integer, description: The number of earlier failed attempts.}
         err_msg: {type: [string, 'null'], description: Why the mover has failed.}
-        cause: {type: string, description: 'Of a failure: `no_source`, `refused`, `damaged`, `stalled`, `no_room` or `other`.'}
+        cause: {type: string, description: 'The cause of a failure: `no_source`, `refused`, `damaged`, `stalled`, `no_room` or `other`.'}
         bytes: {type: integer}
-        created_at: {type: string, description: When the copy was asked for.}
+        created_at: {type: string, description: When the copy was requested.}
         updated_at: {type: string, description: When the attempt ended.}
     LinkMetrics:
       type: object
@@ -179,8 +176,8 @@ components:
         rule_id: {type: string}
         activity: {type: string}
         priority: {type: integer}
-        retry_count: {type: integer, description: How often movers have failed.}
+        retry_count: {type: integer, description: The number of failed attempts so far.}
         err_msg: {type: [string, 'null']}
-        obstacle: {type: [string, 'null'], description: 'Why no mover makes the copy, such as that none can reach the source. Lists do not have it.'}
+        obstacle: {type: [string, 'null'], description: 'Why no mover makes the copy, for example because none can reach the source. Lists omit this field.'}
         bytes: {type: integer}
         attributes: {type: object}

@@ -2,16 +2,16 @@ paths:
   /rules:
     get:
       tags: [rules]
-      summary: Replication rules, all or those that fit every filter.
-      description: >-
-        Any field of a rule is a filter, for equal values. In id, scope and account, * stands for any text. State, did_type and grouping are also
-        known by their letters. created_before, created_after, updated_before and updated_after take times such as Sat, 01 Jan 2000 00:00:00 UTC.
+      summary: List all replication rules, or those that match all filters.
+      description: Every field of a rule can be a filter for equal values. In id, scope and account, * matches any text. For state, did_type and grouping,
+        you can also give Rucio's letters. created_before, created_after, updated_before and updated_after accept times such as Sat, 01 Jan
+        2000 00:00:00 UTC.
       parameters:
         - {name: scope, in: query, schema: {type: string}}
         - {name: name, in: query, schema: {type: string}}
         - {name: account, in: query, schema: {type: string}}
         - {name: state, in: query, schema: {type: string}}
-        - {name: rse, in: query, schema: {type: string}, description: 'Only rules that have copies at this RSE, wait for them, or have chosen it for what comes to a dataset.'}
+        - {name: rse, in: query, schema: {type: string}, description: 'Only rules that have copies at this RSE, wait for copies there, or have chosen it for future files of a dataset.'}
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
@@ -22,7 +22,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses: &ruleLines
         '200':
-          description: One rule a line, with the bytes of its DID.
+          description: One rule per line, with the size of its DID.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Rule'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -31,13 +31,13 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     post:
       tags: [rules]
-      summary: Make a rule for each of some DIDs, all or none.
+      summary: Add the same rule to each of several DIDs, all or none.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewRules'}}}
       responses: &newRule
-        '201': {description: 'The ids as JSON, a list or one text.', content: {text/html: {schema: {type: string}}}}
+        '201': {description: 'The ids of the new rules, as a JSON list or as one JSON string.', content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -51,7 +51,7 @@ paths:
   /rules/{rule}:
     get:
       tags: [rules]
-      summary: A rule.
+      summary: Get a rule.
       parameters: &readRule
         - {name: rule, in: path, required: true, schema: {type: string}, description: The id of the rule.}
         - {$ref: '#/components/parameters/Consistency'}
@@ -61,7 +61,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/Rule'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -84,7 +84,7 @@ paths:
               properties:
                 options: {$ref: '#/components/schemas/RuleUpdate'}
       responses: &changedRule
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -97,7 +97,7 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     delete:
       tags: [rules]
-      summary: Let a rule end within an hour.
+      summary: Make a rule expire within an hour.
       parameters: *writeRule
       requestBody:
         required: true
@@ -111,7 +111,7 @@ paths:
   /rules/{rule}/reduce:
     post:
       tags: [rules]
-      summary: Replace a satisfied rule by one with fewer copies.
+      summary: Replace a satisfied rule with one that has fewer copies.
       parameters: *writeRule
       requestBody:
         required: true
@@ -122,12 +122,12 @@ paths:
               required: [copies]
               properties:
                 copies: {type: integer}
-                exclude_expression: {type: [string, 'null'], description: RSEs that must not be used any more.}
+                exclude_expression: {type: [string, 'null'], description: The RSEs that the new rule must not use.}
       responses: *newRule
   /rules/{rule}/move:
     post:
       tags: [rules]
-      summary: Make the same rule for other RSEs. The old one ends when the new one is satisfied.
+      summary: Add the same rule for other RSEs. The old rule expires when the new one is satisfied.
       parameters: *writeRule
       requestBody:
         required: true
@@ -143,11 +143,11 @@ paths:
   /rules/{rule}/analysis:
     get:
       tags: [rules]
-      summary: Why a rule is not satisfied.
+      summary: Explain why a rule is not satisfied.
       parameters:
         - {name: rule, in: path, required: true, schema: {type: string}, description: The id of the rule.}
-        - {name: time, in: query, schema: {type: string, default: 500ms}, description: 'How long to look for them, up to 10s.'}
-        - {name: reasons, in: query, schema: {type: integer, minimum: 0, default: 0}, description: 'Say why so many of the stuck copies are stuck now, and leave out the rest.'}
+        - {name: time, in: query, schema: {type: string, default: 500ms}, description: 'The time limit for finding stuck copies, up to 10s.'}
+        - {name: reasons, in: query, schema: {type: integer, minimum: 0, default: 0}, description: 'Returns at most this many stuck copies, each with its current cause.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -155,7 +155,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The result.
           content: {application/json: {schema: {$ref: '#/components/schemas/RuleAnalysis'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -165,7 +165,7 @@ paths:
   /rules/{rule}/history:
     get:
       tags: [rules]
-      summary: 'Always 400, as in Rucio: ask for the history of the DID.'
+      summary: Always returns 400, as in Rucio. Request the history of the DID instead.
       parameters: *readRule
       responses:
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -174,10 +174,10 @@ paths:
   /rules/{scope}/{name}/history:
     get:
       tags: [rules]
-      summary: What the rules of a DID were when they had been applied, and when they ended.
+      summary: List the past states of the rules of a DID, from when each rule had locked all its files and when it was removed.
       parameters: &listDID
         - {name: scope, in: path, required: true, schema: {type: string}}
-        - {name: name, in: path, required: true, schema: {type: string}, description: 'May hold slashes, plain or as %2F.'}
+        - {name: name, in: path, required: true, schema: {type: string}, description: 'The name can contain slashes, either plain or as %2F.'}
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
@@ -188,7 +188,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One event a line, the oldest first.
+          description: One event per line, the oldest first.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/PastRule'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -198,19 +198,19 @@ paths:
   /dids/{scope}/{name}/rules:
     get:
       tags: [rules]
-      summary: The rules on a DID itself, not those on collections above it.
+      summary: List the rules on a DID itself, but not those on collections above it.
       parameters: *listDID
       responses: *ruleLines
   /dids/{scope}/{name}/associated_rules:
     get:
       tags: [rules]
-      summary: All rules that lock replicas of a file.
+      summary: List all rules that lock replicas of a file.
       parameters: *listDID
       responses: *ruleLines
   /accounts/{account}/rules:
     get:
       tags: [rules]
-      summary: The rules of an account.
+      summary: List the rules of an account.
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {$ref: '#/components/parameters/PageSize'}
@@ -229,15 +229,15 @@ components:
       required: [dids, account, copies, rse_expression]
       properties:
         dids: {type: array, items: {$ref: '#/components/schemas/DIDName'}}
-        account: {type: [string, 'null'], description: Whose rules they are; null for the account that asks.}
+        account: {type: [string, 'null'], description: 'The owner of the rules, or null for your own account.'}
         copies: {type: integer}
         rse_expression: {type: string}
         grouping: {type: [string, 'null'], enum: [ALL, DATASET, NONE, null]}
-        weight: {type: [string, 'null'], description: The RSE attribute that weighs the choice.}
-        lifetime: {type: [number, 'null'], description: Seconds; null for no end.}
-        locked: {type: [boolean, 'null'], description: A locked rule does not end.}
+        weight: {type: [string, 'null'], description: The RSE attribute that weights the choice of RSEs.}
+        lifetime: {type: [number, 'null'], description: 'The lifetime in seconds, or null for a rule that never expires.'}
+        locked: {type: [boolean, 'null'], description: A locked rule does not expire.}
         subscription_id: {type: [string, 'null']}
-        source_replica_expression: {type: [string, 'null'], description: Where copies may come from.}
+        source_replica_expression: {type: [string, 'null'], description: An expression for the RSEs that copies may come from.}
         activity: {type: [string, 'null']}
         notify: {type: [string, 'null'], enum: ['Y', 'N', C, P, null]}
         purge_replicas: {type: [boolean, string, 'null']}
@@ -251,19 +251,19 @@ components:
         meta: {type: [string, 'null'], maxLength: 3999}
     RuleUpdate:
       type: object
-      description: What to change. approve stands alone or with comment, and the rest of it changes nothing then.
+      description: The changes. If `approve` is present, only `comment` is read besides it.
       properties:
-        account: {type: string, description: Who gets the rule. The account needs no room for it.}
+        account: {type: string, description: The new owner of the rule. That account needs no quota for it.}
         activity: {type: string}
         approve: {type: boolean, description: Approve or deny a rule that waits for approval.}
         boost_rule: {type: boolean, description: Try a stuck rule again now.}
-        cancel_requests: {type: boolean, description: 'Together with state: cancel the copies that are under way.'}
-        child_rule_id: {type: [string, 'null'], description: The rule that must be satisfied before this one ends.}
+        cancel_requests: {type: boolean, description: 'Together with `state`, cancels the copies that are in progress.'}
+        child_rule_id: {type: [string, 'null'], description: The rule that must be satisfied before this one expires.}
         comment: {type: [string, 'null'], maxLength: 250}
-        created_at: {type: string, description: 'When the rule was made, for one that is older than the cluster. Admins can set it. A time, as in eol_at.'}
+        created_at: {type: string, description: 'The original creation time of a rule that is older than the cluster, in the format of `eol_at`. Only admins can set it.'}
         eol_at: {type: [string, 'null'], description: 'A time such as Sat, 01 Jan 2000 00:00:00 UTC.'}
-        lifetime: {type: [number, 'null'], description: Seconds from now; null for no end.}
-        locked: {type: boolean, description: A locked rule does not end.}
+        lifetime: {type: [number, 'null'], description: 'The remaining lifetime in seconds, or null for a rule that never expires.'}
+        locked: {type: boolean, description: A locked rule does not expire.}
         meta: {description: Any JSON.}
         priority: {type: integer, minimum: 0}
         purge_replicas: {type: boolean}
@@ -299,5 +299,5 @@ components:
       properties:
         rule_error: {type: [string, 'null']}
         transfers: {type: array, description: 'The stuck locks. With `reasons`, each has `since`, `reason` and `help`.', items: {type: object}}
-        obstacles: {type: array, items: {type: string}, description: 'Why copies wait that no mover has tried, such as that none can reach the source.'}
-        partial: {type: boolean, description: 'Set if not all stuck locks are there: the rule is so large that the time was too short, or `reasons` has left some out. GET /rules/{rule}/locks has all.'}
+        obstacles: {type: array, items: {type: string}, description: 'Why no mover has attempted the waiting copies, for example because none can reach the source.'}
+        partial: {type: boolean, description: 'Set if some stuck locks are missing, because the time limit was too short for this rule or because of `reasons`. GET /rules/{rule}/locks lists all locks.'}

@@ -2,7 +2,7 @@ paths:
   /subscriptions:
     get: &list
       tags: [subscriptions]
-      summary: All subscriptions. If there are none, the answer is 404 as in Rucio.
+      summary: List all subscriptions. If there are none, the response is 404, as in Rucio.
       parameters:
         - &pageSize {$ref: '#/components/parameters/PageSize'}
         - &after {$ref: '#/components/parameters/After'}
@@ -13,7 +13,7 @@ paths:
         - &maxStaleHeader {$ref: '#/components/parameters/MaxStaleHeader'}
         - &minIndex {$ref: '#/components/parameters/MinIndex'}
       responses: &listed
-        '200': {description: One subscription a line., content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Subscription'}}}}
+        '200': {description: One subscription per line., content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Subscription'}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -22,19 +22,19 @@ paths:
   /subscriptions/{account}:
     get:
       tags: [subscriptions]
-      summary: The subscriptions of an account. `*` stands for any text.
+      summary: List the subscriptions of an account. `*` matches any text.
       parameters: [&account {name: account, in: path, required: true, schema: {type: string}}, *pageSize, *after, *limit, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses: *listed
   /subscriptions/name/{subscription}:
     get:
       tags: [subscriptions]
-      summary: The subscriptions with a name, of any account.
+      summary: List the subscriptions with a name, of any account.
       parameters: [&subscription {name: subscription, in: path, required: true, schema: {type: string}}, *pageSize, *after, *limit, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses: *listed
   /subscriptions/id/{id}:
     get:
       tags: [subscriptions]
-      summary: The subscription with an id.
+      summary: Get a subscription by its id.
       parameters: [{name: id, in: path, required: true, schema: {type: string}}, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses:
         '200': {description: The subscription., content: {application/json: {schema: {$ref: '#/components/schemas/Subscription'}}}}
@@ -46,13 +46,13 @@ paths:
   /subscriptions/{account}/{subscription}:
     get:
       tags: [subscriptions]
-      summary: A subscription of an account, as a list of one.
+      summary: Get a subscription of an account, as a list with one item.
       parameters: [*account, *subscription, *pageSize, *after, *limit, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses: *listed
     post:
       tags: [subscriptions]
-      summary: Subscribe to new datasets and containers.
-      description: Whoever makes a collection that the filter selects also makes its rules, in the same command. What exists already is not looked at.
+      summary: Add a subscription, which adds rules to new datasets and containers.
+      description: The request that creates a matching collection also creates its rules. The subscription ignores collections that already exist.
       parameters: [*account, *subscription, &key {$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody: &options
         required: true
@@ -69,11 +69,11 @@ paths:
         '504': &unknown {$ref: '#/components/responses/OutcomeUnknown'}
     put:
       tags: [subscriptions]
-      summary: Change some options of a subscription. Rules that it has made stay as they are, and empty values change nothing.
+      summary: Change options of a subscription. Its existing rules stay unchanged, and empty values change nothing.
       parameters: [*account, *subscription, *key]
       requestBody: *options
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': *bad
         '401': *unauthorized
         '404': *missing
@@ -85,10 +85,10 @@ paths:
   /subscriptions/{account}/{subscription}/rules:
     get:
       tags: [subscriptions]
-      summary: The rules that a subscription has made.
+      summary: List the rules that a subscription has added.
       parameters: [*account, *subscription, *pageSize, *after, *limit, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses:
-        '200': {description: One rule a line., content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Rule'}}}}
+        '200': {description: One rule per line., content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Rule'}}}}
         '400': *bad
         '401': *unauthorized
         '404': *missing
@@ -97,10 +97,10 @@ paths:
   /subscriptions/{account}/rules/states:
     get:
       tags: [subscriptions]
-      summary: How many rules the subscriptions of an account have made, by state.
+      summary: Count the rules that the subscriptions of an account have added, by state.
       parameters:
         - *account
-        - &details {name: include_details, in: query, schema: {type: string}, description: 'true: objects that describe the subscription too.'}
+        - &details {name: include_details, in: query, schema: {type: string}, description: 'If true, returns objects that also describe the subscription.'}
         - *pageSize
         - *after
         - *limit
@@ -121,7 +121,7 @@ paths:
   /subscriptions/{account}/{subscription}/rules/states:
     get:
       tags: [subscriptions]
-      summary: How many rules a subscription has made, by state.
+      summary: Count the rules that a subscription has added, by state.
       parameters: [*account, *subscription, *details, *pageSize, *after, *limit, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses: *states
 components:
@@ -138,12 +138,12 @@ components:
           type: array
           minItems: 1
           items: {type: object, additionalProperties: true}
-          description: The options of the rules, as for `POST /rules`. `"*"` copies are one at each RSE.
+          description: The options of the rules, as for `POST /rules`. If `copies` is `"*"`, each matching RSE gets one copy.
         comments: {type: [string, 'null']}
-        lifetime: {oneOf: [{type: [number, 'null']}, {type: boolean, enum: [false]}], description: 'Days. `false` takes the end away. 0 changes nothing, and a negative number ends the subscription.'}
-        retroactive: {type: [boolean, 'null'], description: Only stored.}
-        priority: {type: [integer, 'null'], minimum: 0, description: Lower ones are matched first.}
-        state: {type: [string, 'null'], enum: [A, I, N, U, B, null], description: 'For a change: I ends the subscription, and any other change makes it active again.'}
+        lifetime: {oneOf: [{type: [number, 'null']}, {type: boolean, enum: [false]}], description: 'The lifetime in days. `false` removes the expiry, 0 changes nothing, and a negative number ends the subscription.'}
+        retroactive: {type: [boolean, 'null'], description: 'Dapple stores this value, but it has no effect.'}
+        priority: {type: [integer, 'null'], minimum: 0, description: Subscriptions with lower values are matched first.}
+        state: {type: [string, 'null'], enum: [A, I, N, U, B, null], description: 'In an update, the letter I ends the subscription. Any other update makes it active again.'}
     Subscription:
       type: object
       additionalProperties: true
@@ -152,9 +152,9 @@ components:
         id: {type: string}
         name: {type: string}
         account: {type: string}
-        state: {type: string, enum: [ACTIVE, UPDATED, INACTIVE, BROKEN], description: BROKEN if it could not make its rules for the last collection that it matched.}
-        error: {type: string, description: 'The last rule that could not be made since the subscription was changed: the collection and the reason. Missing if there is none.'}
-        filter: {type: string, description: JSON.}
-        replication_rules: {type: string, description: JSON.}
+        state: {type: string, enum: [ACTIVE, UPDATED, INACTIVE, BROKEN], description: BROKEN if the subscription could not add its rules to the last collection that it matched.}
+        error: {type: string, description: The collection and the reason of the last rule that could not be added since the subscription was changed. It is omitted if there is none.}
+        filter: {type: string, description: JSON text.}
+        replication_rules: {type: string, description: JSON text.}
         policyid: {type: integer, description: The priority.}
         lifetime: {type: [string, 'null'], description: When the subscription ends.}

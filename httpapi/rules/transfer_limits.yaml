@@ -2,7 +2,7 @@ paths:
   /requests/transfer_limits:
     get:
       tags: [rules]
-      summary: How many copies may run at a time at which RSEs and links.
+      summary: List the limits on concurrent copies at RSEs and links.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -13,7 +13,7 @@ paths:
         - {$ref: '#/components/parameters/MaxStaleHeader'}
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
-        '200': {description: One limit a line., content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/TransferLimit'}}}}
+        '200': {description: One limit per line., content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/TransferLimit'}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '406': {$ref: '#/components/responses/NotAcceptable'}
@@ -21,10 +21,8 @@ paths:
     put:
       tags: [rules]
       summary: Set a limit, or change the one with the same expressions, activity and direction.
-      description: |
-        The limit applies to each RSE of the expression on its own. With `source_rse_expression`, it applies to each link: the copies
-        from one RSE to another. If several limits apply to a copy, it must fit into all.
-        Copies that run already go on.
+      description: The limit applies separately to each RSE of the expression. With `source_rse_expression`, it applies to each link, which is a pair of
+        source and destination. A copy starts only if all its limits allow it. Running copies continue.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -39,16 +37,15 @@ paths:
                     max_transfers:
                       type: [integer, 'null']
                       minimum: -1
-                      description: |
-                        How many copies may run at a time; -1 for any number. With null, a limit keeps its number. A new one then allows
-                        any number if it has `bytes_per_second`, and otherwise none.
+                      description: The maximum number of concurrent copies, or -1 for unlimited. With null, an existing limit keeps its number. A new limit then allows
+                        any number of copies if it has `bytes_per_second`, and otherwise none.
                     bytes_per_second:
                       type: [integer, 'null']
                       minimum: 0
-                      description: How many bytes per second movers get on average; 0 for any number.
+                      description: The maximum average speed in bytes per second, or 0 for unlimited.
                     strategy: {type: [string, 'null'], enum: [fifo, null]}
       responses:
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '409': {$ref: '#/components/responses/Conflict'}
@@ -65,7 +62,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NamedTransferLimit'}}}
       responses:
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '409': {$ref: '#/components/responses/Conflict'}
@@ -81,7 +78,7 @@ components:
       required: [rse_expression]
       properties:
         rse_expression: {type: string, maxLength: 255}
-        activity: {type: [string, 'null'], description: 'Without one, the limit is for the copies of all activities together.'}
+        activity: {type: [string, 'null'], description: 'Without an activity, the limit applies to the copies of all activities together.'}
         direction:
           type: string
           enum: [SOURCE, DESTINATION, S, D]
@@ -90,7 +87,7 @@ components:
         source_rse_expression:
           type: [string, 'null']
           maxLength: 255
-          description: Where the copies come from, for a limit of each link. Such a limit has the direction DESTINATION.
+          description: Selects the source RSEs, to limit each link separately. Such a limit has the direction DESTINATION.
     TransferLimit:
       type: object
       required: [id, rse_expression, activity, direction, max_transfers, bytes_per_second, transfers, waitings]
@@ -98,12 +95,12 @@ components:
       properties:
         id: {type: string}
         rse_expression: {type: string}
-        activity: {type: string, description: '`all_activities` for all together.'}
+        activity: {type: string, description: '`all_activities` stands for all activities together.'}
         direction: {type: string, enum: [SOURCE, DESTINATION]}
-        source_rse_expression: {type: string, description: Only limits of links have it.}
-        max_transfers: {type: [integer, 'null'], description: How many copies may run at a time at each RSE or on each link; null for any number.}
-        bytes_per_second: {type: integer, description: 0 for any number.}
-        transfers: {type: integer, description: How many copies run at all these RSEs or links.}
-        waitings: {type: integer, description: 'How many copies wait; 0 for sources and links, which are chosen when a copy begins.'}
+        source_rse_expression: {type: string, description: Present only in the limits of links.}
+        max_transfers: {type: [integer, 'null'], description: 'The maximum number of concurrent copies at each RSE or on each link, or null for unlimited.'}
+        bytes_per_second: {type: integer, description: 'The maximum average speed, or 0 for unlimited.'}
+        transfers: {type: integer, description: The number of running copies at all these RSEs or links.}
+        waitings: {type: integer, description: 'The number of waiting copies. It is 0 for sources and links, because the source is chosen only when a copy begins.'}
         created_at: {type: string}
         updated_at: {type: string}

@@ -3,8 +3,9 @@ paths:
     post:
       tags: [traces]
       summary: Report uploads and downloads.
-      description: A trace moves the time at which a replica and its datasets were last read, some seconds later. It needs no token and is never
-        waited for; what comes too fast is dropped. Fields that are missing or of another type are no error.
+      description: A few seconds after a trace arrives, the node updates the time at which the replica and its datasets were last read. The request needs
+        no token, and does not wait for the update. An overloaded node drops traces. Fields that are missing or have another type cause no
+        error.
       requestBody:
         required: true
         content:
@@ -14,7 +15,7 @@ paths:
                 - {$ref: '#/components/schemas/Trace'}
                 - {type: array, maxItems: 1000, items: {$ref: '#/components/schemas/Trace'}}
       responses:
-        '201': {description: Taken., content: {application/octet-stream: {schema: {type: string}}}}
+        '201': {description: The report was accepted., content: {application/octet-stream: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '503': {$ref: '#/components/responses/Busy'}
@@ -25,9 +26,9 @@ components:
       type: object
       additionalProperties: true
       properties:
-        eventType: {type: string, description: '`download`, `touch` and those that begin with `get` or `sm_get` read; `upload` and `put` do not.'}
+        eventType: {type: string, description: '`download`, `touch` and the types that begin with `get` or `sm_get` count as reads. `upload` and `put` do not.'}
         scope: {type: string}
         filename: {type: string}
-        remoteSite: {type: string, description: 'The RSE that was read, or several with commas between them.'}
-        datasetScope: {type: [string, 'null'], description: The scope of the dataset that a `touch` is about.}
+        remoteSite: {type: string, description: 'The RSE that was read, or several RSEs separated by commas.'}
+        datasetScope: {type: [string, 'null'], description: The scope of the dataset that a `touch` refers to.}
         dataset: {type: [string, 'null']}

@@ -97,8 +97,8 @@ func (c *Client) AddScope(ctx context.Context, account, scope string) error {
 	return c.write(ctx, http.MethodPost, path("accounts", account, "scopes", scope), nil)
 }
 
-// AddPathScope adds a scope in which any relative path in UTF-8 is a valid name, whatever the cluster's name schema is.
-// An older cluster causes ErrNeedsUpgrade.
+// AddPathScope adds a scope in which any relative path in UTF-8 is a valid name, whatever the
+// cluster's name schema is. It returns ErrNeedsUpgrade if the cluster is too old for such scopes.
 func (c *Client) AddPathScope(ctx context.Context, account, scope string) error {
 	return needsUpgrade(c.write(ctx, http.MethodPost, path("accounts", account, "path_scopes", scope), nil), "scopes with paths as names")
 }

@@ -8,7 +8,7 @@ import (
 
 // ModifiedReplica is a replica whose file may have been edited.
 type ModifiedReplica struct {
-	// DamagedReplica names the replica, and says how its file differs.
+	// DamagedReplica names the replica, and says how its file differs from the catalogue.
 	DamagedReplica
 	// Modified is the modification time of the file, and Clock the current time, both by the clock of the storage.
 	Modified, Clock time.Time

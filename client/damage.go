@@ -31,7 +31,7 @@ func (c *Client) DeclareDamaged(ctx context.Context, r DamagedReplica) (state st
 	return answer.State, err
 }
 
-// VerifiedReplica is a stored file that a mover has read to its end.
+// VerifiedReplica is a stored file that a mover has read in full.
 type VerifiedReplica struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
@@ -41,19 +41,21 @@ type VerifiedReplica struct {
 	MD5     string `json:"md5,omitempty"`
 	// IfVersion is the version that the replica had when it was read, or 0 for any version.
 	IfVersion uint64 `json:"if_version,omitempty"`
-	// Compared is set if the content is that of a replica that is vouched for.
+	// Compared is set if the mover has compared the content with a replica that is vouched for, and
+	// found both equal.
 	Compared bool `json:"compared,omitempty"`
 }
 
-// NotVerified is a file whose reading does not count.
+// NotVerified is a reported file that the catalogue did not accept as verified.
 type NotVerified struct {
 	Scope  string `json:"scope"`
 	Name   string `json:"name"`
 	Reason string `json:"reason"`
 }
 
-// ReportVerified reports replicas that a mover of the RSE has read. Those that match the catalogue
-// become vouched for and verified, and their files get the checksums that they lack. It returns the others.
+// ReportVerified reports replicas that a mover of the RSE has read. Replicas that match the
+// catalogue become vouched for and verified, and their files get any checksum that they lack.
+// ReportVerified returns the replicas that were not accepted.
 func (c *Client) ReportVerified(ctx context.Context, rse string, files []VerifiedReplica) ([]NotVerified, error) {
 	var answer struct {
 		Others []NotVerified `json:"not_verified"`
@@ -63,7 +65,8 @@ func (c *Client) ReportVerified(ctx context.Context, rse string, files []Verifie
 	return answer.Others, err
 }
 
-// UnvouchedReplica is a replica that only a stranger has registered.
+// UnvouchedReplica is a replica that was registered only by an account that cannot vouch for the
+// file. Rules and deletions do not rely on it until a mover has read it.
 type UnvouchedReplica struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
@@ -95,7 +98,8 @@ func (q VerificationQuery) values() url.Values {
 	return values
 }
 
-// Verification sums up the replicas at an RSE that are available or temporarily unavailable.
+// Verification counts the verified, unvouched and changed replicas at an RSE. It covers the
+// replicas that are available or temporarily unavailable.
 type Verification struct {
 	RSE   string `json:"rse"`
 	Files int64  `json:"files"`
@@ -111,7 +115,8 @@ type Verification struct {
 	OldestVerifiedAt *string `json:"oldest_verified_at"`
 }
 
-// Verification returns a sum for each RSE, in order of name. For a file, each sum is one replica.
+// Verification returns the counts for each RSE, sorted by name. For a file, each result describes
+// one replica.
 func (c *Client) Verification(ctx context.Context, q VerificationQuery) iter.Seq2[Verification, error] {
 	return lines[Verification](ctx, c, request{method: http.MethodGet, path: "/verification", query: q.values()})
 }

@@ -101,6 +101,46 @@ func ExampleClient_Changes() {
 	// Output: replica.added run1.csv SITE_DISK AVAILABLE
 }
 
+// This example puts a file into a dataset, and adds a rule that keeps one copy of the dataset.
+func ExampleClient_AddRules() {
+	c, stop := exampleClient()
+	defer stop()
+	ctx := context.Background()
+	file, dataset := client.DIDName{Scope: "lab", Name: "run1.csv"}, client.DIDName{Scope: "lab", Name: "run1"}
+	must(c.AddReplicas(ctx, "SITE_DISK", []client.NewFile{{Scope: file.Scope, Name: file.Name, Bytes: 1000}}))
+	must(c.AddDID(ctx, dataset, "DATASET"))
+	must(c.Attach(ctx, dataset, []client.DIDName{file}))
+
+	// Every account needs a quota at the RSEs of its rules. -1 means unlimited.
+	must(c.SetAccountLimit(ctx, "root", "SITE_DISK", -1))
+	ids, err := c.AddRules(ctx, []client.DIDName{dataset}, client.NewRule{Copies: 1, RSEExpression: "SITE_DISK"})
+	must(err)
+
+	rule, err := c.GetRule(ctx, ids[0])
+	must(err)
+	fmt.Println(rule.State, rule.LocksOK)
+	// Output: OK 1
+}
+
+// This example finds datasets by their metadata.
+func ExampleClient_SearchDIDs() {
+	c, stop := exampleClient()
+	defer stop()
+	ctx := context.Background()
+	for name, organism := range map[string]string{"run1": "mouse", "run2": "zebrafish"} {
+		dataset := client.DIDName{Scope: "lab", Name: name}
+		must(c.AddDID(ctx, dataset, "DATASET"))
+		must(c.SetMetadata(ctx, dataset, map[string]any{"organism": organism}))
+	}
+
+	search := client.DIDSearch{Scope: "lab", Conditions: map[string]string{"organism": "mouse"}}
+	for found, err := range c.SearchDIDs(ctx, search) {
+		must(err)
+		fmt.Println(found.Name)
+	}
+	// Output: run1
+}
+
 func must(err error) {
 	if err != nil {
 		panic(err)

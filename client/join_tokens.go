@@ -36,7 +36,8 @@ func (c *Client) LetNodeIn(ctx context.Context, token string, lifetime time.Dura
 // noAddress stands for the address of a member whose folder was restored and that has not started yet.
 const noAddress = "unknown:0"
 
-// WhereToJoin returns the known addresses of the members for --join, and whether clients reach the members by HTTPS.
+// WhereToJoin returns the members' known cluster addresses, which a new node needs in --join. It
+// also reports whether clients reach the members over HTTPS.
 func (s ClusterStatus) WhereToJoin() (addresses []string, https bool) {
 	for _, m := range s.Members {
 		if m.Address != "" && m.Address != noAddress {

@@ -35,8 +35,9 @@ type CopyJob struct {
 	// Sources lists the RSEs from which the file can be read, the nearest first. If there are none,
 	// the mover must report the copy as failed.
 	Sources []Source `json:"sources"`
-	// Unvouched is set if a stranger has registered the destination. A file that is there may be
-	// forged, so only its MD5 or a comparison with a source proves it.
+	// Unvouched is set if an account that cannot vouch for the file has registered the destination.
+	// An existing file there may be forged, so accept it only if its MD5 is right or it equals a
+	// source.
 	Unvouched bool `json:"unvouched,omitempty"`
 }
 
@@ -88,7 +89,8 @@ type JobReport struct {
 	Cause string `json:"cause,omitempty"`
 	// Source is the RSE from which the file was copied. Traffic reports use it.
 	Source string `json:"source,omitempty"`
-	// Adler32 and MD5 are the checksums of a done copy. The file gets those that it lacks.
+	// Adler32 and MD5 are the checksums of a finished copy. The catalogue stores any checksum that
+	// the file lacks.
 	Adler32 string `json:"adler32,omitempty"`
 	MD5     string `json:"md5,omitempty"`
 }

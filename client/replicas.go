@@ -221,8 +221,9 @@ func (c *Client) didsOfPFNs(ctx context.Context, rse *string, pfns []string) ite
 	})
 }
 
-// WritePFNs returns the PFNs to which files are uploaded at an RSE, by SCOPE:NAME, for the best protocol with a
-// scheme. The names are sent in the URL, so ask for a few kilobytes of them at a time.
+// WritePFNs returns the upload PFNs of files at an RSE, keyed by SCOPE:NAME. It uses the RSE's best
+// protocol with the given scheme. The names are sent in the URL, so request at most a few kilobytes
+// of names per call.
 func (c *Client) WritePFNs(ctx context.Context, rse, scheme string, files []DIDName) (pfns map[string]string, err error) {
 	query := url.Values{"scheme": {scheme}, "operation": {"write"}}
 	for _, f := range files {

@@ -173,7 +173,8 @@ type ReportedSpace struct {
 	Bytes    uint64  `json:"bytes"`
 }
 
-// ReportSpace sums up the datasets by a key of the metadata, by scope or by account, the largest first.
+// ReportSpace returns the total size of the datasets for each value of a metadata key, or for each
+// scope or account. The largest total comes first.
 func (c *Client) ReportSpace(ctx context.Context, f DatasetFilter, key string) (all []ReportedSpace, read ReadDatasets, err error) {
 	type value struct {
 		text string

@@ -25,7 +25,8 @@ func (c *Client) DeleteRSE(ctx context.Context, rse string) error {
 	return c.write(ctx, http.MethodDelete, path("rses", rse), nil)
 }
 
-// UpdateProtocol changes prefix and priorities of the protocol with this scheme, host name and port.
+// UpdateProtocol changes the prefix and the priorities of the protocol with this scheme, host name
+// and port.
 func (c *Client) UpdateProtocol(ctx context.Context, rse string, p Protocol) error {
 	body := p.body()
 	p.Hostname = cmp.Or(p.Hostname, "localhost") // a path cannot have an empty part

@@ -17,15 +17,17 @@ type RSESettings struct {
 	Deterministic *bool  `json:"deterministic,omitempty"`
 	Volatile      *bool  `json:"volatile,omitempty"`
 	Type          string `json:"rse_type,omitempty"` // DISK or TAPE
-	// PathAlgorithm names the algorithm that makes the paths of new copies, such as PathsByScope.
+	// PathAlgorithm names the algorithm that computes the paths of new copies, such as
+	// PathsByScope.
 	PathAlgorithm string `json:"lfn2pfn_algorithm,omitempty"`
 }
 
-// Path algorithms whose folders a person can browse.
+// Path algorithms that produce readable paths, so that people can browse the storage.
 const (
 	// PathsByScope gives SCOPE:NAME the path SCOPE/NAME.
 	PathsByScope = "identity"
-	// PathsByName gives SCOPE:NAME the path NAME. Use it at a non-deterministic RSE, where two files cannot get one path.
+	// PathsByName gives SCOPE:NAME the path NAME. Use it at a non-deterministic RSE, because the
+	// catalogue then refuses a second file with the same path.
 	PathsByName = "{name}"
 )
 
@@ -130,7 +132,7 @@ func (p *Protocol) body() map[string]any {
 	return body
 }
 
-// ErrLoginInAddress refuses a protocol whose address has a user name or a password.
+// ErrLoginInAddress is returned for a protocol whose address contains a user name or a password.
 var ErrLoginInAddress = errors.New("the address of a storage cannot have a user name or password, because every account can read it: " +
 	"give them to the mover with --storage-password-folder")
 
@@ -146,7 +148,8 @@ func (c *Client) AddProtocol(ctx context.Context, rse string, p Protocol) error 
 type RSEDetails struct {
 	RSE
 	Protocols []Protocol `json:"protocols"`
-	// ExtendedAttributes has those of all protocols. If several have a key, the last one counts.
+	// ExtendedAttributes merges the extended attributes of all protocols. If several protocols have
+	// the same key, the last one wins.
 	ExtendedAttributes map[string]any `json:"-"`
 }
 

@@ -156,7 +156,8 @@ func (c *Client) ListRules(ctx context.Context, filters map[string]string) iter.
 	return lines[Rule](ctx, c, request{method: http.MethodGet, path: path("rules"), query: query})
 }
 
-// RulesKeeping lists the rules that keep a file: its own, and those of the collections that it is in.
+// RulesKeeping lists the rules that keep a file: the rules on the file itself, and those on the
+// collections that contain it.
 func (c *Client) RulesKeeping(ctx context.Context, file DIDName) iter.Seq2[Rule, error] {
 	return lines[Rule](ctx, c, request{method: http.MethodGet, path: path("dids", file.Scope, file.Name, "associated_rules")})
 }

@@ -12,8 +12,9 @@ import (
 	"slices"
 )
 
-// Lines reads from a route whose response has one JSON value per line, for fields that the types of this
-// package lack. It sends a GET, or a POST if body is not nil. The request must not change anything.
+// Lines reads from a route whose response has one JSON value per line. Use it to get fields that
+// the types of this package lack. It sends a GET, or a POST if body is not nil. The request must
+// not change anything.
 func Lines[T any](ctx context.Context, c *Client, parts []string, query url.Values, body any) iter.Seq2[T, error] {
 	r := request{method: http.MethodGet, path: path(slices.Clone(parts)...), query: query}
 	if body != nil {

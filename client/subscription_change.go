@@ -48,7 +48,7 @@ func (c *Client) AddSubscription(ctx context.Context, account, name string, o Su
 	return c.write(ctx, http.MethodPost, path("subscriptions", account, name), options)
 }
 
-// UpdateSubscription changes a subscription. One that has ended becomes active again.
+// UpdateSubscription changes a subscription. A subscription that has ended becomes active again.
 func (c *Client) UpdateSubscription(ctx context.Context, account, name string, o SubscriptionOptions) error {
 	if o.Lifetime != nil && *o.Lifetime == 0 { // the API takes 0 for no change
 		o.Lifetime = new(-time.Second)

@@ -7,7 +7,7 @@ import (
 	"net/http"
 )
 
-// Subscription makes rules for new collections that match a filter.
+// Subscription adds rules to new collections that match a filter.
 type Subscription struct {
 	Account string `json:"account"`
 	Name    string `json:"name"`

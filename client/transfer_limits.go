@@ -31,7 +31,7 @@ type TransferLimit struct {
 
 const transferLimitsPath = "/requests/transfer_limits"
 
-// ListTransferLimits yields the limits of transfers.
+// ListTransferLimits lists the limits on concurrent copies and on their speed.
 func (c *Client) ListTransferLimits(ctx context.Context) iter.Seq2[TransferLimit, error] {
 	return lines[TransferLimit](ctx, c, request{method: http.MethodGet, path: transferLimitsPath})
 }

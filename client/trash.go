@@ -19,7 +19,8 @@ type TrashEntry struct {
 	Bytes   uint64 `json:"bytes"`
 	Adler32 string `json:"adler32"`
 	MD5     string `json:"md5"`
-	// Path is where the file was, and TrashPath where it is. Both are below the prefix of the RSE.
+	// Path is the file's original path, and TrashPath is its path in the trash. Both are below the
+	// prefix of the RSE.
 	Path      string `json:"path"`
 	TrashPath string `json:"trash_path"`
 	// TrashPFNs are the URLs at which the file can be read while it is in the trash.
@@ -27,7 +28,8 @@ type TrashEntry struct {
 	// DeletedAt and ExpiresAt are in the API's time format.
 	DeletedAt string `json:"deleted_at"`
 	ExpiresAt string `json:"expires_at"`
-	// DeletedBy is the account that set the tombstone or owned the rule, and else that of the mover.
+	// DeletedBy is the account that set the tombstone or owned the rule. If there is none, it is
+	// the account of the mover.
 	DeletedBy string `json:"deleted_by"`
 	// Cause is one of rule_ended, detached, tombstone, no_space, cached, bad, repair and quarantine.
 	// Reason says the same in a sentence. RuleID is the last rule that locked the replica, if it is known.
@@ -66,7 +68,8 @@ func (c *Client) ListTrash(ctx context.Context, q TrashQuery) iter.Seq2[TrashEnt
 	return lines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: query})
 }
 
-// MaxTrashIDs is how many entries one call of RestoreTrash or EmptyTrash may name.
+// MaxTrashIDs is the maximum number of entries that one call of RestoreTrash or EmptyTrash may
+// name.
 const MaxTrashIDs = 1000
 
 // RestoreTrash asks movers to restore entries, all or none. An entry leaves the list when its file is
@@ -75,7 +78,8 @@ func (c *Client) RestoreTrash(ctx context.Context, ids []uint64) error {
 	return c.write(ctx, http.MethodPost, path("trash", "restore"), map[string]any{"ids": ids})
 }
 
-// EmptyTrash asks movers to delete the files of entries for good, all or none.
+// EmptyTrash asks movers to delete the files of entries permanently. The request applies to all
+// entries or to none.
 func (c *Client) EmptyTrash(ctx context.Context, ids []uint64) error {
 	return c.write(ctx, http.MethodPost, path("trash", "empty"), map[string]any{"ids": ids})
 }
@@ -85,18 +89,19 @@ type TrashUsage struct {
 	RSE   string `json:"rse"`
 	Files uint64 `json:"files"`
 	Bytes uint64 `json:"bytes"`
-	// Days is how long new entries stay, or 0 if the trash is off.
+	// Days is the number of days for which new entries stay, or 0 if the trash is off.
 	Days float64 `json:"days"`
 	// Alarm is set while the storage reports too little free space, so that files leave the trash early.
 	Alarm string `json:"alarm"`
 }
 
-// TrashUsages returns the RSEs that have files in their trash.
+// TrashUsages returns the size of the trash at each RSE that has files in its trash.
 func (c *Client) TrashUsages(ctx context.Context) (all []TrashUsage, err error) {
 	return all, c.call(ctx, request{method: http.MethodGet, path: path("trash", "usage")}, &all)
 }
 
-// TrashUsageAt returns the trash of one RSE, even if it is empty. It returns nil below feature level 10.
+// TrashUsageAt returns the size of the trash at one RSE, even if it is empty. It returns nil below
+// feature level 10.
 func (c *Client) TrashUsageAt(ctx context.Context, rse string) (*TrashUsage, error) {
 	var all []TrashUsage
 	err := c.call(ctx, request{method: http.MethodGet, path: path("trash", "usage"), query: url.Values{"rse": {rse}}}, &all)

@@ -14,12 +14,12 @@ import (
 type changesCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
-	Follow  bool    `short:"f" env:"-" help:"Show changes as they come, until you interrupt it. Without --since, it starts with new ones."`
-	Since   *uint64 `env:"-" help:"Start after this revision; 0 is everything that is kept." placeholder:"REVISION"`
+	Follow  bool    `short:"f" env:"-" help:"Print changes as they happen, until you press Ctrl-C. Without --since, only new changes are printed."`
+	Since   *uint64 `env:"-" help:"Start after this revision. 0 starts with the oldest retained change." placeholder:"REVISION"`
 	Kind    string  `env:"-" help:"Only these kinds, separated by commas: rule.added, or rule for the whole group." placeholder:"KIND"`
 	Scope   string  `env:"-" help:"Only scopes that begin with this text."`
 	RSE     string  `name:"rse" env:"-" help:"Only changes at the RSEs of this expression." placeholder:"EXPRESSION"`
-	Limit   int     `env:"-" help:"End after this number of changes." placeholder:"N"`
+	Limit   int     `env:"-" help:"Exit after this number of changes." placeholder:"N"`
 }
 
 // Run prints one line per change.

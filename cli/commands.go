@@ -9,13 +9,13 @@ type Commands struct {
 	DID          didCmd          `cmd:"" name:"did" help:"Show and change files, datasets and containers."`
 	Replica      replicaCmd      `cmd:"" help:"Show and change the copies of files at RSEs."`
 	Rule         ruleCmd         `cmd:"" help:"Show and change replication rules."`
-	Subscription subscriptionCmd `cmd:"" help:"Show and change subscriptions, which make rules for new datasets."`
+	Subscription subscriptionCmd `cmd:"" help:"Show and change subscriptions, which add rules to new datasets."`
 	RSE          rseCmd          `cmd:"" name:"rse" help:"Show and change storage elements (RSEs)."`
 	Scope        scopeCmd        `cmd:"" help:"List and add scopes."`
-	Account      accountCmd      `cmd:"" help:"Show and add accounts, set their limits, change passwords."`
-	Usage        usageCmd        `cmd:"" help:"Show what the rules of an account use."`
-	Report       reportCmd       `cmd:"" help:"Sum up who uses what, how it grows, what was copied, and what is large."`
-	Changes      changesCmd      `cmd:"" help:"Show what happens to the catalogue."`
+	Account      accountCmd      `cmd:"" help:"Manage accounts, their logins and their quotas."`
+	Usage        usageCmd        `cmd:"" help:"Show the space that the rules of an account use."`
+	Report       reportCmd       `cmd:"" help:"Print reports on usage, growth, transfers and large datasets."`
+	Changes      changesCmd      `cmd:"" help:"Print the changes to the catalogue, or follow them live."`
 }
 
 // ShellCommands are about the command line itself.

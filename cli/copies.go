@@ -60,7 +60,7 @@ func noteStuck(ctx context.Context, s *Streams, api *client.Client) error {
 type reportLinksCmd struct {
 	Session      `embed:""`
 	reportFormat `embed:""`
-	Limit        int `env:"-" default:"100" help:"Largest number of lines." placeholder:"N"`
+	Limit        int `env:"-" default:"100" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // Run shows the links with the most bytes first.
@@ -110,7 +110,7 @@ type replicaHistoryCmd struct {
 	From    string   `env:"-" default:"*" help:"Only copies from the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 	To      string   `env:"-" default:"*" help:"Only copies to the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 	Failed  bool     `env:"-" help:"Only attempts that have failed."`
-	Limit   int      `env:"-" default:"100" help:"Largest number of lines, up to 1000." placeholder:"N"`
+	Limit   int      `env:"-" default:"100" help:"Maximum number of lines, up to 1000." placeholder:"N"`
 	File    *didName `arg:"" optional:"" name:"scope:name" help:"Show the last attempt to copy this file to each RSE instead."`
 }
 

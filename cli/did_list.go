@@ -14,7 +14,7 @@ import (
 type didCmd struct {
 	List      didListCmd      `cmd:"" help:"List the DIDs of a scope."`
 	Show      didShowCmd      `cmd:"" help:"Show one DID."`
-	Locations didLocationsCmd `cmd:"" help:"Show which RSEs have how much of a dataset, container or file."`
+	Locations didLocationsCmd `cmd:"" help:"Show how much of a dataset, container or file is at each RSE."`
 	Content   didContentCmd   `cmd:"" help:"List what is attached to a dataset or container."`
 	Files     didFilesCmd     `cmd:"" help:"List the files in a dataset or container, at any depth."`
 	Meta      didMetaCmd      `cmd:"" help:"Show or change the metadata of a DID."`
@@ -24,7 +24,7 @@ type didCmd struct {
 	Close     didCloseCmd     `cmd:"" help:"Close a dataset or container: nothing more can be attached."`
 	Reopen    didReopenCmd    `cmd:"" help:"Open a closed dataset or container again."`
 	Delete    didDeleteCmd    `cmd:"" help:"Delete datasets and containers. Their files stay."`
-	Restore   didRestoreCmd   `cmd:"" help:"Bring back datasets and containers that were deleted or have expired."`
+	Restore   didRestoreCmd   `cmd:"" help:"Restore datasets and containers that were deleted or have expired."`
 }
 
 type didShowCmd struct {
@@ -32,7 +32,7 @@ type didShowCmd struct {
 	Format    `embed:""`
 	factsFlag `embed:""`
 	Complete  bool    `env:"-" help:"Say whether every file has an available replica, also in JSON and piped output."`
-	Count     bool    `env:"-" help:"Count the files and bytes of a collection now; otherwise they are as of when it was last closed, if it was."`
+	Count     bool    `env:"-" help:"Count the current files and bytes of a collection. By default, the command shows the counts from when it was last closed."`
 	DID       didName `arg:"" name:"scope:name" help:"The DID."`
 }
 
@@ -128,7 +128,7 @@ func exactSize(bytes *uint64) string {
 type didContentCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
-	Limit   int     `env:"-" help:"Largest number of lines." placeholder:"N"`
+	Limit   int     `env:"-" help:"Maximum number of lines." placeholder:"N"`
 	DID     didName `arg:"" name:"scope:name" help:"The dataset or container."`
 }
 
@@ -165,7 +165,7 @@ func sizeOfChild(ctx context.Context, api *client.Client) func(*client.Child) st
 type didFilesCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
-	Limit   int     `env:"-" help:"Largest number of lines." placeholder:"N"`
+	Limit   int     `env:"-" help:"Maximum number of lines." placeholder:"N"`
 	DID     didName `arg:"" name:"scope:name" help:"The dataset, container or file."`
 }
 

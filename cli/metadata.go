@@ -16,7 +16,7 @@ type didMetaCmd struct {
 	Format  `embed:""`
 	Delete  []string  `env:"-" help:"Keys to delete." placeholder:"KEY"`
 	DID     didName   `arg:"" name:"scope:name" help:"The DID."`
-	Set     []setting `arg:"" optional:"" name:"key=value" help:"What to set; without it and --delete, the metadata are shown."`
+	Set     []setting `arg:"" optional:"" name:"key=value" help:"Metadata to set. If you give neither this nor --delete, the command shows the metadata."`
 }
 
 // Run changes the metadata, or shows them.

@@ -12,8 +12,8 @@ import (
 
 // replicaCmd are the commands about copies of files at RSEs.
 type replicaCmd struct {
-	List   replicaListCmd   `cmd:"" help:"List the replicas of files, also of those in datasets and containers."`
-	Add    replicaAddCmd    `cmd:"" help:"Register a file that is at an RSE."`
+	List   replicaListCmd   `cmd:"" help:"List the replicas of files, or of all files in datasets and containers."`
+	Add    replicaAddCmd    `cmd:"" help:"Register a file that already exists at an RSE."`
 	State  replicaStateCmd  `cmd:"" help:"Change the state of a replica."`
 	Delete replicaDeleteCmd `cmd:"" help:"Delete replicas from the catalogue. The files at the RSE stay."`
 
@@ -27,9 +27,9 @@ type replicaCmd struct {
 type replicaListCmd struct {
 	Session   `embed:""`
 	Format    `embed:""`
-	RSE       string    `name:"rse" env:"-" help:"RSE expression of where to look; everywhere by default." placeholder:"EXPRESSION"`
+	RSE       string    `name:"rse" env:"-" help:"Only replicas at the RSEs of this expression." placeholder:"EXPRESSION"`
 	AllStates bool      `env:"-" help:"List replicas in all states, not only available ones."`
-	Limit     int       `env:"-" help:"Largest number of files." placeholder:"N"`
+	Limit     int       `env:"-" help:"Maximum number of files." placeholder:"N"`
 	DIDs      []didName `arg:"" name:"scope:name" help:"Files, datasets or containers."`
 }
 
@@ -77,7 +77,7 @@ type replicaAddCmd struct {
 	Session `embed:""`
 	Adler32 string   `name:"adler32" env:"-" help:"Checksum of the file, as 8 hexadecimal digits." placeholder:"SUM"`
 	MD5     string   `name:"md5" env:"-" help:"Checksum of the file, as 32 hexadecimal digits." placeholder:"SUM"`
-	PFN     string   `name:"pfn" env:"-" help:"Where the file is; required at an RSE that is not deterministic." placeholder:"URL"`
+	PFN     string   `name:"pfn" env:"-" help:"URL of the file. It is required at a non-deterministic RSE." placeholder:"URL"`
 	RSE     string   `arg:"" name:"rse" help:"RSE that has the file." predictor:"rse"`
 	DID     didName  `arg:"" name:"scope:name" help:"Name of the file."`
 	Size    byteSize `arg:"" name:"bytes" help:"Size of the file in bytes."`

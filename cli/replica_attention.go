@@ -17,8 +17,8 @@ import (
 
 // declaredReplicas are the arguments of a command that declares something about replicas.
 type declaredReplicas struct {
-	Reason string   `env:"-" required:"" help:"What is wrong with them." placeholder:"TEXT"`
-	Which  []string `arg:"" name:"replica" help:"An RSE and SCOPE:NAME of the files there, or the PFNs of the replicas."`
+	Reason string   `env:"-" required:"" help:"What is wrong with the replicas." placeholder:"TEXT"`
+	Which  []string `arg:"" name:"replica" help:"An RSE followed by the files as SCOPE:NAME, or the PFNs of the replicas."`
 }
 
 // replicas returns what the arguments name: PFNs, or names of files at one RSE.
@@ -91,10 +91,10 @@ func (c *replicaSuspiciousCmd) Run(ctx context.Context, s *Streams) error {
 type replicaListBadCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
-	State   upper    `env:"-" default:"BAD" enum:"BAD,SUSPICIOUS,TEMPORARY_UNAVAILABLE,RECOVERED,DELETED,LOST" placeholder:"STATE" help:"What became of them: BAD, SUSPICIOUS, TEMPORARY_UNAVAILABLE, RECOVERED, DELETED or LOST."`
+	State   upper    `env:"-" default:"BAD" enum:"BAD,SUSPICIOUS,TEMPORARY_UNAVAILABLE,RECOVERED,DELETED,LOST" placeholder:"STATE" help:"State of the declarations: BAD, SUSPICIOUS, TEMPORARY_UNAVAILABLE, RECOVERED, DELETED or LOST."`
 	RSE     string   `name:"rse" env:"-" help:"Only replicas at this RSE." predictor:"rse"`
-	Younger Duration `env:"-" help:"Only declarations of this last time." placeholder:"3d"`
-	Limit   int      `env:"-" help:"Largest number of lines." placeholder:"N"`
+	Younger Duration `env:"-" help:"Only declarations that are younger than this." placeholder:"3d"`
+	Limit   int      `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // Run lists the declarations.
@@ -118,8 +118,8 @@ func (l *replicaListBadCmd) Run(ctx context.Context, s *Streams) error {
 type replicaListWaitingCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
-	RSE     string `name:"rse" env:"-" help:"Only copies that are to be at this RSE." predictor:"rse"`
-	Limit   int    `env:"-" help:"Largest number of lines." placeholder:"N"`
+	RSE     string `name:"rse" env:"-" help:"Only copies to this RSE." predictor:"rse"`
+	Limit   int    `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // waitingCopy is a copy that a rule waits for.

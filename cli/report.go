@@ -17,11 +17,11 @@ import (
 
 // reportCmd are the commands that sum up the catalogue.
 type reportCmd struct {
-	Usage     reportUsageCmd     `cmd:"" help:"Show what the rules of all accounts use at all RSEs."`
+	Usage     reportUsageCmd     `cmd:"" help:"Show the space that the rules of each account use at each RSE."`
 	Growth    reportGrowthCmd    `cmd:"" help:"Show how much was stored at the end of each week."`
 	Moved     reportMovedCmd     `cmd:"" help:"Show how much movers copied, and between which sites."`
-	Transfers reportTransfersCmd `cmd:"" help:"Show how the copies to each RSE get on: what waits, runs and fails."`
-	Links     reportLinksCmd     `cmd:"" help:"Show what movers copied between RSEs in the last 24 hours."`
+	Transfers reportTransfersCmd `cmd:"" help:"Show the waiting, running and failed copies to each RSE."`
+	Links     reportLinksCmd     `cmd:"" help:"Show the copies between each pair of RSEs in the last 24 hours."`
 	Datasets  reportDatasetsCmd  `cmd:"" help:"Show the largest datasets."`
 	Space     reportSpaceCmd     `cmd:"" help:"Show the size of all datasets by project or another key of the metadata."`
 }
@@ -59,7 +59,7 @@ type reportUsageCmd struct {
 	reportFormat `embed:""`
 	Owner        string `env:"-" help:"Only this account." placeholder:"ACCOUNT" predictor:"account"`
 	RSE          string `name:"rse" env:"-" help:"Only the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
-	Limit        int    `env:"-" default:"1000" help:"Largest number of lines." placeholder:"N"`
+	Limit        int    `env:"-" default:"1000" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // Run shows the largest first.
@@ -84,8 +84,8 @@ func (r *reportUsageCmd) Run(ctx context.Context, s *Streams) error {
 type reportGrowthCmd struct {
 	Session      `embed:""`
 	reportFormat `embed:""`
-	Weeks        int    `env:"-" default:"12" help:"How many weeks, up to 52." placeholder:"N"`
-	Owner        string `env:"-" help:"What the rules of this account used instead." placeholder:"ACCOUNT" predictor:"account"`
+	Weeks        int    `env:"-" default:"12" help:"Number of weeks, up to 52." placeholder:"N"`
+	Owner        string `env:"-" help:"Show the space that the rules of this account used instead." placeholder:"ACCOUNT" predictor:"account"`
 	RSE          string `name:"rse" env:"-" help:"Only the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 }
 
@@ -122,9 +122,9 @@ func grown(bytes *int64) string {
 type reportMovedCmd struct {
 	Session      `embed:""`
 	reportFormat `embed:""`
-	Weeks        int    `env:"-" default:"4" help:"How many weeks, up to 52, the present one included." placeholder:"N"`
-	By           string `env:"-" default:"site" enum:"site,rse,week" help:"site (the attribute of the RSEs), rse, or week for the sum of each."`
-	Limit        int    `env:"-" default:"1000" help:"Largest number of lines." placeholder:"N"`
+	Weeks        int    `env:"-" default:"4" help:"Number of weeks, up to 52, including the current one." placeholder:"N"`
+	By           string `env:"-" default:"site" enum:"site,rse,week" help:"Group the copies by site (an attribute of RSEs), by rse or by week."`
+	Limit        int    `env:"-" default:"1000" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // movedRow is what was copied between two places.
@@ -221,7 +221,7 @@ type reportDatasetsCmd struct {
 	Session      `embed:""`
 	reportFormat `embed:""`
 	Scope        string `env:"-" help:"Only datasets of this scope." placeholder:"SCOPE" predictor:"scope"`
-	Limit        int    `env:"-" default:"100" help:"Largest number of lines, up to 1000." placeholder:"N"`
+	Limit        int    `env:"-" default:"100" help:"Maximum number of lines, up to 1000." placeholder:"N"`
 }
 
 // Run shows the largest first.
@@ -246,7 +246,7 @@ type reportSpaceCmd struct {
 	reportFormat `embed:""`
 	By           string `env:"-" default:"project" help:"Key of the metadata, or scope or account. Times are summed up by month." placeholder:"KEY"`
 	Scope        string `env:"-" help:"Only datasets of this scope." placeholder:"SCOPE" predictor:"scope"`
-	Limit        int    `env:"-" default:"1000" help:"Largest number of lines." placeholder:"N"`
+	Limit        int    `env:"-" default:"1000" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // Run shows the largest first.

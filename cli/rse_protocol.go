@@ -49,7 +49,7 @@ type rseSetProtocolCmd struct {
 	Write   *int   `env:"-" help:"Priority for writing." placeholder:"N"`
 	Delete  *int   `env:"-" help:"Priority for deleting." placeholder:"N"`
 	Only    upper  `env:"-" enum:"LAN,WAN," default:"" help:"Change the priorities only within the site (LAN) or only from elsewhere (WAN)." placeholder:"DOMAIN"`
-	Impl    string `env:"-" help:"The Python class with which Rucio's clients use the protocol, such as rucio.rse.protocols.webdav.Default. A new protocol gets that of gfal." placeholder:"CLASS"`
+	Impl    string `env:"-" help:"The Python class with which Rucio's clients use the protocol, such as rucio.rse.protocols.webdav.Default. The default for a new protocol is Rucio's class for gfal." placeholder:"CLASS"`
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 	Address string `arg:"" help:"SCHEME://HOST:PORT/PREFIX."`
 }

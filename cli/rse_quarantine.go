@@ -13,7 +13,7 @@ import (
 type rseQuarantinedCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
-	Limit   int    `env:"-" help:"Largest number of files." placeholder:"N"`
+	Limit   int    `env:"-" help:"Maximum number of files." placeholder:"N"`
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 

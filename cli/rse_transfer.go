@@ -16,10 +16,10 @@ import (
 type rseDistanceCmd struct {
 	Session     `embed:""`
 	Format      `embed:""`
-	Both        bool   `env:"-" help:"Change the way back too."`
+	Both        bool   `env:"-" help:"Also change the distance in the opposite direction."`
 	Delete      bool   `env:"-" help:"Delete the distance."`
-	Source      string `arg:"" help:"RSE where copies come from." predictor:"rse"`
-	Destination string `arg:"" optional:"" help:"RSE where copies go to; without it, all distances from the source are shown." predictor:"rse"`
+	Source      string `arg:"" help:"Source RSE." predictor:"rse"`
+	Destination string `arg:"" optional:"" help:"Destination RSE. Without it, the command shows all distances from the source." predictor:"rse"`
 	Distance    *uint  `arg:"" optional:"" help:"The new distance; without it, the distance is shown."`
 }
 
@@ -78,11 +78,11 @@ func (d *rseDistanceCmd) list(ctx context.Context, api *client.Client) iter.Seq2
 type rseTransfersCmd struct {
 	Session    `embed:""`
 	Format     `embed:""`
-	Max        *int64    `env:"-" help:"How many copies may run at a time at each of these RSEs, or on each link; --max=-1 for any number." placeholder:"COPIES"`
-	Speed      *byteSize `env:"-" help:"How many bytes per second movers may copy on average there, such as 200MB; 0 for any number." placeholder:"BYTES"`
+	Max        *int64    `env:"-" help:"Maximum number of concurrent copies at each of these RSEs, or on each link. --max=-1 means unlimited." placeholder:"COPIES"`
+	Speed      *byteSize `env:"-" help:"Maximum average speed in bytes per second, such as 200MB. 0 means unlimited." placeholder:"BYTES"`
 	Activity   string    `env:"-" help:"Limit only the copies of this activity."`
 	From       bool      `env:"-" help:"Limit copies from these RSEs; by default, copies to them are limited."`
-	Source     string    `env:"-" help:"Limit each link: the copies from one of these RSEs to one RSE of the limit." placeholder:"EXPRESSION" predictor:"rse"`
+	Source     string    `env:"-" help:"Limit each link separately. A link leads from one RSE of this expression to one RSE of the argument." placeholder:"EXPRESSION" predictor:"rse"`
 	Delete     bool      `env:"-" help:"Delete the limit."`
 	Expression string    `arg:"" optional:"" help:"RSE expression of the limit; without it, all limits are shown." predictor:"rse"`
 }
@@ -167,7 +167,7 @@ type rseSharesCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
 	Delete  []string  `env:"-" help:"Activities whose share to delete." placeholder:"ACTIVITY"`
-	Set     []setting `arg:"" optional:"" name:"activity=share" help:"What to set, from 1 to 1000, such as Production=60; without it and --delete, the shares are shown."`
+	Set     []setting `arg:"" optional:"" name:"activity=share" help:"Shares to set, from 1 to 1000, such as Production=60. If you give neither this nor --delete, the command shows the shares."`
 }
 
 type activityShare struct {

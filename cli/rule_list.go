@@ -17,25 +17,25 @@ type ruleCmd struct {
 	List    ruleListCmd    `cmd:"" help:"List rules."`
 	Show    ruleShowCmd    `cmd:"" help:"Show a rule, and why it is stuck."`
 	Locks   ruleLocksCmd   `cmd:"" help:"List the replicas that a rule locks or waits for."`
-	Add     ruleAddCmd     `cmd:"" help:"Ask for copies of a file, dataset or container."`
+	Add     ruleAddCmd     `cmd:"" help:"Add a rule that keeps copies of a file, dataset or container."`
 	Wait    ruleWaitCmd    `cmd:"" help:"Show progress until the copies of a rule exist, and make those in your local folders."`
 	Update  ruleUpdateCmd  `cmd:"" help:"Change a rule."`
 	Move    ruleMoveCmd    `cmd:"" help:"Move the copies of a rule to other RSEs."`
-	Approve ruleApproveCmd `cmd:"" help:"Approve a rule that waits for it."`
+	Approve ruleApproveCmd `cmd:"" help:"Approve a rule that is waiting for approval."`
 	Deny    ruleDenyCmd    `cmd:"" help:"Deny a rule that waits for approval, which deletes it."`
-	Delete  ruleDeleteCmd  `cmd:"" help:"Delete a rule. It ends within the hour."`
+	Delete  ruleDeleteCmd  `cmd:"" help:"Delete a rule. It expires within an hour, so that you can undo a mistake."`
 }
 
 type ruleListCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
 	Owner   string   `env:"-" help:"Only rules of this account." placeholder:"ACCOUNT" predictor:"account"`
-	DID     *didName `name:"did" env:"-" xor:"did" help:"Only rules of this DID." placeholder:"SCOPE:NAME"`
-	Keeps   *didName `env:"-" xor:"did" help:"Only rules that keep this file, also those of its datasets." placeholder:"SCOPE:NAME"`
+	DID     *didName `name:"did" env:"-" xor:"did" help:"Only rules on this DID." placeholder:"SCOPE:NAME"`
+	Keeps   *didName `env:"-" xor:"did" help:"Only rules that lock this file, including the rules of its datasets." placeholder:"SCOPE:NAME"`
 	RSE     string   `name:"rse" env:"-" help:"Only rules whose copies may be at an RSE of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 	State   upper    `env:"-" placeholder:"STATE" enum:"OK,REPLICATING,STUCK,SUSPENDED,WAITING_APPROVAL,INJECT," default:"" help:"Only rules in this state: OK, REPLICATING, STUCK, SUSPENDED, WAITING_APPROVAL or INJECT."`
 	Why     bool     `env:"-" help:"Add a column that says why rules are stuck. On a terminal, --state STUCK does that too."`
-	Limit   int      `env:"-" help:"Largest number of lines." placeholder:"N"`
+	Limit   int      `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // Run lists the rules that fit all filters. Scripts of earlier versions depend on its columns and on its exit code for an
@@ -202,7 +202,7 @@ type ruleLocksCmd struct {
 	ruleSession `embed:""`
 	Format      `embed:""`
 	State       upper `env:"-" placeholder:"STATE" enum:"OK,REPLICATING,STUCK," default:"" help:"Only locks in this state: OK, REPLICATING or STUCK."`
-	Limit       int   `env:"-" help:"Largest number of lines." placeholder:"N"`
+	Limit       int   `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // Run lists the locks.

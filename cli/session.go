@@ -22,7 +22,7 @@ const defaultURL = "http://127.0.0.1:" + DefaultPort
 // Connection says which nodes a command asks and how it logs in there. Flags and variables win over
 // the context.
 type Connection struct {
-	Context  string   `group:"login" help:"Saved login to use; by default the current one." placeholder:"NAME" predictor:"context"`
+	Context  string   `group:"login" help:"Saved login to use. The default is the current one." placeholder:"NAME" predictor:"context"`
 	URL      []string `group:"login" name:"url" help:"Base URLs of the nodes; by default those of the saved login, or http://127.0.0.1:${http_port}."`
 	CA       string   `group:"login" name:"ca" help:"CA certificates that must have signed the node's certificate (PEM); by default those of the system." placeholder:"FILE"`
 	User     string   `group:"login" help:"User name to log in with instead of the saved login."`
@@ -32,7 +32,7 @@ type Connection struct {
 // Session is a Connection with the account to act for.
 type Session struct {
 	Connection `embed:""`
-	Account    string `group:"login" help:"Account to act for; by default that of the saved login, or the user's default or only one."`
+	Account    string `group:"login" help:"Account to act for. The default is the account of the saved login, or else the user's default or only account."`
 }
 
 // Do gives a client to work, and explains the error that work returns.

@@ -16,10 +16,10 @@ import (
 // subscriptionCmd are the commands about subscriptions.
 type subscriptionCmd struct {
 	List   subscriptionListCmd   `cmd:"" help:"List subscriptions."`
-	Show   subscriptionShowCmd   `cmd:"" help:"Show a subscription, and how many rules it has made."`
+	Show   subscriptionShowCmd   `cmd:"" help:"Show a subscription, and how many rules it has added."`
 	Add    subscriptionAddCmd    `cmd:"" help:"Add a subscription."`
 	Update subscriptionUpdateCmd `cmd:"" help:"Change a subscription. One that has ended becomes active again."`
-	End    subscriptionEndCmd    `cmd:"" help:"End a subscription. The rules that it has made stay."`
+	End    subscriptionEndCmd    `cmd:"" help:"End a subscription. The rules that it has added stay."`
 	Touch  subscriptionTouchCmd  `cmd:"" help:"Compare datasets and containers with all subscriptions again."`
 }
 
@@ -60,7 +60,7 @@ func only[T any](items iter.Seq2[T, error], wanted func(*T) bool) iter.Seq2[T, e
 
 // namedSubscription is a subscription that a command is about.
 type namedSubscription struct {
-	Owner string `env:"-" help:"Account whose subscription it is; by default yours." placeholder:"ACCOUNT" predictor:"account"`
+	Owner string `env:"-" help:"Account that owns the subscription. The default is your account." placeholder:"ACCOUNT" predictor:"account"`
 	Name  string `arg:"" name:"name" help:"Name of the subscription."`
 }
 
@@ -127,10 +127,10 @@ func (j *jsonText) UnmarshalText(text []byte) error {
 
 type subscriptionAddCmd struct {
 	Session           `embed:""`
-	Filter            jsonText  `env:"-" required:"" help:"Which new collections are wanted, as JSON." placeholder:"JSON"`
-	Rules             jsonText  `env:"-" required:"" help:"List of the rules to make, as JSON." placeholder:"JSON"`
+	Filter            jsonText  `env:"-" required:"" help:"Filter that selects new datasets and containers, as JSON." placeholder:"JSON"`
+	Rules             jsonText  `env:"-" required:"" help:"List of the rules to add, as JSON." placeholder:"JSON"`
 	Comment           *string   `env:"-" help:"What the subscription is for." placeholder:"TEXT"`
-	Priority          *int      `env:"-" help:"Subscriptions with a lower one are matched first." placeholder:"N"`
+	Priority          *int      `env:"-" help:"Order of the subscriptions: lower values are matched first." placeholder:"N"`
 	Lifetime          *Duration `env:"-" help:"How long the subscription lasts; by default until you end it." placeholder:"30d"`
 	namedSubscription `embed:""`
 }
@@ -151,10 +151,10 @@ func (a *subscriptionAddCmd) Run(ctx context.Context, s *Streams) error {
 
 type subscriptionUpdateCmd struct {
 	Session           `embed:""`
-	Filter            jsonText  `env:"-" help:"Which new collections are wanted, as JSON." placeholder:"JSON"`
-	Rules             jsonText  `env:"-" help:"List of the rules to make, as JSON." placeholder:"JSON"`
+	Filter            jsonText  `env:"-" help:"Filter that selects new datasets and containers, as JSON." placeholder:"JSON"`
+	Rules             jsonText  `env:"-" help:"List of the rules to add, as JSON." placeholder:"JSON"`
 	Comment           *string   `env:"-" help:"What the subscription is for." placeholder:"TEXT"`
-	Priority          *int      `env:"-" help:"Subscriptions with a lower one are matched first." placeholder:"N"`
+	Priority          *int      `env:"-" help:"Order of the subscriptions: lower values are matched first." placeholder:"N"`
 	Lifetime          *Duration `env:"-" xor:"end" help:"How long the subscription lasts from now on." placeholder:"30d"`
 	Endless           bool      `env:"-" xor:"end" help:"Keep the subscription until you end it."`
 	namedSubscription `embed:""`

@@ -30,7 +30,7 @@ const (
 // ChangeLimits bounds the requests that follow the change feed. A zero field takes its default.
 type ChangeLimits struct {
 	Readers           int           `name:"changes-readers" default:"64" help:"Maximum number of readers of GET /changes on this node; others get 503."`
-	ReadersPerAccount int           `name:"changes-readers-per-account" help:"Maximum number of such readers per account; 0 is a quarter of --changes-readers, at least 2."`
+	ReadersPerAccount int           `name:"changes-readers-per-account" help:"Maximum number of readers of GET /changes per account; 0 is a quarter of --changes-readers, at least 2."`
 	Heartbeat         time.Duration `name:"changes-heartbeat" default:"10s" help:"Time between heartbeats of GET /changes."`
 }
 

@@ -21,11 +21,11 @@ import (
 
 // BackupSchedule says where and how often the leader makes backups by itself.
 type BackupSchedule struct {
-	To              string        `name:"backup-to" shared:"" help:"Folder, or s3://BUCKET/PREFIX, for backups that the leader makes by itself. Set the same value on all nodes." placeholder:"PLACE"`
-	Interval        time.Duration `name:"backup-interval" shared:"" default:"24h" help:"Time from one such backup to the next."`
-	Keep            int           `name:"backup-keep" shared:"" default:"7" help:"Number of such backups to keep; the leader removes older ones."`
+	To              string        `name:"backup-to" shared:"" help:"Folder, or s3://BUCKET/PREFIX, for the scheduled backups that the leader makes. Set the same value on all nodes." placeholder:"PLACE"`
+	Interval        time.Duration `name:"backup-interval" shared:"" default:"24h" help:"Time between scheduled backups."`
+	Keep            int           `name:"backup-keep" shared:"" default:"7" help:"Number of scheduled backups to keep. The leader removes older ones."`
 	Archive         bool          `name:"archive" shared:"" help:"Also archive the log at --backup-to, so that you can restore any time between two backups. Set it on all nodes."`
-	ArchiveInterval time.Duration `name:"archive-interval" shared:"" default:"1m" help:"How much of the log may be missing in the archive if all nodes are lost."`
+	ArchiveInterval time.Duration `name:"archive-interval" shared:"" default:"1m" help:"Maximum time between uploads of the log to the archive. If all nodes are lost, the writes of this period can be lost."`
 	S3              storage.S3    `embed:""`
 }
 

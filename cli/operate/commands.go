@@ -13,13 +13,13 @@ type OperatorCommands struct {
 
 // ClusterCommands are those of `dapple cluster` that ask a running cluster.
 type ClusterCommands struct {
-	Status         clusterStatusCmd  `cmd:"" help:"Show the members, and how many losses the cluster tolerates."`
+	Status         clusterStatusCmd  `cmd:"" help:"Show the members, and how many failed voters the cluster tolerates."`
 	Members        clusterMembersCmd `cmd:"" help:"List the members with their ids and addresses."`
-	Join           joinCmd           `cmd:"" help:"Make a join token and print how to start a new node."`
+	Join           joinCmd           `cmd:"" help:"Create a join token, and print the command that starts a new node."`
 	Remove         clusterRemoveCmd  `cmd:"" help:"Remove a member."`
 	Promote        clusterPromoteCmd `cmd:"" help:"Give a learner a vote."`
-	Demote         clusterDemoteCmd  `cmd:"" help:"Take a member's vote away: it stays as a read replica."`
-	TransferLeader clusterLeaderCmd  `cmd:"" help:"Make another member lead."`
+	Demote         clusterDemoteCmd  `cmd:"" help:"Turn a voter into a read replica, which has no vote."`
+	TransferLeader clusterLeaderCmd  `cmd:"" help:"Transfer leadership to another member."`
 	ConfirmTime    confirmTimeCmd    `cmd:"" help:"Confirm the clock of a single node after a jump, so that expiry resumes."`
 	Setting        clusterSettingCmd `cmd:"" help:"Show the settings and permissions of the cluster, or change them (root only)."`
 }

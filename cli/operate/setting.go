@@ -18,7 +18,7 @@ type clusterSettingCmd struct {
 	cli.Session `embed:""`
 	cli.Format  `embed:""`
 	Reset       []string `env:"-" sep:"none" help:"Give this setting its default value." placeholder:"NAME"`
-	Values      []string `arg:"" optional:"" name:"name=value" help:"Settings to change; without any, those that differ from their defaults are shown."`
+	Values      []string `arg:"" optional:"" name:"name=value" help:"Settings to change. Without any, the command shows the settings that differ from their defaults."`
 }
 
 // setting is a setting of the cluster that does not have its default value.

@@ -20,8 +20,8 @@ import (
 // clusterVerifyCmd checks a backup or a data folder.
 type clusterVerifyCmd struct {
 	Target     string     `arg:"" help:"A backup (a file, or s3://BUCKET/PREFIX/NAME.backup), or the data folder of a stopped node."`
-	Invariants bool       `help:"Also check the invariants of the catalogue in a data folder, which takes several times as long."`
-	State      string     `help:"Also unpack the state of a backup into this folder for a while, compare its digest, and check the invariants of the catalogue. Needs room for the whole state." placeholder:"DIR"`
+	Invariants bool       `help:"For a data folder, also check that the catalogue's records agree with each other. This takes several times as long."`
+	State      string     `help:"Also unpack a temporary copy of the backup's state into this folder, compare its digest, and check that its records agree. The folder needs space for the whole state." placeholder:"DIR"`
 	JSON       bool       `name:"json" help:"Print the result as JSON."`
 	Store      storage.S3 `embed:""`
 }

@@ -32,7 +32,7 @@ const devDrainTime = 200 * time.Millisecond
 // devCmd runs a whole cluster on the loopback interface in one process.
 type devCmd struct {
 	Nodes    int    `default:"3" help:"Number of nodes."`
-	HTTPPort int    `default:"${http_port}" name:"http-port" help:"HTTP port of the first node; the others take the next ones. A node's cluster port is its HTTP port + 10000. With 0, each node takes free ports and prints its URL."`
+	HTTPPort int    `default:"${http_port}" name:"http-port" help:"HTTP port of the first node. The other nodes use the following ports. A node's cluster port is its HTTP port + 10000. With 0, each node takes free ports and prints its URL."`
 	DataDir  string `xor:"data" help:"Folder for the data of all nodes; by default a temporary one that is removed at the end." placeholder:"DIR"`
 	User     string `default:"ddmlab" help:"User name of root's identity, used when the cluster is formed."`
 	Password string `default:"secret" help:"Password of that identity. Every user of the host can see it in the list of processes."`

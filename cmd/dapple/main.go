@@ -38,14 +38,14 @@ type commandLine struct {
 	serverCommands       `embed:""`
 	operate.NodeCommands `embed:"" group:"node"`
 	Mover                moverCmd  `cmd:"" group:"node" help:"Run the transfer agent: copy and delete files to satisfy rules."`
-	Shadow               shadowCmd `cmd:"" group:"node" help:"Answer for Rucio, and compare a cluster with it in the background."`
+	Shadow               shadowCmd `cmd:"" group:"node" help:"Run a proxy in front of Rucio, and compare its responses with those of a cluster."`
 
 	Cluster                  clusterCmd    `cmd:"" group:"cluster" help:"Show and change the members of a cluster; back up, restore and recover it."`
 	ClusterKey               clusterKeyCmd `cmd:"" group:"cluster" help:"Print a new key for --cluster-key-file."`
-	TLS                      tlsCmd        `cmd:"" group:"cluster" name:"tls" help:"Make certificates for the nodes of a cluster."`
+	TLS                      tlsCmd        `cmd:"" group:"cluster" name:"tls" help:"Create certificates for the nodes of a cluster."`
 	operate.OperatorCommands `embed:"" group:"cluster"`
 
-	Bench             benchCmd `cmd:"" group:"other" help:"Measure how fast a server of the API answers."`
+	Bench             benchCmd `cmd:"" group:"other" help:"Measure the speed of a Dapple or Rucio server."`
 	cli.ShellCommands `embed:"" group:"other"`
 	Version           versionCmd `cmd:"" group:"other" help:"Print the version."`
 }

@@ -20,9 +20,9 @@ import (
 // notifyCmd tells other systems what happens to a catalogue.
 type notifyCmd struct {
 	Login      cli.Session `embed:""`
-	StateFile  string      `required:"" help:"File that keeps how far each target has got." placeholder:"FILE"`
-	Since      *uint64     `env:"-" help:"Start the given targets after this revision instead; 0 is everything that the change feed still has." placeholder:"REVISION"`
-	Once       bool        `env:"-" help:"End when everything that has happened so far is delivered."`
+	StateFile  string      `required:"" help:"File that records the last revision that each target has received." placeholder:"FILE"`
+	Since      *uint64     `env:"-" help:"Start the given targets after this revision, instead of the one in the state file. 0 starts with the oldest retained event." placeholder:"REVISION"`
+	Once       bool        `env:"-" help:"Exit when all existing events are delivered."`
 	Metrics    string      `name:"metrics-addr" help:"Address at which to serve metrics for Prometheus, at /metrics." placeholder:"HOST:PORT"`
 	PlainLogin bool        `name:"login-without-tls" help:"Send passwords and tokens without TLS too, where others can read them."`
 
@@ -34,8 +34,8 @@ type notifyCmd struct {
 	StompVHost       string       `name:"stomp-vhost" default:"/" help:"Virtual host at the broker."`
 	StompAccess      targetAccess `embed:"" prefix:"stomp-"`
 
-	SMTP       string       `name:"smtp" help:"Server that sends the mails that rules ask for: smtps://HOST:PORT, smtp+starttls://, or smtp:// without TLS." placeholder:"URL"`
-	SMTPFrom   string       `name:"smtp-from" help:"Sender of the mails." placeholder:"ADDRESS"`
+	SMTP       string       `name:"smtp" help:"Mail server for the notifications of rules: smtps://HOST:PORT, smtp+starttls://, or smtp:// without TLS." placeholder:"URL"`
+	SMTPFrom   string       `name:"smtp-from" help:"Sender address of the emails." placeholder:"ADDRESS"`
 	SMTPAccess targetAccess `embed:"" prefix:"smtp-"`
 }
 
@@ -43,9 +43,9 @@ type notifyCmd struct {
 type targetAccess struct {
 	User         string `help:"User name to log in with."`
 	PasswordFile string `help:"File with the password or, for a webhook without a user name, a bearer token." placeholder:"FILE"`
-	CA           string `name:"ca" help:"File with the authorities that sign the target's certificate; those of the system by default." placeholder:"FILE"`
+	CA           string `name:"ca" help:"File with CA certificates for the target. The default is the system's CAs." placeholder:"FILE"`
 	Cert         string `help:"Client certificate." placeholder:"FILE"`
-	Key          string `help:"Key of the client certificate; in the same file by default." placeholder:"FILE"`
+	Key          string `help:"Key of the client certificate. By default, it is read from the certificate's file." placeholder:"FILE"`
 }
 
 // Run sends messages until it is interrupted.

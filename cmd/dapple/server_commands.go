@@ -16,17 +16,17 @@ import (
 type serverCommands struct {
 	Serve     serveCmd     `cmd:"" group:"node" help:"Run one node of a cluster."`
 	Dev       devCmd       `cmd:"" group:"node" help:"Run a whole cluster in one process, for development and for trying it out."`
-	Notify    notifyCmd    `cmd:"" group:"node" help:"Send what happens to a catalogue to a webhook, a STOMP broker or by mail, as Rucio's Hermes does."`
+	Notify    notifyCmd    `cmd:"" group:"node" help:"Send the catalogue's events to a webhook, to a STOMP broker or by email, as Rucio's Hermes does."`
 	SkipEntry skipEntryCmd `cmd:"" group:"cluster" help:"Show a log entry of a stopped node, or skip it. Read docs/operate/troubleshooting.md first."`
 }
 
 // folderCommands are those of `dapple cluster` that read or write the data folder of a node.
 type folderCommands struct {
 	Verify  clusterVerifyCmd  `cmd:"" help:"Check a backup, or the data folder of a stopped node."`
-	Restore clusterRestoreCmd `cmd:"" help:"Make the data folder of a new cluster's first node from a backup."`
-	Recover clusterRecoverCmd `cmd:"" help:"Make a cluster of one node that is left. Read docs/operate/disaster-recovery.md first."`
+	Restore clusterRestoreCmd `cmd:"" help:"Restore a backup into the data folder of a new cluster's first node."`
+	Recover clusterRecoverCmd `cmd:"" help:"Turn a surviving node into a new one-node cluster. Read docs/operate/disaster-recovery.md first."`
 
-	CheckUpgrade upgradecmd.Command `cmd:"" help:"List the stored settings that start to delete or declare something after an upgrade to this version."`
+	CheckUpgrade upgradecmd.Command `cmd:"" help:"List the stored settings that start to delete data or declare replicas bad after an upgrade to this version."`
 }
 
 // declarations is what the tags of a node's settings refer to.

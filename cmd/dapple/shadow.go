@@ -32,17 +32,17 @@ const (
 
 // shadowCmd compares a cluster with the Rucio server that it is to replace.
 type shadowCmd struct {
-	Upstream     string        `required:"" help:"Base URL of the Rucio server that answers." placeholder:"URL"`
-	Target       []string      `required:"" help:"Base URLs of Dapple's nodes; the others are asked when one does not answer." placeholder:"URL"`
+	Upstream     string        `required:"" help:"Base URL of the Rucio server whose responses the clients get." placeholder:"URL"`
+	Target       []string      `required:"" help:"Base URLs of Dapple's nodes. If one does not respond, the proxy tries the next." placeholder:"URL"`
 	HTTPAddr     string        `name:"http-addr" default:":8090" help:"Address for clients." placeholder:"HOST:PORT"`
 	HTTPTLSCert  string        `name:"http-tls-cert" help:"Certificate for clients; without one, the proxy speaks plain HTTP." placeholder:"FILE"`
 	HTTPTLSKey   string        `name:"http-tls-key" help:"Key of the certificate." placeholder:"FILE"`
-	ReadsOnly    bool          `help:"Leave out requests that change something, because another program keeps the copy up to date."`
-	RecheckAfter time.Duration `default:"10s" help:"Repeat a read whose answers differ after this time, and report it if they still do. 0 reports it at once."`
-	Differences  string        `help:"File for pairs of answers that differ, one JSON object per line; it is rotated." placeholder:"FILE"`
+	ReadsOnly    bool          `help:"Replay only reads on Dapple. Use this if dapple migrate keeps the copy up to date."`
+	RecheckAfter time.Duration `default:"10s" help:"If the responses to a read differ, repeat the read after this time, and report it only if they still differ. 0 reports it at once."`
+	Differences  string        `help:"File for the pairs of responses that differ, one JSON object per line. The file is rotated." placeholder:"FILE"`
 	ReportAddr   string        `help:"Address of the report as JSON, and of metrics for Prometheus at /metrics." placeholder:"HOST:PORT"`
 
-	User         string `help:"User name at Dapple for clients that logged in before the proxy was there, or that Dapple does not know."`
+	User         string `help:"Dapple user that replays the requests of clients that did not log in through the proxy, or that Dapple does not know."`
 	cli.Password `embed:""`
 }
 

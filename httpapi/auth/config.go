@@ -22,11 +22,11 @@ type Config struct {
 	Limits `kong:"-"`
 
 	PasswordLength int               `name:"password-min-length" shared:"" default:"8" help:"Minimum length of a new password. Existing passwords stay valid. A short first password of root only causes a warning."`
-	OIDC           map[string]string `name:"oidc-issuer" shared:"" help:"Issuers whose OpenID Connect tokens are accepted, each with the audience that its tokens must have, or several with commas between them." placeholder:"URL=AUDIENCE"`
-	OIDCScopes     []string          `name:"oidc-scope" shared:"" env:"DAPPLE_OIDC_SCOPE" help:"Scopes that the tokens of these issuers must have."`
+	OIDC           map[string]string `name:"oidc-issuer" shared:"" help:"Issuers whose OpenID Connect tokens are accepted, each with the audience that its tokens must have. Separate several audiences with commas." placeholder:"URL=AUDIENCE"`
+	OIDCScopes     []string          `name:"oidc-scope" shared:"" env:"DAPPLE_OIDC_SCOPE" help:"Scopes that the tokens of OpenID Connect issuers must have."`
 
-	OIDCClients  string        `name:"oidc-client-file" help:"File with the issuers at which users log in with a browser, and the client id and secret for each, as Rucio's idpsecrets.json." placeholder:"FILE"`
-	OIDCLifetime time.Duration `name:"oidc-login-lifetime" shared:"" default:"12h" help:"Time for which such a login lasts."`
+	OIDCClients  string        `name:"oidc-client-file" help:"File with the issuers at which users log in with a browser, and the client id and secret for each, in the format of Rucio's idpsecrets.json." placeholder:"FILE"`
+	OIDCLifetime time.Duration `name:"oidc-login-lifetime" shared:"" default:"12h" help:"Lifetime of a browser login at an OpenID Connect issuer."`
 }
 
 // LongestLogin returns the longest lifetime of a token, where that of other logins is given.
@@ -40,7 +40,7 @@ func (c *Config) LongestLogin(other time.Duration) time.Duration {
 // Limits bounds tokens and logins. A zero field takes its default.
 type Limits struct {
 	TokenLifetime time.Duration `name:"token-lifetime" shared:"" default:"1h" help:"Lifetime of a token. Set the same value on all nodes."`
-	LoginLifetime time.Duration `name:"login-lifetime" shared:"" default:"168h" help:"Time for which a login with a password can be renewed while it is used. With at most --token-lifetime, it ends with its first token. Set the same value on all nodes."`
+	LoginLifetime time.Duration `name:"login-lifetime" shared:"" default:"168h" help:"How long clients can renew a password login. A value of at most --token-lifetime disables renewal. Set the same value on all nodes."`
 	LoginFailures int           `name:"login-failures" default:"10" help:"Wrong passwords in a row, for one user from one source, before the user is limited to one attempt per --login-interval. After four times as many from one source, this applies to all of its users."`
 	LoginInterval time.Duration `name:"login-interval" default:"6s" help:"Time between attempts after too many wrong passwords."`
 	// Logins is how many logins may wait for their turn at the password check; others get 503.

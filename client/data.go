@@ -20,7 +20,7 @@ type ExportQuery struct {
 }
 
 // ExportData streams all RSEs with their settings as one JSON document, which ImportData and Rucio
-// accept. It requires root or an admin. The caller must close the stream. Reading returns
+// accept. It requires root. The caller must close the stream. Reading returns
 // io.ErrUnexpectedEOF if the transfer is interrupted.
 func (c *Client) ExportData(ctx context.Context, q ExportQuery) (io.ReadCloser, error) {
 	query := url.Values{"distance": {strconv.FormatBool(!q.NoDistances)}}

@@ -28,7 +28,7 @@ paths:
   /accounts/{account}/attr/{key}:
     get:
       tags: [accounts]
-      summary: One attribute.
+      summary: Get one attribute of an account.
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: key, in: path, required: true, schema: {type: string}}

@@ -2,7 +2,7 @@ paths:
   /export:
     get:
       tags: [system]
-      summary: Export all RSEs with their settings and distances as one document, which `/import` and Rucio accept. Requires root or an admin.
+      summary: Export all RSEs with their settings and distances as one document, which `/import` and Rucio accept. Requires root.
       parameters:
         - {name: distance, in: query, schema: {type: boolean}, description: 'False leaves the distances out.'}
         - name: accounts

@@ -22,7 +22,7 @@ paths:
   /rses/{rse}/attr/{key}:
     get:
       tags: [rses]
-      summary: One attribute.
+      summary: Get one attribute of an RSE.
       parameters:
         - {name: rse, in: path, required: true, schema: {type: string}}
         - {name: key, in: path, required: true, schema: {type: string}}

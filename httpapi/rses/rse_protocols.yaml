@@ -30,7 +30,7 @@ paths:
   /rses/{rse}/protocols/{scheme}:
     get:
       tags: [rses]
-      summary: The RSE with its protocols.
+      summary: Get an RSE with its protocols.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -20,9 +20,10 @@ markdown_extensions:
       permalink: true
 nav:
   - Dapple: index.md
+  - Find a task: tasks.md
   - Start:
-      - Catalogue your files: start/your-files.md
       - Quick start: start/quick-start.md
+      - Catalogue your files: start/your-files.md
       - Concepts: start/concepts.md
   - Use:
       - Command line: use/command-line.md
@@ -75,7 +76,13 @@ nav:
       - Metrics: reference/metrics.md
       - Guarantees: reference/guarantees.md
       - Formats: reference/formats.md
+      - Security model: reference/security-model.md
+      - Node details: reference/node-details.md
+      - Clock details: reference/clock-details.md
+      - Rule details: reference/rule-details.md
       - Mover details: reference/use-mover.md
+      - Deletions and repairs: reference/deletions.md
+      - Storage check details: reference/storage-check-details.md
       - Migration details: reference/use-migration.md
       - Differences between releases: reference/release-differences.md
       - Differences from Rucio: reference/rucio-differences.md

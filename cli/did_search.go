@@ -7,11 +7,12 @@ import (
 	"io"
 	"iter"
 	"path"
-	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/where"
 )
 
 type didListCmd struct {
@@ -30,7 +31,7 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 	if l.Names == "" {
 		return (&scopeListCmd{Session: l.Session, Format: l.Format}).Run(ctx, s)
 	}
-	search, err := l.search()
+	search, err := l.search(s)
 	if err != nil {
 		return err
 	}
@@ -60,27 +61,17 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 var searchOptions = map[string]string{"name": "SCOPE:PATTERN", "type": "--type", "limit": "--limit"}
 
 // search returns what the arguments ask for.
-func (l *didListCmd) search() (client.DIDSearch, error) {
-	search := client.DIDSearch{Type: l.Type, Conditions: map[string]string{}}
+func (l *didListCmd) search(s *Streams) (client.DIDSearch, error) {
+	search := client.DIDSearch{Type: l.Type, Conditions: map[string]string{}, MixedKeys: true}
 	if search.Scope, search.Name, _ = strings.Cut(l.Names, ":"); search.Scope == "" {
 		return search, usageError("%q has no scope: give SCOPE or SCOPE:PATTERN", l.Names)
-	}
-	for _, condition := range l.Where {
-		key, value := splitCondition(condition)
-		if key == "" {
-			return search, usageError("--where %q is not KEY=VALUE, or a comparison such as temp>=10", condition)
-		}
-		if earlier, twice := search.Conditions[key]; twice && earlier != value {
-			return search, usageError("--where has two such conditions on %s: give one", key)
-		}
-		if option, taken := searchOptions[key]; taken {
-			return search, usageError("--where does not search by %s: use %s", key, option)
-		}
-		search.Conditions[key] = value
 	}
 	if l.UnreadFor > 0 {
 		since := time.Now().Add(-time.Duration(l.UnreadFor)).UTC().Format(time.RFC3339)
 		search.Any = []map[string]any{{"accessed_at.lt": since}, {"accessed_at": nil, "created_at.lt": since}}
+	}
+	if err := l.addConditions(&search, s); err != nil {
+		return search, err
 	}
 	if l.Sort != "size" {
 		search.Limit = l.Limit
@@ -89,29 +80,41 @@ func (l *didListCmd) search() (client.DIDSearch, error) {
 	return search, nil
 }
 
-// operators are the suffixes of keys by which the API compares.
-var operators = map[string]string{"=": "", "!=": ".ne", "<": ".lt", "<=": ".lte", ">": ".gt", ">=": ".gte"}
+// parameterKeys are metadata keys that the API would take for parameters of the request, unless they are in its filters.
+var parameterKeys = []string{"after", "consistency", "filters", "long", "max_stale", "offset", "page_size", "page_time"}
 
-// comparisons split a condition at its first equals sign or, if it has none, at < or >.
-var comparisons = []*regexp.Regexp{regexp.MustCompile(`(?s)^([^=]*?)( *)([!<>]?=)(.*)$`), regexp.MustCompile(`(?s)^(.*?)( *)([<>])(.*)$`)}
-
-// splitCondition returns the key with the suffix of its operator, or "" for no condition. Spaces after the
-// operator belong to the value, unless there are spaces before it too.
-func splitCondition(condition string) (key, value string) {
-	for _, comparison := range comparisons {
-		parts := comparison.FindStringSubmatch(condition)
-		if parts == nil {
+// addConditions adds those of --where to a search.
+func (l *didListCmd) addConditions(search *client.DIDSearch, s *Streams) error {
+	for _, text := range l.Where {
+		condition, err := where.Parse(text)
+		if err != nil {
+			return usageError("--where %w", err)
+		}
+		key := condition.Filter()
+		if earlier, twice := search.Conditions[key]; twice && earlier != condition.Value {
+			return usageError("--where has two such conditions on %s: give one", key)
+		}
+		if option, taken := searchOptions[key]; taken {
+			return usageError("--where does not search by %s: use %s", key, option)
+		}
+		if doubt := condition.Doubt(); doubt != "" {
+			fmt.Fprintln(s.Err, "warning:", doubt)
+		}
+		search.Conditions[key] = condition.Value
+	}
+	for key, value := range search.Conditions {
+		if !slices.Contains(parameterKeys, key) {
 			continue
 		}
-		if key, value = parts[1], parts[4]; key == "" {
-			break
+		if search.Any == nil {
+			search.Any = []map[string]any{{}}
 		}
-		if parts[2] != "" || parts[3] != "=" {
-			value = strings.TrimLeft(value, " ")
+		for _, group := range search.Any {
+			group[key] = value
 		}
-		return key + operators[parts[3]], value
+		delete(search.Conditions, key)
 	}
-	return "", ""
+	return nil
 }
 
 // findDIDs searches one scope after the other if that of the search has an asterisk. With mustExist, it

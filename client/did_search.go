@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"iter"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -27,6 +29,9 @@ type DIDSearch struct {
 	// Current requests live sizes, and AccessedAt and CreatedAt in FoundDID. Rucio does not support
 	// it. A node of 0.1.0 answers as if it were not set.
 	Current bool
+	// MixedKeys allows conditions on built-in keys, such as project, together with keys that clients
+	// have added. Rucio refuses such a search, and a node before 0.3.0 causes ErrNeedsUpgrade.
+	MixedKeys bool
 	// Limit is the maximum number of DIDs, or 0 for no limit.
 	Limit int
 }
@@ -71,12 +76,34 @@ func (c *Client) SearchDIDs(ctx context.Context, s DIDSearch) iter.Seq2[FoundDID
 		query.Set("filters", string(filters))
 	}
 	return func(yield func(FoundDID, error) bool) {
-		for found, err := range lines[FoundDID](ctx, c, request{method: http.MethodGet, path: path("dids", s.Scope, "dids", "search"), query: query}) {
+		for found, err := range c.search(ctx, s, query) {
 			if s.Current && lacksCurrent(err) {
 				plain := s
 				plain.Current = false
 				c.SearchDIDs(ctx, plain)(yield)
 				return
+			}
+			if !yield(found, err) {
+				return
+			}
+		}
+	}
+}
+
+// search sends the query of a search. It asks for mixed keys only after a refusal, because older
+// nodes refuse any search with that parameter.
+func (c *Client) search(ctx context.Context, s DIDSearch, query url.Values) iter.Seq2[FoundDID, error] {
+	return func(yield func(FoundDID, error) bool) {
+		for found, err := range lines[FoundDID](ctx, c, request{method: http.MethodGet, path: path("dids", s.Scope, "dids", "search"), query: query}) {
+			var refusal *Error
+			if s.MixedKeys && errors.As(err, &refusal) && refusal.Class == "InvalidMetadata" {
+				if !query.Has("keys.mixed") {
+					mixed := maps.Clone(query)
+					mixed.Set("keys.mixed", "true")
+					c.search(ctx, s, mixed)(yield)
+					return
+				}
+				err = fmt.Errorf("%w: a search by built-in and own keys together: %w", ErrNeedsUpgrade, err)
 			}
 			if !yield(found, err) {
 				return

@@ -123,12 +123,18 @@ func parseForm(req *edge.Request) (foundForm, error) {
 	return nameForm, err
 }
 
+// queryMixedKeys sets query.SearchOptions.MixedKeys. The dot keeps it apart from conditions on metadata keys.
+const queryMixedKeys = "keys.mixed"
+
 func newSearch(req *edge.Request) (search *query.Search, form foundForm, err error) {
 	options := query.SearchOptions{Type: req.Query("type")}
 	if form, err = parseForm(req); err != nil {
 		return nil, form, err
 	}
 	if options.Recursive, err = req.QueryBool("recursive"); err != nil {
+		return nil, form, err
+	}
+	if options.MixedKeys, err = req.QueryBool(queryMixedKeys); err != nil {
 		return nil, form, err
 	}
 	if options.Limit, err = req.QueryCount("limit", 0); err != nil {
@@ -152,7 +158,7 @@ func searchConditions(req *edge.Request) ([][]query.Condition, error) {
 	wanted := req.Filters()
 	for _, key := range slices.Sorted(maps.Keys(wanted)) {
 		switch key {
-		case "filters", "type", "limit", "offset", "long", "recursive":
+		case "filters", "type", "limit", "offset", "long", "recursive", queryMixedKeys:
 		default:
 			slices.Sort(wanted[key])
 			for _, value := range slices.Compact(wanted[key]) {

@@ -8,6 +8,10 @@ paths:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
+        - name: keys.mixed
+          in: query
+          schema: {type: string}
+          description: 'true: conditions may combine built-in keys, such as project, with your own keys. Without it, such a search gets 400, because Rucio refuses it.'
         - {name: name, in: query, schema: {type: string}}
         - {name: recursive, in: query, schema: {type: string}}
         - {$ref: '#/components/parameters/Consistency'}

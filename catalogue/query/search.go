@@ -34,8 +34,8 @@ type Search struct {
 type conditionGroup struct {
 	types      []command.DIDType
 	conditions []condition
-	// bare is set if a DID without any metadata may have what the conditions want of clients' own keys.
-	bare bool
+	// described is set if the group finds only DIDs that have metadata.
+	described bool
 }
 
 // SearchOptions are the options of a search apart from its conditions.
@@ -47,25 +47,27 @@ type SearchOptions struct {
 	Recursive bool
 	// Limit is the maximum number of DIDs, or 0 for all. Offset is how many are skipped.
 	Limit, Offset int
+	// MixedKeys lets the search combine keys that the API defines with clients' own, which Rucio refuses.
+	MixedKeys bool
 }
 
 // NewSearch checks a search. It finds DIDs for which all conditions of at least one group are true. Keys
-// that the API defines cannot be mixed with clients' own.
+// that the API defines can be mixed with clients' own only with MixedKeys.
 func NewSearch(scope string, groups [][]Condition, o SearchOptions) (*Search, error) {
 	s := &Search{scope: scope, recursive: o.Recursive, limit: o.Limit, offset: o.Offset}
 	own, fixed := 0, 0
 	for _, group := range groups {
 		for _, c := range group {
 			switch key, _, _ := strings.Cut(c.Key, "."); {
-			case isNeutral(key):
-			case did.IsFixedMetadata(key) || did.IsReserved(key):
-				fixed++
-			default:
+			case isOwn(key):
 				own++
+			case !isNeutral(key):
+				fixed++
 			}
 		}
 	}
-	if own > 0 && fixed > 0 {
+	mixed := own > 0 && fixed > 0
+	if mixed && !o.MixedKeys {
 		return nil, command.Errorf(command.CodeInvalidMetadata, "Filter keys used do not all belong to the same metadata plugin.")
 	}
 	s.custom = own > 0
@@ -76,13 +78,18 @@ func NewSearch(scope string, groups [][]Condition, o SearchOptions) (*Search, er
 		}
 	}
 	for _, group := range groups {
-		g, err := newConditionGroup(group, o.Type, s.custom)
+		g, err := newConditionGroup(group, o.Type, s.custom && !mixed)
 		if err != nil {
 			return nil, err
 		}
 		s.groups = append(s.groups, g)
 	}
 	return s, nil
+}
+
+// isOwn reports whether a key is one that clients have added.
+func isOwn(key string) bool {
+	return !isNeutral(key) && !did.IsFixedMetadata(key) && !did.IsReserved(key)
 }
 
 // isNeutral reports whether a key can be combined with both the API's keys and clients' own.
@@ -93,19 +100,21 @@ func isNeutral(key string) bool {
 // isType reports whether a key is the type of DIDs, which may be written as GET .../meta shows it.
 func isType(key string) bool { return key == "type" || key == "did_type" }
 
-func newConditionGroup(group []Condition, didType string, custom bool) (conditionGroup, error) {
+// newConditionGroup parses a group. onlyOwn is set if the search uses clients' own keys, and none of the API's.
+func newConditionGroup(group []Condition, didType string, onlyOwn bool) (conditionGroup, error) {
 	var g conditionGroup
 	type criterion struct {
 		key      string
 		operator operator
 	}
 	seen := map[criterion]bool{}
+	own, bare := onlyOwn, false // bare: a DID without any metadata may satisfy the conditions on own keys
 	for _, c := range group {
 		if isType(c.Key) {
 			didType = c.Value
 			continue
 		}
-		parsed, err := parseCondition(c, custom)
+		parsed, err := parseCondition(c, onlyOwn)
 		if err != nil {
 			return g, err
 		}
@@ -115,8 +124,10 @@ func newConditionGroup(group []Condition, didType string, custom bool) (conditio
 		}
 		seen[is] = true
 		g.conditions = append(g.conditions, parsed)
-		g.bare = g.bare || parsed.none && parsed.kind == searchJSON
+		own = own || parsed.kind == searchJSON
+		bare = bare || parsed.none && parsed.kind == searchJSON
 	}
+	g.described = own && !bare
 	var err error
 	g.types, err = searchTypes(didType)
 	return g, err
@@ -270,14 +281,14 @@ func (r *searchRun) matches(ref kv.Ref, d *did.DID, byName bool) (bool, error) {
 				continue
 			}
 			var err error
-			if holds, err = c.holds(&subject, r.custom); err != nil {
+			if holds, err = c.holds(&subject); err != nil {
 				return false, err
 			}
 			if !holds {
 				break
 			}
 		}
-		if holds && (!r.custom || d.HasMetadata || g.bare) {
+		if holds && (d.HasMetadata || !g.described) {
 			return true, nil
 		}
 	}

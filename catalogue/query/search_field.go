@@ -55,8 +55,8 @@ const (
 	searchJSON // a client's own key: depends on the value
 )
 
-// parseCondition parses one condition. custom is set if the search uses clients' own keys.
-func parseCondition(c Condition, custom bool) (condition, error) {
+// parseCondition parses one condition. onlyOwn is as in newConditionGroup.
+func parseCondition(c Condition, onlyOwn bool) (condition, error) {
 	key, suffix, _ := strings.Cut(c.Key, ".")
 	switch c.Key {
 	case "created_after":
@@ -69,7 +69,7 @@ func parseCondition(c Condition, custom bool) (condition, error) {
 		return condition{}, command.Errorf(command.CodeInvalidFilter, "the filter '%.64s' has an unknown operator: there are .gt, .gte, .lt, .lte and .ne", c.Key)
 	}
 	parsed := condition{key: key, operator: operator(at), text: c.Value, none: c.None}
-	if err := parsed.find(custom); err != nil {
+	if err := parsed.find(onlyOwn); err != nil {
 		return condition{}, err
 	}
 	parsed.useWildcards("*%")
@@ -91,13 +91,13 @@ func parseCondition(c Condition, custom bool) (condition, error) {
 func isName(key string) bool { return key == "name" || key == keyScope || key == "account" }
 
 // find finds out what the key stands for.
-func (c *condition) find(custom bool) error {
+func (c *condition) find(onlyOwn bool) error {
 	field, shown := did.FindShown(c.key)
 	c.field = field
 	switch {
 	case isName(c.key):
 		return nil
-	case !shown && custom:
+	case !shown && (onlyOwn || isOwn(c.key)):
 		c.kind = searchJSON
 	case !shown:
 		return command.Errorf(command.CodeKeyNotFound, "'%s' keyword could not be coerced to model class attribute. Attribute not found.", c.key)
@@ -164,7 +164,7 @@ type subject struct {
 
 // holds reports whether a DID satisfies the condition. A missing value satisfies only None, and ne for keys
 // that the API defines.
-func (c *condition) holds(s *subject, custom bool) (bool, error) {
+func (c *condition) holds(s *subject) (bool, error) {
 	if c.any {
 		return true, nil
 	}
@@ -179,7 +179,7 @@ func (c *condition) holds(s *subject, custom bool) (bool, error) {
 		return found == (c.operator == opNotEqual), nil
 	}
 	if !found {
-		return c.operator == opNotEqual && !custom, nil
+		return c.operator == opNotEqual && c.kind != searchJSON, nil
 	}
 	switch c.kind {
 	case searchNumber:

@@ -1,0 +1,33 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+)
+
+func TestWhereMixesBuiltInAndOwnKeys(t *testing.T) {
+	u := newUser(t)
+	u.logIn(testcluster.Start(t, 1).URLs(), "")
+	for _, words := range []string{
+		"scope add s", "rse add R", "replica add R s:a 1", "replica add R s:b 2", "replica add R s:c 3",
+		"did meta s:a temp=9 project=X long=5", "did meta s:b temp=10 project=X offset=1", "did meta s:c temp=11 project=Y",
+	} {
+		u.prints(words)
+	}
+	for conditions, want := range map[string]string{
+		"temp>=10 project=X": "b", "temp!=10 project!=Y": "a", "temp>9 bytes<=2": "b", "temp<11 bytes>1 project=*": "b",
+		"long=5": "a", "offset=1 project=X": "b", // the API has parameters with these names
+	} {
+		got := u.prints("did list s -o {{.name}} --where " + strings.ReplaceAll(conditions, " ", " --where "))
+		require.Equal(t, want, strings.ReplaceAll(got, "\n", ""), conditions)
+	}
+	u.prints("did meta s:c created_at=2020-01-01T00:00:00")
+	require.Equal(t, "c\n", u.prints("did list s -o {{.name}} --where temp>9 --unread-for 1d"))
+	u.fails(cli.ExitUsage, "comma", "did list s --where temp>=9,5")
+	u.fails(0, "the operators are", "did list s --where temp==9")
+}

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // containerLocations says where the datasets below a container are.
@@ -15,6 +17,8 @@ type containerLocations struct {
 	RSEs                   []containerReplica
 	// Partial is set if the container is too large to look at all of it.
 	Partial bool
+	// Completeness is nil if the files were not examined.
+	Completeness *client.Completeness
 }
 
 // containerReplica is what an RSE has of a container.
@@ -31,6 +35,9 @@ func showLocations(p *page) error {
 	l := containerLocations{Scope: p.r.PathValue("scope"), Name: p.r.PathValue("name")}
 	partial, err := p.within(p.patience(), func() error { return l.count(p) })
 	l.Partial = partial
+	if err == nil && !partial && (l.Files <= countedFiles || p.Query(queryWhole) != "") {
+		l.Completeness, err = p.completeness(l.Scope, l.Name)
+	}
 	slices.SortFunc(l.RSEs, func(a, b containerReplica) int {
 		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.RSE, b.RSE))
 	})

@@ -144,3 +144,30 @@ func TestDatasetsThatNobodyReads(t *testing.T) {
 		require.Contains(t, page, "6 May 2020")
 	}
 }
+
+// A collection is complete if each of its files has an available replica, also if no RSE has all of them.
+func TestCompleteness(t *testing.T) {
+	base, root := newCatalogue(t, "f")
+	ctx := t.Context()
+	did := func(name string) client.DIDName { return client.DIDName{Scope: "s", Name: name} }
+	require.NoError(t, root.AddRSE(ctx, "OTHER", client.RSESettings{}))
+	require.NoError(t, root.AddReplicas(ctx, "OTHER", []client.NewFile{{Scope: "s", Name: "g", Bytes: 1, Adler32: "00000001"}}))
+	require.NoError(t, root.AddDIDs(ctx, []client.NewDID{
+		{Scope: "s", Name: "spread", Type: "DATASET", Children: []client.DIDName{did("f"), did("g")}},
+		{Scope: "s", Name: "none", Type: "DATASET"},
+		{Scope: "s", Name: "top", Type: "CONTAINER", Children: []client.DIDName{did("spread")}},
+	}))
+	v := newVisitor(t, base)
+	v.logIn("")
+	shows := func(path, text string) {
+		t.Helper()
+		_, page, _ := v.get(path)
+		require.Contains(t, page, text, path)
+	}
+	shows("/ui/dids/s/spread", "· complete, but at no single RSE")
+	shows("/ui/locations/s/top", "· complete<")
+	shows("/ui/dids/s/none", "· empty")
+	require.NoError(t, root.Call(ctx, "PUT", []string{"replicas"}, map[string]any{"rse": "OTHER", "files": []map[string]string{{"scope": "s", "name": "g", "state": "U"}}}, nil))
+	shows("/ui/dids/s/spread", "incomplete: 1 of 2 files has no available replica")
+	shows("/ui/locations/s/top", "incomplete: 1 of 2 files has no available replica")
+}

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // didLine is a DID in a list.
@@ -123,6 +125,8 @@ type didPage struct {
 	// Counted is how many files were looked for at the RSEs, 0 for all.
 	Counted      int64
 	Verification verification
+	// Completeness is nil if the files were not examined, or if one RSE has all of them.
+	Completeness *client.Completeness
 }
 
 // countedFiles is how many files of a dataset a page looks for, unless it is asked for all.
@@ -282,11 +286,21 @@ func (d *didPage) readCollection(p *page) (err error) {
 	if err = d.locate(p); err != nil {
 		return err
 	}
+	if d.Counted == 0 && d.Complete() == 0 {
+		if d.Completeness, err = p.completeness(d.Scope, d.Name); err != nil {
+			return err
+		}
+	}
 	err = d.addKeepers(p)
 	slices.SortStableFunc(d.Datasets, func(a, b datasetReplica) int {
 		return cmp.Or(cmp.Compare(b.Files, a.Files), strings.Compare(b.Tone, a.Tone))
 	})
 	return err
+}
+
+// completeness counts the files of a collection that have no available replica.
+func (p *page) completeness(scope, name string) (*client.Completeness, error) {
+	return get[*client.Completeness](p, "/completeness?"+url.Values{"scope": {scope}, "name": {name}}.Encode())
 }
 
 // locate finds out where the files of a dataset are.

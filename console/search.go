@@ -6,11 +6,13 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/where"
 )
 
 func searchPath(text string) string { return Root + "search?" + url.Values{"q": {text}}.Encode() }
 
-// showSearch opens the page of what is called like the text, or lists what contains it.
+// showSearch opens the page of what is called like the text, or lists what matches it.
 func showSearch(p *page) error {
 	text := strings.TrimSpace(p.Query("q"))
 	p.Title, p.Section = "Search", "dids"
@@ -20,15 +22,24 @@ func showSearch(p *page) error {
 	if err := checkSearched(text); err != nil {
 		return err
 	}
-	if strings.Contains(text, "://") {
+	conditions, err := where.ParseLine(text)
+	if err != nil {
+		return &apiError{Status: http.StatusBadRequest, Message: err.Error()}
+	}
+	if conditions == nil && strings.Contains(text, "://") {
 		return p.openPFN(text)
 	}
-	if scope, name, whole := strings.Cut(text, ":"); whole && scope != "" {
+	if scope, name, whole := strings.Cut(text, ":"); conditions == nil && whole && scope != "" {
 		if p.exists(apiPath("dids", scope, name)) {
 			return p.redirect(didPath(scope, name))
 		}
 		return p.redirect(Root + "dids?" + url.Values{"scope": {scope}, "name": {name}}.Encode())
 	}
+	return p.listHits(text, conditions)
+}
+
+// listHits lists the DIDs that satisfy the conditions or, without any, what contains the text.
+func (p *page) listHits(text string, conditions []where.Condition) error {
 	free, err := p.takeSearchTurn()
 	if err != nil {
 		return err
@@ -46,9 +57,14 @@ func showSearch(p *page) error {
 			return p.redirect(page)
 		}
 	}
-	found := &searchPage{Text: text, Show: query.Get("show"), Scope: query.Get("scope"), Sort: query.Get("sort"), AllScopes: scopes, query: query}
-	found.listOthers(p)
-	if err := found.searchNames(p); err != nil {
+	found := &searchPage{Text: text, Conditions: conditions, Show: query.Get("show"), Scope: query.Get("scope"), Sort: query.Get("sort"), AllScopes: scopes, query: query}
+	if conditions != nil {
+		err = found.searchMetadata(p)
+	} else {
+		found.listOthers(p)
+		err = found.searchNames(p)
+	}
+	if err != nil {
 		return err
 	}
 	found.choose()

@@ -9,11 +9,15 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/where"
 )
 
 // searchPage has what the text in the search box can mean.
 type searchPage struct {
 	Text string
+	// Conditions are set if the text asks for metadata.
+	Conditions []where.Condition
 	// Show is the kind of the chosen tab, Scope the only one that is searched, and Sort the order. "" is all kinds, all
 	// scopes, and the newest first.
 	Show, Scope, Sort string
@@ -135,27 +139,42 @@ func (s *searchPage) searchNames(p *page) error {
 	if !strings.Contains(pattern, "*") {
 		pattern = "*" + pattern + "*"
 	}
+	named := url.Values{"name": {pattern}}
 	kind, forCollections := "collection", until
-	if s.Show == "file" {
+	switch s.Show {
+	case "file":
 		forCollections = time.Now().Add(p.patience() / 3) // they are only counted
+	case "dataset", "container":
+		kind = s.Show
 	}
-	err := s.Collections.search(p, scopes, pattern, kind, forCollections)
-	if s.Show == "dataset" || s.Show == "container" {
-		if kind = s.Show; err == nil && s.Collections.Full { // the other kind must not crowd this one out
-			other := slices.DeleteFunc(s.Collections.Found, func(d didLine) bool { return d.Is() == kind })
-			err = s.Collections.search(p, scopes, pattern, kind, until)
-			s.Collections.Found, s.Collections.Full = append(s.Collections.Found, other...), true
-		}
-	}
+	err := s.searchCollections(p, scopes, named, forCollections, until)
 	if err == nil && (s.Show == "file" || s.Show == "" && s.Found() == "") {
-		kind, err = "file", s.Files.search(p, scopes, pattern, "file", until)
+		kind, err = "file", s.Files.search(p, scopes, named, "file", until)
 	}
-	words := []string{"did", "list", cmp.Or(s.Scope, "*") + ":" + pattern, "--type", kind}
+	p.Command = s.command(pattern, "--type", kind)
+	return err
+}
+
+// searchCollections finds datasets and containers until the first time. If there are too many, it searches for
+// the kind of the chosen tab until the second time, so that the other kind does not crowd it out.
+func (s *searchPage) searchCollections(p *page, scopes []string, wanted url.Values, first, second time.Time) error {
+	err := s.Collections.search(p, scopes, wanted, "collection", first)
+	if err != nil || !s.Collections.Full || s.Show != "dataset" && s.Show != "container" {
+		return err
+	}
+	other := slices.DeleteFunc(s.Collections.Found, func(d didLine) bool { return d.Is() == s.Show })
+	err = s.Collections.search(p, scopes, wanted, s.Show, second)
+	s.Collections.Found, s.Collections.Full = append(s.Collections.Found, other...), true
+	return err
+}
+
+// command returns the shell command that lists the names with a pattern.
+func (s *searchPage) command(pattern string, flags ...string) string {
+	words := append([]string{"did", "list", cmp.Or(s.Scope, "*") + ":" + pattern}, flags...)
 	if s.Sort == "size" {
 		words = append(words, "--sort", "size")
 	}
-	p.Command = command(words...)
-	return err
+	return command(words...)
 }
 
 // searchedScopes returns the scopes to search. Names often begin with their scope, so those with which the text begins
@@ -176,7 +195,7 @@ func (s *searchPage) searchedScopes() []string {
 func (h nameHits) partial() bool { return h.Full || h.Left > 0 }
 
 // search finds the DIDs of a kind in one scope after the other. The page notes the request for the first.
-func (h *nameHits) search(p *page, scopes []string, pattern, kind string, until time.Time) error {
+func (h *nameHits) search(p *page, scopes []string, wanted url.Values, kind string, until time.Time) error {
 	*h = nameHits{Left: len(scopes)}
 	const grace = 20 * time.Millisecond // for the API to end its page by itself, with what it has found
 	_, err := p.within(time.Until(until)+grace, func() error {
@@ -185,7 +204,8 @@ func (h *nameHits) search(p *page, scopes []string, pattern, kind string, until 
 			if left <= 0 {
 				return nil
 			}
-			query := url.Values{"name": {pattern}, "type": {kind}, "long": {"current"}}
+			query := url.Values{"type": {kind}, "long": {"current"}}
+			maps.Copy(query, wanted)
 			path := apiPath("dids", scope, "dids", "search") + "?" + query.Encode()
 			if i == 0 {
 				p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: path})

@@ -116,3 +116,39 @@ func TestSearchWithVeryManyHits(t *testing.T) {
 	_, page, _ = v.get("/ui/search?q=run&show=container")
 	require.Equal(t, []string{"s:run.z"}, hits(page), "datasets do not crowd it out")
 }
+
+func TestSearchByMetadata(t *testing.T) {
+	base, root := newCatalogue(t, "f", "g")
+	require.NoError(t, root.AddDID(t.Context(), client.DIDName{Scope: "s", Name: "set"}, "DATASET"))
+	require.NoError(t, root.SetMetadataOfMany(t.Context(), []client.DIDMetadata{
+		{Scope: "s", Name: "f", Meta: map[string]any{"organism": "house mouse", "temp": 9, "project": "X", "source": "https://h/a?b=<c>&ä"}},
+		{Scope: "s", Name: "g", Meta: map[string]any{"organism": "rat", "temp": 10, "offset": 3}},
+		{Scope: "s", Name: "set", Meta: map[string]any{"organism": "rat", "project": "X"}},
+	}))
+	v := newVisitor(t, base)
+	v.logIn("")
+	search := func(text, more string) (int, string) {
+		status, page, _ := v.get("/ui/search?" + url.Values{"q": {text}}.Encode() + more)
+		return status, page
+	}
+	for text, want := range map[string][]string{
+		"organism=rat": {"s:set", "s:g"}, "organism=rat project=X": {"s:set"}, "organism=house mouse temp < 10": {"s:f"}, "temp>=10 bytes=1": {"s:g"},
+		"organism!=rat": {"s:f"}, "offset=3": {"s:g"}, "source=https://h/a?b=<c>&ä": {"s:f"}, "organism=cat": nil,
+	} {
+		status, page := search(text, "")
+		require.Equal(t, 200, status, text)
+		require.Equal(t, want, hits(page), text)
+	}
+	_, page := search("organism=rat", "&show=file")
+	require.Equal(t, []string{"s:g"}, hits(page))
+	require.Contains(t, page, "--type file --where organism=rat")
+	_, page = search("organism==rat", "")
+	for _, text := range []string{"Nothing has such metadata", "the operators are", "/ui/search?q=%2Aorganism%3D%3Drat%2A"} {
+		require.Contains(t, page, text)
+	}
+	for text, cause := range map[string]string{"temp>9,5": "comma", "bytes>big": "takes a number", "type=file": "tabs", "temp=9 temp=10": "two conditions"} {
+		status, page := search(text, "")
+		require.Equal(t, 400, status, text)
+		require.Contains(t, page, cause, text)
+	}
+}

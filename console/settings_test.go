@@ -193,3 +193,15 @@ func TestMembers(t *testing.T) {
 	_, page = v.send("remove-member?member=node3", "force=yes")
 	require.Contains(t, page, "node3 is removed.")
 }
+
+func TestNewRSEForFilesWithOwnPaths(t *testing.T) {
+	base, root := newCatalogue(t)
+	v := newVisitor(t, base)
+	v.logIn("")
+	for name, paths := range map[string]string{"OWN": "own", "COMPUTED": "computed"} {
+		v.send("add-rse", "type=DISK&name="+name+"&paths="+paths)
+		added, err := root.GetRSE(t.Context(), name)
+		require.NoError(t, err)
+		require.Equal(t, paths == "computed", added.Deterministic)
+	}
+}

@@ -1,6 +1,7 @@
 package form
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -42,7 +43,7 @@ func (a *Action) Check(values url.Values) (Request, error) {
 		switch value := values.Get(f.Name); {
 		case f.Required && value == "":
 			wrong = append(wrong, Wrong(f.Name, "%s is missing.", f.Label))
-		case len(f.Choices) > 0 && !slices.Contains(f.Choices, value):
+		case len(f.Choices) > 0 && !slices.Contains(f.Choices, cmp.Or(value, f.Default)):
 			wrong = append(wrong, Wrong(f.Name, "%s must be one of %s.", f.Label, strings.Join(f.Choices, ", ")))
 		}
 	}

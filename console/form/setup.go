@@ -22,11 +22,21 @@ var setup = map[string]Action{
 		Fields: []Field{
 			{Name: "name", Label: "Name", Help: "Capital letters, digits, _ and -", Required: true},
 			{Name: "type", Label: "Type", Choices: []string{"DISK", "TAPE"}},
+			{
+				Name: "paths", Label: "Paths of files", Choices: []string{"computed", "own"}, Default: "computed",
+				Help: "Computed from the names, or the own paths of files that are already there. The latter is a non-deterministic RSE.",
+			},
 		},
 		Said: "{name} is added.", Shows: "rses/{name}",
-		Command: func(v url.Values) []string { return []string{"rse", "add", v.Get("name"), "--type", v.Get("type")} },
+		Command: func(v url.Values) []string {
+			words := []string{"rse", "add", v.Get("name"), "--type", v.Get("type")}
+			if v.Get("paths") == "own" {
+				words = append(words, "--non-deterministic")
+			}
+			return words
+		},
 		Request: func(v url.Values) (Request, error) {
-			return Request{http.MethodPost, Path("rses", v.Get("name")), map[string]string{"rse_type": v.Get("type")}}, nil
+			return Request{http.MethodPost, Path("rses", v.Get("name")), map[string]any{"rse_type": v.Get("type"), "deterministic": v.Get("paths") != "own"}}, nil
 		},
 	},
 	"add-protocol": {

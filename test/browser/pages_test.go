@@ -94,6 +94,7 @@ func TestEveryPage(t *testing.T) {
 		{"growth", "/ui/reports?show=growth"},
 		{"unread", "/ui/unread"},
 		{"changes", "/ui/changes"},
+		{"search-metadata", "/ui/search?q=bytes%3E1+organism%3DNone"},
 		{"action", "/ui/actions/add-rse"},
 		{"danger", "/ui/actions/declare-bad?did=data26:run1.01.root&rse=CERN_DATADISK"},
 		{"several", "/ui/actions/declare-several-bad"},

@@ -1,0 +1,53 @@
+package console
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+)
+
+// searchMetadata finds the DIDs that satisfy the conditions, as long as there is time.
+func (s *searchPage) searchMetadata(p *page) error {
+	wanted, err := s.filters()
+	if err != nil {
+		return err
+	}
+	pattern, flags := "*", []string{}
+	if s.Show == "dataset" || s.Show == "container" || s.Show == "file" {
+		flags = append(flags, "--type", s.Show)
+	}
+	for _, c := range s.Conditions {
+		if c.Filter() == "name" {
+			pattern = c.Value
+		} else {
+			flags = append(flags, "--where", c.String())
+		}
+	}
+	p.Command = s.command(pattern, flags...)
+	scopes, until := s.searchedScopes(), time.Now().Add(p.patience())
+	if err := s.searchCollections(p, scopes, wanted, time.Now().Add(p.patience()/2), until); err != nil {
+		return err
+	}
+	return s.Files.search(p, scopes, wanted, "file", until)
+}
+
+// filters returns the conditions as parameters of the API's search. In filters, no key is taken for an option.
+func (s *searchPage) filters() (url.Values, error) {
+	all := map[string]string{}
+	for _, c := range s.Conditions {
+		if c.Key == "type" || c.Key == "did_type" {
+			return nil, &apiError{Status: http.StatusBadRequest, Message: fmt.Sprintf("leave out %s, and choose the type with the tabs of the result", c)}
+		}
+		if earlier, twice := all[c.Filter()]; twice && earlier != c.Value {
+			return nil, &apiError{Status: http.StatusBadRequest, Message: fmt.Sprintf("there are two conditions %s%s: give one", c.Key, c.Operator)}
+		}
+		all[c.Filter()] = c.Value
+	}
+	filters, err := json.Marshal(all)
+	return url.Values{"filters": {string(filters)}, "keys.mixed": {"true"}}, err
+}
+
+// AsName is the page that looks for the text in names, which can contain an equals sign too.
+func (s *searchPage) AsName() string { return searchPath("*" + s.Text + "*") }

@@ -81,6 +81,8 @@ type item struct {
 	// pathScopes are the scopes of which the list says that their names are paths. pathNames is set if the file's is one.
 	pathScopes []string
 	pathNames  bool
+	// spaced is the item of the same row with the spaces at the ends of its name and path, or nil if it has none.
+	spaced *item
 	// unsized says why the file has no size, and badDate why it has no creation time although the list has one.
 	unsized, badDate error
 	// dumped is set for a line of a replica dump, and stored for one of a storage listing. unusable is listing.Entry.Unusable.

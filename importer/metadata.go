@@ -26,6 +26,9 @@ var (
 	// printedNumber has separators of thousands, or wide digits. As a text, no comparison would find it.
 	printedNumber = regexp.MustCompile(`^[-+]?[1-9][0-9]{0,2}(([,'’\pZ][0-9]{3})+[.,][0-9]+|(,[0-9]{3}){2,}|(['’\x{a0}\x{202f}][0-9]{3})+|(\.[0-9]{3})+,[0-9]+)$|^[０-９．]+$`)
 	threeDecimal  = regexp.MustCompile(`^[-+]?[1-9][0-9]{0,2},[0-9]{3}$`)
+	// groupedByPoints is a whole number in countries that write 1,5.
+	groupedByPoints = regexp.MustCompile(`^[-+]?[1-9][0-9]{0,2}(\.[0-9]{3})+$`)
+	failedFormula   = regexp.MustCompile(`^#(DIV/0!|N/A|NAME\?|NULL!|NUM!|REF!|VALUE!|SPILL!|CALC!)$`)
 )
 
 // metaValue reads the cell of a metadata key. Numbers and booleans keep their type. decimalComma is set for tables of
@@ -39,11 +42,15 @@ func metaValue(key, cell string, decimalComma bool) (any, error) {
 		return apiTime(cell)
 	case strings.EqualFold(cell, "true"), strings.EqualFold(cell, "false"):
 		return strings.EqualFold(cell, "true"), nil
+	case failedFormula.MatchString(cell):
+		return nil, fmt.Errorf("%q is an error of a spreadsheet: correct the formula, or empty the cell", cell)
+	case decimalComma && (groupedByPoints.MatchString(cell) || threeDecimal.MatchString(cell)):
+		return nil, fmt.Errorf("%q is ambiguous in a table with semicolons: leave out separators of thousands, or add a 0 after three decimals", cell)
 	case printedNumber.MatchString(cell):
 		return nil, fmt.Errorf("%q would be stored as a text: write the number with the digits 0 to 9 and a decimal point, without separators of thousands", cell)
 	case part == nil || part[2]+part[4] == "":
 		return cell, nil
-	case part[3] == "," && (!decimalComma || threeDecimal.MatchString(cell)):
+	case part[3] == "," && !decimalComma:
 		return nil, fmt.Errorf("%q is ambiguous: a comma can stand before decimals, before thousands or in a list. Write decimals with a point, and a list with a space", cell)
 	default:
 		text := part[1] + strings.Repeat("0", 1-min(1, len(part[2]))) + strings.TrimSuffix(part[2]+"."+part[4], ".") + part[5]

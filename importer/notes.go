@@ -42,6 +42,12 @@ func (r *importRun) warn() {
 			r.cfg.Warning(fmt.Sprintf("%s %s had no effect: it is only for entries that name none", given.flag, given.value))
 		}
 	}
+	if r.cfg.Folder != "" && r.tally.files.Load() > 0 && !r.used["--folder"] {
+		r.cfg.Warning("--folder had no effect: it is only for storage listings, such as the output of md5sum")
+	}
+	if r.cfg.PathNames && r.places != nil && r.tally.files.Load() > 0 && !r.used["--path-names"] {
+		r.cfg.Warning("--path-names had no effect: it is only for the scopes that --create adds")
+	}
 	for _, key := range r.cfg.Meta {
 		if key != otherColumns && r.tally.files.Load() > 0 && !r.used["--meta "+key] {
 			r.cfg.Warning(fmt.Sprintf("--meta %s had no effect: no entry has a value for it", key))
@@ -51,6 +57,12 @@ func (r *importRun) warn() {
 
 // noteUse notes which of the settings for entries an item has.
 func (r *importRun) noteUse(i *item) {
+	if i.stored {
+		r.used["--folder"] = true
+	}
+	if i.pathNames {
+		r.used["--path-names"] = true
+	}
 	if r.cfg.Scope != "" && i.file.Scope == r.cfg.Scope {
 		r.used["--scope"] = true
 	}

@@ -76,4 +76,32 @@ func TestMetaValues(t *testing.T) {
 		_, err := metaValue(c[0], c[1], false)
 		require.ErrorContains(t, err, c[2])
 	}
+	for cell, cause := range map[string]string{"1.500": "ambiguous", "1.234.567": "thousands", "#DIV/0!": "error of a spreadsheet", "#N/A": "error of a spreadsheet"} {
+		_, err := metaValue("k", cell, true)
+		require.ErrorContains(t, err, cause, cell)
+	}
+}
+
+func TestSettingsWithoutEffectAreNamed(t *testing.T) {
+	t.Parallel()
+	var warnings []string
+	_, _, err := newSite(t).run(t, "did,size,rse\ndata:f,1,ONE\n", func(c *Config) {
+		c.Folder, c.PathNames, c.Warning = t.TempDir(), true, func(text string) { warnings = append(warnings, text) }
+	})
+	require.NoError(t, err)
+	require.Contains(t, strings.Join(warnings, "\n"), "--path-names had no effect")
+	require.Contains(t, strings.Join(warnings, "\n"), "--folder had no effect")
+}
+
+// Names that begin with a long number look like the output of rclone ls.
+func TestNumbersBeforeNamesAreNotTakenForSizes(t *testing.T) {
+	t.Parallel()
+	read := func(text string) error {
+		_, err := Preview(t.Context(), Config{Scope: "s", RSE: "R"}, func(File) {}, Source{Name: "in", Reader: strings.NewReader(text)})
+		return err
+	}
+	require.ErrorContains(t, read("202403041200 a.tif\n202403041201 b.tif\n"), "can be sizes or parts of names")
+	for _, text := range []string{"       12 a\n", "202403041200 a\n1000000000 b\n", "1000000000 2024-03-04 06:00:00.000000000 a\n"} {
+		require.NoError(t, read(text), text)
+	}
 }

@@ -33,6 +33,9 @@ func (r *importRun) settle(ctx context.Context, i *item) error {
 		return unfit{err}
 	}
 	if r.places == nil { // a preview without a cluster
+		if r.cfg.PathNames {
+			r.keepSpaces(i)
+		}
 		if i.stored {
 			return refusing(r.locate(i, nil))
 		}
@@ -43,7 +46,9 @@ func (r *importRun) settle(ctx context.Context, i *item) error {
 			return err
 		}
 	}
-	i.pathNames = r.places.scopes[i.file.Scope].PathNames
+	if i.pathNames = r.places.scopes[i.file.Scope].PathNames; i.pathNames {
+		r.keepSpaces(i)
+	}
 	for n := range i.replicas {
 		if err := r.settleReplica(ctx, i, &i.replicas[n]); err != nil {
 			return err

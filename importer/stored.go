@@ -27,6 +27,10 @@ func (o reading) eachStored(f listing.Form) form {
 		if o.scope == "" || o.rse == "" {
 			return fmt.Errorf("%s: the output of %s %w", name, f.Name, errNoPlace)
 		}
+		if f.Ambiguous {
+			return fmt.Errorf("%s: the numbers at the start of the lines can be sizes or parts of names: "+
+				"for sizes, list the files with rclone lsl; for names, put ./ before each line", name)
+		}
 		return dump.EachLine(name, from, func(number int, text []byte) error {
 			e, err := f.Parse(string(text))
 			if err == nil && (e.Path == "" || e.IsDir) {

@@ -34,6 +34,8 @@ type table struct {
 	reading
 	// dumped is set for a replica dump, and decimal once a row has shown that checksums are in decimal digits.
 	dumped, decimal bool
+	// padded is set if the header has spaces around its titles, so that those in the rows mean nothing either.
+	padded bool
 }
 
 // newTable returns the table with this header, or nil if the line is none: it names fewer than two columns of an
@@ -49,6 +51,7 @@ func (o reading) newTable(header string) (best *table) {
 		if isDumpRow(titles) {
 			return o.dumpTable(separator, len(titles))
 		}
+		t.padded = slices.ContainsFunc(titles[:len(titles)-1], isSpaced) || strings.Contains(header, string(separator)+" ")
 		known, named := 0, false
 		for _, title := range titles {
 			c, found := columnOf(title)
@@ -128,11 +131,12 @@ func (t *table) each(name string, from *bufio.Reader, visit func(entry) error) e
 	t.reportIgnored(name)
 	_, _ = from.Discard(t.offset) // it was peeked
 	limited := &bounded{from: from}
-	rows := t.reader(limited)
+	recorded := &recording{from: limited}
+	rows := t.reader(recorded)
 	for {
 		limited.left = maxEntry
-		start := rows.InputOffset()
 		cells, err := rows.Read()
+		text := recorded.until(rows.InputOffset())
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
@@ -147,8 +151,7 @@ func (t *table) each(name string, from *bufio.Reader, visit func(entry) error) e
 			at.number = t.line + line - 1
 		}
 		if err == nil && (wrong != nil || !t.isEmpty(cells)) {
-			length := int(rows.InputOffset() - start)
-			err = visit(entry{itemPosition: at, length: length, read: func() (*item, error) { return t.parse(cells, wrong) }})
+			err = visit(entry{itemPosition: at, length: len(text), read: func() (*item, error) { return t.parse(cells, text, wrong) }})
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", at.in(name), err)
@@ -178,13 +181,24 @@ func (t *table) isEmpty(cells []string) bool {
 }
 
 // parse reads the cells of a row, or says what is wrong with its quotation marks.
-func (t *table) parse(cells []string, wrong *csv.ParseError) (*item, error) {
+func (t *table) parse(cells []string, text []byte, wrong *csv.ParseError) (*item, error) {
 	if wrong != nil {
 		return nil, fmt.Errorf("the quotation mark at character %d is in the middle of a text: double it, and put the text into quotation marks", wrong.Column)
 	}
+	i, err := t.parseCells(cells, false)
+	if spaced := t.spacedCells(cells, text); err == nil && spaced != nil {
+		i.spaced, _ = t.parseCells(spaced, true) // if the columns agree only without the spaces, these are padding
+	}
+	return i, err
+}
+
+// parseCells reads the cells of a row. With spaced, names and paths keep the spaces at their ends.
+func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
 	l := &line{row: row{dumped: t.dumped}}
 	for i, cell := range cells {
-		cell = strings.TrimSpace(cell)
+		if trimmed := strings.TrimSpace(cell); !spaced || trimmed == "" {
+			cell = trimmed
+		}
 		switch {
 		case cell == "":
 			continue

@@ -214,3 +214,24 @@ func TestPathWithAQuestionMarkIsRefused(t *testing.T) {
 	require.Len(t, refused, 1)
 	require.Contains(t, refused[0], `"what?.txt"`)
 }
+
+// In a scope whose names are paths, spaces belong to a name unless they align the table.
+func TestSpacesAtTheEndsOfNames(t *testing.T) {
+	t.Parallel()
+	const header = "scope,name,size,rse\n"
+	for text, want := range map[string]string{
+		header + "s,a ,1,R": "a ", header + "\ns, a,1,R\r\n": " a", header + `s," a, b ",1,R`: " a, b ", "did\tsize\trse\ns:a \t1\tR": "a ",
+		"name;scope;size;rse\n a;s;1;R": " a",
+		header + "s, a, 1, R":           "a", header + `s, "a",1,R`: "a", "scope, name, size, rse\ns,a ,1,R": "a", header + "s,a b,1,R": "a b",
+	} {
+		var names, warnings []string
+		cfg := Config{PathNames: true, Create: true, Warning: func(text string) { warnings = append(warnings, text) }}
+		_, err := Preview(t.Context(), cfg, func(f File) { names = append(names, f.Name) }, Source{Name: "in", Reader: strings.NewReader(text)})
+		require.NoError(t, err, text)
+		require.Equal(t, []string{want}, names, text)
+		require.Equal(t, strings.TrimSpace(want) != want, strings.Contains(strings.Join(warnings, ""), "spaces at the ends"), text)
+	}
+	files, _, err := preview(t, header+"s,a ,1,R")
+	require.NoError(t, err)
+	require.Equal(t, "a", files[0].Name, "other scopes have no such names")
+}

@@ -9,19 +9,21 @@ import (
 
 const dateTime = `[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9]{2}:[0-9]{2}:[0-9]{2}`
 
+const rcloneLs = "rclone ls"
+
 // forms are tried in this order.
 var forms = []Form{
-	{"md5sum", regexp.MustCompile(`^(?P<more>\\)?(?:(?P<sum>[0-9a-fA-F]{32,128}) [ *](?P<path>.+)|` +
-		`(?:MD5|SHA[0-9]+) ?\((?P<path>.+)\) ?= (?P<sum>[0-9a-fA-F]+))$`), unescapeSum},
-	{"eos find", regexp.MustCompile(`^(?:path|url)=(?:"(?P<path>.+?)"|(?P<path>.+?))(?P<more>(?: +[a-z_]+=\S*)*) *$`), takeKeys},
-	{"xrdfs ls -l", regexp.MustCompile(`^(?:(?P<kind>d)|-)[-rwxsStT]{3,9} +(?:` + dateTime + ` +(?P<size>[0-9]+)|` +
-		`\S+ +\S+ +(?P<size>[0-9]+) +` + dateTime + `) (?P<path>.+)$`), nil},
-	{"aws s3 ls", regexp.MustCompile(`^(?:` + dateTime + ` +(?P<size>[0-9.]+ (?:Bytes?|[KMGTP]iB)|[0-9]+)| +PRE) (?P<path>.+)$`), nil},
-	{"rclone ls", regexp.MustCompile(`^(?P<size>[ 0-9]{8}[0-9]+) (?:` + dateTime + `\.[0-9]{9} )?(?P<path>.+)$`), nil},
-	{"an S3 inventory", regexp.MustCompile(`^"[a-z0-9][a-z0-9._-]*","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), takeInventory},
-	{"an S3 inventory that a spreadsheet has saved", regexp.MustCompile(`^"?[a-z0-9][a-z0-9._-]*"?[,;\t]"?(?P<path>[^",;\t]+)"?[,;\t]"?(?P<size>[0-9]+)"?[,;\t]"?[0-9-]{10}T`), takeInventory},
-	{"path|size|time|checksum", regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|[^|]*(?:\|(?P<sum>[^|]*).*)?)?$`), nil},
-	{"paths and sizes with tabs", regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t[^\t]*(?:\t(?P<sum>[^\t]*).*)?)?$`), nil},
+	{Name: "md5sum", pattern: regexp.MustCompile(`^(?P<more>\\)?(?:(?P<sum>[0-9a-fA-F]{32,128}) [ *](?P<path>.+)|` +
+		`(?:MD5|SHA[0-9]+) ?\((?P<path>.+)\) ?= (?P<sum>[0-9a-fA-F]+))$`), finish: unescapeSum},
+	{Name: "eos find", pattern: regexp.MustCompile(`^(?:path|url)=(?:"(?P<path>.+?)"|(?P<path>.+?))(?P<more>(?: +[a-z_]+=\S*)*) *$`), finish: takeKeys},
+	{Name: "xrdfs ls -l", pattern: regexp.MustCompile(`^(?:(?P<kind>d)|-)[-rwxsStT]{3,9} +(?:` + dateTime + ` +(?P<size>[0-9]+)|` +
+		`\S+ +\S+ +(?P<size>[0-9]+) +` + dateTime + `) (?P<path>.+)$`)},
+	{Name: "aws s3 ls", pattern: regexp.MustCompile(`^(?:` + dateTime + ` +(?P<size>[0-9.]+ (?:Bytes?|[KMGTP]iB)|[0-9]+)| +PRE) (?P<path>.+)$`)},
+	{Name: rcloneLs, pattern: regexp.MustCompile(`^(?P<size>[ 0-9]{8}[0-9]+) (?:` + dateTime + `\.[0-9]{9} )?(?P<path>.+)$`)},
+	{Name: "an S3 inventory", pattern: regexp.MustCompile(`^"[a-z0-9][a-z0-9._-]*","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), finish: takeInventory},
+	{Name: "an S3 inventory that a spreadsheet has saved", pattern: regexp.MustCompile(`^"?[a-z0-9][a-z0-9._-]*"?[,;\t]"?(?P<path>[^",;\t]+)"?[,;\t]"?(?P<size>[0-9]+)"?[,;\t]"?[0-9-]{10}T`), finish: takeInventory},
+	{Name: "path|size|time|checksum", pattern: regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|[^|]*(?:\|(?P<sum>[^|]*).*)?)?$`)},
+	{Name: "paths and sizes with tabs", pattern: regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t[^\t]*(?:\t(?P<sum>[^\t]*).*)?)?$`)},
 }
 
 // address is the part of a URL before the path. The bucket of s3:// is in its place, and SRM has a service behind it.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/dump"
@@ -67,6 +68,8 @@ func Read(name string, from io.Reader, visit func(Entry) error) error {
 type Form struct {
 	// Name says in messages who writes this form. It is "" for bare paths.
 	Name string
+	// Ambiguous is set if the lines can also be bare paths that begin with a number.
+	Ambiguous bool
 	// pattern has the groups path and, if the form has them, size, sum, kind and more.
 	pattern *regexp.Regexp
 	// finish corrects an entry by the other groups.
@@ -95,10 +98,23 @@ func FindForm(head []byte) Form {
 			}
 		}
 		if 2*fitting > len(lines) {
+			form.Ambiguous = form.Name == rcloneLs && areNumbered(lines)
 			return form
 		}
 	}
 	return Form{}
+}
+
+// numbered has the number at the start of a line and, if it follows, the time of rclone lsl.
+var numbered = regexp.MustCompile(`^([0-9]+) (` + dateTime + `\.)?`)
+
+// areNumbered reports whether all lines begin with the same number of digits, as dates and ids do.
+func areNumbered(lines []string) bool {
+	digits := strings.IndexByte(lines[0], ' ')
+	return !slices.ContainsFunc(lines, func(line string) bool {
+		part := numbered.FindStringSubmatch(line)
+		return part == nil || len(part[1]) != digits || part[2] != ""
+	})
 }
 
 // remark is a line beside the entries: empty, a comment, a header, or a total.
@@ -113,7 +129,7 @@ func (f Form) Parse(line string) (e Entry, err error) {
 		return e, nil
 	}
 	part := f.pattern.FindStringSubmatch(line)
-	if part == nil || line[0] == '#' && remark.MatchString(line) {
+	if part == nil {
 		if remark.MatchString(line) {
 			return e, nil
 		}

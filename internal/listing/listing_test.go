@@ -83,3 +83,11 @@ func TestBrokenListings(t *testing.T) {
 	broken := errors.New("connection reset")
 	require.ErrorIs(t, Read("in", io.MultiReader(strings.NewReader("a\n"), iotest.ErrReader(broken)), nil), broken)
 }
+
+func TestNamesThatBeginLikeAComment(t *testing.T) {
+	for _, text := range []string{"# today\n#1 a.csv\t7\nb\t7\n", "#1 a.csv|7\nb|7\n"} {
+		all, err := files(text)
+		require.NoError(t, err)
+		require.Equal(t, []Entry{{Path: "#1 a.csv", Bytes: 7, Sized: true}, {Path: "b", Bytes: 7, Sized: true}}, all)
+	}
+}

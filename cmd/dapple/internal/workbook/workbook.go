@@ -12,6 +12,7 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -187,22 +188,43 @@ func (t *text) next() (err error) {
 }
 
 var (
-	shownDate = regexp.MustCompile(`[0-9]+([-/]|\. ?)[0-9]+([-/]|\. ?)[0-9]+|(?i:\b(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))`)
+	digits    = regexp.MustCompile(`[0-9]+`)
 	shownTime = regexp.MustCompile(`[0-9]:[0-9]{2}`)
 )
+
+// isDate reports whether a cell shows at least two parts of the time that its number stands for, and no other number.
+// A row that is read as a stream does not have the formats of its cells.
+func isDate(at time.Time, raw, shown string) bool {
+	whole, _, _ := strings.Cut(raw, ".")
+	groups := digits.FindAllString(shown, -1)
+	if at.Year() < firstYear || strings.HasPrefix(strings.Join(groups, ""), whole) {
+		return false
+	}
+	parts := []int{at.Year(), at.Year() % 100, int(at.Month()), at.Day(), at.Hour(), (at.Hour()+11)%12 + 1, at.Minute(), at.Second()}
+	for _, group := range groups {
+		if n, err := strconv.Atoi(group); err != nil || !slices.Contains(parts, n) {
+			return false
+		}
+	}
+	return len(groups) > 1 || len(groups) == 1 && strings.Contains(shown, at.Format("Jan"))
+}
+
+// firstYear is the earliest year of a date. Smaller numbers are too easily taken for one.
+const firstYear = 1901
 
 // value returns the text of a cell by its stored and its shown value.
 func (b *Book) value(raw, shown string) string {
 	n, err := strconv.ParseFloat(raw, 64)
-	switch {
-	case err != nil || raw == shown:
+	if err != nil || raw == shown {
 		return raw
+	}
+	at, _ := excelize.ExcelDateToTime(n, b.from1904) // the zero time for a negative number
+	at = at.Round(time.Second)
+	switch {
 	case shown == "TRUE" || shown == "FALSE", strings.TrimLeft(shown, "0") == raw: // or an id with leading zeros
 		return shown
-	case shownDate.MatchString(shown):
-		if at, err := excelize.ExcelDateToTime(n, b.from1904); err == nil {
-			return strings.TrimSuffix(at.Round(time.Second).Format(time.DateTime), " 00:00:00")
-		}
+	case isDate(at, raw, shown):
+		return strings.TrimSuffix(at.Format(time.DateTime), " 00:00:00")
 	case shownTime.MatchString(shown):
 		return shown
 	case strings.Trim(raw, "0123456789") == "":

@@ -21,6 +21,8 @@ func TestCellsKeepTheirValues(t *testing.T) {
 	}{
 		"A2": {123456789012, "0.00E+00"}, "B2": {45355.25, "dd.mm.yyyy hh:mm"}, "C2": {45355, "mm-dd-yy"}, "D2": {0.1, "0%"}, "E2": {7, "000"},
 		"F2": {true, "General"}, "G2": {"a,b", "@"}, "H2": {0.25, "h:mm"}, "I2": {1234567, "#,##0"},
+		"A3": {45355, `0 "octets"`}, "B3": {123456, "00-00-00"}, "C3": {45355, "yyyy-mm"}, "D3": {45355, "m/d"}, "E3": {45355, `yyyy"年"m"月"d"日"`},
+		"F3": {45355, "mmmm yyyy"}, "G3": {1.1, `0.0 "kg"`}, "H3": {45355.75, "d-mmm-yy h:mm AM/PM"}, "I3": {1.25, "[h]:mm"},
 	} {
 		style, err := made.NewStyle(&excelize.Style{CustomNumFmt: &c.format})
 		require.NoError(t, errors.Join(err, made.SetCellValue("Sheet1", cell, c.value), made.SetCellStyle("Sheet1", cell, cell, style)))
@@ -36,7 +38,8 @@ func TestCellsKeepTheirValues(t *testing.T) {
 	require.Equal(t, []Sheet{{"Sheet1", false}, {"Old", true}}, book.Sheets())
 	text, err := io.ReadAll(book.CSV("Sheet1"))
 	require.NoError(t, err)
-	require.Equal(t, "\n123456789012,2024-03-04 06:00:00,2024-03-04,0.1,007,TRUE,\"a,b\",6:00,1234567\n", string(text))
+	require.Equal(t, "\n123456789012,2024-03-04 06:00:00,2024-03-04,0.1,007,TRUE,\"a,b\",6:00,1234567\n"+
+		"45355,123456,2024-03-04,2024-03-04,2024-03-04,2024-03-04,1.1,2024-03-04 18:00:00,30:00\n", string(text))
 	_, err = io.ReadAll(book.CSV("Missing"))
 	require.Error(t, err)
 	require.NoError(t, book.Close())

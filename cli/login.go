@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 // loginCmd saves a token for the commands that follow.
@@ -83,7 +84,7 @@ func (l *loginCmd) credentials(s *Streams, saved *savedLogin) (cfg client.Config
 	}
 	switch {
 	case l.TokenFile != "":
-		cfg.Token, err = ReadSecret(l.TokenFile)
+		cfg.Token, err = textfile.ReadToken(l.TokenFile)
 	case l.Cert != "":
 		cfg.X509 = true
 		cfg.TLS, err = TLSConfig("", ca, l.Cert, l.Key)

@@ -11,10 +11,9 @@ import (
 	"strings"
 
 	"golang.org/x/term"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"github.com/dapple-catalogue/dapple/internal/password"
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 // passwordVariable is the variable of --password.
@@ -74,17 +73,11 @@ var ErrNoSecret = errors.New("is empty")
 // ReadSecret returns the content of a file without the line break at its end. If there is none, the error is
 // ErrNoSecret. A byte order mark, as programs on Windows write it, selects UTF-8 or UTF-16.
 func ReadSecret(file string) (string, error) {
-	b, err := os.ReadFile(file)
+	b, err := textfile.Read(file)
 	if err != nil {
 		return "", err // which names the file
 	}
-	secret, marked := strings.CutPrefix(string(b), "\ufeff")
-	if !marked {
-		if secret, _, err = transform.String(unicode.BOMOverride(transform.Nop), secret); err != nil {
-			return "", fmt.Errorf("%s: %w", file, err)
-		}
-	}
-	secret = strings.TrimRight(secret, "\r\n")
+	secret := strings.TrimRight(string(b), "\r\n")
 	if secret == "" {
 		return "", fmt.Errorf("%s %w", file, ErrNoSecret)
 	}

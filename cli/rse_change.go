@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -15,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/locations"
 	"github.com/dapple-catalogue/dapple/internal/rseattr"
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 type rseAddCmd struct {
@@ -248,8 +251,13 @@ func readDocument(file string) (json.RawMessage, error) {
 	} else {
 		document, err = os.ReadFile(file)
 	}
-	if err == nil && !json.Valid(document) {
-		err = fmt.Errorf("%s is no JSON document", file)
+	if err != nil {
+		return nil, err
 	}
-	return document, err
+	document = textfile.Decode(document)
+	var wrong *json.SyntaxError
+	if errors.As(json.Unmarshal(document, new(json.RawMessage)), &wrong) {
+		return nil, fmt.Errorf("%s is no JSON document: line %d: %w", file, 1+bytes.Count(document[:wrong.Offset], []byte("\n")), wrong)
+	}
+	return document, nil
 }

@@ -6,6 +6,8 @@ import (
 	"crypto/x509"
 	"os"
 	"path/filepath"
+
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 // TLSConfig returns the configuration of connections that trusts only the authorities in the file or folder ca, and
@@ -27,7 +29,7 @@ func TLSConfig(prefix, ca, cert, key string) (*tls.Config, error) {
 		}
 	}
 	if cert != "" {
-		pair, err := tls.LoadX509KeyPair(cert, cmp.Or(key, cert))
+		pair, err := readKeyPair(cert, cmp.Or(key, cert))
 		if err != nil {
 			return nil, usageError("--%scert: %w", prefix, err)
 		}
@@ -36,11 +38,20 @@ func TLSConfig(prefix, ca, cert, key string) (*tls.Config, error) {
 	return config, nil
 }
 
+func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, certErr := textfile.Read(certFile)
+	key, keyErr := textfile.Read(keyFile)
+	if err := cmp.Or(certErr, keyErr); err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
+}
+
 // readAuthorities returns a file, or all files of a folder such as /etc/grid-security/certificates.
 // The folder's other files, such as revocation lists, have no certificates and do no harm.
 func readAuthorities(name string) (pem []byte, err error) {
 	if info, err := os.Stat(name); err != nil || !info.IsDir() {
-		return os.ReadFile(name)
+		return textfile.Read(name)
 	}
 	entries, err := os.ReadDir(name)
 	if err != nil {
@@ -51,7 +62,7 @@ func readAuthorities(name string) (pem []byte, err error) {
 		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() { // a link may lead nowhere
 			continue
 		}
-		text, err := os.ReadFile(file)
+		text, err := textfile.Read(file)
 		if err != nil {
 			return nil, err
 		}

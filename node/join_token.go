@@ -3,13 +3,13 @@ package node
 import (
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 // joinToken returns the node's join token, "" for none. The file is read at each try to join.
@@ -17,7 +17,7 @@ func (c Config) joinToken() (string, error) {
 	if c.JoinTokenFile == "" {
 		return c.JoinToken, nil
 	}
-	b, err := os.ReadFile(c.JoinTokenFile)
+	b, err := textfile.Read(c.JoinTokenFile)
 	if err != nil {
 		return "", fmt.Errorf("join token: %w", err)
 	}

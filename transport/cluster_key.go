@@ -12,6 +12,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 // minKey is the shortest cluster key: a peer can try keys offline against one recorded proof.
@@ -64,7 +66,10 @@ func (k *KeyFile) reload() (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("cluster key: %w", err)
 	}
-	keys, err := parseKeys(b)
+	keys, err := parseKeys(b) // earlier releases use these bytes, also with a byte order mark
+	if err != nil {
+		keys, err = parseKeys(textfile.Decode(b))
+	}
 	if err != nil {
 		return false, fmt.Errorf("cluster key: %s: %w", k.path, err)
 	}
@@ -93,6 +98,12 @@ func parseKeys(b []byte) ([]clusterKey, error) {
 	return keys, nil
 }
 
+// isMarked reports whether the first key begins with a byte order mark.
+func (k *KeyFile) isMarked() bool {
+	first := k.current()[0].secret
+	return !bytes.Equal(textfile.Decode(first), first)
+}
+
 func (k *KeyFile) current() []clusterKey {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -101,6 +112,10 @@ func (k *KeyFile) current() []clusterKey {
 
 // watchKey reads the keys again, and ends the connections that were proved by a key which is no longer there.
 func (t *Transport) watchKey() {
+	if t.cfg.Key.isMarked() {
+		t.cfg.Logger.Warn("the file of the cluster key begins with a byte order mark, which counts as part of the key: "+
+			"save the file in the same encoding on all nodes", "file", t.cfg.Key.path)
+	}
 	tick := time.NewTicker(keyInterval)
 	defer tick.Stop()
 	failing := false

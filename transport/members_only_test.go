@@ -184,6 +184,22 @@ func TestKeyFileIsChecked(t *testing.T) {
 	require.ErrorContains(t, err, "not both")
 }
 
+// A file in UTF-16 has the same key. A mark before UTF-8 stays part of the key, as in earlier releases.
+func TestKeyFilesOfWindows(t *testing.T) {
+	key := newKey(t)
+	open := func(content string) *KeyFile {
+		path := filepath.Join(t.TempDir(), "keys")
+		require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+		k, err := OpenKeyFile(path)
+		require.NoError(t, err)
+		return k
+	}
+	wide := open("\xff\xfe" + strings.Join(strings.Split(key+"\r\n", ""), "\x00") + "\x00")
+	require.Equal(t, key, string(wide.current()[0].secret))
+	require.False(t, wide.isMarked())
+	require.True(t, open("\ufeff"+key).isMarked())
+}
+
 // More silent connections than a node accepts do not keep members out, with a cluster key or with
 // TLS.
 func TestSilentConnectionsDoNotKeepMembersOut(t *testing.T) {

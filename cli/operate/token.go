@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 // tokenCmd are the commands about tokens and the keys that sign them.
@@ -33,11 +33,11 @@ func (r *revokeCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if r.Of != "" {
 			return c.RevokeTokens(ctx, r.Of)
 		}
-		token, err := os.ReadFile(r.TokenFile)
+		token, err := textfile.ReadToken(r.TokenFile)
 		if err != nil {
 			return err
 		}
-		return c.RevokeToken(ctx, string(token))
+		return c.RevokeToken(ctx, token)
 	})
 }
 

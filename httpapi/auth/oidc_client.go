@@ -9,12 +9,13 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
+
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 // callbackPath is where an issuer sends browsers back to, as in Rucio.
@@ -49,7 +50,7 @@ func readRegistrations(file string) (map[string]registration, error) {
 	if file == "" {
 		return nil, nil
 	}
-	text, err := os.ReadFile(file)
+	text, err := textfile.Read(file)
 	if err != nil {
 		return nil, fmt.Errorf("oidc-client-file: %w", err)
 	}

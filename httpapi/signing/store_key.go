@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"strconv"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 // services are the kinds of stores. Google's takes the signatures of S3 with HMAC keys.
@@ -37,7 +37,7 @@ func (s Signer) keyOf(element *rse.RSE) (key storeKey, err error) {
 	if s.Keys == "" {
 		return key, command.Errorf(command.CodeUnsupportedOperation, "this node has no keys of stores: start it with --store-keys")
 	}
-	b, err := os.ReadFile(s.Keys)
+	b, err := textfile.Read(s.Keys)
 	if err != nil {
 		return key, fmt.Errorf("store-keys: %w", err)
 	}

@@ -18,16 +18,18 @@ import (
 
 // accountCmd are the commands about accounts and how they log in.
 type accountCmd struct {
-	List           accountListCmd    `cmd:"" help:"List the accounts."`
-	Show           accountShowCmd    `cmd:"" help:"Show an account with its limits and what its rules use."`
-	Add            accountAddCmd     `cmd:"" help:"Add an account."`
-	Delete         accountDeleteCmd  `cmd:"" help:"Delete an account. It can no longer log in; its data and rules stay."`
-	AddMover       addMoverCmd       `cmd:"" help:"Add an account with a login that may run a mover at some RSEs, and has no power at others."`
-	AddIdentity    addIdentityCmd    `cmd:"" help:"Let someone log in to an account: with a password, a certificate or an OpenID Connect token."`
-	DeleteIdentity deleteIdentityCmd `cmd:"" help:"Stop someone from logging in to an account."`
-	Limit          accountLimitCmd   `cmd:"" help:"Limit how much the rules of an account may use at an RSE."`
-	May            accountMayCmd     `cmd:"" help:"Say whether an account may do something, and why."`
-	SetPassword    setPasswordCmd    `cmd:"" help:"Change your password, or as an admin reset that of another user name."`
+	List           accountListCmd     `cmd:"" help:"List the accounts."`
+	Show           accountShowCmd     `cmd:"" help:"Show an account with its limits and what its rules use."`
+	Add            accountAddCmd      `cmd:"" help:"Add an account."`
+	Delete         accountDeleteCmd   `cmd:"" help:"Delete an account. It can no longer log in; its data and rules stay."`
+	Identity       accountIdentityCmd `cmd:"" help:"Show or change who can log in to an account."`
+	Quota          accountQuotaCmd    `cmd:"" help:"Show or change how much the rules of an account may use at RSEs."`
+	AddMover       addMoverCmd        `cmd:"" help:"Add an account with a login that may run a mover at some RSEs, and has no power at others."`
+	AddIdentity    addIdentityCmd     `cmd:"" help:"Let someone log in to an account: with a password, a certificate or an OpenID Connect token."`
+	DeleteIdentity deleteIdentityCmd  `cmd:"" help:"Stop someone from logging in to an account."`
+	Limit          accountLimitCmd    `cmd:"" help:"Limit how much the rules of an account may use at an RSE."`
+	May            accountMayCmd      `cmd:"" help:"Say whether an account may do something, and why."`
+	SetPassword    setPasswordCmd     `cmd:"" help:"Change your password, or as an admin reset that of another user name."`
 }
 
 type accountListCmd struct {
@@ -215,21 +217,35 @@ type accountLimitCmd struct {
 
 // Run sets or deletes the limit.
 func (l *accountLimitCmd) Run(ctx context.Context, s *Streams) error {
-	limit, text := int64(-1), strings.Join(l.Bytes, " ") // 20 TB are two arguments
-	stored := text
-	if text != "none" && text != "unlimited" {
-		var wanted byteSize
-		if err := wanted.UnmarshalText([]byte(text)); err != nil {
-			return &exitError{ExitUsage, err}
-		}
-		limit, stored = int64(wanted), wanted.String()
+	text := strings.Join(l.Bytes, " ") // 20 TB are two arguments
+	if _, _, err := parseQuota(text); err != nil {
+		return err
 	}
-	return l.Do(s, func(api *client.Client) error {
-		if text == "none" {
-			return s.done(api.DeleteAccountLimit(ctx, l.Name, l.RSE), "%s can have no rules at %s", l.Name, l.RSE)
-		}
-		return s.done(api.SetAccountLimit(ctx, l.Name, l.RSE, limit), "%s may use %s at %s", l.Name, stored, l.RSE)
-	})
+	return l.Do(s, func(api *client.Client) error { return setQuota(ctx, s, api, l.Name, l.RSE, text) })
+}
+
+// parseQuota reads a size, "unlimited" or "none", and returns it with its text for a notice.
+func parseQuota(text string) (limit int64, stored string, err error) {
+	if text == "none" || text == "unlimited" {
+		return -1, text, nil
+	}
+	var wanted byteSize
+	if err := wanted.UnmarshalText([]byte(text)); err != nil {
+		return 0, "", &exitError{ExitUsage, err}
+	}
+	return int64(wanted), wanted.String(), nil
+}
+
+// setQuota sets the quota of an account at an RSE, or deletes it for "none".
+func setQuota(ctx context.Context, s *Streams, api *client.Client, account, rse, text string) error {
+	limit, stored, err := parseQuota(text)
+	switch {
+	case err != nil:
+		return err
+	case text == "none":
+		return s.done(api.DeleteAccountLimit(ctx, account, rse), "%s can have no rules at %s", account, rse)
+	}
+	return s.done(api.SetAccountLimit(ctx, account, rse, limit), "%s may use %s at %s", account, stored, rse)
 }
 
 // usageCmd shows what the rules of an account use.

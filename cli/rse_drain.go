@@ -49,6 +49,7 @@ type drainedRule struct {
 type drain struct {
 	*rseDrainCmd
 	drainTargets
+	drainForecast
 	progress io.Writer
 	// report prints a rule at once, for programs and for a dry run.
 	report func(*drainedRule) error
@@ -78,6 +79,7 @@ func (c *rseDrainCmd) Run(ctx context.Context, s *Streams) error {
 		return err
 	}
 	d := &drain{rseDrainCmd: c, progress: s.Err, report: line, before: map[string]rseSet{}, began: time.Now()}
+	d.drainForecast = drainForecast{streams: s, asked: map[string]bool{}, planned: map[[2]string]float64{}}
 	atEnd := !c.ForPrograms() && !c.DryRun // people only want to know which rules have stayed
 	if atEnd {
 		d.report = func(*drainedRule) error { return nil }
@@ -239,6 +241,9 @@ func (d *drain) move(ctx context.Context, r *client.Rule) (moves bool, err error
 	}
 	moved := &drainedRule{ID: r.ID, Account: r.Account, DID: r.Scope + ":" + r.Name, Result: "MOVES", RSEExpression: expression}
 	if d.DryRun {
+		if err := d.forecast(ctx, r, expression); err != nil {
+			return false, err
+		}
 		return true, d.report(moved)
 	}
 	moved.Successor, err = d.api.MoveRule(ctx, r.ID, expression)

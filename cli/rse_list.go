@@ -26,6 +26,7 @@ type rseCmd struct {
 	Update    rseUpdateCmd    `cmd:"" help:"Open or close an RSE for reading, writing and deleting."`
 	Delete    rseDeleteCmd    `cmd:"" help:"Delete an RSE that has no replicas. No file on its storage is touched."`
 	Attribute rseAttributeCmd `cmd:"" help:"Show or change the attributes of an RSE."`
+	Protocol  rseProtocolCmd  `cmd:"" help:"Show or change the protocols of an RSE."`
 	Limit     rseLimitCmd     `cmd:"" help:"Show or change the limits of an RSE, such as MinFreeSpace."`
 	Distance  rseDistanceCmd  `cmd:"" help:"Show or change how far it is from one RSE to another."`
 	Transfers rseTransfersCmd `cmd:"" help:"Show or change how many copies may run at a time, and how fast."`

@@ -1,0 +1,80 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// drainForecast warns of the moves of a dry run that the server would refuse. Only the server knows all
+// exemptions from quotas, so these are warnings and not results.
+type drainForecast struct {
+	streams *Streams
+	// asked has the owners for whose rules the permission was checked.
+	asked map[string]bool
+	// planned has the bytes of the earlier moves, by owner and RSE expression.
+	planned map[[2]string]float64
+}
+
+// forecast warns if the permission or the quota for a move is missing.
+func (d *drain) forecast(ctx context.Context, r *client.Rule, expression string) error {
+	if !d.asked[r.Account] {
+		d.asked[r.Account] = true
+		me, err := d.api.Whoami(ctx)
+		if err != nil {
+			return err
+		}
+		may, err := d.api.May(ctx, me.Account, "move_rule", r.Account, d.RSE)
+		if err == nil && !may.Allowed { // an older node cannot say
+			d.streams.warn([]string{fmt.Sprintf("the rules of %s would stay: %s lacks the permission move_rule", r.Account, me.Account)})
+		}
+	}
+	lack, err := d.lackOfQuota(ctx, r, expression)
+	if lack != "" {
+		d.streams.warn([]string{fmt.Sprintf("the rule %s would stay, unless it is exempt from quotas: %s", r.ID, lack)})
+	}
+	if errors.Is(err, client.ErrDenied) { // the quotas of other accounts are not for everyone
+		return nil
+	}
+	return err
+}
+
+// lackOfQuota says which quota a rule lacks at the RSEs of an expression, or returns "".
+func (d *drain) lackOfQuota(ctx context.Context, r *client.Rule, expression string) (string, error) {
+	rses, err := d.rsesIn(ctx, expression)
+	if err != nil {
+		return "", err
+	}
+	usages, err := collect(d.api.AccountUsage(ctx, r.Account, ""))
+	if err != nil {
+		return "", err
+	}
+	var left float64 // a sum of limits can exceed an integer
+	usable, unlimited := 0, false
+	for _, u := range usages {
+		if slices.Contains(rses, u.RSE) && (u.Limit < 0 || int64(u.Limit) > u.Bytes) {
+			usable, unlimited, left = usable+1, unlimited || u.Limit < 0, left+float64(int64(u.Limit)-u.Bytes)
+		}
+	}
+	if usable < r.Copies {
+		return fmt.Sprintf("%s has quota left at %d RSEs of %s, and needs %d", r.Account, usable, expression, r.Copies), nil
+	}
+	if unlimited {
+		return "", nil
+	}
+	did, err := d.api.CountDID(ctx, client.DIDName{Scope: r.Scope, Name: r.Name})
+	if err != nil || did.Bytes == nil {
+		return "", err
+	}
+	key, needed := [2]string{r.Account, expression}, float64(*did.Bytes)*float64(r.Copies)
+	if left -= d.planned[key]; left <= needed {
+		return fmt.Sprintf("%s has %s of quota left at %s, and needs more than %s", r.Account, humanize.Bytes(uint64(left)), expression, humanize.Bytes(uint64(needed))), nil
+	}
+	d.planned[key] += needed
+	return "", nil
+}

@@ -88,7 +88,7 @@ var imports = map[string][]string{
 	"backup/segment": {"backup"},
 	"storage":        {"internal/diskspace"},
 
-	"transport":           {"command"},
+	"transport":           {"internal/textfile", "command"},
 	"cluster/admission":   {"transport", "command"},
 	"cluster/alarm":       {},
 	"cluster/discovery":   {},
@@ -133,7 +133,7 @@ var imports = map[string][]string{
 	"httpapi/geo":    {"httpapi/rucio", "catalogue/query", "catalogue/kv", "catalogue/rse", "command"},
 	"httpapi/edge":   {"httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/settings", "internal/share", "internal/slots"},
 	"httpapi/server": {"httpapi/edge", "httpapi/rucio", "command", "internal/connlimit", "internal/plainhttp"},
-	"httpapi/auth":   {"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/password", "internal/settings"},
+	"httpapi/auth":   {"internal/textfile", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/password", "internal/settings"},
 	"httpapi/operate": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse",
 		"client", "cluster", "cluster/members", "cluster/voters", "command", "internal/upgrade",
@@ -157,7 +157,7 @@ var imports = map[string][]string{
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "catalogue/rse", "catalogue/limit",
 		"catalogue/transfer", "catalogue/report", "command",
 	},
-	"httpapi/signing": {"httpapi/edge", "catalogue/kv", "catalogue/account", "catalogue/rse", "command"},
+	"httpapi/signing": {"internal/textfile", "httpapi/edge", "catalogue/kv", "catalogue/account", "catalogue/rse", "command"},
 	"httpapi/traces":  {"httpapi/edge", "httpapi/rucio", "httpapi/state", "command", "internal/logfile"},
 	"httpapi": {
 		"internal/storedpath", "httpapi/accounts", "httpapi/auth", "httpapi/dumps", "httpapi/edge", "httpapi/geo", "httpapi/movers", "httpapi/operate", "httpapi/reports",
@@ -166,12 +166,12 @@ var imports = map[string][]string{
 		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/settings", "internal/slots",
 	},
 
-	"console":      {"internal/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/severity", "internal/typo", "internal/slots"},
+	"console":      {"internal/where", "internal/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/severity", "internal/typo", "internal/slots"},
 	"console/form": {"internal/units"},
 	"console/load": {},
 
 	"node": {
-		"console", "backup", "backup/segment", "storage", "cluster", "cluster/health", "cluster/nodefile", "cluster/raftlog", "cluster/recovery", "cluster/voters", "fsm", "httpapi", "httpapi/auth", "httpapi/edge", "httpapi/operate", "httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "transport",
+		"internal/textfile", "console", "backup", "backup/segment", "storage", "cluster", "cluster/health", "cluster/nodefile", "cluster/raftlog", "cluster/recovery", "cluster/voters", "fsm", "httpapi", "httpapi/auth", "httpapi/edge", "httpapi/operate", "httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "transport",
 		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/damage", "catalogue/invariants", "catalogue/subscription",
 		"command", "internal/connlimit", "internal/halt", "internal/logfile", "internal/logqueue", "internal/openfiles", "internal/password", "internal/settings", "internal/tracing", "internal/upgrade",
 	},
@@ -187,11 +187,13 @@ var imports = map[string][]string{
 	"storagecheck": {"internal/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/jsondiff"},
 
-	"cli":         {"client", "internal/rseattr", "cli/internal/columns", "cli/internal/custody", "internal/durable", "internal/severity", "internal/typo", "internal/password", "internal/units", "internal/localcopies", "internal/locations", "internal/storageflags"},
-	"cli/operate": {"cli", "client", "internal/units"},
+	"cli":         {"internal/textfile", "internal/where", "client", "internal/rseattr", "cli/internal/columns", "cli/internal/custody", "internal/durable", "internal/severity", "internal/typo", "internal/password", "internal/units", "internal/localcopies", "internal/locations", "internal/storageflags"},
+	"cli/operate": {"internal/textfile", "cli", "client", "internal/units"},
 
 	"cmd/dapple/internal/flagvalue": {"internal/units"},
 	"cmd/dapple/internal/workbook":  {},
+	"internal/textfile":             {},
+	"internal/where":                {},
 	"internal/listing":              {"dump"},
 	"importer/internal/mirror":      {"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "client", "command"},
 

@@ -32,7 +32,6 @@ nav:
       - Upload and download: use/upload-and-download.md
       - Rules: use/rules.md
       - Subscriptions: use/subscriptions.md
-      - Which copies count: use/good-copies.md
       - Damaged files: use/damaged-files.md
       - Trash: use/trash.md
       - API: use/api.md
@@ -64,24 +63,31 @@ nav:
       - Sizing: operate/sizing.md
       - Several clusters: operate/several-clusters.md
   - Reference:
+      - Glossary: reference/glossary.md
       - Commands: reference/commands.md
       - Flags of serve: reference/flags.md
       - Cluster settings: reference/cluster-settings.md
       - Exit codes: reference/exit-codes.md
+      - Console details: reference/console-details.md
       - Routes: reference/routes.md
       - API details: reference/api-details.md
       - Permissions: reference/permissions.md
       - Names and paths: reference/names-and-paths.md
       - Limits: reference/limits.md
+      - Alerts and alarms: reference/alerts.md
       - Metrics: reference/metrics.md
       - Guarantees: reference/guarantees.md
       - Formats: reference/formats.md
       - Security model: reference/security-model.md
       - Node details: reference/node-details.md
+      - Backup details: reference/backup-details.md
+      - Proxy details: reference/proxy-details.md
       - Clock details: reference/clock-details.md
       - Rule details: reference/rule-details.md
+      - Which copies count: reference/good-copies.md
       - Mover details: reference/use-mover.md
       - Deletions and repairs: reference/deletions.md
+      - Import details: reference/import-details.md
       - Storage check details: reference/storage-check-details.md
       - Migration details: reference/use-migration.md
       - Differences between releases: reference/release-differences.md

@@ -1,4 +1,4 @@
-# Alerts for a cluster of Dapple. docs/operate/monitoring.md explains each of them.
+# Alerts for a cluster of Dapple. docs/reference/alerts.md explains each of them.
 groups:
   - name: dapple
     rules:

@@ -69,9 +69,9 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 	}
 }
 
-// TestManualHasEachAlert compares the page about monitoring with the alerts, both ways.
+// TestManualHasEachAlert compares the reference page with the alerts, both ways.
 func TestManualHasEachAlert(t *testing.T) {
-	text, err := os.ReadFile("../../docs/operate/monitoring.md")
+	text, err := os.ReadFile("../../docs/reference/alerts.md")
 	require.NoError(t, err)
 	var documented []string
 	for _, m := range regexp.MustCompile("(?m)^\\| `(Dapple\\w+)` ").FindAllStringSubmatch(string(text), -1) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -88,7 +87,7 @@ func (c *Config) UsablePFNs(ctx context.Context) (func(rse string, pfns []string
 	signed := c.withoutUnsigned(ctx)
 	return func(rse string, pfns []string) []string {
 		return signed(rse, slices.DeleteFunc(slices.Clone(pfns), func(pfn string) bool {
-			if strings.HasPrefix(pfn, "file://") {
+			if scheme, _, _ := strings.Cut(pfn, "://"); strings.EqualFold(scheme, "file") {
 				return c.FolderRSEs != "" && !own[rse]
 			}
 			return !c.mayUse(pfn)
@@ -119,11 +118,5 @@ func keepUsableCopy(usable func(rse string, pfns []string) []string, job *client
 // mayUse reports whether the server of a PFN is one of Hosts. The catalogue decides the same in transfer.Mover.mayUse, and
 // wants addresses of IPv6 in brackets.
 func (c *Config) mayUse(pfn string) bool {
-	_, rest, _ := strings.Cut(pfn, "://")
-	address, _, _ := strings.Cut(rest, "/")
-	host := strings.ToLower((&url.URL{Host: address}).Hostname())
-	return len(c.Hosts) == 0 || slices.ContainsFunc(c.Hosts, func(one string) bool {
-		one = strings.Trim(strings.TrimPrefix(strings.ToLower(one), "."), "[]")
-		return host == one || strings.HasSuffix(host, "."+one)
-	})
+	return len(c.Hosts) == 0 || storage.AtHosts(pfn, c.Hosts)
 }

@@ -266,3 +266,35 @@ func TestScrubGoesPastBadFiles(t *testing.T) {
 	require.EqualValues(t, 1, done.Damaged)
 	require.EqualValues(t, 1, s.verification(clientName("z"), "ONE").Verified)
 }
+
+// In a person's folder, only a person gives up a file, and only the one that was there at that time.
+func TestFolderInPlaceIsRepairedOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	one, two := s.folder("ONE"), s.folder("TWO")
+	require.NoError(t, s.SetRSEAttribute(t.Context(), "ONE", "in_place", true))
+	reasons := map[string]string{
+		"older": "", "reported": "reported 5 times as suspicious", "read": "read twice by a mover: it differs", "back": "missing from the storage",
+		"edited-again": "rot", "given-up": "rot",
+	}
+	for name, reason := range reasons {
+		s.put("TWO", two, name, "content")
+		s.want(s.put("ONE", one, name, "content"), "ONE")
+		store(t, one, name, "an older version", time.Now().Add(-time.Hour))
+		if reason != "" {
+			_, err := s.DeclareBadAt(t.Context(), "ONE", []client.DIDName{clientName(name)}, reason)
+			require.NoError(t, err)
+		}
+	}
+	s.put("ONE", one, "good", "content")
+	store(t, one, "edited-again", "an older version", time.Now().Add(time.Minute))
+	_, found := s.survey()
+	require.Equal(t, "content", contentOf(t, one, "given-up"))
+	delete(reasons, "given-up")
+	for name := range reasons {
+		require.Equal(t, "an older version", contentOf(t, one, name), name)
+	}
+	require.EqualValues(t, 1, found.Damaged)
+	require.Equal(t, "AVAILABLE", s.states(clientName("older"))["ONE"])
+	require.Contains(t, strings.Join(s.suspicions(), "\n"), "ONE older")
+}

@@ -194,7 +194,11 @@ func (m *Mover) write(ctx context.Context, from, to storage.Replica, write func(
 			return nil, err
 		}
 		r = &sourceReader{r, &job.atSource, ctx.Err}
-		return newCheckedReader(r, &job.DeletionJob, func(n int) error { return progress(int64(n)) }), nil
+		r = newCheckedReader(r, &job.DeletionJob, func(n int) error { return progress(int64(n)) })
+		if m.cfg.CheckMD5 && job.Adler32 != "" && job.MD5 != "" && !job.md5OfSource {
+			r = newCheckedReader(r, &client.DeletionJob{Bytes: job.Bytes, MD5: job.MD5}, func(int) error { return nil })
+		}
+		return r, nil
 	}
 	mine := func(ctx context.Context) bool { return m.mine(ctx, job) }
 	compare := func(r io.Reader) error { return compareFile(r, &job.DeletionJob, moved) }

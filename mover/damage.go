@@ -145,7 +145,10 @@ func (m *Mover) judge(ctx context.Context, f *storedFile, replica storage.Replic
 		err = m.checkUnchanged(ctx, f, replica, difference(wrong))
 	}
 	if err == nil {
-		if err = m.prove(ctx, f, replica, wrong); err != nil {
+		if err = m.checkDeclarable(ctx, f.RSE); err == nil {
+			err = m.prove(ctx, f, replica, wrong)
+		}
+		if err != nil {
 			err = errors.Join(err, m.doubt(ctx, f, "read by a mover: "+difference(wrong)))
 		}
 	}
@@ -158,7 +161,7 @@ func (m *Mover) judge(ctx context.Context, f *storedFile, replica storage.Replic
 	if err != nil {
 		return fmt.Errorf("%w (%w): %w", errUnproven, wrong, err)
 	}
-	declaration := f.declaration("read twice by a mover: " + difference(wrong))
+	declaration := f.declaration(reasonReadTwice + difference(wrong))
 	state, err := m.cfg.Client.DeclareDamaged(ctx, declaration)
 	if errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrBlocked) { // another site's RSE, or too many files
 		err = errors.Join(err, m.doubt(ctx, f, declaration.Reason))
@@ -209,7 +212,7 @@ func (m *Mover) logFinding(f *storedFile, found error) {
 func (m *Mover) confirm(ctx context.Context, replica storage.Replica, shown error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, errStalled)
 	defer cancel()
-	return replica.Confirm(ctx, shown)
+	return m.await(ctx, func() error { return replica.Confirm(ctx, shown) }, replica)
 }
 
 // stateSuspicious is what a damaged replica is declared to be if it is the only one that can be read.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -57,7 +56,7 @@ func (m *Mover) proveRepair(ctx context.Context, job *copyJob, file storage.Stor
 	if other, err := m.otherUser(ctx, users, job.Job); err != nil || other != nil {
 		return verdict{}, cmp.Or(err, fmt.Errorf("it is the file of %s", other))
 	}
-	inPlace, err := m.checkInPlace(ctx, job)
+	inPlace, err := m.checkInPlace(ctx, job, info)
 	if err != nil {
 		return verdict{}, err
 	}
@@ -76,21 +75,6 @@ func (m *Mover) proveRepair(ctx context.Context, job *copyJob, file storage.Stor
 		err = errLost
 	}
 	return verdict{destroy: true}, err
-}
-
-// checkInPlace reports whether the RSE of a copy is a person's folder. There, a file in the way is that person's own, and
-// it returns an error unless the file is a replica that was declared bad.
-func (m *Mover) checkInPlace(ctx context.Context, job *copyJob) (inPlace bool, err error) {
-	attributes, err := m.cfg.Client.RSEAttributes(ctx, job.RSE)
-	if err != nil || attributes["in_place"] != true {
-		return false, err
-	}
-	for bad, err := range m.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "B", RSE: job.RSE}) {
-		if err != nil || bad.Scope == job.Scope && bad.Name == job.Name {
-			return true, err
-		}
-	}
-	return true, errors.New("it has other content, and the folder was catalogued in place: move it away")
 }
 
 // proveReplaceable returns nil if a file may be overwritten without a trash: the source is right, and the file is

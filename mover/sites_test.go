@@ -171,4 +171,6 @@ func TestHostsOfIPv6(t *testing.T) {
 	cfg := Config{Hosts: []string{"[::1]"}}
 	require.True(t, cfg.mayUse("davs://[::1]:443/f"))
 	require.False(t, cfg.mayUse("davs://[::2]:443/f"))
+	cfg.Hosts = []string{"allowed.invalid"}
+	require.False(t, cfg.mayUse("davs://[::1%25.allowed.invalid]:443/f"), "a zone is no domain")
 }

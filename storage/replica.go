@@ -170,6 +170,9 @@ func parsePFN(pfn string) (*url.URL, error) {
 	if err != nil {
 		return nil, err
 	}
+	if strings.ContainsAny(scheme+address, "#?") {
+		return nil, fmt.Errorf("the address of %s has a # or a ?: correct the protocol of its RSE", u.Hostname())
+	}
 	u.Path = "/" + name
 	return u, nil
 }

@@ -215,10 +215,7 @@ func (w *web) token(to, asked *url.URL) (token, withheld string) {
 // withheld says why the token is not sent to an address, "" if it is.
 func (w *web) withheld(to, asked *url.URL) string {
 	host := strings.ToLower(to.Hostname())
-	within := func(domain string) bool {
-		domain = strings.TrimPrefix(strings.ToLower(domain), ".")
-		return host == domain || strings.HasSuffix(host, "."+domain)
-	}
+	within := func(domain string) bool { return isWithin(host, domain) }
 	if !within(asked.Hostname()) && !slices.ContainsFunc(w.access.TokenHosts, within) {
 		return fmt.Sprintf("the token is not sent to %s, to which %s redirects: allow it with --storage-token-hosts", host, asked.Hostname())
 	}

@@ -294,11 +294,18 @@ func TestAddedFilesAreNeverDeleted(t *testing.T) {
 	l.run(move)
 	l.run(move)
 	now := l.disk("data")
-	require.Subset(t, now, map[string]string{"kept": "one", "rotten": "two", "edited": "THREE", "unregistered": "mine"})
+	require.Equal(t, map[string]string{"kept": "one", "rotten": "TWO", "edited": "THREE", "also kept": "four", "unregistered": "mine"}, now,
+		"an older file that a person has put there looks like a rotten one")
+
+	l.prints("replica bad DATA lab:rotten --reason rot")
+	l.run(move)
+	now = l.disk("data")
+	require.Equal(t, "two", now["rotten"])
 	require.Contains(t, slices.Collect(maps.Values(now)), "TWO", "the trash has what the repair has replaced")
 
 	l.prints("rse attribute DATA trash_days=0")
-	l.write("data", map[string]string{"also kept": "FOUR"})
+	l.write("data", map[string]string{"kept": "ONE"})
+	l.prints("replica bad DATA lab:kept --reason rot")
 	now = l.disk("data")
 	l.run(move)
 	require.Equal(t, now, l.disk("data"), "without a trash, a repair would destroy the file")
@@ -308,7 +315,7 @@ func TestAddedFilesAreNeverDeleted(t *testing.T) {
 	l.prints("did delete lab:all --after 1s")
 	require.Eventually(t, func() bool {
 		l.run(move)
-		_, err := os.Stat("backup/lab/kept")
+		_, err := os.Stat("backup/lab/also kept")
 		return os.IsNotExist(err)
 	}, time.Minute, 200*time.Millisecond)
 	l.run(move)

@@ -1,0 +1,58 @@
+package mover
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// A folder that was catalogued in place belongs to a person, who may put an older file in the place of a registered
+// one. Nothing tells that from rot, so only a person gives up a file there.
+
+// reasonReadTwice begins the reason with which a mover declares a replica bad.
+const reasonReadTwice = "read twice by a mover: "
+
+// automaticReasons begin the declarations that no person has made: those of movers, of the leader after reports
+// by clients, and of storage checks, which found no file at all.
+var automaticReasons = [...]string{reasonReadTwice, "reported ", "missing from the storage"}
+
+func (m *Mover) isInPlace(ctx context.Context, rse string) (bool, error) {
+	attributes, err := m.cfg.Client.RSEAttributes(ctx, rse)
+	return attributes["in_place"] == true, err
+}
+
+// checkDeclarable returns an error if a mover must not declare replicas bad at an RSE.
+func (m *Mover) checkDeclarable(ctx context.Context, rse string) error {
+	if inPlace, err := m.isInPlace(ctx, rse); err != nil || !inPlace {
+		return err
+	}
+	return errors.New("the folder was catalogued in place, and a person may have put an older file there: to replace it, run dapple replica bad")
+}
+
+// checkInPlace reports whether the RSE of a copy is a person's folder. There, it returns an error unless a person
+// has declared the file that is in the way bad, and has not modified it since.
+func (m *Mover) checkInPlace(ctx context.Context, job *copyJob, info storage.Info) (inPlace bool, err error) {
+	if inPlace, err := m.isInPlace(ctx, job.RSE); err != nil || !inPlace {
+		return false, err
+	}
+	file := client.DIDName{Scope: job.Scope, Name: job.Name}
+	for bad, err := range m.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "B", RSE: job.RSE, File: file, Details: true}) {
+		if err != nil || bad.Scope == job.Scope && bad.Name == job.Name && givesUp(&bad, info) {
+			return true, err
+		}
+	}
+	return true, errors.New("it has other content, and the folder was catalogued in place: move it away")
+}
+
+func givesUp(bad *client.Declaration, info storage.Info) bool {
+	if bad.Reason != nil && slices.ContainsFunc(automaticReasons[:], func(reason string) bool { return strings.HasPrefix(*bad.Reason, reason) }) {
+		return false
+	}
+	declared, err := time.Parse(time.RFC1123, bad.CreatedAt) // in whole seconds
+	return err == nil && !modifiedSince(info, declared.Add(time.Second).UnixMicro())
+}

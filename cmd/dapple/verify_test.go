@@ -110,3 +110,32 @@ func TestVerifyRecordsOnlyInNamedFolders(t *testing.T) {
 	l.prints("verify lab:a --folder data")
 	require.Equal(t, "c4ca4238a0b923820dcc509a6f75849b\n", l.prints("did show lab:a -o {{.md5}}"))
 }
+
+func TestFilesWithoutACopyAreMissed(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"good": "1", "lost": "2", "packed": "3", "archive.zip": "4"})
+	l.prints("add data lab:all")
+	l.prints("rse update DATA --delete")
+	l.prints("did attach lab:archive.zip lab:packed")
+	l.prints("replica delete DATA lab:packed")
+	numbers, found := l.report(exitFindings, "verify lab:all")
+	require.Equal(t, []string{"unreadable lab:packed"}, found)
+	require.Subset(t, numbers, map[string]any{"files": 4.0, "read": 3.0})
+
+	l.prints("replica bad DATA lab:lost --reason gone")
+	l.prints("did detach lab:all lab:lost lab:packed") // as after the grace time
+	l.fails(cli.ExitFailure, "lab:lost is lost", "get lab:all copy")
+	require.Equal(t, map[string]string{"good": "1", "archive.zip": "4"}, l.disk("copy"))
+	l.fails(exitFindings, "lab:lost is lost", "verify lab:all")
+	for _, words := range []string{"get lab:all copy --ignore-lost", "verify lab:all --ignore-lost", "get lab:good copy", "verify lab:good"} {
+		l.prints(words)
+	}
+}
+
+func TestWaitCopiesNoEditThatKeepsTheAdler32(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"file": "aca"})
+	l.prints("add data lab:all")
+	l.prints("rse add DISK2 backup")
+	l.write("data", map[string]string{"file": "bab"})
+	l.fails(cli.ExitFailure, "its checksum is", "rule add lab:all 2 * --wait")
+	require.Empty(t, l.disk("backup"))
+}

@@ -220,7 +220,7 @@ var imports = map[string][]string{
 	"internal/adler":       {},
 	"internal/filetree":    {"internal/adler"},
 	"internal/localcopies": {"client", "mover", "storage", "internal/filetree", "internal/locations", "internal/progress"},
-	"internal/locations":   {"client"},
+	"internal/locations":   {"client", "internal/filetree"},
 	"internal/progress":    {},
 	"internal/spool":       {},
 

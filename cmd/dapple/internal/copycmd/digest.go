@@ -4,6 +4,7 @@ import (
 	"crypto/md5"
 	"encoding/hex"
 	"fmt"
+	"hash"
 	"io"
 	"strings"
 
@@ -13,35 +14,36 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// digest checks content in transit with one checksum: the Adler-32 if it is known, because an MD5 takes
-// several times as long.
+// digest checks content in transit. It computes an MD5 unless only an Adler-32 is known.
 type digest struct {
-	want filetree.Sums
-	size uint64
-	sum  interface {
-		io.Writer
-		Sum([]byte) []byte
-	}
+	want   filetree.Sums
+	size   uint64
+	weak   *adler.Sum
+	strong hash.Hash // may be nil
 }
 
 func newDigest(want filetree.Sums) *digest {
-	if want.Adler32 != "" {
-		return &digest{want: want, sum: adler.New()}
+	d := &digest{want: want, weak: adler.New()}
+	if want.MD5 != "" || want.Adler32 == "" {
+		d.strong = md5.New()
 	}
-	return &digest{want: want, sum: md5.New()}
+	return d
 }
 
 func (d *digest) Write(b []byte) (int, error) {
 	d.size += uint64(len(b))
-	return d.sum.Write(b)
+	if d.strong != nil {
+		_, _ = d.strong.Write(b)
+	}
+	return d.weak.Write(b)
 }
 
 func (d *digest) sums() filetree.Sums {
-	got := hex.EncodeToString(d.sum.Sum(nil))
-	if d.want.Adler32 != "" {
-		return filetree.Sums{Bytes: d.size, Adler32: got}
+	got := filetree.Sums{Bytes: d.size, Adler32: hex.EncodeToString(d.weak.Sum(nil))}
+	if d.strong != nil {
+		got.MD5 = hex.EncodeToString(d.strong.Sum(nil))
 	}
-	return filetree.Sums{Bytes: d.size, MD5: got}
+	return got
 }
 
 // compare returns storage.ErrDamaged if the size or a checksum that both sides have differs.

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/locations"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -20,6 +20,7 @@ type Get struct {
 	Arguments   []string `arg:"" name:"did-then-folder" sep:"none" help:"Files, datasets or containers as SCOPE:NAME, and then the folder to write to."`
 	RSEs        string   `name:"rses" env:"-" help:"RSE expression of where to read; everywhere by default." placeholder:"EXPRESSION"`
 	Overwrite   bool     `env:"-" help:"Replace files in the folder that have other content."`
+	IgnoreLost  bool     `env:"-" help:"Succeed although the scope has lost files, which may have been in the dataset."`
 	Options     options  `embed:""`
 }
 
@@ -33,6 +34,8 @@ type download struct {
 	// named reaches the folders that the user has named, and anywhere all folders of this host.
 	named, anywhere *storage.Replicas
 	usable          pfnFilter
+	// lost is set if files may have left the datasets.
+	lost error
 }
 
 // Run downloads all files that it can, and fails if there are others.
@@ -59,7 +62,13 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		d.report = startReport(s, "downloaded")
-		return d.report.conclude(c.Options.JSON, folder, d.run(ctx, dids, folder))
+		if err := d.report.conclude(c.Options.JSON, folder, d.run(ctx, dids, folder)); err != nil {
+			if d.lost != nil {
+				fmt.Fprintln(s.Err, "warning:", d.lost)
+			}
+			return err
+		}
+		return d.lost
 	})
 }
 
@@ -105,10 +114,12 @@ func (d *download) run(ctx context.Context, dids []client.DIDName, folder string
 	for range d.Options.Parallel {
 		group.Go(func() error { return d.work(ctx, queue) })
 	}
-	group.Go(func() error {
-		d.warnOfLost(ctx, list.collectionScopes)
-		return nil
-	})
+	if !d.IgnoreLost {
+		group.Go(func() error {
+			d.lost = locations.CheckNoneLost(ctx, d.api, list.scopes, d.report.say)
+			return nil
+		})
+	}
 	return group.Wait()
 }
 
@@ -170,23 +181,4 @@ func (d *download) work(ctx context.Context, queue <-chan *client.Replicas) erro
 		d.report.done(copied, f.Bytes)
 	}
 	return nil
-}
-
-// lostSearchTime bounds the search for lost files, which reads a whole scope.
-const lostSearchTime = 3 * time.Second
-
-// warnOfLost names a lost file of each scope. After its grace time such a file leaves its datasets, and the
-// catalogue no longer knows which they were. So this is only a hint, and an error does not matter.
-func (d *download) warnOfLost(ctx context.Context, scopes []string) {
-	ctx, cancel := context.WithTimeout(ctx, lostSearchTime)
-	defer cancel()
-	for _, scope := range scopes {
-		search := client.DIDSearch{Scope: scope, Type: "file", Conditions: map[string]string{"availability": "LOST"}, Limit: 1}
-		for lost, err := range d.api.SearchDIDs(ctx, search) {
-			if err == nil {
-				d.report.say(fmt.Sprintf("warning: %s:%s is lost, and lost files leave their datasets; list them with: "+
-					"dapple did list %[1]s --type file --where availability=LOST", scope, lost.Name))
-			}
-		}
-	}
 }

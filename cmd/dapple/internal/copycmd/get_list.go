@@ -22,8 +22,14 @@ import (
 // a node ends a list that is read as slowly as files arrive.
 type fileList struct {
 	file *os.File
-	// collectionScopes are the scopes of the datasets and containers that the user has named.
-	collectionScopes []string
+	// scopes are those of the datasets and containers that the user has named, and of their files.
+	scopes []string
+}
+
+func (l *fileList) addScope(scope string) {
+	if !slices.Contains(l.scopes, scope) {
+		l.scopes = append(l.scopes, scope)
+	}
 }
 
 // listFiles lists the files below DIDs, each once. It reports those that cannot have a path in the target.
@@ -34,8 +40,8 @@ func (d *download) listFiles(ctx context.Context, dids []client.DIDName) (*fileL
 		if err != nil {
 			return nil, err
 		}
-		if found.Type != "FILE" && !slices.Contains(list.collectionScopes, did.Scope) {
-			list.collectionScopes = append(list.collectionScopes, did.Scope)
+		if found.Type != "FILE" {
+			list.addScope(did.Scope)
 		}
 	}
 	var err error
@@ -43,15 +49,15 @@ func (d *download) listFiles(ctx context.Context, dids []client.DIDName) (*fileL
 		return nil, fmt.Errorf("keep the list of files: %w", err)
 	}
 	_ = os.Remove(list.file.Name()) // so that a kill leaves nothing; on Windows, close removes it
-	if err := d.writeList(ctx, dids, list.file); err != nil {
+	if err := d.writeList(ctx, dids, list); err != nil {
 		list.close()
 		return nil, err
 	}
 	return list, nil
 }
 
-func (d *download) writeList(ctx context.Context, dids []client.DIDName, to io.Writer) error {
-	buffer := bufio.NewWriter(to)
+func (d *download) writeList(ctx context.Context, dids []client.DIDName, list *fileList) error {
+	buffer := bufio.NewWriter(list.file)
 	encoder, paths := gob.NewEncoder(buffer), pathOwners{maphash.MakeSeed(), map[uint64]uint64{}}
 	for _, did := range dids {
 		for f, err := range d.api.ListFiles(ctx, did) {
@@ -59,6 +65,9 @@ func (d *download) writeList(ctx context.Context, dids []client.DIDName, to io.W
 				return err
 			}
 			name := client.DIDName{Scope: f.Scope, Name: f.Name}
+			if name != did {
+				list.addScope(name.Scope)
+			}
 			again, err := paths.claim(name)
 			if again {
 				continue

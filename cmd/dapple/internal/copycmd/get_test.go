@@ -85,7 +85,7 @@ func TestGetFailsForAnIncompleteDataset(t *testing.T) {
 	out := l.dapple(cli.ExitFailure, "get", "lab:all", target)
 	for _, want := range []string{
 		"lab:away: it has no available replica", "lab:lost: it has no available replica", "lab:foreign: no RSE with a replica can be read by",
-		"warning: lab:lost is lost", "incomplete: 3 of 4 files",
+		"may be incomplete: lab:lost is lost", "incomplete: 3 of 4 files",
 	} {
 		require.Contains(t, out, want)
 	}
@@ -259,4 +259,29 @@ func TestWrongArguments(t *testing.T) {
 	} {
 		require.Contains(t, l.dapple(cli.ExitUsage, args...), want)
 	}
+}
+
+func TestGetChecksTheMD5(t *testing.T) {
+	l := newLab(t)
+	server, target := l.addDAV("WEB"), t.TempDir()
+	l.stock("WEB", server.disk, "lab", tree{"file": "aca"})
+	tree{"lab/file": "bab"}.write(t, server.disk) // the same Adler-32
+	require.Contains(t, l.dapple(cli.ExitFailure, "get", "lab:all", target), "its MD5 is")
+	tree{}.requireOnDisk(t, target)
+}
+
+func TestStorageHostsNameTheServerThatIsAsked(t *testing.T) {
+	l := newLab(t)
+	server, on := l.addDAV("WEB"), client.Priorities{Read: 1, Write: 1}
+	source := tree{"new": "new"}.write(t, t.TempDir())
+	for rse, sign := range map[string]string{"FRAGMENT": "#", "QUERY": "?"} {
+		require.NoError(t, l.AddRSE(t.Context(), rse, client.RSESettings{PathAlgorithm: client.PathsByScope}))
+		require.NoError(t, l.AddProtocol(t.Context(), rse, client.Protocol{
+			Scheme: "http", Hostname: strings.TrimPrefix(server.url, "http://") + sign + ".allowed.invalid", Prefix: "/", Impl: "any", LAN: on, WAN: on,
+		}))
+		l.stock(rse, server.disk, "lab", tree{rse: "content"})
+		l.dapple(cli.ExitFailure, "get", "lab:"+rse, t.TempDir(), "--storage-hosts", "allowed.invalid")
+		l.dapple(cli.ExitFailure, "put", source, "lab:all", "--rse", rse, "--storage-hosts", "allowed.invalid")
+	}
+	require.Empty(t, server.asked())
 }

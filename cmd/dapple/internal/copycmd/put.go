@@ -41,6 +41,8 @@ type upload struct {
 	account  string
 	inputs   []input
 	to       *destination
+	// passedOver says why named folders were not chosen.
+	passedOver []error
 	// kept is set if a rule of the dataset keeps the files at the destination.
 	kept bool
 
@@ -79,6 +81,9 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		if u.to, err = u.chooseRSE(ctx); err != nil {
 			return err
+		}
+		for _, cause := range u.passedOver {
+			fmt.Fprintln(s.Err, "warning:", filetree.Printable(cause.Error()))
 		}
 		u.report = startReport(s, "uploaded")
 		u.report.count(func(s *summary) { s.RSE = u.to.RSE.RSE })

@@ -25,6 +25,8 @@ type localFile struct {
 	// available is set once the catalogue has an available replica. resumed is set if the destination had
 	// an unfinished one, and stored if its storage has the content.
 	available, resumed, stored bool
+	// mayBeCut is set if a shorter file at its place may be the beginning of an earlier upload.
+	mayBeCut bool
 	// copied is set if this run has written the file, and unwritten if it has failed to and left nothing.
 	copied, unwritten bool
 	err               error

@@ -25,6 +25,7 @@ func (u *upload) inspect(ctx context.Context, f *localFile) error {
 		return err
 	}
 	f.at = replica.(storage.Stored)
+	f.mayBeCut = f.resumed && u.to.keepsCutUploads()
 	err = u.storages.use(ctx, u.to.RSE.RSE, f.at, f.compareStored)
 	if f.stored = err == nil; errors.Is(err, storage.ErrMissing) {
 		return nil
@@ -40,7 +41,7 @@ func (f *localFile) compareStored(ctx context.Context, w *watch) error {
 		return err
 	}
 	size := uint64(info.Size)
-	if size > f.Bytes || size < f.Bytes && !f.resumed {
+	if size > f.Bytes || size < f.Bytes && !f.mayBeCut {
 		return f.inTheWay()
 	}
 	want := f.Sums

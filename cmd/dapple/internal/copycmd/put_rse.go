@@ -31,6 +31,12 @@ type destination struct {
 	protocol   client.Protocol
 }
 
+// keepsCutUploads reports whether a killed upload can leave its beginning under the final name. Only WebDAV servers do
+// that. In a person's folder, such a file may as well be that person's own.
+func (d *destination) keepsCutUploads() bool {
+	return d.protocol.Scheme != "file" && !strings.HasPrefix(d.protocol.Scheme, "s3") && d.attributes[locations.InPlace] != true
+}
+
 // candidate is an RSE with what speaks for it.
 type candidate struct {
 	name                                      string
@@ -172,7 +178,7 @@ func (u *upload) examine(ctx context.Context, rse string) (to *destination, unus
 	for i := range protocols {
 		reason := "its server is not among --storage-hosts"
 		if slices.Contains(allowed, examples[i]) {
-			reason = u.whyUnusable(&protocols[i], examples[i])
+			reason = u.whyUnusable(ctx, rse, &protocols[i], examples[i])
 		}
 		if reason == "" {
 			to.protocol = protocols[i]
@@ -183,7 +189,7 @@ func (u *upload) examine(ctx context.Context, rse string) (to *destination, unus
 	return nil, cmp.Or(strings.Join(reasons, "; "), "it has no protocol for writing to a folder, by WebDAV or by S3"), nil
 }
 
-func (u *upload) whyUnusable(p *client.Protocol, example string) string {
+func (u *upload) whyUnusable(ctx context.Context, rse string, p *client.Protocol, example string) string {
 	_, err := u.replicas.Find([]string{example})
 	switch {
 	case p.Scheme == "file" && err != nil:
@@ -194,6 +200,11 @@ func (u *upload) whyUnusable(p *client.Protocol, example string) string {
 		return "there are no keys for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
 	case p.Scheme != "file":
 		return ""
+	}
+	place := &locations.Place{Name: rse, Folder: p.Prefix}
+	if err := place.CheckMounted(ctx, u.api); err != nil {
+		u.passedOver = append(u.passedOver, err)
+		return err.Error()
 	}
 	folder, _ := locations.Canonical(p.Prefix)
 	for _, in := range u.inputs { // the walk would find the uploads

@@ -1,6 +1,8 @@
 package copycmd
 
 import (
+	"crypto/md5"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -23,6 +25,9 @@ func TestPutAndGetAtEachKindOfStorage(t *testing.T) {
 	all := tree{"empty": "", "a b/Größe+1 #2?.csv": "odd", "100%20": "percent", "deep/er/large": noise(300_000)}
 	source, folders := all.write(t, t.TempDir()), t.TempDir()
 	require.NoError(t, os.Symlink("empty", source+"/link"))
+	for _, folder := range []string{"/disk", "/place", "/free"} {
+		require.NoError(t, os.Mkdir(folders+folder, 0o755))
+	}
 	store := s3mem.New()
 	require.NoError(t, store.CreateBucket("bucket"))
 	s3 := httptest.NewServer(gofakes3.New(store).Server())
@@ -194,4 +199,38 @@ func TestPutChoosesAnRSEAndKeepsItsFiles(t *testing.T) {
 	require.NoError(t, l.DeleteAccountLimit(ctx, "root", "C"))
 	put(0, "5", "lab:unlimited", "--rse", "C")
 	require.Equal(t, map[string]string{"5@C": "AVAILABLE"}, l.states(named("unlimited")))
+}
+
+// An unfinished replica does not make a shorter file of that name an unfinished upload.
+func TestPutKeepsAShorterFile(t *testing.T) {
+	l := newLab(t)
+	disk, server := t.TempDir(), l.addDAV("SHARED")
+	l.addRSE("DISK", "file://localhost"+disk)
+	require.NoError(t, l.SetRSEAttribute(t.Context(), "SHARED", "in_place", true))
+	ours, theirs := tree{"log": "one two", "empty": "content"}, tree{"lab/log": "one", "lab/empty": ""}
+	source := ours.write(t, t.TempDir())
+	for rse, folder := range map[string]string{"DISK": disk, "SHARED": server.disk} {
+		for name, content := range ours {
+			require.NoError(t, l.AddReplicas(t.Context(), rse, []client.NewFile{
+				{Scope: "lab", Name: name, Bytes: uint64(len(content)), MD5: fmt.Sprintf("%x", md5.Sum([]byte(content))), State: "C"},
+			}))
+		}
+		theirs.write(t, folder)
+		require.Contains(t, l.dapple(cli.ExitConflict, "put", source, "lab:all", "--rse", rse, "--folder", disk), "the storage has another file")
+		theirs.requireOnDisk(t, folder)
+	}
+}
+
+func TestPutRefusesAnEmptyMountPoint(t *testing.T) {
+	l := newLab(t)
+	point, source := t.TempDir(), tree{"new": "new"}.write(t, t.TempDir())
+	l.addRSE("DISK", "file://localhost"+point)
+	l.stock("DISK", t.TempDir(), "lab", tree{"old": "old"})
+	require.Contains(t, l.dapple(cli.ExitFailure, "put", source, "lab:all", "--folder", point, "--rse", "DISK"), "mount its disk")
+	require.Contains(t, l.dapple(cli.ExitFailure, "put", source, "lab:all", "--folder", point), "mount its disk")
+	l.addDAV("WEB")
+	out := l.dapple(0, "put", source, "lab:all", "--folder", point)
+	require.Contains(t, out, "mount its disk")
+	require.Contains(t, out, "to WEB")
+	tree{}.requireOnDisk(t, point)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
+	"github.com/dapple-catalogue/dapple/internal/locations"
 	"github.com/dapple-catalogue/dapple/internal/progress"
 	"github.com/dapple-catalogue/dapple/internal/storageflags"
 	"github.com/dapple-catalogue/dapple/mover"
@@ -26,6 +27,7 @@ type Command struct {
 	Folder      []string           `env:"-" sep:"none" help:"Another folder of this host whose results the catalogue is to record." placeholder:"PATH"`
 	Parallel    int                `env:"-" default:"8" help:"Number of copies that are read at a time."`
 	Stall       time.Duration      `env:"-" default:"2m" help:"How long a storage may send nothing before a copy counts as unreadable."`
+	IgnoreLost  bool               `env:"-" help:"Succeed although the scope has lost files, which may have been in the dataset."`
 	Storage     storageflags.Flags `embed:"" prefix:"storage-"`
 	JSON        bool               `name:"json" help:"Print the result as JSON."`
 	DID         string             `arg:"" name:"scope:name" help:"The file, dataset or container."`
@@ -61,7 +63,13 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		if err != nil {
 			return err
 		}
-		return r.verify(ctx, s, reader, c.JSON)
+		if err := r.verify(ctx, s, reader, c.JSON); err != nil || r.isFile || c.IgnoreLost {
+			return err
+		}
+		if err := locations.CheckNoneLost(ctx, api, r.scopes, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
+			return cli.WithCode(findings.ExitCode, err)
+		}
+		return ctx.Err()
 	})
 }
 

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
-	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -14,7 +12,6 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
 	"github.com/dapple-catalogue/dapple/internal/locations"
-	"github.com/dapple-catalogue/dapple/internal/spool"
 	"github.com/dapple-catalogue/dapple/mover"
 )
 
@@ -27,6 +24,9 @@ type run struct {
 	did        client.DIDName
 	expression string
 	report     *findings.Report
+	// isFile is set if the DID is a file. scopes are those of the DID and its files.
+	isFile bool
+	scopes []string
 
 	// away says why the copies at an RSE cannot be read. unnamed has the folders that the user has not named, by RSE.
 	away    map[string]error
@@ -41,9 +41,11 @@ type run struct {
 // survey returns the folders of this host that have copies of the DID. Reading needs no permission from the user, but
 // another host may have other files at the same path. So only the results in named folders are recorded.
 func (r *run) survey(ctx context.Context, more []string) (folders []string, err error) {
-	if _, err := r.api.GetDID(ctx, r.did); err != nil { // a list of replicas may skip a DID that does not exist
+	found, err := r.api.GetDID(ctx, r.did) // a list of replicas may skip a DID that does not exist
+	if err != nil {
 		return nil, err
 	}
+	r.isFile, r.scopes = found.Type == "FILE", []string{r.did.Scope}
 	named, err := locations.Named(r.api)
 	if err != nil {
 		return nil, err
@@ -76,55 +78,6 @@ func (r *run) survey(ctx context.Context, more []string) (folders []string, err 
 }
 
 func (r *run) records(rse string) bool { return r.unnamed[rse] == "" }
-
-// files lists the files with the copies to read, and reports the other copies.
-func (r *run) files(ctx context.Context) iter.Seq2[client.Replicas, error] {
-	query := client.ReplicaQuery{
-		DIDs: []client.DIDName{r.did}, RSEs: r.expression, Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, OnlyOwn: true,
-	}
-	return func(yield func(client.Replicas, error) bool) {
-		for file, err := range spool.All(r.api.ListReplicas(ctx, query)) {
-			if err == nil {
-				file.RSEs = r.toRead(&file)
-			}
-			if !yield(file, err) {
-				return
-			}
-		}
-	}
-}
-
-// toRead returns the PFNs of the copies that should be readable, by RSE.
-func (r *run) toRead(file *client.Replicas) map[string][]string {
-	did, pfns := client.DIDName{Scope: file.Scope, Name: file.Name}, map[string][]string{}
-	maps.DeleteFunc(file.States, func(_, state string) bool { return state == "BEING_DELETED" })
-	if len(file.States) == 0 && r.expression != "" {
-		return nil
-	}
-	if r.listed++; len(file.States) == 0 {
-		r.note(did, "", mover.Missing, "the catalogue has no copy of it")
-	}
-	if file.Adler32 == "" && file.MD5 == "" {
-		r.withoutChecksum++
-	}
-	for _, rse := range slices.Sorted(maps.Keys(file.States)) {
-		switch state := file.States[rse]; {
-		case state == "COPYING":
-			r.note(did, rse, notCopied, "")
-		case state == "BAD":
-			r.note(did, rse, mover.Damaged, "it was declared bad")
-		case state == "UNAVAILABLE":
-			r.note(did, rse, mover.Missing, "the catalogue says that it is unavailable")
-		case state != "AVAILABLE":
-			r.note(did, rse, mover.Unreadable, "its state is "+state)
-		case r.away[rse] != nil:
-			r.note(did, rse, mover.Unreadable, r.away[rse].Error())
-		default:
-			pfns[rse] = file.RSEs[rse]
-		}
-	}
-	return pfns
-}
 
 func (r *run) note(file client.DIDName, rse string, result mover.Result, reason string) {
 	r.report.Add(findings.Finding{Result: string(result), DID: file.Scope + ":" + file.Name, RSE: rse, Reason: reason})

@@ -1,0 +1,114 @@
+package verifycmd
+
+import (
+	"context"
+	"hash/maphash"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/spool"
+	"github.com/dapple-catalogue/dapple/mover"
+)
+
+// namesAtOnce is how many files a request names.
+const namesAtOnce = 500
+
+// files lists the files with the copies to read, and reports the other copies.
+func (r *run) files(ctx context.Context) iter.Seq2[client.Replicas, error] {
+	return func(yield func(client.Replicas, error) bool) {
+		seed, seen := maphash.MakeSeed(), map[uint64]bool{}
+		isNew := func(scope, name string) bool {
+			key := maphash.Comparable(seed, client.DIDName{Scope: scope, Name: name})
+			was := seen[key]
+			seen[key] = true
+			if !slices.Contains(r.scopes, scope) {
+				r.scopes = append(r.scopes, scope)
+			}
+			return !was
+		}
+		for file, err := range spool.All(r.api.ListReplicas(ctx, r.query(r.did))) {
+			if err == nil {
+				isNew(file.Scope, file.Name)
+				file.RSEs = r.toRead(&file)
+			}
+			if !yield(file, err) {
+				return
+			}
+		}
+		if err := r.noteUnlisted(ctx, isNew); err != nil {
+			yield(client.Replicas{}, err)
+		}
+	}
+}
+
+func (r *run) query(dids ...client.DIDName) client.ReplicaQuery {
+	return client.ReplicaQuery{DIDs: dids, RSEs: r.expression, Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, OnlyOwn: true}
+}
+
+// noteUnlisted reports the files without any replica, which the replica list of a dataset leaves out.
+func (r *run) noteUnlisted(ctx context.Context, isNew func(scope, name string) bool) error {
+	if r.isFile || r.expression != "" {
+		return nil
+	}
+	var names []client.DIDName
+	for f, err := range r.api.ListFiles(ctx, r.did) {
+		if err != nil {
+			return err
+		}
+		if isNew(f.Scope, f.Name) {
+			names = append(names, client.DIDName{Scope: f.Scope, Name: f.Name})
+		}
+	}
+	for some := range slices.Chunk(names, namesAtOnce) {
+		query := r.query(some...)
+		query.OnlyOwn = false
+		for file, err := range r.api.ListReplicas(ctx, query) {
+			if err != nil {
+				return err
+			}
+			did := client.DIDName{Scope: file.Scope, Name: file.Name}
+			if r.listed++; len(file.States) == 0 && len(file.PFNs) == 0 {
+				r.note(did, "", mover.Missing, noCopy)
+			} else {
+				r.note(did, "", mover.Unreadable, "it is only within an archive, or was added during this run")
+			}
+		}
+	}
+	return nil
+}
+
+const noCopy = "the catalogue has no copy of it"
+
+// toRead returns the PFNs of the copies that should be readable, by RSE.
+func (r *run) toRead(file *client.Replicas) map[string][]string {
+	did, pfns := client.DIDName{Scope: file.Scope, Name: file.Name}, map[string][]string{}
+	maps.DeleteFunc(file.States, func(_, state string) bool { return state == "BEING_DELETED" })
+	if len(file.States) == 0 && r.expression != "" {
+		return nil
+	}
+	if r.listed++; len(file.States) == 0 {
+		r.note(did, "", mover.Missing, noCopy)
+	}
+	if file.Adler32 == "" && file.MD5 == "" {
+		r.withoutChecksum++
+	}
+	for _, rse := range slices.Sorted(maps.Keys(file.States)) {
+		switch state := file.States[rse]; {
+		case state == "COPYING":
+			r.note(did, rse, notCopied, "")
+		case state == "BAD":
+			r.note(did, rse, mover.Damaged, "it was declared bad")
+		case state == "UNAVAILABLE":
+			r.note(did, rse, mover.Missing, "the catalogue says that it is unavailable")
+		case state != "AVAILABLE":
+			r.note(did, rse, mover.Unreadable, "its state is "+state)
+		case r.away[rse] != nil:
+			r.note(did, rse, mover.Unreadable, r.away[rse].Error())
+		default:
+			pfns[rse] = file.RSEs[rse]
+		}
+	}
+	return pfns
+}

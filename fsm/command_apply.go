@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/share"
 )
 
 // errDirty is the failure of a command that was refused after it had written, if Config.Strict is set.
@@ -72,6 +73,8 @@ func (m *Machine) execute(index uint64, run *row, c *command.Command) (command.R
 		if err := m.state.debts.Charge(m.overlay, at, work); err != nil {
 			return command.Result{}, err
 		}
+	} else if m.state.timeStands {
+		m.state.debts.Forgive(m.overlay, at.Issuer)
 	}
 	m.keepChanges(at, index)
 	result.Revision = m.state.revision
@@ -89,7 +92,9 @@ func (m *Machine) bounded(run *row, at kv.Stamp, payload []byte) (answer []byte,
 		return nil, err
 	}
 	cost := &m.overlay.cost
-	cost.issuer, cost.view = at.Issuer, m.overlay
+	if cost.most, err = share.MostWork(m.overlay, at.Issuer); err != nil {
+		return nil, err
+	}
 	if cost.limited = m.state.bounded; cost.limited {
 		if err := run.texts.Check(payload); err != nil {
 			return nil, err

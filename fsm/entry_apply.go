@@ -101,6 +101,7 @@ func (m *Machine) applyCommands(entry *raft.Log) ([]command.Result, error) {
 			return nil, err
 		}
 	}
+	m.state.timeStands = decoded.Time <= m.state.time+1 // a leader whose clock is set back adds a microsecond too
 	m.state.time = max(decoded.Time, m.state.time+1)
 	results := make([]command.Result, len(decoded.Commands))
 	for i := range decoded.Commands {

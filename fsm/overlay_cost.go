@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/share"
@@ -36,11 +35,9 @@ type cost struct {
 	work, written int
 	extra         int   // counts only against the share of the issuer
 	exceeded      error // why the command is refused; from then on it reads and writes nothing
-
-	// The limit of the issuer is read from view only when the command exceeds share.UsualWork.
-	issuer string
-	view   kv.View // nil once it has been read
-	most   int     // 0 for no limit
+	// most is the issuer's limit on work and extra, or 0 for none. It is read before the command begins: a read from here
+	// would end the validity of a value that the command holds.
+	most int
 }
 
 // read counts a record that was read, and returns the refusal once the command has done too much.
@@ -61,7 +58,7 @@ func (c *cost) seek(low []byte) error {
 
 // decode counts the messages of a payload, and refuses too many before they are decoded.
 func (c *cost) decode(s *shape, payload []byte) error {
-	if len(payload) <= smallPayload || c.issuer == "" || c.issuer == account.Root {
+	if len(payload) <= smallPayload || c.most == 0 {
 		return nil
 	}
 	c.extra += perMessage * s.messages(payload, 0)
@@ -75,24 +72,10 @@ func (c *cost) spend(records int) error {
 	if c.work += records; c.work > maxWork && c.limited && c.exceeded == nil {
 		c.exceeded = command.Errorf(command.CodeTooManyItems, "the request needs more than %d records of the catalogue: name fewer at once", maxWork)
 	}
-	if c.work+c.extra > share.UsualWork && c.exceeded == nil {
-		c.exceeded = c.checkShare()
+	if c.most > 0 && c.work+c.extra > c.most && c.exceeded == nil {
+		c.exceeded = share.Work.Refuse(c.most, "the request needs too many records of the catalogue, so name fewer items at once")
 	}
 	return c.exceeded
-}
-
-// checkShare refuses a command that has done more than one of its issuer may.
-func (c *cost) checkShare() (err error) {
-	if v := c.view; v != nil {
-		c.view = nil
-		if c.most, err = share.MostWork(v, c.issuer); err != nil {
-			return err
-		}
-	}
-	if c.most == 0 || c.work+c.extra <= c.most {
-		return nil
-	}
-	return share.Work.Refuse(c.most, "the request needs too many records of the catalogue, so name fewer items at once")
 }
 
 func (c *cost) write(records, size int) {

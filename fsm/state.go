@@ -19,6 +19,8 @@ type state struct {
 	feed     changes.Feed
 	time     int64 // log time of the last entry, microseconds
 	sessions sessions
+	// timeStands is set if the running entry has moved the log time by a microsecond only, because that is ahead of the clock.
+	timeStands bool
 	// clusterID is nil before Genesis.
 	clusterID *[16]byte
 	// bounded is set once the feature level is known to be kv.Level9.

@@ -141,3 +141,67 @@ func TestBulkRequestsFitTheShare(t *testing.T) {
 	require.Contains(t, try(command.TypeSetMetadata, keys(50, 5000)).Message, "share/work")
 	require.Less(t, s.m.overlay.cost.work, 10, "it is refused before it is decoded")
 }
+
+// Log time stands still while it is ahead of the leader's clock. An account must still be able to write.
+func TestShareOfWorkWhileLogTimeStandsStill(t *testing.T) {
+	s := fillWorstStore(t, newMachine(t))
+	s.do(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "share/work", Value: "1000"}})
+	s.do(command.TypeAddAccount, &command.AddAccount{Name: "eve", Type: "USER"})
+	s.do(command.TypeAddScope, &command.AddScope{Name: "eve", Account: "eve"})
+	datasets := func(prefix string) command.Result {
+		add := &command.AddDIDs{Bulk: true}
+		for _, name := range numbered(prefix, 0, 1000) {
+			add.Dids = append(add.Dids, &command.NewCollection{Scope: "eve", Name: name, Type: uint32(command.TypeDataset)})
+		}
+		return s.as("eve", command.TypeAddDIDs, add)
+	}
+	require.Equal(t, command.CodeOK, datasets("first").Code)
+	for range 2 {
+		require.Equal(t, command.CodeOverloaded, datasets("early").Code, "while log time runs, a refusal pays nothing")
+	}
+	s.m.state.time += time.Hour.Microseconds()
+	require.Equal(t, command.CodeOK, datasets("a").Code)
+	for _, prefix := range []string{"b", "c"} {
+		refused := datasets(prefix)
+		require.Equal(t, command.CodeOverloaded, refused.Code)
+		stored, err := share.LoadDebts(s.m.overlay)
+		require.NoError(t, err)
+		require.Equal(t, s.m.state.debts, stored, "a node that restarts decides the same")
+
+		s.index += uint64(share.Wait(refused.Payload).Milliseconds()) + 1 // the clock of entries
+		require.Equal(t, command.CodeOK, datasets(prefix).Code)
+	}
+}
+
+// lastRead is a view that remembers the last key that was read.
+type lastRead struct {
+	kv.View
+	key string
+}
+
+func (v *lastRead) Get(key []byte) ([]byte, bool, error) {
+	v.key = string(key)
+	return v.View.Get(key)
+}
+
+// A value of the store is valid until the next read. So counting the cost of a command must read nothing.
+func TestCostReadsNothingDuringACommand(t *testing.T) {
+	s := fillWorstStore(t, newMachine(t))
+	s.do(command.TypeAddAccount, &command.AddAccount{Name: "eve", Type: "USER"})
+	s.do(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "share/work", Value: "500000"}})
+	base, key := &lastRead{View: s.m.overlay.base}, []byte{kv.TableDID, 'x'}
+	s.m.overlay.base = base
+	own, last := *s.m.rows[command.TypeAddDIDs], ""
+	own.run = func(m *Machine, _ kv.Stamp, _ proto.Message) ([]byte, error) {
+		if err := m.overlay.Spend(share.UsualWork); err != nil {
+			return nil, err
+		}
+		_, _, err := m.overlay.Get(key)
+		last = base.key
+		return nil, err
+	}
+	s.m.rows = maps.Clone(s.m.rows)
+	s.m.rows[command.TypeAddDIDs] = &own
+	require.Equal(t, command.CodeOK, s.as("eve", command.TypeAddDIDs, &command.AddDIDs{}).Code)
+	require.Equal(t, string(key), last)
+}

@@ -56,10 +56,24 @@ func (d Debts) Admit(v kv.View, at kv.Stamp) error {
 	if err != nil {
 		return err
 	}
-	refusal := command.Errorf(command.CodeOverloaded, "the writes of account %s cause too much work: the limit is %d records per second (cluster setting %s); try again later",
-		at.Issuer, rate, Work.Setting())
+	refusal := TooMuchWork(at.Issuer, rate)
 	refusal.Details = binary.AppendVarint(nil, d.owed(at)-credit)
 	return refusal
+}
+
+// TooMuchWork returns the refusal of an account that has used its share, where Work is the given rate.
+func TooMuchWork(name string, rate int) *command.Error {
+	return command.Errorf(command.CodeOverloaded, "the writes of account %s cause too much work: the limit is %d records per second (cluster setting %s); try again later",
+		name, rate, Work.Setting())
+}
+
+// Forgive ends the debt of an account that Admit has refused while log time stands still, and so pays nothing. The
+// account still pays: the node that gets the refusal lets its writes wait for as long as the refusal says.
+func (d Debts) Forgive(tx kv.Writer, name string) {
+	if _, owes := d[name]; owes {
+		delete(d, name)
+		tx.Delete(kv.SystemKey(systemDebt + name))
+	}
 }
 
 // Wait returns how long an account must wait after a refusal by Admit, whose details are given. It is 0 if they do not say.
@@ -91,6 +105,9 @@ const UsualWork = 300_000
 
 // MostWork returns how many records one command of an account may read and write, or 0 if no share limits that.
 func MostWork(v kv.View, name string) (int, error) {
+	if name == "" || name == account.Root {
+		return 0, nil
+	}
 	if limited, err := Applies(v, name); err != nil || !limited {
 		return 0, err
 	}

@@ -5,9 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
-	"net/http"
 	"regexp"
-	"sync"
 
 	"gopkg.in/yaml.v3"
 
@@ -75,23 +73,16 @@ func join(document, part map[string]any) error {
 
 // apiDocument makes the description for the first request that asks for it: that takes longer than
 // all else at the start of a node.
-type apiDocument struct{ json func() ([]byte, error) }
+type apiDocument struct{ json *edge.FixedAnswer }
 
-func newAPIDocument() *apiDocument { return &apiDocument{json: sync.OnceValues(OpenAPI)} }
+func newAPIDocument() *apiDocument {
+	return &apiDocument{json: edge.NewFixedAnswer(edge.TypeJSON, OpenAPI)}
+}
 
 func (d *apiDocument) routes() []edge.Route {
 	return []edge.Route{
-		edge.Get("/openapi.json", d.showJSON).Public(),
+		edge.Get("/openapi.json", d.json.Show).Public(),
 		edge.Get("/docs", showViewer).Public(),
 		edge.Get("/docs/:file", showViewerFile).Public(),
 	}
-}
-
-func (d *apiDocument) showJSON(req *edge.Request) {
-	text, err := d.json()
-	if err != nil {
-		req.Fail(err)
-		return
-	}
-	req.Write(http.StatusOK, edge.TypeJSON, text)
 }

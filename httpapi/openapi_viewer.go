@@ -26,27 +26,26 @@ const viewerPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; i
 // showViewer answers GET /docs with Swagger UI, which shows /openapi.json.
 func showViewer(req *edge.Request) { req.WritePageWith(viewerPolicy, http.StatusOK, viewerPage) }
 
+const typeScript, typeStyle = "text/javascript; charset=utf-8", "text/css; charset=utf-8"
+
+// The files of Swagger UI.
+var swaggerScript, swaggerStyle = swaggerFile(typeScript, "swagger-ui-bundle.js"), swaggerFile(typeStyle, "swagger-ui.css")
+
+func swaggerFile(contentType, name string) *edge.FixedAnswer {
+	return edge.NewGzippedAnswer(contentType, func() ([]byte, error) { return swagger.FS.ReadFile(name + ".gz") })
+}
+
 // showViewerFile answers GET /docs/<file> with a script or a style sheet of the viewer.
 func showViewerFile(req *edge.Request) {
-	const script, style = "text/javascript; charset=utf-8", "text/css; charset=utf-8"
-	packed := func(contentType string) {
-		b, err := swagger.FS.ReadFile(req.Param("file") + ".gz")
-		if err == nil {
-			err = req.WriteGzipped(contentType, b)
-		}
-		if err != nil {
-			req.Fail(err)
-		}
-	}
 	switch req.Param("file") {
 	case "page.js":
-		req.Write(http.StatusOK, script, viewerScript)
+		req.Write(http.StatusOK, typeScript, viewerScript)
 	case "page.css":
-		req.Write(http.StatusOK, style, viewerStyle)
+		req.Write(http.StatusOK, typeStyle, viewerStyle)
 	case "swagger-ui-bundle.js":
-		packed(script)
+		swaggerScript.Show(req)
 	case "swagger-ui.css":
-		packed(style)
+		swaggerStyle.Show(req)
 	default:
 		req.Fail(command.Errorf(command.CodeKeyNotFound, "the page /docs has no file '%.64s'", req.Param("file")))
 	}

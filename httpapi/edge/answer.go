@@ -2,9 +2,7 @@ package edge
 
 import (
 	"bytes"
-	"compress/gzip"
 	"encoding/json"
-	"io"
 	"net/http"
 	"slices"
 	"strconv"
@@ -74,25 +72,8 @@ func (req *Request) Write(status int, contentType string, body []byte) {
 	req.writeEncoded(status, contentType, req.compress(body))
 }
 
-// WriteGzipped answers 200 with a body that is stored compressed. After an error, nothing was sent.
-func (req *Request) WriteGzipped(contentType string, body []byte) error {
-	req.dependsOn(varyEncoding)
-	if bestEncoding(strings.Join(req.Request.Header.Values("Accept-Encoding"), ",")+",zstd;q=0") == "gzip" {
-		req.Header("Content-Encoding", "gzip")
-	} else {
-		plain, err := gzip.NewReader(bytes.NewReader(body))
-		if err == nil {
-			body, err = io.ReadAll(plain)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	req.writeEncoded(http.StatusOK, contentType, body)
-	return nil
-}
-
 func (req *Request) writeEncoded(status int, contentType string, body []byte) {
+	req.endTurn()
 	if len(body) > heldBack {
 		req.ExtendWrite()
 	}

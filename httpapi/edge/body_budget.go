@@ -3,6 +3,7 @@ package edge
 import (
 	"io"
 	"sync/atomic"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -60,7 +61,9 @@ type heldBody struct {
 	pending bool     // counted by Node.pending
 	shared  int64    // bytes that count for the shares of clients
 	shares  []string // that they count for
-	endTurn func()   // nil unless the write has the turn of its account
+
+	freeTurn func()    // nil unless the write has a turn of its account
+	deadline time.Time // see shareDeadline; zero before the first wait
 }
 
 // growBody moves what was read into a larger buffer, within the budget and the shares of the
@@ -177,8 +180,5 @@ func (req *Request) ReleaseBody() {
 		req.Node.bodyShares.Release(client, held.shared)
 	}
 	held.shared = 0
-	if held.endTurn != nil {
-		held.endTurn()
-		held.endTurn = nil
-	}
+	req.endTurn()
 }

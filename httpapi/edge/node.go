@@ -45,9 +45,9 @@ type Node struct {
 	// source whose account is not known.
 	waits, anonymousWaits *Shares
 	deniedWrites          *deniedWrites
-	// slowedWrites lets the writes of an account that has used its share go one at a time. slowed counts them.
+	// slowedWrites lets the writes of an account that has used its share go one at a time.
 	slowedWrites       *slots.Slots
-	slowed             atomic.Int64
+	paid               sync.Map     // a time.Time by account, see paidAt
 	heavyWrites        *slots.Slots // see awaitTurn
 	longReads          *longReads
 	compressors        compressors
@@ -78,7 +78,7 @@ func NewNode(cfg Config) (*Node, error) {
 		bodies: budget{limit: cfg.Limits.BodiesInFlight}, bodyShares: NewShares(max(cfg.Limits.BodiesInFlight/2, cfg.Limits.Body+1)),
 		waits: NewShares(int64(max(1, cfg.Limits.Connections/2))), anonymousWaits: NewShares(anonymousWaits),
 	}
-	n.slowedWrites, n.heavyWrites = slots.New(1, 0), slots.New(1, 0)
+	n.slowedWrites, n.heavyWrites = slots.New(1, 0), slots.New(heavyTurns, 0)
 	n.requestIDs, n.longReads = newRequestIDs(), newLongReads(&n.limits)
 	if cfg.AuditLog != nil {
 		n.audit = newAuditLog(cfg.AuditLog)

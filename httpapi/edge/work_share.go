@@ -8,44 +8,106 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/share"
 )
 
-// workPause is the shortest time between two proposals of a write that apply refuses for the share of its account.
-const workPause = 20 * time.Millisecond
+const (
+	// workPause is the shortest time between two proposals of a write that apply refuses for the share of its account.
+	workPause = 20 * time.Millisecond
+	// workCalm is how long the writes of an account go one at a time after it has paid. If apply refuses none of them
+	// in that time, the account is within its share.
+	workCalm = time.Second
 
-const earlierWrites = "earlier writes of the account wait, because they cause too much work (cluster setting share/work); try again later"
+	// heavyBody is the size from which the bodies of an account's writes take turns.
+	heavyBody = 256 << 10
+	// heavyTurns is how many turns an account has at a node. A write needs one for each turnBytes, or all of them.
+	heavyTurns, turnBytes = 4, 1 << 20
+)
 
 // proposeInShare proposes a command of the request's account. Apply refuses the commands of an account that has used
 // its share of the work. Such a write, and all later ones of the account, then wait here and go one at a time, so a
-// client that sends too fast is slowed down and does not fill the log. After half of Limits.Write, a write gets 429.
-func (req *Request) proposeInShare(ctx context.Context, t command.Type, payload []byte) (result command.Result, err error) {
+// client that sends too fast is slowed down and does not fill the log.
+func (req *Request) proposeInShare(ctx context.Context, t command.Type, payload []byte) (command.Result, error) {
+	defer req.endTurn()
 	n, account := req.Node, req.Issuer()
-	result.Message = earlierWrites
-	if n.slowed.Load() == 0 || !n.slowedWrites.Busy(account) {
-		if result, err = n.proposer.Propose(ctx, t, account, payload); err != nil || result.Code != command.CodeOverloaded {
+	for {
+		if n.isSlowed(account) {
+			if result, done, err := req.proposeSlowly(ctx, t, payload); done {
+				return result, err
+			}
+		}
+		if result, done, err := n.tryPropose(ctx, t, account, payload); done {
 			return result, err
 		}
 	}
-	return req.proposeSlowly(ctx, t, payload, result)
 }
 
-// proposeSlowly proposes a command when the account has paid for its earlier ones, as far as the last refusal knows.
-func (req *Request) proposeSlowly(ctx context.Context, t command.Type, payload []byte, refusal command.Result) (command.Result, error) {
-	n := req.Node
-	n.slowed.Add(1)
-	defer n.slowed.Add(-1)
-	waiting, cancel := context.WithTimeout(ctx, req.Limits().Write/2)
-	defer cancel()
-	paid := time.Now().Add(share.Wait(refusal.Payload))
-	if free, err := n.slowedWrites.Take(waiting, req.Issuer()); err == nil {
-		defer free()
-		for sleepUntil(waiting, paid) {
-			result, err := n.proposer.Propose(ctx, t, req.Issuer(), payload)
-			if err != nil || result.Code != command.CodeOverloaded {
-				return result, err
-			}
-			refusal, paid = result, time.Now().Add(max(share.Wait(result.Payload), workPause))
-		}
+// proposeSlowly proposes a command after the earlier ones of its account, when the account has paid for them. It is not
+// done if the account is no longer slowed by then.
+func (req *Request) proposeSlowly(ctx context.Context, t command.Type, payload []byte) (result command.Result, done bool, err error) {
+	n, account := req.Node, req.Issuer()
+	if req.paysTooLate() {
+		return result, true, req.beyondShare()
 	}
-	return command.Result{}, TooOften(limitWork, time.Second, "%s", refusal.Message)
+	waiting, cancel := context.WithDeadline(ctx, req.shareDeadline())
+	defer cancel()
+	free, err := n.slowedWrites.Take(waiting, account)
+	if err != nil {
+		return result, true, req.beyondShare()
+	}
+	defer free()
+	for !done && n.isSlowed(account) {
+		if req.paysTooLate() || !sleepUntil(waiting, n.paidAt(account)) {
+			return result, true, req.beyondShare()
+		}
+		result, done, err = n.tryPropose(ctx, t, account, payload)
+	}
+	return result, done, err
+}
+
+// tryPropose proposes a command once. If apply refuses it for the share of its account, it is not done.
+func (n *Node) tryPropose(ctx context.Context, t command.Type, account string, payload []byte) (result command.Result, done bool, err error) {
+	if result, err = n.proposer.Propose(ctx, t, account, payload); err != nil || result.Code != command.CodeOverloaded {
+		return result, true, err
+	}
+	n.paid.Store(account, time.Now().Add(max(share.Wait(result.Payload), workPause)))
+	return result, false, nil
+}
+
+// paidAt returns when an account may write again, according to the last refusal. Without one, that is the zero time.
+func (n *Node) paidAt(account string) time.Time {
+	stored, _ := n.paid.Load(account)
+	paid, _ := stored.(time.Time)
+	return paid
+}
+
+func (n *Node) isSlowed(account string) bool {
+	paid := n.paidAt(account)
+	return !paid.IsZero() && time.Since(paid) < workCalm
+}
+
+// shareDeadline returns until when the write may wait for its account's share: half of Limits.Write, for all waits together.
+func (req *Request) shareDeadline() time.Time {
+	if req.body.deadline.IsZero() {
+		req.body.deadline = time.Now().Add(req.Limits().Write / 2)
+	}
+	return req.body.deadline
+}
+
+// paysTooLate reports whether it is already known that the write would wait in vain.
+func (req *Request) paysTooLate() bool {
+	return req.Node.paidAt(req.Issuer()).After(req.shareDeadline())
+}
+
+// beyondShare returns the 429 for a write that does not wait any longer.
+func (req *Request) beyondShare() error {
+	v, err := req.Node.reader.View()
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	rate, err := share.Work.In(v)
+	if err != nil {
+		return err
+	}
+	return TooOften(limitWork, max(0, time.Until(req.Node.paidAt(req.Issuer()))), "%s", share.TooMuchWork(req.Issuer(), rate).Message)
 }
 
 // sleepUntil reports whether the time has come before the context ended.
@@ -57,11 +119,8 @@ func sleepUntil(ctx context.Context, at time.Time) bool {
 	return ctx.Err() == nil
 }
 
-// heavyBody is the size from which the bodies of an account's writes take turns.
-const heavyBody = 256 << 10
-
-// awaitTurn lets a node decode and propose one heavy write of an account at a time. Otherwise many of them would fill
-// the processors and the log before apply has charged the first. Admins have no share, and need no turn.
+// awaitTurn bounds the heavy writes of an account that a node decodes and commits at once. Otherwise many of them would
+// fill the processors and the log before apply has charged the first. Admins have no share, and need no turn.
 func (req *Request) awaitTurn(size int) error {
 	if size < heavyBody || !req.body.pending {
 		return nil
@@ -75,10 +134,20 @@ func (req *Request) awaitTurn(size int) error {
 		return err
 	}
 	req.arrived() // while it waits, it must not make the node refuse others
-	waiting, cancel := context.WithTimeout(req.Context(), req.Limits().Write/2)
+	waiting, cancel := context.WithDeadline(req.Context(), req.shareDeadline())
 	defer cancel()
-	if req.body.endTurn, err = req.Node.heavyWrites.Take(waiting, req.Issuer()); err != nil {
-		return TooOften(limitWork, time.Second, "%s", earlierWrites)
+	req.body.freeTurn, err = req.Node.heavyWrites.TakeMany(waiting, req.Issuer(), (size+turnBytes-1)/turnBytes)
+	if err != nil || req.paysTooLate() {
+		return req.beyondShare()
 	}
 	return nil
+}
+
+// endTurn lets the next heavy write of the account begin. It comes before the response, which a client may read slowly.
+func (req *Request) endTurn() {
+	held := &req.body
+	if held.freeTurn != nil {
+		held.freeTurn()
+	}
+	held.freeTurn, held.deadline = nil, time.Time{}
 }

@@ -1,12 +1,16 @@
 package edge
 
 import (
+	"context"
+	"encoding/binary"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/gin-gonic/gin"
@@ -34,19 +38,6 @@ func newOverworkedServer(t *testing.T, refusals int, timeout time.Duration) *rou
 func TestWriteBeyondTheShareWaits(t *testing.T) {
 	ts := newOverworkedServer(t, 2, time.Hour)
 	ts.Do("POST", "/w", "", apitest.As("eve")).Want(t, 201, "")
-	require.False(t, ts.slowedWrites.Busy("eve"))
-}
-
-func TestWriteThatWaitsTooLongGets429(t *testing.T) {
-	ts := newOverworkedServer(t, 0, time.Second)
-	ts.slowed.Add(1)
-	free, err := ts.slowedWrites.Take(t.Context(), "eve")
-	require.NoError(t, err)
-	defer free()
-	last := ts.Store.AppliedIndex()
-	got := ts.Do("POST", "/w", "", apitest.As("eve")).Want(t, 429, "ResourceTemporaryUnavailable")
-	require.Contains(t, got.Body.String(), "share/work")
-	require.Equal(t, last, ts.Store.AppliedIndex(), "nothing was proposed")
 }
 
 func TestCountedBody(t *testing.T) {
@@ -79,25 +70,162 @@ func TestCommandThatRepeatsATextIsNotEncoded(t *testing.T) {
 	})
 }
 
-func TestHeavyWritesOfAnAccountTakeTurns(t *testing.T) {
-	ts := newOverworkedServer(t, 0, 100*time.Millisecond)
+// proposerFunc is a log that a function stands for.
+type proposerFunc func(issuer string) command.Result
+
+func (proposerFunc) Admit(string, int, int) error { return nil }
+
+func (f proposerFunc) Propose(_ context.Context, _ command.Type, issuer string, _ []byte) (command.Result, error) {
+	return f(issuer), nil
+}
+
+// bubbleServer is a server for a test with simulated time. Its writes wait for their share for 5 s.
+type bubbleServer struct {
+	*routeServer
+	t *testing.T
+}
+
+func newBubbleServer(t *testing.T, propose proposerFunc) bubbleServer {
+	ts := newRouteServer(t, nil, func(cfg *Config) { cfg.Proposer, cfg.Limits.Write = propose, 10*time.Second })
+	ts.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: kv.Level10})
 	ts.route(Post("/w", func(req *Request) {
-		defer req.ReleaseBody()
 		if _, ok := req.DecodeObject(); ok {
-			req.WriteCreated()
+			req.ProposeCreated(command.TypeAddScope, &command.AddScope{})
 		}
 	}))
-	ts.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: kv.Level10})
-	heavy := `{"a": "` + strings.Repeat("x", heavyBody) + `"}`
-	ts.Do("POST", "/w", heavy, apitest.As("eve")).Want(t, 201, "")
-	for _, account := range []string{"eve", "root"} {
-		free, err := ts.heavyWrites.Take(t.Context(), account)
-		require.NoError(t, err)
-		defer free()
+	return bubbleServer{ts, t}
+}
+
+// written is the response to a write, and how long it took.
+type written struct {
+	*httptest.ResponseRecorder
+	took    time.Duration
+	reading time.Duration // how long the client takes to read
+}
+
+func (w *written) Write(b []byte) (int, error) {
+	time.Sleep(w.reading)
+	return w.ResponseRecorder.Write(b)
+}
+
+// start sends a write, and returns when that is answered or blocked. The function waits for the response.
+func (ts bubbleServer) start(account string, size int, reading time.Duration) func(status int) *written {
+	r := httptest.NewRequest(http.MethodPost, "/w", strings.NewReader(`{"a": "`+strings.Repeat("x", size)+`"}`))
+	apitest.As(account)(r)
+	w, done, begun := &written{ResponseRecorder: httptest.NewRecorder(), reading: reading}, make(chan struct{}), time.Now()
+	go func() {
+		defer close(done)
+		ts.Handler().ServeHTTP(w, r)
+		w.took = time.Since(begun)
+	}()
+	synctest.Wait()
+	return func(status int) *written {
+		ts.t.Helper()
+		<-done
+		require.Equal(ts.t, status, w.Code, w.Body.String())
+		return w
 	}
-	got := ts.Do("POST", "/w", heavy, apitest.As("eve")).Want(t, 429, "ResourceTemporaryUnavailable")
-	require.Contains(t, got.Body.String(), "share/work")
-	ts.Do("POST", "/w", "{}", apitest.As("eve")).Want(t, 201, "")
-	ts.Do("POST", "/w", heavy, apitest.As("ann")).Want(t, 201, "")
-	ts.Do("POST", "/w", heavy, apitest.As("root")).Want(t, 201, "")
+}
+
+// owing is the refusal of an account that has to wait.
+func owing(wait time.Duration) command.Result {
+	return command.Result{Code: command.CodeOverloaded, Message: "too much work", Payload: binary.AppendVarint(nil, wait.Microseconds())}
+}
+
+func TestWriteThatWouldWaitTooLongIsRefusedAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		waits := []time.Duration{3 * time.Second, 20 * time.Second}
+		ts := newBubbleServer(t, func(string) command.Result {
+			require.NotEmpty(t, waits, "a write was proposed in vain")
+			wait := waits[0]
+			waits = waits[1:]
+			return owing(wait)
+		})
+		for _, answer := range []func(int) *written{ts.start("eve", 0, 0), ts.start("eve", 0, 0)} {
+			got := answer(429)
+			require.Equal(t, 3*time.Second, got.took, "that is when the node learns of the longer wait")
+			require.Equal(t, "20", got.Header().Get("Retry-After"))
+			require.Contains(t, got.Body.String(), "250000 records per second (cluster setting share/work)")
+		}
+		time.Sleep(time.Second)
+		for _, size := range []int{0, heavyBody} {
+			got := ts.start("eve", size, 0)(429)
+			require.Zero(t, got.took)
+			require.Equal(t, "19", got.Header().Get("Retry-After"))
+		}
+	})
+}
+
+func TestSlowedWritesGoOneAtATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var paid time.Time
+		proposals := 0
+		ts := newBubbleServer(t, func(string) command.Result {
+			if proposals++; time.Now().Before(paid) {
+				return owing(time.Until(paid))
+			}
+			paid = time.Now().Add(2 * time.Second)
+			return command.Result{}
+		})
+		var answers []func(int) *written
+		for range 5 {
+			answers = append(answers, ts.start("eve", 0, 0))
+		}
+		require.Equal(t, 2, proposals)
+		for i, status := range []int{201, 201, 201, 429, 429} {
+			require.Equal(t, time.Duration(min(i, 2))*2*time.Second, answers[i](status).took)
+		}
+	})
+}
+
+// One at a time, a far quorum takes fewer writes than the share allows. The queue must not last for that reason.
+func TestSlowedWritesGoTogetherAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var refused atomic.Bool
+		ts := newBubbleServer(t, func(string) command.Result {
+			if !refused.Swap(true) {
+				return owing(time.Second)
+			}
+			time.Sleep(300 * time.Millisecond)
+			return command.Result{}
+		})
+		var answers []func(int) *written
+		for range 50 {
+			answers = append(answers, ts.start("eve", 0, 0))
+		}
+		for _, answer := range answers {
+			require.Less(t, answer(201).took, 3*time.Second)
+		}
+	})
+}
+
+func TestHeavyWritesOfAnAccountTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const commit = 3 * time.Second
+		ts := newBubbleServer(t, func(string) command.Result {
+			time.Sleep(commit)
+			return command.Result{}
+		})
+		first, second, third := ts.start("eve", 3<<20, 0), ts.start("eve", 3<<20, 0), ts.start("eve", 3<<20, 0)
+		others := []func(int) *written{ts.start("eve", 0, 0), ts.start("root", 3<<20, 0), ts.start("root", 3<<20, 0)}
+		for range 4 {
+			others = append(others, ts.start("ann", heavyBody, 0))
+		}
+		fifth := ts.start("ann", heavyBody, 0)
+		for _, answer := range append(others, first) {
+			require.Equal(t, commit, answer(201).took)
+		}
+		require.Equal(t, 2*commit, second(201).took)
+		require.Equal(t, 2*commit, fifth(201).took)
+		require.Contains(t, third(429).Body.String(), "250000 records per second (cluster setting share/work)")
+	})
+}
+
+func TestSlowReaderHoldsNoTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ts := newBubbleServer(t, func(string) command.Result { return command.Result{} })
+		slow := ts.start("eve", 5<<20, time.Minute)
+		require.Zero(t, ts.start("eve", 5<<20, 0)(201).took)
+		slow(201)
+	})
 }

@@ -23,8 +23,7 @@ func TestLimits(t *testing.T) {
 	freeAnn, err := s.Take(t.Context(), "ann")
 	require.NoError(t, err)
 	refused("joe")
-	require.True(t, s.Busy("eve"))
-	require.False(t, s.Busy("joe"))
+	require.Len(t, s.clients, 2)
 
 	freeEve()
 	freeJoe, err := s.Take(t.Context(), "joe")

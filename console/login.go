@@ -39,8 +39,10 @@ func (p *page) loginForm() *loginForm {
 }
 
 // readForm reads the form of the request. What is wrong with it becomes the answer.
-func (p *page) readForm() error {
-	err := p.r.ParseForm()
+func (p *page) readForm() error { return formError(p.r.ParseForm()) }
+
+// formError returns the answer to an error of reading a body, or nil for none.
+func formError(err error) error {
 	if err == nil || statusOf(err) == http.StatusRequestEntityTooLarge {
 		return err
 	}

@@ -67,6 +67,9 @@ func (c *Console) closed(h handler) http.HandlerFunc {
 		case err != nil:
 			return err
 		}
+		if err := p.awaitBody(); err != nil {
+			return err
+		}
 		free, err := p.takeSlot()
 		if err != nil {
 			return err

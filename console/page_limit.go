@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"time"
@@ -25,6 +26,18 @@ const (
 func newPageSlots(longReads int) *slots.Slots {
 	total := max(cmp.Or(longReads, 128)/4, 2)
 	return slots.New(max(total/4, 1), total)
+}
+
+// awaitBody reads the request to its end, so that a slow sender holds no slot. The server would also wait for a body
+// that is no form, as soon as the page is sent.
+func (p *page) awaitBody() error {
+	if p.r.Method == http.MethodPost {
+		if err := p.readForm(); err != nil {
+			return err
+		}
+	}
+	_, err := io.Copy(io.Discard, p.r.Body)
+	return formError(err)
 }
 
 // takeSlot waits until the page may be made, and returns the function that frees its slot. Responses that wait for

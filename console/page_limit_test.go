@@ -2,10 +2,12 @@ package console
 
 import (
 	"context"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -48,4 +50,45 @@ func TestSearchesOfAnAccountTakeTurns(t *testing.T) {
 	short, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
 	require.Equal(t, http.StatusTooManyRequests, statusOf(showSearch(search(short, "eve"))))
+}
+
+// watchedBody calls a function whenever it is read.
+type watchedBody struct {
+	io.Reader
+	reading func()
+}
+
+func (b watchedBody) Read(p []byte) (int, error) {
+	b.reading()
+	return b.Reader.Read(p)
+}
+
+// The server awaits the rest of any body before it sends a response, whether the page has read it or not.
+func TestSlowSenderHoldsNoSlot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &Console{slots: slots.New(1, 0)}
+		c.API = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"account": "root"}`) })
+		isFree := func() bool {
+			free, err := (&page{console: c, w: httptest.NewRecorder(), r: httptest.NewRequest(http.MethodGet, Root, nil), Account: "root"}).takeSlot()
+			if err == nil {
+				free()
+			}
+			return err == nil
+		}
+		for _, tc := range []struct{ method, contentType, want string }{
+			{http.MethodPost, "application/x-www-form-urlencoded", "b"}, {http.MethodPost, "text/plain", ""}, {http.MethodGet, "", ""},
+		} {
+			body, held := strings.NewReader("a=b"), false
+			r := httptest.NewRequest(tc.method, Root+"actions/x", watchedBody{body, func() { require.True(t, isFree(), tc) }})
+			r.Header.Set("Content-Type", tc.contentType)
+			r.AddCookie(&http.Cookie{Name: tokenCookie, Value: "token"})
+			c.closed(func(p *page) error {
+				require.Zero(t, body.Len(), tc)
+				require.Equal(t, tc.want, p.r.PostForm.Get("a"))
+				held = !isFree()
+				return nil
+			})(httptest.NewRecorder(), r)
+			require.True(t, held, tc)
+		}
+	})
 }

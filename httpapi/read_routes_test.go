@@ -31,14 +31,14 @@ func TestRoutesThatRead(t *testing.T) {
 // shortReads are the routes of the catalogue's contents that read a few records.
 var shortReads = map[string]bool{
 	"/dids/:scope/*name": true, "/dids/:scope/*name/status": true, "/dids/:scope/*name/meta": true, "/dids/new": true, "/replicas/:scope": true,
-	"/rules/:rule": true, "/rules/:rule/history": true, "/requests/:scope/*name/:rse": true, "/trash/usage": true,
+	"/rules/:rule": true, "/rules/:rule/history": true, "/requests/:scope/*name/:rse": true, "/trash/usage": true, "/deletions/storages": true,
 }
 
 // Reads of the catalogue's contents are limited if they may be long, and those for administration never
 // are.
 func TestRoutesOfLongReads(t *testing.T) {
 	ts := newTestServer(t)
-	contents := map[string]bool{"dids": true, "dumps": true, "replicas": true, "archives": true, "redirect": true, "rules": true, "locks": true, "requests": true, "reports": true, "verification": true, "completeness": true, "trash": true}
+	contents := map[string]bool{"dids": true, "dumps": true, "replicas": true, "archives": true, "redirect": true, "rules": true, "locks": true, "requests": true, "reports": true, "verification": true, "completeness": true, "trash": true, "deletions": true}
 	for _, r := range ts.api.routes() {
 		top := strings.Split(r.Path, "/")[1]
 		switch {

@@ -14,7 +14,7 @@ func deletionRoutes() []edge.Route {
 	return []edge.Route{
 		edge.Post("/deletions/lease", leaseDeletions),
 		edge.Post("/deletions/report", reportDeletions),
-		edge.Post("/deletions/paths", findPaths).Reading(),
+		edge.Post("/deletions/paths", findPaths).Reading().Long(),
 	}
 }
 

@@ -49,9 +49,14 @@ func TestPreferredVoterMustBeReachable(t *testing.T) {
 	t.Parallel()
 	w := newWalled(t, func(c *Config) { c.PreferredLeaders = []string{"c"} }, "a", "b", "c")
 	w.comesTo("c")
-	require.NoError(t, w.change("c", members.Lead, "a"))
-	w.wall.Block("b", w.addrs["c"])
-	w.comesTo("a")
+	w.wall.Block("b", w.addrs["c"])                // first, or the leadership could return before the wall stands
+	for limit := deadline(t); w.leader() != "a"; { // c may also hand over by itself
+		require.NoError(t, limit.Err(), "a does not become the leader")
+		if err := w.change(w.leader(), members.Lead, "a"); err != nil {
+			t.Log(err)
+			time.Sleep(20 * time.Millisecond)
+		}
+	}
 	w.keepsLeader()
 	w.wall.Open()
 	w.comesTo("c")

@@ -46,6 +46,15 @@ func (c *client) addDataset(name string, lifetime time.Duration) time.Duration {
 	return c.dateOf(name)
 }
 
+// requireExpiry shortens the lifetime of a dataset that this node has, and waits until it is gone.
+func (c *client) requireExpiry(dataset string) {
+	c.t.Helper()
+	soon(c.t, "no write", func() bool { // a write with an unknown outcome may have set it too
+		return c.status(http.MethodPost, "/dids/data/"+dataset+"/meta/lifetime", map[string]any{"value": 1}) == http.StatusCreated || !c.hasDataset(dataset)
+	})
+	soon(c.t, "lifetimes stand still", func() bool { return !c.hasDataset(dataset) })
+}
+
 func (c *client) dateOf(dataset string) time.Duration {
 	c.t.Helper()
 	var meta struct {
@@ -94,8 +103,8 @@ func TestOneWrongClock(t *testing.T) {
 		clocks.set(i, 0)
 		three.WaitReady()
 	}
-	c.addDataset("brief", 5*time.Second)
-	soon(t, "lifetimes stand still", func() bool { return !c.hasDataset("brief") })
+	c.addDataset("brief", time.Hour)
+	c.requireExpiry("brief")
 	require.True(t, c.hasDataset("kept"))
 
 	for i := range clocks {

@@ -227,3 +227,32 @@ func requirePages(t *testing.T, c common) {
 	require.Len(t, asked.Tabs, 3)
 	require.Equal(t, map[int]int{200: 2}, asked.Burst.Status)
 }
+
+// A slow write is explained by the readings just before and after it.
+func TestWorkDuringAWrite(t *testing.T) {
+	reads := 0.0
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		reads++
+		fmt.Fprintf(w, `# TYPE dapple_fsm_apply_seconds histogram
+dapple_fsm_apply_seconds_sum %v
+# TYPE dapple_fsm_command_seconds histogram
+dapple_fsm_command_seconds_sum{command="Slow"} %v
+dapple_fsm_command_seconds_count{command="Slow"} %v
+dapple_fsm_command_seconds_sum{command="Idle"} 7
+dapple_pebble_memtables %v
+`, 3*reads, reads, 5*reads, 10-reads)
+	}))
+	defer server.Close()
+	f := &fleet{web: server.Client()}
+	f.nodes = []*process{{name: "n1", http: server.Listener.Addr().String(), fleet: f}}
+	w := &metricWatch{fleet: f, readings: make([][]watchedMetrics, 1)}
+	for i := range 6 {
+		w.read(t.Context(), 0)
+		w.readings[0][i].asked, w.readings[0][i].answered = time.Unix(int64(10*i), 0), time.Unix(int64(10*i+1), 0)
+	}
+	require.Equal(t, []nodeWork{{Node: "n1", Seconds: 21, Commands: map[string]commandWork{"Slow": {10, 2}}, Commit: 4, Memtables: 8}},
+		w.during(time.Unix(15, 0), time.Unix(25, 0)))
+
+	_, err := (&hostileCmd{Only: []string{"typo"}}).parts()
+	require.ErrorContains(t, err, "largest bulk writes")
+}

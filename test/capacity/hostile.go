@@ -19,9 +19,10 @@ import (
 type hostileCmd struct {
 	common
 	Duration time.Duration `default:"10m" help:"How long the account sends. Each sequence gets an equal part, and all run together in the last part."`
-	Clients  int           `default:"16" help:"Requests that the account has in progress."`
+	Clients  int           `default:"16" help:"Sequences that the account has in progress."`
 	Data     uint64        `default:"2048" help:"Limit on the data segment of each node in MiB, as ulimit -d sets it; 0 is none." placeholder:"MIB"`
 	Wait     time.Duration `default:"1s" help:"Fail if a write of the other account takes longer."`
+	Only     []string      `sep:"none" help:"Run only the part with this name, for the whole duration. Repeat it for several parts." placeholder:"NAME"`
 }
 
 // hostilePart is what happened while one sequence ran.
@@ -34,12 +35,56 @@ type hostilePart struct {
 	Failed       int     `json:"failed_writes"`
 	LongestWrite float64 `json:"longest_write_seconds"`
 	PeakRSS      int64   `json:"peak_rss_bytes"`
+	// LongestAt is when the longest write began, since the start of the part. Nodes says what the nodes did meanwhile.
+	LongestAt float64    `json:"longest_write_at_seconds"`
+	Nodes     []nodeWork `json:"nodes_during_longest_write"`
+	// Pause is the longest time for which the machine did not run this program.
+	Pause float64 `json:"longest_own_pause_seconds"`
+}
+
+// allTogether names the part in which all sequences run.
+const allTogether = "all together"
+
+// parts returns the names of the parts to run.
+func (c *hostileCmd) parts() (names []string, err error) {
+	for _, s := range sequences {
+		names = append(names, s.name)
+	}
+	names = append(names, allTogether)
+	for _, name := range c.Only {
+		if !slices.Contains(names, name) {
+			return nil, fmt.Errorf("--only: there is no part %q; the parts are %q", name, names)
+		}
+	}
+	if len(c.Only) > 0 {
+		return c.Only, nil
+	}
+	return names, nil
+}
+
+// show prints a part. It says what the nodes did if a write took more than half of the limit.
+func (p hostilePart) show(limit time.Duration) {
+	fmt.Printf("%-32s longest write %6.3f s, %d of %d failed, peak memory %s, responses", p.Sequence, p.LongestWrite, p.Failed, p.Writes, size(p.PeakRSS))
+	for _, status := range slices.Sorted(maps.Keys(p.Statuses)) {
+		fmt.Printf(" %d×%d", p.Statuses[status], status)
+	}
+	fmt.Println()
+	if p.LongestWrite > limit.Seconds()/2 {
+		fmt.Printf("  that write began after %.1f s; this program paused for at most %.2f s\n", p.LongestAt, p.Pause)
+		for _, node := range p.Nodes {
+			fmt.Println(" ", node)
+		}
+	}
 }
 
 // Run fails if a node stops, or if a write of the other account fails or waits too long.
 func (c *hostileCmd) Run(ctx context.Context) (err error) {
 	if c.Clients < 1 || c.Duration < time.Second {
 		return errors.New("--clients must be at least 1, and --duration at least 1s")
+	}
+	names, err := c.parts()
+	if err != nil {
+		return err
 	}
 	if c.Data > 0 { // the nodes inherit it
 		if err := syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: c.Data << 20, Max: c.Data << 20}); err != nil {
@@ -57,21 +102,12 @@ func (c *hostileCmd) Run(ctx context.Context) (err error) {
 		return err
 	}
 	longest, failed := 0.0, 0
-	for i := 0; i <= len(sequences) && ctx.Err() == nil; i++ {
-		running, name := sequences, "all together"
-		if i < len(sequences) {
-			running, name = sequences[i:i+1], sequences[i].name
-		}
-		part, err := c.runPart(ctx, ann, eve, i, running)
-		part.Sequence = name
+	for i := 0; i < len(names) && ctx.Err() == nil; i++ {
+		part, err := c.runPart(ctx, ann, eve, i, names[i], c.Duration/time.Duration(len(names)))
 		if parts = append(parts, part); err != nil {
 			return err
 		}
-		fmt.Printf("%-32s longest write %6.3f s, %d of %d failed, peak memory %s, responses", name, part.LongestWrite, part.Failed, part.Writes, size(part.PeakRSS))
-		for _, status := range slices.Sorted(maps.Keys(part.Statuses)) {
-			fmt.Printf(" %d×%d", part.Statuses[status], status)
-		}
-		fmt.Println()
+		part.show(c.Wait)
 		longest, failed = max(longest, part.LongestWrite), failed+part.Failed
 	}
 	fmt.Printf("longest write of the other account: %.3f s\nreport: %s\n", longest, c.JSON)
@@ -81,9 +117,11 @@ func (c *hostileCmd) Run(ctx context.Context) (err error) {
 	return ctx.Err()
 }
 
-func (c *hostileCmd) runPart(ctx context.Context, ann, eve *caller, number int, running []sequence) (hostilePart, error) {
-	part := hostilePart{Statuses: map[int]int{}}
-	sending, cancel := context.WithTimeout(ctx, c.Duration/time.Duration(len(sequences)+1))
+func (c *hostileCmd) runPart(ctx context.Context, ann, eve *caller, number int, name string, length time.Duration) (hostilePart, error) {
+	part := hostilePart{Sequence: name, Statuses: map[int]int{}}
+	running := slices.DeleteFunc(slices.Clone(sequences), func(s sequence) bool { return name != allTogether && name != s.name })
+	watch, start := startWatch(ctx, ann.fleet), time.Now()
+	sending, cancel := context.WithTimeout(ctx, length)
 	defer cancel()
 	var (
 		clients sync.WaitGroup
@@ -103,6 +141,7 @@ func (c *hostileCmd) runPart(ctx context.Context, ann, eve *caller, number int, 
 			}
 		})
 	}
+	var from, to time.Time // of the longest write
 	for ; sending.Err() == nil; time.Sleep(20 * time.Millisecond) {
 		begun := time.Now()
 		if err := ann.write(ctx, number, part.Writes); err != nil {
@@ -110,9 +149,14 @@ func (c *hostileCmd) runPart(ctx context.Context, ann, eve *caller, number int, 
 			part.Failed++
 		}
 		part.Writes++
-		part.LongestWrite = max(part.LongestWrite, time.Since(begun).Seconds())
+		if time.Since(begun) > to.Sub(from) {
+			from, to = begun, time.Now()
+		}
 	}
 	clients.Wait()
+	watch.stop()
+	part.LongestWrite, part.LongestAt = to.Sub(from).Seconds(), from.Sub(start).Seconds()
+	part.Nodes, part.Pause = watch.during(from, to), watch.pause.Seconds()
 	for _, p := range ann.fleet.nodes {
 		_, peak, err := residentMemory(p.cmd.Process.Pid)
 		if err != nil {

@@ -2,10 +2,12 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"maps"
 	"net/http"
 	"strings"
+	"sync"
 )
 
 type object = map[string]any
@@ -58,6 +60,35 @@ var sequences = []sequence{
 		send("POST", "/rules", rulesOf("eve", []object{{"scope": "eve", "name": prefix + "set"}}, "0", false))
 		send("POST", "/dids/eve/"+prefix+"set/dids", object{"rse": hostileRSE, "dids": named("eve", prefix, 10_000, object{"bytes": 0})})
 	}},
+	{"floods of small writes", func(send func(string, string, any), prefix string) {
+		together(32, func(i int) { // each is so small that it is free
+			send("POST", "/replicas", object{"rse": hostileRSE, "files": named("eve", fmt.Sprint(prefix, i, "."), 8, object{"bytes": 0})})
+		})
+	}},
+	{"floods of medium writes", func(send func(string, string, any), prefix string) {
+		together(16, func(i int) { // each is so small that it needs no turn
+			send("POST", "/replicas", object{"rse": hostileRSE, "files": named("eve", fmt.Sprint(prefix, i, "."), 4000, object{"bytes": 0})})
+		})
+	}},
+	{"writes that do not compress", func(send func(string, string, any), prefix string) {
+		sets := named("eve", prefix, 40, object{"type": "DATASET"})
+		for _, set := range sets {
+			var text strings.Builder
+			for text.Len() < 60_000 {
+				text.WriteString(rand.Text())
+			}
+			set["meta"] = object{"noise": text.String()}
+		}
+		send("POST", "/dids", sets)
+		send("POST", "/dids", sets) // it is refused, but only after it is in the log
+	}},
+	{"deleted records", func(send func(string, string, any), prefix string) {
+		const set = "/dids/eve/emptied"
+		send("POST", set, object{"type": "DATASET"})
+		send("POST", set+"/dids", object{"rse": hostileRSE, "dids": named("eve", prefix, 10_000, object{"bytes": 0})})
+		send("DELETE", set+"/dids", object{"dids": named("eve", prefix, 10_000, nil)})
+		together(16, func(int) { send("POST", set+"/meta/project", object{"value": prefix, "recursive": true}) })
+	}},
 	{"console searches", func(send func(string, string, any), _ string) {
 		for _, length := range []int{1000, 5000, 20_000} {
 			send("GET", "/ui/search?whole=true&q="+strings.Repeat("%3C", length), nil)
@@ -69,6 +100,15 @@ var sequences = []sequence{
 		send("GET", "/dids/eve/dids/search?type=all&long=true&name=*x*y*", nil)
 		send("GET", "/rules?account=eve", nil)
 	}},
+}
+
+// together runs n functions at once, and waits for them.
+func together(n int, do func(i int)) {
+	var all sync.WaitGroup
+	for i := range n {
+		all.Go(func() { do(i) })
+	}
+	all.Wait()
 }
 
 // rulesAbove puts rules on containers above a dataset, and then files of the other account into the dataset.

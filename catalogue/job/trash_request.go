@@ -67,7 +67,7 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 	if err != nil {
 		return nil, err
 	}
-	type place struct {
+	type rsePath struct {
 		rse  uint32
 		path string
 	}
@@ -75,12 +75,12 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 	if err != nil {
 		return nil, err
 	}
-	taken := map[place]uint64{}
+	taken := map[rsePath]uint64{}
 	for _, e := range entries {
 		if e.Task == trash.TaskPurge && e.Lease != 0 {
 			return nil, command.Errorf(command.CodeStateForbidden, "a mover is purging entry %d of the trash", e.ID)
 		}
-		p := place{rse: e.RSE}
+		p := rsePath{rse: e.RSE}
 		if p.path, err = did.CommonPath(tx, schema, e.File, e.Path); err != nil {
 			return nil, err
 		}

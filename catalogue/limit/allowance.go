@@ -15,7 +15,7 @@ type Allowance struct {
 	v       kv.View
 	account uint32
 	pending *UsageChanges
-	places  map[uint32]*rseQuota // the RSEs that have been asked about
+	byRSE   map[uint32]*rseQuota // the RSEs that have been asked about
 	globals []*global
 	cost    int
 }
@@ -47,16 +47,16 @@ func (r *quota) use(bytes int64) {
 	r.used += bytes
 }
 
-// room is a limit with two kinds of usage. The quota counts the locks of the account. held also counts the replicas that
+// budget is a limit with two kinds of usage. The quota counts the locks of the account. held also counts the replicas that
 // the account has registered and that no rule locks, since kv.Level10.
-type room struct {
+type budget struct {
 	quota
 	held quota
 }
 
-func newRoom(limit int64) room { return room{quota{limit: limit}, quota{limit: limit}} }
+func newBudget(limit int64) budget { return budget{quota{limit: limit}, quota{limit: limit}} }
 
-func (r *room) count(locked, unlocked int64) {
+func (r *budget) count(locked, unlocked int64) {
 	r.use(locked)
 	r.held.use(locked)
 	r.held.use(unlocked)
@@ -64,13 +64,13 @@ func (r *room) count(locked, unlocked int64) {
 
 // rseQuota is the local limit at an RSE.
 type rseQuota struct {
-	room
+	budget
 	space int64 // what the limit of the RSE itself leaves
 }
 
 // global is a global limit with the RSEs that it counts.
 type global struct {
-	room
+	budget
 	rses map[uint32]bool
 }
 
@@ -80,7 +80,7 @@ func (c *UsageChanges) Allowance(v kv.View, account uint32) (*Allowance, error) 
 	if a := c.allowances[account]; a != nil {
 		return a, nil
 	}
-	a := &Allowance{v: v, account: account, pending: c, places: map[uint32]*rseQuota{}}
+	a := &Allowance{v: v, account: account, pending: c, byRSE: map[uint32]*rseQuota{}}
 	for limit, err := range Globals(v, account) {
 		if err != nil {
 			return nil, err
@@ -99,7 +99,7 @@ func (c *UsageChanges) Allowance(v kv.View, account uint32) (*Allowance, error) 
 }
 
 func (a *Allowance) newGlobal(limit Global) (*global, error) {
-	g := &global{newRoom(limit.Bytes), map[uint32]bool{}}
+	g := &global{newBudget(limit.Bytes), map[uint32]bool{}}
 	e, err := rse.ParseExpression(limit.Expression)
 	if err != nil {
 		return g, nil
@@ -115,15 +115,15 @@ func (a *Allowance) newGlobal(limit Global) (*global, error) {
 	a.cost += len(limit.Expression) * int(rses) / rse.EvaluationSpeed
 	for _, r := range selected {
 		g.rses[r.ID] = true
-		if err := a.countAt(r.ID, &g.room); err != nil {
+		if err := a.countAt(r.ID, &g.budget); err != nil {
 			return nil, err
 		}
 	}
 	return g, nil
 }
 
-// countAt adds what the account has at an RSE to a room, with the changes of the running command.
-func (a *Allowance) countAt(element uint32, r *room) error {
+// countAt adds what the account has at an RSE to a budget, with the changes of the running command.
+func (a *Allowance) countAt(element uint32, r *budget) error {
 	a.cost++
 	u, err := GetUsage(a.v, a.account, element)
 	if err != nil {
@@ -139,7 +139,7 @@ func (a *Allowance) countAt(element uint32, r *room) error {
 
 // add counts changes of the running command.
 func (a *Allowance) add(rse uint32, locked, unlocked int64) {
-	if p := a.places[rse]; p != nil {
+	if p := a.byRSE[rse]; p != nil {
 		p.count(locked, unlocked)
 	}
 	for _, g := range a.globals {
@@ -152,25 +152,25 @@ func (a *Allowance) add(rse uint32, locked, unlocked int64) {
 // Allows reports whether the account may lock so many more bytes at an RSE. As in Rucio, the local
 // limit must leave more than the size, a global one at least the size, and each something.
 func (a *Allowance) Allows(r *rse.RSE, size uint64) (bool, error) {
-	return a.allows(r, size, (*room).left)
+	return a.allows(r, size, (*budget).left)
 }
 
 // AllowsNew is Allows for bytes that the account has not registered at the RSE yet. The replicas that it has registered,
 // and that no rule locks, count as if its rules locked them.
 func (a *Allowance) AllowsNew(r *rse.RSE, size uint64) (bool, error) {
-	return a.allows(r, size, func(r *room) int64 { return r.held.left() })
+	return a.allows(r, size, func(r *budget) int64 { return r.held.left() })
 }
 
-func (a *Allowance) allows(r *rse.RSE, size uint64, leftOf func(*room) int64) (bool, error) {
+func (a *Allowance) allows(r *rse.RSE, size uint64, leftOf func(*budget) int64) (bool, error) {
 	if _, mock := r.Attribute(attributeMock); mock {
 		return true, nil
 	}
-	p, err := a.place(r.ID)
-	if err != nil || leftOf(&p.room) <= clamp(size) {
+	p, err := a.quotaAt(r.ID)
+	if err != nil || leftOf(&p.budget) <= clamp(size) {
 		return false, err
 	}
 	for _, g := range a.globals {
-		if left := leftOf(&g.room); g.rses[r.ID] && (left <= 0 || left < clamp(size)) {
+		if left := leftOf(&g.budget); g.rses[r.ID] && (left <= 0 || left < clamp(size)) {
 			return false, nil
 		}
 	}
@@ -184,7 +184,7 @@ func (a *Allowance) AllowsAmong(rses []*rse.RSE, size uint64, copies int) (bool,
 	for i, r := range rses {
 		rooms[i] = clamp(size)
 		if _, mock := r.Attribute(attributeMock); !mock {
-			p, err := a.place(r.ID)
+			p, err := a.quotaAt(r.ID)
 			if err != nil {
 				return false, err
 			}
@@ -219,12 +219,12 @@ func (a *Allowance) HasSpace(r *rse.RSE, size uint64) (bool, error) {
 	if _, mock := r.Attribute(attributeMock); mock {
 		return true, nil
 	}
-	p, err := a.place(r.ID)
+	p, err := a.quotaAt(r.ID)
 	return err == nil && p.space >= clamp(size), err
 }
 
-func (a *Allowance) place(element uint32) (*rseQuota, error) {
-	if p := a.places[element]; p != nil {
+func (a *Allowance) quotaAt(element uint32) (*rseQuota, error) {
+	if p := a.byRSE[element]; p != nil {
 		return p, nil
 	}
 	a.cost += 2 // the limits of the account and of the RSE
@@ -232,14 +232,14 @@ func (a *Allowance) place(element uint32) (*rseQuota, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &rseQuota{room: newRoom(bytes)}
-	if err := a.countAt(element, &p.room); err != nil {
+	p := &rseQuota{budget: newBudget(bytes)}
+	if err := a.countAt(element, &p.budget); err != nil {
 		return nil, err
 	}
 	if p.space, err = spaceLeft(a.v, a.account, element); err != nil {
 		return nil, err
 	}
-	a.places[element] = p
+	a.byRSE[element] = p
 	return p, nil
 }
 

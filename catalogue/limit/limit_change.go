@@ -50,7 +50,7 @@ func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteAccountLimit) ([]byte, 
 	return nil, nil
 }
 
-// limit is the place of a limit that a command changes.
+// limit identifies the limit that a command changes.
 type limit struct {
 	key     []byte
 	account *account.Account
@@ -60,7 +60,7 @@ type limit struct {
 	selected   []*rse.RSE
 }
 
-// changeable finds the place of a limit, if the issuer may perform the action on it.
+// changeable finds a limit, if the issuer may perform the action on it.
 func changeable(v kv.View, at kv.Stamp, action account.Action, holder, element, expression string) (l limit, err error) {
 	if element != "" && expression != "" {
 		return l, command.Errorf(command.CodeInvalidObject, "a limit counts one RSE or those of an expression, not both")

@@ -23,14 +23,14 @@ import (
 // knows the attachments and the rules. It takes the places and states of copies from the store.
 type model struct {
 	*store
-	types    map[string]command.DIDType
-	children map[string]map[string]bool
-	wishes   []wish
-	limited  int64 // what ann may lock at each RSE
+	types     map[string]command.DIDType
+	children  map[string]map[string]bool
+	requested []requestedRule
+	limited   int64 // what ann may lock at each RSE
 }
 
-// wish is a rule as its client requested it.
-type wish struct {
+// requestedRule is a rule as its client requested it.
+type requestedRule struct {
 	id       []byte
 	did      string
 	rses     []string
@@ -145,7 +145,7 @@ func (m *model) want(t *rapid.T) {
 		return
 	}
 	expression := pick(t, "expression", slices.Sorted(maps.Keys(modelExpressions)))
-	w := wish{
+	w := requestedRule{
 		id: m.id(), did: name, rses: modelExpressions[expression], copies: rapid.IntRange(1, 2).Draw(t, "copies"),
 		grouping: rapid.SampledFrom([]command.RuleGrouping{command.GroupAll, command.GroupDataset, command.GroupNone}).Draw(t, "grouping"),
 		account:  pick(t, "account", []string{"root", "root", "ann"}),
@@ -154,7 +154,7 @@ func (m *model) want(t *rapid.T) {
 		RseExpression: expression, Copies: uint32(w.copies), Grouping: uint32(w.grouping), Account: w.account,
 	}})
 	if err == nil {
-		m.wishes = append(m.wishes, w)
+		m.requested = append(m.requested, w)
 	} else if w.account == "root" && w.copies <= len(w.rses) {
 		why := command.CodeDuplicateRule
 		if m.lost(name) {
@@ -165,12 +165,12 @@ func (m *model) want(t *rapid.T) {
 }
 
 func (m *model) endOne(t *rapid.T) {
-	if len(m.wishes) == 0 {
+	if len(m.requested) == 0 {
 		return
 	}
-	i, now := rapid.IntRange(0, len(m.wishes)-1).Draw(t, "rule"), int64(0)
-	done(m.store, rule.Update, &command.UpdateRule{Id: m.wishes[i].id, Lifetime: &now})
-	m.wishes = slices.Delete(m.wishes, i, i+1)
+	i, now := rapid.IntRange(0, len(m.requested)-1).Draw(t, "rule"), int64(0)
+	done(m.store, rule.Update, &command.UpdateRule{Id: m.requested[i].id, Lifetime: &now})
+	m.requested = slices.Delete(m.requested, i, i+1)
 }
 
 // change sets a replica to another state, as a mover or an operator does.
@@ -222,7 +222,7 @@ func (m *model) supply(t *rapid.T) {
 		m.carryOut(48 * time.Hour)
 	}
 	m.check()
-	for _, w := range m.wishes {
+	for _, w := range m.requested {
 		if w.account == "root" {
 			require.Equal(m.t, command.RuleOK, m.find(w.id).State, "rule for %s", w.did)
 		}
@@ -243,7 +243,7 @@ func (m *model) deleteOne(t *rapid.T) {
 		for _, children := range m.children {
 			delete(children, name)
 		}
-		m.wishes = slices.DeleteFunc(m.wishes, func(w wish) bool { return w.did == name })
+		m.requested = slices.DeleteFunc(m.requested, func(w requestedRule) bool { return w.did == name })
 	}
 	m.leave()
 }
@@ -277,10 +277,10 @@ func (m *model) below(name string) map[string]bool {
 	return files
 }
 
-// check compares the locks of all files, and what rules and accounts say of them, with the wishes.
+// check compares the locks of all files, and what rules and accounts say of them, with the requested rules.
 func (m *model) check() {
 	used := map[string]int64{} // by ann at each RSE
-	for _, w := range m.wishes {
+	for _, w := range m.requested {
 		r := m.find(w.id)
 		files, places := m.below(w.did), map[string]bool{}
 		counts := map[command.LockState]uint64{}

@@ -139,7 +139,7 @@ func loadRoots(v kv.View) (map[string][]root, error) {
 			return nil, err
 		}
 		for i := range r.Protocols {
-			p := placeOf(r.Protocols[i].PFN(""))
+			p := locationOf(r.Protocols[i].PFN(""))
 			roots[p.server] = append(roots[p.server], root{r, p.path})
 		}
 	}
@@ -149,7 +149,7 @@ func loadRoots(v kv.View) (map[string][]root, error) {
 func (f *finder) answer(q *Question) error {
 	var asked []root // with the rest of the path
 	for _, pfn := range q.PFNs {
-		p := placeOf(pfn)
+		p := locationOf(pfn)
 		for _, r := range f.roots[p.server] {
 			rest, inside := below(p.path, r.path)
 			if !inside || slices.Contains(asked, root{r.rse, rest}) {

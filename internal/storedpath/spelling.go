@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// place is a file or a folder in its canonical spelling.
-type place struct {
+// location is a file or a folder in its canonical spelling.
+type location struct {
 	// server is a host with its port, or "" for file://: a mover opens those paths on its own host.
 	server string
 	path   string
@@ -18,12 +18,12 @@ var defaultPorts = map[string]string{
 	"http": "80", "dav": "80", "s3": "80", "https": "443", "davs": "443", "s3s": "443", "root": "1094", "roots": "1094",
 }
 
-// placeOf returns the place of a PFN. The scheme only selects the default port, because one port has one server.
+// locationOf returns the location of a PFN. The scheme only selects the default port, because one port has one server.
 // As for movers, all that follows the address is the path.
-func placeOf(pfn string) place {
+func locationOf(pfn string) location {
 	scheme, rest, _ := strings.Cut(pfn, "://")
 	address, name, _ := strings.Cut(rest, "/")
-	p := place{path: plain(name)}
+	p := location{path: plain(name)}
 	if scheme = strings.ToLower(scheme); scheme == "file" {
 		return p
 	}

@@ -53,7 +53,7 @@ func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 // latest keeps one entry for each path at an RSE: the one named by its id, or else the latest replica.
 // Content that a repair has replaced comes last.
 func (c *restoreCmd) latest(found []client.TrashEntry) []client.TrashEntry {
-	type place struct{ rse, path string }
+	type rsePath struct{ rse, path string }
 	rank := func(e *client.TrashEntry) int {
 		switch {
 		case c.Selection.namesID(e):
@@ -63,16 +63,16 @@ func (c *restoreCmd) latest(found []client.TrashEntry) []client.TrashEntry {
 		}
 		return 0
 	}
-	best := map[place]*client.TrashEntry{}
+	best := map[rsePath]*client.TrashEntry{}
 	for i := range found {
 		e := &found[i]
-		if other := best[place{e.RSE, e.Path}]; other == nil || cmp.Or(cmp.Compare(rank(e), rank(other)), cmp.Compare(e.ID, other.ID)) > 0 {
-			best[place{e.RSE, e.Path}] = e
+		if other := best[rsePath{e.RSE, e.Path}]; other == nil || cmp.Or(cmp.Compare(rank(e), rank(other)), cmp.Compare(e.ID, other.ID)) > 0 {
+			best[rsePath{e.RSE, e.Path}] = e
 		}
 	}
 	var kept []client.TrashEntry
 	for i := range found {
-		if e := &found[i]; best[place{e.RSE, e.Path}] == e || c.Selection.namesID(e) {
+		if e := &found[i]; best[rsePath{e.RSE, e.Path}] == e || c.Selection.namesID(e) {
 			kept = append(kept, *e)
 		}
 	}

@@ -1,0 +1,55 @@
+package balancer
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+)
+
+// A node stops a query when its connection closes. So a balancer must pass on that the client has left.
+func TestClientThatLeaves(t *testing.T) {
+	needPrograms(t)
+	files := testcert.Loopback(t)
+	authority, err := os.ReadFile(files.CA)
+	require.NoError(t, err)
+	trusted := x509.NewCertPool()
+	require.True(t, trusted.AppendCertsFromPEM(authority))
+	for _, name := range []string{"haproxy", "nginx"} {
+		t.Run(name, func(t *testing.T) {
+			asking, leave := context.WithCancel(t.Context())
+			defer leave()
+			noticed := make(chan bool, 1)
+			server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+				if r.URL.Path != "/search" {
+					return
+				}
+				leave()
+				select {
+				case <-r.Context().Done():
+					noticed <- true
+				case <-time.After(30 * time.Second): // before the balancer's own timeout
+					noticed <- false
+				}
+			}))
+			defer server.Close()
+			stub := &node{address: server.Listener.Addr().String()}
+			request, err := http.NewRequestWithContext(asking, http.MethodGet, startBalancer(t, name, []*node{stub, stub, stub}, files, nil)+"/search", nil)
+			require.NoError(t, err)
+			answer, err := (&http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}}).RoundTrip(request)
+			if err == nil {
+				defer answer.Body.Close()
+			}
+			require.ErrorIs(t, err, context.Canceled)
+			require.True(t, <-noticed, "the node still works for the client")
+		})
+	}
+}

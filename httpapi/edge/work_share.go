@@ -16,9 +16,9 @@ const (
 	workCalm = time.Second
 
 	// heavyBody is the size from which the bodies of an account's writes take turns.
-	heavyBody = 256 << 10
+	heavyBody = 16 << 10
 	// heavyTurns is how many turns an account has at a node. A write needs one for each turnBytes, or all of them.
-	heavyTurns, turnBytes = 4, 1 << 20
+	heavyTurns, turnBytes = 64, 64 << 10
 )
 
 // proposeInShare proposes a command of the request's account. Apply refuses the commands of an account that has used

@@ -208,15 +208,15 @@ func TestHeavyWritesOfAnAccountTakeTurns(t *testing.T) {
 		})
 		first, second, third := ts.start("eve", 3<<20, 0), ts.start("eve", 3<<20, 0), ts.start("eve", 3<<20, 0)
 		others := []func(int) *written{ts.start("eve", 0, 0), ts.start("root", 3<<20, 0), ts.start("root", 3<<20, 0)}
-		for range 4 {
-			others = append(others, ts.start("ann", heavyBody, 0))
+		for range 16 {
+			others = append(others, ts.start("ann", 200<<10, 0))
 		}
-		fifth := ts.start("ann", heavyBody, 0)
+		medium := ts.start("ann", 20<<10, 0)
 		for _, answer := range append(others, first) {
 			require.Equal(t, commit, answer(201).took)
 		}
 		require.Equal(t, 2*commit, second(201).took)
-		require.Equal(t, 2*commit, fifth(201).took)
+		require.Equal(t, 2*commit, medium(201).took)
 		require.Contains(t, third(429).Body.String(), "250000 records per second (cluster setting share/work)")
 	})
 }

@@ -129,7 +129,13 @@ func (c *hostileCmd) runPart(ctx context.Context, ann, eve *caller, number int, 
 	)
 	for i := range c.Clients {
 		send := func(method, path string, body any) {
-			if status, _ := eve.send(sending, i, method, path, body); sending.Err() == nil {
+			building.Lock()
+			text, err := encodeBody(sending, body)
+			building.Unlock()
+			if err != nil {
+				panic(err) // the sequences have only maps, lists, texts and numbers
+			}
+			if status, _ := eve.sendText(sending, i, method, path, text); sending.Err() == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				part.Statuses[status]++
@@ -194,12 +200,23 @@ func (f *fleet) logIn(ctx context.Context, account string) (*caller, error) {
 
 // send returns the status of the response from a node, and an error for any but a success.
 func (c *caller) send(ctx context.Context, node int, method, path string, body any) (status int, err error) {
-	var text []byte
-	if body != nil && ctx.Err() == nil {
-		if text, err = json.Marshal(body); err != nil {
-			return 0, err
-		}
+	text, err := encodeBody(ctx, body)
+	if err != nil {
+		return 0, err
 	}
+	return c.sendText(ctx, node, method, path, text)
+}
+
+// encodeBody returns nothing for no body, and after the end of the context.
+func encodeBody(ctx context.Context, body any) (text []byte, err error) {
+	if body != nil && ctx.Err() == nil {
+		text, err = json.Marshal(body)
+	}
+	return text, err
+}
+
+// sendText is send for a body that is encoded.
+func (c *caller) sendText(ctx context.Context, node int, method, path string, text []byte) (status int, err error) {
 	r, err := http.NewRequestWithContext(ctx, method, c.fleet.nodes[node%len(c.fleet.nodes)].url()+path, bytes.NewReader(text))
 	if err != nil {
 		return 0, err

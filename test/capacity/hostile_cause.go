@@ -33,6 +33,8 @@ type nodeWork struct {
 	Snapshots float64 `json:"snapshot_seconds"`
 	Elections float64 `json:"elections"`
 	GCPauses  float64 `json:"gc_pause_seconds"`
+	// Misses are the blocks that Pebble read from its files. Many memtables leave its cache no room.
+	Misses float64 `json:"block_cache_misses"`
 	// The others are the highest values that were read.
 	Heap        float64 `json:"heap_inuse_bytes"`
 	Queued      float64 `json:"queued_commands"`
@@ -52,9 +54,9 @@ func (w nodeWork) String() string {
 		role = "leader"
 	}
 	return fmt.Sprintf("%s (%s) in %.2f s: CPU %.2f s, commands %s, commit %.2f s, log %.2f s, snapshots %.2f s, GC pauses %.2f s, "+
-		"%.0f entries truncated, %.0f elections; at most %s heap, %.0f queued, %.0f memtables, %.0f tables per read, %.0f compactions",
+		"%.0f cache misses, %.0f entries truncated, %.0f elections; at most %s heap, %.0f queued, %.0f memtables, %.0f tables per read, %.0f compactions",
 		w.Node, role, w.Seconds, w.CPU, strings.TrimPrefix(fmt.Sprint(w.Commands), "map"), w.Commit, w.Log, w.Snapshots, w.GCPauses,
-		w.Truncated, w.Elections, size(int64(w.Heap)), w.Queued, w.Memtables, w.ReadAmp, w.Compactions)
+		w.Misses, w.Truncated, w.Elections, size(int64(w.Heap)), w.Queued, w.Memtables, w.ReadAmp, w.Compactions)
 }
 
 func (c commandWork) String() string { return fmt.Sprintf("%d in %.2f s;", c.Count, c.Seconds) }
@@ -141,7 +143,7 @@ func workBetween(node string, readings []watchedMetrics) nodeWork {
 		CPU: grown("process_cpu_seconds_total"), Commands: last.commands(), Commit: spent("dapple_fsm_apply_seconds") - spent("dapple_fsm_command_seconds"),
 		Log: spent("dapple_raft_log_store_seconds"), Truncated: grown("dapple_raft_first_index"), Snapshots: spent("dapple_fsm_snapshot_seconds"),
 		Elections: grown("dapple_raft_term"), GCPauses: spent("go_gc_duration_seconds"), Heap: highest("go_memstats_heap_inuse_bytes"),
-		Queued: highest("dapple_cluster_queued_commands"), Memtables: highest("dapple_pebble_memtables"),
+		Misses: grown("dapple_pebble_block_cache_misses_total"), Queued: highest("dapple_cluster_queued_commands"), Memtables: highest("dapple_pebble_memtables"),
 		ReadAmp: highest("dapple_pebble_read_amplification"), Compactions: highest("dapple_pebble_compactions_running"),
 	}
 	for name, before := range first.commands() {

@@ -66,21 +66,18 @@ var sequences = []sequence{
 		})
 	}},
 	{"floods of medium writes", func(send func(string, string, any), prefix string) {
-		together(16, func(i int) { // each is so small that it needs no turn
+		together(16, func(i int) {
 			send("POST", "/replicas", object{"rse": hostileRSE, "files": named("eve", fmt.Sprint(prefix, i, "."), 4000, object{"bytes": 0})})
 		})
 	}},
 	{"writes that do not compress", func(send func(string, string, any), prefix string) {
-		sets := named("eve", prefix, 40, object{"type": "DATASET"})
-		for _, set := range sets {
-			var text strings.Builder
-			for text.Len() < 60_000 {
-				text.WriteString(rand.Text())
+		for _, n := range []int{30, 30, 130} { // the second is refused in apply, and the third does not fit into the log
+			sets := named("eve", prefix, n, object{"type": "DATASET"})
+			for i, set := range sets {
+				set["meta"] = object{"noise": noise()[i*noiseBytes:][:noiseBytes]}
 			}
-			set["meta"] = object{"noise": text.String()}
+			send("POST", "/dids", sets)
 		}
-		send("POST", "/dids", sets)
-		send("POST", "/dids", sets) // it is refused, but only after it is in the log
 	}},
 	{"deleted records", func(send func(string, string, any), prefix string) {
 		const set = "/dids/eve/emptied"
@@ -101,6 +98,22 @@ var sequences = []sequence{
 		send("GET", "/rules?account=eve", nil)
 	}},
 }
+
+// noiseBytes is nearly the size of the longest value of metadata.
+const noiseBytes = 60_000
+
+// noise returns random text for 130 such values.
+var noise = sync.OnceValue(func() string {
+	var text strings.Builder
+	for text.Len() < 130*noiseBytes {
+		text.WriteString(rand.Text())
+	}
+	return text.String()
+})
+
+// building lets one goroutine at a time build a body of the hostile account. Otherwise the other account would wait for
+// the scheduler of this program, and that would count as a wait for the cluster.
+var building sync.Mutex
 
 // together runs n functions at once, and waits for them.
 func together(n int, do func(i int)) {
@@ -124,6 +137,8 @@ func rulesAbove(send func(string, string, any), prefix string, waiting bool) {
 
 // named returns n numbered DIDs, each with some more fields.
 func named(scope, prefix string, n int, fields object) (all []object) {
+	building.Lock()
+	defer building.Unlock()
 	for i := range n {
 		d := object{"scope": scope, "name": fmt.Sprint(prefix, i)}
 		maps.Copy(d, fields)

@@ -61,10 +61,20 @@ func shownLimit(bytes int64) any {
 	return bytes
 }
 
+// listedAccount returns the account of a request if it is active, or suspended and asked for as such.
+func listedAccount(req *edge.Request, v state.View) (*account.Account, error) {
+	if req.Query("account_status") == account.StatusSuspended.String() {
+		if a, found, err := account.Find(v, req.Param("account")); err != nil || found && a.Status == account.StatusSuspended {
+			return a, err
+		}
+	}
+	return account.GetActive(v, req.Param("account"))
+}
+
 // listLocalLimits answers with the limits by RSE.
 func listLocalLimits(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
-		holder, err := account.GetActive(v, req.Param("account"))
+		holder, err := listedAccount(req, v)
 		if err != nil {
 			return nil, err
 		}
@@ -116,7 +126,7 @@ type globalLimit struct {
 // listGlobalLimits answers with the global limits by expression.
 func listGlobalLimits(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
-		holder, err := account.GetActive(v, req.Param("account"))
+		holder, err := listedAccount(req, v)
 		if err != nil {
 			return nil, err
 		}

@@ -5,6 +5,7 @@ paths:
       summary: The limits of an account by RSE.
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
+        - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, the route also works for a suspended account.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -26,6 +27,7 @@ paths:
       summary: The global limits of an account by RSE expression.
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
+        - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, the route also works for a suspended account.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}

@@ -102,21 +102,29 @@ func (r *run) addCollections(ctx context.Context, missing []client.NewDID, left 
 func (r *run) removeCollections(ctx context.Context, gone []client.DIDName) error {
 	here, err := r.readMetadata(ctx, r.target, gone, false)
 	for _, did := range gone {
-		if !hasEnded(here.fixed[did.Name].text(keyExpired)) { // else the target removes it once its rules are unlocked
+		if !hasEnded(here.fixed[did.Name].text(keyExpired)) {
 			r.removeCollection(did)
+		} else if r.guard != nil { // the target removes it once its rules are unlocked, which may delete files too
+			r.later(rankCollection, r.endOfCollection(did))
 		}
 	}
 	return targetError(err)
 }
 
-func (r *run) removeCollection(did client.DIDName) {
-	r.remove(rankCollection, removal{kind: kindCollection, item: nameOf(did), did: did, do: func(ctx context.Context) error {
-		if r.guard.keepsCache(nameOf(did)) { // the undertaker heeds this, and not the option of the rule
-			if err := r.target.SetMetadata(ctx, did, map[string]any{"purge_replicas": false}); err != nil {
-				return err
+func (r *run) removeCollection(did client.DIDName) { r.remove(rankCollection, r.endOfCollection(did)) }
+
+func (r *run) endOfCollection(did client.DIDName) removal {
+	return removal{
+		kind: kindCollection, item: nameOf(did), did: did,
+		do: func(ctx context.Context) error {
+			if r.guard.keepsCache(nameOf(did)) || r.origin.isRucioAPI() { // the undertaker heeds this, and not the option of the rule
+				if err := r.target.SetMetadata(ctx, did, map[string]any{"purge_replicas": false}); err != nil {
+					return err
+				}
 			}
-		}
-		past := -time.Second
-		return r.target.SetLifetime(ctx, did, &past)
-	}})
+			past := -time.Second
+			return r.target.SetLifetime(ctx, did, &past)
+		},
+		keep: func(ctx context.Context) error { return r.target.SetLifetime(ctx, did, nil) },
+	}
 }

@@ -17,7 +17,7 @@ type Config struct {
 	// Clients is how many batches are compared concurrently, 1 to 64: 4.
 	Clients int
 	// MaxDelete is the largest number of items that Copy removes from the target. If more are gone at
-	// the source, it removes none.
+	// the source, it removes none. It also limits the stored files that Rucio's reaper deletes at once because of the copy.
 	MaxDelete int
 	// FixedMetadata leaves out the keys of files that clients have added, which take Rucio much longer than the others.
 	FixedMetadata bool

@@ -61,7 +61,7 @@ func (r *run) compareContentBatch(ctx context.Context, dids []client.DIDName) er
 		from, to := there.children[did.Name], here.children[did.Name]
 		c.missing = without(from, to)
 		r.see(kindAttachment, len(from))
-		gone, err := r.detachable(ctx, without(to, from))
+		gone, err := r.detachable(ctx, did, without(to, from))
 		if err != nil {
 			return err
 		}
@@ -265,7 +265,8 @@ func (r *run) setOpen(ctx context.Context, all []*content, open bool, needs func
 // detachLater removes children that the source's collection no longer holds.
 func (r *run) detachLater(c *content, gone []client.DIDName) {
 	for _, child := range gone {
-		r.remove(rankAttachment, removal{kind: kindAttachment, item: nameOf(child) + " in " + nameOf(c.did), did: child, do: func(ctx context.Context) error {
+		item := nameOf(child) + " in " + nameOf(c.did)
+		r.remove(rankAttachment, removal{kind: kindAttachment, item: item, did: child, parent: c.did, do: func(ctx context.Context) error {
 			err := r.target.Detach(ctx, c.did, []client.DIDName{child})
 			if errors.Is(err, client.ErrConflict) {
 				return nil // a monotonic collection loses a child only when that is deleted

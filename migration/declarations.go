@@ -2,6 +2,7 @@ package migration
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -39,7 +40,7 @@ func (r *run) compareDeclarations(ctx context.Context) error {
 		if err != nil {
 			return sourceError(err)
 		}
-		if past := s.Recovered + s.Deleted; past > 0 {
+		if past := s.Recovered + s.Deleted; past > 0 && !r.namesHistory() {
 			r.book(kindDeclaration, past, past, "", whyHistory)
 		}
 		for state, count := range map[string]int{stateBad: s.Bad, stateSuspicious: s.Suspicious} {
@@ -53,12 +54,33 @@ func (r *run) compareDeclarations(ctx context.Context) error {
 			}
 		}
 	}
+	if err := r.skipHistory(ctx); err != nil {
+		return sourceError(err)
+	}
 	g, working := errgroup.WithContext(ctx)
 	g.SetLimit(r.cfg.Clients)
 	for key, reasons := range reasons {
 		g.Go(func() error { return r.compareDeclared(working, key, reasons, totals[key]) })
 	}
 	return g.Wait()
+}
+
+// namesHistory reports whether declarations that are no longer in force are named, and not only counted. A Rucio may have millions.
+func (r *run) namesHistory() bool { return r.system.rucio && !r.origin.rucio }
+
+func (r *run) skipHistory(ctx context.Context) error {
+	if !r.namesHistory() {
+		return nil
+	}
+	for _, state := range []string{"R", "D"} {
+		for d, err := range r.source.ListDeclarations(ctx, client.DeclarationQuery{State: state}) {
+			if err != nil {
+				return err
+			}
+			r.skip(kindDeclaration, spotOf(d).String()+" as "+d.State, whyHistory)
+		}
+	}
+	return nil
 }
 
 // reasonsByDay has the reason of the declarations of a day, or "" if they have several: the API does not tell
@@ -165,6 +187,9 @@ func (r *run) declare(ctx context.Context, of declared, reason string, files []c
 	if !r.copies {
 		return nil
 	}
+	if r.system.rucio && of.state == stateSuspicious {
+		return r.suspectAtRucio(ctx, of.rse, reason, files, here.replicas)
+	}
 	return inParts(files, func(some []client.DIDName) (err error) {
 		if of.state == stateBad {
 			_, err = r.target.DeclareBadAt(ctx, of.rse, some, reason)
@@ -173,4 +198,20 @@ func (r *run) declare(ctx context.Context, of declared, reason string, files []c
 		}
 		return err
 	}, func(file client.DIDName, err error) { r.refuseNew(kindDeclaration, item(file), err) })
+}
+
+// suspectAtRucio declares replicas suspicious. A Rucio takes only their PFNs.
+func (r *run) suspectAtRucio(ctx context.Context, rse, reason string, files []client.DIDName, here replicasByFile) error {
+	for _, file := range files {
+		not, err := r.target.DeclareSuspicious(ctx, []string{r.owners.storages[rse].pfn(here[file.Name][rse].path)}, reason)
+		switch item := (spot{file, rse}).String() + " as " + stateSuspicious; {
+		case isRefusal(err):
+			r.refuseNew(kindDeclaration, item, err)
+		case err != nil:
+			return err
+		case len(not) > 0:
+			r.refuseNew(kindDeclaration, item, fmt.Errorf("its PFN is unknown to Rucio: %v", not))
+		}
+	}
+	return nil
 }

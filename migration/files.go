@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -131,6 +132,8 @@ type fileBatch struct {
 	states map[string][]client.NewState
 	meta   []*metadataChange
 	added  map[string]bool
+	// arrived are files whose copies the target waits for, and the source has made.
+	arrived didSet
 	// lost are files that are added as lost ones, before their replicas.
 	lost []client.NewFile
 	// pending counts the replicas of new files that the target has not refused. left has why files are not copied.
@@ -141,13 +144,31 @@ type fileBatch struct {
 func newFileBatch() *fileBatch {
 	return &fileBatch{
 		add: map[string][]client.NewFile{}, states: map[string][]client.NewState{}, added: map[string]bool{},
-		pending: map[string]int{}, left: map[string]string{},
+		pending: map[string]int{}, left: map[string]string{}, arrived: didSet{},
+	}
+}
+
+// setState notes the new state of a replica of the target.
+func (b *fileBatch) setState(at spot, is replica, change client.NewState) {
+	b.states[at.rse] = append(b.states[at.rse], change)
+	if is.state == stateCopying {
+		b.arrived[at.file] = true
 	}
 }
 
 func (r *run) changeFiles(ctx context.Context, b *fileBatch) error {
 	if err := r.addLost(ctx, b); err != nil {
 		return err
+	}
+	for file := range b.arrived {
+		if !r.system.rucio { // a Dapple cancels the transfer itself
+			break
+		}
+		if err := r.cancelTransfers(ctx, file); isRefusal(err) {
+			r.refuse(kindFile, nameOf(file), fmt.Errorf("a transfer of Rucio may overwrite it: %w", err))
+		} else if err != nil {
+			return err
+		}
 	}
 	return r.changeReplicas(ctx, b)
 }
@@ -210,6 +231,9 @@ func (r *run) compareFile(b *fileBatch, file client.DIDName, there, here *filesO
 	case !sameContent(from, to):
 		// Another file has taken the name. It can be added once this one is gone.
 		const why = "the target has another file with this name, which must go first"
+		if r.system.rucio {
+			present = r.shield(b, file, from, replicas, present)
+		}
 		r.removeFile(file, present)
 		r.leaveOut(kindFile, nameOf(file), why)
 		leave(why)
@@ -220,6 +244,9 @@ func (r *run) compareFile(b *fileBatch, file client.DIDName, there, here *filesO
 	if to != nil && r.isNewlyLost(from, to, replicas, present) {
 		r.lose(file, from, replicas, present)
 	} else {
+		if to != nil && r.system.rucio {
+			r.doubtPast(file, from, to, replicas)
+		}
 		r.compareReplicas(b, file, from, replicas, present)
 	}
 	if change := r.compareMetadata(file, there.metadata, here.metadata, r.pastOfFile(from, to)); change != nil {
@@ -274,15 +301,22 @@ func (r *run) removeFiles(ctx context.Context, files []client.DIDName) error {
 			r.removeFile(file, replicas)
 		} else if here.fixed[file.Name] != nil && r.system.keepsTimes() {
 			r.giveUpName(file)
+		} else if here.fixed[file.Name] != nil && r.system.rucio {
+			r.alter(kindFile, nameOf(file), whyStays)
 		}
 	}
 	return nil
 }
 
+const whyStays = "only Rucio has it, and it stays: it may never have been copied"
+
 // removeFile removes all replicas of a file. A Rucio keeps those that are being uploaded, which have never been copied.
 func (r *run) removeFile(file client.DIDName, replicas map[string]replica) {
 	if r.system.rucio {
 		maps.DeleteFunc(replicas, func(_ string, one replica) bool { return one.state == stateCopying })
+		if len(replicas) == 0 {
+			r.alter(kindFile, nameOf(file), whyStays)
+		}
 	}
 	r.removeReplicas(kindFile, file, replicas)
 }

@@ -18,6 +18,8 @@ const (
 	accountActive    = "ACTIVE"
 	accountSuspended = "SUSPENDED"
 	accountDeleted   = "DELETED"
+
+	whySuspended = "deleted at the source, but it may own something: it is suspended"
 )
 
 // suspendedToo asks a Dapple or a database for suspended accounts and what belongs to them. A Rucio does not know it.
@@ -92,6 +94,9 @@ func listAccounts(ctx context.Context, r *run, api *client.Client, _ string) (li
 		}
 	}
 	for _, a := range accounts {
+		if api != r.source && a.Status == accountSuspended && r.owners.status[a.Account] == "" {
+			r.alter(kindAccount, a.Account, whySuspended)
+		}
 		path := []string{"accounts", a.Account}
 		one := reference{name: a.Account, value: a.Type + " " + a.Email, add: request{http.MethodPost, path, map[string]string{"type": a.Type, "email": a.Email}}}
 		settings := map[string]string{"account_type": a.Type, "email": a.Email}
@@ -155,7 +160,7 @@ func (r *run) activate(ctx context.Context, account string) error {
 		was.Type = "USER"
 	}
 	if was.Status != accountSuspended {
-		r.alter(kindAccount, account, "deleted at the source, but it owns something: it is suspended")
+		r.alter(kindAccount, account, whySuspended)
 	}
 	return r.target.AddAccount(ctx, account, was.Type, was.Email)
 }

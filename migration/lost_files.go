@@ -93,7 +93,7 @@ func (r *run) isNewlyLost(from, to fields, replicas, present map[string]replica)
 // lose deals with a file that the source has lost since it was copied. That waits for the removals: the file leaves its datasets first.
 func (r *run) lose(file client.DIDName, from fields, replicas, present map[string]replica) {
 	if r.system.rucio {
-		r.loseAtRucio(file, replicas, present)
+		r.loseAtRucio(file, isGivenUp(from, replicas), replicas, present)
 		return
 	}
 	r.differ(Difference{Kind: kindFile, Item: nameOf(file), Change: Update, Detail: "not yet LOST"})
@@ -116,15 +116,29 @@ func (r *run) lose(file client.DIDName, from fields, replicas, present map[strin
 }
 
 // loseAtRucio declares the replicas of a lost file bad, so that Rucio makes the file LOST. If they were removed, it would
-// forget the file, and its name would be free.
-func (r *run) loseAtRucio(file client.DIDName, replicas, present map[string]replica) {
+// forget the file, and its name would be free. While the source waits for a bad replica to turn out good, they only become
+// unavailable, because Rucio would delete them at once.
+func (r *run) loseAtRucio(file client.DIDName, givenUp bool, replicas, present map[string]replica) {
 	for rse := range replicas {
 		if _, found := present[rse]; !found {
 			r.leaveOut(kindReplica, spot{file, rse}.String(), "its file is lost")
 		}
 	}
+	if !givenUp {
+		r.alter(kindFile, nameOf(file), "its last copy is bad, and may yet turn out good: it is unavailable in Rucio until you declare it bad or available")
+	}
 	for rse, one := range present {
-		if at := (spot{file, rse}); one.isThere() || one.state == stateCopying {
+		switch at := (spot{file, rse}); {
+		case !givenUp && one.isThere():
+			r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: one.state + " instead of " + stateUnavailable})
+			r.later(rankReplica, removal{kind: kindReplica, item: at.String(), did: file, do: func(ctx context.Context) error {
+				return r.setState(ctx, at, stateUnavailable)
+			}})
+		case !givenUp:
+			r.alter(kindReplica, at.String(), "bad, but not declared so in Rucio, which would delete the last copy")
+		case one.state == stateBad:
+			r.alter(kindFile, nameOf(file), "Rucio makes it LOST when its necromancer runs")
+		case one.isThere() || one.state == stateCopying:
 			r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: one.state + " instead of BAD"})
 			r.later(rankReplica, removal{kind: kindReplica, item: at.String(), did: file, rses: []string{rse}, do: func(ctx context.Context) error {
 				err := r.guard.danger(at)
@@ -145,9 +159,14 @@ func (r *run) compareLosses(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	known := map[spot]bool{}
+	known, lost := map[spot]bool{}, map[spot]bool{}
+	for _, d := range there {
+		lost[spotOf(d)] = true
+	}
 	for _, d := range here {
-		known[spotOf(d)] = true
+		if known[spotOf(d)] = true; r.system.rucio && !lost[spotOf(d)] && r.covers(d.Scope) {
+			r.alter(kindDeclaration, spotOf(d).String()+" as LOST", "only Rucio has it, and its API cannot remove it")
+		}
 	}
 	for _, d := range there {
 		switch item := spotOf(d).String() + " as LOST"; {

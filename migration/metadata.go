@@ -160,6 +160,9 @@ func (r *run) noteFixed(kind string, did client.DIDName, from, to fields) {
 	if to != nil && kind == kindCollection && from.is("monotonic") != to.is("monotonic") {
 		r.alter(kind, nameOf(did), "monotonic differs")
 	}
+	if to != nil && kind == kindCollection && from.count("events") != to.count("events") {
+		r.alter(kind, nameOf(did), "its sum of events differs: Dapple shows that of its files, once it is closed")
+	}
 	if end := from.text(keyExpired); kind == kindFile && hasEnded(end) && !sameTime(end, to.text(keyExpired)) {
 		r.alter(kind, nameOf(did), "its lifetime has passed, and is left out")
 	}

@@ -31,7 +31,12 @@ func (r Reaping) String() string {
 // errHeldBack is in the chain of the reason why an item stays in Rucio.
 var errHeldBack = errors.New("kept in Rucio")
 
-const adviceCleaner = "run rucio-judge-cleaner --run-once and rucio-judge-evaluator --run-once, then repeat the copy"
+const adviceDaemons = "run rucio-judge-injector --run-once, rucio-judge-cleaner --run-once and rucio-judge-evaluator --run-once, then repeat the copy"
+
+const whyHeld = "gone at the source, but kept in Rucio to protect stored files"
+
+// link is the attachment of a DID to a collection. Without a parent, it stands for a collection with all its attachments.
+type link struct{ child, parent client.DIDName }
 
 // guard keeps the removals in a Rucio from deleting stored files that the source uses. Removals name items of the
 // catalogue, but Rucio's daemons turn most of them into tombstones, and its reaper deletes by PFN.
@@ -41,9 +46,12 @@ type guard struct {
 	rses        storages
 	overlapping map[string][]string
 	names       map[string]string // of RSEs by id: lists of locks keep the old name of an RSE for a while
-	// ending are the ids of the rules that are removed. listed are those that stay and whose locks are in locked.
-	ending, listed map[string]bool
-	locked         map[spot]bool
+	// ending are the ids of the rules that are removed, and held of those that are held back. leaving are the links that are removed.
+	ending, held map[string]bool
+	leaving      map[link]bool
+	// locks and parents remember what Rucio has told of rules and collections.
+	locks   map[string]map[spot]bool
+	parents map[client.DIDName][]client.DIDName
 	// ruled are DIDs with a rule that is held back. cached are DIDs and rules whose end must not purge replicas.
 	ruled  map[client.DIDName]bool
 	cached map[string]bool
@@ -57,8 +65,9 @@ type guard struct {
 func newGuard(ctx context.Context, r *run) (*guard, error) {
 	rses, err := readStorages(ctx, r.target)
 	g := &guard{
-		run: r, rses: rses, overlapping: map[string][]string{}, names: map[string]string{}, ending: map[string]bool{}, listed: map[string]bool{},
-		locked: map[spot]bool{}, ruled: map[client.DIDName]bool{}, cached: map[string]bool{}, spared: map[spot]error{},
+		run: r, rses: rses, overlapping: map[string][]string{}, names: map[string]string{}, ending: map[string]bool{}, held: map[string]bool{},
+		leaving: map[link]bool{}, locks: map[string]map[spot]bool{}, parents: map[client.DIDName][]client.DIDName{},
+		ruled: map[client.DIDName]bool{}, cached: map[string]bool{}, spared: map[spot]error{},
 		counted: map[spot]bool{}, unused: map[string]bool{},
 	}
 	for name, at := range rses {
@@ -78,15 +87,15 @@ func (g *guard) check(ctx context.Context) error {
 	for _, one := range waiting[rankRule] {
 		g.ending[one.rule] = true
 	}
+	for _, one := range slices.Concat(waiting[rankCollection], waiting[rankAttachment]) {
+		g.leaving[link{one.did, one.parent}] = true
+	}
 	for rank := rankRule; rank < rankReference; rank++ {
 		for i := range waiting[rank] {
 			one := &waiting[rank][i]
 			err := g.checkOne(ctx, rank, one)
 			if errors.Is(err, errHeldBack) {
-				one.held = err
-				g.alter(one.kind, one.item, "gone at the source, but kept in Rucio to protect stored files")
-				delete(g.ending, one.rule)
-				g.ruled[one.did] = g.ruled[one.did] || rank == rankRule
+				g.holdBack(rank, one, err)
 			} else if err != nil {
 				return err
 			}
@@ -101,6 +110,21 @@ func (g *guard) check(ctx context.Context) error {
 		g.cfg.Reaping(g.reaping)
 	}
 	return nil
+}
+
+func (g *guard) holdBack(rank removalRank, one *removal, why error) {
+	one.held = why
+	g.alter(one.kind, one.item, whyHeld)
+	switch rank {
+	case rankRule:
+		delete(g.ending, one.rule)
+		g.held[one.rule], g.ruled[one.did] = true, true
+	case rankAttachment:
+		g.alter(kindCollection, nameOf(one.parent), whyChildren)
+		fallthrough
+	case rankCollection:
+		delete(g.leaving, link{one.did, one.parent})
+	}
 }
 
 func (g *guard) checkOne(ctx context.Context, rank removalRank, one *removal) error {
@@ -167,7 +191,7 @@ func (g *guard) checkRule(ctx context.Context, one *removal) error {
 	return nil
 }
 
-// checkRelease holds back the removal of a DID from its collections, if their rules keep a file which the source uses without a rule.
+// checkRelease holds back the removal of a DID from its collections, if their rules are all that keeps a file which the source uses.
 func (g *guard) checkRelease(ctx context.Context, did client.DIDName) error {
 	var files []client.DIDName
 	for file, err := range g.target.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{did}, AllStates: true, IgnoreAvailability: true, OnlyOwn: true}) {
@@ -185,16 +209,21 @@ func (g *guard) checkRelease(ctx context.Context, did client.DIDName) error {
 	}
 	var released []*stored
 	for _, s := range all {
-		if s.use == useLocked {
+		if s.use == useLocked && !g.copies { // a copy adds the source's rules first
 			continue
 		}
-		locked, err := g.staysLocked(ctx, s.spot)
+		ruled, err := g.lockers(ctx, s.spot)
+		if err != nil {
+			return err
+		}
+		stays, err := g.staysBelow(ctx, s.file, ruled)
 		switch {
 		case err != nil:
 			return err
-		case locked && s.use >= useKept:
+		case stays || len(ruled) == 0:
+		case s.use >= useKept:
 			return s.danger()
-		case locked:
+		default:
 			released = append(released, s)
 		}
 	}
@@ -206,9 +235,9 @@ func (s *stored) danger() error {
 	why := s.user
 	switch s.use {
 	case useKept:
-		why = "the source keeps it without a tombstone"
+		why = "the source keeps it without a tombstone, or as the last copy"
 	case useLocked:
-		why = "the source locks it, and no other rule of Rucio does yet; run rucio-judge-injector and rucio-judge-evaluator once, then repeat the copy"
+		why = "the source locks it, and no other rule of Rucio does yet; " + adviceDaemons
 	}
 	return fmt.Errorf("%w, or its reaper would delete the stored file of %s: %s", errHeldBack, s.spot, why)
 }
@@ -229,7 +258,7 @@ func (g *guard) checkReplicas(ctx context.Context, removals []removal) error {
 		case !doomed[s.spot]:
 		case s.use >= useKept:
 			g.spared[s.spot] = s.danger()
-			g.alter(kindReplica, s.String(), "gone at the source, but kept in Rucio to protect stored files")
+			g.alter(kindReplica, s.String(), whyHeld)
 		default:
 			s.use = useNone
 			g.count([]*stored{s})
@@ -256,45 +285,6 @@ func (g *guard) count(all []*stored) (cached bool) {
 		}
 	}
 	return cached
-}
-
-func (g *guard) locksOf(ctx context.Context, id string) (map[spot]bool, error) {
-	locks := map[spot]bool{}
-	for lock, err := range g.target.LocksOf(ctx, id) {
-		if err != nil && !errors.Is(err, client.ErrNotFound) {
-			return nil, targetError(err)
-		}
-		if name, known := g.names[lock.RSEID]; known {
-			lock.RSE = name
-		}
-		locks[spot{client.DIDName{Scope: lock.Scope, Name: lock.Name}, lock.RSE}] = true
-	}
-	return locks, nil
-}
-
-// staysLocked reports whether a rule that stays in Rucio locks a replica.
-func (g *guard) staysLocked(ctx context.Context, at spot) (bool, error) {
-	if g.locked[at] {
-		return true, nil
-	}
-	rules, err := collect(g.target.RulesOfFile(ctx, at.file))
-	if err != nil && !errors.Is(err, client.ErrNotFound) {
-		return false, targetError(err)
-	}
-	for _, one := range rules {
-		if g.ending[one.ID] || g.listed[one.ID] || isOver(&one) {
-			continue
-		}
-		locks, err := g.locksOf(ctx, one.ID)
-		if err != nil {
-			return false, err
-		}
-		g.listed[one.ID] = true
-		for lock := range locks {
-			g.locked[lock] = true
-		}
-	}
-	return g.locked[at], nil
 }
 
 // keepsCache reports whether the end of a rule or DID in Rucio must leave its replicas as a cache, as it has at the source.

@@ -2,8 +2,10 @@ package migration
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 
 	"golang.org/x/sync/errgroup"
 
@@ -39,6 +41,8 @@ type reference struct {
 	implied bool
 	// unknown is set if the server does not tell the value. hushed is set if the value may be a password.
 	unknown, hushed bool
+	// partial is set if value is the body of update, of which only the keys that differ are sent. Rucio makes an attribute of each.
+	partial bool
 }
 
 // String returns the value with its end.
@@ -172,6 +176,9 @@ func (r *run) compareReference(ctx context.Context, kind string, want, is *refer
 			detail = "value"
 		}
 		r.differ(Difference{Kind: kind, Item: want.name, Change: Update, Detail: detail})
+		if want.partial {
+			want.update.body = changedKeys(want.value, is.value)
+		}
 		if changes = []request{want.update}; want.update.method == "" {
 			changes = []request{want.remove, want.add, want.finish}
 		}
@@ -183,6 +190,14 @@ func (r *run) compareReference(ctx context.Context, kind string, want, is *refer
 		}
 		return err
 	})
+}
+
+// changedKeys returns the keys of a JSON object that have another value in a second one.
+func changedKeys(want, is string) (changed fields) {
+	var old fields
+	_, _ = json.Unmarshal([]byte(want), &changed), json.Unmarshal([]byte(is), &old) // this package has written both
+	maps.DeleteFunc(changed, func(key string, _ json.RawMessage) bool { return changed.value(key) == old.value(key) })
+	return changed
 }
 
 // noteReference notes what an item does not have, or do, at the target.

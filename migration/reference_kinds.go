@@ -192,7 +192,7 @@ func listRSEs(ctx context.Context, _ *run, api *client.Client, _ string) (list [
 		path := []string{"rses", rse.Name}
 		one := reference{
 			name: rse.Name, value: string(value), fixed: fmt.Sprintf("ISP %q and ASN %q", text(rse.ISP), text(rse.ASN)),
-			update: request{http.MethodPut, path, rse.rseSettings}, remove: request{http.MethodDelete, path, nil},
+			update: request{http.MethodPut, path, rse.rseSettings}, remove: request{http.MethodDelete, path, nil}, partial: true,
 		}
 		if rse.QoS != nil { // a Rucio gives it to no new RSE
 			one.finish = request{http.MethodPut, path, map[string]any{"qos_class": rse.QoS}}
@@ -327,8 +327,7 @@ func listDistances(ctx context.Context, r *run, api *client.Client, source strin
 
 // listAccountLimits lists the limits of an account. Rucio keeps those at deleted RSEs, which are left out.
 func listAccountLimits(ctx context.Context, r *run, api *client.Client, account string) (list []reference, err error) {
-	var limits map[string]client.ByteLimit
-	err = api.Call(ctx, http.MethodGet, []string{"accounts", account, "limits", "local"}, nil, &limits)
+	limits, err := readLimits[client.ByteLimit](ctx, api, account, "local")
 	for rse, limit := range limits {
 		one := limitOf(account, rse, "local", limit)
 		if api == r.source && !slices.Contains(r.owners.rses, rse) {
@@ -340,14 +339,25 @@ func listAccountLimits(ctx context.Context, r *run, api *client.Client, account 
 }
 
 func listGlobalLimits(ctx context.Context, _ *run, api *client.Client, account string) (list []reference, err error) {
-	var limits map[string]struct {
+	limits, err := readLimits[struct {
 		Limit client.ByteLimit `json:"limit"`
-	}
-	err = api.Call(ctx, http.MethodGet, []string{"accounts", account, "limits", "global"}, nil, &limits)
+	}](ctx, api, account, "global")
 	for expression, limit := range limits {
 		list = append(list, limitOf(account, expression, "global", limit.Limit))
 	}
 	return list, err
+}
+
+// readLimits reads the limits of an account. Only a Dapple must be asked for those of a suspended one.
+func readLimits[T any](ctx context.Context, api *client.Client, account, kind string) (limits map[string]T, err error) {
+	path := []string{"accounts", account, "limits", kind}
+	if err = api.Call(ctx, http.MethodGet, path, nil, &limits); !isUnknown(err) {
+		return limits, err
+	}
+	for limits, err = range client.Lines[map[string]T](ctx, api, path, suspendedToo(), nil) {
+		break
+	}
+	return limits, err
 }
 
 func limitOf(account, rses, kind string, limit client.ByteLimit) reference {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -31,9 +32,10 @@ type removal struct {
 	kind, item string
 	do         func(context.Context) error
 	// did is the DID that is removed or detached, or whose rule or replicas are. rule is the id of that rule, and rses has those replicas.
-	did  client.DIDName
-	rule string
-	rses []string
+	// parent is the collection from which it is detached.
+	did, parent client.DIDName
+	rule        string
+	rses        []string
 	// held is why the item must stay, or nil.
 	held error
 	// keep, if set, makes an item stay that would end by itself.
@@ -52,17 +54,20 @@ type removals struct {
 // remove notes an item that is gone at the source, and removes it later.
 func (r *run) remove(rank removalRank, one removal) {
 	r.differ(Difference{Kind: one.kind, Item: one.item, Change: Remove})
-	r.removals.mu.Lock()
-	r.removals.n++
-	r.removals.mu.Unlock()
-	r.later(rank, one)
+	r.queue(rank, one, true)
 }
 
-// later notes a change that is made with the removals, and only if they are.
-func (r *run) later(rank removalRank, one removal) {
+// later notes a change that deletes stored files. It is made with the removals, and only if they are. It counts as one of them, unless
+// a guard counts the files.
+func (r *run) later(rank removalRank, one removal) { r.queue(rank, one, r.guard == nil) }
+
+func (r *run) queue(rank removalRank, one removal, counts bool) {
 	q := &r.removals
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if counts {
+		q.n++
+	}
 	if (q.n > q.most || !r.copies) && r.guard == nil {
 		q.waiting = nil
 		return
@@ -76,9 +81,6 @@ func (r *run) later(rank removalRank, one removal) {
 // removeAll removes everything that was noted, or nothing if it is too much.
 func (r *run) removeAll(ctx context.Context) error {
 	q := &r.removals
-	if r.copies && q.n > q.most {
-		return fmt.Errorf("%w: %d, and at most %d may be removed; none was", ErrTooManyRemovals, q.n, q.most)
-	}
 	if r.guard != nil {
 		if err := r.guard.check(ctx); err != nil {
 			return err
@@ -86,6 +88,12 @@ func (r *run) removeAll(ctx context.Context) error {
 	}
 	if !r.copies {
 		return nil
+	}
+	tooMany := r.checkNumber()
+	if tooMany != nil { // what would end by itself is still held back
+		for rank, all := range q.waiting {
+			q.waiting[rank] = slices.DeleteFunc(all, func(one removal) bool { return one.held == nil })
+		}
 	}
 	for rank := rankRule; rank < rankReference; rank++ {
 		g, removing := errgroup.WithContext(ctx)
@@ -102,6 +110,17 @@ func (r *run) removeAll(ctx context.Context) error {
 		if err := r.removeOne(ctx, last[len(last)-1-i]); err != nil {
 			return err
 		}
+	}
+	return tooMany
+}
+
+// checkNumber returns an error if too many items are gone, or if Rucio's reaper would delete too many files: one rule may release any number.
+func (r *run) checkNumber() error {
+	switch q := &r.removals; {
+	case q.n > q.most:
+		return fmt.Errorf("%w: %d, and at most %d may be removed; none was", ErrTooManyRemovals, q.n, q.most)
+	case r.guard != nil && r.guard.reaping.Files > int64(q.most):
+		return fmt.Errorf("%w: Rucio's reaper would delete %d files, and at most %d may be removed; none was", ErrTooManyRemovals, r.guard.reaping.Files, q.most)
 	}
 	return nil
 }

@@ -15,6 +15,8 @@ type replica struct {
 	detailed, locked bool
 	// tombstone is from when the replica may be deleted, "" for never.
 	tombstone string
+	// last is set, in a copy into Rucio, if the source spares the replica as the last copy of its file.
+	last bool
 }
 
 // obsolete is the tombstone of a replica that is deleted at once, and not only if its RSE needs space.
@@ -38,6 +40,14 @@ type replicasByFile map[string]map[string]replica
 
 // readReplicas reads the replicas of files of one scope in all states.
 func (r *run) readReplicas(ctx context.Context, api *client.Client, files []client.DIDName) (replicasByFile, error) {
+	all, err := r.askForReplicas(ctx, api, files)
+	if api == r.source {
+		r.interpret(files, all)
+	}
+	return all, err
+}
+
+func (r *run) askForReplicas(ctx context.Context, api *client.Client, files []client.DIDName) (replicasByFile, error) {
 	rucio, rses := r.origin.isRucioAPI(), r.owners.storages
 	if api != r.source {
 		rucio = r.system.rucio

@@ -73,7 +73,11 @@ func (r *run) compareReplica(b *fileBatch, at spot, meta fields, want replica, p
 		}})
 		return
 	}
-	b.states[at.rse] = append(b.states[at.rse], change)
+	if r.system.rucio && want.isThere() && useOf(want) == useKept && !is.isThere() && is.state != stateCopying {
+		r.doubted.put(at, doubt{is.state, state})
+		return
+	}
+	b.setState(at, is, change)
 }
 
 // waitsToo reports whether the target's replica is in another state only because the target has begun to deal with it.
@@ -96,6 +100,10 @@ func (r *run) addReplica(b *fileBatch, at spot, meta fields, want replica) {
 		return
 	}
 	r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Add})
+	r.queueReplica(b, at, meta, want)
+}
+
+func (r *run) queueReplica(b *fileBatch, at spot, meta fields, want replica) {
 	n := r.newFile(at.file, meta)
 	n.State = stateLetters[r.stateToCopy(at, want)]
 	if !r.system.rucio {
@@ -206,7 +214,7 @@ func (r *run) removeReplica(ctx context.Context, file client.DIDName, rse string
 		return err
 	}
 	if r.system.rucio {
-		return fmt.Errorf("%w; %s", err, adviceCleaner)
+		return fmt.Errorf("%w; %s", err, adviceDaemons)
 	}
 	for found, err := range r.target.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{file}, AllStates: true, IgnoreAvailability: true}) {
 		if err != nil || found.States[rse] == stateBeingDeleted { // a mover has it, and no rule

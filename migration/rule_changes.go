@@ -46,6 +46,8 @@ type ruleChange struct {
 	set   options
 	// needed is set if later changes must not be made without this one.
 	needed bool
+	// suspends is set if the rule takes no further locks after this change.
+	suspends bool
 }
 
 // compareRule reports what differs in a rule. If no request can change that, it ends the rule, and the caller makes it again.
@@ -81,6 +83,8 @@ func (r *run) fixedChanges(ctx context.Context, p rulePair) (names []string, err
 	switch {
 	case is.State == ruleSuspended && want.State != ruleSuspended && !r.system.rucio:
 		names = append(names, is.State+" instead of "+want.State)
+	case want.State == ruleSuspended && r.lacksLocks(p):
+		names = append(names, "locks")
 	case want.State == ruleOK && !slices.Contains([]string{ruleOK, ruleWaiting, ruleSuspended}, is.State):
 		if repairs, err := r.onlyRepairs(ctx, is); err != nil {
 			return nil, err
@@ -146,7 +150,7 @@ func (r *run) changesOf(p rulePair) (changes []ruleChange) {
 	change(!r.system.rucio && !sameTime(want.EndOfLife, is.EndOfLife), keyEndOfLife, keyEndOfLife, textOrNil(want.EndOfLife))
 	change(r.system.keepsTimes() && isPast(want.CreatedAt) && !sameTime(want.CreatedAt, is.CreatedAt), keyCreated, keyCreated, want.CreatedAt)
 	if want.State == ruleSuspended && is.State != ruleSuspended {
-		changes = append(changes, ruleChange{names: []string{state}, set: options{"state": "suspended", "cancel_requests": true}})
+		changes = append(changes, ruleChange{names: []string{state}, set: options{"state": "suspended", "cancel_requests": true}, suspends: true})
 	}
 	return append(changes, p.endChanges()...)
 }
@@ -202,6 +206,9 @@ func (r *run) updateRules(ctx context.Context, wanted []*rule, there, here ruleS
 			continue
 		}
 		r.noteRule(p)
+		if r.guard != nil && !r.origin.database {
+			g.Go(func() error { return r.guard.noteUnlocked(updating, p) })
+		}
 		if changes := r.changesOf(p); r.copies && len(changes) > 0 {
 			g.Go(func() error { return r.updateRule(updating, p, changes) })
 		}
@@ -216,7 +223,14 @@ func (r *run) updateRule(ctx context.Context, p rulePair, changes []ruleChange) 
 		}
 	}
 	for _, c := range changes {
-		err := r.setOptions(ctx, p.is.ID, c.set)
+		var err error
+		ready := !c.suspends
+		if c.suspends {
+			ready, err = r.awaitLocks(ctx, p)
+		}
+		if ready {
+			err = r.setOptions(ctx, p.is.ID, c.set)
+		}
 		switch {
 		case errors.Is(err, client.ErrNotFound): // it has ended by itself
 			return nil
@@ -238,6 +252,7 @@ func (r *run) noteRule(p rulePair) {
 		"the rule that it waits for is satisfied or missing at the target: it does not end by itself": p.cannotWait(),
 		"it no longer belongs to its subscription":                                                    want.Subscription != "" && is.Subscription == "",
 		"stuck at the source; the target tries again":                                                 want.State == "STUCK" && is.State != want.State,
+		"it waits for copies at the source; the target chooses and makes its own":                     want.State == "REPLICATING" && is.State != want.State,
 		"it waits for approval at the source, but not at the target":                                  want.State == ruleWaiting && is.State != want.State,
 		"ignore_availability differs, because RSEs are closed or no request changes it":               want.IgnoreAvailability != is.IgnoreAvailability,
 		"Rucio's API does not set eol_at":                                                             r.system.rucio && !sameTime(want.EndOfLife, is.EndOfLife),

@@ -101,6 +101,11 @@ func (r *run) findEndedRules(ctx context.Context, scope string) error {
 		if want := there.byKey[is.key()]; want != nil && r.whyOver(want) == "" {
 			continue
 		}
+		if pin, err := r.guard.keepsPin(ctx, is); err != nil {
+			return err
+		} else if pin {
+			continue
+		}
 		one := removal{
 			kind: kindRule, item: is.key().String(), did: is.key().did, rule: is.ID,
 			do:   func(ctx context.Context) error { return r.endRule(ctx, &is.Rule) },
@@ -182,7 +187,7 @@ func optionsOf(want *rule) newRule {
 		locked: want.Locked, purges: want.PurgeReplicas, ignoresAvailability: want.IgnoreAvailability, waits: want.State == ruleWaiting,
 		expires: text(want.ExpiresAt),
 	}
-	if want.State == "INJECT" && !hasEnded(want.CreatedAt) {
+	if want.State == ruleInject && !hasEnded(want.CreatedAt) {
 		n.begins = want.CreatedAt
 	}
 	if want.ChildID != nil && n.expires != "" {
@@ -286,7 +291,7 @@ func (r *run) endRule(ctx context.Context, is *client.Rule) error {
 		}
 	}
 	first := options{"locked": false}
-	if r.guard.keepsCache(is.ID) {
+	if r.guard.keepsCache(is.ID) || r.origin.isRucioAPI() { // which does not tell whether Rucio purges
 		first["purge_replicas"] = false
 	}
 	if err == nil {

@@ -44,6 +44,10 @@ type run struct {
 	// repairing are the ids of rules of the target that wait only for such files.
 	repairing shared[string, bool]
 	outages   map[spot]outage
+	// declared has the replicas that are declared bad or suspicious at the source.
+	declared map[spot]string
+	// doubted are replicas that the source uses, and that may have a tombstone in Rucio.
+	doubted shared[spot, doubt]
 }
 
 // Copy makes the target equal to the source: it adds what is missing, updates what differs, and removes
@@ -90,9 +94,8 @@ func (r *run) all(ctx context.Context) error {
 			r.outages, outages, err = readOutages(ctx, r.source)
 			return sourceError(err)
 		},
-		r.startGuard, each(r.compareFiles), each(r.compareCollections), each(r.compareContents), each(r.findEndedRules),
+		r.readDamage, r.startGuard, each(r.compareFiles), each(r.compareCollections), each(r.compareContents), each(r.findEndedRules),
 		references(subscriptionKinds), r.compareDeclarations,
-		func(ctx context.Context) error { return r.compareOutages(ctx, outages) },
 	}
 	remove := func(ctx context.Context) error {
 		err := r.removeAll(ctx)
@@ -102,10 +105,11 @@ func (r *run) all(ctx context.Context) error {
 		return err
 	}
 	if r.system.rucio { // new rules lock replicas before old ones release them
-		steps = append(steps, each(r.compareRules), each(r.compareTombstones), remove)
+		steps = append(steps, each(r.compareRules), each(r.compareTombstones), remove, func(ctx context.Context) error { return r.guard.pinDoubted(ctx) })
 	} else { // a rule must not choose a replica that is about to go
 		steps = append(steps, remove, each(r.compareRules), each(r.compareTombstones))
 	}
+	steps = append(steps, func(ctx context.Context) error { return r.compareOutages(ctx, outages) })
 	for _, step := range append(steps, r.compareOverdue, each(r.compareHistories), r.compareLosses, r.compareQuarantine, r.balance) {
 		if err := step(ctx); err != nil {
 			return err
@@ -146,6 +150,7 @@ func (r *run) begin(ctx context.Context) ([]string, error) {
 func (r *run) startGuard(ctx context.Context) (err error) {
 	if r.system.rucio {
 		r.guard, err = newGuard(ctx, r)
+		r.cannotRead("tombstones that Rucio has: to list them, compare from its database with the source as the target")
 	}
 	return err
 }

@@ -78,9 +78,11 @@ func useOf(r replica) use {
 	switch {
 	case r.mustGo():
 		return useNone
-	case !r.detailed || r.tombstone != "" || !r.isThere():
+	case r.last && !r.locked:
+		return useKept
+	case !r.detailed || hasEnded(r.tombstone) || !r.isThere() && !r.last:
 		return useCache
-	case r.locked:
+	case r.locked && r.isThere():
 		return useLocked
 	}
 	return useKept

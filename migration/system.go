@@ -55,9 +55,11 @@ func (r *run) readOrigin(ctx context.Context) error {
 			"tombstones of replicas: movers never delete Rucio's cache, unless unlocked replicas are made a cache",
 			"suspended accounts that own nothing, and the attributes and identities of all suspended accounts",
 			"the default accounts of identities", "the ends of temporary unavailabilities", "quarantined files",
+			"deleted RSEs and what belongs to them",
 		} {
 			r.cannotRead(what + " (Rucio's API does not tell them, its database does)")
 		}
+		r.cannotRead("the content of archives, which is not copied")
 	}
 	return err
 }
@@ -99,14 +101,56 @@ func (r *run) attachable(ctx context.Context, api *client.Client, dids []client.
 	return known, nil
 }
 
-// detachable returns which children may leave a collection of the target, because the source's lacks them. A
-// Rucio keeps those that the source does not have or has lost: some have never been copied, such as files in archives.
-func (r *run) detachable(ctx context.Context, gone []client.DIDName) ([]client.DIDName, error) {
+const whyChildren = "it keeps DIDs that it lacks at the source, so its length and size differ"
+
+// detachable returns which children may leave a collection of the target, because the source's lacks them. A Rucio keeps those
+// that the source has lost, and those that may never have been copied, such as files in archives.
+func (r *run) detachable(ctx context.Context, parent client.DIDName, gone []client.DIDName) (may []client.DIDName, err error) {
 	if !r.system.rucio {
 		return gone, nil
 	}
-	known, err := r.attachable(ctx, r.source, gone)
-	return slices.DeleteFunc(gone, func(did client.DIDName) bool { return !known[did] }), sourceError(err)
+	for some := range byScope(gone) {
+		there, err := r.readMetadata(ctx, r.source, some, false)
+		if err != nil {
+			return nil, sourceError(err)
+		}
+		here, err := r.readMetadata(ctx, r.target, some, false)
+		if err != nil {
+			return nil, targetError(err)
+		}
+		deleted := slices.DeleteFunc(slices.Clone(some), func(did client.DIDName) bool {
+			to := here.fixed[did.Name]
+			return there.fixed[did.Name] != nil || !r.covers(did.Scope) || to.text("did_type") != typeFile || to.is("constituent")
+		})
+		var files filesOf
+		if len(deleted) > 0 {
+			if files, err = r.readFiles(ctx, r.target, deleted, false); err != nil {
+				return nil, targetError(err)
+			}
+		}
+		for _, did := range some {
+			switch from := there.fixed[did.Name]; {
+			case from != nil && !isLost(from) || r.wasCopied(files.replicas[did.Name]):
+				may = append(may, did)
+			case from != nil || !r.covers(did.Scope) || here.fixed[did.Name].text("did_type") == typeFile: // a collection is removed
+				r.alter(kindAttachment, nameOf(did)+" in "+nameOf(parent), "only Rucio has it, and it stays: the DID is lost, or may never have been copied")
+			}
+		}
+	}
+	if len(may) < len(gone) {
+		r.alter(kindCollection, nameOf(parent), whyChildren)
+	}
+	return may, nil
+}
+
+// wasCopied reports whether a file of Rucio has a replica that a copy takes.
+func (r *run) wasCopied(replicas map[string]replica) bool {
+	for rse, one := range replicas {
+		if at, known := r.owners.storages[rse]; known && one.isThere() && !at.Volatile {
+			return true
+		}
+	}
+	return false
 }
 
 // dropReplica deletes a replica from the catalogue. By default, no account may do that in a Rucio: the

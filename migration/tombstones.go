@@ -25,7 +25,7 @@ func (n newTombstone) String() string { return n.Scope + ":" + n.Name + " at " +
 // compareTombstones compares from when the replicas of a scope may be deleted. It comes after the rules, because
 // the target sets and removes tombstones as rules go and come.
 func (r *run) compareTombstones(ctx context.Context, scope string) error {
-	if r.origin.isRucioAPI() && !r.cfg.UnlockedAsCache {
+	if r.origin.isRucioAPI() && !r.system.setsTombstones {
 		return nil
 	}
 	list, err := listNames(ctx, r.source, scope, "file")
@@ -43,6 +43,7 @@ func (r *run) compareTombstoneBatch(ctx context.Context, files []client.DIDName)
 		}
 		return readDetails(ctx, api, files)
 	})
+	r.interpret(files, there)
 	switch {
 	case err != nil:
 		return err
@@ -62,9 +63,11 @@ func (r *run) compareTombstoneBatch(ctx context.Context, files []client.DIDName)
 			at := spot{file, rse}
 			want, found := there[file.Name][rse]
 			if there == nil {
-				want, found = r.asCache(is)
+				want, found = r.guessTombstone(at, is)
+			} else if found {
+				found = r.tombstoneDiffers(at, want, is)
 			}
-			if found && r.tombstoneDiffers(at, want, is) {
+			if found {
 				changes = append(changes, newTombstone{file.Scope, file.Name, rse, textOrNil(want.tombstone)})
 			}
 		}
@@ -77,10 +80,23 @@ func (r *run) compareTombstoneBatch(ctx context.Context, files []client.DIDName)
 	}, func(one newTombstone, err error) { r.refuse(kindTombstone, one.String(), err) }))
 }
 
-// asCache returns what a replica is to be with Config.UnlockedAsCache. While a rule is missing, its replicas only seem to be unlocked.
-func (r *run) asCache(is replica) (want replica, changes bool) {
-	want = replica{state: is.state, tombstone: time.Now().UTC().Format(tombstoneLayout)}
-	return want, !is.locked && is.tombstone == "" && is.state == stateAvailable && !r.lacksProtection()
+// guessTombstone returns the tombstone of a replica if the source does not tell it. The target sets tombstones of its own when a rule
+// ends or a file is detached, though Rucio may keep the replica. So it is to have none, unless Config.UnlockedAsCache is set.
+func (r *run) guessTombstone(at spot, is replica) (want replica, changes bool) {
+	want.state = is.state
+	cache := r.cfg.UnlockedAsCache && is.state == stateAvailable
+	if cache && !r.lacksProtection() { // while a rule is missing, its replicas only seem to be unlocked
+		want.tombstone = time.Now().UTC().Format(tombstoneLayout)
+	}
+	switch {
+	case is.locked || !is.isThere():
+		return want, false
+	case is.tombstone == "" || is.tombstone == obsolete:
+		return want, r.tombstoneDiffers(at, want, is)
+	case !cache:
+		r.alter(kindTombstone, at.String(), "Rucio's API does not tell whether it has this tombstone, so a copy removes it")
+	}
+	return want, !cache
 }
 
 // lacksProtection reports whether the target may lack a rule or an attachment of the source.
@@ -120,6 +136,8 @@ func (r *run) tombstonesToRucio(files []client.DIDName, there replicasByFile) {
 		for rse, want := range there[file.Name] {
 			at := spot{file, rse}
 			switch {
+			case want.last && want.isThere():
+				r.alter(kindTombstone, at.String(), "left out, because the source spares the replica as the last good copy")
 			case want.tombstone == "" || want.state == stateBeingDeleted || want.state == stateCopying:
 			case want.tombstone != obsolete:
 				r.alter(kindTombstone, at.String(), "Rucio's API cannot make a replica a cache: it stays, unless Rucio has or sets a tombstone itself")
@@ -127,7 +145,7 @@ func (r *run) tombstonesToRucio(files []client.DIDName, there replicasByFile) {
 				r.later(rankReplica, removal{kind: kindTombstone, item: at.String(), did: file, rses: []string{rse}, do: func(ctx context.Context) error {
 					err := r.setTombstone(ctx, at)
 					if hasClass(err, "ReplicaIsLocked") {
-						r.alter(kindTombstone, at.String(), "Rucio still locks the replica; "+adviceCleaner)
+						r.alter(kindTombstone, at.String(), "Rucio still locks the replica; "+adviceDaemons)
 						return nil
 					}
 					return err

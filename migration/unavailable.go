@@ -89,7 +89,9 @@ func (r *run) declareOutage(ctx context.Context, o *outage, item string) error {
 		r.leaveOut(kindDeclaration, item, "the replica is in another state, or the target has no PFN for it")
 		return nil
 	}
-	if !r.system.rucio { // which lists the declaration only after a daemon has run
+	if r.system.rucio {
+		r.alter(kindDeclaration, item, "Rucio lists it when rucio-minos has run")
+	} else {
 		r.differ(Difference{Kind: kindDeclaration, Item: item, Change: Add})
 	}
 	body := map[string]any{"pfns": []string{pfn}, "state": stateTemporary, "reason": o.Reason, "expires_at": parseTime(o.Ends).Format("2006-01-02T15:04:05.000000")}

@@ -91,6 +91,7 @@ func TestDatabase(t *testing.T) {
 	url, admin := fill(t)
 	d, c := open(t, url)
 	t.Run("reads", func(t *testing.T) { testReads(t, c) })
+	t.Run("tables", func(t *testing.T) { testTables(t, c) })
 	t.Run("long lists", func(t *testing.T) { testLongLists(t, c, admin) })
 	t.Run("indexes", func(t *testing.T) { testIndexes(t, admin) })
 	t.Run("no writes", func(t *testing.T) {
@@ -162,6 +163,13 @@ func testReads(t *testing.T, c *client.Client) {
 	_, err = all(c.ListReplicas(t.Context(), query))
 	require.ErrorContains(t, err, "data:set is no file")
 
+	type details struct{ Replicas []struct{ RSE, State, Path string } }
+	asked := map[string]any{"dids": []client.DIDName{{Scope: "data", Name: "f000001"}}, "details": true}
+	found, err := all(client.Lines[details](t.Context(), c, []string{"replicas", "exists"}, nil, asked))
+	require.NoError(t, err)
+	require.Len(t, found, 1)
+	require.ElementsMatch(t, []struct{ RSE, State, Path string }{{"DISK", "AVAILABLE", "data/6e/e3/f000001"}, {"TAPE", "AVAILABLE", "/x/f000001"}}, found[0].Replicas)
+
 	days, err := all(c.SummarizeDeclarations(t.Context()))
 	require.NoError(t, err)
 	require.Len(t, days, 2)
@@ -172,7 +180,7 @@ func testReads(t *testing.T, c *client.Client) {
 		require.Len(t, bad, 1)
 		require.Equal(t, "f000001", bad[0].Name)
 	}
-	_, err = all(c.ListDeclarations(t.Context(), client.DeclarationQuery{State: "B"}))
+	_, err = all(c.ListDeclarations(t.Context(), client.DeclarationQuery{State: "R"}))
 	require.ErrorContains(t, err, "UnsupportedOperation")
 
 	set := []client.DIDName{{Scope: "data", Name: "set"}}
@@ -184,6 +192,24 @@ func testReads(t *testing.T, c *client.Client) {
 	require.ErrorContains(t, err, "UnsupportedOperation")
 	_, err = all(c.FilesOfMany(t.Context(), []client.DIDName{{Scope: "data", Name: "all"}}))
 	require.ErrorContains(t, err, "data:all is no dataset")
+}
+
+// The rows of each table are counted, with those that no read returns.
+func testTables(t *testing.T, c *client.Client) {
+	counts := map[string]tableCount{}
+	for count, err := range client.Lines[tableCount](t.Context(), c, []string{"tables"}, map[string][]string{"scope": {"other"}}, nil) {
+		require.NoError(t, err)
+		require.Empty(t, count.Error, count.Table)
+		counts[count.Table] = count
+	}
+	for _, want := range []tableCount{
+		{Table: "scopes", Records: 2, Hidden: map[string]int64{"deleted": 1}},
+		{Table: "rses", Records: 2, Hidden: map[string]int64{}},
+		{Table: "contents", Records: 2501, Hidden: map[string]int64{"in a scope that was not asked for": 2501}},
+		{Table: "vos", Records: 1, Hidden: map[string]int64{"the state of Rucio's own servers and daemons": 1}},
+	} {
+		require.Equal(t, want, counts[want.Table])
+	}
 }
 
 // all reads a list up to its end or an error.

@@ -23,7 +23,7 @@ type migrateCmd struct {
 	Scope           []string `help:"Copy only the DIDs and rules of these scopes." placeholder:"SCOPE"`
 	Rate            *float64 `help:"Maximum number of requests per second to the source; 0 is no limit. By default it is 20, and none for a database."`
 	Clients         int      `default:"4" help:"Number of batches that are compared at a time."`
-	MaxDelete       int      `default:"1000" help:"Remove nothing if more items than this are gone at the source."`
+	MaxDelete       int      `default:"1000" help:"Remove nothing if more items than this are gone at the source, or if Rucio's reaper would delete more files."`
 	FixedMetadata   bool     `help:"Leave out the keys of files' metadata that clients have added. A Rucio needs a second per 1,000 files for them."`
 	UnlockedAsCache bool     `help:"Let movers delete replicas that no rule locks when they need space. It is for a copy from Rucio's API, which does not tell tombstones."`
 	Verify          bool     `xor:"verify" help:"Only compare: print what differs and change nothing."`

@@ -1,0 +1,163 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// A pin is a rule that only Rucio has. It locks one replica that the source uses and that may have a tombstone in Rucio.
+// Rucio's API does not show tombstones, and only a lock removes one.
+const (
+	pinComment = "dapple migrate: keeps a stored file that may have had a tombstone"
+	whyPin     = "added in Rucio to keep a stored file that may have a tombstone there"
+)
+
+// doubt is a replica that needs a pin. If was is set, the replica has that state in Rucio and is to get the other one. The state changes
+// only together with the pin, because it is all that tells a later run of the tombstone.
+type doubt struct{ was, state string }
+
+// pinKey has parentheses so that it differs from an ordinary rule, which a lost file keeps without its lock.
+func (r *run) pinKey(at spot) ruleKey { return ruleKey{at.file, r.self, "(" + at.rse + ")", 1} }
+
+// doubtAll asks for a pin on each replica of a file that the source keeps.
+func (r *run) doubtAll(file client.DIDName, replicas map[string]replica) {
+	for rse, one := range replicas {
+		if one.isThere() && useOf(one) >= useKept {
+			r.doubted.put(spot{file, rse}, doubt{})
+		}
+	}
+}
+
+// doubtPast looks for signs that Rucio has given up a file which the source has.
+func (r *run) doubtPast(file client.DIDName, from, to fields, replicas map[string]replica) {
+	switch {
+	case isLost(to):
+		r.alter(kindFile, nameOf(file), "found again, but Rucio's API cannot undo LOST: set dids.availability to 'A' in its database, then repeat the copy")
+		r.doubtAll(file, replicas)
+	case to.text(keyCreated) != "" && parseTime(from.text(keyCreated)).Sub(parseTime(to.text(keyCreated))) > tolerance:
+		r.alter(kindFile, nameOf(file), "deleted and registered again at the source; Rucio keeps its time of creation")
+		r.doubtAll(file, replicas)
+	}
+}
+
+// shield keeps Rucio from deleting or overwriting a file that the source has made again with other content. No rule of Rucio copies
+// the old content to an RSE where it has an available replica. It returns the replicas that Rucio then has.
+func (r *run) shield(b *fileBatch, file client.DIDName, from fields, replicas, present map[string]replica) map[string]replica {
+	all := map[string]replica{}
+	maps.Copy(all, present)
+	for rse, want := range replicas {
+		at := spot{file, rse}
+		is, found := present[rse]
+		switch {
+		case !want.isThere() || want.mustGo() || r.whyNotAdded(rse, want) != "":
+			continue
+		case found && !r.owners.storages[rse].Deterministic && is.path != "" && is.path != want.path:
+			continue
+		case !found:
+			r.queueReplica(b, at, from, want)
+		case !is.isThere():
+			b.setState(at, is, client.NewState{Scope: file.Scope, Name: file.Name, State: stateLetters[stateAvailable]})
+		}
+		all[rse] = want
+		r.doubted.put(at, doubt{})
+	}
+	return all
+}
+
+// pinDoubted gives a pin to each doubted replica that no rule locks. It comes after all other changes of rules.
+func (g *guard) pinDoubted(ctx context.Context) error {
+	for at, d := range g.doubted.snapshot() {
+		err := g.pinOne(ctx, at, d)
+		if isRefusal(err) || errors.Is(err, errPinWaits) {
+			g.refuse(kindReplica, at.String(), fmt.Errorf("no rule locks it, so Rucio's reaper may delete a file that the source uses: %w", err))
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+var errPinWaits = errors.New("its rule has no lock yet; " + adviceDaemons)
+
+func (g *guard) pinOne(ctx context.Context, at spot, d doubt) error {
+	if d.was != "" && !g.copies { // the state is the difference
+		return nil
+	}
+	if d.was != "" {
+		if err := g.setState(ctx, at, stateAvailable); err != nil {
+			return targetError(err)
+		}
+	}
+	here, err := g.readFiles(ctx, g.target, []client.DIDName{at.file}, false)
+	if err != nil || !here.replicas[at.file.Name][at.rse].isThere() {
+		return targetError(err)
+	}
+	locked, err := g.staysLocked(ctx, at)
+	switch {
+	case err != nil || locked:
+	case !g.copies:
+		g.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: "no rule locks it, and it may have a tombstone"})
+	default:
+		err = g.addPin(ctx, at)
+	}
+	switch {
+	case d.was != "" && err != nil && !errors.Is(err, errPinWaits):
+		return errors.Join(err, g.setState(context.WithoutCancel(ctx), at, d.was))
+	case d.state == stateTemporary:
+		return errors.Join(err, g.setState(ctx, at, d.state))
+	}
+	return err
+}
+
+func (r *run) setState(ctx context.Context, at spot, state string) error {
+	return r.target.UpdateStates(ctx, at.rse, []client.NewState{{Scope: at.file.Scope, Name: at.file.Name, State: stateLetters[state]}})
+}
+
+// addPin adds a pin. Without a quota, that takes an approval and Rucio's injector.
+func (g *guard) addPin(ctx context.Context, at spot) error {
+	key := g.pinKey(at)
+	pin := newRule{account: key.account, expression: key.expression, copies: 1, priority: 3, notify: "N", comment: pinComment, ignoresAvailability: true}
+	var ids []string
+	add := func() error {
+		return g.target.Call(ctx, http.MethodPost, []string{"rules"}, pin.body([]client.DIDName{at.file}), &ids)
+	}
+	err := add()
+	if pin.waits = hasClass(err, "InsufficientAccountLimit"); pin.waits {
+		err = add()
+	}
+	if hasClass(err, "DuplicateRule") {
+		return errPinWaits
+	}
+	if err != nil || len(ids) == 0 {
+		return targetError(err)
+	}
+	g.alter(kindRule, key.String(), whyPin)
+	if pin.waits {
+		return errors.Join(errPinWaits, g.setOptions(ctx, ids[0], options{"approve": true}))
+	}
+	return nil
+}
+
+// keepsPin reports whether a rule of Rucio is a pin whose stored file the source still uses.
+func (g *guard) keepsPin(ctx context.Context, is *rule) (bool, error) {
+	if g == nil || text(is.Comment) != pinComment || isOver(&is.Rule) {
+		return false, nil
+	}
+	key := is.key()
+	all, err := g.examine(ctx, []client.DIDName{key.did})
+	for _, s := range all {
+		if g.pinKey(s.spot).expression != key.expression || s.use < useKept {
+			continue
+		}
+		if g.alter(kindRule, key.String(), whyPin); is.State != ruleOK {
+			g.differ(Difference{Kind: kindRule, Item: key.String(), Change: Update, Detail: is.State + " instead of " + ruleOK})
+		}
+		return true, nil
+	}
+	return false, err
+}

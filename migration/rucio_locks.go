@@ -1,0 +1,132 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// locksOf returns the replicas that a rule of Rucio locks.
+func (g *guard) locksOf(ctx context.Context, id string) (map[spot]bool, error) {
+	locks := map[spot]bool{}
+	for lock, err := range g.target.LocksOf(ctx, id) {
+		if errors.Is(err, client.ErrNotFound) {
+			break
+		}
+		if err != nil {
+			return nil, targetError(err)
+		}
+		if name, known := g.names[lock.RSEID]; known {
+			lock.RSE = name
+		}
+		locks[spot{client.DIDName{Scope: lock.Scope, Name: lock.Name}, lock.RSE}] = true
+	}
+	return locks, nil
+}
+
+// lockers returns the DIDs of the rules that stay in Rucio and lock a replica now.
+func (g *guard) lockers(ctx context.Context, at spot) (didSet, error) {
+	rules, err := collect(g.target.RulesOfFile(ctx, at.file))
+	if err != nil && !errors.Is(err, client.ErrNotFound) {
+		return nil, targetError(err)
+	}
+	found := didSet{}
+	for _, one := range rules {
+		if g.ending[one.ID] || isOver(&one) && !g.held[one.ID] {
+			continue
+		}
+		if g.locks[one.ID] == nil {
+			if g.locks[one.ID], err = g.locksOf(ctx, one.ID); err != nil {
+				return nil, err
+			}
+		}
+		if g.locks[one.ID][at] {
+			found[keyOf(&one).did] = true
+		}
+	}
+	return found, nil
+}
+
+// staysLocked reports whether a replica is still locked when Rucio's daemons have dealt with all removals.
+func (g *guard) staysLocked(ctx context.Context, at spot) (bool, error) {
+	ruled, err := g.lockers(ctx, at)
+	if err != nil {
+		return false, err
+	}
+	return g.staysBelow(ctx, at.file, ruled)
+}
+
+// staysBelow reports whether a DID is one of some others, or stays below one of them.
+func (g *guard) staysBelow(ctx context.Context, did client.DIDName, others didSet) (bool, error) {
+	if len(others) == 0 || others[did] {
+		return others[did], nil
+	}
+	for above := []client.DIDName{did}; len(above) > 0; above = above[1:] {
+		child := above[0]
+		parents, known := g.parents[child]
+		if !known {
+			var err error
+			parents, err = collect(client.Lines[client.DIDName](ctx, g.target, []string{"dids", child.Scope, child.Name, "parents"}, nil, nil))
+			if err != nil && !errors.Is(err, client.ErrNotFound) {
+				return false, targetError(err)
+			}
+			if child != did { // collections come again
+				g.parents[child] = parents
+			}
+		}
+		for _, parent := range parents {
+			switch {
+			case g.leaving[link{child, parent}] || g.leaving[link{child: parent}]:
+			case others[parent]:
+				return true, nil
+			case !slices.Contains(above, parent):
+				above = append(above, parent)
+			}
+		}
+	}
+	return false, nil
+}
+
+// noteUnlocked names the replicas that a rule locks at the source, and not in Rucio.
+func (g *guard) noteUnlocked(ctx context.Context, p rulePair) error {
+	if _, oneRSE := g.rses[p.want.RSEExpression]; p.want.LocksOK == 0 || oneRSE && p.want.LocksOK == p.is.LocksOK {
+		return nil
+	}
+	here, err := g.locksOf(ctx, p.is.ID)
+	if err != nil {
+		return err
+	}
+	for lock, err := range g.source.LocksOf(ctx, p.want.ID) {
+		if err != nil {
+			return sourceError(err)
+		}
+		if at := (spot{client.DIDName{Scope: lock.Scope, Name: lock.Name}, lock.RSE}); lock.State == ruleOK && !here[at] {
+			g.alter(kindReplica, at.String(), "its rule does not lock it in Rucio, either not yet or because it has chosen another RSE")
+		}
+	}
+	return nil
+}
+
+// cancelTransfers cancels the transfers that Rucio has queued for a file, which would overwrite the stored file that the source has
+// made meanwhile. The API cancels only all transfers of a rule, and Rucio's repairer queues the others again.
+func (r *run) cancelTransfers(ctx context.Context, file client.DIDName) error {
+	rules, err := collect(r.target.RulesOfFile(ctx, file))
+	if err != nil {
+		return err
+	}
+	for _, one := range rules {
+		if one.LocksReplicating == 0 {
+			continue
+		}
+		set := options{"state": "stuck", "cancel_requests": true}
+		if one.State == ruleSuspended {
+			set["state"] = "suspended"
+		}
+		if err := r.setOptions(ctx, one.ID, set); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,50 @@
+package migration
+
+import (
+	"context"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+const (
+	ruleInject = "INJECT"
+
+	// lockPause is how long a rule gets no new lock before it counts as complete. lockPoll is how often it is asked.
+	lockPause = 3 * time.Second
+	lockPoll  = 50 * time.Millisecond
+)
+
+func countLocks(rule *client.Rule) int64 {
+	return rule.LocksOK + rule.LocksReplicating + rule.LocksStuck
+}
+
+// awaitLocks waits until a rule of the target has locked its files, and reports whether it may be suspended now. Both servers lock the
+// files of a large rule in the background, and no more once it is suspended. Neither tells when it has finished: lacksLocks checks that.
+func (r *run) awaitLocks(ctx context.Context, p rulePair) (bool, error) {
+	for n, since := int64(-1), time.Now(); ; {
+		is, err := r.target.GetRule(ctx, p.is.ID)
+		switch {
+		case err != nil:
+			return false, err
+		case r.system.rucio: // its injector does not run
+			return is.State != ruleInject, nil
+		case is.State == ruleOK || is.State != ruleInject && countLocks(&is) == countLocks(&p.want.Rule):
+			return true, nil
+		case countLocks(&is) != n:
+			n, since = countLocks(&is), time.Now()
+		case time.Since(since) > lockPause:
+			return true, nil
+		}
+		select {
+		case <-ctx.Done():
+			return false, ctx.Err()
+		case <-time.After(lockPoll):
+		}
+	}
+}
+
+// lacksLocks reports whether a suspended rule has fewer locks than it has on available replicas at the source, all of which are copied.
+func (r *run) lacksLocks(p rulePair) bool {
+	return p.is.State == ruleSuspended && len(r.cfg.Scopes) == 0 && countLocks(&p.is.Rule) < p.want.LocksOK
+}

@@ -44,6 +44,7 @@ rucio: ## run Rucio's own clients, the recordings on Rucio's server, and a move 
 	scripts/rucio-client-check
 	scripts/rucio-conformance
 	scripts/check-migration
+	scripts/check-roundtrip
 
 compose: ## check three containers: reads, writes, a stop and a start
 	scripts/check-compose

@@ -194,9 +194,12 @@ def add_material(user: User) -> None:
     """Adds ordinary datasets for the later changes."""
     a, b, _ = user.world.disks
     for name in ("rule-ends-in-rucio", "rule-changes", "rule-ends", "rule-purged", "rule-overdue", "rule-moves", "rule-moved",
-                 "rule-suspended", "expires", "expires-locked", "reshaped", "gets-lost"):
+                 "rule-suspended", "expires", "expires-locked", "reshaped", "gets-lost", "last-copy", "shrinks",
+                 "made-again-elsewhere"):
         user.rule(user.dataset(name, a, files=2), a, locked=name in ("rule-overdue", "expires-locked"))
     user.rule(user.dataset("damaged", a, b, files=5, scope=user.world.scopes[0]), a)
+    for name in ("regrouped", "purge-withdrawn"):
+        user.rule(user.dataset(name, a, files=2), a, purge_replicas=True)
     user.dataset("unregistered", a, b, files=3)
     user.dataset("made-again", b, files=2)
     user.rule(user.dataset("renamed", RENAMED, files=3), RENAMED)
@@ -215,6 +218,8 @@ def add_replica_states(user: User, rucio: Rucio) -> None:
     user.state(b, leaving, "B")
     rucio.sql("UPDATE replicas SET tombstone = now() + interval '9 days' WHERE name = %s", later.name)
     user.state(c, user.dataset("last-being-deleted", c, files=2).files[0], "B")
+    user.state(c, user.dataset("revived", c).files[0], "U")
+    rucio.sql("UPDATE replicas SET tombstone = '1970-01-01' WHERE name = 'revived.f0'")
     user.store(c, [user.file(locked.scope, "uploading.f0")], state="C")
     user.store(c, [user.file(locked.scope, "never-arrived.f0")], state="U")
 
@@ -228,6 +233,9 @@ def add_overdue(user: User) -> None:
         dataset = user.dataset(name, a)
         user.rule(dataset, a, locked=locked)
         user.meta(dataset, project="kept", lifetime=-60)
+    nested = user.dataset("overdue-nested", a)
+    user.rule(user.collection("above-overdue", "CONTAINER", [nested, user.dataset("beside-overdue", a)]), a, purge_replicas=True)
+    user.meta(nested, lifetime=-60)
 
 
 def change(rucio: Rucio, world: World) -> None:
@@ -239,6 +247,9 @@ def change(rucio: Rucio, world: World) -> None:
     user.update(user.rules(sets["options"])[0], source_replica_expression=c, priority=1)
     user.update(user.rules(sets["approved-in-rucio"])[0], approve=True)
     user.end(user.rules(sets["rule-ends-in-rucio"])[0])
+    withdrawn = user.rules(sets["purge-withdrawn"])[0]
+    user.update(withdrawn, purge_replicas=False)
+    user.end(withdrawn)
     user.detach(sets["overlap"], sets["overlap"].files[0])
     user.meta(sets["described"], campaign="c27")
     user.rule(user.dataset("late", b), b)

@@ -114,6 +114,14 @@ def moved_in(rucio: Catalogue, dapple: Catalogue, report: Report, from_database:
             yield f"{difference}, and the report does not say so"
 
 
+def purged_too_early(rucio: Catalogue, dapple: Catalogue) -> Iterator[str]:
+    """Whatever the copy cannot read, it must not let movers delete a file that Rucio keeps."""
+    doomed = {replica.item for replica in dapple.replicas if replica.doomed and replica.state == "AVAILABLE"}
+    for replica in rucio.replicas:
+        if replica.item in doomed and not replica.doomed and not replica.released:
+            yield f"{replica.item}: Rucio keeps this file, but a mover would delete it at once"
+
+
 def totals(tables: Tables, rucio: Catalogue, dapple: Catalogue, report: Report, from_database: bool) -> Iterator[str]:
     """The report's totals add up, and agree with the rows of the source and the records of the target."""
     if not report.tables:

@@ -1,5 +1,6 @@
 """Reads Dapple's catalogue through its REST API."""
 from datetime import datetime
+from typing import Any
 from urllib.parse import unquote, urlsplit
 
 from api import Api, Json
@@ -34,17 +35,20 @@ def read(api: Api, accounts: set[str]) -> Catalogue:
 
 
 def read_account(api: Api, name: str, found: Catalogue) -> None:
+    def belongings(path: str, **query: str) -> list[Any]:
+        return api.lines(f"/accounts/{name}/{path}", absent_ok=True, account_status="SUSPENDED", **query)
+
     for row in api.lines(f"/accounts/{name}", absent_ok=True):
         found.add("accounts", name, row["status"] == "DELETED", type=row["account_type"], status=row["status"], email=row["email"])
-    for attributes in api.lines(f"/accounts/{name}/attr", absent_ok=True):
+    for attributes in belongings("attr"):
         for row in attributes:
             found.add("account_attr_map", f"{name} {row['key']}", value=text(row["value"]))
-    for row in api.lines(f"/accounts/{name}/identities", absent_ok=True, long="true"):
+    for row in belongings("identities", long="true"):
         found.add("account_map", f"{row['identity']} for {name}", type=row["type"], default=bool(row.get("default")))
-    for limits in api.lines(f"/accounts/{name}/limits/local", absent_ok=True):
+    for limits in belongings("limits/local"):
         for rse, limit in limits.items():
             found.add("account_limits", f"{name} {rse}", bytes=quota(limit))
-    for limits in api.lines(f"/accounts/{name}/limits/global", absent_ok=True):
+    for limits in belongings("limits/global"):
         for expression, row in limits.items():
             found.add("account_glob_limits", f"{name} {expression}", bytes=quota(row["limit"]))
 

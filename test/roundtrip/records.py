@@ -72,6 +72,11 @@ class Catalogue:
             values["tombstone"] = None if replica.locked else deadline(replica.tombstone)
         self.add("replicas", replica.item, not replica.in_use, **values)
 
+    def needed(self) -> list[Replica]:
+        """Returns the replicas in use, and the last stored copies of files that have none in use and that a rule waits for."""
+        waiting = {replica.did for replica in self.replicas if replica.awaited} - {replica.did for replica in self.replicas if replica.in_use}
+        return [replica for replica in self.replicas if replica.in_use or replica.did in waiting]
+
     def add_did(self, row: Json, kind: str, availability: str, passing: bool) -> None:
         values = {key: row.get(key) for key in DID_FIELDS} | {"events": row["events"] or None}
         if kind == "FILE":

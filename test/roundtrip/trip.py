@@ -71,7 +71,7 @@ class Trip:
             target = self.read(cluster)
             # Nothing writes to Rucio during the copy, so the command must reach exit code 0.
             faults = [*exit_code(report, 0), *compare.moved_in(source, target, report, way == DATABASE),
-                      *compare.totals(tables, source, target, report, way == DATABASE)]
+                      *compare.purged_too_early(source, target), *compare.totals(tables, source, target, report, way == DATABASE)]
             self.judge(f"{step} from {way}", (f"from {way}: {fault}" for fault in faults))
         self.judge(f"{step} has only read", self.untouched(tables))
 
@@ -95,7 +95,10 @@ class Trip:
         # The second run deletes what the copies of the first have released.
         for _ in range(2):
             done = cluster.command("mover", "--once", "--greedy", "--folder", self.world.root, "--rses", f"*\\{catalogue.FAR}")
-            if done.returncode != 0:
+            # The lost file is intact. The mover refuses to delete it, and counts that as a failed job.
+            failures = [line for line in done.stderr.splitlines() if "msg=failed" in line]
+            found_again = len(failures) == 1 and ":lost.f0 " in failures[0] and "it is available again" in failures[0]
+            if done.returncode != (1 if found_again else 0):
                 yield f"the mover exits with {done.returncode}: {done.stderr[-500:]}"
         now, user = disks.stored(self.world.root), User(cluster.api, self.world)
         moved = {did_item(file.did()) for file in sets["rule-moved"].files}
@@ -103,7 +106,7 @@ class Trip:
             if replica.in_use and replica.did not in moved and now.get(replica.location or "") != stored.get(replica.location or ""):
                 yield f"{replica.item}: Rucio used this file, and a mover has deleted it"
         a, b, c = self.world.disks
-        for name, rse, wanted in (("cached", a, False), ("purged", b, False), ("cached-second-copy", b, False), ("suspended", c, False),
+        for name, rse, wanted in (("cached", a, False), ("purged", b, False), ("cached-second-copy", b, False), ("lost", a, True), ("suspended", c, False),
                                   ("waiting", b, False), ("replicating", b, True), ("approved-in-rucio", b, True),
                                   ("approved-in-cluster", b, True), ("rule-moved", b, True), ("new-copied", c, True)):
             if any(user.path(rse, file).exists() != wanted for file in sets[name].files):
@@ -119,7 +122,7 @@ class Trip:
         preview = self.copy_back(cluster, "--verify")
         self.judge("preview of the way back", [*exit_code(preview, 1), *self.untouched(tables)])
         first = self.copy_back(cluster)
-        self.rucio.run("cleaner", "evaluator")
+        self.rucio.run("injector", "cleaner", "evaluator")
         second = self.copy_back(cluster)
         self.judge("way back", [*exit_code(first, 0, 1), *exit_code(second, 0, 1)])
 
@@ -130,10 +133,11 @@ class Trip:
         unused = {replica.location for replica in before.replicas if replica.released or not replica.locked and replica.tombstone}
         unused |= {replica.location for replica in before.replicas + source.replicas if replica.state == "BAD" or replica.awaited}
         announced = [one + two for one, two in zip(first.announced(), second.announced())]
-        conflicts = {did_item(self.world.sets["made-again"].files[0].did())}
+        conflicts = {did_item(self.world.sets[name].files[0].did()) for name in ("made-again", "made-again-elsewhere")}
         self.judge("Rucio's daemons", [
             *compare.moved_back(source, self.read_rucio(), before, copied, second, conflicts),
-            *self.deletions("the reaper", source, stored, doomed, announced[0], announced[1])])
+            *self.deletions("the reaper", source, stored, doomed, announced[0], announced[1]),
+            *self.overwrites(source), *self.deleted_files_are_gone()])
 
         self.rucio.run("necromancer", "reaper", greedy=True)
         self.judge("a reaper that needs space", [
@@ -146,13 +150,24 @@ class Trip:
                   size: int) -> Iterator[str]:
         now = disks.stored(self.world.root)
         gone = {path: content for path, content in stored.items() if now.get(path) != content}
-        for replica in source.replicas:
-            if replica.in_use and replica.location in gone:
+        for replica in source.needed():
+            if replica.location in gone:
                 yield f"{replica.item}: the cluster uses this file, and Rucio has deleted it"
         sizes = [content.size for path, content in gone.items() if path not in expected]
         if len(sizes) > files or sum(sizes) > size:
             names = ", ".join(sorted(Path(path).name for path in gone if path not in expected))
             yield f"{actor} has deleted {len(sizes)} files ({sum(sizes)} bytes), but {files} ({size} bytes) were announced: {names}"
+
+    def overwrites(self, source: Catalogue) -> Iterator[str]:
+        """No conveyor runs, but its requests say what it would write."""
+        used = {replica.item for replica in source.replicas if replica.in_use}
+        for row in self.rucio.sql("SELECT scope, name, rse FROM requests JOIN rses ON rses.id = dest_rse_id"):
+            if (item := f"{did_item(row)} at {row['rse']}") in used:
+                yield f"{item}: the cluster uses this file, and Rucio has queued a transfer that overwrites it"
+
+    def deleted_files_are_gone(self) -> Iterator[str]:
+        for row in self.rucio.sql("SELECT scope, name FROM dids WHERE name = 'shrinks.f0'"):
+            yield f"{did_item(row)}: detached and deleted in the cluster, but still in Rucio"
 
     def listed_files_exist(self, conflicts: set[str]) -> Iterator[str]:
         now, rucio = disks.stored(self.world.root), self.read_rucio()

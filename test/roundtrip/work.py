@@ -21,6 +21,13 @@ def request_copies(user: User) -> None:
     user.update(user.rules(sets["approved-in-cluster"])[0], approve=True)
 
 
+def revive(user: User) -> None:
+    """A replica that Rucio is about to delete is kept after all."""
+    c, file = user.world.disks[2], user.world.sets["revived"].files[0]
+    user.state(c, file, "A")
+    user.api.put("/replicas/tombstone", {"replicas": [{**file.did(), "rse": c, "tombstone": None}]})
+
+
 def change_accounts(user: User) -> None:
     a, b, _ = user.world.disks
     user.account("newcomer")
@@ -70,6 +77,41 @@ def make_again(user: User) -> None:
     b, old = user.world.disks[1], user.world.sets["made-again"].files[0]
     user.unregister(b, old)
     user.store(b, [user.file(old.scope, old.name)])
+
+
+def make_again_elsewhere(user: User) -> None:
+    """A rule asks for the new file at an RSE to which Rucio could copy the old one."""
+    (a, _, c), dataset = user.world.disks, user.world.sets["made-again-elsewhere"]
+    old = dataset.files[0]
+    user.end(user.rules(dataset)[0])
+    user.unregister(a, old)
+    new = user.file(old.scope, old.name)
+    user.store(c, [new])
+    user.attach(dataset, [new])
+    user.rule(dataset, c)
+
+
+def upload_again(user: User) -> None:
+    """A file comes back that the mover has deleted, and that is a cache in Rucio."""
+    user.store(user.world.disks[0], user.world.sets["cached"].files[:1])
+
+
+def release_files(user: User) -> None:
+    sets, a = user.world.sets, user.world.disks[0]
+    old = user.rules(sets["last-copy"])[0]
+    user.update(user.rule(sets["last-copy"], FAR), state="suspended")
+    user.end(old, purge=True)
+
+    deleted = sets["shrinks"].files[0]
+    user.detach(sets["shrinks"], deleted)
+    user.unregister(a, deleted)
+
+    # Rucio's rule is suspended all the time, so it does not lock the file.
+    moved, paused = sets["regrouped"].files[0], user.rules(sets["suspended-complete"])[0]
+    user.update(paused, state="stuck", boost_rule=True)
+    user.attach(sets["suspended-complete"], [moved])
+    user.update(paused, state="suspended")
+    user.detach(sets["regrouped"], moved)
 
 
 def change_rules(user: User) -> None:
@@ -140,7 +182,8 @@ def change_mixed(i: int, user: User) -> None:
         action()
 
 
-BEFORE_MOVER: list[Step] = [purge_overdue, request_copies]
+BEFORE_MOVER: list[Step] = [purge_overdue, request_copies, revive]
 # No mover runs after these steps, so that the way back also finds unfinished copies and deletions.
-AFTER_MOVER: list[Step] = [change_accounts, activate_account, change_rses, rename_rse, make_again, change_rules, change_subscriptions,
-                           change_collections, change_replicas, *(partial(change_mixed, i) for i in range(MIXED))]
+AFTER_MOVER: list[Step] = [change_accounts, activate_account, change_rses, rename_rse, make_again, make_again_elsewhere, upload_again,
+                           release_files, change_rules, change_subscriptions, change_collections, change_replicas,
+                           *(partial(change_mixed, i) for i in range(MIXED))]

@@ -163,7 +163,9 @@ func testReads(t *testing.T, c *client.Client) {
 	_, err = all(c.ListReplicas(t.Context(), query))
 	require.ErrorContains(t, err, "data:set is no file")
 
-	type details struct{ Replicas []struct{ RSE, State, Path string } }
+	type details struct {
+		Replicas []struct{ RSE, State, Path string }
+	}
 	asked := map[string]any{"dids": []client.DIDName{{Scope: "data", Name: "f000001"}}, "details": true}
 	found, err := all(client.Lines[details](t.Context(), c, []string{"replicas", "exists"}, nil, asked))
 	require.NoError(t, err)

@@ -330,6 +330,7 @@ var large = map[string]string{
 	"cli":            "released programs embed Commands, whose unexported command types share the session and the output",
 	"console":        "all pages use the one unexported page type, which calls the API",
 	"catalogue/rule": "every part changes rules through the one settler, whose state must stay unexported",
+	"migration":      "every step compares through the one unexported run, which holds the report and the pending removals",
 }
 
 func TestPackagesAreSmall(t *testing.T) {

@@ -204,7 +204,7 @@ func (m *Mover) write(ctx context.Context, from, to storage.Replica, write func(
 	compare := func(r io.Reader) error { return compareFile(r, &job.DeletionJob, moved) }
 	content := storage.Content{
 		Size: int64(job.Bytes), Adler32: job.Adler32, From: from, Open: open, Progress: progress, Compare: compare, Mine: mine,
-		Displace: m.displacer(job, from, moved),
+		Displace: m.displacer(job, from, moved), Resumable: m.cfg.Resumable,
 	}
 	err := m.await(ctx, func() error { return write(ctx, content) }, from, to)
 	if errors.Is(err, errHanging) {

@@ -58,6 +58,8 @@ type Config struct {
 	// CheckMD5 compares a known MD5 during each copy, besides the Adler-32, which a small edit can keep. It takes several
 	// times as much processor time.
 	CheckMD5 bool
+	// Resumable is for a command that a person runs again after a kill: see storage.Content.Resumable.
+	Resumable bool
 	// Hosts are the servers of storage that the mover may use, or domains such as .example.org; all if it is empty.
 	Hosts []string
 	// Web is how to reach storage by HTTP. Its client should have no timeout, because of Stall.

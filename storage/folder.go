@@ -17,6 +17,8 @@ import (
 // inside. It may be missing for a while, such as when its disk is not mounted.
 type folder struct {
 	path string // absolute, without a slash at its end
+	// parts has, for each subfolder, a function that returns the names of its parts: see removeParts.
+	parts sync.Map
 
 	mu   sync.Mutex
 	root *os.Root // nil while the folder is missing

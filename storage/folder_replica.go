@@ -75,6 +75,9 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 	if err := r.root.MkdirAll(folder, 0o755); err != nil {
 		return err
 	}
+	if c.Resumable {
+		r.removeParts()
+	}
 	part := path.Join(folder, c.partName(r.name))
 	return replaceFile(r.root, part, 0o644, func(w io.Writer) error {
 		_, err := Copy(w, source)

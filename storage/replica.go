@@ -83,8 +83,12 @@ type Content struct {
 	Displace func(ctx context.Context) error
 
 	// Resumable is for a writer that repeats the work after it was killed. RemoveParts then finds what the write
-	// has left. In a folder, the name of the file is on the disk when Write returns.
+	// has left. In a folder, Write itself deletes what earlier processes have left of the file, and the name of the
+	// file is on the disk when Write returns.
 	Resumable bool
+	// Writer, if it is set, decides the name of a Resumable part on a WebDAV server, so that the next upload replaces
+	// one that the server does not list. Two processes must never use one Writer at the same time.
+	Writer string
 
 	// duplicate is set if the content stays at its source until the copy is proven, so that a broken
 	// upload may be deleted without Displace.

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"path"
 	"strings"
+	"sync"
 
 	"github.com/google/uuid"
 )
@@ -39,8 +40,8 @@ func OpenAt(ctx context.Context, file Replica, offset int64) (io.ReadCloser, int
 	return body, 0, err
 }
 
-// tagBytes is how many bytes of the id in a part's name come from the name of its file. The others stay
-// random, so that two writers never share a part. tagLength is where they end in the part's name.
+// tagBytes is how many bytes of the id in a part's name come from the name of its file. The others differ
+// between writers, so that two never share a part. tagLength is where they end in the part's name.
 const (
 	tagBytes  = 6
 	tagLength = len(".dapple-12345678-1234")
@@ -54,8 +55,18 @@ func (c *Content) partName(file string) string {
 	return taggedPartName(file)
 }
 
-func taggedPartName(file string) string {
-	id, tag := uuid.New(), sha256.Sum256([]byte(path.Base(file)))
+// webPartName is partName for a server, on which an upload replaces a part of the same name.
+func (c *Content) webPartName(file string) string {
+	if !c.Resumable || c.Writer == "" {
+		return c.partName(file)
+	}
+	return withTag(uuid.NewSHA1(uuid.Nil, []byte(c.Writer+"\n"+file)), file)
+}
+
+func taggedPartName(file string) string { return withTag(uuid.New(), file) }
+
+func withTag(id uuid.UUID, file string) string {
+	tag := sha256.Sum256([]byte(path.Base(file)))
 	copy(id[:], tag[:tagBytes])
 	return ".dapple-" + id.String() + ".part"
 }
@@ -89,7 +100,7 @@ func RemoveParts(ctx context.Context, files []Replica, progress func()) error {
 	for _, f := range folders {
 		left := func(name string) bool {
 			progress()
-			return len(name) > tagLength && f.tags[name[:tagLength]] && strings.HasSuffix(name, ".part")
+			return isPart(name) && f.tags[name[:tagLength]]
 		}
 		switch file := f.file.(type) {
 		case *folderReplica:
@@ -99,6 +110,30 @@ func RemoveParts(ctx context.Context, files []Replica, progress func()) error {
 		}
 	}
 	return failed
+}
+
+func isPart(name string) bool {
+	return len(name) > tagLength && strings.HasPrefix(name, ".dapple-") && strings.HasSuffix(name, ".part")
+}
+
+// removeParts deletes the parts of this file that were there when the process first wrote into its folder. One that
+// cannot be deleted does no harm to the file.
+func (r *folderReplica) removeParts() {
+	folder, tag := path.Dir(r.name), taggedPartName(r.name)[:tagLength]
+	listed, _ := r.folder.parts.LoadOrStore(folder, sync.OnceValue(func() (parts []string) {
+		_ = r.removeBeside(func(name string) bool { // it only lists
+			if isPart(name) {
+				parts = append(parts, name)
+			}
+			return false
+		})
+		return parts
+	}))
+	for _, name := range listed.(func() []string)() {
+		if strings.HasPrefix(name, tag) {
+			_ = r.root.Remove(path.Join(folder, name))
+		}
+	}
 }
 
 // removeBeside deletes the selected files in the folder of this one.

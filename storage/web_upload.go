@@ -45,7 +45,7 @@ func (r *webReplica) renames() string { return "rename " + r.url.Host }
 // silence about the checksum is not enough. Whatever the storage does late, or after an error, cannot harm a good copy.
 func (r *webReplica) writeBeside(ctx context.Context, c *Content, prove bool, write func(part *webReplica) error) error {
 	part := &webReplica{web: r.web, url: parentOf(r.url)}
-	part.url.Path += c.partName(r.url.Path)
+	part.url.Path += c.webPartName(r.url.Path)
 	err := write(part)
 	if err == nil {
 		err = part.check(ctx, c, prove)

@@ -29,19 +29,19 @@ func TestWalk(t *testing.T) {
 	require.NoError(t, os.Symlink(top, top+"/loop"))
 	require.NoError(t, syscall.Mkfifo(top+"/pipe", 0o600))
 	var got []string
-	for e := range Walk(top, func(path string) string { return map[string]string{"other": "taken"}[path] }) {
+	for e := range Walk(t.Context(), top, func(path string) string { return map[string]string{"other": "taken"}[path] }) {
 		got = append(got, fmt.Sprintf("%s|%s|%v", Printable(e.Path), e.Skipped, e.Err))
 	}
 	require.ElementsMatch(t, []string{
 		"a b||<nil>", ".hidden||<nil>", "d/e/ü#||<nil>", "other|taken|<nil>", "void|empty folder|<nil>", "loop|symbolic link|<nil>",
 		"pipe|not a regular file|<nil>", `"bad\xff"||the name is not UTF-8: rename it`, `"line\n"||the name has a control character: rename it`,
 	}, got)
-	for range Walk(top, nil) {
+	for range Walk(t.Context(), top, nil) {
 		break
 	}
 	for _, no := range []string{top + "/none", top + "/a b"} {
 		got = nil
-		for e := range Walk(no, nil) {
+		for e := range Walk(t.Context(), no, nil) {
 			require.Error(t, e.Err)
 			got = append(got, e.Path)
 		}
@@ -55,11 +55,11 @@ func TestRead(t *testing.T) {
 	f, err := Read(t.Context(), path, nil)
 	require.NoError(t, err)
 	require.Equal(t, Sums{9, "11e60398", "9c677286866aad38f8e9b660f5411814"}, f.Sums)
-	require.True(t, f.Unchanged(path))
+	require.True(t, f.Unchanged(t.Context(), path))
 
 	_, err = Read(t.Context(), path, func(int) { write(t, path, "Wikipedia grows") })
 	require.ErrorIs(t, err, ErrChanging)
-	require.False(t, f.Unchanged(path))
+	require.False(t, f.Unchanged(t.Context(), path))
 
 	f, err = Read(t.Context(), write(t, top+"/empty", ""), nil)
 	require.NoError(t, err)

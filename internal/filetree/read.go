@@ -57,6 +57,8 @@ type piece [128 << 10]byte
 
 // Read reads a regular file once. If progress is not nil, it gets the size of each piece.
 func Read(ctx context.Context, path string, progress func(bytes int)) (File, error) {
+	done := Busy(ctx, path)
+	defer func() { done() }()
 	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe would wait for a writer
 	if err != nil {
 		return File{}, err
@@ -69,7 +71,12 @@ func Read(ctx context.Context, path string, progress func(bytes int)) (File, err
 	if !before.Mode().IsRegular() {
 		return File{}, errors.New("not a regular file")
 	}
-	sums, err := sum(ctx, io.LimitReader(file, before.Size()), progress)
+	sums, err := sum(ctx, io.LimitReader(file, before.Size()), func(n int) {
+		done()
+		if done = Busy(ctx, path); progress != nil {
+			progress(n)
+		}
+	})
 	if err != nil {
 		return File{}, err
 	}
@@ -88,7 +95,7 @@ func sum(ctx context.Context, r io.Reader, progress func(int)) (Sums, error) {
 	for ctx.Err() == nil {
 		n, err := r.Read(buffer[:])
 		_, _ = h.Write(buffer[:n])
-		if progress != nil && n > 0 {
+		if n > 0 {
 			progress(n)
 		}
 		if errors.Is(err, io.EOF) {
@@ -102,7 +109,8 @@ func sum(ctx context.Context, r io.Reader, progress func(int)) (Sums, error) {
 }
 
 // Unchanged reports whether the file at a path still has the size and the modification time.
-func (f File) Unchanged(path string) bool {
+func (f File) Unchanged(ctx context.Context, path string) bool {
+	defer Busy(ctx, path)()
 	now, err := os.Stat(path)
 	return err == nil && f.isLike(now)
 }

@@ -2,6 +2,7 @@
 package filetree
 
 import (
+	"context"
 	"errors"
 	"io"
 	"io/fs"
@@ -32,14 +33,17 @@ const namesAtOnce = 1024
 
 // Walk lists a folder and all below it, in no order. It follows no symbolic links below the folder, and omits
 // Dapple's trash and temporary files. If leave is not nil, it may return a reason to skip a subfolder.
-func Walk(folder string, leave func(path string) (why string)) iter.Seq[Entry] {
-	return func(yield func(Entry) bool) { (&walk{folder, leave, yield}).folder(".") }
+func Walk(ctx context.Context, folder string, leave func(path string) (why string)) iter.Seq[Entry] {
+	return func(yield func(Entry) bool) {
+		(&walk{folder, leave, yield, func(path string) func() { return Busy(ctx, path) }}).folder(".")
+	}
 }
 
 type walk struct {
 	top   string
 	leave func(string) string
 	yield func(Entry) bool
+	busy  func(path string) (done func())
 }
 
 // folder returns false if the walk is to end.
@@ -58,14 +62,19 @@ func (w *walk) folder(path string) bool {
 
 // list yields the entries of one folder, and returns its subfolders. So only one folder is open at a time.
 func (w *walk) list(path string) (below []string, more bool) {
-	dir, err := os.Open(filepath.Join(w.top, filepath.FromSlash(path)))
+	local := filepath.Join(w.top, filepath.FromSlash(path))
+	done := w.busy(local)
+	dir, err := os.Open(local)
+	done()
 	if err != nil {
 		return nil, w.yield(Entry{Path: path, Err: Cause(err)})
 	}
 	defer dir.Close()
 	prefix := strings.TrimPrefix(path+"/", "./")
 	for empty := true; ; empty = false {
+		done := w.busy(local)
 		found, err := dir.ReadDir(namesAtOnce)
+		done()
 		for _, one := range found {
 			e := Entry{Path: prefix + one.Name(), Err: checkName(one.Name())}
 			switch {

@@ -86,7 +86,7 @@ func (w *waiter) copyOwn(ctx context.Context) (failure string, err error) {
 	log := &failures{print: func(text string) { w.line.Println(w.Err, text) }}
 	m, err := mover.New(mover.Config{
 		Client: w.Client, Copy: true, Once: true, Lease: lease, RSEExpression: strings.Join(w.own, "|"),
-		Folders: w.usable, OnlyToFolders: true, CheckMD5: true, Hosts: w.Hosts, Web: w.Web, Logger: slog.New(log),
+		Folders: w.usable, OnlyToFolders: true, CheckMD5: true, Resumable: true, Hosts: w.Hosts, Web: w.Web, Logger: slog.New(log),
 	})
 	if err != nil {
 		return "", err

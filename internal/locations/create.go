@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
 )
 
 // InPlace is the attribute of an RSE whose folder belongs to a person, and was catalogued as it is.
@@ -32,7 +33,9 @@ func FolderProtocol(name string) (client.Protocol, error) {
 	if err != nil {
 		return client.Protocol{}, err
 	}
-	if info, err := os.Stat(folder); err == nil && !info.IsDir() {
+	if info, err := stat(folder); errors.Is(err, filetree.ErrNoAnswer) {
+		return client.Protocol{}, err
+	} else if err == nil && !info.IsDir() {
 		return client.Protocol{}, fmt.Errorf("%s is a file, not a folder", name)
 	}
 	switch {
@@ -43,6 +46,10 @@ func FolderProtocol(name string) (client.Protocol, error) {
 	}
 	on := client.Priorities{Read: 1, Write: 1, Delete: 1}
 	return client.Protocol{Scheme: "file", Hostname: "localhost", Prefix: folder, Impl: posixImpl, LAN: on, WAN: on}, nil
+}
+
+func stat(folder string) (os.FileInfo, error) {
+	return filetree.Ask(folder, func() (os.FileInfo, error) { return os.Stat(folder) })
 }
 
 // ServerProtocol completes the protocol of a server, so that Rucio's clients can use it too.
@@ -96,8 +103,10 @@ func (p *Place) compare(other client.Protocol) (same, overlaps bool) {
 	theirs := path.Clean("/" + other.Prefix)
 	for _, given := range p.Protocols {
 		own, prefix := ServerProtocol(given), path.Clean("/"+given.Prefix)
-		if own.Scheme == "file" {
-			prefix = (&Place{Folder: prefix}).RealFolder()
+		if own.Scheme == "file" && prefix == p.Folder {
+			prefix = p.RealFolder()
+		} else if own.Scheme == "file" {
+			prefix = InFolder(p.Name, prefix).RealFolder()
 		}
 		if (own.Scheme == "file") == (other.Scheme == "file") && (own.Scheme == "file" || strings.EqualFold(own.Hostname, other.Hostname) && own.Port == other.Port) {
 			same, overlaps = same || prefix == theirs, overlaps || Within(prefix, theirs) || Within(theirs, prefix)
@@ -175,12 +184,16 @@ func create(ctx context.Context, api *client.Client, name string, p client.Proto
 	if err != nil {
 		return err
 	}
-	_, missing := os.Stat(p.Prefix)
+	missing := false
+	if p.Scheme == "file" {
+		_, err := stat(p.Prefix)
+		missing = err != nil
+	}
 	if err := begin(ctx, api, name, p, inPlace); err != nil {
 		return err
 	}
-	if p.Scheme == "file" && missing != nil {
-		if err := os.MkdirAll(p.Prefix, 0o755); err != nil {
+	if missing {
+		if _, err := filetree.Ask(p.Prefix, func() (any, error) { return nil, os.MkdirAll(p.Prefix, 0o755) }); err != nil {
 			return fmt.Errorf("%s has no location yet; run the command again with a folder that you can create: %w", name, err)
 		}
 		say("created the folder " + p.Prefix)

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
 )
 
 // The catalogue may name any path, so commands write only below folders that the user has named. A file beside the saved
@@ -77,6 +78,10 @@ func appendNamed(lines string) error {
 
 // Canonical returns an absolute path without symbolic links. The end of the path need not exist.
 func Canonical(path string) (string, error) {
+	return filetree.Ask(path, func() (string, error) { return canonical(path) })
+}
+
+func canonical(path string) (string, error) {
 	if path == "" {
 		return "", errors.New("the path is empty")
 	}
@@ -85,10 +90,10 @@ func Canonical(path string) (string, error) {
 		if _, broken := os.Lstat(path); broken == nil {
 			return "", fmt.Errorf("%s is a symbolic link that leads nowhere", path)
 		}
-		resolved, err = Canonical(parent + ".")
+		resolved, err = canonical(parent + ".")
 		return filepath.Join(resolved, base), err
 	} else if errors.Is(err, fs.ErrNotExist) && parent != "" {
-		return Canonical(strings.TrimRight(parent, "/"))
+		return canonical(strings.TrimRight(parent, "/"))
 	}
 	if err != nil || filepath.IsAbs(resolved) {
 		return resolved, err

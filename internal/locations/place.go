@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
 )
 
 // Place is an RSE with its protocols.
@@ -22,6 +23,9 @@ type Place struct {
 	Name string
 	// Folder is the prefix of its first file protocol, or "" if it has none.
 	Folder string
+	real   string
+	// hangs is set if the disk of the folder has not answered.
+	hangs error
 }
 
 // lookups is how many RSEs are requested at a time.
@@ -54,18 +58,31 @@ func get(ctx context.Context, api *client.Client, name string) (p Place, err err
 	p.Name = name
 	p.RSEDetails, err = api.GetRSE(ctx, name)
 	if i := slices.IndexFunc(p.Protocols, func(one client.Protocol) bool { return one.Scheme == "file" }); i >= 0 {
-		p.Folder = path.Clean("/" + p.Protocols[i].Prefix)
+		p.setFolder(p.Protocols[i].Prefix)
 	}
 	return p, err
 }
 
-// RealFolder is Folder without symbolic links, as far as this host has it.
-func (p *Place) RealFolder() string {
-	if resolved, err := Canonical(p.Folder); err == nil {
-		return filepath.ToSlash(resolved)
-	}
-	return p.Folder
+// InFolder returns the place of an RSE in one folder, without its other details.
+func InFolder(rse, folder string) *Place {
+	p := &Place{Name: rse}
+	p.setFolder(folder)
+	return p
 }
+
+func (p *Place) setFolder(prefix string) {
+	p.Folder = path.Clean("/" + prefix)
+	resolved, err := Canonical(p.Folder)
+	if p.real = filepath.ToSlash(resolved); err != nil {
+		p.real = p.Folder
+	}
+	if errors.Is(err, filetree.ErrNoAnswer) {
+		p.hangs = err
+	}
+}
+
+// RealFolder is Folder without symbolic links, as far as this host has it.
+func (p *Place) RealFolder() string { return p.real }
 
 // HasFiles reports whether the catalogue has replicas there, in any state.
 func (p *Place) HasFiles(ctx context.Context, api *client.Client) (has bool, err error) {
@@ -81,10 +98,16 @@ func (p *Place) HasFiles(ctx context.Context, api *client.Client) (has bool, err
 // CheckMounted returns an error if the folder is missing on this host, or is empty although it should have files.
 // Files that are written there would land on another disk.
 func (p *Place) CheckMounted(ctx context.Context, api *client.Client) error {
-	folder, err := os.Open(p.Folder)
+	err := p.hangs
 	if err == nil {
-		defer folder.Close()
-		_, err = folder.Readdirnames(1)
+		_, err = filetree.Ask(p.Folder, func() ([]string, error) {
+			folder, err := os.Open(p.Folder)
+			if err != nil {
+				return nil, err
+			}
+			defer folder.Close()
+			return folder.Readdirnames(1)
+		})
 	}
 	switch {
 	case err == nil:

@@ -11,12 +11,14 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/internal/locations"
 	"github.com/dapple-catalogue/dapple/internal/progress"
 )
@@ -24,12 +26,13 @@ import (
 // Command is `dapple add`.
 type Command struct {
 	cli.Session `embed:""`
-	RSE         string `name:"rse" env:"-" help:"Name for the folder's new RSE; by default the folder's name in capitals." placeholder:"NAME"`
-	Prefix      string `env:"-" help:"Folder to put before the names of new files, such as 2026/run1." placeholder:"PATH"`
-	Parallel    int    `env:"-" default:"8" help:"Number of files that are read at a time."`
-	JSON        bool   `name:"json" help:"Print the result as JSON."`
-	Folder      string `arg:"" help:"Local folder. Its files stay where they are."`
-	Dataset     string `arg:"" name:"scope:dataset" help:"Dataset that gets the files. It and its scope are created if they are missing."`
+	RSE         string        `name:"rse" env:"-" help:"Name for the folder's new RSE; by default the folder's name in capitals." placeholder:"NAME"`
+	Prefix      string        `env:"-" help:"Folder to put before the names of new files, such as 2026/run1." placeholder:"PATH"`
+	Parallel    int           `env:"-" default:"8" help:"Number of files that are read at a time."`
+	Stall       time.Duration `env:"-" default:"2m" help:"How long the disk may give no answer before the command fails."`
+	JSON        bool          `name:"json" help:"Print the result as JSON."`
+	Folder      string        `arg:"" help:"Local folder. Its files stay where they are."`
+	Dataset     string        `arg:"" name:"scope:dataset" help:"Dataset that gets the files. It and its scope are created if they are missing."`
 }
 
 // mostParallel keeps the open files below the usual limit.
@@ -51,7 +54,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		r.report = findings.New(s.Out, c.JSON, progress.Show(s.Err, r.status))
-		err := r.run(ctx)
+		err := filetree.Guard(ctx, c.Stall, r.run)
 		result := r.summary()
 		if err = errors.Join(err, r.report.Close(result)); err != nil {
 			return err
@@ -73,6 +76,9 @@ func (c *Command) check() (*run, client.Protocol, error) {
 	if c.Parallel < 1 || c.Parallel > mostParallel {
 		return nil, none, usageError("--parallel must be from 1 to %d", mostParallel)
 	}
+	if c.Stall <= 0 {
+		return nil, none, usageError("--stall must be more than 0")
+	}
 	r := &run{dataset: client.DIDName{Scope: scope, Name: name}, parallel: c.Parallel}
 	if c.Prefix != "" {
 		r.prefix = strings.TrimSuffix(c.Prefix, "/") + "/"
@@ -84,7 +90,7 @@ func (c *Command) check() (*run, client.Protocol, error) {
 	if err != nil {
 		return nil, none, usageError("%w", err)
 	}
-	folder, err := os.Open(protocol.Prefix)
+	folder, err := filetree.Ask(protocol.Prefix, func() (*os.File, error) { return os.Open(protocol.Prefix) })
 	if err != nil {
 		return nil, none, usageError("the folder cannot be read: %w", err)
 	}

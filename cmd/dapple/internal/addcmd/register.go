@@ -36,7 +36,7 @@ func (r *run) registerAll(ctx context.Context, ready <-chan readFile) error {
 		}
 		batch = collect(append(batch[:0], first), ready)
 		r.stamps.flush()
-		if err := r.register(ctx, r.stillUnchanged(batch)); err != nil {
+		if err := r.register(ctx, r.stillUnchanged(ctx, batch)); err != nil {
 			return err
 		}
 	}
@@ -68,9 +68,9 @@ func (r *run) checkOpen(ctx context.Context) error {
 
 // stillUnchanged leaves out files that were edited since they were read. Movers would take an edit from before
 // the registration for damage, and repair it.
-func (r *run) stillUnchanged(batch []readFile) []readFile {
+func (r *run) stillUnchanged(ctx context.Context, batch []readFile) []readFile {
 	return slices.DeleteFunc(batch, func(f readFile) bool {
-		edited := !f.content.Unchanged(r.local(f.Path))
+		edited := !f.content.Unchanged(ctx, r.local(f.Path))
 		if edited {
 			r.found(notAdded, f.Path, filetree.ErrChanging.Error())
 		}

@@ -103,7 +103,7 @@ func (r *run) list(ctx context.Context, visit func(file) error) error {
 		listed.sort()
 	}
 	var paths []string
-	for e := range filetree.Walk(r.folder, r.leave) {
+	for e := range filetree.Walk(ctx, r.folder, r.leave) {
 		path := strings.TrimSuffix(r.below+e.Path, "/.")
 		switch {
 		case ctx.Err() != nil:
@@ -238,7 +238,8 @@ func (r *run) examine(ctx context.Context, f *file) (one readFile, wanted bool) 
 
 // compare reports whether a file is as the catalogue knows it. It reads the file unless it has a stamp.
 func (r *run) compare(ctx context.Context, f *file) (content filetree.File, same bool) {
-	info, err := os.Lstat(r.local(f.Path))
+	local := r.local(f.Path)
+	info, err := filetree.Await(ctx, local, func() (fs.FileInfo, error) { return os.Lstat(local) })
 	switch {
 	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR):
 		if f.Available { // otherwise it is a copy that has not arrived

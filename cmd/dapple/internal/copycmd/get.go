@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/internal/locations"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -31,6 +32,8 @@ type download struct {
 	report   *report
 	storages *storages
 	target   *os.Root
+	// busy marks a call that waits for the disk of the target.
+	busy func() (done func())
 	// named reaches the folders that the user has named, and anywhere all folders of this host.
 	named, anywhere *storage.Replicas
 	usable          pfnFilter
@@ -62,8 +65,9 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		d.report = startReport(s, "downloaded")
-		if err := d.report.conclude(c.Options.JSON, folder, d.run(ctx, dids, folder)); err != nil {
-			if d.lost != nil {
+		stopped := c.Options.guard(ctx, func(ctx context.Context) error { return d.run(ctx, dids, folder) })
+		if err := d.report.conclude(c.Options.JSON, folder, stopped); err != nil {
+			if stopped == nil && d.lost != nil {
 				fmt.Fprintln(s.Err, "warning:", d.lost)
 			}
 			return err
@@ -97,14 +101,24 @@ func (d *download) run(ctx context.Context, dids []client.DIDName, folder string
 		return err
 	}
 	defer list.close()
-	if err := os.MkdirAll(folder, 0o755); err != nil {
-		return err
-	}
-	if d.target, err = os.OpenRoot(folder); err != nil {
+	d.busy = func() func() { return filetree.Busy(ctx, folder) }
+	if err := d.openTarget(folder); err != nil {
 		return err
 	}
 	defer func() { _ = d.target.Close() }() // the files in it are closed one by one
 
+	return d.fetchAll(ctx, list)
+}
+
+func (d *download) openTarget(folder string) (err error) {
+	defer d.busy()()
+	if err = os.MkdirAll(folder, 0o755); err == nil {
+		d.target, err = os.OpenRoot(folder)
+	}
+	return err
+}
+
+func (d *download) fetchAll(ctx context.Context, list *fileList) error {
 	group, ctx := errgroup.WithContext(ctx)
 	queue := make(chan *client.Replicas, batchFiles)
 	group.Go(func() error {

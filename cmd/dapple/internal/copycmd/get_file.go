@@ -50,7 +50,7 @@ func (d *download) fetch(ctx context.Context, f *client.Replicas) (copied bool, 
 	defer func() { _ = folder.Close() }() // it was only looked into
 	name = path.Base(name)
 
-	p, err := lockPart(ctx, folder, name, d.Options.Stall, func() (bool, error) { return d.isNeeded(ctx, folder, name, f) })
+	p, err := d.lockPart(ctx, folder, name, func() (bool, error) { return d.isNeeded(ctx, folder, name, f) })
 	if p == nil {
 		return false, err
 	}
@@ -60,7 +60,7 @@ func (d *download) fetch(ctx context.Context, f *client.Replicas) (copied bool, 
 		return false, err
 	}
 	if !hasChecksum(f) { // only the download tells whether a file in the target is the right one
-		if same, _, err := hasContent(ctx, folder, name, got); same || err != nil {
+		if same, _, err := d.hasContent(ctx, folder, name, got); same || err != nil {
 			p.leave(false)
 			return false, err
 		}
@@ -98,6 +98,7 @@ func (d *download) sourcesOf(f *client.Replicas) (all []source, err error) {
 // openFolder opens a folder below the target, and makes it if it is missing. os.Root refuses symbolic links
 // that lead out of the target.
 func (d *download) openFolder(name string) (*os.Root, error) {
+	defer d.busy()()
 	folder, err := d.target.OpenRoot(name + "/.") // with the dot, a named pipe is refused instead of opened
 	if errors.Is(err, fs.ErrNotExist) {
 		if err = d.target.MkdirAll(name, 0o755); err == nil {
@@ -117,7 +118,7 @@ func (d *download) openFolder(name string) (*os.Root, error) {
 
 // isNeeded reports whether a file has to be downloaded. It returns an error if another file is in the way.
 func (d *download) isNeeded(ctx context.Context, folder *os.Root, name string, f *client.Replicas) (bool, error) {
-	same, exists, err := hasContent(ctx, folder, name, sumsOf(f))
+	same, exists, err := d.hasContent(ctx, folder, name, sumsOf(f))
 	switch {
 	case err != nil:
 		return false, err
@@ -130,8 +131,8 @@ func (d *download) isNeeded(ctx context.Context, folder *os.Root, name string, f
 }
 
 // hasContent compares a file in the target. Anything but a regular file is an error.
-func hasContent(ctx context.Context, folder *os.Root, name string, want filetree.Sums) (same, exists bool, err error) {
-	info, err := folder.Lstat(name)
+func (d *download) hasContent(ctx context.Context, folder *os.Root, name string, want filetree.Sums) (same, exists bool, err error) {
+	info, err := filetree.Await(ctx, d.target.Name(), func() (fs.FileInfo, error) { return folder.Lstat(name) })
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return false, false, nil
@@ -142,10 +143,11 @@ func hasContent(ctx context.Context, folder *os.Root, name string, want filetree
 	case uint64(info.Size()) != want.Bytes:
 		return false, true, nil
 	}
-	file, err := folder.Open(name)
+	opened, err := filetree.Await(ctx, d.target.Name(), func() (*os.File, error) { return folder.Open(name) })
 	if err != nil {
 		return false, true, err
 	}
+	file := filetree.Guarded(ctx, d.target.Name(), opened)
 	defer file.Close()
 	defer context.AfterFunc(ctx, func() { _ = file.Close() })()
 	got, err := readSums(file, want.Bytes+1)
@@ -212,7 +214,7 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 // read continues a part after its first bytes, and checks the whole content.
 func (d *download) read(ctx context.Context, w *watch, replica storage.Replica, p *part, had int64, sum *digest) error {
 	if had > 0 {
-		if _, err := storage.Copy(sum, w.reader(io.NewSectionReader(p.file, 0, had))); err != nil {
+		if _, err := storage.Copy(sum, w.reader(filetree.Guarded(ctx, d.target.Name(), io.NopCloser(io.NewSectionReader(p.file, 0, had))))); err != nil {
 			return targetError{err}
 		}
 		if sum.size == sum.want.Bytes {

@@ -28,12 +28,13 @@ type part struct {
 	name, final string
 	file        *os.File
 	size        int64 // when it was opened or last measured
+	busy        func() (done func())
 }
 
 // lockPart returns the part of a file, or nil if needed says that there is nothing to download.
-func lockPart(ctx context.Context, folder *os.Root, final string, wait time.Duration, needed func() (bool, error)) (*part, error) {
+func (d *download) lockPart(ctx context.Context, folder *os.Root, final string, needed func() (bool, error)) (*part, error) {
 	sum := sha256.Sum256([]byte(final))
-	p := &part{folder: folder, name: fmt.Sprintf(".dapple-%x.part", sum[:16]), final: final}
+	p := &part{folder: folder, name: fmt.Sprintf(".dapple-%x.part", sum[:16]), final: final, busy: d.busy}
 	for began := time.Now(); ; {
 		if need, err := needed(); !need {
 			if err == nil {
@@ -46,7 +47,7 @@ func lockPart(ctx context.Context, folder *os.Root, final string, wait time.Dura
 		} else if locked {
 			return p, nil
 		}
-		if time.Since(began) > wait {
+		if time.Since(began) > d.Options.Stall {
 			return nil, errors.New("another process is downloading it into the same folder")
 		}
 		select {
@@ -59,6 +60,7 @@ func lockPart(ctx context.Context, folder *os.Root, final string, wait time.Dura
 
 // lock opens the part, and reports whether this process has it.
 func (p *part) lock() (locked bool, err error) {
+	defer p.busy()()
 	p.file, err = p.folder.OpenFile(p.name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		if info, err := p.folder.Lstat(p.name); err == nil && !info.Mode().IsRegular() { // a link would lead to another file
@@ -84,6 +86,7 @@ func (p *part) lock() (locked bool, err error) {
 
 // removeStale deletes a part that a killed run has left beside a finished file.
 func (p *part) removeStale() {
+	defer p.busy()()
 	if _, err := p.folder.Lstat(p.name); err != nil {
 		return
 	}
@@ -94,20 +97,23 @@ func (p *part) removeStale() {
 
 // writerAt cuts the part at an offset, and returns a writer that continues there and counts its bytes.
 func (p *part) writerAt(offset int64, count *atomic.Int64) (io.Writer, error) {
+	defer p.busy()()
 	if p.size > offset {
 		if err := p.file.Truncate(offset); err != nil {
 			return nil, err
 		}
 	}
-	return partWriter{io.NewOffsetWriter(p.file, offset), count}, nil
+	return partWriter{io.NewOffsetWriter(p.file, offset), count, p.busy}, nil
 }
 
 type partWriter struct {
 	to    io.Writer
 	count *atomic.Int64
+	busy  func() (done func())
 }
 
 func (w partWriter) Write(b []byte) (int, error) {
+	defer w.busy()()
 	n, err := w.to.Write(b)
 	w.count.Add(int64(n))
 	if err != nil {
@@ -118,6 +124,7 @@ func (w partWriter) Write(b []byte) (int, error) {
 
 // measure updates the size after a failed attempt. It drops content that is damaged.
 func (p *part) measure(damaged bool) error {
+	defer p.busy()()
 	if damaged {
 		p.size = 0
 		return p.file.Truncate(0)
@@ -131,6 +138,7 @@ func (p *part) measure(damaged bool) error {
 
 // leave closes the part. It deletes it unless the next run can resume a large one.
 func (p *part) leave(resumable bool) {
+	defer p.busy()()
 	if !resumable || p.size < keptPart {
 		_ = p.folder.Remove(p.name) // the next run tries again
 	}
@@ -140,6 +148,7 @@ func (p *part) leave(resumable bool) {
 // publish gives the part its name while it is still locked. Only a file that may replace another one is
 // synced: after a power failure, the next run finds any other damage by its checksum.
 func (p *part) publish(overwrite bool) error {
+	defer p.busy()()
 	err := storage.RenameNew(p.folder, p.name, p.final)
 	if errors.Is(err, storage.ErrExists) {
 		if !overwrite {

@@ -27,6 +27,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/addcmd"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
 
@@ -41,7 +42,7 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		panic(err)
 	}
-	for name, value := range map[string]string{"XDG_CONFIG_HOME": home, "AWS_ACCESS_KEY_ID": "user", "AWS_SECRET_ACCESS_KEY": "secret"} {
+	for name, value := range map[string]string{"XDG_CONFIG_HOME": home, "XDG_CACHE_HOME": home, "AWS_ACCESS_KEY_ID": "user", "AWS_SECRET_ACCESS_KEY": "secret"} {
 		os.Setenv(name, value)
 	}
 	code := m.Run()
@@ -51,8 +52,9 @@ func TestMain(m *testing.M) {
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var commands struct {
-		Put Put `cmd:""`
-		Get Get `cmd:""`
+		Add addcmd.Command `cmd:""`
+		Put Put            `cmd:""`
+		Get Get            `cmd:""`
 	}
 	parsed, err := kong.Must(&commands, kong.Vars{"http_port": cli.DefaultPort},
 		kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(&cli.Streams{Out: stdout, Err: stderr})).Parse(args)

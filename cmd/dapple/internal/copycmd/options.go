@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/internal/locations"
 	"github.com/dapple-catalogue/dapple/internal/storageflags"
 	"github.com/dapple-catalogue/dapple/mover"
@@ -21,13 +22,15 @@ const (
 	batchFiles = 500
 	// maxParallel keeps the open files of all transfers below the usual limit of 1,024.
 	maxParallel = 128
+	// leastDiskTime is how long a disk has for an answer, however short --stall is.
+	leastDiskTime = 5 * time.Second
 )
 
 // options are the flags that put and get share.
 type options struct {
 	Folder   []string           `help:"Folder of this host that file:// may use, besides those that this login has named." placeholder:"PATH"`
 	Parallel int                `default:"8" help:"Number of concurrent transfers."`
-	Stall    time.Duration      `default:"1m" help:"How long a transfer may take for 64 KiB before it fails."`
+	Stall    time.Duration      `default:"1m" help:"How long a transfer may take for 64 KiB, and a disk for an answer, before it fails."`
 	Storage  storageflags.Flags `embed:"" prefix:"storage-"`
 	JSON     bool               `name:"json" help:"Print the summary as JSON."`
 }
@@ -46,6 +49,11 @@ func (o *options) check() (web storage.WebAccess, err error) {
 		return web, cli.WithCode(cli.ExitUsage, err)
 	}
 	return web, nil
+}
+
+// guard returns the error of work, or names a disk of this host that does not answer.
+func (o *options) guard(ctx context.Context, work func(context.Context) error) error {
+	return filetree.Guard(ctx, max(o.Stall, leastDiskTime), work)
 }
 
 // openReplicas opens the folders that the user has named, now or earlier.

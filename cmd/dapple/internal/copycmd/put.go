@@ -39,6 +39,7 @@ type upload struct {
 	usable   pfnFilter
 	dataset  client.DIDName
 	account  string
+	writer   string
 	inputs   []input
 	to       *destination
 	// passedOver says why named folders were not chosen.
@@ -85,9 +86,12 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		for _, cause := range u.passedOver {
 			fmt.Fprintln(s.Err, "warning:", filetree.Printable(cause.Error()))
 		}
+		var release func()
+		u.writer, release = takeWriter()
+		defer release()
 		u.report = startReport(s, "uploaded")
 		u.report.count(func(s *summary) { s.RSE = u.to.RSE.RSE })
-		err = u.run(ctx)
+		err = c.Options.guard(ctx, u.run)
 		u.report.line.Stop()
 		if err == nil {
 			err = u.finishRules(ctx, s, web)
@@ -108,7 +112,7 @@ func (u *upload) parse() (err error) {
 		return fmt.Errorf("--prefix %q must be a relative path without . and .. in it, such as run7", u.Prefix)
 	}
 	for _, name := range u.Arguments[:last] {
-		info, err := os.Stat(name)
+		info, err := filetree.Ask(name, func() (fs.FileInfo, error) { return os.Stat(name) })
 		if err != nil {
 			return err
 		}
@@ -147,7 +151,7 @@ func (u *upload) run(ctx context.Context) error {
 }
 
 func (u *upload) addFolder(ctx context.Context, in input) error {
-	for entry := range filetree.Walk(in.folder, nil) {
+	for entry := range filetree.Walk(ctx, in.folder, nil) {
 		local := filepath.Join(in.path, filepath.FromSlash(entry.Path))
 		if entry.Err == nil && entry.Skipped != "" {
 			u.report.count(func(s *summary) { s.Skipped++ })
@@ -155,7 +159,7 @@ func (u *upload) addFolder(ctx context.Context, in input) error {
 			continue
 		}
 		file := filepath.Join(in.folder, filepath.FromSlash(entry.Path))
-		info, err := os.Stat(file)
+		info, err := filetree.Await(ctx, file, func() (fs.FileInfo, error) { return os.Stat(file) })
 		if entry.Err != nil {
 			err = entry.Err
 		}

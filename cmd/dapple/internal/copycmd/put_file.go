@@ -46,7 +46,7 @@ func (f *localFile) compareStored(ctx context.Context, w *watch) error {
 	}
 	want := f.Sums
 	if size < f.Bytes {
-		if want, err = f.beginning(w, size); err != nil {
+		if want, err = f.beginning(ctx, w, size); err != nil {
 			return err
 		}
 	}
@@ -70,8 +70,16 @@ func (f *localFile) compareStored(ctx context.Context, w *watch) error {
 	return storage.ErrMissing
 }
 
-func (f *localFile) beginning(w *watch, size uint64) (filetree.Sums, error) {
-	file, err := os.Open(f.path)
+func (f *localFile) open(ctx context.Context) (io.ReadCloser, error) {
+	file, err := filetree.Await(ctx, f.path, func() (*os.File, error) { return os.Open(f.path) })
+	if err != nil {
+		return nil, err
+	}
+	return filetree.Guarded(ctx, f.path, file), nil
+}
+
+func (f *localFile) beginning(ctx context.Context, w *watch, size uint64) (filetree.Sums, error) {
+	file, err := f.open(ctx)
 	if err != nil {
 		return filetree.Sums{}, err
 	}
@@ -88,8 +96,8 @@ func (u *upload) write(ctx context.Context, f *localFile) error {
 	}
 	err := u.storages.use(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watch) error {
 		err := f.at.Write(ctx, storage.Content{
-			Size: int64(f.Bytes), Adler32: f.Adler32, Resumable: true,
-			Open: func() (io.ReadCloser, error) { return u.openChecked(f, w) },
+			Size: int64(f.Bytes), Adler32: f.Adler32, Resumable: true, Writer: u.writer,
+			Open: func() (io.ReadCloser, error) { return u.openChecked(ctx, f, w) },
 			Progress: func(int64) error {
 				w.step()
 				return w.ended()
@@ -125,8 +133,8 @@ func (u *upload) write(ctx context.Context, f *localFile) error {
 
 // openChecked opens a local file. The reader withholds the last bytes if the content is not the registered
 // one, because a server may take them for the end of a good file.
-func (u *upload) openChecked(f *localFile, w *watch) (io.ReadCloser, error) {
-	file, err := os.Open(f.path)
+func (u *upload) openChecked(ctx context.Context, f *localFile, w *watch) (io.ReadCloser, error) {
+	file, err := f.open(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -193,7 +193,7 @@ func (u *upload) whyUnusable(ctx context.Context, rse string, p *client.Protocol
 	_, err := u.replicas.Find([]string{example})
 	switch {
 	case p.Scheme == "file" && err != nil:
-		return fmt.Sprintf("its folder is missing, or you have not named it: add --folder %s", p.Prefix)
+		return fmt.Sprintf("its folder is missing or does not answer, or you have not named it: add --folder %s", p.Prefix)
 	case err != nil:
 		return err.Error()
 	case strings.HasPrefix(p.Scheme, "s3") && !storage.HasKeys():
@@ -201,14 +201,13 @@ func (u *upload) whyUnusable(ctx context.Context, rse string, p *client.Protocol
 	case p.Scheme != "file":
 		return ""
 	}
-	place := &locations.Place{Name: rse, Folder: p.Prefix}
+	place := locations.InFolder(rse, p.Prefix)
 	if err := place.CheckMounted(ctx, u.api); err != nil {
 		u.passedOver = append(u.passedOver, err)
 		return err.Error()
 	}
-	folder, _ := locations.Canonical(p.Prefix)
 	for _, in := range u.inputs { // the walk would find the uploads
-		if in.folder != "" && folder != "" && locations.Within(folder, in.folder) {
+		if in.folder != "" && locations.Within(place.RealFolder(), in.folder) {
 			return fmt.Sprintf("its folder is within %s: to catalogue files in place, use dapple add", in.path)
 		}
 	}

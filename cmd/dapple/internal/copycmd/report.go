@@ -130,7 +130,9 @@ func (r *report) fail(file string, err error) {
 // conclude prints the summary, and returns the error with which the command ends. where names the destination.
 func (r *report) conclude(asJSON bool, where string, err error) error {
 	r.line.Stop()
-	s := &r.sum
+	r.mu.Lock() // work on a disk that hangs may still be running
+	s, conflicts := r.sum, r.conflicts
+	r.mu.Unlock()
 	if err != nil && s.Copied+s.Present+s.Failed == 0 {
 		return err
 	}
@@ -154,7 +156,7 @@ func (r *report) conclude(asJSON bool, where string, err error) error {
 	if s.Failed > maxNamed {
 		text += fmt.Sprintf("; the first %d are named", maxNamed)
 	}
-	if r.conflicts == s.Failed {
+	if conflicts == s.Failed {
 		return cli.WithCode(cli.ExitConflict, errors.New(text))
 	}
 	return errors.New(text)

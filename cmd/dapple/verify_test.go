@@ -139,3 +139,14 @@ func TestWaitCopiesNoEditThatKeepsTheAdler32(t *testing.T) {
 	l.fails(cli.ExitFailure, "its checksum is", "rule add lab:all 2 * --wait")
 	require.Empty(t, l.disk("backup"))
 }
+
+func TestVerifyChoosesAProtocolThatItSpeaks(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"lab/a": "1"})
+	l.prints("rse add GRID --non-deterministic --protocol root://localhost:1" + l.top + "/data")
+	l.prints("import --create --dataset lab:all " + writeFile(t, "scope,name,size,rse,path\nlab,a,1,GRID,lab/a\n"))
+	code, out, _ := l.run("verify lab:all")
+	require.Equal(t, exitFindings, code)
+	require.Contains(t, out, "unreadable: lab:a at GRID: it has no address that this command may use")
+	l.prints("rse set-protocol GRID file://localhost" + l.top + "/data")
+	require.Contains(t, l.prints("verify lab:all"), "read 1 copy")
+}

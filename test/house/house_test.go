@@ -229,7 +229,7 @@ var imports = map[string][]string{
 		"cli", "client", "cmd/dapple/internal/findings", "internal/filetree", "internal/locations", "internal/progress", "internal/spool",
 	},
 	"cmd/dapple/internal/verifycmd": {
-		"cli", "client", "mover", "cmd/dapple/internal/findings", "internal/locations", "internal/progress", "internal/spool", "internal/storageflags",
+		"cli", "client", "mover", "storage", "cmd/dapple/internal/findings", "internal/locations", "internal/progress", "internal/spool", "internal/storageflags",
 	},
 
 	"internal/boltcheck": {},

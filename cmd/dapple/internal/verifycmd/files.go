@@ -1,6 +1,7 @@
 package verifycmd
 
 import (
+	"cmp"
 	"context"
 	"hash/maphash"
 	"iter"
@@ -10,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/spool"
 	"github.com/dapple-catalogue/dapple/mover"
+	"github.com/dapple-catalogue/dapple/storage"
 )
 
 // namesAtOnce is how many files a request names.
@@ -44,7 +46,9 @@ func (r *run) files(ctx context.Context) iter.Seq2[client.Replicas, error] {
 }
 
 func (r *run) query(dids ...client.DIDName) client.ReplicaQuery {
-	return client.ReplicaQuery{DIDs: dids, RSEs: r.expression, Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, OnlyOwn: true}
+	return client.ReplicaQuery{
+		DIDs: dids, RSEs: r.expression, Schemes: append(storage.Schemes[:], "file"), Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, OnlyOwn: true,
+	}
 }
 
 // noteUnlisted reports the files without any replica, which the replica list of a dataset leaves out.
@@ -63,7 +67,7 @@ func (r *run) noteUnlisted(ctx context.Context, isNew func(scope, name string) b
 	}
 	for some := range slices.Chunk(names, namesAtOnce) {
 		query := r.query(some...)
-		query.OnlyOwn = false
+		query.OnlyOwn, query.Schemes = false, nil
 		for file, err := range r.api.ListReplicas(ctx, query) {
 			if err != nil {
 				return err
@@ -107,7 +111,9 @@ func (r *run) toRead(file *client.Replicas) map[string][]string {
 		case r.away[rse] != nil:
 			r.note(did, rse, mover.Unreadable, r.away[rse].Error())
 		default:
-			pfns[rse] = file.RSEs[rse]
+			pfns[rse] = slices.SortedStableFunc(slices.Values(file.RSEs[rse]), func(a, b string) int {
+				return cmp.Compare(file.PFNs[a].Priority, file.PFNs[b].Priority)
+			})
 		}
 	}
 	return pfns

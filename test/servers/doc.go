@@ -1,4 +1,4 @@
-// Package servers runs a real node and the real mover against real storage servers: XRootD alone and
+// Package servers runs a real node, the mover, put and get against real storage servers: XRootD alone and
 // as a redirector with two data servers, Apache, nginx and Swift. The checks read the servers' disks.
 //
 // The tests need root and run only on request, in a network that has nothing but loopback:

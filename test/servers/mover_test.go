@@ -57,6 +57,7 @@ func TestServers(t *testing.T) {
 				{"twins", s.twins},
 				{"displace", s.displace},
 				{"question mark", s.questionMark},
+				{"put and get", s.putAndGet},
 				{"large object", s.largeObject},
 				{"full disk", s.fullDisk},
 			} {

@@ -83,6 +83,7 @@ nav:
       - Backup details: reference/backup-details.md
       - Proxy details: reference/proxy-details.md
       - Clock details: reference/clock-details.md
+      - Details of add and verify: reference/files-details.md
       - Rule details: reference/rule-details.md
       - Which copies count: reference/good-copies.md
       - Mover details: reference/use-mover.md

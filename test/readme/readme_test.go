@@ -98,7 +98,7 @@ func play(t *testing.T, program string, urls []string, lines []line) []string {
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // lets the trap run
 	cmd.WaitDelay = 10 * time.Second
 	cmd.Dir = t.TempDir()
-	cmd.Env = environ.Dapple("XDG_CONFIG_HOME="+t.TempDir(), "TMPDIR="+t.TempDir(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
+	cmd.Env = environ.Dapple("XDG_CONFIG_HOME="+t.TempDir(), "XDG_CACHE_HOME="+t.TempDir(), "TMPDIR="+t.TempDir(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
 	require.NoError(t, os.Symlink(filepath.Dir(program), filepath.Join(cmd.Dir, "bin")))
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, string(out))
@@ -143,8 +143,11 @@ func TestConsoleSessions(t *testing.T) {
 			check(t, startExample(t, program), sessions(t, page))
 		})
 	}
-	t.Run("docs/start/quick-start.md", func(t *testing.T) {
-		check(t, nil, sessions(t, "docs/start/quick-start.md"))
+	t.Run("docs/start/quick-start.md and your-files.md", func(t *testing.T) {
+		start := sessions(t, "docs/start/quick-start.md")
+		last := len(start) - 1
+		require.Contains(t, start[last].command, "kill", "the quick start stops its server with its last command")
+		check(t, nil, slices.Insert(start, last, sessions(t, "docs/start/your-files.md")...))
 	})
 	t.Run("docs/use/command-line.md and subscriptions.md", func(t *testing.T) {
 		lines := slices.Concat(sessions(t, "docs/use/command-line.md"), sessions(t, "docs/use/subscriptions.md"))

@@ -293,7 +293,9 @@ func (w *didWork) finish(ref kv.Ref, d *did.DID) error {
 		return err
 	}
 	if d.HasMetadata {
-		w.tx.Delete(did.MetadataKey(ref))
+		if err := did.DeleteMetadata(w.tx, ref, d); err != nil {
+			return err
+		}
 	}
 	w.tx.Delete(did.Key(ref))
 	if err := did.ForgetCollection(w.tx, ref); err != nil {

@@ -56,6 +56,11 @@ func LifetimesDue(v kv.View, now int64) (work LifetimeWork, err error) {
 		}
 		work.Index = work.Index || !done
 	}
+	built, err := did.MetadataIndexed(v)
+	if err != nil {
+		return work, err
+	}
+	work.Index = work.Index || !built
 	hiding, err := did.FindHidden(v)
 	if err != nil {
 		return work, err
@@ -93,8 +98,8 @@ func LifetimesIndexed(v kv.View) (last []byte, done bool, err error) {
 }
 
 // IndexLifetimes executes command.IndexLifetimes: it reads more metadata records and adds the expiry times
-// that were set before there was an index. Then it does the same for paths and collections. Only the cluster itself
-// proposes it.
+// that were set before there was an index. Then it does the same for paths, collections and metadata. Only the
+// cluster itself proposes it.
 func IndexLifetimes(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error) {
 	if err := onlyCluster(at, "reads lifetimes into their index"); err != nil {
 		return nil, err
@@ -143,7 +148,7 @@ func indexMore(tx kv.Writer, limit uint32) error {
 		}
 		limit -= read
 	}
-	return nil
+	return did.IndexMetadata(tx, limit)
 }
 
 // endOfMetadata returns the key in the index of expiry times that belongs to a metadata record, or nil.

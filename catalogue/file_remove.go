@@ -222,7 +222,9 @@ func (w *didWork) removeFile(ref kv.Ref, d *did.DID) error {
 		if err := did.ForgetEnd(w.tx, ref, d); err != nil {
 			return err
 		}
-		w.tx.Delete(did.MetadataKey(ref))
+		if err := did.DeleteMetadata(w.tx, ref, d); err != nil {
+			return err
+		}
 	}
 	did.SetBadSince(w.tx, ref, d, 0)
 	w.tx.Delete(did.Key(ref))

@@ -361,6 +361,7 @@ func (p *replicaPlan) authorizeNewFiles(v kv.View, at kv.Stamp) error {
 func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 	var key, value []byte
 	var delta rse.CounterChanges
+	var index did.IndexBatch
 	for i := range p.files {
 		f := &p.files[i]
 		f.filled.Note(tx, at, f.ref, f.d)
@@ -371,7 +372,7 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 		if f.isNew {
 			tx.Note(at, did.Added(f.ref, f.d))
 		}
-		if err := did.PutMetadata(tx, at, f.ref, f.d, f.meta); err != nil {
+		if err := index.PutMetadata(tx, at, f.ref, f.d, f.meta); err != nil {
 			return err
 		}
 		if err := followCopies(tx, at, f.ref, f.d, false); err != nil {
@@ -408,6 +409,9 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 			p.putUpload(tx, at, f.ref)
 		}
 		delta.Add(p.rse.ID, r.State, 1, int64(f.d.Bytes))
+	}
+	if err := index.Write(tx); err != nil {
+		return err
 	}
 	return rse.AdjustCounters(tx, at, &delta)
 }

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -10,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// guidScans is how many lookups by GUID may run at one time: each reads the metadata of all DIDs.
+// guidScans is how many lookups by GUID may run at one time without the index: each reads the metadata of all DIDs.
 const guidScans = 1
 
 // guidLookups takes turns at looking up files by GUID.
@@ -21,19 +22,12 @@ func (turns guidLookups) routes() []edge.Route {
 }
 
 // listParentsByGUID answers GET /dids/<guid>/guid with the collections that the file of a GUID is
-// attached to. There is no index by GUID, so the time that a lookup may take is bounded, and one
+// attached to. Until the index of GUIDs is built, the time that a lookup may take is bounded, and one
 // that takes longer is answered 503 and not 404.
 func (turns guidLookups) listParentsByGUID(req *edge.Request) {
 	guid := req.Param("guid")
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Wait)
 	defer cancel()
-	select {
-	case turns <- struct{}{}:
-		defer func() { <-turns }()
-	case <-ctx.Done():
-		req.Fail(errGUIDTime)
-		return
-	}
 	proceed := func() error {
 		if ctx.Err() != nil {
 			return errGUIDTime
@@ -42,6 +36,18 @@ func (turns guidLookups) listParentsByGUID(req *edge.Request) {
 	}
 	req.PageByItem()
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
+		indexed, err := did.HasIndex(v, "guid")
+		if err != nil {
+			return err
+		}
+		if !indexed {
+			select {
+			case turns <- struct{}{}:
+				defer func() { <-turns }()
+			case <-ctx.Done():
+				return errGUIDTime
+			}
+		}
 		for parent, err := range query.ParentsByGUID(v, guid, proceed) {
 			if err != nil {
 				return err
@@ -55,4 +61,4 @@ func (turns guidLookups) listParentsByGUID(req *edge.Request) {
 }
 
 var errGUIDTime = command.Errorf(command.CodeOverloaded,
-	"the lookup by GUID took too long: there is no index by GUID; search with the filter guid in the scope of the file")
+	"the lookup by GUID took too long: the index of GUIDs is not built yet; search with the filter guid in the scope of the file")

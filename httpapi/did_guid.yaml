@@ -3,7 +3,7 @@ paths:
     get:
       tags: [dids]
       summary: List the collections that contain the file with a GUID.
-      description: There is no index by GUID. A lookup that takes longer than `--index-timeout` gets 503.
+      description: After an upgrade, until the index of GUIDs is built, a lookup that takes longer than `--index-timeout` gets 503.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 func TestLookupByGUID(t *testing.T) {
@@ -37,13 +40,16 @@ func TestLookupByGUID(t *testing.T) {
 	ts.Do("GET", "/dids/s/%67uid", "").Want(t, 200, "")
 }
 
-// A lookup by GUID is expensive: only one runs at a time, and one that times out does not claim
-// that there is no such file.
+// Without the index, a lookup by GUID is expensive: only one runs at a time, and one that times out does
+// not claim that there is no such file. With the index, it does not wait.
 func TestLookupsByGUIDAreBounded(t *testing.T) {
 	ts := didServer(t)
+	ts.Store.Tx.Delete(kv.SystemKey("indexed/guid")) // as after an upgrade
 	ts.api.guids <- struct{}{}
 	ts.Limits().Wait = 1
 	got := ts.Do("GET", "/dids/"+strings.Repeat("0", 32)+"/guid", "").Want(t, 503, "ResourceTemporaryUnavailable")
 	require.NotEmpty(t, got.Header().Get("Retry-After"))
+	ts.CommandAs("", command.TypeIndexLifetimes, &command.IndexLifetimes{Limit: 1000})
+	ts.Do("GET", "/dids/"+strings.Repeat("0", 32)+"/guid", "").Want(t, 404, "DataIdentifierNotFound")
 	<-ts.api.guids
 }

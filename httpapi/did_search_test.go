@@ -179,3 +179,34 @@ func TestSearchRefusesUnknownPlaces(t *testing.T) {
 		require.Empty(t, got.Header().Get(edge.HeaderNext))
 	}
 }
+
+// Pages go on where the last one ended, whether a node finds the files by a scan, in the queue or in the index.
+func TestSearchPagesOutliveTheMetadataIndex(t *testing.T) {
+	var nodes [3]*testServer
+	var want []any
+	c := &command.AddReplicas{Rse: "ONE"}
+	for n := range 40 {
+		f := &command.NewFile{Scope: "s", Name: fmt.Sprintf("p%02d", n), Bytes: 1, Adler32: "0cc737eb", Meta: map[string]string{"part": fmt.Sprint(n % 4)}}
+		if c.Files = append(c.Files, f); n%4 == 1 {
+			want = append(want, f.Name)
+		}
+	}
+	for i := range nodes {
+		nodes[i] = newReplicaServer(t)
+		if i > 0 {
+			nodes[i].Command(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "indexed-metadata", Value: "part"}})
+			nodes[i].CommandAs("", command.TypeIndexLifetimes, &command.IndexLifetimes{Limit: 1000})
+		}
+		nodes[i].Command(command.TypeAddReplicas, c)
+	}
+	nodes[2].CommandAs("", command.TypeIndexLifetimes, &command.IndexLifetimes{Limit: 1000})
+	var found []any
+	after := ""
+	for page := range want {
+		got := nodes[page%3].Do("GET", "/dids/s/dids/search?part=1&page_size=1"+after, "").Want(t, 200, "")
+		found = append(found, got.Lines(t)...)
+		after = "&after=" + got.Header().Get(edge.HeaderNext)
+	}
+	require.Equal(t, want, found)
+	require.Equal(t, "&after=", after)
+}

@@ -1,7 +1,10 @@
 package node
 
 import (
+	"time"
+
 	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -21,13 +24,31 @@ func unavailabilityDue(v kv.View, now int64, size *stepSize) (due, error) {
 	return due{number: command.TypeExpireUnavailable, message: &command.ExpireUnavailable{Limit: size.of(expiryBatch)}}, nil
 }
 
-// indexDue finds indexes that are not complete after an upgrade.
+// indexDue finds indexes that are not complete after an upgrade, or after a change of the indexed keys.
 func indexDue(v kv.View, now int64, size *stepSize) (due, error) {
 	work, err := catalogue.LifetimesDue(v, now)
 	if err != nil || !work.Index {
 		return due{}, err
 	}
 	return due{number: command.TypeIndexLifetimes, message: &command.IndexLifetimes{Limit: size.of(indexBatch)}}, nil
+}
+
+// indexQueueInterval is how often the leader looks at the queue of the metadata index.
+const indexQueueInterval = time.Second
+
+// indexQueueDue returns a finder of entries that wait for the metadata index. If the queue has grown during a step, it
+// finds nothing until the next interval, so that a bulk load keeps its speed.
+func indexQueueDue() finder {
+	var stepping bool
+	var end uint64 // of the queue before the last step
+	return func(v kv.View, _ int64, size *stepSize) (due, error) {
+		q, err := did.GetIndexQueue(v)
+		stepping, end = err == nil && q.Head < q.End && (!stepping || q.End == end), q.End
+		if !stepping {
+			return due{}, err
+		}
+		return due{number: command.TypeIndexLifetimes, message: &command.IndexLifetimes{Limit: size.of(indexBatch)}}, nil
+	}
 }
 
 // lifetimesDue finds work on lifetimes, cleaning up last. It begins when all lifetimes are in their index.

@@ -29,6 +29,7 @@ func (n *Node) chores(cfg *Config) []chore {
 	return []chore{
 		{cfg.ExpiryInterval, "the end of temporary unavailability could not be proposed", n.inSteps(n.unlessPaused(unavailabilityDue))},
 		{cfg.ExpiryInterval, "indexes could not be completed", n.inSteps(indexDue)},
+		{indexQueueInterval, "new files could not be moved into the metadata index", n.inSteps(indexQueueDue())},
 		{cfg.ExpiryInterval, "the end of DIDs could not be proposed", n.inSteps(n.unlessPaused(lifetimesDue))},
 		{cfg.ExpiryInterval, "suspicious replicas could not be declared bad", n.inSteps(n.unlessPaused(suspectsDue()))},
 		{cfg.ExpiryInterval, "signing keys could not be rotated", func(ctx context.Context) error { return n.rotateKeys(ctx, keys) }},

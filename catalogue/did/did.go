@@ -110,7 +110,9 @@ func DeleteFile(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID) error {
 			if err := ForgetEnd(tx, f.ref, f.d); err != nil {
 				return err
 			}
-			tx.Delete(MetadataKey(f.ref))
+			if err := DeleteMetadata(tx, f.ref, f.d); err != nil {
+				return err
+			}
 		}
 		SetBadSince(tx, f.ref, f.d, 0)
 		tx.Delete(Key(f.ref))

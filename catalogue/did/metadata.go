@@ -202,6 +202,10 @@ func EditMetadata(entries, changes []MetadataEntry) []MetadataEntry {
 
 // PutMetadataOver does the same as PutMetadata for metadata that has been read. It may modify old.
 func PutMetadataOver(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []MetadataEntry) error {
+	return putMetadata(tx, at, ref, d, old, delta, nil)
+}
+
+func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []MetadataEntry, batch *IndexBatch) error {
 	if err := chargeKeys(tx, len(old)+len(delta)); err != nil {
 		return err
 	}
@@ -214,6 +218,9 @@ func PutMetadataOver(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta 
 		noteEdits(tx, at, ref, old, delta)
 	}
 	if err := moveEnd(tx, ref, d, old, delta); err != nil {
+		return err
+	}
+	if err := reindex(tx, ref, d, old, delta, batch); err != nil {
 		return err
 	}
 	had := len(old) > 0

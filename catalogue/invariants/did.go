@@ -116,6 +116,16 @@ func (c *invariants) metadata(key, value []byte) {
 	d := get(did.MustLoad(c.v, ref))
 	require(d.HasMetadata && len(entries) > 0, "the record has %d entries, the DID is marked as having metadata: %t", len(entries), d.HasMetadata)
 	c.lifetime(key, ref, d, entries)
+	must(c.index.Metadata(ref, entries))
+}
+
+func (c *invariants) indexEntry(key, value []byte) {
+	must(c.index.Entry(append([]byte{kv.TableMetadataIndex}, key...)))
+	same(value, nil)
+}
+
+func (c *invariants) indexChunk(key, _ []byte) {
+	must(c.index.Chunk(append([]byte{kv.TableIndexQueue}, key...)))
 }
 
 func (c *invariants) attachment(key, value []byte) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
@@ -26,6 +27,9 @@ func Check(v kv.View) error {
 	}
 	var err error
 	if _, c.now, err = kv.Clock(v); err != nil {
+		return err
+	}
+	if c.index, err = did.NewIndexCheck(c.v); err != nil {
 		return err
 	}
 	if err := c.findRules(); err != nil {
@@ -55,6 +59,8 @@ func Check(v kv.View) error {
 		{kv.TableDID, c.did},
 		{kv.TableCollection, c.indexedCollection},
 		{kv.TableMetadata, c.metadata},
+		{kv.TableMetadataIndex, c.indexEntry},
+		{kv.TableIndexQueue, c.indexChunk},
 		{kv.TableAttachment, c.attachment},
 		{kv.TableParent, c.parent},
 		{kv.TableConstituent, c.constituent},
@@ -132,6 +138,7 @@ type invariants struct {
 	tallies map[uint32]*rse.Counters     // recounted, by RSE
 	changes struct{ last, total uint64 } // of the feed's records so far
 	found   []error
+	index   *did.IndexCheck
 
 	ruling  bool                     // there are rules
 	settled bool                     // no command has left locks to settle

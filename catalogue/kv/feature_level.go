@@ -21,6 +21,7 @@ const (
 	// Level10 is the level of release 0.3.0. It brings:
 	//   - who vouched for a replica, and when a mover last verified it;
 	//   - survivors that deletions hold, and the trash;
+	//   - the index of GUIDs and of other metadata;
 	//   - closed datasets that expire with their last file;
 	//   - permissions that are checked on effects, and a share per account of each common limit;
 	//   - scopes whose names are paths, and the path algorithm {name}.

@@ -62,6 +62,10 @@ const (
 
 	TableCollection byte = 0x3f // scope id(4) name -> type(1); datasets and containers, since kv.Level9
 
+	// The index of metadata, since kv.Level10.
+	TableMetadataIndex byte = 0xc0 // metadata key 0 digest(6) of the value, scope id(4) name -> nothing
+	TableIndexQueue    byte = 0xc1 // part(1) number(8) -> the digests, or the files, of entries that are not in the index yet
+
 	TableJoinToken byte = 0x3c // digest(32) -> join token record
 	TableFileStep  byte = 0x3e // scope id(4) name -> progress of a file that is removed or expires in steps
 

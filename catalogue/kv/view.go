@@ -10,6 +10,22 @@ type View interface {
 	Scan(low, high []byte, visit func(key, value []byte) (more bool, err error)) error
 }
 
+// Source does what Scan does, but may skip keys, with the help of other tables of the view.
+type Source = func(v View, low, high []byte, visit func(key, value []byte) (more bool, err error)) error
+
+type followingView interface {
+	ScanFrom(source Source, low, high []byte, visit func(key, value []byte) (bool, error)) error
+}
+
+// ScanFrom scans [low, high) with a source. To a view that follows the scans of a list, in order to resume them on the
+// next page, this is one Scan of that range, whatever else the source reads.
+func ScanFrom(v View, source Source, low, high []byte, visit func(key, value []byte) (more bool, err error)) error {
+	if f, ok := v.(followingView); ok {
+		return f.ScanFrom(source, low, high, visit)
+	}
+	return source(v, low, high, visit)
+}
+
 // Writer is a View with writes, which its later reads see. They cannot fail, because the state machine
 // buffers them. Key and value are copied.
 type Writer interface {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -131,9 +130,9 @@ func (c *condition) understand() error {
 		}
 	case searchTime:
 		form = "a time such as 2026-12-31T23:59:59"
-		c.micros, ok = parseTime(c.text)
+		c.micros, ok = did.ParseSearchTime(c.text)
 	case searchText:
-		if c.key == "guid" {
+		if c.key == keyGUID {
 			c.text = strings.ToLower(strings.ReplaceAll(c.text, "-", ""))
 		}
 	}
@@ -141,16 +140,6 @@ func (c *condition) understand() error {
 		return command.Errorf(command.CodeInvalidFilter, "the filter '%s' cannot be compared with '%.80s': it takes %s, or None", c.key, c.text, form)
 	}
 	return nil
-}
-
-// parseTime reads a time in any form that clients write, in UTC if it names no zone.
-func parseTime(text string) (micros int64, ok bool) {
-	for _, layout := range [...]string{time.RFC3339Nano, "2006-01-02 15:04:05.999999999Z07:00"} {
-		if t, err := time.Parse(layout, text); err == nil {
-			return t.UnixMicro(), true
-		}
-	}
-	return did.ParseTime(text)
 }
 
 // subject is a DID that conditions are applied to. Its metadata is read at most once.
@@ -214,7 +203,7 @@ func (c *condition) holdsTime(value string) (bool, error) {
 }
 
 // holdsJSON compares a client's own value: as a number, time or boolean if the condition's value is one,
-// otherwise as text.
+// otherwise as text. Values that are equal here must have the same did.Term.
 func (c *condition) holdsJSON(value string) bool {
 	text := value
 	if strings.HasPrefix(value, `"`) && json.Unmarshal([]byte(value), &text) != nil {
@@ -227,8 +216,8 @@ func (c *condition) holdsJSON(value string) bool {
 		n, isNumber := did.ParseDecimal(text)
 		return isNumber && c.compares(n.Compare(want))
 	}
-	if want, ok := parseTime(c.text); ok {
-		t, isTime := parseTime(text)
+	if want, ok := did.ParseSearchTime(c.text); ok {
+		t, isTime := did.ParseSearchTime(text)
 		return isTime && c.compares(cmp.Compare(t, want))
 	}
 	if strings.EqualFold(c.text, text) && (text == "true" || text == "false") {

@@ -12,7 +12,8 @@ import (
 const searchPause = 1024
 
 // scan visits the DIDs of a scope that the search may find, in order, except for hidden ones. Type and name exclude
-// most others before their records are decoded. A search for collections reads no files.
+// most others before their records are decoded. A search for collections reads no files, and one for a value with an
+// index reads only the DIDs that the index names.
 func (s *Search) scan(v kv.View, scope uint32, proceed func() error, visit func(ref kv.Ref, d *did.DID) (more bool, err error)) error {
 	d, read := &did.DID{}, 0
 	// next goes on to the next DID, unless the search is to end.
@@ -26,7 +27,11 @@ func (s *Search) scan(v kv.View, scope uint32, proceed func() error, visit func(
 	if err != nil {
 		return err
 	}
-	if indexed && !s.wants(command.TypeFile) {
+	terms, err := s.terms(v)
+	if err != nil {
+		return err
+	}
+	if terms == nil && indexed && !s.wants(command.TypeFile) {
 		low, high := s.bounds(kv.TableCollection, scope)
 		return v.Scan(low, high, func(key, value []byte) (bool, error) {
 			ref, t, err := did.ParseCollection(key, value)
@@ -48,8 +53,14 @@ func (s *Search) scan(v kv.View, scope uint32, proceed func() error, visit func(
 			return next()
 		})
 	}
+	source := kv.View.Scan
+	if terms != nil {
+		source = func(v kv.View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
+			return did.ScanTerms(v, terms, low, high, visit)
+		}
+	}
 	low, high := s.bounds(kv.TableDID, scope)
-	return v.Scan(low, high, func(key, value []byte) (bool, error) {
+	return kv.ScanFrom(v, source, low, high, func(key, value []byte) (bool, error) {
 		ref, err := kv.ParseRef(key[1:])
 		if err != nil {
 			return false, err

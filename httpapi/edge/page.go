@@ -201,6 +201,11 @@ func (req *Request) PageByItem() { req.byItem = true }
 func (v *pagedView) ReferenceCache() *kv.ReferenceCache { return kv.CacheOf(v.View) }
 
 func (v *pagedView) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
+	return v.ScanFrom(kv.View.Scan, low, high, visit)
+}
+
+// ScanFrom implements the interface of kv.ScanFrom.
+func (v *pagedView) ScanFrom(source kv.Source, low, high []byte, visit func(key, value []byte) (bool, error)) error {
 	depth := len(v.stack)
 	v.stack = append(v.stack, nil)
 	defer func() { v.stack = v.stack[:depth] }()
@@ -211,7 +216,7 @@ func (v *pagedView) Scan(low, high []byte, visit func(key, value []byte) (bool, 
 	case goal != nil:
 		low = goal
 	}
-	err := v.View.Scan(low, high, func(key, value []byte) (bool, error) {
+	err := source(v.View, low, high, func(key, value []byte) (bool, error) {
 		if goal != nil && !last && !bytes.Equal(key, goal) {
 			v.resumed = true // what was gone into there is no more, or done
 		}

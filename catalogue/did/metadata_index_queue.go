@@ -1,0 +1,221 @@
+package did
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// Entries of the index are in random order, which makes them expensive to write. So a bulk registration packs its
+// entries into chunks and appends these to a queue, from which the leader moves them into the index. A chunk has two
+// records: the digests, which every reader searches, and the DIDs in the same order.
+
+const (
+	// minQueued is the number of entries from which a command uses the queue.
+	minQueued = 32
+	// chunkEntries and maxChunks bound what a reader searches to 24 MiB. If the queue is full, commands write to the index.
+	chunkEntries, maxChunks = 1024, 4096
+
+	chunkDigests, chunkRefs byte = 0, 1
+	chunkFormat                  = 1
+
+	// systemIndexQueue is the stored name of the system key with the IndexQueue.
+	systemIndexQueue = "index-queue"
+)
+
+// IndexQueue says which chunks wait for the index: those with the numbers from Head up to End, exclusive.
+type IndexQueue struct{ Head, End uint64 }
+
+// GetIndexQueue returns the bounds of the queue.
+func GetIndexQueue(v kv.View) (q IndexQueue, err error) {
+	b, found, err := v.Get(kv.SystemKey(systemIndexQueue))
+	if err != nil || !found {
+		return q, err
+	}
+	r := kv.NewRecordReader(b, kv.SystemFormat)
+	q.Head, q.End = r.Uvarint(), r.Uvarint()
+	return q, kv.RecordError(r.Done(), "bounds", systemIndexQueue)
+}
+
+func (q IndexQueue) put(tx kv.Writer) {
+	tx.Put(kv.SystemKey(systemIndexQueue), binary.AppendUvarint(binary.AppendUvarint([]byte{kv.SystemFormat}, q.Head), q.End))
+}
+
+func chunkKey(part byte, number uint64) []byte {
+	return kv.AppendNumber([]byte{kv.TableIndexQueue, part}, number)
+}
+
+// queued is an entry on its way into the index. A chunk keeps only the digest of the term.
+type queued struct {
+	term Term
+	ref  kv.Ref
+}
+
+// IndexBatch collects the new entries of a command that registers files. The zero value is empty.
+type IndexBatch struct {
+	keys    []string
+	read    bool // keys
+	entries []queued
+}
+
+// indexedKeys returns IndexedKeys, which a batch reads only once. b may be nil.
+func (b *IndexBatch) indexedKeys(v kv.View) (keys []string, err error) {
+	if b == nil {
+		return IndexedKeys(v)
+	}
+	if !b.read {
+		b.keys, err = IndexedKeys(v)
+		b.read = true
+	}
+	return b.keys, err
+}
+
+// PutMetadata does the same as the function PutMetadata, but leaves new entries of the index to Write.
+func (b *IndexBatch) PutMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, delta []MetadataEntry) error {
+	if len(delta) == 0 {
+		return nil
+	}
+	old, err := LoadMetadata(tx, ref, d)
+	if err != nil {
+		return err
+	}
+	return putMetadata(tx, at, ref, d, old, delta, b)
+}
+
+// Write stores the entries. The metadata of their files must not have changed since they were collected.
+func (b *IndexBatch) Write(tx kv.Writer) error {
+	rest := b.entries
+	if len(rest) >= minQueued {
+		q, err := GetIndexQueue(tx)
+		if err != nil {
+			return err
+		}
+		for ; len(rest) > 0 && q.End-q.Head < maxChunks; q.End++ {
+			n := min(len(rest), chunkEntries)
+			putChunk(tx, q.End, rest[:n])
+			rest = rest[n:]
+		}
+		q.put(tx)
+	}
+	for _, e := range rest {
+		tx.Put(e.term.entry(e.ref), nil)
+	}
+	return kv.Spend(tx, len(b.entries)-len(rest)) // the queue is not a way around the share of an account
+}
+
+// putChunk stores a chunk. A name omits the prefix that it shares with the previous one.
+func putChunk(tx kv.Writer, number uint64, entries []queued) {
+	digests, refs := make([]byte, 0, termSize*len(entries)), append(make([]byte, 0, 32*len(entries)), chunkFormat)
+	previous := ""
+	for _, e := range entries {
+		name, shared := e.ref.Name, 0
+		for shared < len(name) && shared < len(previous) && name[shared] == previous[shared] {
+			shared++
+		}
+		digests = append(digests, e.term.digest[:]...)
+		refs = kv.AppendString(binary.AppendUvarint(binary.AppendUvarint(refs, uint64(e.ref.Scope)), uint64(shared)), name[shared:])
+		previous = name
+	}
+	tx.Put(chunkKey(chunkDigests, number), digests)
+	tx.Put(chunkKey(chunkRefs, number), refs)
+}
+
+// getChunk returns the entries of a chunk that is in the queue.
+func getChunk(v kv.View, number uint64) ([]queued, error) {
+	digests, _, err := v.Get(chunkKey(chunkDigests, number))
+	if err != nil {
+		return nil, err
+	}
+	entries := make([]queued, len(digests)/termSize)
+	for i := range entries {
+		entries[i].term.digest = [termSize]byte(digests[i*termSize:])
+	}
+	refs, _, err := v.Get(chunkKey(chunkRefs, number))
+	if err != nil {
+		return nil, err
+	}
+	r, previous := kv.NewRecordReader(refs, chunkFormat), ""
+	for i := range entries {
+		scope, shared := r.Uvarint(), r.Uvarint()
+		if shared > uint64(len(previous)) {
+			r.Fail()
+			break
+		}
+		previous = previous[:shared] + string(r.Take(r.Uvarint()))
+		entries[i].ref = kv.Ref{Scope: uint32(scope), Name: previous}
+	}
+	return entries, kv.RecordError(r.Done(), "chunk", systemIndexQueue)
+}
+
+// scanQueue visits the files that are queued with one of the terms, in no order. Their metadata may have changed since.
+func scanQueue(v kv.View, terms []Term, visit func(kv.Ref) (more bool)) error {
+	terms = slices.DeleteFunc(slices.Clone(terms), func(t Term) bool { return !t.files })
+	q, err := GetIndexQueue(v)
+	if err != nil || q.Head == q.End || len(terms) == 0 {
+		return err
+	}
+	return v.Scan(chunkKey(chunkDigests, q.Head), chunkKey(chunkDigests, q.End), func(key, digests []byte) (bool, error) {
+		if !slices.ContainsFunc(terms, func(t Term) bool { return bytes.Contains(digests, t.digest[:]) }) {
+			return true, nil
+		}
+		number, _, err := kv.ParseNumber(key[2:])
+		if err != nil {
+			return false, err
+		}
+		entries, err := getChunk(v, number)
+		for _, e := range entries {
+			if err == nil && slices.ContainsFunc(terms, func(t Term) bool { return t.digest == e.term.digest }) && !visit(e.ref) {
+				return false, nil
+			}
+		}
+		return err == nil, err
+	})
+}
+
+// drainQueue moves entries from the queue into the index, except those that their files no longer have.
+func (w *indexWork) drainQueue() error {
+	q, err := GetIndexQueue(w.tx)
+	if err != nil || q.Head == q.End {
+		return err
+	}
+	for ; q.Head < q.End && w.left > 0; q.Head++ {
+		entries, err := getChunk(w.tx, q.Head)
+		for ; err == nil && len(entries) > 0 && w.left > 0; entries = entries[1:] {
+			err = w.settle(entries[0])
+		}
+		if err != nil {
+			return err
+		}
+		if len(entries) > 0 {
+			putChunk(w.tx, q.Head, entries)
+			break
+		}
+		w.tx.Delete(chunkKey(chunkDigests, q.Head))
+		w.tx.Delete(chunkKey(chunkRefs, q.Head))
+	}
+	q.put(w.tx)
+	return nil
+}
+
+func (w *indexWork) settle(e queued) error {
+	meta, size, err := findMetadataRecord(w.tx, e.ref)
+	if err != nil {
+		return err
+	}
+	w.read(size)
+	for _, key := range w.keys {
+		t, has, err := termOf(w.tx, e.ref, meta, key)
+		if err != nil {
+			return err
+		}
+		if has && t.digest == e.term.digest {
+			w.put(t, e.ref)
+		} else if has {
+			w.read(0)
+		}
+	}
+	return nil
+}

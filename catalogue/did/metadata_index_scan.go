@@ -1,0 +1,108 @@
+package did
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+const (
+	// entriesAtOnce is how many entries of a term a scan reads ahead.
+	entriesAtOnce = 128
+	// maxFromQueue bounds the queued files that a scan sorts in memory. With more, it reads all DIDs.
+	maxFromQueue = 1 << 16
+)
+
+// ScanTerms is a Scan of [low, high) in kv.TableDID that may skip the DIDs that have none of the terms. HasIndex must be
+// true of their keys.
+func ScanTerms(v kv.View, terms []Term, low, high []byte, visit func(key, value []byte) (bool, error)) error {
+	fromQueue := &postings{}
+	err := scanQueue(v, terms, func(ref kv.Ref) bool {
+		if key := Key(ref); bytes.Compare(low, key) <= 0 && bytes.Compare(key, high) < 0 {
+			fromQueue.keys = append(fromQueue.keys, key)
+		}
+		return len(fromQueue.keys) <= maxFromQueue
+	})
+	if err != nil {
+		return err
+	}
+	if len(fromQueue.keys) > maxFromQueue {
+		return v.Scan(low, high, visit)
+	}
+	slices.SortFunc(fromQueue.keys, bytes.Compare)
+	fromQueue.keys = slices.CompactFunc(fromQueue.keys, bytes.Equal)
+	lists := []*postings{fromQueue}
+	for _, t := range terms {
+		lists = append(lists, newPostings(t, low, high))
+	}
+	for {
+		key, err := takeFirst(v, lists)
+		if err != nil || key == nil {
+			return err
+		}
+		record, found, err := v.Get(key)
+		if err != nil {
+			return err
+		}
+		if !found { // deleted while it was queued
+			continue
+		}
+		if more, err := visit(key, bytes.Clone(record)); err != nil || !more { // visit may call Get
+			return err
+		}
+	}
+}
+
+// postings are keys of DIDs in ascending order: those that have been read, and then those of the entries in [low, high).
+type postings struct {
+	keys      [][]byte
+	low, high []byte // low is nil at the end
+	prefix    int    // the length of an entry before its DID
+}
+
+func newPostings(t Term, low, high []byte) *postings {
+	prefix := slices.Clip(t.prefix())
+	p := &postings{low: append(prefix, low[1:]...), high: kv.PrefixEnd(prefix), prefix: len(prefix)}
+	if high[0] == kv.TableDID {
+		p.high = append(prefix, high[1:]...)
+	}
+	return p
+}
+
+func (p *postings) fill(v kv.View) error {
+	low := p.low
+	if len(p.keys) > 0 || low == nil {
+		return nil
+	}
+	p.low = nil
+	if bytes.Compare(low, p.high) >= 0 {
+		return nil
+	}
+	return v.Scan(low, p.high, func(entry, _ []byte) (bool, error) {
+		if len(p.keys) == entriesAtOnce {
+			p.low = bytes.Clone(entry)
+			return false, nil
+		}
+		p.keys = append(p.keys, append([]byte{kv.TableDID}, entry[p.prefix:]...))
+		return true, nil
+	})
+}
+
+// takeFirst removes the lowest key from all lists and returns it, or nil at their end.
+func takeFirst(v kv.View, lists []*postings) (first []byte, err error) {
+	for _, p := range lists {
+		if err := p.fill(v); err != nil {
+			return nil, err
+		}
+		if len(p.keys) > 0 && (first == nil || bytes.Compare(p.keys[0], first) < 0) {
+			first = p.keys[0]
+		}
+	}
+	for _, p := range lists {
+		if len(p.keys) > 0 && bytes.Equal(p.keys[0], first) {
+			p.keys = p.keys[1:]
+		}
+	}
+	return first, nil
+}

@@ -44,3 +44,17 @@ func TestDIDsExpireWhileIndexesAreIncomplete(t *testing.T) {
 	require.Equal(t, command.TypeIndexLifetimes, next(indexDue))
 	require.Equal(t, command.TypeExpireDIDs, next(lifetimesDue))
 }
+
+// The leader drains the queue of the index step after step, but leaves the interval to a load that adds to it.
+func TestIndexQueueYieldsToALoad(t *testing.T) {
+	tx, find := txtest.New(), indexQueueDue()
+	for i, step := range []struct {
+		head, end byte
+		due       bool
+	}{{0, 0, false}, {0, 9, true}, {1, 9, true}, {2, 10, false}, {2, 20, true}, {3, 21, false}, {3, 21, true}, {21, 21, false}} {
+		tx.Put(kv.SystemKey("index-queue"), []byte{kv.SystemFormat, step.head, step.end})
+		work, err := find(tx, 0, &stepSize{})
+		require.NoError(t, err)
+		require.Equal(t, step.due, work.message != nil, "step %d", i)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -39,7 +40,7 @@ var settingKinds = [...]settingKind{
 	{name: names.SettingPathTraversal, check: names.CheckPathTraversal},
 	{name: rse.SettingDefaultPathAlgorithm, check: rse.CheckDefaultPathAlgorithm, change: rse.MayChangeDefaultPathAlgorithm},
 	{name: SettingHistory, check: checkHistory, since: kv.Level9},
-	{name: did.SettingIndexedKeys, check: did.CheckIndexedKeys, since: kv.Level10},
+	{name: metaindex.Setting, check: did.CheckIndexedKeys, since: kv.Level10},
 	{name: SettingLostGrace, check: checkLostGrace, since: kv.Level9},
 	{name: SettingMinQuorum, check: checkMinQuorum},
 	{name: names.SettingSchema, check: names.CheckSchema},
@@ -121,8 +122,8 @@ func SetSetting(tx changes.Tx, at kv.Stamp, c *command.SetSetting) ([]byte, erro
 		return nil, err
 	}
 	kv.PutSetting(tx, name, value)
-	if name == did.SettingIndexedKeys {
-		did.ChangeIndexedKeys(tx, old, value)
+	if name == metaindex.Setting {
+		metaindex.ChangeKeys(tx, old, value)
 	}
 	tx.Note(at, changes.Change{Kind: changes.SettingChanged, Key: name, Old: old, New: value})
 	return nil, nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -56,7 +57,7 @@ func LifetimesDue(v kv.View, now int64) (work LifetimeWork, err error) {
 		}
 		work.Index = work.Index || !done
 	}
-	built, err := did.MetadataIndexed(v)
+	built, err := metaindex.Built(v)
 	if err != nil {
 		return work, err
 	}
@@ -139,6 +140,13 @@ func IndexLifetimes(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]by
 	return nil, indexMore(tx, c.Limit-read)
 }
 
+// IndexQueue returns the numbers of the first chunk of new entries that IndexLifetimes has yet to move into the metadata
+// index, and of the chunk after the last one.
+func IndexQueue(v kv.View) (head, end uint64, err error) {
+	q, err := metaindex.GetQueue(v)
+	return q.Head, q.End, err
+}
+
 // indexMore goes on with the indexes that came later.
 func indexMore(tx kv.Writer, limit uint32) error {
 	for _, index := range [...]func(tx kv.Writer, limit uint32) (read uint32, err error){indexPaths, did.IndexCollections} {
@@ -148,7 +156,7 @@ func indexMore(tx kv.Writer, limit uint32) error {
 		}
 		limit -= read
 	}
-	return did.IndexMetadata(tx, limit)
+	return metaindex.Step(tx, limit, did.TermsOf)
 }
 
 // endOfMetadata returns the key in the index of expiry times that belongs to a metadata record, or nil.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
-	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
@@ -47,7 +47,7 @@ func Genesis(tx changes.Tx, at kv.Stamp, c *command.Genesis) ([]byte, error) {
 	account.PutGrant(tx, account.IdentityUserpass, c.RootIdentity, &account.Grant{Account: account.Root, Created: at.Time, Default: true})
 	account.PutSigningKey(tx, &account.SigningKey{ID: c.KeyId, Seed: c.KeySeed, Created: at.Time})
 	if c.Features >= kv.Level10 {
-		did.StartIndex(tx)
+		metaindex.Start(tx)
 	}
 	for _, s := range c.Settings {
 		kv.PutSetting(tx, s.Name, s.Value)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
@@ -87,7 +88,7 @@ func (m *indexModel) change() {
 		m.expireOrRestore()
 	case 9:
 		listed := m.pick("", "own", "project, own", "own,run_number,project", "own,run_number,project")
-		_ = didTry(s, "root", catalogue.SetSetting, set(did.SettingIndexedKeys, listed))
+		_ = didTry(s, "root", catalogue.SetSetting, set(metaindex.Setting, listed))
 	case 10:
 		didDo(s, "", catalogue.RaiseFeatures, &command.RaiseFeatures{Level: kv.Level10})
 	default:
@@ -204,7 +205,7 @@ func (s *didStore) keysIn(table byte) int {
 func TestIndexedSearchesReadLittle(t *testing.T) {
 	s := newDIDStore(t)
 	s.unchecked = true
-	didDo(s, "root", catalogue.SetSetting, set(did.SettingIndexedKeys, "project"))
+	didDo(s, "root", catalogue.SetSetting, set(metaindex.Setting, "project"))
 	s.index(100)
 	s.withGUIDs(0, 1500)
 	s.collections(command.TypeDataset, "set")
@@ -227,7 +228,7 @@ func TestIndexedSearchesReadLittle(t *testing.T) {
 	}
 	require.Equal(t, []int{3001, 0}, []int{s.keysIn(kv.TableMetadataIndex), s.keysIn(kv.TableIndexQueue)})
 
-	didDo(s, "root", catalogue.SetSetting, set(did.SettingIndexedKeys, ""))
+	didDo(s, "root", catalogue.SetSetting, set(metaindex.Setting, ""))
 	require.True(t, s.work().Index)
 	s.index(6000)
 	require.False(t, s.work().Index)
@@ -267,10 +268,10 @@ func TestSettingOfIndexedKeys(t *testing.T) {
 		"bytes": "cannot have an index", "events": "cannot have an index", "hidden": "cannot have an index", "type": "cannot have an index",
 		"a,b,c,d,e,f,g,h,i": "at most 8 keys",
 	} {
-		require.ErrorContains(t, didTry(s, "root", catalogue.SetSetting, set(did.SettingIndexedKeys, value)), want)
+		require.ErrorContains(t, didTry(s, "root", catalogue.SetSetting, set(metaindex.Setting, value)), want)
 	}
 	s.level(kv.Level9)
-	require.ErrorContains(t, didTry(s, "root", catalogue.SetSetting, set(did.SettingIndexedKeys, "a")), "unknown setting")
+	require.ErrorContains(t, didTry(s, "root", catalogue.SetSetting, set(metaindex.Setting, "a")), "unknown setting")
 	s.withGUIDs(0, 40)
 	s.withGUIDs(40, 41)
 	s.index(1000)

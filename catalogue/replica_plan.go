@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -361,7 +362,7 @@ func (p *replicaPlan) authorizeNewFiles(v kv.View, at kv.Stamp) error {
 func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 	var key, value []byte
 	var delta rse.CounterChanges
-	var index did.IndexBatch
+	var index metaindex.Batch
 	for i := range p.files {
 		f := &p.files[i]
 		f.filled.Note(tx, at, f.ref, f.d)
@@ -372,7 +373,7 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 		if f.isNew {
 			tx.Note(at, did.Added(f.ref, f.d))
 		}
-		if err := index.PutMetadata(tx, at, f.ref, f.d, f.meta); err != nil {
+		if err := did.PutMetadataBatched(tx, at, f.ref, f.d, f.meta, &index); err != nil {
 			return err
 		}
 		if err := followCopies(tx, at, f.ref, f.d, false); err != nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/command"
@@ -22,7 +22,7 @@ func BenchmarkMetadataIndex(b *testing.B) {
 		b.Run(fmt.Sprint("level=", level), func(b *testing.B) {
 			m, index := benchmarkMachine(b), uint64(2)
 			kv.PutFeatureLevel(m.overlay, level)
-			did.StartIndex(m.overlay)
+			kv.PutIndexProgress(m.overlay, "indexed/guid", nil, true)
 			run := func(issuer string, t command.Type, payload []byte) time.Duration {
 				index++
 				e := entry(b, index, command.Command{Type: t, Issuer: issuer, Payload: payload})
@@ -61,9 +61,9 @@ func BenchmarkMetadataIndex(b *testing.B) {
 			lookUp("µs/queued", 100)
 			var longest time.Duration
 			for took = 0; ; {
-				q, err := did.GetIndexQueue(m.overlay)
+				head, end, err := catalogue.IndexQueue(m.overlay)
 				require.NoError(b, err)
-				if q.Head == q.End {
+				if head == end {
 					break
 				}
 				step := run("", command.TypeIndexLifetimes, payload(b, &command.IndexLifetimes{Limit: 10_000}))

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 
-	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -36,7 +35,7 @@ func (turns guidLookups) listParentsByGUID(req *edge.Request) {
 	}
 	req.PageByItem()
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
-		indexed, err := did.HasIndex(v, "guid")
+		indexed, err := query.HasGUIDIndex(v)
 		if err != nil {
 			return err
 		}

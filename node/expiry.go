@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
-	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -40,10 +39,10 @@ const indexQueueInterval = time.Second
 // finds nothing until the next interval, so that a bulk load keeps its speed.
 func indexQueueDue() finder {
 	var stepping bool
-	var end uint64 // of the queue before the last step
+	var before uint64 // the end of the queue before the last step
 	return func(v kv.View, _ int64, size *stepSize) (due, error) {
-		q, err := did.GetIndexQueue(v)
-		stepping, end = err == nil && q.Head < q.End && (!stepping || q.End == end), q.End
+		head, end, err := catalogue.IndexQueue(v)
+		stepping, before = err == nil && head < end && (!stepping || end == before), end
 		if !stepping {
 			return due{}, err
 		}

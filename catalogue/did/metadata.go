@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
@@ -167,6 +168,11 @@ func LayMetadata(earlier, later []MetadataEntry) []MetadataEntry {
 
 // PutMetadata applies validated entries to the metadata of a DID and updates d, which the caller stores.
 func PutMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, changes []MetadataEntry) error {
+	return PutMetadataBatched(tx, at, ref, d, changes, nil)
+}
+
+// PutMetadataBatched does the same as PutMetadata, but leaves new entries of the index to a batch.
+func PutMetadataBatched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, changes []MetadataEntry, batch *metaindex.Batch) error {
 	if len(changes) == 0 {
 		return nil
 	}
@@ -174,7 +180,7 @@ func PutMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, changes []Metad
 	if err != nil {
 		return err
 	}
-	return PutMetadataOver(tx, at, ref, d, old, changes)
+	return putMetadata(tx, at, ref, d, old, changes, batch)
 }
 
 // editInPlace is the maximum number of changes that EditMetadata applies one by one.
@@ -205,7 +211,7 @@ func PutMetadataOver(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta 
 	return putMetadata(tx, at, ref, d, old, delta, nil)
 }
 
-func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []MetadataEntry, batch *IndexBatch) error {
+func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []MetadataEntry, batch *metaindex.Batch) error {
 	if err := chargeKeys(tx, len(old)+len(delta)); err != nil {
 		return err
 	}
@@ -231,6 +237,44 @@ func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []Me
 	} else if had {
 		tx.Delete(MetadataKey(ref))
 	}
+	return nil
+}
+
+// reindex updates the entries in the index of a DID whose metadata changes.
+func reindex(tx kv.Writer, ref kv.Ref, d *DID, old, delta []MetadataEntry, batch *metaindex.Batch) error {
+	keys, err := batch.Keys(tx)
+	for _, key := range keys {
+		value, changed := FindMetadata(delta, key)
+		before, _ := FindMetadata(old, key)
+		if !changed || value == before {
+			continue
+		}
+		if before != "" {
+			tx.Delete(storedTerm(key, before, d.Type).Entry(ref))
+		}
+		if value != "" {
+			batch.Add(tx, storedTerm(key, value, d.Type), ref)
+		}
+	}
+	return err
+}
+
+// DeleteMetadata deletes the metadata record of a DID that is removed, and its entries in the index.
+func DeleteMetadata(tx kv.Writer, ref kv.Ref, d *DID) error {
+	keys, err := metaindex.Keys(tx)
+	var meta []MetadataEntry
+	if len(keys) > 0 && err == nil {
+		meta, err = LoadMetadata(tx, ref, d)
+	}
+	if err != nil {
+		return err
+	}
+	for _, key := range keys {
+		if value, found := FindMetadata(meta, key); found {
+			tx.Delete(storedTerm(key, value, d.Type).Entry(ref))
+		}
+	}
+	tx.Delete(MetadataKey(ref))
 	return nil
 }
 

@@ -2,6 +2,7 @@ package did
 
 import (
 	"encoding/json"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -9,7 +10,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -249,4 +252,32 @@ func ParseTime(text string) (micros int64, ok bool) {
 		}
 	}
 	return 0, false
+}
+
+// maxIndexedKeys bounds the entries of the index that one DID adds to a command.
+const maxIndexedKeys = 8
+
+// CheckIndexedKeys refuses an invalid value of the setting that lists the metadata keys with an index.
+func CheckIndexedKeys(_, value string) error {
+	refuse := func(format string, args ...any) error {
+		return command.Errorf(command.CodeInvalidValue, "setting '%s': %s", metaindex.Setting, fmt.Sprintf(format, args...))
+	}
+	keys := metaindex.SplitKeys(value)
+	if len(keys) > maxIndexedKeys {
+		return refuse("at most %d keys can have an index, not %d", maxIndexedKeys, len(keys))
+	}
+	for i, key := range keys {
+		field, fixed := FindMetadataField(key)
+		switch {
+		case key == "" || len(key) > names.MaxMetadataKey || strings.Contains(key, "."):
+			return refuse("'%.64s' is not a metadata key: list keys of 1 to %d bytes without dots, separated by commas", key, names.MaxMetadataKey)
+		case key == metaindex.GUID:
+			return refuse("guid always has an index, so leave it out")
+		case IsReserved(key) || key == MetaEvents || fixed && field.Kind != MetaText && field.Kind != MetaInteger:
+			return refuse("'%s' cannot have an index: only your own keys can, and Rucio's keys for texts and numbers that clients set", key)
+		case slices.Contains(keys[:i], key):
+			return refuse("'%s' is listed twice", key)
+		}
+	}
+	return nil
 }

@@ -4,7 +4,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -143,4 +146,73 @@ func recorded(d *DID, key string) (text string, has bool) {
 	default: // complete and deleted_at
 		return "", false
 	}
+}
+
+// SearchTerm returns the term in the index for a value as a search writes it: a text without quotes, a number or a boolean.
+func SearchTerm(key, text string, t command.DIDType) metaindex.Term {
+	if key == metaindex.GUID {
+		return metaindex.NewTerm(key, text, true)
+	}
+	return metaindex.NewTerm(key, plainValue(text), t == command.TypeFile)
+}
+
+// storedTerm returns the term of a stored value.
+func storedTerm(key, value string, t command.DIDType) metaindex.Term {
+	if strings.HasPrefix(value, `"`) {
+		value, _ = TextOf(value)
+	}
+	return SearchTerm(key, value, t)
+}
+
+// TermsOf returns the terms in the index that the metadata record of a DID has for some keys.
+func TermsOf(v kv.View, ref kv.Ref, record []byte, keys []string) (terms []metaindex.Term, err error) {
+	meta, err := ParseMetadata(record)
+	if err != nil {
+		return nil, kv.RecordError(err, "metadata", ref.Name)
+	}
+	t, typed := command.TypeFile, false
+	for _, key := range keys {
+		value, found := FindMetadata(meta, key)
+		if !found {
+			continue
+		}
+		if !typed && key != metaindex.GUID {
+			own, _, err := v.Get(Key(ref))
+			if err != nil {
+				return nil, err
+			}
+			t, typed = TypeOf(own), true
+		}
+		terms = append(terms, storedTerm(key, value, t))
+	}
+	return terms, nil
+}
+
+// plainValue returns the same text for all values that a search takes as equal, such as 5 and 5.0. The stored entries
+// depend on it, so it must not change.
+func plainValue(text string) string {
+	if n, ok := ParseDecimal(text); ok {
+		return strconv.Itoa(n.sign()) + n.digits + "e" + strconv.FormatInt(n.point, 10)
+	}
+	if len(text) >= len(time.DateOnly) && (text[4] == '-' || text[3] == ',') { // parsing is slow, and most texts are no times
+		if micros, ok := ParseSearchTime(text); ok {
+			return strconv.FormatInt(micros, 10)
+		}
+	}
+	for _, boolean := range [...]string{"true", "false"} {
+		if strings.EqualFold(text, boolean) {
+			return boolean
+		}
+	}
+	return text
+}
+
+// ParseSearchTime reads a time in any form that clients write, in UTC if it names no zone.
+func ParseSearchTime(text string) (micros int64, ok bool) {
+	for _, layout := range [...]string{time.RFC3339Nano, "2006-01-02 15:04:05.999999999Z07:00"} {
+		if t, err := time.Parse(layout, text); err == nil {
+			return t.UnixMicro(), true
+		}
+	}
+	return ParseTime(text)
 }

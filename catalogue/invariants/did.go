@@ -116,7 +116,7 @@ func (c *invariants) metadata(key, value []byte) {
 	d := get(did.MustLoad(c.v, ref))
 	require(d.HasMetadata && len(entries) > 0, "the record has %d entries, the DID is marked as having metadata: %t", len(entries), d.HasMetadata)
 	c.lifetime(key, ref, d, entries)
-	must(c.index.Metadata(ref, entries))
+	must(c.index.Metadata(ref, value))
 }
 
 func (c *invariants) indexEntry(key, value []byte) {

@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
@@ -29,7 +30,7 @@ func Check(v kv.View) error {
 	if _, c.now, err = kv.Clock(v); err != nil {
 		return err
 	}
-	if c.index, err = did.NewIndexCheck(c.v); err != nil {
+	if c.index, err = metaindex.NewCheck(c.v, did.TermsOf); err != nil {
 		return err
 	}
 	if err := c.findRules(); err != nil {
@@ -138,7 +139,7 @@ type invariants struct {
 	tallies map[uint32]*rse.Counters     // recounted, by RSE
 	changes struct{ last, total uint64 } // of the feed's records so far
 	found   []error
-	index   *did.IndexCheck
+	index   *metaindex.Check
 
 	ruling  bool                     // there are rules
 	settled bool                     // no command has left locks to settle

@@ -5,11 +5,15 @@ import (
 	"iter"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-const keyGUID = "guid"
+const keyGUID = metaindex.GUID
+
+// HasGUIDIndex reports whether the index of GUIDs is built.
+func HasGUIDIndex(v kv.View) (bool, error) { return metaindex.Has(v, keyGUID) }
 
 // guidPause is how many metadata records ParentsByGUID reads between two calls of proceed.
 const guidPause = 1024
@@ -56,7 +60,7 @@ func filesByGUID(v kv.View, guid string, proceed func() error) iter.Seq2[kv.Ref,
 		if !valid {
 			return nil // no file can have this GUID
 		}
-		if indexed, err := did.HasIndex(v, keyGUID); err != nil {
+		if indexed, err := HasGUIDIndex(v); err != nil {
 			return err
 		} else if indexed {
 			return lookUpGUID(v, want, yield)
@@ -81,7 +85,7 @@ func filesByGUID(v kv.View, guid string, proceed func() error) iter.Seq2[kv.Ref,
 func lookUpGUID(v kv.View, want string, yield func(kv.Ref) bool) error {
 	text, _ := did.TextOf(want)
 	low := []byte{kv.TableDID}
-	return did.ScanTerms(v, []did.Term{did.NewTerm(keyGUID, text, true)}, low, kv.PrefixEnd(low), func(key, _ []byte) (bool, error) {
+	return metaindex.Scan(v, []metaindex.Term{did.SearchTerm(keyGUID, text, command.TypeFile)}, low, kv.PrefixEnd(low), func(key, _ []byte) (bool, error) {
 		ref, err := kv.ParseRef(key[1:])
 		if err != nil {
 			return false, err

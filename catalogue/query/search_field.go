@@ -203,7 +203,7 @@ func (c *condition) holdsTime(value string) (bool, error) {
 }
 
 // holdsJSON compares a client's own value: as a number, time or boolean if the condition's value is one,
-// otherwise as text. Values that are equal here must have the same did.Term.
+// otherwise as text. Values that are equal here must have the same did.SearchTerm.
 func (c *condition) holdsJSON(value string) bool {
 	text := value
 	if strings.HasPrefix(value, `"`) && json.Unmarshal([]byte(value), &text) != nil {

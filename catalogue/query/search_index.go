@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/command"
 )
 
 // terms returns terms of the metadata index of which each DID that the search finds has one, or nil if a group has no
 // condition that the index can answer.
-func (s *Search) terms(v kv.View) (terms []did.Term, err error) {
+func (s *Search) terms(v kv.View) (terms []metaindex.Term, err error) {
 	for i := range s.groups {
 		g := &s.groups[i]
 		c, err := g.indexed(v)
@@ -18,7 +18,7 @@ func (s *Search) terms(v kv.View) (terms []did.Term, err error) {
 			return nil, err
 		}
 		for _, t := range g.types {
-			if term := did.NewTerm(c.key, c.text, t == command.TypeFile); !slices.Contains(terms, term) {
+			if term := did.SearchTerm(c.key, c.text, t); !slices.Contains(terms, term) {
 				terms = append(terms, term)
 			}
 		}
@@ -33,7 +33,7 @@ func (g *conditionGroup) indexed(v kv.View) (best *condition, err error) {
 		if c.operator != opEqual || c.wild || c.none || isName(c.key) || best != nil && c.key != keyGUID {
 			continue
 		}
-		if has, err := did.HasIndex(v, c.key); err != nil {
+		if has, err := metaindex.Has(v, c.key); err != nil {
 			return nil, err
 		} else if has {
 			best = c

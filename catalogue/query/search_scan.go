@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -56,7 +57,7 @@ func (s *Search) scan(v kv.View, scope uint32, proceed func() error, visit func(
 	source := kv.View.Scan
 	if terms != nil {
 		source = func(v kv.View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
-			return did.ScanTerms(v, terms, low, high, visit)
+			return metaindex.Scan(v, terms, low, high, visit)
 		}
 	}
 	low, high := s.bounds(kv.TableDID, scope)

@@ -25,19 +25,20 @@ var imports = map[string][]string{
 	"catalogue/account":  {"catalogue/kv", "catalogue/names", "catalogue/changes", "command"},
 	"catalogue/rse":      {"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command"},
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
-	"catalogue/did":      {"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
-	"catalogue":          {"catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/share"},
-	"catalogue/query":    {"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"catalogue/did":      {"catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
+	"catalogue":          {"catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/share"},
+	"catalogue/query":    {"catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
 	"catalogue/internal/custody": {
 		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
 		"internal/share", "internal/trash",
 	},
 
-	"catalogue/internal/graph": {"catalogue/kv", "catalogue/did"},
+	"catalogue/internal/metaindex": {"catalogue/kv"},
+	"catalogue/internal/graph":     {"catalogue/kv", "catalogue/did"},
 
 	"catalogue/invariants": {
-		"internal/trash", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
+		"catalogue/internal/metaindex", "internal/trash", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
 		"catalogue/limit", "catalogue/transfer", "catalogue/rule", "catalogue/subscription", "catalogue/internal/custody", "command",
 	},
 

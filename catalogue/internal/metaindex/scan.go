@@ -1,4 +1,4 @@
-package did
+package metaindex
 
 import (
 	"bytes"
@@ -14,12 +14,12 @@ const (
 	maxFromQueue = 1 << 16
 )
 
-// ScanTerms is a Scan of [low, high) in kv.TableDID that may skip the DIDs that have none of the terms. HasIndex must be
+// Scan is a scan of [low, high) in kv.TableDID that may skip the DIDs that have none of the terms. Has must be
 // true of their keys.
-func ScanTerms(v kv.View, terms []Term, low, high []byte, visit func(key, value []byte) (bool, error)) error {
+func Scan(v kv.View, terms []Term, low, high []byte, visit func(key, value []byte) (bool, error)) error {
 	fromQueue := &postings{}
 	err := scanQueue(v, terms, func(ref kv.Ref) bool {
-		if key := Key(ref); bytes.Compare(low, key) <= 0 && bytes.Compare(key, high) < 0 {
+		if key := kv.AppendRef([]byte{kv.TableDID}, ref); bytes.Compare(low, key) <= 0 && bytes.Compare(key, high) < 0 {
 			fromQueue.keys = append(fromQueue.keys, key)
 		}
 		return len(fromQueue.keys) <= maxFromQueue

@@ -1,4 +1,4 @@
-package did
+package metaindex
 
 import (
 	"bytes"
@@ -8,19 +8,19 @@ import (
 )
 
 // Prefixes of the stored names of system keys, which end with a metadata key: how far the index of that key is built,
-// and how far its entries are deleted after it has left SettingIndexedKeys.
+// and how far its entries are deleted after it has left Setting.
 const (
 	systemBuilt    = "indexed/"
 	systemClearing = "unindexed/"
 )
 
-// StartIndex marks the index of GUIDs as complete in a catalogue that has no DIDs yet.
-func StartIndex(tx kv.Writer) { kv.PutIndexProgress(tx, systemBuilt+metaGUID, nil, true) }
+// Start marks the index of GUIDs as complete in a catalogue that has no DIDs yet.
+func Start(tx kv.Writer) { kv.PutIndexProgress(tx, systemBuilt+GUID, nil, true) }
 
-// ChangeIndexedKeys starts to delete the entries of the keys that a new value of SettingIndexedKeys no longer lists.
-func ChangeIndexedKeys(tx kv.Writer, old, value string) {
-	kept := splitKeys(value)
-	for _, key := range splitKeys(old) {
+// ChangeKeys starts to delete the entries of the keys that a new value of Setting no longer lists.
+func ChangeKeys(tx kv.Writer, old, value string) {
+	kept := SplitKeys(value)
+	for _, key := range SplitKeys(old) {
 		if !slices.Contains(kept, key) {
 			tx.Delete(kv.SystemKey(systemBuilt + key))
 			kv.PutIndexProgress(tx, systemClearing+key, nil, false)
@@ -28,9 +28,9 @@ func ChangeIndexedKeys(tx kv.Writer, old, value string) {
 	}
 }
 
-// HasIndex reports whether ScanTerms finds all DIDs by their values of a key.
-func HasIndex(v kv.View, key string) (bool, error) {
-	keys, err := IndexedKeys(v)
+// Has reports whether Scan finds all DIDs by their values of a key.
+func Has(v kv.View, key string) (bool, error) {
+	keys, err := Keys(v)
 	if err != nil || !slices.Contains(keys, key) {
 		return false, err
 	}
@@ -44,14 +44,14 @@ func clearingKeys(v kv.View) ([]string, error) {
 	return kv.List(v, prefix, func(key, _ []byte) (string, error) { return string(key[len(prefix):]), nil })
 }
 
-// MetadataIndexed reports whether IndexMetadata has nothing to do, apart from the queue.
-func MetadataIndexed(v kv.View) (bool, error) {
-	keys, err := IndexedKeys(v)
+// Built reports whether Step has nothing to do, apart from the queue.
+func Built(v kv.View) (bool, error) {
+	keys, err := Keys(v)
 	if err != nil {
 		return false, err
 	}
 	for _, key := range keys {
-		if done, err := HasIndex(v, key); err != nil || !done {
+		if done, err := Has(v, key); err != nil || !done {
 			return false, err
 		}
 	}
@@ -59,10 +59,10 @@ func MetadataIndexed(v kv.View) (bool, error) {
 	return len(clearing) == 0, err
 }
 
-// IndexMetadata does about as much work on the index as reading limit records: it deletes the entries of former keys,
+// Step does about as much work on the index as reading limit records: it deletes the entries of former keys,
 // then builds the indexes of new keys, and then drains the queue. So a key that returns is built after it is cleared.
-func IndexMetadata(tx kv.Writer, limit uint32) error {
-	keys, err := IndexedKeys(tx)
+func Step(tx kv.Writer, limit uint32, termsOf TermsOf) error {
+	keys, err := Keys(tx)
 	if err != nil || len(keys) == 0 {
 		return err
 	}
@@ -70,7 +70,7 @@ func IndexMetadata(tx kv.Writer, limit uint32) error {
 	if err != nil {
 		return err
 	}
-	w := &indexWork{tx: tx, keys: keys, left: int64(limit)}
+	w := &work{tx: tx, termsOf: termsOf, keys: keys, left: int64(limit)}
 	for _, key := range clearing {
 		if err := w.clear(key); err != nil {
 			return err
@@ -84,26 +84,27 @@ func IndexMetadata(tx kv.Writer, limit uint32) error {
 	return w.drainQueue()
 }
 
-// indexWork is one command of the leader.
-type indexWork struct {
-	tx   kv.Writer
-	keys []string
-	left int64 // in records read
+// work is one command of the leader.
+type work struct {
+	tx      kv.Writer
+	termsOf TermsOf
+	keys    []string
+	left    int64 // in records read
 }
 
 // What counts as reading one more record: so many bytes of metadata to decode, and half an entry to write.
 const bytesPerRead, readsPerEntry = 256, 2
 
-func (w *indexWork) read(size int) { w.left -= 1 + int64(size/bytesPerRead) }
+func (w *work) read(size int) { w.left -= 1 + int64(size/bytesPerRead) }
 
-func (w *indexWork) put(t Term, ref kv.Ref) {
-	w.tx.Put(t.entry(ref), nil)
+func (w *work) put(t Term, ref kv.Ref) {
+	w.tx.Put(t.Entry(ref), nil)
 	w.left -= readsPerEntry
 }
 
 // resume visits the keys with a prefix from where the progress with a name stands, until the work is used up. It stores
 // the progress, and reports whether it has just reached the end.
-func (w *indexWork) resume(name string, prefix []byte, visit func(key, value []byte) error) (ended bool, err error) {
+func (w *work) resume(name string, prefix []byte, visit func(key, value []byte) error) (ended bool, err error) {
 	last, done, err := kv.IndexProgress(w.tx, name)
 	if err != nil || done || w.left <= 0 {
 		return false, err
@@ -124,7 +125,7 @@ func (w *indexWork) resume(name string, prefix []byte, visit func(key, value []b
 	return ended, err
 }
 
-func (w *indexWork) clear(key string) error {
+func (w *work) clear(key string) error {
 	ended, err := w.resume(systemClearing+key, kv.TextKey0(kv.TableMetadataIndex, key), func(entry, _ []byte) error {
 		w.tx.Delete(entry)
 		w.left -= readsPerEntry
@@ -136,19 +137,15 @@ func (w *indexWork) clear(key string) error {
 	return err
 }
 
-func (w *indexWork) build(key string) error {
+func (w *work) build(key string) error {
 	_, err := w.resume(systemBuilt+key, []byte{kv.TableMetadata}, func(stored, record []byte) error {
 		w.read(len(record))
 		ref, err := kv.ParseRef(stored[1:])
 		if err != nil {
 			return err
 		}
-		meta, err := ParseMetadata(record)
-		if err != nil {
-			return kv.RecordError(err, "metadata", ref.Name)
-		}
-		t, has, err := termOf(w.tx, ref, meta, key)
-		if has {
+		terms, err := w.termsOf(w.tx, ref, record, []string{key})
+		for _, t := range terms {
 			w.put(t, ref)
 		}
 		return err

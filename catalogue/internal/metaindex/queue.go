@@ -1,11 +1,10 @@
-package did
+package metaindex
 
 import (
 	"bytes"
 	"encoding/binary"
 	"slices"
 
-	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
@@ -22,26 +21,26 @@ const (
 	chunkDigests, chunkRefs byte = 0, 1
 	chunkFormat                  = 1
 
-	// systemIndexQueue is the stored name of the system key with the IndexQueue.
-	systemIndexQueue = "index-queue"
+	// systemQueue is the stored name of the system key with the Queue.
+	systemQueue = "index-queue"
 )
 
-// IndexQueue says which chunks wait for the index: those with the numbers from Head up to End, exclusive.
-type IndexQueue struct{ Head, End uint64 }
+// Queue says which chunks wait for the index: those with the numbers from Head up to End, exclusive.
+type Queue struct{ Head, End uint64 }
 
-// GetIndexQueue returns the bounds of the queue.
-func GetIndexQueue(v kv.View) (q IndexQueue, err error) {
-	b, found, err := v.Get(kv.SystemKey(systemIndexQueue))
+// GetQueue returns the bounds of the queue.
+func GetQueue(v kv.View) (q Queue, err error) {
+	b, found, err := v.Get(kv.SystemKey(systemQueue))
 	if err != nil || !found {
 		return q, err
 	}
 	r := kv.NewRecordReader(b, kv.SystemFormat)
 	q.Head, q.End = r.Uvarint(), r.Uvarint()
-	return q, kv.RecordError(r.Done(), "bounds", systemIndexQueue)
+	return q, kv.RecordError(r.Done(), "bounds", systemQueue)
 }
 
-func (q IndexQueue) put(tx kv.Writer) {
-	tx.Put(kv.SystemKey(systemIndexQueue), binary.AppendUvarint(binary.AppendUvarint([]byte{kv.SystemFormat}, q.Head), q.End))
+func (q Queue) put(tx kv.Writer) {
+	tx.Put(kv.SystemKey(systemQueue), binary.AppendUvarint(binary.AppendUvarint([]byte{kv.SystemFormat}, q.Head), q.End))
 }
 
 func chunkKey(part byte, number uint64) []byte {
@@ -54,42 +53,39 @@ type queued struct {
 	ref  kv.Ref
 }
 
-// IndexBatch collects the new entries of a command that registers files. The zero value is empty.
-type IndexBatch struct {
+// Batch collects the new entries of a command. The zero value is empty.
+type Batch struct {
 	keys    []string
 	read    bool // keys
 	entries []queued
 }
 
-// indexedKeys returns IndexedKeys, which a batch reads only once. b may be nil.
-func (b *IndexBatch) indexedKeys(v kv.View) (keys []string, err error) {
+// Keys does the same as the function Keys, but a batch reads them only once. b may be nil.
+func (b *Batch) Keys(v kv.View) (keys []string, err error) {
 	if b == nil {
-		return IndexedKeys(v)
+		return Keys(v)
 	}
 	if !b.read {
-		b.keys, err = IndexedKeys(v)
+		b.keys, err = Keys(v)
 		b.read = true
 	}
 	return b.keys, err
 }
 
-// PutMetadata does the same as the function PutMetadata, but leaves new entries of the index to Write.
-func (b *IndexBatch) PutMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, delta []MetadataEntry) error {
-	if len(delta) == 0 {
-		return nil
+// Add adds an entry. It writes it at once if b is nil, or if the DID is no file.
+func (b *Batch) Add(tx kv.Writer, t Term, ref kv.Ref) {
+	if b == nil || !t.files {
+		tx.Put(t.Entry(ref), nil)
+		return
 	}
-	old, err := LoadMetadata(tx, ref, d)
-	if err != nil {
-		return err
-	}
-	return putMetadata(tx, at, ref, d, old, delta, b)
+	b.entries = append(b.entries, queued{t, ref})
 }
 
 // Write stores the entries. The metadata of their files must not have changed since they were collected.
-func (b *IndexBatch) Write(tx kv.Writer) error {
+func (b *Batch) Write(tx kv.Writer) error {
 	rest := b.entries
 	if len(rest) >= minQueued {
-		q, err := GetIndexQueue(tx)
+		q, err := GetQueue(tx)
 		if err != nil {
 			return err
 		}
@@ -101,7 +97,7 @@ func (b *IndexBatch) Write(tx kv.Writer) error {
 		q.put(tx)
 	}
 	for _, e := range rest {
-		tx.Put(e.term.entry(e.ref), nil)
+		tx.Put(e.term.Entry(e.ref), nil)
 	}
 	return kv.Spend(tx, len(b.entries)-len(rest)) // the queue is not a way around the share of an account
 }
@@ -147,13 +143,13 @@ func getChunk(v kv.View, number uint64) ([]queued, error) {
 		previous = previous[:shared] + string(r.Take(r.Uvarint()))
 		entries[i].ref = kv.Ref{Scope: uint32(scope), Name: previous}
 	}
-	return entries, kv.RecordError(r.Done(), "chunk", systemIndexQueue)
+	return entries, kv.RecordError(r.Done(), "chunk", systemQueue)
 }
 
 // scanQueue visits the files that are queued with one of the terms, in no order. Their metadata may have changed since.
 func scanQueue(v kv.View, terms []Term, visit func(kv.Ref) (more bool)) error {
 	terms = slices.DeleteFunc(slices.Clone(terms), func(t Term) bool { return !t.files })
-	q, err := GetIndexQueue(v)
+	q, err := GetQueue(v)
 	if err != nil || q.Head == q.End || len(terms) == 0 {
 		return err
 	}
@@ -176,8 +172,8 @@ func scanQueue(v kv.View, terms []Term, visit func(kv.Ref) (more bool)) error {
 }
 
 // drainQueue moves entries from the queue into the index, except those that their files no longer have.
-func (w *indexWork) drainQueue() error {
-	q, err := GetIndexQueue(w.tx)
+func (w *work) drainQueue() error {
+	q, err := GetQueue(w.tx)
 	if err != nil || q.Head == q.End {
 		return err
 	}
@@ -200,22 +196,15 @@ func (w *indexWork) drainQueue() error {
 	return nil
 }
 
-func (w *indexWork) settle(e queued) error {
-	meta, size, err := findMetadataRecord(w.tx, e.ref)
-	if err != nil {
-		return err
-	}
+func (w *work) settle(e queued) error {
+	terms, size, err := w.termsOf.stored(w.tx, e.ref, w.keys)
 	w.read(size)
-	for _, key := range w.keys {
-		t, has, err := termOf(w.tx, e.ref, meta, key)
-		if err != nil {
-			return err
-		}
-		if has && t.digest == e.term.digest {
+	for _, t := range terms {
+		if t.digest == e.term.digest {
 			w.put(t, e.ref)
-		} else if has {
+		} else {
 			w.read(0)
 		}
 	}
-	return nil
+	return err
 }

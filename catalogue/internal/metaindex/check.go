@@ -1,4 +1,4 @@
-package did
+package metaindex
 
 import (
 	"bytes"
@@ -8,24 +8,25 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// IndexCheck compares the index with the metadata, for package invariants. Its methods report a difference as kv.ErrRecord.
-type IndexCheck struct {
+// Check compares the index with the metadata, for package invariants. Its methods report a difference as kv.ErrRecord.
+type Check struct {
 	v              kv.View
+	termsOf        TermsOf
 	keys, clearing []string
-	queue          IndexQueue
+	queue          Queue
 	queued         map[queued]bool
 }
 
-// NewIndexCheck reads the queue.
-func NewIndexCheck(v kv.View) (c *IndexCheck, err error) {
-	c = &IndexCheck{v: v, queued: map[queued]bool{}}
-	if c.keys, err = IndexedKeys(v); err != nil {
+// NewCheck reads the queue.
+func NewCheck(v kv.View, termsOf TermsOf) (c *Check, err error) {
+	c = &Check{v: v, termsOf: termsOf, queued: map[queued]bool{}}
+	if c.keys, err = Keys(v); err != nil {
 		return nil, err
 	}
 	if c.clearing, err = clearingKeys(v); err != nil {
 		return nil, err
 	}
-	if c.queue, err = GetIndexQueue(v); err != nil {
+	if c.queue, err = GetQueue(v); err != nil {
 		return nil, err
 	}
 	for n := c.queue.Head; n < c.queue.End; n++ {
@@ -41,49 +42,45 @@ func NewIndexCheck(v kv.View) (c *IndexCheck, err error) {
 }
 
 // Metadata checks that the values of a DID are in the index or the queue, as far as the index is built.
-func (c *IndexCheck) Metadata(ref kv.Ref, meta []MetadataEntry) error {
-	for _, key := range c.keys {
-		t, has, err := termOf(c.v, ref, meta, key)
-		if err != nil {
-			return err
-		}
-		if !has || c.queued[queued{Term{digest: t.digest}, ref}] {
+func (c *Check) Metadata(ref kv.Ref, record []byte) error {
+	terms, err := c.termsOf(c.v, ref, record, c.keys)
+	if err != nil {
+		return err
+	}
+	for _, t := range terms {
+		if c.queued[queued{Term{digest: t.digest}, ref}] {
 			continue
 		}
-		last, done, err := kv.IndexProgress(c.v, systemBuilt+key)
+		last, done, err := kv.IndexProgress(c.v, systemBuilt+t.key)
 		if err != nil {
 			return err
 		}
-		_, found, err := c.v.Get(t.entry(ref))
+		_, found, err := c.v.Get(t.Entry(ref))
 		if err != nil {
 			return err
 		}
-		if !found && (done || bytes.Compare(MetadataKey(ref), last) <= 0) {
-			return fmt.Errorf("%w: the value of %q is not in the index", kv.ErrRecord, key)
+		if !found && (done || bytes.Compare(kv.AppendRef([]byte{kv.TableMetadata}, ref), last) <= 0) {
+			return fmt.Errorf("%w: the value of %q is not in the index", kv.ErrRecord, t.key)
 		}
 	}
 	return nil
 }
 
 // Entry checks that the DID of a key of kv.TableMetadataIndex has that value, unless the entry is about to be deleted.
-func (c *IndexCheck) Entry(entry []byte) error {
-	key, ref, err := parseIndexEntry(entry)
+func (c *Check) Entry(entry []byte) error {
+	key, ref, err := parseEntry(entry)
 	if err != nil || len(c.keys) == 0 || slices.Contains(c.clearing, key) {
 		return err
 	}
-	meta, _, err := findMetadataRecord(c.v, ref)
-	if err != nil {
-		return err
-	}
-	t, has, err := termOf(c.v, ref, meta, key)
-	if err == nil && (!has || !slices.Contains(c.keys, key) || !bytes.Equal(entry, t.entry(ref))) {
+	terms, _, err := c.termsOf.stored(c.v, ref, c.keys)
+	if err == nil && !slices.ContainsFunc(terms, func(t Term) bool { return bytes.Equal(entry, t.Entry(ref)) }) {
 		err = fmt.Errorf("%w: the DID has no such value of an indexed key", kv.ErrRecord)
 	}
 	return err
 }
 
 // Chunk checks that a key of kv.TableIndexQueue is within the bounds of the queue.
-func (c *IndexCheck) Chunk(key []byte) error {
+func (c *Check) Chunk(key []byte) error {
 	for _, part := range [...]byte{chunkDigests, chunkRefs} {
 		if bytes.Compare(chunkKey(part, c.queue.Head), key) <= 0 && bytes.Compare(key, chunkKey(part, c.queue.End)) < 0 {
 			return nil

@@ -198,8 +198,11 @@ func parseAttachment(key, value []byte) (a attachment, err error) {
 	return attachment{parent, did.ChildRef{Ref: child, Type: record.Child}}, err
 }
 
-func availableAt(v kv.View, rse *rse.RSE) iter.Seq2[*availableDataset, error] {
+func availableAt(v kv.View, at *rse.RSE) iter.Seq2[*availableDataset, error] {
 	return kv.Rows(func(yield func(*availableDataset) bool) error {
+		if counters, err := rse.GetCounters(v, at.ID); err != nil || counters.Of(command.StateAvailable).Files == 0 {
+			return err
+		}
 		file, current := &did.DID{}, &availableDataset{}
 		finish := func() (more bool) { return current.replica.AvailableLength == 0 || yield(current) }
 		low := []byte{kv.TableAttachment}
@@ -214,7 +217,7 @@ func availableAt(v kv.View, rse *rse.RSE) iter.Seq2[*availableDataset, error] {
 				if !finish() {
 					return nil
 				}
-				*current = availableDataset{a.parent, DatasetReplica{RSE: rse}}
+				*current = availableDataset{a.parent, DatasetReplica{RSE: at}}
 			}
 			found, err := did.LoadInto(v, a.child.Ref, file)
 			if err != nil {
@@ -223,7 +226,7 @@ func availableAt(v kv.View, rse *rse.RSE) iter.Seq2[*availableDataset, error] {
 			if !found {
 				continue
 			}
-			if i, found := file.Replica(rse.ID); found && file.Replicas[i].State == command.StateAvailable {
+			if i, found := file.Replica(at.ID); found && file.Replicas[i].State == command.StateAvailable {
 				current.replica.add(file.Bytes, &file.Replicas[i])
 			}
 		}

@@ -96,12 +96,16 @@ func (s *Verification) add(d *did.DID, r *did.Replica) {
 // verifications has the sums by the number of their RSE. If only is not 0, no other RSE is counted.
 type verifications struct {
 	only uint32
+	left uint64 // replicas at only that have not been seen
 	sums map[uint32]*Verification
 }
 
-func (all *verifications) add(d *did.DID) {
+func (all *verifications) add(d *did.DID) (more bool) {
 	for i := range d.Replicas {
 		r := &d.Replicas[i]
+		if r.RSE == all.only {
+			all.left--
+		}
 		if !r.IsPresent() || all.only != 0 && r.RSE != all.only {
 			continue
 		}
@@ -110,10 +114,11 @@ func (all *verifications) add(d *did.DID) {
 		}
 		all.sums[r.RSE].add(d, r)
 	}
+	return all.only == 0 || all.left > 0
 }
 
 // Verifications returns a sum for each RSE that has replicas of a file or dataset, in order of name. Without a name, it
-// reads all files of the catalogue. If element is not "", it counts only that RSE.
+// reads all files of the catalogue. If element is not "", it counts only that RSE, and stops at its last replica.
 func Verifications(v kv.View, element string, of did.FullName) ([]*Verification, error) {
 	all := verifications{sums: map[uint32]*Verification{}}
 	if element != "" {
@@ -121,7 +126,11 @@ func Verifications(v kv.View, element string, of did.FullName) ([]*Verification,
 		if err != nil {
 			return nil, err
 		}
-		all.only = only.ID
+		counters, err := rse.GetCounters(v, only.ID)
+		if err != nil {
+			return nil, err
+		}
+		all.only, all.left = only.ID, counters.Total().Files
 	}
 	err := eachRecord(v, of, all.add)
 	if err != nil {
@@ -139,14 +148,13 @@ func Verifications(v kv.View, element string, of did.FullName) ([]*Verification,
 }
 
 // eachRecord visits the record of a file, those of a dataset's files, or all records if there is no name.
-func eachRecord(v kv.View, of did.FullName, visit func(*did.DID)) error {
+func eachRecord(v kv.View, of did.FullName, visit func(*did.DID) (more bool)) error {
 	var file did.DID
 	if of == (did.FullName{}) {
 		low := []byte{kv.TableDID}
 		return v.Scan(low, kv.PrefixEnd(low), func(_, record []byte) (bool, error) {
 			err := did.ParseRecordInto(&file, record)
-			visit(&file)
-			return true, err
+			return err == nil && visit(&file), err
 		})
 	}
 	ref, d, err := did.Find(v, of.Scope, of.Name)
@@ -161,9 +169,6 @@ func eachRecord(v kv.View, of did.FullName, visit func(*did.DID)) error {
 	}
 	return did.ScanChildRefs(v, ref, func(child kv.Ref, _ command.DIDType) (bool, error) {
 		found, err := did.LoadInto(v, child, &file)
-		if found {
-			visit(&file)
-		}
-		return true, err
+		return !found || visit(&file), err
 	})
 }

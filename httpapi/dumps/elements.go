@@ -30,6 +30,18 @@ func findElements(v kv.View, expression string) (elements, error) {
 	return found, err
 }
 
+// replicas returns how many replicas the RSEs have together.
+func (e elements) replicas(v kv.View) (n uint64, err error) {
+	for id := range e {
+		counters, err := rse.GetCounters(v, id)
+		if err != nil {
+			return 0, err
+		}
+		n += counters.Total().Files
+	}
+	return n, nil
+}
+
 func (e elements) add(r *rse.RSE) {
 	one := &element{RSE: r, algorithm: r.PathAlgorithm()}
 	if writing := r.ProtocolsFor(rse.OperationWrite, rse.DomainAll); len(writing) > 0 {

@@ -11,9 +11,13 @@ import (
 )
 
 // sendReplicas sends the replicas at the RSEs of an expression, all for "", file by file. A page ends after a time, also
-// without a line: an RSE may have few of the files.
+// without a line: an RSE may have few of the files. The scan ends when it has seen as many replicas as the RSEs have.
 func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime time.Duration) error {
 	rses, err := findElements(v, expression)
+	if err != nil {
+		return err
+	}
+	left, err := rses.replicas(v)
 	if err != nil {
 		return err
 	}
@@ -25,6 +29,9 @@ func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime tim
 	for f, err := range query.AllFiles(v) {
 		if err != nil {
 			return err
+		}
+		if left == 0 {
+			return nil
 		}
 		if read++; read%flushFiles == 0 && !st.IsPage() {
 			if err := st.Flush(); err != nil {
@@ -38,6 +45,7 @@ func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime tim
 			if at == nil {
 				continue
 			}
+			left--
 			line := dump.Replica{
 				RSE: at.Name, Scope: f.Scope, Name: f.Name, Checksum: f.Adler32, Bytes: f.Bytes, Created: timeText(r.Created),
 				Path: at.path(&paths, r), Updated: timeText(r.Updated), State: string(rune(r.State)),

@@ -195,8 +195,9 @@ func countRulesOfSubscriptions(req *edge.Request) {
 	}
 	owner, name := req.Param("account"), req.Param("subscription")
 	req.ReadLines(func(v state.View, line func(value any) error) error {
+		var states ruleStates
 		if name != "" {
-			err := writeRuleStates(v, owner, name, details, line)
+			err := states.write(v, owner, name, details, line)
 			if edge.CodeOf(err) == command.CodeSubscriptionNotFound {
 				return nil // unlike a list of subscriptions
 			}
@@ -208,7 +209,7 @@ func countRulesOfSubscriptions(req *edge.Request) {
 			}
 			of, err := kv.AccountName(v, s.Account)
 			if err == nil && of == owner {
-				err = writeRuleStates(v, owner, s.Name, details, line)
+				err = states.write(v, owner, s.Name, details, line)
 			}
 			if err != nil {
 				return err
@@ -218,21 +219,40 @@ func countRulesOfSubscriptions(req *edge.Request) {
 	})
 }
 
-func writeRuleStates(v state.View, owner, name string, details bool, line func(value any) error) error {
-	counts := map[command.RuleState]int{}
-	err := eachRuleOf(v, owner, name, func(r *rule.Rule) error {
-		counts[r.State]++
-		return nil
-	})
+// ruleStates counts the rules in each state, by the id of their subscription. It reads all rules when it is first used.
+type ruleStates map[string]map[command.RuleState]int
+
+func (all *ruleStates) of(v state.View, id string) (map[command.RuleState]int, error) {
+	if *all != nil {
+		return (*all)[id], nil
+	}
+	*all = ruleStates{}
+	for r, err := range rule.All(v) {
+		if err != nil {
+			return nil, err
+		}
+		if r.Ending {
+			continue
+		}
+		if (*all)[r.Subscription] == nil {
+			(*all)[r.Subscription] = map[command.RuleState]int{}
+		}
+		(*all)[r.Subscription][r.State]++
+	}
+	return (*all)[id], nil
+}
+
+func (all *ruleStates) write(v state.View, owner, name string, details bool, line func(value any) error) error {
+	s, err := subscription.Get(v, owner, name)
+	if err != nil {
+		return err
+	}
+	counts, err := all.of(v, s.IDString())
 	if err != nil {
 		return err
 	}
 	write := func(state any, count int) error { return line([]any{owner, name, state, count}) }
 	if details {
-		s, err := subscription.Get(v, owner, name)
-		if err != nil {
-			return err
-		}
 		answer, err := newSubscriptionAnswer(v, s)
 		if err != nil {
 			return err

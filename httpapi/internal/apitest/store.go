@@ -40,6 +40,8 @@ type Store struct {
 	Full atomic.Bool
 	// Open counts the views that were not closed.
 	Open atomic.Int64
+	// Scanned counts the records that the scans of views have visited.
+	Scanned atomic.Int64
 	// changed is closed and replaced with each command; nil until a request waits.
 	changed chan struct{}
 }
@@ -192,6 +194,13 @@ func (m *Store) Advance(index uint64) {
 type view struct {
 	kv.View
 	store *Store
+}
+
+func (v *view) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
+	return v.View.Scan(low, high, func(key, value []byte) (bool, error) {
+		v.store.Scanned.Add(1)
+		return visit(key, value)
+	})
 }
 
 func (v *view) Index() uint64 { return v.store.Index }

@@ -62,17 +62,19 @@ type Machine struct {
 	// trimDue is set by a TrimChanges command until its entry is committed.
 	trimDue bool
 
-	applied   atomic.Uint64
-	ownWork   atomic.Int64  // see OwnWork
-	level     atomic.Uint64 // a feature level that the state has reached
-	position  published
-	clusterID atomic.Pointer[[16]byte]
-	waiters   waiters
-	digests   *digests
-	streams   streams
-	failure   failure
-	closeOnce sync.Once
-	closeErr  error
+	applied      atomic.Uint64
+	ownWork      atomic.Int64  // see OwnWork
+	level        atomic.Uint64 // a feature level that the state has reached
+	position     published
+	clusterID    atomic.Pointer[[16]byte]
+	waiters      waiters
+	digests      *digests
+	streams      streams
+	failure      failure
+	compactor    sync.WaitGroup
+	endCompactor context.CancelFunc
+	closeOnce    sync.Once
+	closeErr     error
 }
 
 var _ raft.BatchingFSM = (*Machine)(nil)
@@ -101,6 +103,11 @@ func Open(cfg Config) (*Machine, error) {
 	m.stores = &storeHolder{live: s}
 	m.digests = newDigests(cfg.Logger)
 	m.adopt(s, st)
+	ctx, cancel := context.WithCancel(context.Background())
+	m.endCompactor = cancel
+	if cfg.Node != "" {
+		m.compactor.Go(func() { m.compactEarly(ctx) })
+	}
 	return m, nil
 }
 
@@ -194,6 +201,8 @@ func (m *Machine) close() error {
 	m.waiters.fail(ErrClosed)
 	m.digests.close()
 	m.streams.close()
+	m.endCompactor()
+	m.compactor.Wait()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	err = errors.Join(err, m.reader.done(), m.stores.closeAll(m.lastFlush))

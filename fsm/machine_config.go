@@ -12,6 +12,8 @@ import (
 type Config struct {
 	// Dir is the node's state folder. It is created if missing.
 	Dir string
+	// Node is the name of the running node. If it is set, the machine compacts its store in turn with the other members.
+	Node string
 	// Logger gets the messages of the machine and its store; nil discards them.
 	Logger *slog.Logger
 	// CacheBytes is the size of the block cache; 0 means DefaultCacheBytes.

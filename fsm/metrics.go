@@ -30,7 +30,8 @@ type metrics struct {
 	installed    prometheus.Counter
 	flushSeconds prometheus.Histogram
 	sentBytes    prometheus.Counter
-	views        atomic.Int64 // open ones
+	views        atomic.Int64  // open ones
+	reads        atomic.Uint64 // of the store, by closed views
 }
 
 func newMetrics() *metrics {

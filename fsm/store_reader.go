@@ -20,7 +20,8 @@ type dbReader struct {
 	idle  *pebble.Iterator
 	// unflushed saves the writer's reader lookups in memtables; nil for other readers.
 	unflushed *unflushed
-	gaps      gaps // of the idle iterator
+	gaps      gaps   // of the idle iterator
+	reads     uint64 // searches in the store
 }
 
 var _ kv.View = (*dbReader)(nil)
@@ -35,6 +36,7 @@ func (r *dbReader) Get(key []byte) ([]byte, bool, error) {
 	if r.unflushed != nil && !r.unflushed.holds(key) {
 		return r.unflushed.get(key)
 	}
+	r.reads++
 	value, closer, err := r.db.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, false, nil
@@ -75,6 +77,7 @@ func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, e
 	if err != nil {
 		return err
 	}
+	r.reads++
 	r.first(iter, low, high)
 	err = r.scan(iter, visit)
 	if r.again && r.idle == nil && iter.Error() == nil {

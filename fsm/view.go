@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"errors"
-	"sync/atomic"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
@@ -14,7 +13,7 @@ type View struct {
 	reader    dbReader
 	index     uint64
 	reference *referenceGeneration // of the snapshot
-	open      *atomic.Int64
+	stats     *metrics
 }
 
 var _ kv.View = (*View)(nil)
@@ -30,7 +29,7 @@ func (m *Machine) View() (*View, error) {
 	}
 	m.stats.views.Add(1)
 	reader := dbReader{db: s.snapshot, stop: &m.stores.closing}
-	return &View{snapshot: s, reader: reader, index: s.index, reference: s.reference, open: &m.stats.views}, nil
+	return &View{snapshot: s, reader: reader, index: s.index, reference: s.reference, stats: m.stats}, nil
 }
 
 // Index returns the log index of the last entry whose effect the view shows.
@@ -70,6 +69,7 @@ func (v *View) Close() error {
 	}
 	err := errors.Join(v.reader.done(), v.snapshot.release())
 	v.snapshot = nil
-	v.open.Add(-1)
+	v.stats.views.Add(-1)
+	v.stats.reads.Add(v.reader.reads)
 	return err
 }

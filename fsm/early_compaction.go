@@ -1,0 +1,119 @@
+package fsm
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// Every read looks into each run of level 0, and Pebble compacts that level only at 32 runs. DESIGN.md says when the
+// machine compacts it earlier, and where these figures come from.
+const (
+	compactionInterval = 2 * time.Second
+	runReadCost        = 1500 * time.Nanosecond // of one more run, for one read
+	compactionByteCost = 12 * time.Nanosecond
+	// Writes have paused if pauseTime has passed without a flush, and with fewer than pauseEntries entries per interval.
+	pauseTime, pauseEntries = 10 * time.Second, 50
+	pauseRuns               = 3
+	// A smaller level 0 stays in the caches, where its runs cost little.
+	leastCompactedBytes = 8 << 20
+)
+
+// storeLoad is what the store looks like, and how much it has been used, at one moment.
+type storeLoad struct {
+	runs           int
+	runBytes       int64 // of level 0
+	bytes          int64 // that a compaction of level 0 rewrites
+	reads, applied uint64
+}
+
+func (l storeLoad) cost() time.Duration { return time.Duration(l.bytes) * compactionByteCost }
+
+// compactionPlan decides when level 0 is worth compacting.
+type compactionPlan struct {
+	last   storeLoad
+	paid   time.Duration // by reads, for the runs
+	paused time.Duration
+}
+
+// isDue takes the load after each compactionInterval.
+func (p *compactionPlan) isDue(now storeLoad) bool {
+	if now.runs < p.last.runs {
+		p.paid = 0
+	}
+	p.paid += time.Duration(now.reads-p.last.reads) * time.Duration(now.runs) * runReadCost
+	if p.paused += compactionInterval; now.runs != p.last.runs || now.applied-p.last.applied >= pauseEntries {
+		p.paused = 0
+	}
+	p.last = now
+	return now.runBytes >= leastCompactedBytes && (p.paid >= now.cost() || p.paused >= pauseTime && now.runs >= pauseRuns)
+}
+
+// compactEarly runs until the context ends.
+func (m *Machine) compactEarly(ctx context.Context) {
+	var plan compactionPlan
+	var waited time.Duration
+	ticker := time.NewTicker(compactionInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		s, err := m.stores.acquire()
+		if err != nil {
+			return
+		}
+		load := m.storeLoad(s)
+		switch {
+		case !plan.isDue(load) || m.Err() != nil:
+			waited = 0
+		case waited < m.compactionDelay(load):
+			waited += compactionInterval
+		default:
+			if err := m.compactRuns(ctx, s, load); err != nil && ctx.Err() == nil {
+				m.cfg.Logger.Warn("level 0 of the store was not compacted", "error", err)
+			}
+			plan, waited = compactionPlan{last: m.storeLoad(s)}, 0
+		}
+		s.release()
+	}
+}
+
+func (m *Machine) storeLoad(s *store) storeLoad {
+	levels := s.db.Metrics().Levels
+	l := storeLoad{runs: int(levels[0].Sublevels), runBytes: levels[0].TablesSize, reads: m.stats.reads.Load(), applied: m.AppliedIndex()}
+	for _, below := range levels[1:] {
+		if l.bytes = below.TablesSize; l.bytes > 0 {
+			break
+		}
+	}
+	l.bytes += l.runBytes
+	return l
+}
+
+// compactionDelay lets the members take turns in the order of their names. A throttled compaction takes twice its cost.
+func (m *Machine) compactionDelay(load storeLoad) (delay time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, server := range m.state.members.servers {
+		if name, _, _ := strings.Cut(string(server.ID), "@"); name < m.cfg.Node {
+			delay += 2 * load.cost()
+		}
+	}
+	return delay
+}
+
+// compactRuns merges level 0 into the level below it, unless the disk is nearly full.
+func (m *Machine) compactRuns(ctx context.Context, s *store, load storeLoad) error {
+	if usage, err := m.disk.GetDiskUsage(m.cfg.Dir); err == nil && usage.AvailBytes < 4*uint64(load.bytes) {
+		return nil
+	}
+	// Every run has this key, so the range selects all of level 0, but only one table of each deeper level.
+	key := kv.LocalKey(localApplied)
+	return s.db.Compact(ctx, key, append(slices.Clip(key), 0), false)
+}

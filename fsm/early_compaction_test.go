@@ -1,0 +1,67 @@
+package fsm
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
+)
+
+func TestWhenACompactionIsDue(t *testing.T) {
+	const never = 0
+	for name, c := range map[string]struct {
+		runs           int
+		reads, entries uint64 // per interval
+		due            int    // interval
+	}{
+		"a load without reads":   {runs: 18, entries: 500, due: never},
+		"a load with many reads": {runs: 18, entries: 500, reads: 40_000, due: 6},
+		"a load with few reads":  {runs: 18, entries: 500, reads: 400, due: never},
+		"idle after a load":      {runs: 18, entries: 1, due: 6},
+		"idle with two runs":     {runs: 2, due: never},
+		"no runs":                {reads: 1_000_000, due: never},
+	} {
+		var plan compactionPlan
+		load, due := storeLoad{runs: c.runs, runBytes: int64(c.runs) << 24, bytes: 500 << 20}, never
+		for i := 1; i <= 100 && due == never; i++ {
+			load.reads, load.applied = load.reads+c.reads, load.applied+c.entries
+			if plan.isDue(load) {
+				due = i
+			}
+		}
+		require.Equal(t, c.due, due, name)
+	}
+}
+
+func TestIdleMembersCompactInTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var members []*Machine
+		for _, name := range []string{"a", "b"} {
+			m := mustOpen(t, Config{Dir: "state", Node: name, extra: testConfig(nil).extra}.On(vfs.NewMem()))
+			defer func() { require.NoError(t, m.Close()) }()
+			apply(t, m, configuration(1, "a@1", "b@1"))
+			value := make([]byte, 1<<20)
+			for i := range uint64(12) {
+				_, _ = rand.NewChaCha8([32]byte{byte(i)}).Read(value)
+				require.NoError(t, m.stores.live.db.Set(scriptKey(fmt.Sprint("large", i)), value, pebble.NoSync))
+				apply(t, m, entry(t, i+2, script(t, fmt.Sprint("put k ", i))))
+				require.NoError(t, m.stores.live.db.Flush())
+			}
+			members = append(members, m)
+		}
+		runs := func(m *Machine) int { return m.stores.live.backlog().Runs }
+		require.Equal(t, 12, runs(members[0]))
+		for began := time.Now(); runs(members[0]) > 0; time.Sleep(100 * time.Millisecond) {
+			require.Less(t, time.Since(began), time.Minute)
+		}
+		require.Equal(t, 12, runs(members[1]), "b waits for a")
+		time.Sleep(time.Minute)
+		require.Zero(t, runs(members[1]))
+		require.Equal(t, "11", get(t, members[1], "k"))
+	})
+}

@@ -89,8 +89,9 @@ func (f *fleet) config(name string) Config {
 	}
 	cfg := Config{
 		NodeID: name, DataDir: f.dirs[name], HTTPAdvertise: "http://" + name, Version: "test", Machine: newMemMachine(),
-		Rules: func() voters.Rules { return voters.Rules{PromoteAfter: 50 * time.Millisecond} },
-		Port:  core.Port{ClusterAddr: f.addrs[name], ClusterAdvertise: f.addrs[name], Hook: f.net},
+		Rules:      func() voters.Rules { return voters.Rules{PromoteAfter: 50 * time.Millisecond} },
+		MayJournal: func() bool { return true },
+		Port:       core.Port{ClusterAddr: f.addrs[name], ClusterAdvertise: f.addrs[name], Hook: f.net},
 		Joining: core.Joining{
 			Join: join, Genesis: func([16]byte) (*command.Genesis, error) { return &command.Genesis{}, nil },
 		},

@@ -17,7 +17,7 @@ func TestElectionOnSlowDisks(t *testing.T) {
 		c.RPCTimeout = 0
 		c.BeforeSync = func() {
 			if slow.Load() {
-				time.Sleep(600 * time.Millisecond) // two syncs
+				time.Sleep(300 * time.Millisecond)
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -39,6 +40,19 @@ func (n *Node) raiseFeatures(ctx context.Context) error {
 	}
 	n.logger.Info("the feature level of the cluster has been raised", "from", level, "to", common)
 	return nil
+}
+
+// hasLevel10 returns a function that reports whether the cluster has reached feature level 10. Until then, a node must be
+// able to return to an earlier release, even after a crash.
+func (n *Node) hasLevel10() func() bool {
+	var reached atomic.Bool
+	return func() bool {
+		if !reached.Load() {
+			is, err := readState(n, func(v kv.View) (bool, error) { return kv.Reached(v, kv.Level10) })
+			reached.Store(err == nil && is)
+		}
+		return reached.Load()
+	}
 }
 
 // announcementAge is how long a logged list of effects is current. After that, the leader logs it again

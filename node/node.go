@@ -89,7 +89,7 @@ func (n *Node) open(ctx context.Context, cfg Config) (err error) {
 	}
 	state := fsm.Config{
 		Dir: filepath.Join(cfg.DataDir, "state"), Logger: cfg.Logger, CacheBytes: cfg.CacheBytes, Failed: n.machineFailed, DiskFull: reserve.Free,
-		OpenFiles: openfiles.ForNode(openfiles.Limit(), cfg.Limits.Connections).StoreFiles,
+		OpenFiles: openfiles.ForNode(openfiles.Limit(), cfg.Limits.Connections).StoreFiles, Node: cfg.NodeID,
 	}
 	if n.machine, err = fsm.Open(state.On(cfg.StateDisk)); err != nil {
 		return err
@@ -183,6 +183,9 @@ func (n *Node) clusterConfig(cfg Config) (cluster.Config, error) {
 		Limits:  cfg.ClusterLimits,
 
 		RefuseAppend: cfg.RefuseAppend, BeforeSync: cfg.BeforeSync,
+	}
+	if !cfg.NoLogJournal {
+		c.MayJournal = n.hasLevel10()
 	}
 	err := n.secure(&c, cfg)
 	return c, err

@@ -93,7 +93,7 @@ type Config struct {
 	StateDisk vfs.FS `kong:"-"`
 	// RefuseAppend makes appends to the log wait or fail in tests; nil lets them pass.
 	RefuseAppend func() error `kong:"-"`
-	// BeforeSync delays each write transaction of Raft's store in tests; nil delays none.
+	// BeforeSync delays each sync of Raft's store in tests; nil delays none.
 	BeforeSync func() `kong:"-"`
 	// Now is, in tests, the clock that dates entries and ends lifetimes; nil is time.Now.
 	Now func() time.Time `kong:"-"`
@@ -128,6 +128,7 @@ type Tuning struct {
 	OTLPEndpoint  string        `name:"otlp-endpoint" help:"Send OpenTelemetry traces of requests to this collector, with OTLP over HTTP." placeholder:"URL"`
 	OTLPRatio     float64       `name:"otlp-ratio" default:"0.01" help:"Share of requests to trace, from 0 to 1. A request with a traceparent is traced if that says so."`
 	StoreKeys     string        `help:"File with the keys of object stores, with which the node signs URLs for clients." placeholder:"FILE"`
+	NoLogJournal  bool          `help:"Write every entry of the Raft log straight to raft.db, with two syncs instead of one."`
 	CacheBytes    int64         `default:"${cache_bytes}" help:"Memory for the store's block cache, in bytes; memtables need more on top."`
 }
 

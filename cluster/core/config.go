@@ -95,13 +95,15 @@ type Config struct {
 	Tracer trace.Tracer
 	// Now is the clock that dates entries and that members compare; nil is time.Now. Timeouts do not use it.
 	Now func() time.Time
+	// MayJournal reports whether small appends may go to the journal in front of the log; nil is never.
+	MayJournal func() bool
 	Port
 	Joining
 	Timing
 	Limits
 
 	RefuseAppend func() error                                                 // of tests: makes appends to the log fail
-	BeforeSync   func()                                                       // of tests: delays each write transaction of Raft's store
+	BeforeSync   func()                                                       // of tests: delays each sync of Raft's store
 	WrapPipeline func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline // of tests: may replace a pipeline
 }
 

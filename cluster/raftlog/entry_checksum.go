@@ -68,6 +68,13 @@ func seal(logs []*raft.Log) error {
 // GetLog reads an entry and verifies it. The error of a damaged one has halt.ErrLogDamaged in its
 // chain.
 func (s *Store) GetLog(index uint64, l *raft.Log) error {
+	if tail := s.tailEntries(); len(tail) > 0 && index >= tail[0].Index {
+		if index > tail[len(tail)-1].Index {
+			return raft.ErrLogNotFound
+		}
+		*l = *tail[index-tail[0].Index]
+		return nil
+	}
 	return s.guard(func() error {
 		if _, garbled := slices.BinarySearch(s.garbled, index); garbled {
 			if first, err := s.bolt.FirstIndex(); err == nil && (first == 0 || index < first) {
@@ -114,6 +121,15 @@ func (s *Store) verify(ctx context.Context, low, high uint64, missing func(index
 // SetUint64 stores a number, the current term or that of the last vote, with a checksum behind it.
 // Earlier versions read the first eight bytes alone.
 func (s *Store) SetUint64(key []byte, value uint64) error {
+	return s.inTurn(func() error {
+		if s.journal != nil && string(key) == keyTerm {
+			key = []byte(keyJournalTerm)
+		}
+		return s.setNumber(key, value)
+	})
+}
+
+func (s *Store) setNumber(key []byte, value uint64) error {
 	b := binary.BigEndian.AppendUint64(nil, value)
 	return s.Set(key, binary.BigEndian.AppendUint32(b, numberSum(key, b)))
 }
@@ -123,6 +139,13 @@ func (s *Store) GetUint64(key []byte) (uint64, error) {
 	b, err := s.Get(key)
 	if err != nil {
 		return 0, err
+	}
+	if string(key) == keyTerm && string(b) == journalMark {
+		term, err := s.GetUint64([]byte(keyJournalTerm))
+		if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+			return 0, fmt.Errorf("%s: %w: %s is missing", s.path, halt.ErrLogDamaged, keyJournalTerm)
+		}
+		return term, err
 	}
 	switch len(b) {
 	case 8:

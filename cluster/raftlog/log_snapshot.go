@@ -19,7 +19,7 @@ func (s *Store) DropReplaced(index, term uint64) error {
 	if err != nil || !replaced {
 		return err
 	}
-	return s.guard(func() error { return s.bolt.DeleteRange(0, index) })
+	return s.deleteInBolt(0, index)
 }
 
 // DropForeign is DropReplaced, and also removes the entries behind a state if they cannot follow it. Raft must not run.
@@ -31,7 +31,7 @@ func (s *Store) DropForeign(index, term uint64) error {
 	if next == 0 || next >= term {
 		return s.DropReplaced(index, term)
 	}
-	return s.guard(func() error { return s.bolt.DeleteRange(0, math.MaxUint64) })
+	return s.deleteInBolt(0, math.MaxUint64)
 }
 
 // Tidy is Verify for the entries up to the last one of a state. It also removes those before a hole: earlier versions
@@ -45,7 +45,7 @@ func (s *Store) Tidy(ctx context.Context, index uint64) error {
 	if err != nil || missing == 0 {
 		return err
 	}
-	return s.guard(func() error { return s.bolt.DeleteRange(0, missing) })
+	return s.deleteInBolt(0, missing)
 }
 
 // isReplaced reports whether the log begins before the end of a state, and does not have its last entry.

@@ -26,7 +26,7 @@ const FileName = "raft.db"
 // a new membership at the leader: Raft would go by it all the same.
 var ErrMustRestart = errors.New("the node cannot go on after this write of its log has failed")
 
-// Store is Raft's log and stable store in one file. It times each append and knows the mean size of
+// Store is Raft's log and stable store in one file, with a journal in front of it. It times each append and knows the mean size of
 // an entry. The errors of its methods name the file, and have halt.ErrLogDamaged in their chain
 // where bbolt panics at a damaged page.
 type Store struct {
@@ -36,8 +36,10 @@ type Store struct {
 	seconds prometheus.Observer
 	// RefuseAppend makes appends fail or wait in tests; nil otherwise.
 	RefuseAppend func() error
-	// BeforeSync runs before each write transaction, and makes the disk slow in tests; nil otherwise.
+	// BeforeSync runs once for each sync, and makes the disk slow in tests; nil otherwise.
 	BeforeSync func()
+	// MayJournal, if set, reports whether appends may go to the journal.
+	MayJournal func() bool
 	// Writing, if set, is called with entries that are about to be written.
 	Writing func([]*raft.Log)
 	// DiskFull, if set, is called when a write finds no room. It may make some: the write is repeated once.
@@ -58,7 +60,13 @@ type Store struct {
 	held       atomic.Uint64 // Hold
 	cut        atomic.Bool   // the end of the log was dropped, and nothing has been appended since
 
+	turn          chan struct{}        // holds a token during each write that depends on the journal
+	journal       *journal             // nil if there is none
+	journalFailed time.Time            // when it failed last
+	sync          func(*os.File) error // syncData, except in tests
+
 	mu     sync.Mutex
+	tail   []*raft.Log      // the entries that are only in the journal
 	looked time.Time        // when Stuck last looked at the append in work, or its start; zero where there is none
 	stuck  time.Duration    // for how long that has taken by then
 	mean   float64          // recent mean size of an entry in bytes
@@ -69,8 +77,23 @@ type Store struct {
 // the time of each append. Errors have halt.ErrLogDamaged or halt.ErrInUse in their chain if that
 // is the cause.
 func Open(dir string, seconds prometheus.Observer) (*Store, error) {
+	return openWritable(dir, seconds, (*Store).takeJournal)
+}
+
+// OpenRemains is Open for a recovery: it accepts that the journal is lost. The folder remains unfit for Open until the
+// first write or EndJournal.
+func OpenRemains(dir string, seconds prometheus.Observer) (*Store, error) {
+	return openWritable(dir, seconds, func(s *Store) error {
+		if err := s.takeJournal(); !errors.Is(err, errJournalLost) {
+			return err
+		}
+		return nil
+	})
+}
+
+func openWritable(dir string, seconds prometheus.Observer, prepare func(*Store) error) (*Store, error) {
 	path := filepath.Join(dir, FileName)
-	s, err := open(path, openBolt)
+	s, err := open(path, openBolt, prepare)
 	if err != nil {
 		return nil, fmt.Errorf("raft store %s: %w", path, err)
 	}
@@ -83,7 +106,7 @@ func Open(dir string, seconds prometheus.Observer) (*Store, error) {
 // is no store.
 func OpenStopped(dir string) (*Store, error) {
 	path := filepath.Join(dir, FileName)
-	s, err := open(path, openStoppedBolt)
+	s, err := open(path, openStoppedBolt, (*Store).loadJournal)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -91,13 +114,20 @@ func OpenStopped(dir string) (*Store, error) {
 }
 
 // open verifies a file, and opens it in the given way.
-func open(path string, way func(path string) (*raftboltdb.BoltStore, error)) (*Store, error) {
+func open(path string, way func(path string) (*raftboltdb.BoltStore, error), prepare func(*Store) error) (*Store, error) {
 	garbled, err := verifyBolt(path)
 	if err != nil {
 		return nil, err
 	}
 	bolt, err := way(path)
-	return &Store{bolt: bolt, path: path, garbled: garbled}, err
+	if err != nil {
+		return nil, err
+	}
+	s := &Store{bolt: bolt, path: path, garbled: garbled, turn: make(chan struct{}, 1), sync: syncData}
+	if err := prepare(s); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
 }
 
 // guard does some work on the file.
@@ -118,11 +148,11 @@ func isAnswer(err error) bool {
 	return errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, raftboltdb.ErrKeyNotFound) || errors.Is(err, bbolterrors.ErrDatabaseNotOpen)
 }
 
-// Close closes the file. A store whose pages are damaged may never give back its locks, so the wait
+// Close ends the journal and closes the file. A store whose pages are damaged may never give back its locks, so the wait
 // is bounded; the lock on the file ends with the process.
 func (s *Store) Close() error {
 	done := make(chan error, 1)
-	go func() { done <- s.guard(s.bolt.Close) }()
+	go func() { done <- errors.Join(s.closeJournal(), s.guard(s.bolt.Close)) }()
 	select {
 	case err := <-done:
 		return err
@@ -194,7 +224,7 @@ func (s *Store) append(logs []*raft.Log) error {
 			return err
 		}
 	}
-	return s.write(func() error { return s.bolt.StoreLogs(logs) })
+	return s.inTurn(func() error { return s.appendInTurn(logs) })
 }
 
 // FirstIndex returns the index of the first entry, 0 if there is none.
@@ -204,7 +234,14 @@ func (s *Store) FirstIndex() (index uint64, err error) {
 }
 
 // LastIndex returns the index of the last entry, 0 if there is none.
-func (s *Store) LastIndex() (index uint64, err error) {
+func (s *Store) LastIndex() (uint64, error) {
+	if tail := s.tailEntries(); len(tail) > 0 {
+		return tail[len(tail)-1].Index, nil
+	}
+	return s.lastInBolt()
+}
+
+func (s *Store) lastInBolt() (index uint64, err error) {
 	err = s.guard(func() (err error) { index, err = s.bolt.LastIndex(); return err })
 	return index, err
 }
@@ -339,7 +376,7 @@ func (s *Store) DeleteRange(low, high uint64) error {
 			return err
 		}
 	}
-	err = s.write(func() error { return s.bolt.DeleteRange(low, high) })
+	err = s.deleteInBolt(low, high)
 	if err == nil && high >= last {
 		s.cut.Store(true)
 	}

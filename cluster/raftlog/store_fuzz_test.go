@@ -32,7 +32,7 @@ func openSmall(path string) (*Store, error) {
 			return err
 		})
 		return bolt, openError(err)
-	})
+	}, (*Store).takeJournal)
 	if err == nil {
 		s.seconds = prometheus.ObserverFunc(func(float64) {})
 	}

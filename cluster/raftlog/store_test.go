@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -346,5 +347,5 @@ func TestHalfAVoteIsForNoCandidate(t *testing.T) {
 	s.BeforeSync = look
 	vote(7, "b")
 	look()
-	require.Equal(t, []string{"6 a", "6 b", "7 b"}, onDisk)
+	require.Equal(t, []string{"6 a", "6 b", "7 b"}, slices.Compact(onDisk))
 }

@@ -7,12 +7,17 @@ func (s *Store) write(transaction func() error) error {
 	began := time.Now()
 	if s.BeforeSync != nil {
 		s.BeforeSync()
+		s.BeforeSync()
 	}
 	err := s.guard(transaction)
+	s.noteWrite(time.Since(began))
+	return err
+}
+
+func (s *Store) noteWrite(took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.writes = [2]time.Duration{time.Since(began), s.writes[0]}
-	return err
+	s.writes = [2]time.Duration{took, s.writes[0]}
 }
 
 // WriteTime returns how long a durable write takes. It is the faster of the last two writes, so

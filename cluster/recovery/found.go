@@ -60,7 +60,7 @@ func Begin(dir, node, command string) error {
 }
 
 func openLog(dir string) (*raftlog.Store, error) {
-	return raftlog.Open(dir, prometheus.ObserverFunc(func(float64) {}))
+	return raftlog.OpenRemains(dir, prometheus.ObserverFunc(func(float64) {}))
 }
 
 // found makes next the only voter of a new cluster. It applies what the log has beyond the state,
@@ -68,6 +68,9 @@ func openLog(dir string) (*raftlog.Store, error) {
 func found(ctx context.Context, dir string, store *raftlog.Store, m StateMachine, next nodefile.Identity, replace bool) (string, error) {
 	var id [16]byte
 	if _, err := rand.Read(id[:]); err != nil {
+		return "", err
+	}
+	if err := store.EndJournal(); err != nil {
 		return "", err
 	}
 	if err := store.DropForeign(m.Position()); err != nil && !errors.Is(err, halt.ErrLogDamaged) { // in an entry that the state has

@@ -79,7 +79,7 @@ func (m *member) config(b *boot) node.Config {
 		HTTPAddr: m.httpAddress(), HTTPAdvertise: "http://" + m.httpAddress(), HTTPListener: b.host.listen(httpPort),
 		ClusterAddr: netip.AddrPortFrom(m.peerAddress, clusterPort).String(), ClusterAdvertise: m.clusterAddress(), ClusterListener: b.host.listen(clusterPort), Hook: b.host,
 		ClusterKeyFile: m.world.keyFile, JoinToken: m.joinToken,
-		BeforeSync:      func() { time.Sleep(2 * time.Duration(m.world.syncTime.Load())) },
+		BeforeSync:      func() { time.Sleep(time.Duration(m.world.syncTime.Load())) },
 		BootstrapExpect: len(join), Join: join, Learner: m.readReplica, FeatureLevel: new(m.level),
 		Now:      func() time.Time { return time.Now().Add(time.Duration(m.clockError.Load())) },
 		RootUser: rootUser, RootPassword: rootPassword, RootPasswordHash: passwordHash,

@@ -1,0 +1,310 @@
+package raftlog
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	"github.com/dapple-catalogue/dapple/internal/halt"
+)
+
+// JournalName is the name of the journal in a data folder. It exists while a node runs, and after a crash.
+const JournalName = "raft.journal"
+
+// While the journal counts, bbolt has journalMark in place of the current term, and the term is below keyJournalTerm.
+// The mark is too short for a number, so earlier releases refuse the folder. It also reveals a lost journal.
+const journalMark, keyJournalTerm = "journal", "JournalTerm"
+
+// journalPause is how long appends go straight to bbolt after the journal has failed.
+const journalPause = time.Minute
+
+// journal takes small appends with one sync, where bbolt needs two. DESIGN.md explains it. Only the holder of the
+// store's turn uses it.
+type journal struct {
+	file *os.File // nil if it is lost, or if the store is read-only
+	pass uint64
+	next int // the sector of the next record; journalSectors sends the next append to bbolt
+	// failed means that the content of the file or the mark is in doubt. The journal must end before any other write.
+	failed          bool
+	record, sectors []byte // buffers
+}
+
+func (s *Store) journalPath() string { return filepath.Join(filepath.Dir(s.path), JournalName) }
+
+// inTurn runs a write that depends on the journal.
+func (s *Store) inTurn(write func() error) error {
+	s.turn <- struct{}{}
+	defer func() { <-s.turn }()
+	if s.journal != nil && s.journal.failed {
+		if err := s.endJournal(); err != nil {
+			return err
+		}
+	}
+	return write()
+}
+
+// tailEntries returns the entries that are only in the journal. They follow the last entry in bbolt.
+func (s *Store) tailEntries() []*raft.Log {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.tail
+}
+
+func (s *Store) setTail(logs []*raft.Log) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.tail = logs
+}
+
+// appendInTurn appends to the journal if it can, and to bbolt otherwise.
+func (s *Store) appendInTurn(logs []*raft.Log) error {
+	if s.MayJournal == nil || !s.MayJournal() || time.Since(s.journalFailed) < journalPause {
+		if err := s.endJournal(); err != nil {
+			return err
+		}
+		return s.storeInBolt(logs)
+	}
+	size := recordBytes(logs)
+	count := (size + payloadBytes - 1) / payloadBytes
+	last, err := s.LastIndex()
+	if err != nil {
+		return err
+	}
+	if size > largestRecord || !follows(logs, last) || s.journal != nil && s.journal.next+count > journalSectors {
+		return s.storeInBolt(logs)
+	}
+	if err = s.beginJournal(); err == nil {
+		err = s.writeRecord(logs)
+	}
+	if err != nil { // bbolt may still work, or it reports the cause
+		s.journalFailed = time.Now()
+		return s.appendInTurn(logs)
+	}
+	s.setTail(append(s.tailEntries(), logs...))
+	return nil
+}
+
+// follows reports whether entries continue a log that is not empty.
+func follows(logs []*raft.Log, last uint64) bool {
+	for i, l := range logs {
+		if l.Index != last+1+uint64(i) {
+			return false
+		}
+	}
+	return last > 0
+}
+
+// storeInBolt stores the tail and further entries in one transaction. The journal then starts a new pass.
+func (s *Store) storeInBolt(logs []*raft.Log) error {
+	j := s.journal
+	if j != nil {
+		j.next = journalSectors // a failed transaction may reach the disk, where it would hide later records
+	}
+	if logs = slices.Concat(s.tailEntries(), logs); len(logs) > 0 {
+		if err := s.write(func() error { return s.bolt.StoreLogs(logs) }); err != nil {
+			return err
+		}
+	}
+	s.setTail(nil)
+	if j != nil {
+		j.pass, j.next = j.pass+1, 0
+	}
+	return nil
+}
+
+// writeRecord appends a record to the journal durably.
+func (s *Store) writeRecord(logs []*raft.Log) error {
+	j, began := s.journal, time.Now()
+	j.record = appendRecord(j.record[:0], logs)
+	l := label{pass: j.pass, first: j.next, count: (len(j.record) + payloadBytes - 1) / payloadBytes}
+	j.sectors = appendSectors(j.sectors[:0], l, j.record)
+	_, err := j.file.WriteAt(j.sectors, int64(l.first)*sectorBytes)
+	if err == nil {
+		err = s.syncJournal(j.file)
+	}
+	if err != nil {
+		j.failed = true
+		return fmt.Errorf("%s: %w", s.journalPath(), halt.Classify(err))
+	}
+	j.next = l.next()
+	s.noteWrite(2 * time.Since(began)) // a term or a vote takes two syncs
+	return nil
+}
+
+func (s *Store) syncJournal(f *os.File) error {
+	if s.BeforeSync != nil {
+		s.BeforeSync()
+	}
+	return s.sync(f)
+}
+
+// deleteInBolt removes entries. If bbolt's last entry is among them, the old records would count again after a crash.
+// So an empty record starts a new pass first.
+func (s *Store) deleteInBolt(low, high uint64) error {
+	return s.inTurn(func() error {
+		last, err := s.lastInBolt()
+		if err != nil {
+			return err
+		}
+		j := s.journal
+		if j != nil && high >= last {
+			if err := s.storeInBolt(nil); err != nil {
+				return err
+			}
+			if s.writeRecord(nil) != nil {
+				if err := s.endJournal(); err != nil {
+					return err
+				}
+			}
+		}
+		if err = s.write(func() error { return s.bolt.DeleteRange(low, high) }); err != nil && j != nil {
+			j.next = journalSectors // as in storeInBolt
+		}
+		return err
+	})
+}
+
+// beginJournal creates the journal, if there is none, and then marks bbolt.
+func (s *Store) beginJournal() error {
+	if s.journal != nil {
+		return nil
+	}
+	term, err := s.Term()
+	if err != nil {
+		return err
+	}
+	f, err := os.OpenFile(s.journalPath(), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	s.journal = &journal{file: f, pass: 1, failed: true}
+	if err := errors.Join(fillJournal(f), s.syncJournal(f), SyncDir(filepath.Dir(s.path))); err != nil {
+		return errors.Join(err, s.removeJournal())
+	}
+	if err := s.setNumber([]byte(keyJournalTerm), term); err != nil {
+		return errors.Join(err, s.removeJournal())
+	}
+	err = s.Set([]byte(keyTerm), []byte(journalMark))
+	s.journal.failed = err != nil
+	return err
+}
+
+// EndJournal moves all entries into bbolt and removes the journal, so that every release can open the folder.
+func (s *Store) EndJournal() error { return s.inTurn(s.endJournal) }
+
+func (s *Store) endJournal() error {
+	if s.journal == nil {
+		return nil
+	}
+	s.journal.failed = true
+	term, err := s.Term()
+	if err == nil {
+		err = s.storeInBolt(nil)
+	}
+	if err == nil {
+		err = s.setNumber([]byte(keyTerm), term)
+	}
+	if err != nil {
+		return err
+	}
+	return s.removeJournal()
+}
+
+// removeJournal removes a journal that bbolt does not name.
+func (s *Store) removeJournal() error {
+	if s.journal != nil && s.journal.file != nil {
+		_ = s.journal.file.Close() // its content no longer counts
+	}
+	s.journal = nil
+	if err := os.Remove(s.journalPath()); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// isMarked reports whether bbolt names a journal.
+func (s *Store) isMarked() (bool, error) {
+	value, err := s.Get([]byte(keyTerm))
+	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		return false, nil
+	}
+	return string(value) == journalMark, err
+}
+
+// errJournalLost is returned if bbolt names a journal that does not exist.
+var errJournalLost = fmt.Errorf("%w: %s is lost, which has the latest entries", halt.ErrFolderIncomplete, JournalName)
+
+// loadJournal reads the journal that a crash has left.
+func (s *Store) loadJournal() error {
+	if marked, err := s.isMarked(); err != nil || !marked {
+		return err
+	}
+	s.journal = &journal{next: journalSectors, failed: true}
+	b, err := os.ReadFile(s.journalPath())
+	if errors.Is(err, fs.ErrNotExist) {
+		return errJournalLost
+	} else if err != nil {
+		return halt.Classify(err)
+	}
+	last, err := s.lastInBolt()
+	if err != nil {
+		return err
+	}
+	pass, logs, err := parseJournal(b)
+	logs = slices.DeleteFunc(logs, func(l *raft.Log) bool { return l.Index <= last })
+	if len(logs) > 0 && !follows(logs, last) {
+		err = fmt.Errorf("its entries from %d on do not follow those of %s, which end at %d", logs[0].Index, FileName, last)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %s: %w", halt.ErrLogDamaged, JournalName, err)
+	}
+	s.journal.pass, s.tail = pass, logs
+	return nil
+}
+
+// takeJournal loads the journal and makes it writable. It syncs the file: a killed process may have left a record in the
+// kernel's cache only, which this one is about to acknowledge.
+func (s *Store) takeJournal() error {
+	if err := s.loadJournal(); err != nil {
+		return err
+	}
+	if s.journal == nil {
+		return s.removeJournal()
+	}
+	f, err := os.OpenFile(s.journalPath(), os.O_WRONLY, 0)
+	if err != nil {
+		return halt.Classify(err)
+	}
+	if err := s.sync(f); err != nil {
+		return errors.Join(halt.Classify(err), f.Close())
+	}
+	s.journal.file, s.journal.failed = f, false
+	return nil
+}
+
+// closeJournal ends a writable journal. On a full disk it stays, as after a crash.
+func (s *Store) closeJournal() error {
+	s.turn <- struct{}{}
+	defer func() { <-s.turn }()
+	s.journalFailed = time.Now() // a late append must not begin another one
+	j := s.journal
+	if j == nil || j.file == nil {
+		return nil
+	}
+	err := s.endJournal()
+	if s.journal != nil {
+		_ = j.file.Close() // every record was synced
+		j.file = nil
+	}
+	if errors.Is(err, halt.ErrDiskFull) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,174 @@
+package raftlog
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// The journal is an array of sectors, which a disk writes completely or not at all. Every sector is valid from the start.
+// So an interrupted write leaves a mix of old and new valid sectors, and an invalid sector is always damage.
+//
+//	sector: checksum (4 bytes), pass (8), first sector of its record (2), sectors of its record (2), payload
+//	record: the number of entries (4), and the entries, in the payloads of consecutive sectors
+//	entry:  index (8), term (8), time (8), type (1), lengths of data and extensions (4 each), data, extensions
+const (
+	sectorBytes    = 512
+	sectorHeadLen  = 16
+	payloadBytes   = sectorBytes - sectorHeadLen
+	entryHeadLen   = 33
+	journalSectors = 2048
+	// A record begins at a page, so that no write touches a page with acknowledged entries.
+	pageSectors = 8
+	// Larger appends go straight to bbolt: writing them twice would cost more than the second sync.
+	largestRecord = 48 << 10
+)
+
+// label says to which record a sector belongs. Each pass through the file has a higher number than the previous one.
+type label struct {
+	pass         uint64
+	first, count int
+}
+
+// next returns the sector at which the following record begins.
+func (l label) next() int { return (l.first + l.count + pageSectors - 1) / pageSectors * pageSectors }
+
+// sectorSum includes the position, so that a sector at the wrong place is invalid.
+func sectorSum(sector []byte, position int) uint32 {
+	return crc32.Update(uint32(position)+1, castagnoli, sector[4:sectorBytes])
+}
+
+// appendSectors appends the sectors of a record.
+func appendSectors(b []byte, l label, record []byte) []byte {
+	for i := range l.count {
+		b = append(b, make([]byte, sectorBytes)...)
+		sector := b[len(b)-sectorBytes:]
+		binary.BigEndian.PutUint64(sector[4:], l.pass)
+		binary.BigEndian.PutUint16(sector[12:], uint16(l.first))
+		binary.BigEndian.PutUint16(sector[14:], uint16(l.count))
+		record = record[copy(sector[sectorHeadLen:], record):]
+		binary.BigEndian.PutUint32(sector, sectorSum(sector, l.first+i))
+	}
+	return b
+}
+
+// recordBytes returns the size of the record of some entries.
+func recordBytes(logs []*raft.Log) int {
+	size := 4
+	for _, l := range logs {
+		size += entryHeadLen + len(l.Data) + len(l.Extensions)
+	}
+	return size
+}
+
+func appendRecord(b []byte, logs []*raft.Log) []byte {
+	b = binary.BigEndian.AppendUint32(b, uint32(len(logs)))
+	for _, l := range logs {
+		var at int64
+		if !l.AppendedAt.IsZero() {
+			at = l.AppendedAt.UnixMicro()
+		}
+		b = binary.BigEndian.AppendUint64(b, l.Index)
+		b = binary.BigEndian.AppendUint64(b, l.Term)
+		b = binary.BigEndian.AppendUint64(b, uint64(at))
+		b = append(b, byte(l.Type))
+		b = binary.BigEndian.AppendUint32(b, uint32(len(l.Data)))
+		b = binary.BigEndian.AppendUint32(b, uint32(len(l.Extensions)))
+		b = append(append(b, l.Data...), l.Extensions...)
+	}
+	return b
+}
+
+var errShortRecord = errors.New("it ends within an entry")
+
+func parseRecord(b []byte) (logs []*raft.Log, err error) {
+	count, b := binary.BigEndian.Uint32(b), b[4:]
+	for range count {
+		if len(b) < entryHeadLen {
+			return nil, errShortRecord
+		}
+		l := &raft.Log{Index: binary.BigEndian.Uint64(b), Term: binary.BigEndian.Uint64(b[8:]), Type: raft.LogType(b[24])}
+		if at := int64(binary.BigEndian.Uint64(b[16:])); at != 0 {
+			l.AppendedAt = time.UnixMicro(at)
+		}
+		data := uint64(binary.BigEndian.Uint32(b[25:]))
+		end := data + uint64(binary.BigEndian.Uint32(b[29:]))
+		if b = b[entryHeadLen:]; uint64(len(b)) < end {
+			return nil, errShortRecord
+		}
+		l.Data, l.Extensions, b = b[:data:data], b[data:end:end], b[end:]
+		if err := verifySeal(l); err != nil {
+			return nil, err
+		}
+		logs = append(logs, l)
+	}
+	return logs, nil
+}
+
+// fillJournal writes the sectors of a new journal. It writes page by page, because the kernel may cache and flush a
+// large write as one piece.
+func fillJournal(f *os.File) error {
+	var page []byte
+	for first := 0; first < journalSectors; first += pageSectors {
+		page = appendSectors(page[:0], label{first: first, count: pageSectors}, nil)
+		if _, err := f.Write(page); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// parseJournal returns the latest pass and the entries of its complete records. Every error means damage.
+func parseJournal(b []byte) (pass uint64, logs []*raft.Log, err error) {
+	if len(b) != journalSectors*sectorBytes {
+		return 0, nil, fmt.Errorf("it has %d bytes instead of %d", len(b), journalSectors*sectorBytes)
+	}
+	labels := make([]label, journalSectors)
+	for i := range labels {
+		sector := b[i*sectorBytes:]
+		if binary.BigEndian.Uint32(sector) != sectorSum(sector, i) {
+			return 0, nil, fmt.Errorf("sector %d does not match its checksum", i)
+		}
+		labels[i] = label{binary.BigEndian.Uint64(sector[4:]), int(binary.BigEndian.Uint16(sector[12:])), int(binary.BigEndian.Uint16(sector[14:]))}
+		pass = max(pass, labels[i].pass)
+	}
+	at := 0
+	for ; at < journalSectors && labels[at].pass == pass; at = labels[at].next() {
+		record, complete := joinSectors(b, labels, at)
+		if !complete {
+			break
+		}
+		entries, err := parseRecord(record)
+		if err != nil {
+			return 0, nil, fmt.Errorf("the record at sector %d: %w", at, err)
+		}
+		logs = append(logs, entries...)
+	}
+	// Only the last record can be torn: each one is synced before the next one is written.
+	for _, l := range labels {
+		if l.pass == pass && l.first > at {
+			return 0, nil, fmt.Errorf("the record at sector %d is incomplete, although another one follows it", at)
+		}
+	}
+	return pass, logs, nil
+}
+
+// joinSectors returns the record that begins at a sector, if all its sectors have been written.
+func joinSectors(b []byte, labels []label, at int) (record []byte, complete bool) {
+	l := labels[at]
+	if l.first != at || l.count == 0 || at+l.count > journalSectors {
+		return nil, false
+	}
+	for i := at; i < at+l.count; i++ {
+		if labels[i] != l {
+			return nil, false
+		}
+		record = append(record, b[i*sectorBytes+sectorHeadLen:(i+1)*sectorBytes]...)
+	}
+	return record, true
+}

@@ -26,8 +26,8 @@ const (
 	yieldTime = 2 * time.Second
 )
 
-// room is what follows from the disks of the voters for the commands that this node appends as leader.
-type room struct {
+// diskGate refuses writes on the leader while the voters lack disk space.
+type diskGate struct {
 	// refusal answers commands that need space; nil if there is space. Every command loads it.
 	refusal atomic.Pointer[command.Result]
 	mu      sync.Mutex // one weighing at a time
@@ -35,7 +35,7 @@ type room struct {
 }
 
 // Refusal returns the answer to commands that need space; nil if there is space.
-func (w *Watcher) Refusal() *command.Result { return w.room.refusal.Load() }
+func (w *Watcher) Refusal() *command.Result { return w.gate.refusal.Load() }
 
 // WatchDisk runs until the node ends.
 func (w *Watcher) WatchDisk() {
@@ -63,13 +63,13 @@ func (w *Watcher) MeasureDisk() {
 // voters that can write are no majority since disks are low, or while its own is and no other can lead. One
 // full follower stops nothing.
 func (w *Watcher) weighDisks() {
-	w.room.mu.Lock()
-	defer w.room.mu.Unlock()
+	w.gate.mu.Lock()
+	defer w.gate.mu.Unlock()
 	self, v := w.ServerID(), w.Leadership.Get()
 	w.noteDisk(self)
 	if !v.Leading || !v.Ready {
-		w.room.refusal.Store(nil)
-		w.room.low = time.Time{}
+		w.gate.refusal.Store(nil)
+		w.gate.low = time.Time{}
 		for _, a := range w.Alarms.All() { // the leader looks after the others
 			if a.Reason == alarm.Disk && a.Member != self {
 				w.Alarms.Clear(alarm.Disk, a.Member)
@@ -85,17 +85,17 @@ func (w *Watcher) weighDisks() {
 	}
 	switch {
 	case !w.Own.Report().Low:
-		w.room.low = time.Time{}
-	case w.room.low.IsZero():
-		w.room.low = time.Now()
+		w.gate.low = time.Time{}
+	case w.gate.low.IsZero():
+		w.gate.low = time.Now()
 	}
 	next, found := voters.Successor(all, self)
-	yields := found && next.Leads() && time.Since(w.room.low) < w.TimeFor(next.ID, yieldTime)
-	if voters.CountOf(all).Tolerance() >= 0 && (w.room.low.IsZero() || yields) || !low {
-		w.room.refusal.Store(nil)
+	yields := found && next.Leads() && time.Since(w.gate.low) < w.TimeFor(next.ID, yieldTime)
+	if voters.CountOf(all).Tolerance() >= 0 && (w.gate.low.IsZero() || yields) || !low {
+		w.gate.refusal.Store(nil)
 		return
 	}
-	w.room.refusal.Store(&command.Result{Code: command.CodeDiskLow, Message: fmt.Sprintf(
+	w.gate.refusal.Store(&command.Result{Code: command.CodeDiskLow, Message: fmt.Sprintf(
 		"writes that need space are refused: %s; delete replicas, or make room on the disk", voters.Faults(all))})
 }
 

@@ -26,7 +26,7 @@ type Watcher struct {
 	LeadSince atomic.Pointer[time.Time] // when this node last began to lead
 
 	join    *join.Joiner
-	room    room
+	gate    diskGate
 	leaving atomic.Bool // this node has announced its stop to the others
 
 	fault    atomic.Pointer[confirmedFault] // why this node cannot use a leader; nil if no cause is known

@@ -23,7 +23,7 @@ const (
 	exitDiskFull     = 10 // the file system of the data folder is full
 	exitInUse        = 11 // another process holds the data folder
 	exitPermission   = 12 // the process may not use the data folder
-	exitLogDamaged   = 13 // raft.db is torn or corrupt
+	exitLogDamaged   = 13 // raft.db or raft.journal is torn or corrupt
 	exitStoreDamaged = 14 // a file below state/ is missing or corrupt
 	exitIncomplete   = 15 // a part of the data folder is missing or belongs to another node
 	exitDiverged     = 16 // the node has entries that the cluster has lost

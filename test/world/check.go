@@ -155,7 +155,7 @@ func (w *world) compareFiles(state *replaytest.State) {
 func (w *world) compareSites(state *replaytest.State) {
 	for at, r := range state.Replicas {
 		name, kept := strings.CutPrefix(at[0], keptScope+":")
-		if kept && stateNames[r.State] == "AVAILABLE" && !w.storages.has(place{at[1], name}) {
+		if kept && stateNames[r.State] == "AVAILABLE" && !w.storages.has(storedFile{at[1], name}) {
 			w.fail("copies", "%s has no file %s, which is available there in the catalogue", at[1], name)
 		}
 	}

@@ -124,7 +124,7 @@ func (k *keeper) addFiles(ctx context.Context) (*keptDataset, error) {
 	site := sites[k.rand.IntN(len(sites))]
 	for i := range keptFiles {
 		name := fmt.Sprintf("%s/%d", d.name, i)
-		k.world.storages.set(place{site, name}, true)
+		k.world.storages.set(storedFile{site, name}, true)
 		files = append(files, client.NewFile{Scope: keptScope, Name: name, Bytes: 10, Adler32: "0cc737eb"})
 		d.files = append(d.files, client.DIDName{Scope: keptScope, Name: name})
 	}
@@ -148,7 +148,7 @@ func (k *keeper) endRule(d *keptDataset) {
 // copy it again. It does so once per dataset, while the rule has all copies. If clocks jump, the
 // deletion of the bad copy could outlast its lease and hit the new one.
 func (k *keeper) loseCopy(d *keptDataset) {
-	at := place{sites[k.rand.IntN(len(sites))], d.files[0].Name}
+	at := storedFile{sites[k.rand.IntN(len(sites))], d.files[0].Name}
 	if d.rule == "" || d.hit || k.world.plan.clocks || !k.world.storages.has(at) {
 		return
 	}
@@ -234,7 +234,7 @@ func (k *keeper) satisfied(d *keptDataset) error {
 	for _, f := range d.files {
 		copies := 0
 		for _, site := range sites {
-			if k.world.storages.has(place{site, f.Name}) {
+			if k.world.storages.has(storedFile{site, f.Name}) {
 				copies++
 			}
 		}

@@ -137,6 +137,10 @@ func (w *world) pickFile(f folder) (disk vfs.FS, path string) {
 	var paths []string
 	switch w.rand.IntN(5) {
 	case 0, 1:
+		journal := filepath.Join(f.dir, raftlog.JournalName)
+		if _, err := disk.Stat(journal); err == nil && w.rand.IntN(3) == 0 {
+			return disk, journal
+		}
 		return disk, filepath.Join(f.dir, raftlog.FileName)
 	case 2:
 		paths = slices.DeleteFunc(w.filesBelow(disk, f.dir), func(path string) bool { return !strings.HasSuffix(path, ".json") })

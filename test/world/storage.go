@@ -16,13 +16,13 @@ const keptScope = "kept"
 // sites are the RSEs whose storages the world has too.
 var sites = [...]string{"SITE1", "SITE2", "SITE3"}
 
-// place is a file at an RSE.
-type place struct{ rse, name string }
+// storedFile is a file at an RSE.
+type storedFile struct{ rse, name string }
 
 // storages are the files that the sites really have, and who may write them.
 type storages struct {
 	mu    sync.Mutex
-	files map[place]bool
+	files map[storedFile]bool
 	// needed are the names of files that a rule surely keeps.
 	needed map[string]bool
 	// leased says until when a mover has a job to itself, by its own reckoning.
@@ -32,20 +32,20 @@ type storages struct {
 // job is a copy or a deletion of a file at an RSE.
 type job struct {
 	work string
-	place
+	storedFile
 }
 
 func newStorages() *storages {
-	return &storages{files: map[place]bool{}, needed: map[string]bool{}, leased: map[job]time.Time{}}
+	return &storages{files: map[storedFile]bool{}, needed: map[string]bool{}, leased: map[job]time.Time{}}
 }
 
-func (s *storages) has(at place) bool {
+func (s *storages) has(at storedFile) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.files[at]
 }
 
-func (s *storages) set(at place, there bool) {
+func (s *storages) set(at storedFile, there bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.files[at] = there; !there {
@@ -65,7 +65,7 @@ func (s *storages) need(files []client.DIDName, needed bool) {
 func (s *storages) lost(name string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.needed[name] && !slices.ContainsFunc(sites[:], func(site string) bool { return s.files[place{site, name}] })
+	return s.needed[name] && !slices.ContainsFunc(sites[:], func(site string) bool { return s.files[storedFile{site, name}] })
 }
 
 // lease notes that a mover has a job, and returns false if another one has it still.
@@ -117,13 +117,13 @@ func (m *mover) copy() {
 	}
 	var reports []client.JobReport
 	for _, j := range jobs {
-		at := place{j.RSE, j.Name}
+		at := storedFile{j.RSE, j.Name}
 		if !m.begin(ctx, job{"copy", at}, until) {
 			break
 		}
 		report := client.JobReport{Job: j.Job, Outcome: client.JobFailed, Reason: "no source", Cause: client.CauseNoSource}
 		for _, source := range j.Sources {
-			if m.world.storages.has(place{source.RSE, j.Name}) {
+			if m.world.storages.has(storedFile{source.RSE, j.Name}) {
 				m.world.storages.set(at, true)
 				report = client.JobReport{Job: j.Job, Outcome: client.JobDone, Source: source.RSE}
 				break
@@ -145,7 +145,7 @@ func (m *mover) delete() {
 	}
 	var reports []client.JobReport
 	for _, j := range jobs {
-		at := place{j.RSE, j.Name}
+		at := storedFile{j.RSE, j.Name}
 		if !m.begin(ctx, job{"deletion", at}, until) {
 			break
 		}
@@ -174,7 +174,7 @@ func (m *mover) report(work string, reports []client.JobReport, send func(contex
 		return
 	}
 	for _, r := range reports {
-		m.world.storages.release(job{work, place{r.RSE, r.Name}})
+		m.world.storages.release(job{work, storedFile{r.RSE, r.Name}})
 	}
 	ctx, cancel := deadline(20 * time.Second)
 	defer cancel()

@@ -115,5 +115,22 @@ func (m *Machine) compactRuns(ctx context.Context, s *store, load storeLoad) err
 	}
 	// Every run has this key, so the range selects all of level 0, but only one table of each deeper level.
 	key := kv.LocalKey(localApplied)
-	return s.db.Compact(ctx, key, append(slices.Clip(key), 0), false)
+	// Pebble may panic if the context ends while it picks the compaction. So that is left for a failed machine, whose flush never ends.
+	failed, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	done := make(chan error, 1)
+	go func() { done <- s.db.Compact(failed, key, append(slices.Clip(key), 0), false) }()
+	defer s.throttle.Abandon(false)
+	for closed, failure := ctx.Done(), m.failure.reached; ; {
+		select {
+		case err := <-done:
+			return err
+		case <-closed:
+			closed = nil
+			s.throttle.Abandon(true)
+		case <-failure:
+			failure = nil
+			cancel()
+		}
+	}
 }

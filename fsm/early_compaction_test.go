@@ -3,12 +3,15 @@ package fsm
 import (
 	"fmt"
 	"math/rand/v2"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
 )
 
@@ -38,20 +41,27 @@ func TestWhenACompactionIsDue(t *testing.T) {
 	}
 }
 
+// withRuns returns a member of two whose level 0 has 12 runs of 1 MiB.
+func withRuns(t *testing.T, name string, fs vfs.FS) *Machine {
+	t.Helper()
+	m := mustOpen(t, Config{Dir: "state", Node: name, extra: testConfig(nil).extra}.On(fs))
+	apply(t, m, configuration(1, "a@1", "b@1"))
+	value := make([]byte, 1<<20)
+	for i := range uint64(12) {
+		_, _ = rand.NewChaCha8([32]byte{byte(i)}).Read(value)
+		require.NoError(t, m.stores.live.db.Set(scriptKey(fmt.Sprint("large", i)), value, pebble.NoSync))
+		apply(t, m, entry(t, i+2, script(t, fmt.Sprint("put k ", i))))
+		require.NoError(t, m.stores.live.db.Flush())
+	}
+	return m
+}
+
 func TestIdleMembersCompactInTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var members []*Machine
 		for _, name := range []string{"a", "b"} {
-			m := mustOpen(t, Config{Dir: "state", Node: name, extra: testConfig(nil).extra}.On(vfs.NewMem()))
+			m := withRuns(t, name, vfs.NewMem())
 			defer func() { require.NoError(t, m.Close()) }()
-			apply(t, m, configuration(1, "a@1", "b@1"))
-			value := make([]byte, 1<<20)
-			for i := range uint64(12) {
-				_, _ = rand.NewChaCha8([32]byte{byte(i)}).Read(value)
-				require.NoError(t, m.stores.live.db.Set(scriptKey(fmt.Sprint("large", i)), value, pebble.NoSync))
-				apply(t, m, entry(t, i+2, script(t, fmt.Sprint("put k ", i))))
-				require.NoError(t, m.stores.live.db.Flush())
-			}
 			members = append(members, m)
 		}
 		runs := func(m *Machine) int { return m.stores.live.backlog().Runs }
@@ -63,5 +73,26 @@ func TestIdleMembersCompactInTurn(t *testing.T) {
 		time.Sleep(time.Minute)
 		require.Zero(t, runs(members[1]))
 		require.Equal(t, "11", get(t, members[1], "k"))
+	})
+}
+
+func TestCloseAbandonsACompaction(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var slow atomic.Bool
+		mem, writing := vfs.NewMem(), make(chan struct{}, 1000)
+		m := withRuns(t, "a", errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if slow.Load() && op.Kind == errorfs.OpFileWrite && strings.HasSuffix(op.Path, ".sst") {
+				writing <- struct{}{}
+				time.Sleep(time.Second)
+			}
+			return nil
+		})))
+		slow.Store(true)
+		<-writing
+		require.NoError(t, m.Close())
+		require.NoError(t, m.Err())
+		again := mustOpen(t, Config{Dir: "state"}.On(mem))
+		require.Equal(t, 12, again.stores.live.backlog().Runs)
+		require.Equal(t, "11", get(t, again, "k"))
 	})
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -55,6 +56,9 @@ func (m *Machine) fail(err error) {
 // backgroundError latches the machine failed. It slows later errors down, unless the fence does: that one
 // waits without Pebble's lock, which is held here.
 func (m *Machine) backgroundError(err error) {
+	if errors.Is(err, disk.ErrAbandoned) {
+		return
+	}
 	if m.Err() != nil && !m.disk.Raised() {
 		time.Sleep(disk.RetryPause) //nolint:forbidigo // slows Pebble down; nothing of the state comes from it
 	}

@@ -71,6 +71,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 	c.Store.RefuseAppend, c.Store.BeforeSync, c.Store.MayTruncate = c.Config.RefuseAppend, c.Config.BeforeSync, c.guardLog
 	c.Store.Leads = func() bool { return c.Raft() != nil && c.Raft().State() == raft.Leader }
 	c.Store.Needed, c.Store.MayJournal = c.neededByMembers, c.Config.MayJournal
+	c.Store.BeginJournal()
 	id := raft.ServerID(c.ServerID())
 	conf := c.Config.raftConfig(id, logging.NewRaftLogger(c.Log, quietWhenDeposed(hooks.Level)))
 	layer := c.Transport.OpenRaft(string(id), c.Config.ClusterAdvertise, hooks.Lost)

@@ -3,6 +3,7 @@ package raftlog
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -103,12 +104,15 @@ func follows(logs []*raft.Log, last uint64) bool {
 
 // storeInBolt stores the tail and further entries in one transaction. The journal then starts a new pass.
 func (s *Store) storeInBolt(logs []*raft.Log) error {
-	j := s.journal
+	j, tail := s.journal, s.tailEntries()
 	if j != nil {
 		j.next = journalSectors // a failed transaction may reach the disk, where it would hide later records
 	}
-	if logs = slices.Concat(s.tailEntries(), logs); len(logs) > 0 {
-		if err := s.write(func() error { return s.bolt.StoreLogs(logs) }); err != nil {
+	if logs = slices.Concat(tail, logs); len(logs) > 0 {
+		if err := s.write(func() error { return s.storeLogs(logs) }); err != nil {
+			if last, _ := s.lastInBolt(); len(tail) > 0 && last >= tail[0].Index { // only its last sync has failed
+				return fmt.Errorf("%w: %w", ErrMustRestart, err)
+			}
 			return err
 		}
 	}
@@ -168,6 +172,16 @@ func (s *Store) deleteInBolt(low, high uint64) error {
 			j.next = journalSectors // as in storeInBolt
 		}
 		return err
+	})
+}
+
+// BeginJournal creates the journal now if it may. Otherwise the first append does that, and takes six more syncs.
+func (s *Store) BeginJournal() {
+	_ = s.inTurn(func() error { // appends report lasting errors
+		if s.MayJournal != nil && s.MayJournal() && s.beginJournal() != nil {
+			s.journalFailed = time.Now()
+		}
+		return nil
 	})
 }
 
@@ -239,7 +253,7 @@ func (s *Store) isMarked() (bool, error) {
 }
 
 // errJournalLost is returned if bbolt names a journal that does not exist.
-var errJournalLost = fmt.Errorf("%w: %s is lost, which has the latest entries", halt.ErrFolderIncomplete, JournalName)
+var errJournalLost = fmt.Errorf("%s is lost, which has the latest entries: %w", JournalName, halt.ErrFolderIncomplete)
 
 // loadJournal reads the journal that a crash has left.
 func (s *Store) loadJournal() error {
@@ -263,26 +277,28 @@ func (s *Store) loadJournal() error {
 		err = fmt.Errorf("its entries from %d on do not follow those of %s, which end at %d", logs[0].Index, FileName, last)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %s: %w", halt.ErrLogDamaged, JournalName, err)
+		return fmt.Errorf("%s: %w: %w", s.journalPath(), halt.ErrLogDamaged, err)
 	}
 	s.journal.pass, s.tail = pass, logs
 	return nil
 }
 
-// takeJournal loads the journal and makes it writable. It syncs the file: a killed process may have left a record in the
-// kernel's cache only, which this one is about to acknowledge.
+// takeJournal loads the journal and makes it writable. It writes and syncs the file again: after a kill or a failed sync,
+// a record may be only in the kernel's cache, and this process is about to acknowledge it.
+// A journal that bbolt does not name stays untouched, because it may belong to a file that was moved aside.
 func (s *Store) takeJournal() error {
-	if err := s.loadJournal(); err != nil {
+	if err := s.loadJournal(); err != nil || s.journal == nil {
 		return err
 	}
-	if s.journal == nil {
-		return s.removeJournal()
-	}
-	f, err := os.OpenFile(s.journalPath(), os.O_WRONLY, 0)
+	f, err := os.OpenFile(s.journalPath(), os.O_RDWR, 0)
 	if err != nil {
 		return halt.Classify(err)
 	}
-	if err := s.sync(f); err != nil {
+	b, err := io.ReadAll(f)
+	if err == nil {
+		_, err = f.WriteAt(b, 0)
+	}
+	if err = errors.Join(err, s.sync(f)); err != nil {
 		return errors.Join(halt.Classify(err), f.Close())
 	}
 	s.journal.file, s.journal.failed = f, false

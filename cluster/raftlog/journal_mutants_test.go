@@ -17,10 +17,10 @@ var mutantsFlag = flag.Bool("mutants", false, "plant bugs in the journal, and lo
 var journalMutants = []struct{ name, file, from, to string }{
 	{"no sync", "journal.go", "err = s.syncJournal(j.file)", "err = nil"},
 	{"new file not synced", "journal.go", "fillJournal(f), s.syncJournal(f),", "fillJournal(f),"},
-	{"no sync at the start", "journal.go", "err := s.sync(f); err != nil", "err := error(nil); err != nil"},
+	{"no sync at the start", "journal.go", "errors.Join(err, s.sync(f))", "errors.Join(err)"},
 	{"same pass again", "journal.go", "j.pass, j.next = j.pass+1, 0", "j.next = 0"},
 	{"cut entries return", "journal.go", "if s.writeRecord(nil) != nil {", "if false {"},
-	{"tail not moved", "journal.go", "slices.Concat(s.tailEntries(), logs)", "slices.Concat(logs)"},
+	{"tail not moved", "journal.go", "slices.Concat(tail, logs)", "slices.Concat(logs)"},
 	{"no mark", "journal.go", "err = s.Set([]byte(keyTerm), []byte(journalMark))", "err = nil"},
 	{"term not restored", "journal.go", "err = s.setNumber([]byte(keyTerm), term)", "err = s.setNumber([]byte(keyTerm), min(term, 1))"},
 	{"term replaces the mark", "entry_checksum.go", "s.journal != nil && string(key) == keyTerm", "false"},

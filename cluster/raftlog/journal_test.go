@@ -104,6 +104,7 @@ func TestDamageIsNoTornTail(t *testing.T) {
 		_, err := Open(folder, noMetric)
 		require.ErrorIs(t, err, halt.ErrLogDamaged, name)
 		require.ErrorContains(t, err, JournalName, name)
+		require.NotContains(t, err.Error(), FileName, "an operator would move it aside")
 		_, err = OpenRemains(folder, noMetric)
 		require.ErrorIs(t, err, halt.ErrLogDamaged, name)
 	}
@@ -140,9 +141,31 @@ func TestAnOlderBoltFileIsNoticed(t *testing.T) {
 func TestAJournalWithoutItsBoltFileDoesNotCount(t *testing.T) {
 	_, dir := journaled(t, 4)
 	dir = killed(t, dir)
-	require.NoError(t, os.Remove(filepath.Join(dir, FileName)))
+	path := filepath.Join(dir, FileName)
+	require.NoError(t, os.Rename(path, path+".aside"))
 	requireLast(t, dir, 0)
-	require.NoFileExists(t, filepath.Join(dir, JournalName))
+	require.NoError(t, os.Rename(path+".aside", path))
+	requireLast(t, dir, 4)
+}
+
+// bbolt shows a transaction whose last sync has failed. A later cut would then miss the entries in memory.
+func TestAHalfFailedMoveStopsTheNode(t *testing.T) {
+	s, _ := journaled(t, 4)
+	large := &raft.Log{Index: 5, Data: make([]byte, largestRecord)}
+	s.storeLogs = func([]*raft.Log) error { return syscall.EIO }
+	require.NotErrorIs(t, s.StoreLog(large), ErrMustRestart)
+	s.storeLogs = func(logs []*raft.Log) error { return errors.Join(s.bolt.StoreLogs(logs), syscall.EIO) }
+	require.ErrorIs(t, s.StoreLog(large), ErrMustRestart)
+	s.storeLogs = s.bolt.StoreLogs
+}
+
+func TestAJournalBegunInAdvance(t *testing.T) {
+	s, _ := journaled(t, 1)
+	s.BeginJournal()
+	syncs := 0
+	s.BeforeSync = func() { syncs++ }
+	require.NoError(t, s.StoreLog(journalEntry(2)))
+	require.Equal(t, 1, syncs)
 }
 
 func TestAFailingJournalGivesWayToBolt(t *testing.T) {

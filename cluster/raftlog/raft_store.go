@@ -154,7 +154,8 @@ func (s RaftStore) StoreLogs(logs []*raft.Log) error {
 
 // DeleteRange implements raft.LogStore.
 func (s RaftStore) DeleteRange(low, high uint64) error {
-	return s.check(false, s.Store.DeleteRange(low, high))
+	err := s.Store.DeleteRange(low, high)
+	return s.check(errors.Is(err, ErrMustRestart), err)
 }
 
 // The keys of Raft's stable store.

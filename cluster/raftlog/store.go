@@ -23,7 +23,8 @@ const FileName = "raft.db"
 
 // ErrMustRestart is returned for two failed writes after which Raft v1.7.3 believes in entries that the log does not have.
 // One is that of entries in place of others, which are gone: Raft would refuse all further ones. The other is that of
-// a new membership at the leader: Raft would go by it all the same.
+// a new membership at the leader: Raft would go by it all the same. It is also returned if a failed write has changed bbolt
+// below entries of the journal.
 var ErrMustRestart = errors.New("the node cannot go on after this write of its log has failed")
 
 // Store is Raft's log and stable store in one file, with a journal in front of it. It times each append and knows the mean size of
@@ -60,10 +61,11 @@ type Store struct {
 	held       atomic.Uint64 // Hold
 	cut        atomic.Bool   // the end of the log was dropped, and nothing has been appended since
 
-	turn          chan struct{}        // holds a token during each write that depends on the journal
-	journal       *journal             // nil if there is none
-	journalFailed time.Time            // when it failed last
-	sync          func(*os.File) error // syncData, except in tests
+	turn          chan struct{}           // holds a token during each write that depends on the journal
+	journal       *journal                // nil if there is none
+	journalFailed time.Time               // when it failed last
+	sync          func(*os.File) error    // syncData, except in tests
+	storeLogs     func([]*raft.Log) error // that of bolt, except in tests
 
 	mu     sync.Mutex
 	tail   []*raft.Log      // the entries that are only in the journal
@@ -95,7 +97,7 @@ func openWritable(dir string, seconds prometheus.Observer, prepare func(*Store) 
 	path := filepath.Join(dir, FileName)
 	s, err := open(path, openBolt, prepare)
 	if err != nil {
-		return nil, fmt.Errorf("raft store %s: %w", path, err)
+		return nil, fmt.Errorf("raft store %w", err)
 	}
 	s.seconds = seconds
 	return s, nil
@@ -105,25 +107,20 @@ func openWritable(dir string, seconds prometheus.Observer, prepare func(*Store) 
 // pages. It changes nothing in the folder. Errors are those of Open, and halt.ErrFolderIncomplete if there
 // is no store.
 func OpenStopped(dir string) (*Store, error) {
-	path := filepath.Join(dir, FileName)
-	s, err := open(path, openStoppedBolt, (*Store).loadJournal)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return s, nil
+	return open(filepath.Join(dir, FileName), openStoppedBolt, (*Store).loadJournal)
 }
 
-// open verifies a file, and opens it in the given way.
+// open verifies a file, and opens it in the given way. Its errors begin with the file that is at fault.
 func open(path string, way func(path string) (*raftboltdb.BoltStore, error), prepare func(*Store) error) (*Store, error) {
 	garbled, err := verifyBolt(path)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	bolt, err := way(path)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	s := &Store{bolt: bolt, path: path, garbled: garbled, turn: make(chan struct{}, 1), sync: syncData}
+	s := &Store{bolt: bolt, path: path, garbled: garbled, turn: make(chan struct{}, 1), sync: syncData, storeLogs: bolt.StoreLogs}
 	if err := prepare(s); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}

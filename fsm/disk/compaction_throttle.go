@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,6 +30,7 @@ type Throttle struct {
 	backlog  atomic.Pointer[func() Backlog] // nil while the store is being opened
 	stopped  chan struct{}                  // closed by stop
 	stopOnce sync.Once
+	abandon  atomic.Bool
 
 	mu      sync.Mutex
 	checked time.Time // when backlog was last called
@@ -53,6 +55,12 @@ func (t *Throttle) Watch(backlog func() Backlog) { t.backlog.Store(&backlog) }
 
 // Stop ends all sleeps for good, because the store is about to be closed.
 func (t *Throttle) Stop() { t.stopOnce.Do(func() { close(t.stopped) }) }
+
+// ErrAbandoned is the error of a compaction that Abandon has ended.
+var ErrAbandoned = errors.New("the compaction was abandoned")
+
+// Abandon makes the writes of compactions fail while it is on. Pebble has no other way to end a running compaction.
+func (t *Throttle) Abandon(on bool) { t.abandon.Store(on) }
 
 // isBehind reports whether compactions, or flushes, fall behind the writes.
 func (t *Throttle) isBehind(category vfs.DiskWriteCategory) bool {
@@ -114,6 +122,9 @@ type throttledFile struct {
 }
 
 func (f *throttledFile) Write(b []byte) (int, error) {
+	if f.category == compactionWrites && f.throttle.abandon.Load() {
+		return 0, ErrAbandoned
+	}
 	n, err := f.File.Write(b)
 	if worked := time.Since(f.resumed); worked >= throttleSlice {
 		f.throttle.sleep(f.category, worked)

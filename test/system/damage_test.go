@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -182,6 +183,10 @@ func TestFullDisks(t *testing.T) {
 	for _, p := range c.nodes {
 		p.small(64)
 	}
+	journaled := c.nodes[0] // the space of its journal, which it removes when it stops, may suffice for the last flush
+	for _, p := range c.others(journaled) {
+		p.extra = append(slices.Clone(p.extra), "--no-log-journal")
+	}
 	c.start()
 	root := login(t, c.nodes[0])
 	root.prepare(t, "kept", "KEPT")
@@ -196,13 +201,19 @@ func TestFullDisks(t *testing.T) {
 	for _, p := range c.nodes {
 		asked := time.Now()
 		_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have stopped by itself
-		p.requireFull(t)                          // the state cannot be flushed
+		if p == journaled {
+			code, said := p.ended(t)
+			require.Contains(t, []int{0, exitDiskFull}, code, said)
+		} else {
+			p.requireFull(t) // the state cannot be flushed
+		}
 		require.Less(t, time.Since(asked), stopLimit)
 	}
+	require.NoError(t, os.Remove(journaled.ballast()))
 	for _, p := range c.nodes {
 		p.start()
 	}
-	for _, p := range c.nodes {
+	for _, p := range c.others(journaled) {
 		p.requireFull(t)
 		require.NoError(t, os.Remove(p.ballast()))
 		p.start()

@@ -20,6 +20,13 @@ func (c *Config) applyFormerNames() {
 	override(&c.Timing.Heartbeat, c.HeartbeatTimeout)
 	override(&c.Timing.Election, c.ElectionTimeout)
 	override(&c.Timing.Lease, c.LeaseTimeout)
+	override(&c.Timing.SnapshotInterval, c.SnapshotInterval)
+	override(&c.Logins.TokenLifetime, c.TokenLifetime)
+	override(&c.Logins.LoginInterval, c.LoginInterval)
+	override(&c.Logins.LoginFailures, c.LoginFailures)
+	override(&c.Limits.IdempotencyWindow, c.IdempotencyWindow)
+	override(&c.ClusterLimits.LogBytes, c.LogBytes)
+	override(&c.ClusterLimits.MinFreeDisk, c.MinFreeDisk)
 	if c.OIDCIssuers != nil {
 		c.Auth.OIDC = c.OIDCIssuers
 	}

@@ -15,7 +15,8 @@ func TestFormerNamesReachTheSettings(t *testing.T) {
 		MaxBody: 6, MaxBodiesInFlight: 7, MaxItems: 8, MaxConnections: 9,
 		MaxConnectionsPerSource: 10, MaxLongReads: 11,
 		PasswordMinLength: 12, ChangesHeartbeat: 13, ChangesReaders: 14, ChangesReadersPerAccount: 15, HeartbeatTimeout: 16,
-		ElectionTimeout: 17, LeaseTimeout: 18,
+		ElectionTimeout: 17, LeaseTimeout: 18, TokenLifetime: 19, LoginInterval: 20, LoginFailures: 21, IdempotencyWindow: 22,
+		SnapshotInterval: 23, LogBytes: 24, MinFreeDisk: 25,
 	}.withDefaults()
 	require.NoError(t, err)
 	for i, got := range []any{
@@ -23,7 +24,8 @@ func TestFormerNamesReachTheSettings(t *testing.T) {
 		c.Limits.Body, c.Limits.BodiesInFlight, c.Limits.Items, c.Limits.Connections,
 		c.Limits.ConnectionsPerSource, c.Limits.LongReads,
 		c.Auth.PasswordLength, c.Changes.Heartbeat, c.Changes.Readers, c.Changes.ReadersPerAccount, c.Timing.Heartbeat,
-		c.Timing.Election, c.Timing.Lease,
+		c.Timing.Election, c.Timing.Lease, c.Logins.TokenLifetime, c.Logins.LoginInterval, c.Logins.LoginFailures, c.Limits.IdempotencyWindow,
+		c.Timing.SnapshotInterval, c.ClusterLimits.LogBytes, c.ClusterLimits.MinFreeDisk,
 	} {
 		require.EqualValues(t, int64(i+1), got)
 	}

@@ -104,7 +104,6 @@ type Config struct {
 	Version string       `kong:"-"`
 
 	// The remaining fields are the spellings of 0.1.0. One that is not zero overrides the setting that has replaced it.
-	// None may have the name of an embedded setting, because kong would then drop that flag.
 	WriteTimeout, IndexTimeout, StreamTimeout, QueryTimeout, BodyTimeout time.Duration     `kong:"-"`
 	ChangesHeartbeat, HeartbeatTimeout, ElectionTimeout, LeaseTimeout    time.Duration     `kong:"-"`
 	MaxBody, MaxBodiesInFlight                                           int64             `kong:"-"`
@@ -112,6 +111,10 @@ type Config struct {
 	PasswordMinLength, ChangesReaders, ChangesReadersPerAccount          int               `kong:"-"`
 	OIDCIssuers                                                          map[string]string `kong:"-"`
 	NoConsole                                                            bool              `kong:"-"`
+	// These have the names of embedded settings, whose flags kong would drop for the tag "-". An embedded number has no flag.
+	TokenLifetime, LoginInterval, IdempotencyWindow, SnapshotInterval time.Duration `kong:"embed"`
+	LoginFailures, LogBytes                                           int           `kong:"embed"`
+	MinFreeDisk                                                       int64         `kong:"embed"`
 }
 
 // Tuning are the settings that few need to touch. The nodes of `dapple dev` take them too.

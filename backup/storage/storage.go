@@ -1,0 +1,20 @@
+// Package storage keeps the names with which programs of 0.1.0 call package node. Their code is in the package
+// storage at the root of the module.
+package storage
+
+import "github.com/dapple-catalogue/dapple/storage"
+
+// Place is a folder or a bucket with backups.
+type Place = storage.Place
+
+// S3 says how to reach an object store.
+type S3 = storage.S3
+
+// Open returns the place at a location.
+func Open(location string, s3 S3) (Place, error) { return storage.Open(location, s3) }
+
+// Split returns the place and the name of a file's location.
+func Split(location string) (place, name string) { return storage.Split(location) }
+
+// CheckFolder returns an error if a location is a folder that does not exist.
+func CheckFolder(location string) error { return storage.CheckFolder(location) }

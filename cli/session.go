@@ -55,7 +55,7 @@ func (c *Connection) DoAs(s *Streams, account string, work func(*client.Client) 
 	err = work(api)
 	token := stop()
 	if err != nil {
-		return c.Explain(&cfg, withNearest(api, err))
+		return withUpgradeHint(api, c.Explain(&cfg, withNearest(api, err)))
 	}
 	renewLogin(context.Background(), api, c.Context, token)
 	return nil

@@ -22,7 +22,8 @@ func TestNamedChecksums(t *testing.T) {
 func TestShortAndWrongChecksums(t *testing.T) {
 	t.Parallel()
 	for table, cause := range map[string]string{
-		"md5\n9e107d9d": "wrong number of digits for md5", "md5\n0": "wrong number", "adler32\n" + strings.Repeat("a", 32): "wrong number",
+		"md5\n9e107d9d": "wrong number of digits for md5", "md5\n0": "wrong number", "adler32\n" + strings.Repeat("a", 31): "wrong number",
+		"adler32\n" + strings.Repeat("a", 32):  "",
 		"checksum\n" + strings.Repeat("a", 64): "SHA-256", "adler32\n0": "too short", "adler32\n6422626": "too short", "adler32\n214382571": "decimal",
 		"adler32\n214382571\n16422626": "an earlier row", "adler32\n0x0cc737eb": "", "md5sum\nNone": "",
 	} {

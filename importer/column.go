@@ -40,7 +40,7 @@ var columns = map[string]column{
 	"sizebytes":       {aboutSize, setSize},
 	"sizeinbytes":     {aboutSize, setSize},
 	"checksum":        {"", setChecksum("")},
-	"adler32":         {"", setChecksum(kindAdler32)},
+	"adler32":         {"", setChecksum("")}, // 32 digits can only be an MD5
 	"md5":             {"", setChecksum(kindMD5)},
 	"md5sum":          {"", setChecksum(kindMD5)},
 	"rse":             {aboutRSE, setRSE},

@@ -40,7 +40,7 @@ func (c *clusterSettingCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		value, err := units.ClusterSetting(name, value)
 		if err != nil {
-			return cli.WithCode(cli.ExitUsage, fmt.Errorf("%s: %w", name, err))
+			return fmt.Errorf("%s: %w", name, err) // with the exit code of any other value that a node refuses
 		}
 		changes = append(changes, setting{name, value})
 	}

@@ -22,6 +22,13 @@ func TestUnitsInFlagsVariablesAndFiles(t *testing.T) {
 	require.Equal(t, []int64{1e9, 2 << 30, 15e8, 1000}, []int64{c.CacheBytes, c.ClusterLimits.MinFreeDisk, c.ChangesMaxBytes, int64(c.Logins.LoginFailures)})
 }
 
+// The releases read a number as nanoseconds, which programs in Go write.
+func TestNanosecondsInAFile(t *testing.T) {
+	c, err := parseServe(t, "--node-id", "a", "--data-dir", "/d", "--config", writeFile(t, "write-timeout: 2500000000\nstop-delay: -1\n"))
+	require.NoError(t, err)
+	require.Equal(t, []time.Duration{2500 * time.Millisecond, -1}, []time.Duration{c.Limits.Write, c.StopDelay})
+}
+
 func TestAmbiguousValuesInAFileAreRefused(t *testing.T) {
 	for text, cause := range map[string]string{
 		"token-lifetime: 3600": "--token-lifetime: \"3600\" is not a duration such as 12h, 3d or 2w: it has no unit", "write-timeout: 1.5": "no unit",

@@ -42,7 +42,7 @@ type moverCmd struct {
 	Direct   bool          `name:"third-party" default:"true" negatable:"" help:"Let storages copy directly from each other if they can."`
 	Storage  storageAccess `embed:"" prefix:"storage-"`
 	Verbose  bool          `help:"Also log each file that was copied or deleted."`
-	JSON     bool          `name:"json" help:"Print the summary as JSON."`
+	JSON     bool          `name:"json" env:"-" help:"Print the summary as JSON."`
 	Strict   bool          `name:"fail-on-findings" help:"With --once, exit with code 21 if a file is damaged, changed, missing, unreadable or dark."`
 
 	MaxLost storagecheck.Limit `default:"1%" help:"With --check-every, declare nothing if more files are lost: a number, or a share of the replicas at the RSE."`

@@ -44,7 +44,7 @@ type size struct {
 
 // ParseSize reads a size such as 1000, 20GB or 1.5 TiB, and returns it in bytes.
 func ParseSize(text string) (uint64, error) {
-	s, err := splitSize(text)
+	s, err := splitSize(text, false)
 	if err != nil {
 		return 0, err
 	}
@@ -57,7 +57,7 @@ func ParseFileSize(text string) (uint64, error) {
 	if n, err := strconv.ParseUint(text, 10, 64); err == nil {
 		return n, nil
 	}
-	s, err := splitSize(text)
+	s, err := splitSize(text, true)
 	if err != nil {
 		return 0, err
 	}
@@ -67,7 +67,8 @@ func ParseFileSize(text string) (uint64, error) {
 	return s.bytes()
 }
 
-func splitSize(text string) (*size, error) {
+// splitSize reads the parts of a size. A measured one is in a list, which a spreadsheet of any country may have written.
+func splitSize(text string, measured bool) (*size, error) {
 	s := &size{text: strings.TrimSpace(text)}
 	part := sized.FindStringSubmatch(s.text)
 	if part == nil || len(text) > maxLength {
@@ -91,7 +92,26 @@ func splitSize(text string) (*size, error) {
 		return nil, s.malformed()
 	}
 	s.whole, s.decimals = digits[1]+digits[2], digits[3]
+	if !measured && s.readAsEnglish() {
+		return s, nil
+	}
 	return s, s.checkSeparator()
+}
+
+// readAsEnglish reports whether a number with one separator is as programs write it, and settles its digits.
+func (s *size) readAsEnglish() bool {
+	comma := strings.Contains(s.number, ",")
+	switch {
+	case s.e != "" || s.power > 0: // 1.500GB
+		return !comma
+	case comma && thousandOrOne.MatchString(s.number): // 1,500 is no fraction of a byte
+		s.whole, s.decimals = s.whole+s.decimals, ""
+		return true
+	case !comma && len(s.whole) > 3: // 1234567.89 was computed, and lacks no unit
+		s.decimals = ""
+		return true
+	}
+	return false
 }
 
 func (s *size) malformed() error {

@@ -14,15 +14,15 @@ func TestSizes(t *testing.T) {
 		"0": 0, "010": 10, " 1000 ": 1000, "1GB": 1e9, "1 gb": 1e9, "1G": 1e9, "4TiB": 4 << 40, "4Ti": 4 << 40, "0.5TB": 5e11, ".5TB": 5e11, "5.TB": 5e12,
 		"1.1KiB": 1126, "1.125TB": 1125e9, "0.500TB": 5e11, "2.000 kB": 2000, "1,000,000": 1e6, "1.000.000 kB": 1e9, "1\u00a0000\u00a0MB": 1e9, "1'000": 1000,
 		"1,024.5 MB": 1024500000, "1.024,5 MB": 1024500000, "1000.0": 1000, "1000,0": 1000, "1e9": 1e9, "1,5E+3": 1500, "12 bytes": 12, "1E": 1e18,
-		"18446744073709551615": math.MaxUint64,
+		"18446744073709551615": math.MaxUint64, "1,234": 1234, "1.500GB": 15e8, "2.000 TiB": 2 << 40, "1234567.89": 1234567,
 	} {
 		got, err := ParseSize(text)
 		require.NoError(t, err, text)
 		require.Equal(t, want, got, text)
 	}
 	for text, cause := range map[string]string{
-		"0,5TB": "Write decimals with a point: 0.5TB", "1,5 kB": "ambiguous", "1.000": "could be 1 or 1000 bytes", "1,234": "could be 1.234 or 1234 bytes",
-		"1,000GB": "could be 1 or 1000GB", "1.500 TiB": "could be 1.5 or 1500 TiB", "1.5": "not a whole number", "0.0001kB": "not a whole number",
+		"0,5TB": "Write decimals with a point: 0.5TB", "1,5 kB": "ambiguous", "1.000": "could be 1 or 1000 bytes", "1.234": "could be 1.234 or 1234 bytes",
+		"1,000GB": "could be 1 or 1000GB", "1,500 TiB": "could be 1.5 or 1500 TiB", "1.5": "not a whole number", "0.0001kB": "not a whole number",
 		"20EB": "too large", "18446744073709551616": "too large", "": "not a size", "-1": "not a size", "GB": "not a size", ".": "not a size",
 		"1 2": "not a size", "1,00,0": "not a size", "5%": "not a size", "1 iB": "not a size", strings.Repeat("1", 2000): "not a size",
 	} {
@@ -39,6 +39,7 @@ func TestFileSizesAreExact(t *testing.T) {
 	}
 	for text, cause := range map[string]string{
 		"12K": "is rounded", "1.234 KiB": "is rounded", "10.486 MB": "--human false", "1.23457E+11": "spreadsheet", "1.23457e+11": "6 digits", "x": "not a size",
+		"1,234": "ambiguous", "1.500kB": "ambiguous", "1234567.89": "not a whole number",
 	} {
 		_, err := ParseFileSize(text)
 		require.ErrorContains(t, err, cause, text)

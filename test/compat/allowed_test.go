@@ -4,6 +4,7 @@ const (
 	first, second, third = "2344e2c", "f97131b", "cda8fd51"
 	before020            = first + " " + second
 	since010             = second + " " + third
+	everyRelease         = first + " " + since010
 
 	// asIn020 is the reason where the releases differ from each other, and no answer serves both.
 	asIn020 = "the answer of 0.2.0 stays"
@@ -30,7 +31,10 @@ var allowed = []allowance{
 	{since010, `rse add LOGIN`, `status: 0 became 2`, "a wrong result: the login in the address was dropped without a word"},
 	{third, `dapple did list none$`, `status: 7 became 0`, "0.1.0 accepted it; a warning names the scope"},
 	{since010, `dapple check --rse ONE$`, `status: 2 became 0`, "the flags that were missing now have a default"},
-	{third, `lost-grace=soon`, `status: 1 became 2`, "the command refuses the value itself, as a usage error"},
+	{since010, `WEB (0,5TB|1,500GB|1\.000)$`, `status: 0 became 2`, "a wrong result: in half of the world, the size was misread"},
+	{since010, `run_number=8 --where run_number=7`, `status: 0 became 2`, "a wrong result: the first condition was ignored"},
+	{third, `9e107d9d.* dapple import`, `status: 0 became 1`, "a wrong result: a cut MD5 was stored as an Adler-32"},
+	{third, `7,NONE.* dapple import --dry-run`, `status: 0 became 1`, "a wrong result: the dry run passed what the import refused"},
 
 	// 0.2.0 refused or misread these requests, which now have the outcome of 0.1.0 again.
 	{third, `POST /replicas/(bad|suspicious).*\$\{long\}`, `status: 400 became 201`, "a long reason is cut"},

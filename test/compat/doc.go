@@ -7,5 +7,7 @@
 //     It also has the outcomes of the requests and command lines in the folder scripts, which the
 //     tests replay. allowed_test.go lists each difference with its reason.
 //
+// With DAPPLE_LONG, old_nodes_test.go builds each release, and runs today's commands at its node.
+//
 // scripts/record-release makes all of it from a commit.
 package compat

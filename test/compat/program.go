@@ -36,27 +36,42 @@ func Release(ctx context.Context, commit string) (source, program string, err er
 		return "", "", err
 	}
 	source = filepath.Join(cache, "dapple", "releases", commit)
-	program = filepath.Join(source, "dapple-release")
+	program = filepath.Join(source, releaseProgram)
 	if _, err = os.Stat(program); err == nil {
 		return source, program, nil
 	}
-	if err = os.MkdirAll(source, 0o700); err != nil {
+	if err = os.MkdirAll(filepath.Dir(source), 0o700); err != nil {
 		return "", "", err
 	}
+	work, err := os.MkdirTemp(filepath.Dir(source), commit+".") // another process may build it too
+	if err != nil {
+		return "", "", err
+	}
+	defer func() { _ = os.RemoveAll(work) }()
+	if err = build(ctx, commit, work); err != nil {
+		return "", "", err
+	}
+	if os.Rename(work, source) != nil { // the source is there already
+		err = os.Rename(filepath.Join(work, releaseProgram), program)
+	}
+	return source, program, err
+}
+
+const releaseProgram = "dapple-release"
+
+// build unpacks a commit into a folder, and builds its program there.
+func build(ctx context.Context, commit, dir string) error {
 	const unpack = `git -C "$(git rev-parse --show-toplevel)" archive "$0" | tar -x -C "$1"`
-	if _, err = output(exec.CommandContext(ctx, "sh", "-c", unpack, commit, source)); err != nil {
-		return "", "", err
+	if _, err := output(exec.CommandContext(ctx, "sh", "-c", unpack, commit, dir)); err != nil {
+		return err
 	}
-	if _, err = os.Stat(filepath.Join(source, "go.mod")); err != nil {
-		return "", "", fmt.Errorf("commit %s is not here; a shallow clone lacks the history: %w", commit, err)
+	if _, err := os.Stat(filepath.Join(dir, "go.mod")); err != nil {
+		return fmt.Errorf("commit %s is not here; a shallow clone lacks the history: %w", commit, err)
 	}
-	building := fmt.Sprintf("%s.%d", program, os.Getpid()) // another process may build it too
-	build := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", building, "./cmd/dapple")
-	build.Dir = source
-	if _, err = output(build); err != nil {
-		return "", "", err
-	}
-	return source, program, os.Rename(building, program)
+	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-o", releaseProgram, "./cmd/dapple")
+	cmd.Dir = dir
+	_, err := output(cmd)
+	return err
 }
 
 // output runs a command that is not to read this process's settings, and returns what it prints.

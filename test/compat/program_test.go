@@ -48,9 +48,9 @@ func TestGoProgramsOfReleases(t *testing.T) {
 			} {
 				require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
 			}
-			build := exec.CommandContext(t.Context(), "go", "build", "-mod=mod", "-o", "program", ".")
-			build.Dir = dir
-			_, err = output(build)
+			cmd := exec.CommandContext(t.Context(), "go", "build", "-mod=mod", "-o", "program", ".")
+			cmd.Dir = dir
+			_, err = output(cmd)
 			require.NoError(t, err)
 
 			c, err := Start(t.Context(), program, dir, 1)

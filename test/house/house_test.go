@@ -87,6 +87,7 @@ var imports = map[string][]string{
 
 	"backup":         {},
 	"backup/segment": {"backup"},
+	"backup/storage": {"storage"},
 	"storage":        {"internal/diskspace"},
 
 	"transport":           {"internal/textfile", "command"},
@@ -188,7 +189,7 @@ var imports = map[string][]string{
 	"storagecheck": {"internal/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/jsondiff"},
 
-	"cli":         {"internal/textfile", "internal/where", "client", "internal/rseattr", "cli/internal/columns", "cli/internal/custody", "internal/durable", "internal/severity", "internal/typo", "internal/password", "internal/units", "internal/localcopies", "internal/locations", "internal/storageflags"},
+	"cli":         {"internal/textfile", "internal/where", "client", "internal/rseattr", "cli/internal/columns", "cli/internal/custody", "internal/durable", "internal/severity", "internal/typo", "internal/password", "internal/units", "internal/localcopies", "internal/locations", "internal/storageflags", "internal/version"},
 	"cli/operate": {"internal/textfile", "cli", "client", "internal/units"},
 
 	"cmd/dapple/internal/flagvalue": {"internal/units"},

@@ -63,15 +63,16 @@ func unaliased(node *yaml.Node) *yaml.Node {
 	return node
 }
 
-// wholeSeconds is a number of nanoseconds. In any other unit, it would be too round and too long.
-var wholeSeconds = regexp.MustCompile(`^[1-9][0-9]*0{9}$`)
+// nanoseconds is a number that would be too round and too long in any other unit, or a negative one, whose unit
+// does not matter.
+var nanoseconds = regexp.MustCompile(`^([1-9][0-9]*0{8}|-[0-9]+)$`)
 
 // scalar returns the text of a scalar. Numbers that YAML allows and that have one reading become what
 // the flag takes.
 func scalar(flag *kong.Flag, node *yaml.Node) string {
 	switch {
 	case flag.Target.Type() == reflect.TypeFor[time.Duration]():
-		if wholeSeconds.MatchString(node.Value) {
+		if nanoseconds.MatchString(node.Value) {
 			return node.Value + "ns"
 		}
 	case isInteger(flag) && node.ShortTag() == "!!float":

@@ -120,7 +120,7 @@ func (s *selection) visit(ctx context.Context, api *client.Client, each bool, vi
 func explainOldNode(ctx context.Context, api *client.Client, err error) error {
 	if errors.Is(err, client.ErrNotFound) {
 		if _, other := api.TrashUsages(ctx); errors.Is(other, client.ErrNotFound) {
-			return errors.New("this node runs a version without a trash")
+			return errors.New("this node runs a version without a trash: upgrade all nodes of the cluster first")
 		}
 	}
 	return err

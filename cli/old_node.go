@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/version"
+)
+
+// lacksFeature is what the nodes of earlier releases say of a route, a setting or a filter that they do not have.
+var lacksFeature = regexp.MustCompile(`^nothing is served|not served here|^unknown setting|^rules cannot be filtered by rse=|^Could not parse '/quarantine'`)
+
+// withUpgradeHint adds the node's version to an error if the node lacks what was asked for, and is older than this program.
+func withUpgradeHint(api *client.Client, err error) error {
+	var answered *client.Error
+	if !errors.As(err, &answered) {
+		return err
+	}
+	noRoute := answered.Class == "" && (answered.Status == http.StatusNotFound || answered.Status == http.StatusMethodNotAllowed)
+	if !noRoute && !lacksFeature.MatchString(answered.Message) {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), hintTimeout)
+	defer cancel()
+	if theirs, _ := api.Ping(ctx); isOlder(theirs, version.Number) {
+		return fmt.Errorf("%w\nthe node runs version %s, which may lack this: %w", err, visible(theirs), client.ErrNeedsUpgrade)
+	}
+	return err
+}
+
+// isOlder compares the first two numbers of versions. It reports false if either lacks them.
+func isOlder(one, other string) bool {
+	var a, b [2]int
+	_, errA := fmt.Sscanf(one, "%d.%d", &a[0], &a[1])
+	_, errB := fmt.Sscanf(other, "%d.%d", &b[0], &b[1])
+	return errA == nil && errB == nil && slices.Compare(a[:], b[:]) < 0
+}

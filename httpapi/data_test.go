@@ -172,6 +172,18 @@ func TestImportTakesAllOrNothing(t *testing.T) {
 	require.Equal(t, 1, strings.Count(got.Raw("ExceptionMessage"), "the first 20 mistakes: "))
 }
 
+// Scripts that convert the exports of information systems write numbers as texts, and the reverse.
+func TestImportReadsNumbersInTexts(t *testing.T) {
+	ts := newExchangeServer(t)
+	ts.Do("POST", "/import", `{"rses": {"A": {"availability": "6", "latitude": "46.2", "ASN": 513}, "B": {}},
+		"distances": {"A": {"B": {"distance": "3"}}, "B": {"A": {"ranking": "4"}}}}`).Want(t, 201, "")
+	for path, want := range map[string]string{
+		"/rses/A": `"availability_delete": ?false`, "/rses": `"ASN": ?"513"`, "/rses/A/distances/B": `"distance": ?3\b`, "/rses/B/distances/A": `"distance": ?4\b`,
+	} {
+		require.Regexp(t, want, ts.Do("GET", path, "").Want(t, 200, "").Body.String(), path)
+	}
+}
+
 func tooFar(n int) string {
 	all := map[string]any{}
 	for i := range n {

@@ -81,6 +81,9 @@ func (r *importReader) readRSE(name string, item rucio.Object) (err error) {
 	if string(item["rse_type"]) == `"UNKNOWN"` { // Rucio may say so
 		delete(item, "rse_type")
 	}
+	if item.Has("ASN") { // a text, which information systems write as a number
+		item["ASN"] = quotedNumber(item["ASN"])
+	}
 	if imported.Settings, err = rseSettings(item); err != nil {
 		return err
 	}
@@ -162,6 +165,9 @@ func (r *importReader) readDistances(source string, destinations rucio.Object) e
 		item, err := destinations.OptionalObject(name)
 		var distance uint32
 		if err == nil {
+			for key, value := range item {
+				item[key] = unquotedNumber(value)
+			}
 			distance, err = distanceOf(item)
 		}
 		if err := r.mistakes.Add(err, "distances", source, name); err != nil {

@@ -158,3 +158,11 @@ func unquotedNumber(value []byte) []byte {
 	}
 	return value
 }
+
+// quotedNumber returns a whole number as a text, and any other value unchanged.
+func quotedNumber(value []byte) []byte {
+	if len(bytes.Trim(value, "0123456789")) == 0 {
+		return []byte(`"` + string(value) + `"`)
+	}
+	return value
+}

@@ -75,7 +75,7 @@ func (c *conn) parse() (*http.Request, missing, error) {
 		return nil, missingBody, refuseIf(len(in)-len(rest)+length > maxPlain)
 	}
 	uri := string(target)
-	address, err := url.ParseRequestURI(uri)
+	address, err := parseTarget(uri)
 	if err != nil {
 		return nil, missingHead, errNotPlain
 	}
@@ -89,6 +89,19 @@ func (c *conn) parse() (*http.Request, missing, error) {
 	}
 	c.from, c.posted = c.to-len(rest)+length, method == http.MethodPost
 	return r, 0, nil
+}
+
+// parseTarget is url.ParseRequestURI, with a shortcut for a path that needs no escapes.
+func parseTarget(uri string) (*url.URL, error) {
+	for i := range len(uri) {
+		if c := uri[i]; !('a' <= c|0x20 && c|0x20 <= 'z' || '-' <= c && c <= '9' || c == '_') { // from - to 9 are also . and /
+			return url.ParseRequestURI(uri)
+		}
+	}
+	if uri == "" || uri[0] != '/' {
+		return url.ParseRequestURI(uri)
+	}
+	return &url.URL{Path: uri}, nil
 }
 
 // unused returns the part of the buffer that no request has used. Old clients send an empty line after

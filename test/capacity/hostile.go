@@ -135,7 +135,7 @@ func (c *hostileCmd) runPart(ctx context.Context, ann, eve *caller, number int, 
 			if err != nil {
 				panic(err) // the sequences have only maps, lists, texts and numbers
 			}
-			if status, _ := eve.sendText(sending, i, method, path, text); sending.Err() == nil {
+			if status, _ := eve.send(sending, i, method, path, text); sending.Err() == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				part.Statuses[status]++
@@ -198,13 +198,13 @@ func (f *fleet) logIn(ctx context.Context, account string) (*caller, error) {
 	return &caller{f, web, response.Header.Get("X-Rucio-Auth-Token")}, nil
 }
 
-// send returns the status of the response from a node, and an error for any but a success.
-func (c *caller) send(ctx context.Context, node int, method, path string, body any) (status int, err error) {
+// post returns an error for any response but a success.
+func (c *caller) post(ctx context.Context, node int, path string, body any) error {
 	text, err := encodeBody(ctx, body)
-	if err != nil {
-		return 0, err
+	if err == nil {
+		_, err = c.send(ctx, node, http.MethodPost, path, text)
 	}
-	return c.sendText(ctx, node, method, path, text)
+	return err
 }
 
 // encodeBody returns nothing for no body, and after the end of the context.
@@ -215,8 +215,8 @@ func encodeBody(ctx context.Context, body any) (text []byte, err error) {
 	return text, err
 }
 
-// sendText is send for a body that is encoded.
-func (c *caller) sendText(ctx context.Context, node int, method, path string, text []byte) (status int, err error) {
+// send returns the status of the response from a node, and an error for any but a success.
+func (c *caller) send(ctx context.Context, node int, method, path string, text []byte) (status int, err error) {
 	r, err := http.NewRequestWithContext(ctx, method, c.fleet.nodes[node%len(c.fleet.nodes)].url()+path, bytes.NewReader(text))
 	if err != nil {
 		return 0, err
@@ -236,13 +236,11 @@ func (c *caller) sendText(ctx context.Context, node int, method, path string, te
 }
 
 // write is the nth write of the other account in a part: a new dataset, or a rule on a file that the hostile account uses.
-func (c *caller) write(ctx context.Context, part, n int) (err error) {
+func (c *caller) write(ctx context.Context, part, n int) error {
 	name := fmt.Sprint("p", part, "d", n)
 	if n%10 != 9 {
-		_, err = c.send(ctx, n, http.MethodPost, "/dids/ann/"+name, object{"type": "DATASET"})
-		return err
+		return c.post(ctx, n, "/dids/ann/"+name, object{"type": "DATASET"})
 	}
 	file := object{"scope": "ann", "name": fmt.Sprint("f", n/10%victimFiles)}
-	_, err = c.send(ctx, n, http.MethodPost, "/rules", rulesOf("ann", []object{file}, name, false))
-	return err
+	return c.post(ctx, n, "/rules", rulesOf("ann", []object{file}, name, false))
 }

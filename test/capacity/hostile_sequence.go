@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"maps"
-	"net/http"
 	"strings"
 	"sync"
 )
@@ -157,7 +156,7 @@ func prepareHostile(ctx context.Context, f *fleet) (ann, eve *caller, err error)
 	root, err := f.logIn(ctx, "root")
 	post := func(path string, body any) {
 		if err == nil {
-			_, err = root.send(ctx, 0, http.MethodPost, path, body)
+			err = root.post(ctx, 0, path, body)
 		}
 	}
 	post("/rses/"+hostileRSE, object{})

@@ -21,6 +21,7 @@ type Get struct {
 	Arguments   []string `arg:"" name:"did-then-folder" sep:"none" help:"Files, datasets or containers as SCOPE:NAME, and then the folder to write to."`
 	RSEs        string   `name:"rses" env:"-" help:"RSE expression of where to read; everywhere by default." placeholder:"EXPRESSION"`
 	Overwrite   bool     `env:"-" help:"Replace files in the folder that have other content."`
+	SkipMD5     bool     `name:"skip-md5" env:"-" help:"Check downloads only by their Adler-32 if they have one. That is faster, but misses some edits."`
 	IgnoreLost  bool     `env:"-" help:"Succeed although the scope has lost files, which may have been in the dataset."`
 	Options     options  `embed:""`
 }

@@ -190,12 +190,16 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 	if err != nil {
 		return filetree.Sums{}, err
 	}
+	want := sumsOf(f)
+	if d.SkipMD5 && want.Adler32 != "" {
+		want.MD5 = ""
+	}
 	for attempt := 1; ; attempt++ {
 		had := p.size
 		if !hasChecksum(f) || had > int64(f.Bytes) {
 			had = 0
 		}
-		sum := newDigest(sumsOf(f))
+		sum := newDigest(want)
 		err := d.storages.use(ctx, from.rse, replica, func(ctx context.Context, w *watch) error { return d.read(ctx, w, replica, p, had, sum) })
 		if err == nil {
 			return sum.sums(), nil

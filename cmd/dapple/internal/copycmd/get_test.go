@@ -268,6 +268,10 @@ func TestGetChecksTheMD5(t *testing.T) {
 	tree{"lab/file": "bab"}.write(t, server.disk) // the same Adler-32
 	require.Contains(t, l.dapple(cli.ExitFailure, "get", "lab:all", target), "its MD5 is")
 	tree{}.requireOnDisk(t, target)
+
+	l.dapple(0, "get", "lab:all", target, "--skip-md5")
+	tree{"lab/file": "abc"}.write(t, server.disk)
+	require.Contains(t, l.dapple(cli.ExitFailure, "get", "lab:all", t.TempDir(), "--skip-md5"), "its Adler-32 is")
 }
 
 func TestStorageHostsNameTheServerThatIsAsked(t *testing.T) {

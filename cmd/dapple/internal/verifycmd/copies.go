@@ -102,7 +102,7 @@ func (r *run) found(file client.DIDName, rse string, result mover.Result, cause 
 func (r *run) advise(s *cli.Streams, result *summary) {
 	wait := "dapple rule wait " + locations.Quote(r.did.Scope+":"+r.did.Name)
 	if left := r.right.Load() - result.Recorded; left > 0 {
-		why := []string{"that needs an administrator or a mover of the RSE"}
+		why := []string{"that needs an administrator or a mover of the RSE, in a cluster whose nodes are all upgraded"}
 		if folder, found := r.unrecorded.Load().(string); found {
 			why = append(why, "--folder "+locations.Quote(folder))
 		}

@@ -15,14 +15,14 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
-// Names are those of the experiment: 60 characters, all different, at two RSEs that are not the same.
+// Names are those of the experiment: 60 or 83 characters, all different, at two RSEs that are not the same.
 func TestNames(t *testing.T) {
 	seen, use := map[string]bool{}, map[int]int{}
 	for d := range 20000 {
 		name := datasetName(d)
 		require.False(t, seen[name], name)
 		seen[name] = true
-		require.Len(t, fileName(d, 999), 60)
+		require.Len(t, fileName(d, 999), []int{60, 83}[d%2])
 		first, second := places(d)
 		require.NotEqual(t, first, second)
 		use[first]++

@@ -86,7 +86,7 @@ func loadDatasets(ctx context.Context, clients []*client.Client, from, to int) (
 	return time.Since(start), err
 }
 
-// loadDataset makes a dataset of new files at one RSE, and registers them at a second one. If an earlier run
+// loadDataset registers new files at one RSE, and attaches them to a new dataset at a second one. If an earlier run
 // may have made some of it, excused is ErrConflict.
 func loadDataset(ctx context.Context, c *client.Client, d int, excused error) error {
 	files := datasetOf(d)
@@ -95,15 +95,15 @@ func loadDataset(ctx context.Context, c *client.Client, d int, excused error) er
 	if err := c.AddDID(ctx, dataset, "DATASET"); err != nil && !errors.Is(err, excused) {
 		return fmt.Errorf("add dataset %d: %w", d, err)
 	}
+	if err := c.AddReplicas(ctx, rseName(second), files); err != nil {
+		return fmt.Errorf("register files of dataset %d: %w", d, err)
+	}
 	attached := make([]client.AttachedFile, len(files))
 	for i := range files {
 		attached[i] = client.AttachedFile{Scope: scope, Name: files[i].Name, Bytes: &files[i].Bytes, Adler32: files[i].Adler32}
 	}
 	if err := c.AttachAt(ctx, dataset, rseName(first), attached); err != nil && !errors.Is(err, excused) {
 		return fmt.Errorf("attach files to dataset %d: %w", d, err)
-	}
-	if err := c.AddReplicas(ctx, rseName(second), files); err != nil {
-		return fmt.Errorf("register files of dataset %d: %w", d, err)
 	}
 	return nil
 }

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"strconv"
 
@@ -23,12 +25,20 @@ func datasetName(d int) string {
 	return fmt.Sprintf("data18_13TeV.%08d.physics_Main.AOD.r13286", d*runStep%runs)
 }
 
-// fileName is the name of a file in a dataset: 60 characters.
-func fileName(d, i int) string { return nameIn(datasetName(d), i) }
+// fileName is the name of a file in a dataset. In every other dataset it has a number, and in the rest its GUID.
+func fileName(d, i int) string { return nameIn(datasetName(d), d, i) }
 
 // nameIn does without fmt, because the load shares its processors with the nodes.
-func nameIn(dataset string, i int) string {
+func nameIn(dataset string, d, i int) string {
+	if d%2 == 1 {
+		return dataset + "." + guidOf(d, i) + ".root"
+	}
 	return dataset + "._" + strconv.Itoa(1_000_000 + i)[1:] + ".root.1"
+}
+
+func guidOf(d, i int) string {
+	n := scatter(^uint64(d*datasetFiles + i))
+	return hex.EncodeToString(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, n), scatter(n)))
 }
 
 // places are the two RSEs of a dataset.
@@ -37,13 +47,13 @@ func places(d int) (first, second int) {
 	return first, (first + 1 + int(scatter(uint64(d))%(rseCount-1))) % rseCount
 }
 
-// datasetOf makes the files of a dataset with sizes and checksums that do not repeat, since what repeats compresses.
+// datasetOf makes the files of a dataset with sizes, checksums and GUIDs that do not repeat, since what repeats compresses.
 func datasetOf(d int) []client.NewFile {
 	files, dataset := make([]client.NewFile, datasetFiles), datasetName(d)
 	for i := range files {
 		n := scatter(uint64(d*datasetFiles + i))
 		adler32 := strconv.FormatUint(1<<32|n&(1<<32-1), 16)[1:]
-		files[i] = client.NewFile{Scope: scope, Name: nameIn(dataset, i), Bytes: 100_000_000 + n>>32, Adler32: adler32}
+		files[i] = client.NewFile{Scope: scope, Name: nameIn(dataset, d, i), Bytes: 100_000_000 + n>>32, Adler32: adler32, Meta: map[string]any{"guid": guidOf(d, i)}}
 	}
 	return files
 }

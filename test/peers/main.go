@@ -15,7 +15,8 @@ import (
 
 // options are the command line.
 type options struct {
-	Workloads []string `arg:"" optional:"" name:"workload" help:"Workloads to run; all where none is named."`
+	Workloads []string `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large."`
+	Files     int      `default:"5000000" help:"Files of lookup-large, with two replicas each."`
 	Rounds    int      `short:"r" default:"5" help:"How often each is measured."`
 	Seconds   int      `short:"d" default:"10" help:"Seconds of each measurement."`
 	Systems   []string `short:"s" help:"Systems to measure, with commas between them; all where none is named."`
@@ -37,6 +38,9 @@ func (c *options) Run(ctx context.Context) error {
 	chosen, err := chosenWorkloads(c.Workloads)
 	if err != nil {
 		return err
+	}
+	for i := range chosen {
+		chosen[i].files = max(c.Files, 1)
 	}
 	systems, left, err := c.systems(ctx)
 	if err != nil {

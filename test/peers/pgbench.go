@@ -71,10 +71,17 @@ func preparePostgres(ctx context.Context, url string, seed bool) error {
 
 // measure runs a workload with pgbench against the primary.
 func (p postgresPrograms) measure(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
-	if err := preparePostgres(ctx, n.urls[0], w.name == "lookup" || w.name == "list"); err != nil {
+	var err error
+	script, items := pgbenchScript(w.name)
+	if w.name == lookupLarge {
+		script, err = prepareLargePostgres(ctx, n, w)
+		items = 1
+	} else {
+		err = preparePostgres(ctx, n.urls[0], w.name == "lookup" || w.name == "list")
+	}
+	if err != nil {
 		return httpload.Result{}, err
 	}
-	script, items := pgbenchScript(w.name)
 	if err := p.pgbench(ctx, n, w, script, d); err != nil {
 		return httpload.Result{}, err
 	}

@@ -38,7 +38,7 @@ func TestPostgresScripts(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, preparePostgres(t.Context(), n.urls[0], true))
 		rows := known
-		for i, name := range s.runs {
+		for i, name := range []string{"register", "register-bulk", "lookup", "list"} {
 			script, items := pgbenchScript(name)
 			file := filepath.Join(folder, name+".sql")
 			require.NoError(t, os.WriteFile(file, []byte(script+"\n"), 0o600))

@@ -25,7 +25,9 @@ type workload struct {
 	oneNode bool // all clients ask one node of three
 	half    bool // at half of the rate that a closed loop came to just before
 	metric  metric
-	meter   *meter // of the measurement in progress
+	files   int           // of lookupLarge
+	idle    time.Duration // for which the servers must be idle after its load
+	meter   *meter        // of the measurement in progress
 }
 
 // metric is what a row shows of a result.
@@ -58,6 +60,7 @@ func allWorkloads() []workload {
 		{name: "register-bulk", title: "bulk write", clients: 8, metric: itemsPerSecond()},
 		{name: "rules", title: "a rule for one file that has its copy", clients: 64, metric: requestsPerSecond()},
 		{name: "lookup", title: "single read, one node of three", clients: 64, oneNode: true, metric: requestsPerSecond()},
+		{name: lookupLarge, title: "single read at real size, one node of three", clients: 64, oneNode: true, metric: requestsPerSecond(), idle: 15 * time.Second},
 		{name: "list", title: "10,000 rows in one answer", clients: 1, oneNode: true, metric: median()},
 		{name: "state", title: "changes of state", clients: 8, metric: itemsPerSecond()},
 		{name: "delete", title: "deletion", clients: 8, metric: itemsPerSecond()},
@@ -67,11 +70,11 @@ func allWorkloads() []workload {
 	}
 }
 
-// chosenWorkloads returns those that are named, all where none is.
+// chosenWorkloads returns those that are named, or else all but lookupLarge, whose load takes minutes.
 func chosenWorkloads(names []string) ([]workload, error) {
 	all := allWorkloads()
 	if len(names) == 0 {
-		return all, nil
+		return slices.DeleteFunc(all, func(w workload) bool { return w.name == lookupLarge }), nil
 	}
 	var chosen []workload
 	for _, name := range names {

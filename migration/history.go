@@ -45,9 +45,9 @@ func (r *run) compareHistory(from, to fields) map[string]any {
 	return past
 }
 
-// isPast reports whether a time is over a minute ago: a clock that is a little slow does not take it for the
-// future, which the target refuses. New items get the current time anyway.
-func isPast(at string) bool { return at != "" && time.Since(parseTime(at)) > tolerance }
+// isPast reports whether a time is over half a minute ago: a clock that is a little slow does not take it for the
+// future, which the target refuses. New items get the current time instead, which counts as equal even if the request is slow.
+func isPast(at string) bool { return at != "" && time.Since(parseTime(at)) > tolerance/2 }
 
 // count returns a number of a DID, 0 if it has none.
 func (f fields) count(key string) (n int64) {

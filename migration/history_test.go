@@ -3,6 +3,7 @@ package migration
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -49,4 +50,11 @@ func TestHistory(t *testing.T) {
 	require.Equal(t, []Difference{{kindFile, "data:a", Update, "created_at, updated_at"}}, p.differences(t))
 	p.copied(t)
 	requirePast("a", map[string]string{keyCreated: first, keyAccessed: third})
+}
+
+// A time that is left out must still count as equal when the target has written its own.
+func TestRecentTimeIsCopied(t *testing.T) {
+	r := &run{system: system{past: []string{keyCreated}}}
+	made := time.Now().Add(-50 * time.Second).UTC().Format(timeLayouts[0])
+	require.Equal(t, map[string]any{keyCreated: made}, r.history(fields{keyCreated: []byte(`"` + made + `"`)}))
 }

@@ -17,9 +17,12 @@ const (
 	whyPin     = "added in Rucio to keep a stored file that may have a tombstone there"
 )
 
-// doubt is a replica that needs a pin. If was is set, the replica has that state in Rucio and is to get the other one. The state changes
+// doubt is a replica that needs a pin. If was is set, the replica has that state in Rucio and is to become available. The state changes
 // only together with the pin, because it is all that tells a later run of the tombstone.
-type doubt struct{ was, state string }
+type doubt struct {
+	was       string
+	temporary bool // it is to be temporarily unavailable in the end
+}
 
 // pinKey has parentheses so that it differs from an ordinary rule, which a lost file keeps without its lock.
 func (r *run) pinKey(at spot) ruleKey { return ruleKey{at.file, r.self, "(" + at.rse + ")", 1} }
@@ -108,8 +111,8 @@ func (g *guard) pinOne(ctx context.Context, at spot, d doubt) error {
 	switch {
 	case d.was != "" && err != nil && !errors.Is(err, errPinWaits):
 		return errors.Join(err, g.setState(context.WithoutCancel(ctx), at, d.was))
-	case d.state == stateTemporary:
-		return errors.Join(err, g.setState(ctx, at, d.state))
+	case d.temporary:
+		return errors.Join(err, g.setState(ctx, at, stateTemporary))
 	}
 	return err
 }

@@ -67,17 +67,21 @@ func (r *run) compareReplica(b *fileBatch, at spot, meta fields, want replica, p
 		}
 		return
 	}
-	if state == stateBeingDeleted { // only after the rules that lock it have ended
+	r.changeState(b, at, want, is, change)
+}
+
+// changeState notes the new state of a replica for the step at which it is safe.
+func (r *run) changeState(b *fileBatch, at spot, want, is replica, change client.NewState) {
+	switch {
+	case want.state == stateBeingDeleted: // only after the rules that lock it have ended
 		r.later(rankReplica, removal{kind: kindReplica, item: at.String(), do: func(ctx context.Context) error {
 			return r.target.UpdateStates(ctx, at.rse, []client.NewState{change})
 		}})
-		return
+	case r.system.rucio && want.isThere() && useOf(want) == useKept && !is.isThere() && is.state != stateCopying:
+		r.doubted.put(at, doubt{was: is.state, temporary: change.State == stateLetters[stateTemporary]})
+	default:
+		b.setState(at, is, change)
 	}
-	if r.system.rucio && want.isThere() && useOf(want) == useKept && !is.isThere() && is.state != stateCopying {
-		r.doubted.put(at, doubt{is.state, state})
-		return
-	}
-	b.setState(at, is, change)
 }
 
 // waitsToo reports whether the target's replica is in another state only because the target has begun to deal with it.

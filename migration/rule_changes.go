@@ -252,7 +252,7 @@ func (r *run) noteRule(p rulePair) {
 		"the rule that it waits for is satisfied or missing at the target: it does not end by itself": p.cannotWait(),
 		"it no longer belongs to its subscription":                                                    want.Subscription != "" && is.Subscription == "",
 		"stuck at the source; the target tries again":                                                 want.State == "STUCK" && is.State != want.State,
-		"it waits for copies at the source; the target chooses and makes its own":                     want.State == "REPLICATING" && is.State != want.State,
+		"it waits for copies at the source; the target chooses and makes its own":                     want.State == ruleReplicating && is.State != want.State,
 		"it waits for approval at the source, but not at the target":                                  want.State == ruleWaiting && is.State != want.State,
 		"ignore_availability differs, because RSEs are closed or no request changes it":               want.IgnoreAvailability != is.IgnoreAvailability,
 		"Rucio's API does not set eol_at":                                                             r.system.rucio && !sameTime(want.EndOfLife, is.EndOfLife),

@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	ruleInject = "INJECT"
+	ruleInject      = "INJECT"
+	ruleReplicating = "REPLICATING"
 
 	// lockPause is how long a rule gets no new lock before it counts as complete. lockPoll is how often it is asked.
 	lockPause = 3 * time.Second
@@ -20,7 +21,7 @@ func countLocks(rule *client.Rule) int64 {
 }
 
 // awaitLocks waits until a rule of the target has locked its files, and reports whether it may be suspended now. Both servers lock the
-// files of a large rule in the background, and no more once it is suspended. Neither tells when it has finished: lacksLocks checks that.
+// files of a large rule in the background, and no more once it is suspended. Neither always tells when it has finished: lacksLocks checks that.
 func (r *run) awaitLocks(ctx context.Context, p rulePair) (bool, error) {
 	for n, since := int64(-1), time.Now(); ; {
 		is, err := r.target.GetRule(ctx, p.is.ID)
@@ -31,6 +32,7 @@ func (r *run) awaitLocks(ctx context.Context, p rulePair) (bool, error) {
 			return is.State != ruleInject, nil
 		case is.State == ruleOK || is.State != ruleInject && countLocks(&is) == countLocks(&p.want.Rule):
 			return true, nil
+		case is.State == ruleReplicating && is.LocksReplicating == 0: // it waits for no copy, so it has files to lock
 		case countLocks(&is) != n:
 			n, since = countLocks(&is), time.Now()
 		case time.Since(since) > lockPause:

@@ -126,8 +126,8 @@ class Trip:
         second = self.copy_back(cluster)
         self.judge("way back", [*exit_code(first, 0, 1), *exit_code(second, 0, 1)])
 
-        # The undertaker needs a second cycle for a dataset in a container.
-        self.rucio.run("injector", "transmogrifier", "evaluator", "cleaner", "undertaker", "undertaker", "evaluator", "reaper")
+        # For a dataset in a container, the undertaker needs a second cycle after the evaluator.
+        self.rucio.run("injector", "transmogrifier", "evaluator", "cleaner", "undertaker", "evaluator", "undertaker", "reaper")
         # Rucio would have deleted these without any migration.
         doomed = {replica.location for replica in before.replicas if replica.doomed or replica.released}
         unused = {replica.location for replica in before.replicas if replica.released or not replica.locked and replica.tombstone}

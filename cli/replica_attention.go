@@ -148,7 +148,7 @@ func (l *replicaListWaitingCmd) Run(ctx context.Context, s *Streams) error {
 func (l *replicaListWaitingCmd) copies(ctx context.Context, api *client.Client) iter.Seq2[waitingCopy, error] {
 	return func(yield func(waitingCopy, error) bool) {
 		for _, state := range []string{"STUCK", "REPLICATING"} {
-			for rule, err := range api.ListRules(ctx, map[string]string{"state": state}) {
+			for rule, err := range l.rules(ctx, api, state) {
 				if err != nil {
 					yield(waitingCopy{}, err)
 					return
@@ -167,6 +167,27 @@ func (l *replicaListWaitingCmd) copies(ctx context.Context, api *client.Client) 
 						return
 					}
 				}
+			}
+		}
+	}
+}
+
+// rules yields the rules in a state that may wait for copies to the RSE. If the node refuses that filter, because it does
+// not know the filter or the RSE, it yields all rules in the state.
+func (l *replicaListWaitingCmd) rules(ctx context.Context, api *client.Client, state string) iter.Seq2[client.Rule, error] {
+	all := api.ListRules(ctx, map[string]string{"state": state})
+	if l.RSE == "" {
+		return all
+	}
+	return func(yield func(client.Rule, error) bool) {
+		begun := false
+		for rule, err := range api.ListRules(ctx, map[string]string{"state": state, "rse": l.RSE}) {
+			if err != nil && !begun {
+				all(yield)
+				return
+			}
+			if begun = true; !yield(rule, err) {
+				return
 			}
 		}
 	}

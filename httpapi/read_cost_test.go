@@ -68,3 +68,18 @@ func TestRulesAreReadOnceForAllSubscriptions(t *testing.T) {
 	require.Greater(t, records, int64(rules))
 	require.Less(t, records, int64(3*rules))
 }
+
+// The record of a file names its first dataset, so the list of a scope needs no scan to leave the file out.
+func TestListOfAScopeSkipsFilesByTheirHome(t *testing.T) {
+	ts := newReplicaServer(t)
+	files := make([]string, 100)
+	for i := range files {
+		files[i] = fmt.Sprintf(`{"scope": "s", "name": "f%03d", "bytes": 1, "adler32": "0cc737eb"}`, i)
+	}
+	for _, name := range []string{"set2", "set1"} {
+		ts.Do("POST", "/dids/s/"+name, `{"type": "DATASET", "rse": "ONE", "dids": [`+strings.Join(files, ",")+`]}`).Want(t, 201, "")
+	}
+	body, records := ts.scannedBy("/dids/s/")
+	require.NotContains(t, body, `"f0`)
+	require.Less(t, records, int64(150))
+}

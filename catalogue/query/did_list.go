@@ -1,6 +1,7 @@
 package query
 
 import (
+	"bytes"
 	"iter"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -37,6 +38,9 @@ func InScope(v kv.View, scope string, recursive bool) iter.Seq2[ListedDID, error
 		for d, err := range recordsIn(v, low, kv.PrefixEnd(low)) {
 			if err != nil {
 				return err
+			}
+			if !hiding.Any && bytes.HasPrefix(d.Home, low[1:]) { // spares most files a scan of their parents
+				continue
 			}
 			top := true
 			err = hiding.ScanParentRefs(v, d.ref, d.DID, func(parent kv.Ref) (bool, error) {

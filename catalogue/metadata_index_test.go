@@ -64,7 +64,7 @@ func (m *indexModel) change() {
 	case 0, 1, 2, 3:
 		add, remove := &command.AddReplicas{Rse: "ONE"}, &command.DeleteReplicas{Rse: "ONE"}
 		for _, n := range m.Perm(60)[:[]int{2, 55}[m.IntN(2)]] {
-			name := fmt.Sprintf("n%02d", n)
+			name = fmt.Sprintf("n%02d", n)
 			if _, d, err := did.Find(s.tx, scope, name); err != nil {
 				add.Files = append(add.Files, &command.NewFile{Scope: scope, Name: name, Bytes: 1, Adler32: "0cc737eb", Meta: m.meta(true)})
 			} else if d.Type == command.TypeFile {

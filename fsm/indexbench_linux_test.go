@@ -77,6 +77,7 @@ func BenchmarkMetadataIndex(b *testing.B) {
 }
 
 func processTime(b *testing.B, work func()) time.Duration {
+	b.Helper()
 	var before, after syscall.Rusage
 	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &before))
 	work()

@@ -26,6 +26,16 @@ func (s *Search) terms(v kv.View) (terms []metaindex.Term, err error) {
 	return terms, nil
 }
 
+// sourceOf returns a scan of DIDs that skips those without any of the terms, or none if there are no terms.
+func sourceOf(terms []metaindex.Term) kv.Source {
+	if terms == nil {
+		return kv.View.Scan
+	}
+	return func(v kv.View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
+		return metaindex.Scan(v, terms, low, high, visit)
+	}
+}
+
 // indexed returns a condition that asks for one value of a key with an index, or nil. It prefers the GUID.
 func (g *conditionGroup) indexed(v kv.View) (best *condition, err error) {
 	for i := range g.conditions {

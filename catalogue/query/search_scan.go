@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -54,14 +53,8 @@ func (s *Search) scan(v kv.View, scope uint32, proceed func() error, visit func(
 			return next()
 		})
 	}
-	source := kv.View.Scan
-	if terms != nil {
-		source = func(v kv.View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
-			return metaindex.Scan(v, terms, low, high, visit)
-		}
-	}
 	low, high := s.bounds(kv.TableDID, scope)
-	return kv.ScanFrom(v, source, low, high, func(key, value []byte) (bool, error) {
+	return kv.ScanFrom(v, sourceOf(terms), low, high, func(key, value []byte) (bool, error) {
 		ref, err := kv.ParseRef(key[1:])
 		if err != nil {
 			return false, err

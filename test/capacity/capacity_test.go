@@ -216,13 +216,17 @@ func requireOverloaded(t *testing.T, c common) {
 
 func requirePages(t *testing.T, c common) {
 	t.Helper()
-	ask := &pagesCmd{common: c, Files: 100 * datasetFiles, Rules: 300, Clients: 2, Times: 1, Parts: 1, Nodes: 1, Tabs: 2, Watch: time.Second, Burst: 2}
+	ask := &pagesCmd{common: c, Files: 100 * datasetFiles, Rules: 300, Clients: 2, Times: 1, Parts: 1, Nodes: 1, Tabs: 2, Watch: time.Second, Burst: 2, Reads: true}
 	require.NoError(t, ask.Run(t.Context()))
 	var asked pagesReport
 	report(t, c, &asked)
 	require.Greater(t, len(asked.Pages), 50)
 	for _, page := range asked.Pages {
 		require.Less(t, page.Status, 400, page.Path)
+	}
+	require.Greater(t, len(asked.Reads), 150)
+	for _, read := range asked.Reads {
+		require.Contains(t, []int{0, 200, 303, 400, 404}, read.Status, read.Path)
 	}
 	require.Len(t, asked.Tabs, 3)
 	require.Equal(t, map[int]int{200: 2}, asked.Burst.Status)

@@ -32,11 +32,13 @@ type pagesCmd struct {
 	Tabs    int           `default:"10" help:"Browser tabs that show the overview, for --watch."`
 	Watch   time.Duration `default:"1m" help:"How long to let one tab show the overview, and then all of them; 0 for not at all."`
 	Burst   int           `default:"20" help:"How many clients ask for the slowest page at the same time; 0 for none."`
+	Reads   bool          `help:"Also measure each read route and the commands that read, most of them about one small RSE or dataset."`
 }
 
 // pagesReport is what is written as JSON.
 type pagesReport struct {
 	Pages []pageTimes `json:"pages"`
+	Reads []pageTimes `json:"reads,omitempty"`
 	Tabs  []tabsCost  `json:"tabs,omitempty"`
 	Burst *burst      `json:"burst,omitempty"`
 	Nodes []nodeSample
@@ -94,6 +96,11 @@ func (c *pagesCmd) Run(ctx context.Context) (err error) {
 	}
 	if report.Pages, err = c.askAll(ctx, b, paths); err != nil {
 		return err
+	}
+	if c.Reads {
+		if report.Reads, err = c.readAll(ctx, b, clients[0]); err != nil {
+			return err
+		}
 	}
 	if err := c.load(ctx, b, &report); err != nil {
 		return err

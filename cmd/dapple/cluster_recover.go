@@ -93,8 +93,12 @@ func showRemains(w io.Writer, r *node.Remains) error {
 		}
 	}
 	text := fmt.Sprintf("node %s of cluster %s, which had %d voters\n", r.Node, r.Cluster, voters)
-	text += fmt.Sprintf("It has everything up to index %d of term %d. Its state is from %s, and the log has up to %d entries after that.\n",
-		r.Last.Index, r.Last.Term, r.Written.Format(time.RFC3339), r.Last.Index-r.Applied)
+	state := "Its state is from " + r.Written.Format(time.RFC3339)
+	if r.Written.Unix() <= 0 { // a young node that was killed before its first flush
+		state = "Its state is still empty"
+	}
+	text += fmt.Sprintf("It has everything up to index %d of term %d. %s, and the log has up to %d entries after that.\n",
+		r.Last.Index, r.Last.Term, state, r.Last.Index-r.Applied)
 	if r.Committed.Index > r.Last.Index {
 		text += fmt.Sprintf("LOST: entries %d to %d. They were acknowledged, and this folder does not have them.\n",
 			r.Last.Index+1, r.Committed.Index)

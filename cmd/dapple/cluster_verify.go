@@ -102,9 +102,13 @@ func (v *clusterVerifyCmd) folder(ctx context.Context, s *cli.Streams) error {
 		result.Damage = append(result.Damage, damage.Error())
 	}
 	return v.report(s.Out, result, err, func(w io.Writer) error {
-		_, err := fmt.Fprintf(w, "%s\n  node %s of cluster %s, log entries %d to %d\n  state at index %d of term %d, last write at %s\n  digest %s\n"+
+		written := "last write at " + found.Written.Format(time.RFC3339)
+		if found.Written.Unix() <= 0 {
+			written = "all writes are still in the log"
+		}
+		_, err := fmt.Fprintf(w, "%s\n  node %s of cluster %s, log entries %d to %d\n  state at index %d of term %d, %s\n  digest %s\n"+
 			"The data folder is whole.\n",
-			v.Target, found.Node, found.Cluster, found.FirstEntry, found.LastEntry, found.Index, found.Term, found.Written.Format(time.RFC3339), found.Digest)
+			v.Target, found.Node, found.Cluster, found.FirstEntry, found.LastEntry, found.Index, found.Term, written, found.Digest)
 		return err
 	})
 }

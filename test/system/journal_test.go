@@ -30,6 +30,7 @@ func TestJournalOfAKilledNode(t *testing.T) {
 		require.NoError(t, os.CopyFS(node.dir, os.DirFS(killed)))
 	}
 
+	require.NotContains(t, mustRun(t, "cluster", "verify", killed), "1970-")
 	t.Run("releases", func(t *testing.T) {
 		onlyLong(t) // it builds the releases
 		for _, release := range compat.Releases() {
@@ -50,7 +51,7 @@ func TestJournalOfAKilledNode(t *testing.T) {
 	code, said := node.ended(t)
 	require.Equal(t, exitIncomplete, code, said)
 	require.Contains(t, said, "raft.journal is lost")
-	mustRun(t, "cluster", "recover", "--data-dir", node.dir, "--yes")
+	require.NotContains(t, mustRun(t, "cluster", "recover", "--data-dir", node.dir, "--yes"), "1970-")
 	node.start()
 	c.waitReady(node)
 	node.terminate()

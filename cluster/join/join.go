@@ -164,6 +164,10 @@ func (j *Joiner) announceOnce() bool {
 		if err != nil {
 			j.Log.Debug("address not announced", "to", address, "error", err)
 			j.placed(err)
+			// Only a leader that has just been elected refuses without words. Other members could only ask it too.
+			if command.CodeOf(err) == command.CodeNotReady && err.Error() == "" {
+				return false
+			}
 			continue
 		}
 		j.placed(nil)

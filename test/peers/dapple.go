@@ -20,7 +20,7 @@ const (
 func dapple(binary string) system {
 	return system{
 		name: "dapple",
-		runs: []string{"register", "register-bulk", "rules", "lookup", lookupLarge, "list", "state", "delete", "exists", "mixed", "register-half"},
+		runs: []string{"register", "register-bulk", "rules", "lookup", lookupLarge, "list", "list-binary", "state", "delete", "exists", "mixed", "register-half"},
 		start: func(ctx context.Context, folder string) (*nodes, error) {
 			return startCluster(ctx, folder, "/readyz", func(m member) (env, command []string) {
 				node := testnode.Node{Name: m.name, Dir: m.folder, HTTP: m.client, Cluster: m.peer, Join: m.peers}
@@ -28,8 +28,11 @@ func dapple(binary string) system {
 			})
 		},
 		measure: func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
-			if w.name == lookupLarge {
+			switch w.name {
+			case lookupLarge:
 				return measureLarge(ctx, n, w, d)
+			case "list-binary":
+				return measureBinaryList(ctx, n, w, d)
 			}
 			cfg := bench.Config{Clients: w.clients, Duration: d, Warmup: warmup}
 			if w.name == "delete" {

@@ -45,7 +45,7 @@ func largeRSE(number int) string { return fmt.Sprintf("SITE_%d", number%largeRSE
 
 // measureLarge loads Dapple, waits until it is idle, and looks up random files.
 func measureLarge(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
-	c, err := client.New(client.Config{URLs: n.urls, Account: "root", User: "bench", Password: "bench", Attempts: 60})
+	c, err := connect(n)
 	if err != nil {
 		return httpload.Result{}, err
 	}
@@ -53,17 +53,48 @@ func measureLarge(ctx context.Context, n *nodes, w workload, d time.Duration) (h
 	if err := errors.Join(loadLarge(ctx, c, w.files), n.awaitIdle(ctx, w.idle)); err != nil {
 		return httpload.Result{}, err
 	}
-	clients := w.users(n.urls, nil, func(number int) httpload.Generator {
+	return w.runAs(ctx, c, n, d, "*/*", func(number int) httpload.Generator {
 		numbers := random(number)
 		return func(r *httpload.Request) bool {
 			r.Set(http.MethodGet, 1, 1, "/replicas/bench/"+largeName(numbers.IntN(w.files)))
 			return true
 		}
 	})
-	token := c.Token()
+}
+
+// measureBinaryList lists a dataset of such files in Dapple's binary format.
+func measureBinaryList(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
+	c, err := connect(n)
+	if err != nil {
+		return httpload.Result{}, err
+	}
+	defer c.Close()
+	dataset, files := client.DIDName{Scope: "bench", Name: "all"}, make([]client.DIDName, known)
+	for i := range files {
+		files[i] = client.DIDName{Scope: "bench", Name: largeName(i)}
+	}
+	if err := errors.Join(loadLarge(ctx, c, known), c.AddDID(ctx, dataset, "DATASET"), c.Attach(ctx, dataset, files), n.awaitIdle(ctx, w.idle)); err != nil {
+		return httpload.Result{}, err
+	}
+	return w.runAs(ctx, c, n, d, "application/vnd.dapple.replicas+protobuf", func(int) httpload.Generator {
+		return func(r *httpload.Request) bool {
+			r.Set(http.MethodGet, known, 0, "/replicas/bench/all")
+			return true
+		}
+	})
+}
+
+func connect(n *nodes) (*client.Client, error) {
+	return client.New(client.Config{URLs: n.urls, Account: "root", User: "bench", Password: "bench", Attempts: 60})
+}
+
+// runAs runs a workload with the token of a client.
+func (w workload) runAs(ctx context.Context, c *client.Client, n *nodes, d time.Duration, accept string, generate func(int) httpload.Generator) (httpload.Result, error) {
+	clients, token := w.users(n.urls, nil, generate), c.Token()
 	for i := range clients {
 		clients[i].Prepare = func(_ context.Context, header *fasthttp.RequestHeader) error {
 			header.Set("X-Rucio-Auth-Token", token)
+			header.Set("Accept", accept)
 			return nil
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/internal/httpload"
@@ -77,7 +78,7 @@ func (p postgresPrograms) measure(ctx context.Context, n *nodes, w workload, d t
 		script, err = prepareLargePostgres(ctx, n, w)
 		items = 1
 	} else {
-		err = preparePostgres(ctx, n.urls[0], w.name == "lookup" || w.name == "list")
+		err = preparePostgres(ctx, n.urls[0], w.name == "lookup" || strings.HasPrefix(w.name, "list"))
 	}
 	if err != nil {
 		return httpload.Result{}, err

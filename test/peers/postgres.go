@@ -27,7 +27,7 @@ func postgres() (system, error) {
 	}
 	account, err := postgresAccount()
 	return system{
-		name: "postgres", runs: []string{"register", "register-bulk", "lookup", "list", lookupLarge}, measure: programs.measure,
+		name: "postgres", runs: []string{"register", "register-bulk", "lookup", "list", "list-binary", lookupLarge}, measure: programs.measure,
 		start: func(ctx context.Context, folder string) (*nodes, error) { return programs.start(ctx, folder, account) },
 	}, err
 }

@@ -62,6 +62,7 @@ func allWorkloads() []workload {
 		{name: "lookup", title: "single read, one node of three", clients: 64, oneNode: true, metric: requestsPerSecond()},
 		{name: lookupLarge, title: "single read at real size, one node of three", clients: 64, oneNode: true, metric: requestsPerSecond(), idle: 15 * time.Second},
 		{name: "list", title: "10,000 rows in one answer", clients: 1, oneNode: true, metric: median()},
+		{name: "list-binary", title: "the same in Dapple's binary format", clients: 1, oneNode: true, metric: median(), idle: time.Second},
 		{name: "state", title: "changes of state", clients: 8, metric: itemsPerSecond()},
 		{name: "delete", title: "deletion", clients: 8, metric: itemsPerSecond()},
 		{name: "exists", title: "existence of 1,000 files", clients: 8, metric: itemsPerSecond()},

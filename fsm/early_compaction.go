@@ -56,7 +56,7 @@ func (p *compactionPlan) isDue(now storeLoad) bool {
 func (m *Machine) compactEarly(ctx context.Context) {
 	var plan compactionPlan
 	var waited time.Duration
-	ticker := time.NewTicker(compactionInterval)
+	ticker := time.NewTicker(compactionInterval) //nolint:forbidigo // nothing of the state comes from it
 	defer ticker.Stop()
 	for {
 		select {

@@ -94,7 +94,9 @@ func (c *conn) parse() (*http.Request, missing, error) {
 // parseTarget is url.ParseRequestURI, with a shortcut for a path that needs no escapes.
 func parseTarget(uri string) (*url.URL, error) {
 	for i := range len(uri) {
-		if c := uri[i]; !('a' <= c|0x20 && c|0x20 <= 'z' || '-' <= c && c <= '9' || c == '_') { // from - to 9 are also . and /
+		c := uri[i]
+		plain := 'a' <= c|0x20 && c|0x20 <= 'z' || '-' <= c && c <= '9' || c == '_' // from - to 9 are also . and /
+		if !plain {
 			return url.ParseRequestURI(uri)
 		}
 	}

@@ -106,8 +106,9 @@ func among(rules []*Rule) func(number uint64) bool {
 	return func(number uint64) bool { return set[number] }
 }
 
-// checkAbove refuses a command after which an account has more than its share above one of the DIDs.
-func checkAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref) error {
+// checkAbove refuses a command after which an account has more than its share above one of the DIDs. scopes are
+// those of the collections to which the command has attached them.
+func checkAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref, scopes ...uint32) error {
 	if len(refs) == 0 {
 		return nil
 	}
@@ -125,6 +126,9 @@ func checkAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref) error 
 	if err != nil || census == nil {
 		return err
 	}
+	for _, scope := range scopes {
+		census.UseScope(scope)
+	}
 	return census.Check(refs, at.Time)
 }
 
@@ -133,13 +137,16 @@ func checkAttached(tx changes.Tx, at kv.Stamp, followed []changes.Followed) erro
 	if at.Issuer == account.Root {
 		return nil
 	}
-	var refs []kv.Ref
+	var (
+		refs   []kv.Ref
+		scopes []uint32
+	)
 	for i := range followed {
 		if e := &followed[i]; e.Kind == changes.AttachmentAdded {
-			refs = append(refs, e.Child)
+			refs, scopes = append(refs, e.Child), append(scopes, e.Ref.Scope)
 		}
 	}
-	return checkAbove(tx, at, at.Issuer, refs)
+	return checkAbove(tx, at, at.Issuer, refs, slices.Compact(scopes)...)
 }
 
 // checkOwn refuses another rule on a DID that has the rules own. Since kv.Level10, only those of the same account count.

@@ -338,3 +338,27 @@ func TestAttachmentsAboveADIDCount(t *testing.T) {
 	requireShare(t, above("more"), "collections-above")
 	require.NoError(t, s.rulesAs("ann", 0, false, "s:d"))
 }
+
+func TestGivenScopeDoesNotUseUpAShare(t *testing.T) {
+	for _, creator := range []string{"eve", "root"} {
+		s := newSharedStore(t, kv.Level10)
+		s.setShare("collections-above", 4)
+		s.dataset("d")
+		hold := func(creator, issuer, scope, name string) error {
+			box := &command.NewCollection{Scope: scope, Name: name, Type: uint32(command.TypeContainer)}
+			require.NoError(t, tryAs(s, creator, catalogue.AddDIDs, &command.AddDIDs{Dids: []*command.NewCollection{box}}))
+			return tryAs(s, issuer, catalogue.AttachDIDs, &command.AttachDIDs{Attachments: []*command.Attachment{
+				{Scope: scope, Name: name, Children: []*command.Child{{File: &command.NewFile{Scope: "s", Name: "d"}}}},
+			}})
+		}
+		for i := range 4 {
+			require.NoError(t, hold(creator, "eve", "eve", fmt.Sprint("c", i)))
+		}
+		requireShare(t, hold(creator, "eve", "eve", "more"), "collections-above")
+
+		require.NoError(t, tryAs(s, "eve", account.SetScopeOwner, &command.SetScopeOwner{Name: "eve", Account: "ann"}))
+		require.NoError(t, hold("ann", "ann", "ann", "mine"), creator)
+		require.NoError(t, s.rulesAs("ann", 0, false, "s:d"), creator)
+		requireShare(t, hold("root", "ann", "eve", "used"), "collections-above")
+	}
+}

@@ -29,6 +29,7 @@ type Census struct {
 	holder                     *account.Account
 	rulesOn                    RuleCounter
 	mostRules, mostCollections int
+	usedScopes                 map[uint32]bool
 
 	nodes         map[kv.Ref]*node
 	next, reached []*node // memory for count
@@ -61,7 +62,7 @@ func NewCensus(v changes.Tx, name string, rulesOn RuleCounter) (*Census, error) 
 	if err != nil || !found {
 		return nil, err
 	}
-	c := &Census{tx: v, holder: holder, rulesOn: rulesOn, nodes: map[kv.Ref]*node{}}
+	c := &Census{tx: v, holder: holder, rulesOn: rulesOn, usedScopes: map[uint32]bool{}, nodes: map[kv.Ref]*node{}}
 	if c.mostRules, err = RulesAbove.In(v); err != nil {
 		return nil, err
 	}
@@ -69,6 +70,9 @@ func NewCensus(v changes.Tx, name string, rulesOn RuleCounter) (*Census, error) 
 	c.below = map[command.DIDType]int{command.TypeContainer: (c.mostCollections + 1) / 2, command.TypeDataset: maxFiles}
 	return c, err
 }
+
+// UseScope notes, before Check, that the command has attached something to a collection of a scope.
+func (c *Census) UseScope(scope uint32) { c.usedScopes[scope] = true }
 
 // Check returns CodeTooManyItems if the account has more than its share above one of the DIDs, or above a
 // DID below them. now is the time of the log.
@@ -269,11 +273,14 @@ func (c *Census) load(n *node) error {
 	})
 }
 
-// owns reports whether a DID counts for the account. The scope counts too, because a request can name another
-// account as the owner of a new DID.
+// owns reports whether a DID counts for the account. The DIDs of others in its scope count too, because it can fill
+// them. They count only if the command uses that scope, because an account can get a scope without its consent.
 func (c *Census) owns(ref kv.Ref, d *did.DID) (bool, error) {
 	if d.Account == c.holder.ID {
 		return true, nil
+	}
+	if !c.usedScopes[ref.Scope] {
+		return false, nil
 	}
 	name, err := kv.ScopeName(c.tx, ref.Scope)
 	if err != nil {

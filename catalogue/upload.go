@@ -7,7 +7,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
@@ -29,9 +28,10 @@ const (
 // AuthorizeNewReplicas returns CodeAccessDenied unless the issuer may register files at an RSE. If needsRoom is set,
 // they may stay for unlockedLifetime.
 func AuthorizeNewReplicas(v kv.View, issuer string, element *rse.RSE, files []*command.NewFile) (needsRoom bool, err error) {
-	needsRoom, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, &newReplicas{element, files}, element.Name)
+	n := &newReplicas{element, files}
+	needsRoom, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, n, element.Name)
 	if command.CodeOf(err) == command.CodeAccessDenied {
-		err = custody.ExplainRefusal(v, issuer, element, err)
+		err = n.explain(v, issuer, err)
 	}
 	return needsRoom, err
 }

@@ -159,6 +159,28 @@ func TestUnlockedReplicasCountAgainstTheQuota(t *testing.T) {
 	}
 }
 
+func TestRefusedRegistrationNamesItsCause(t *testing.T) {
+	const refusal = "Account joe can not add file replicas on TWO. "
+	foreign := &command.NewFile{Scope: "s", Name: "new", Bytes: 10}
+	s := newCustody(t, kv.Level9)
+	require.EqualError(t, s.trySaying("joe", "TWO", foreign), refusal)
+	require.EqualError(t, s.trySaying("joe", "TWO", joes("b", 1001)), refusal)
+
+	s = newCustody(t, kv.Level10)
+	require.ErrorContains(t, s.trySaying("joe", "TWO", joes("b", 1001)), "1001 more bytes")
+	s.says("joe", "TWO", joes("a", 10))
+	require.EqualError(t, s.trySaying("joe", "TWO", joes("b", 1), foreign), refusal+"It may register files there only in its own scopes, and does not own the scope s. ")
+	require.EqualError(t, s.trySaying("joe", "TWO", joes("b", 991)), refusal+"With 991 more bytes, its quota of 1000 bytes, or a global one, would be reached or exceeded. "+
+		"Its rules count against it, and 10 bytes that it has registered and that no rule locks. ")
+
+	done(s, rse.SetLimit, &command.SetRSELimit{Rse: "TWO", Name: rse.LimitTotal, Value: 100})
+	require.EqualError(t, s.trySaying("joe", "TWO", joes("b", 200)), refusal+"TWO has no space for 200 more bytes: its limit MaxSpaceAvailable is reached. ")
+
+	s.permit("add_replicas", "admin")
+	require.EqualError(t, s.trySaying("joe", "TWO", foreign), refusal)
+	require.EqualError(t, s.trySaying("joe", "TWO", joes("b", 991)), refusal)
+}
+
 func TestClaimsTakeNoSpaceFromOthers(t *testing.T) {
 	missing := func(s *store) uint64 {
 		element, err := rse.Get(s.tx, scratch)

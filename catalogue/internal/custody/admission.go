@@ -1,11 +1,9 @@
 package custody
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -50,25 +48,6 @@ func (w *Witness) CheckTombstone(f *command.NewFile, vouches bool) error {
 	}
 	return command.Errorf(command.CodeAccessDenied, "Account %s can not set a tombstone on the file of another account: register %s:%s without one. ",
 		w.name, f.Scope, f.Name)
-}
-
-// ExplainRefusal adds the bytes to a refused registration that count against the account's quota, but that its usage
-// does not show.
-func ExplainRefusal(v kv.View, name string, element *rse.RSE, refusal error) error {
-	holder, found, err := account.Find(v, name)
-	if err != nil || !found {
-		return cmp.Or(err, refusal)
-	}
-	held, err := rse.GetClaims(v, holder.ID, element.ID)
-	if err != nil || held.Unlocked == 0 {
-		return cmp.Or(err, refusal)
-	}
-	quota, limited, err := limit.GetLocal(v, holder.ID, element.ID)
-	if err != nil || !limited || quota < 0 {
-		return cmp.Or(err, refusal)
-	}
-	return command.Errorf(command.CodeAccessDenied, "%s%d bytes that it has registered there, and that no rule locks, count against its quota of %d bytes. ",
-		refusal.Error(), held.Unlocked, quota)
 }
 
 // CheckRoom refuses new replicas of so many bytes at an RSE that is open to the account, if they exceed its quota there

@@ -1,0 +1,78 @@
+package catalogue
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/limit"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// explain adds the cause to a refused registration, since kv.Level10, if the account has a quota at the RSE and lacks
+// only room or a scope. Other refusals keep the text that Rucio has.
+func (n *newReplicas) explain(v kv.View, issuer string, refusal error) error {
+	if explains, err := kv.Reached(v, kv.Level10); err != nil || !explains {
+		return cmp.Or(err, refusal)
+	}
+	holder, found, err := account.Find(v, issuer)
+	if err != nil || !found {
+		return cmp.Or(err, refusal)
+	}
+	quota, limited, err := limit.GetLocal(v, holder.ID, n.ID)
+	if err != nil || !limited || !n.TellsScope() {
+		return cmp.Or(err, refusal)
+	}
+	var cause string
+	if _, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, withRoom{n}, n.Name); err == nil {
+		cause, err = n.lackOfRoom(v, holder.ID, quota)
+	} else if _, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, ownedWithRoom{withRoom{n}}, n.Name); err == nil {
+		cause, err = n.lackOfScope(v, issuer)
+	}
+	if err != nil {
+		return err // the same refusal, unless the store has failed
+	}
+	return command.Errorf(command.CodeAccessDenied, "%s%s", refusal.Error(), cause)
+}
+
+// withRoom asks a policy what it would decide if the files had room.
+type withRoom struct{ *newReplicas }
+
+func (withRoom) HaveRoom(kv.View, string) (bool, error) { return true, nil }
+
+// ownedWithRoom asks what it would decide if the account owned their scopes too.
+type ownedWithRoom struct{ withRoom }
+
+func (ownedWithRoom) AreOwnedBy(kv.View, string) (bool, error) { return true, nil }
+
+func (n *newReplicas) lackOfScope(v kv.View, issuer string) (string, error) {
+	for _, f := range n.files {
+		if owns, err := account.OwnsScope(v, issuer, f.GetScope()); err != nil || !owns {
+			return fmt.Sprintf("It may register files there only in its own scopes, and does not own the scope %.256s. ", f.GetScope()), err
+		}
+	}
+	return "", nil
+}
+
+func (n *newReplicas) lackOfRoom(v kv.View, holder uint32, quota int64) (string, error) {
+	size, missing, err := n.missing(v)
+	if err != nil || !missing {
+		return "", err
+	}
+	allowance, err := new(limit.UsageChanges).Allowance(v, holder)
+	if err != nil {
+		return "", err
+	}
+	if allowed, err := allowance.AllowsNew(n.RSE, size); err != nil || allowed {
+		return fmt.Sprintf("%s has no space for %d more bytes: its limit %s is reached. ", n.Name, size, rse.LimitTotal), err
+	}
+	which := "its global quota"
+	if quota >= 0 {
+		which = fmt.Sprintf("its quota of %d bytes, or a global one,", quota)
+	}
+	held, err := rse.GetClaims(v, holder, n.ID)
+	return fmt.Sprintf("With %d more bytes, %s would be reached or exceeded. "+
+		"Its rules count against it, and %d bytes that it has registered and that no rule locks. ", size, which, held.Unlocked), err
+}

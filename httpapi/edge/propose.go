@@ -147,7 +147,7 @@ func (req *Request) ProposeAs(issuer string, t command.Type, message proto.Messa
 func (req *Request) checkItems(message proto.Message) error {
 	if n := command.Items(message); n > req.Limits().Items {
 		return command.Errorf(command.CodeTooManyItems, "the request counts for %d items, and %d are allowed at once: send it in parts. "+
-			"See docs/reference/limits.md", n, req.Limits().Items)
+			"See --max-items in docs/reference/limits.md", n, req.Limits().Items)
 	}
 	return nil
 }

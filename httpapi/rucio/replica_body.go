@@ -92,7 +92,7 @@ func ReadNewFiles(raw json.RawMessage, limit int) ([]*command.NewFile, error) {
 	var (
 		files   []*command.NewFile
 		chunk   []fileItem
-		scanner = itemScanner{jsonScanner: jsonScanner{b: raw}, what: "dids"}
+		scanner = itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids"}
 	)
 	next := func(int) *fileItem {
 		if len(chunk) == 0 {
@@ -122,7 +122,7 @@ func ReadStateChanges(raw json.RawMessage, limit int) ([]*command.ReplicaChange,
 		files    []*command.ReplicaChange
 		versions versionList
 	)
-	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, what: "dids", conditional: true}
+	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids", conditional: true}
 	err := scanner.each(limit, newItem, func(i int, item *fileItem) error {
 		if item.given&fieldState == 0 {
 			return scanner.invalid(i, "'state' is a required property")
@@ -150,7 +150,7 @@ func (p PathScopes) readDeletions(raw json.RawMessage, limit int) ([]*command.Re
 		files    []*command.ReplicaName
 		versions versionList
 	)
-	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, what: "r_dids", loose: true, conditional: true, pathScopes: p}
+	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "r_dids", loose: true, conditional: true, pathScopes: p}
 	err := scanner.each(limit, newItem, func(i int, item *fileItem) error {
 		files = append(files, &command.ReplicaName{Scope: item.Scope, Name: item.Name})
 		versions.add(i, item)
@@ -172,7 +172,7 @@ func (p PathScopes) ReadLooseDIDs(body Object, limit int) ([]did.FullName, error
 		return nil, nil
 	}
 	var names []did.FullName
-	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, what: "r_dids", loose: true, pathScopes: p}
+	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "dids", what: "r_dids", loose: true, pathScopes: p}
 	err := scanner.each(limit, newItem, func(_ int, item *fileItem) error {
 		names = append(names, did.FullName{Scope: item.Scope, Name: item.Name})
 		return nil
@@ -227,7 +227,8 @@ type fileItem struct {
 // itemScanner reads lists of files and DIDs item by item.
 type itemScanner struct {
 	jsonScanner
-	what string
+	// key is the field that has the list, and what is the name of its syntax in Rucio.
+	key, what string
 	// loose reads DIDs that are only looked up: any scope and name with a letter, digit or
 	// underscore will do.
 	loose bool
@@ -247,8 +248,7 @@ func (s *itemScanner) each(limit int, next func(i int) *fileItem, visit func(i i
 	}
 	return s.array(func(i int) error {
 		if i >= limit {
-			// r_dids is what Rucio calls the syntax of dids.
-			return command.Errorf(command.CodeTooManyItems, "'%s' has more than %d items", strings.TrimPrefix(s.what, "r_"), limit)
+			return command.Errorf(command.CodeTooManyItems, "'%s' has more than %d items: send them in parts (--max-items)", s.key, limit)
 		}
 		if s.kind() != '{' {
 			return s.invalid(i, "an item is not of type 'object'")

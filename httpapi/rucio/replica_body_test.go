@@ -154,3 +154,17 @@ func BenchmarkEncodeListedFile(b *testing.B) {
 		buffer = encoder.AppendFile(buffer[:0], file)
 	}
 }
+
+func TestTooManyItemsNameTheFieldAndTheFlag(t *testing.T) {
+	const item = `{"scope": "s", "name": "a", "bytes": 1, "state": "A"}`
+	list := json.RawMessage("[" + item + "," + item + "]")
+	body := Object{"rse": json.RawMessage(`"ONE"`), "files": list, "dids": list}
+	_, _, added := ReadAddReplicas(body, 1)
+	_, _, updated := ReadUpdateReplicaStates(body, 1)
+	_, _, deleted := ReadDeleteReplicas(body, 1)
+	for _, err := range []error{added, updated, deleted} {
+		require.EqualError(t, err, "'files' has more than 1 items: send them in parts (--max-items)")
+	}
+	_, err := PathScopes(nil).ReadLooseDIDs(body, 1)
+	require.EqualError(t, err, "'dids' has more than 1 items: send them in parts (--max-items)")
+}

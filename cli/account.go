@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -58,8 +59,9 @@ type accountShowCmd struct {
 // shownAccount is what account show prints.
 type shownAccount struct {
 	client.Account
-	Identities []client.Identity     `json:"identities"`
-	Usage      []client.AccountUsage `json:"usage"`
+	Identities []client.Identity      `json:"identities"`
+	Usage      []client.AccountUsage  `json:"usage"`
+	Unlocked   []client.UnlockedUsage `json:"unlocked,omitempty"`
 }
 
 // Run shows it.
@@ -82,6 +84,15 @@ func (c *accountShowCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		for _, usage := range a.Usage {
 			fields = append(fields, field{"usage", usage.RSE + ": " + used(&usage) + " of " + limitText(usage.Limit)})
+		}
+		if a.Unlocked, err = permitted(api.UnlockedUsage(ctx, c.Name)); err != nil {
+			return err
+		}
+		a.Unlocked = slices.DeleteFunc(a.Unlocked, func(u client.UnlockedUsage) bool { return u.Bytes == 0 })
+		if isTerminal(s.Out) {
+			for _, u := range a.Unlocked {
+				fields = append(fields, field{"unlocked", u.RSE + ": " + humanize.Bytes(uint64(max(u.Bytes, 0))) + " without a rule, which count against the quota too"})
+			}
 		}
 		return printItem(s, &c.Format, a, fields...)
 	})

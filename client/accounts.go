@@ -172,6 +172,18 @@ func (l *ByteLimit) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
+// UnlockedUsage is the space of the replicas at an RSE that an account has registered, and that no rule locks. It counts
+// against the quota in addition to AccountUsage.
+type UnlockedUsage struct {
+	RSE   string `json:"rse"`
+	Bytes int64  `json:"bytes_unlocked"`
+}
+
+// UnlockedUsage lists that space for each RSE where an account has locks or a quota.
+func (c *Client) UnlockedUsage(ctx context.Context, account string) iter.Seq2[UnlockedUsage, error] {
+	return lines[UnlockedUsage](ctx, c, request{method: http.MethodGet, path: path("accounts", account, "usage", "local")})
+}
+
 // AccountUsage lists the space that the rules of an account lock, by RSE. An empty rse selects all
 // RSEs.
 func (c *Client) AccountUsage(ctx context.Context, account, rse string) iter.Seq2[AccountUsage, error] {

@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 )
@@ -97,4 +98,20 @@ $`, body("/rses/A/accounts/usage"))
 	ts.play(t, "phys", []step{{"GET", "/accounts/ann/usage/local", ``, 401, "AccessDenied", ""}})
 	ts.Do("POST", "/accounts/phys/attr/country-xx", `{"value": "admin"}`).Want(t, 201, "")
 	ts.play(t, "phys", []step{{"GET", "/accounts/ann/usage/global", ``, 200, "", ""}})
+}
+
+func TestAccountUsageShowsUnlockedBytes(t *testing.T) {
+	ts := limitServer(t)
+	ann, err := account.Get(ts.Store.Tx, "ann")
+	require.NoError(t, err)
+	var c rse.CounterChanges
+	c.AddClaims(ann.ID, 1, rse.Claims{Unlocked: 30}, 1) // at A
+	c.AddClaims(ann.ID, 2, rse.Claims{Unlocked: 4}, 1)
+	require.NoError(t, rse.AdjustCounters(ts.Store.Tx, kv.Stamp{Revision: 99}, &c))
+	ts.Do("POST", "/accounts/ann/limits/local/A", `{"bytes": 50}`).Want(t, 201, "")
+	ts.Do("POST", "/accounts/ann/limits/global/A%7CB", `{"bytes": 50}`).Want(t, 201, "")
+	for path, want := range map[string]string{"local": "30", "local/A": "30", "global": "34", "global/A%7CB": "34"} {
+		body := ts.Do("GET", "/accounts/ann/usage/"+path, "").Want(t, 200, "").Body.String()
+		require.Contains(t, body, `"bytes": 0, "files": 0, "bytes_limit": 50, "bytes_remaining": 50, "bytes_unlocked": `+want+"}", path)
+	}
 }

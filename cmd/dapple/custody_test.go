@@ -130,6 +130,21 @@ func TestTheAccountOfASitesMover(t *testing.T) {
 	require.ErrorIs(t, north.Call(ctx, http.MethodPut, []string{"cluster", "leader"}, map[string]any{}, nil), client.ErrDenied)
 }
 
+func TestAccountShowHasUnlockedBytes(t *testing.T) {
+	const password = "long enough for joe"
+	s := newTwoSites(t)
+	s.prints("account add joe")
+	s.prints("account add-identity joe joe --new-password-file " + writeFile(t, password))
+	s.prints("account limit joe NORTH 1000")
+	require.NoError(t, s.root.AddScope(t.Context(), "joe", "j"))
+	require.NotContains(t, s.prints("account show joe --json"), "unlocked")
+	piped := s.prints("account show joe")
+
+	require.NoError(t, s.as("joe", "joe", password).AddReplicas(t.Context(), "NORTH", []client.NewFile{{Scope: "j", Name: "f", Bytes: 10}}))
+	require.Contains(t, s.prints("account show joe --json"), `"unlocked":[{"rse":"NORTH","bytes_unlocked":10}]`)
+	require.Equal(t, piped, s.prints("account show joe"))
+}
+
 // Until the feature level has risen, the new parts say so or stay out of the way.
 func TestCustodyBelowItsFeatureLevel(t *testing.T) {
 	u, level := newUser(t), uint64(kv.Level9)

@@ -44,22 +44,42 @@ type usage struct {
 	Files     uint64 `json:"files"`
 	Limit     any    `json:"bytes_limit"`
 	Remaining any    `json:"bytes_remaining"`
+	// Unlocked counts against the limit too, but is not part of Bytes or Remaining.
+	Unlocked uint64 `json:"bytes_unlocked,omitempty"`
 }
 
-func newUsage(used rse.Tally, bytes int64) usage {
+// newUsage returns the usage of an account at some RSEs, where it locks so much and has a limit of so many bytes.
+func newUsage(v state.View, holder uint32, used rse.Tally, bytes int64, at ...*rse.RSE) (usage, error) {
 	u := usage{Bytes: used.Bytes, Files: used.Files, Limit: shownLimit(bytes), Remaining: shownLimit(bytes)}
 	if bytes >= 0 {
 		u.Remaining = bytes - int64(min(used.Bytes, math.MaxInt64))
 	}
-	return u
+	for _, r := range at {
+		claims, err := rse.GetClaims(v, holder, r.ID)
+		if err != nil {
+			return u, err
+		}
+		u.Unlocked += claims.Unlocked
+	}
+	return u, nil
 }
 
-func newLocalUsage(v state.View, h *limit.Holding) (localUsage, error) {
+func newLocalUsage(v state.View, holder uint32, h *limit.Holding) (localUsage, error) {
 	r, err := rse.SharedByID(v, h.RSE)
 	if err != nil {
 		return localUsage{}, err
 	}
-	return localUsage{r.UUIDString(), r.Name, newUsage(h.Tally, h.Limit)}, nil
+	u, err := newUsage(v, holder, h.Tally, h.Limit, r)
+	return localUsage{r.UUIDString(), r.Name, u}, err
+}
+
+func newGlobalUsage(v state.View, holder uint32, expression string, selected []*rse.RSE, bytes int64) (globalUsage, error) {
+	used, err := limit.Sum(v, holder, selected)
+	if err != nil {
+		return globalUsage{}, err
+	}
+	u, err := newUsage(v, holder, used, bytes, selected...)
+	return globalUsage{expression, u}, err
 }
 
 // usageHolder returns the number of the account that a request is about, if the issuer may see its
@@ -89,7 +109,7 @@ func listLocalUsage(req *edge.Request) {
 			return err
 		}
 		for i := range all {
-			answer, err := newLocalUsage(v, &all[i])
+			answer, err := newLocalUsage(v, holder, &all[i])
 			if err == nil {
 				err = line(answer)
 			}
@@ -117,7 +137,11 @@ func getLocalUsage(req *edge.Request) {
 		if err != nil || h.Empty() {
 			return err
 		}
-		return line(localUsage{r.UUIDString(), r.Name, newUsage(h.Tally, h.Limit)})
+		u, err := newUsage(v, holder, h.Tally, h.Limit, r)
+		if err != nil {
+			return err
+		}
+		return line(localUsage{r.UUIDString(), r.Name, u})
 	})
 }
 
@@ -136,9 +160,9 @@ func listGlobalUsage(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			used, err := limit.Sum(v, holder, selected)
+			answer, err := newGlobalUsage(v, holder, g.Expression, selected, g.Bytes)
 			if err == nil {
-				err = line(globalUsage{g.Expression, newUsage(used, g.Bytes)})
+				err = line(answer)
 			}
 			if err != nil {
 				return err
@@ -160,15 +184,15 @@ func getGlobalUsage(req *edge.Request) {
 		if err != nil {
 			return err
 		}
-		used, err := limit.Sum(v, holder, selected)
-		if err != nil {
-			return err
-		}
 		bytes, _, err := limit.GetGlobal(v, holder, expression)
 		if err != nil {
 			return err
 		}
-		return line(globalUsage{expression, newUsage(used, bytes)})
+		answer, err := newGlobalUsage(v, holder, expression, selected, bytes)
+		if err != nil {
+			return err
+		}
+		return line(answer)
 	})
 }
 

@@ -151,11 +151,15 @@ components:
         files: &files {type: integer, minimum: 0}
         bytes_limit: &limit {type: number, description: 'The quota. It is 0 if there is none, and `1e999` if it is unlimited.'}
         bytes_remaining: &remaining {type: number, description: Negative if the rules lock more than the quota allows.}
+        bytes_unlocked: &unlocked
+          type: integer
+          minimum: 1
+          description: The bytes that the account has registered and that no rule locks, if there are any. They count against the quota in addition to `bytes`, and are not subtracted from `bytes_remaining`.
       additionalProperties: false
     GlobalAccountUsage:
       type: object
       required: [rse_expression, bytes, files, bytes_limit, bytes_remaining]
-      properties: {rse_expression: {type: string}, bytes: *bytes, files: *files, bytes_limit: *limit, bytes_remaining: *remaining}
+      properties: {rse_expression: {type: string}, bytes: *bytes, files: *files, bytes_limit: *limit, bytes_remaining: *remaining, bytes_unlocked: *unlocked}
       additionalProperties: false
     AccountUsageHistory:
       type: array

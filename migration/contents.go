@@ -3,6 +3,7 @@ package migration
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -38,6 +39,7 @@ func (r *run) compareContents(ctx context.Context, scope string) error {
 type content struct {
 	did             client.DIDName
 	open, wantsOpen bool
+	container       bool
 	missing         []client.DIDName
 }
 
@@ -57,7 +59,7 @@ func (r *run) compareContentBatch(ctx context.Context, dids []client.DIDName) er
 			}
 			continue
 		}
-		c := &content{did: did, open: is.is(keyOpen), wantsOpen: want.is(keyOpen)}
+		c := &content{did: did, open: is.is(keyOpen), wantsOpen: want.is(keyOpen), container: want.text("did_type") == typeContainer}
 		from, to := there.children[did.Name], here.children[did.Name]
 		c.missing = without(from, to)
 		r.see(kindAttachment, len(from))
@@ -221,7 +223,19 @@ func (r *run) changeContents(ctx context.Context, all []*content) error {
 	if err := attach(); err != nil {
 		return err
 	}
-	return r.setOpen(ctx, all, false, func(c *content) bool { return c.open && !c.wantsOpen })
+	for _, c := range all {
+		if c.container && c.mustClose() {
+			r.closing.put(c.did, c)
+		}
+	}
+	return r.setOpen(ctx, all, false, func(c *content) bool { return !c.container && c.mustClose() })
+}
+
+func (c *content) mustClose() bool { return c.open && !c.wantsOpen }
+
+// closeContainers comes after the contents of all scopes, because a container keeps the length and size that it has when it is closed.
+func (r *run) closeContainers(ctx context.Context) error {
+	return targetError(r.setOpen(ctx, slices.Collect(maps.Values(r.closing.snapshot())), false, (*content).mustClose))
 }
 
 // attach attaches children. If a request is refused, each collection, and then each child, is tried alone.

@@ -46,6 +46,8 @@ type run struct {
 	outages   map[spot]outage
 	// declared has the replicas that are declared bad or suspicious at the source.
 	declared map[spot]string
+	// closing are the containers that are still to be closed.
+	closing shared[client.DIDName, *content]
 	// doubted are replicas that the source uses, and that may have a tombstone in Rucio.
 	doubted shared[spot, doubt]
 }
@@ -94,8 +96,8 @@ func (r *run) all(ctx context.Context) error {
 			r.outages, outages, err = readOutages(ctx, r.source)
 			return sourceError(err)
 		},
-		r.readDamage, r.startGuard, each(r.compareFiles), each(r.compareCollections), each(r.compareContents), each(r.findEndedRules),
-		references(subscriptionKinds), r.compareDeclarations,
+		r.readDamage, r.startGuard, each(r.compareFiles), each(r.compareCollections), each(r.compareContents), r.closeContainers,
+		each(r.findEndedRules), references(subscriptionKinds), r.compareDeclarations,
 	}
 	remove := func(ctx context.Context) error {
 		err := r.removeAll(ctx)

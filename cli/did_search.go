@@ -45,7 +45,7 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 		columns = append(columns, Col("LAST READ", func(d *client.FoundDID) string { return Moment(d.AccessedAt) }))
 	}
 	return l.Do(s, func(api *client.Client) error {
-		found := findDIDs(ctx, api, search, s.Err, !l.ForPrograms())
+		found := ifNone(findDIDs(ctx, api, search, s.Err, !l.ForPrograms()), func() { explainEmpty(ctx, api, search, l.Where, s.Err) })
 		if l.Sort == "size" {
 			largest, _, err := largest(found, cmp.Or(l.Limit, 100), bytesOfFound)
 			if err != nil {

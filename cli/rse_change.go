@@ -70,7 +70,8 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 // addLocation is the short form.
 func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 	if len(a.Protocol) > 0 || a.NonDeterministic || a.Volatile || a.Type != "DISK" {
-		return usageError("a path or URL does not go with --protocol, --type, --non-deterministic or --volatile: give the address with --protocol")
+		return usageError("a path or URL does not go with --protocol, --type, --non-deterministic or --volatile: "+
+			"give the address with --protocol, as in: dapple rse add %s --non-deterministic --protocol file:///path/to/folder", a.RSE)
 	}
 	protocol, err := locations.Parse(*a.Location)
 	if err != nil {

@@ -76,7 +76,7 @@ func (p *destinations) rse(ctx context.Context, rse string) (deterministic bool,
 		return false, fmt.Errorf("RSE %s %w", rse, ErrMissing)
 	case p.rehearsal != nil:
 		if err = p.rehearsal.addRSE(ctx, rse); err == nil {
-			p.read[rse], err = p.settings.RSE(&client.RSEDetails{RSE: client.RSE{RSE: rse, Deterministic: true, Writable: true}}, "")
+			p.read[rse], err = p.planned(ctx, rse)
 		}
 	default:
 		err = p.client.AddRSE(ctx, rse, client.RSESettings{})
@@ -86,6 +86,14 @@ func (p *destinations) rse(ctx context.Context, rse string) (deterministic bool,
 	}
 	p.rses[rse] = true
 	return true, nil
+}
+
+// planned returns an RSE as it would be added.
+func (p *destinations) planned(ctx context.Context, name string) (*rse.RSE, error) {
+	if err := p.readSettings(ctx); err != nil {
+		return nil, err
+	}
+	return p.settings.RSE(&client.RSEDetails{RSE: client.RSE{RSE: name, Deterministic: true, Writable: true}}, "")
 }
 
 // readSettings reads the settings of the cluster, once.

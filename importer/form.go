@@ -74,6 +74,7 @@ func (o reading) findForm(head []byte, complete bool) form {
 		return read
 	}
 	offset, titles := 0, 0
+	var lacking *table // has names, but no other column of an import
 	for number := 1; titles < headLines; number++ {
 		line, _, ended := bytes.Cut(head[offset:], []byte("\n"))
 		if !ended && !complete {
@@ -92,12 +93,21 @@ func (o reading) findForm(head []byte, complete bool) form {
 				t.offset, t.line = offset, number
 				return t.each
 			}
+			if titles == 1 && text[0] != '#' {
+				if lacking = o.tableKnowing(string(line), 1); lacking != nil {
+					lacking.offset, lacking.line = offset, number
+				}
+			}
 		}
 		if offset += len(line) + 1; !ended {
 			break
 		}
 	}
-	return o.findListing(head[:min(offset, len(head))])
+	head = head[:min(offset, len(head))]
+	if lacking != nil && listing.FindForm(head).Name == "" {
+		return lacking.each // which says what it lacks
+	}
+	return o.findListing(head)
 }
 
 // findListing returns the form of a list that has no header, and does not begin with an entry.

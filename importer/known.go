@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/unicode/norm"
+
 	"github.com/dapple-catalogue/dapple/client"
 )
 
@@ -86,7 +88,7 @@ func (r *importRun) complete(ctx context.Context, items []*item, there map[*item
 	var dids []client.DIDName
 	for _, i := range items {
 		if depends(i) {
-			dids = append(dids, i.name())
+			dids = append(append(dids, i.name()), otherForms(i.name())...)
 		}
 	}
 	known, err := r.lookUp(ctx, dids)
@@ -105,6 +107,9 @@ func (r *importRun) complete(ctx context.Context, items []*item, there map[*item
 				i.file.Bytes = d.Bytes
 			}
 			err = d.agrees(&i.file)
+		case slices.ContainsFunc(otherForms(i.name()), func(other client.DIDName) bool { return known[other].Type != "" }):
+			err = fmt.Errorf("the catalogue has this name only in another Unicode form: the list has %+q. "+
+				"Accents can be composed (NFC) or, as often on macOS, decomposed (NFD): copy the name from dapple did list", i.file.Name)
 		case len(i.replicas) > 0:
 			err = i.unsized
 		case r.places != nil:
@@ -126,4 +131,14 @@ func (r *importRun) noteUnusedChecksums(i *item, d *knownDID) {
 		r.note(i, "checksums are not stored without an RSE: name it with --rse", "")
 	}
 	i.file.Adler32, i.file.MD5 = cmp.Or(d.Adler32, i.file.Adler32), cmp.Or(d.MD5, i.file.MD5)
+}
+
+// otherForms returns the names that look the same as a DID's, but have other code points.
+func otherForms(did client.DIDName) (others []client.DIDName) {
+	for _, form := range []norm.Form{norm.NFC, norm.NFD} {
+		if name := form.String(did.Name); name != did.Name {
+			others = append(others, client.DIDName{Scope: did.Scope, Name: name})
+		}
+	}
+	return others
 }

@@ -61,6 +61,20 @@ func metaValue(key, cell string, decimalComma bool) (any, error) {
 	}
 }
 
+// noteLocalDates warns of dates that no comparison finds. They are not converted, because in most such columns some
+// are ambiguous.
+func (r *importRun) noteLocalDates(i *item) {
+	for key, value := range i.meta {
+		text, _ := value.(string)
+		if raw, isJSON := value.(json.RawMessage); isJSON {
+			_ = json.Unmarshal(raw, &text) // any other value is no date
+		}
+		if units.IsLocalDate(text) {
+			r.note(i, key+" has dates that are stored as texts, which comparisons in searches skip: write them as YYYY-MM-DD", text)
+		}
+	}
+}
+
 // apiTime reads a time, and writes it as the API takes it.
 func apiTime(text string) (string, error) {
 	at, err := units.ParseTime(text)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -84,6 +85,9 @@ func previewOf(i *item) File {
 		maps.Copy(file.Meta, i.file.Meta)
 	}
 	for _, one := range i.replicas {
+		if rest, found := strings.CutPrefix(one.pfn, "file://:0/"); found { // a folder has no host and no port
+			one.pfn = "file:///" + rest
+		}
 		file.Replicas = append(file.Replicas, Replica{one.rse, one.state, one.pfn})
 	}
 	return file

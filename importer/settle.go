@@ -41,6 +41,9 @@ func (r *importRun) settle(ctx context.Context, i *item) error {
 		}
 		return nil
 	}
+	if err := r.checkNewRSEs(ctx, i); err != nil {
+		return err
+	}
 	for _, d := range append([]client.DIDName{i.name()}, i.datasets...) {
 		if err := r.places.scope(ctx, d.Scope, r.cfg.PathNames || slices.Contains(i.pathScopes, d.Scope)); err != nil {
 			return err
@@ -69,7 +72,34 @@ func (r *importRun) settleValues(i *item) error {
 	if len(i.meta) == 0 {
 		return nil
 	}
+	r.noteLocalDates(i)
 	return r.empty.CheckMetadata(i.meta)
+}
+
+// checkNewRSEs keeps Config.Create from adding an RSE that would refuse the path of the file. That ends the import of a
+// storage listing, whose other lines are alike.
+func (r *importRun) checkNewRSEs(ctx context.Context, i *item) error {
+	for _, one := range i.replicas {
+		if _, known := r.places.rses[one.rse]; known || !r.cfg.Create || one.path == "" || i.dumped {
+			continue
+		}
+		at, err := r.places.planned(ctx, one.rse)
+		if err != nil {
+			return err
+		}
+		trial := *i
+		trial.replicas, trial.unusable = []replica{one}, false
+		if (!i.stored || r.locate(&trial, at) == nil) && r.checkPath(&trial, trial.replicas[0].path, at) == nil {
+			continue
+		}
+		err = fmt.Errorf("RSE %s does not exist, and --create would add a deterministic one, which cannot have a file at the path %s. "+
+			"Add it first, with the folder or URL at which the paths begin: dapple rse add %[1]s --non-deterministic --protocol file:///path/to/folder", one.rse, one.path)
+		if i.stored {
+			return err
+		}
+		return unfit{err}
+	}
+	return nil
 }
 
 func (r *importRun) settleReplica(ctx context.Context, i *item, one *replica) error {
@@ -111,7 +141,7 @@ func (r *importRun) checkPath(i *item, given string, at *rse.RSE) error {
 	if relative, _ := belowPrefix(given, at); samePath(given, computed) || samePath(cmp.Or(relative, given), computed) {
 		return nil
 	}
-	advice := "if the files keep their own paths, use an RSE that was added with: dapple rse add --non-deterministic"
+	advice := "if the files keep their own paths, use an RSE that was added with: dapple rse add NAME --non-deterministic --protocol file:///path/to/folder"
 	if i.dumped {
 		r.note(i, fmt.Sprintf("%s is deterministic, and looks for files at other paths than the dump has; %s", at.Name, advice), fmt.Sprintf("%s instead of %s", computed, given))
 		return nil

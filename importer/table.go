@@ -40,8 +40,11 @@ type table struct {
 
 // newTable returns the table with this header, or nil if the line is none: it names fewer than two columns of an
 // import, or none with the name of a file. A row of a replica dump stands for the header that it lacks.
-func (o reading) newTable(header string) (best *table) {
-	most := 1
+func (o reading) newTable(header string) *table { return o.tableKnowing(header, 2) }
+
+// tableKnowing is like newTable for a header of which an import must know at least so many columns.
+func (o reading) tableKnowing(header string, least int) (best *table) {
+	most := least - 1
 	for _, separator := range separators {
 		t := &table{separator: separator, reading: o}
 		titles, err := t.reader(strings.NewReader(header)).Read()
@@ -62,7 +65,7 @@ func (o reading) newTable(header string) (best *table) {
 				named = named || c.about == aboutName || c.about == aboutPath
 			}
 		}
-		if named && known > most {
+		if named && known > most && len(titles) > 1 {
 			best, most = t, known
 		}
 	}

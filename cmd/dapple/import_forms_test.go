@@ -99,6 +99,42 @@ func TestImportAsPeopleHaveIt(t *testing.T) {
 	do(exitUsage, "dump", "--json", "-")
 }
 
+func TestImportNamesTheCause(t *testing.T) {
+	t.Parallel()
+	const md5 = "d41d8cd98f00b204e9800998ecf8427e"
+	do, folder := asRoot(t), t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "\u00e9"), nil, 0o600))
+
+	// --create adds nothing that is of no use, and its advice works.
+	listing := []string{"import", "--create", "--path-names", "--scope", "im", "--rse", "IM", writeFile(t, md5+"  ./\u00e9\n")}
+	const advice = "dapple rse add IM --non-deterministic --protocol file:///path/to/folder"
+	for _, words := range [][]string{append(listing, "--dry-run"), listing, {"import", "--create", writeFile(t, "did,size,rse,path\nim:a,1,IM,a\n")}} {
+		_, said := do(exitFailure, words...)
+		require.Contains(t, said, advice)
+	}
+	_, said := do(exitUsage, "rse", "add", "IM", folder, "--non-deterministic")
+	require.Contains(t, said, advice)
+	do(0, "rse", "add", "IM", "--non-deterministic", "--protocol", "file://"+folder)
+	out, _ := do(0, append(listing, "--dry-run")...)
+	require.Contains(t, out, "file://"+folder)
+	do(0, listing...)
+	do(0, "import", "--create", "--scope", "data", "--rse", "HASHED", writeFile(t, `[{"Path":"data/1c/f0/a","Size":1,"IsDir":false}]`))
+
+	table := writeFile(t, "Name;Day\n\u00e9;04.03.2024\n")
+	_, said = do(exitFailure, "import", "--scope", "im", "--meta", "nope", table)
+	require.Contains(t, said, `no column "nope" for --meta: its columns are Name, Day`)
+	_, said = do(exitFailure, "import", "--scope", "im", table)
+	require.Contains(t, said, "name its columns of metadata with --meta")
+	_, said = do(0, "import", "--scope", "im", "--meta", "day", table)
+	require.Contains(t, said, "day has dates that are stored as texts")
+	_, said = do(0, "import", writeFile(t, `{"did":"im:\u00e9","meta":{"day":"13 May 2024"}}`))
+	require.Contains(t, said, "day has dates that are stored as texts")
+	_, said = do(0, "import", "--scope", "im", "--meta", "day", writeFile(t, "name;day\n\u00e9;2024-03-04\n"))
+	require.NotContains(t, said, "stored as texts")
+	_, said = do(exitFailure, "import", "--scope", "im", "--meta", "day", writeFile(t, "name;day\ne\u0301;2024-03-04\n"))
+	require.Contains(t, said, "in another Unicode form")
+}
+
 func TestImportOfAWorkbook(t *testing.T) {
 	t.Parallel()
 	book, name := excelize.NewFile(), filepath.Join(t.TempDir(), "files.xlsx")

@@ -79,3 +79,18 @@ func TestTerminalShowsTheLimitsOfAnRSE(t *testing.T) {
 	require.NoError(t, err)
 	require.Regexp(t, `limit: +MaxSpaceAvailable=9.0 TB\s+limit: +MinFreeSpace=1.0 TB`, shown)
 }
+
+func TestTerminalShowsWhetherADatasetIsComplete(t *testing.T) {
+	u := newUser(t)
+	u.logIn(testcluster.Start(t, 1).URLs(), "")
+	for _, words := range []string{"rse add DISK", "scope add s", "replica add DISK s:f 1", "did add s:d s:f"} {
+		u.prints(words)
+	}
+	terminal, screen := openTerminal(t)
+	require.Zero(t, run(t.Context(), []string{"did", "show", "s:d"}, terminal, terminal))
+	_, err := terminal.WriteString("\x00")
+	require.NoError(t, err)
+	shown, err := screen.ReadString(0)
+	require.NoError(t, err)
+	require.Regexp(t, `complete: +yes`, shown)
+}

@@ -15,6 +15,9 @@ var (
 		`(?:(?:T|,? )([0-9]{1,2}):([0-9]{2})(?::([0-9]{2})([.,][0-9]+)?)? ?([AP]M)? ?(.*))?$`)
 	yearFirst = regexp.MustCompile(`^([0-9]{4})[-/.]([0-9]{1,2})[-/.]([0-9]{1,2})$`)
 	yearLast  = regexp.MustCompile(`^([0-9]{1,2})[-/.] ?([0-9]{1,2})[-/.] ?([0-9]{4}|[0-9]{2})$`)
+	isoDate   = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}`)
+	// version, such as 1.2.10, is rarely meant as a date.
+	version = regexp.MustCompile(`^[0-9]\.[0-9]{1,2}\.[0-9]{2}$`)
 	// offset may have the name of the zone behind it, as Go prints a time.
 	offset = regexp.MustCompile(`^(?:UTC|GMT)?([+-])([01]?[0-9]|2[0-3])(?::?([0-5][0-9]))?(?: [A-Z]+)?$`)
 	// unixTime has seconds since 1970. With ten digits, they are no day of a spreadsheet and no date.
@@ -58,6 +61,20 @@ func ParseTimeAt(text string, clock *time.Location) (time.Time, error) {
 			text, at.Format(time.RFC3339), at.Format("2006-01-02T15:04:05")+at.In(clock).Format("-07:00"))
 	}
 	return at.Add(-east), err
+}
+
+// IsLocalDate reports whether a text is a date in another form than YYYY-MM-DD, such as 04.03.2024 or 13 May 2024. It may
+// be ambiguous.
+func IsLocalDate(text string) bool {
+	if len(text) < len("1/2/24") || len(text) > maxLength || !strings.ContainsAny(text, "0123456789") || isoDate.MatchString(text) {
+		return false
+	}
+	part := dated.FindStringSubmatch(text)
+	if part == nil || bareNumber.MatchString(part[1]) || version.MatchString(part[1]) {
+		return false
+	}
+	_, err := parseDate(text, part[1])
+	return err == nil || yearLast.MatchString(part[1])
 }
 
 func parseDate(text, date string) (time.Time, error) {

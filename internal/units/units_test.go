@@ -134,3 +134,12 @@ func FuzzUnits(f *testing.F) {
 		}
 	})
 }
+
+func TestLocalDates(t *testing.T) {
+	for _, text := range []string{"04.03.2024", "13/05/2024", "5/13/24", "04.03.24", "13 May 2024", "2024/05/13", "13.05.2024 06:00"} {
+		require.True(t, IsLocalDate(text), text)
+	}
+	for _, text := range []string{"", "2024-05-13", "2024-05-13 06:00:00", "20240513", "1.2.10", "sample 12", "10.0.0.1"} {
+		require.False(t, IsLocalDate(text), text)
+	}
+}

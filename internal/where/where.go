@@ -4,7 +4,10 @@ package where
 import (
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
 // Condition compares a metadata key with a value.
@@ -19,15 +22,68 @@ func (c Condition) Filter() string { return c.Key + suffixes[c.Operator] }
 // String returns the condition as Parse reads it.
 func (c Condition) String() string { return c.Key + c.Operator + c.Value }
 
-// Doubt returns a warning if the value looks like a mistyped operator, and otherwise "".
+// Plain returns the condition with an operator instead of the API's ending of the key: a.gt=1 becomes a>1.
+func (c Condition) Plain() Condition {
+	for operator, suffix := range suffixes {
+		if key, found := strings.CutSuffix(c.Key, suffix); found && suffix != "" && c.Operator == "=" {
+			return Condition{key, operator, c.Value}
+		}
+	}
+	return c
+}
+
+func (c Condition) orders() bool { return c.Operator != "=" && c.Operator != "!=" }
+
+// Doubt returns a warning if the condition is likely to mean something else than it seems to, and otherwise "".
 func (c Condition) Doubt() string {
-	if c.Operator != "=" || !strings.ContainsAny(c.Value[:min(1, len(c.Value))], "=<> ") {
+	switch c = c.Plain(); {
+	case c.Operator == "=" && strings.ContainsAny(c.Value[:min(1, len(c.Value))], "=<> "):
+		return fmt.Sprintf("%s is compared with the text %q; the operators are = != < <= > and >=", c.Key, c.Value)
+	case c.orders() && units.IsLocalDate(c.Value):
+		return fmt.Sprintf("%s is compared with the text %q, letter by letter; write a date as YYYY-MM-DD", c.Key, c.Value)
+	case c.orders() && numberFirst.MatchString(c.Value) && kindOf(c.Value) == "" && !month.MatchString(c.Value):
+		return fmt.Sprintf("%s is compared with the text %q, letter by letter, so that 9 is above 100; write a number without a unit", c.Key, c.Value)
+	}
+	return ""
+}
+
+// Mismatch returns a warning if the condition skips a stored value because that is of another kind, and otherwise "".
+func (c Condition) Mismatch(stored string) string {
+	kind := kindOf(c.Value)
+	if kind == "" || kind == kindOf(stored) {
 		return ""
 	}
-	return fmt.Sprintf("%s is compared with the text %q; the operators are = != < <= > and >=", c.Key, c.Value)
+	return fmt.Sprintf("%s skips values such as %q, which are not %s", c, stored, kind)
+}
+
+// kindOf says how the API compares a value: "" for as a text.
+func kindOf(value string) string {
+	switch {
+	case number.MatchString(value):
+		return "numbers"
+	case date.MatchString(value):
+		return "dates in the form YYYY-MM-DD"
+	}
+	return ""
+}
+
+// inBytes returns the condition with a size such as 1kB as a number. The API refuses what is neither.
+func (c Condition) inBytes() Condition {
+	if c.Plain().Key != "bytes" || number.MatchString(c.Value) {
+		return c
+	}
+	if size, err := units.ParseSize(c.Value); err == nil {
+		c.Value = strconv.FormatUint(size, 10)
+	}
+	return c
 }
 
 var (
+	number      = regexp.MustCompile(`^[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][-+]?[0-9]+)?$`)
+	numberFirst = regexp.MustCompile(`^[-+]?\.?[0-9]`)
+	date        = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}`)
+	// month is in the right order with dates even as a text.
+	month = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}$`)
 	// comparisons split a condition at its first equals sign or, if it has none, at < or >.
 	comparisons = []*regexp.Regexp{regexp.MustCompile(`(?s)^([^=]*?)( *)([!<>]?=)(.*)$`), regexp.MustCompile(`(?s)^(.*?)( *)([<>])(.*)$`)}
 	// commaNumber would be ordered as a text, so that 9 is above 10,5.
@@ -48,7 +104,7 @@ func Parse(text string) (Condition, error) {
 		if parts[2] != "" || c.Operator != "=" {
 			c.Value = strings.TrimLeft(c.Value, " ")
 		}
-		return c, c.check()
+		return c.inBytes(), c.check()
 	}
 	return Condition{}, fmt.Errorf("%q is not KEY=VALUE, or a comparison such as temp>=10", text)
 }
@@ -56,7 +112,7 @@ func Parse(text string) (Condition, error) {
 // check refuses comparisons that would find the wrong DIDs.
 func (c Condition) check() error {
 	switch {
-	case c.Operator == "=" || c.Operator == "!=":
+	case !c.orders():
 	case c.Value == "":
 		return fmt.Errorf("%q has no value to compare with", c)
 	case strings.ContainsAny(c.Value[:1], "=<>"):
@@ -92,7 +148,7 @@ func ParseLine(line string) (all []Condition, err error) {
 		if err := c.check(); err != nil {
 			return nil, err
 		}
-		all = append(all, c)
+		all = append(all, c.inBytes())
 	}
 	return all, nil
 }

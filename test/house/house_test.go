@@ -195,7 +195,7 @@ var imports = map[string][]string{
 	"cmd/dapple/internal/flagvalue": {"internal/units"},
 	"cmd/dapple/internal/workbook":  {},
 	"internal/textfile":             {},
-	"internal/where":                {},
+	"internal/where":                {"internal/units"},
 	"internal/listing":              {"dump"},
 	"importer/internal/mirror":      {"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "client", "command"},
 

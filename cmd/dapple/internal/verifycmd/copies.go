@@ -104,9 +104,9 @@ func (r *run) advise(s *cli.Streams, result *summary) {
 	if left := r.right.Load() - result.Recorded; left > 0 {
 		why := []string{"that needs an administrator or a mover of the RSE, in a cluster whose nodes are all upgraded"}
 		if folder, found := r.unrecorded.Load().(string); found {
-			why = append(why, "--folder "+locations.Quote(folder))
+			why = []string{"add --folder " + locations.Quote(folder), why[0]}
 		}
-		fmt.Fprintf(s.Err, "the time was not recorded for %s: %s\n", findings.Number(left, "copy/copies"), strings.Join(why, ", and "))
+		fmt.Fprintf(s.Err, "the time was not recorded for %s: %s\n", findings.Number(left, "copy/copies"), strings.Join(why, ". Besides, "))
 	}
 	if result.WithoutChecksum > 0 {
 		fmt.Fprintf(s.Err, "%s had no checksum, so damage could not show; a recorded verification gives a file its checksum\n",

@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"iter"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/where"
+)
+
+// explainTime bounds the searches that explain an empty result, because each may read a whole scope.
+const explainTime = 3 * time.Second
+
+// ifNone calls then if a list ends without an item or an error.
+func ifNone[T any](list iter.Seq2[T, error], then func()) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		none := true
+		for item, err := range list {
+			if none = false; !yield(item, err) {
+				return
+			}
+		}
+		if none {
+			then()
+		}
+	}
+}
+
+// explainEmpty warns of the conditions that found nothing because of their key, or of the kind of their value. It says
+// nothing if it cannot find out: the search itself has succeeded.
+func explainEmpty(ctx context.Context, api *client.Client, search client.DIDSearch, conditions []string, warnings io.Writer) {
+	ctx, stop := context.WithTimeout(ctx, explainTime)
+	defer stop()
+	for _, text := range conditions {
+		c, err := where.Parse(text)
+		if c = c.Plain(); err != nil || c.Value == "None" || c.Key == "guid" || c.Key == "created_after" || c.Key == "created_before" {
+			continue // a GUID is looked up without reading the scope, and the other two are no keys
+		}
+		var warning string
+		switch holder, err := holderOf(ctx, api, search, c.Key); {
+		case err != nil:
+		case holder == nil:
+			warning = fmt.Sprintf("none of the searched DIDs has a value for the key %q%s", c.Key, keyHint(ctx, api, search, c.Key))
+		default:
+			if stored, isText := ownText(ctx, api, *holder, c.Key); isText {
+				warning = c.Mismatch(stored)
+			}
+		}
+		if warning != "" {
+			fmt.Fprintln(warnings, "warning:", warning)
+		}
+	}
+}
+
+// holderOf returns the first of the searched DIDs that has a value for a key, or nil.
+func holderOf(ctx context.Context, api *client.Client, search client.DIDSearch, key string) (*client.DIDName, error) {
+	probe := client.DIDSearch{Scope: search.Scope, Name: search.Name, Type: search.Type, Limit: 1, Conditions: map[string]string{key + ".ne": "None"}}
+	for d, err := range findDIDs(ctx, api, probe, io.Discard, false) {
+		return &client.DIDName{Scope: d.Scope, Name: d.Name}, err
+	}
+	return nil, nil
+}
+
+// keyHint names the key that may have been meant, or is "".
+func keyHint(ctx context.Context, api *client.Client, search client.DIDSearch, key string) string {
+	lower := strings.ToLower(key)
+	if lower == "size" {
+		return "; the size has the key bytes"
+	}
+	for _, other := range []string{lower, strings.ToUpper(key[:min(1, len(key))]) + lower[min(1, len(lower)):], strings.ToUpper(key)} {
+		if other == key {
+			continue
+		}
+		if holder, err := holderOf(ctx, api, search, other); err == nil && holder != nil {
+			return fmt.Sprintf("; did you mean %q?", other)
+		}
+	}
+	return ""
+}
+
+// ownText returns the value of a key that is not built in, if it is a text.
+func ownText(ctx context.Context, api *client.Client, did client.DIDName, key string) (text string, isText bool) {
+	for meta, err := range api.MetadataOfMany(ctx, []client.DIDName{did}, "JSON") {
+		isText = err == nil && json.Unmarshal(meta[key], &text) == nil
+	}
+	return text, isText
+}

@@ -31,8 +31,14 @@ func (r *run) history(from fields) map[string]any {
 func (r *run) compareHistory(from, to fields) map[string]any {
 	past := map[string]any{}
 	for _, key := range [...]string{keyCreated, keyUpdated, keyClosed} {
-		if at := from.text(key); isPast(at) && !sameTime(at, to.text(key)) {
+		switch at, is := from.text(key), to.text(key); {
+		case sameTime(at, is):
+		case isPast(at):
 			past[key] = at
+		case r.copies && is != "": // a later comparison would find the old time
+			if near := time.Now().Add(-tolerance / 2).UTC().Format(timeLayouts[0]); sameTime(at, near) {
+				past[key] = near
+			}
 		}
 	}
 	if at := from.text(keyAccessed); isPast(at) && parseTime(at).Sub(parseTime(to.text(keyAccessed))) >= tolerance {

@@ -58,3 +58,12 @@ func TestRecentTimeIsCopied(t *testing.T) {
 	made := time.Now().Add(-50 * time.Second).UTC().Format(timeLayouts[0])
 	require.Equal(t, map[string]any{keyCreated: made}, r.history(fields{keyCreated: []byte(`"` + made + `"`)}))
 }
+
+// A time that is too recent for the target to take is old enough to be compared a moment later.
+func TestJustChangedTimeReplacesAnOldOne(t *testing.T) {
+	r := &run{copies: true, system: system{past: []string{keyUpdated}}}
+	now := time.Now().UTC().Format(timeLayouts[0])
+	past := r.compareHistory(fields{keyUpdated: []byte(`"` + now + `"`)}, fields{keyUpdated: []byte(`"Fri, 01 Jan 2016 10:00:00 UTC"`)})
+	require.Contains(t, past, keyUpdated)
+	require.True(t, sameTime(now, fmt.Sprint(past[keyUpdated])))
+}

@@ -43,7 +43,7 @@ func (f *lockedFile) alternative(r *Rule) (*rse.RSE, error) {
 		f.immobile[r.Number] = true
 		return nil, unlessRefused(err)
 	}
-	others := &chooser{copies: 1, account: r.Account, allowance: all.allowance}
+	others := &chooser{copies: 1, account: r.Account, allowance: all.allowance, view: all.view}
 	for _, one := range all.candidates {
 		if i, found := f.d.Replica(one.ID); !found || !f.d.Replicas[i].LockedBy(r.Number) {
 			others.candidates = append(others.candidates, one)

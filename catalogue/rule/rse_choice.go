@@ -53,6 +53,7 @@ type chooser struct {
 	account    uint32
 	// allowance is nil for a rule that needs no room.
 	allowance *limit.Allowance
+	view      kv.View
 }
 
 // candidate is an RSE where copies may be.
@@ -61,6 +62,8 @@ type candidate struct {
 	weight float64
 	// crowded is set if the RSE lacks free space or is in place: it is chosen only if there is no other.
 	crowded bool
+	// reserved is the result of reservedFor.
+	reserved []string
 }
 
 // chooserOf returns the chooser of a rule.
@@ -166,7 +169,7 @@ func noRoom() error {
 // looked at. The refusals are CodeInvalidRuleWeight, CodeInsufficientTargetRSEs, and
 // CodeInsufficientAccountLimit if the account has no room at enough RSEs.
 func (s *settler) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error) {
-	c, known := &chooser{copies: int(r.Copies), account: r.Account}, len(s.crowded)
+	c, known := &chooser{copies: int(r.Copies), account: r.Account, view: s.tx}, len(s.crowded)
 	for _, element := range selected {
 		weight, usable, err := weigh(element, r.Weight)
 		if err != nil {
@@ -179,7 +182,7 @@ func (s *settler) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.candidates = append(c.candidates, candidate{element, weight, crowded || s.isInPlace(element)})
+		c.candidates = append(c.candidates, candidate{element, weight, crowded || s.isInPlace(element), s.reservedFor(r, element)})
 	}
 	if !s.strict {
 		s.left -= min((len(s.crowded)-known)/roomCost, maxEvaluation)
@@ -197,12 +200,6 @@ func (s *settler) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error) {
 		s.left -= min(c.allowance.Cost()/roomCost, maxEvaluation)
 	}
 	return c, err
-}
-
-// isInPlace reports whether an RSE is a person's folder that was catalogued as it is, since kv.Level10.
-func (s *settler) isInPlace(element *rse.RSE) bool {
-	value, _ := element.Attribute("in_place")
-	return s.level10 && value == "true"
 }
 
 // isCrowded reports whether an RSE has less free space than it is to keep.
@@ -310,7 +307,10 @@ func (c *chooser) choose(u *unit, seed [16]byte) ([]uint32, error) {
 	if len(candidates) < c.copies {
 		return nil, command.Errorf(command.CodeInsufficientTargetRSEs, "There are not enough target RSEs to fulfil the request at this time.")
 	}
-	candidates, err := c.withSpace(candidates, u)
+	candidates, err := c.withoutReserved(candidates, u)
+	if err == nil {
+		candidates, err = c.withSpace(candidates, u)
+	}
 	if err == nil {
 		candidates, err = c.withRoom(candidates, u.size)
 	}

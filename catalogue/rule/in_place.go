@@ -1,0 +1,55 @@
+package rule
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// isInPlace reports whether an RSE is a person's folder that was catalogued as it is, since kv.Level10.
+func (s *settler) isInPlace(element *rse.RSE) bool {
+	value, _ := element.Attribute("in_place")
+	return s.level10 && value == "true"
+}
+
+// reservedFor returns the scopes, each as SCOPE:*, for which alone a rule may choose a folder in place. It returns nil
+// if any scope will do. Paths in such a folder have no scope, so the files of others would mix with its own.
+func (s *settler) reservedFor(r *Rule, element *rse.RSE) []string {
+	scopes, found := element.Attribute("in_place_for")
+	if !found || !s.isInPlace(element) {
+		return nil
+	}
+	if terms := strings.FieldsFunc(r.Expression, func(c rune) bool { return strings.ContainsRune(`|&\() `, c) }); slices.Contains(terms, element.Name) {
+		return nil
+	}
+	return strings.Split(scopes, ",")
+}
+
+// withoutReserved returns the candidates that are not reserved for other scopes than that of a unit, or that have all of
+// it already. It returns CodeInsufficientTargetRSEs if there are fewer than copies.
+func (c *chooser) withoutReserved(candidates []candidate, u *unit) ([]candidate, error) {
+	if !slices.ContainsFunc(candidates, func(one candidate) bool { return one.reserved != nil }) {
+		return candidates, nil
+	}
+	scope, err := kv.ScopeName(c.view, u.ref.Scope)
+	if err != nil {
+		return nil, err
+	}
+	var open []candidate
+	var first string
+	for _, one := range candidates {
+		if one.reserved == nil || slices.Contains(one.reserved, scope+":*") || u.present[one.ID] >= max(u.size, 1) {
+			open = append(open, one)
+		} else if first == "" {
+			first = one.Name
+		}
+	}
+	if len(open) < c.copies {
+		return nil, command.Errorf(command.CodeInsufficientTargetRSEs, "Only %d of %d copies have an RSE, because %s is a catalogued folder of "+
+			"other scopes than %s. Add another RSE, or name the folder's RSE in the expression.", len(open), c.copies, first, scope)
+	}
+	return open, nil
+}

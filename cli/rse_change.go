@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -79,10 +80,28 @@ func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 	}
 	return a.Do(s, func(api *client.Client) error {
 		if err := locations.Add(ctx, api, a.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil || !a.JSON {
-			return err
+			return a.suggest(err)
 		}
 		return a.print(ctx, s, api)
 	})
+}
+
+var plainRSEName = regexp.MustCompile(`^[A-Z0-9]+([_-][A-Z0-9]+)*$`)
+
+// suggest adds the command that was probably meant to the refusal of a name.
+func (a *rseAddCmd) suggest(err error) error {
+	var answered *client.Error
+	if !errors.As(err, &answered) || !invalidName.MatchString(answered.Message) {
+		return err
+	}
+	name, location := strings.ToUpper(a.RSE), *a.Location
+	if plainRSEName.MatchString(location) || !plainRSEName.MatchString(name) {
+		name, location = strings.ToUpper(location), a.RSE
+	}
+	if !plainRSEName.MatchString(name) {
+		return err
+	}
+	return explain(&saidError{fmt.Sprintf("%s; did you mean: dapple rse add %s %s", explain(err), name, locations.Quote(location)), err})
 }
 
 func (a *rseAddCmd) print(ctx context.Context, s *Streams, api *client.Client) error {

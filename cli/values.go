@@ -14,6 +14,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/locations"
 	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
@@ -56,7 +57,7 @@ type copies int
 func (c *copies) UnmarshalText(text []byte) error {
 	n, err := strconv.Atoi(string(text))
 	if err != nil {
-		return fmt.Errorf("the number of copies comes before the RSE: dapple rule add SCOPE:NAME 1 %s", text)
+		return fmt.Errorf("the number of copies comes before the RSE: dapple rule add SCOPE:NAME COPIES %s", locations.Quote(string(text)))
 	}
 	*c = copies(n)
 	return nil

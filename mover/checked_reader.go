@@ -74,8 +74,10 @@ func (c *checkedReader) Read(b []byte) (int, error) {
 		return 0, stopped
 	}
 	switch {
-	case c.read > c.job.Bytes, errors.Is(err, io.EOF) && c.read < c.job.Bytes:
-		return 0, fmt.Errorf("%w: it has %d bytes or more, the catalogue says %d", errCorrupt, c.read, c.job.Bytes)
+	case c.read > c.job.Bytes:
+		return 0, fmt.Errorf("%w: it has more bytes than the %d that the catalogue says", errCorrupt, c.job.Bytes)
+	case errors.Is(err, io.EOF) && c.read < c.job.Bytes:
+		return 0, fmt.Errorf("%w: it has %d bytes, the catalogue says %d", errCorrupt, c.read, c.job.Bytes)
 	case c.read == c.job.Bytes && c.sum != nil: // before the last bytes go out: a server may take them for the whole file
 		if got := hex.EncodeToString(c.sum.Sum(nil)); !strings.EqualFold(got, c.want) {
 			return 0, fmt.Errorf("%w: its checksum is %s, the catalogue says %s", errCorrupt, got, c.want)

@@ -101,6 +101,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 	}
 	if err != nil {
 		message := strings.Replace(err.Error(), `,"" but got`, " but got", 1) // "" is a flag that is not given
+		if commandOf(err) == "dapple rule add" && strings.HasPrefix(message, "unexpected argument") {
+			message += "; if the shell has replaced a * by names of files, put it in quotes: '*'"
+		}
 		fmt.Fprintf(stderr, "dapple: %s\nRun \"%s --help\" for examples and flags.\n", message, commandOf(err))
 		return exitUsage
 	}

@@ -90,6 +90,33 @@ func (w *waiter) waiting(ctx context.Context) (map[string]client.DIDName, error)
 	return files, nil
 }
 
+// searchedCopies is among how many waiting copies tellFailure looks for one that has failed. Each costs a request.
+const searchedCopies = 200
+
+// tellFailure prints, once, a copy of a rule to an RSE that waits for its next attempt, with the cause.
+func (w *waiter) tellFailure(ctx context.Context, rule, rse string) {
+	if w.told[[2]string{rule, rse}] {
+		return
+	}
+	w.told[[2]string{rule, rse}] = true
+	left := searchedCopies
+	for lock, err := range w.Client.LocksOf(ctx, rule) {
+		if err != nil || left == 0 { // the wait goes on without the cause
+			return
+		}
+		if lock.RSE != rse || lock.State != "REPLICATING" {
+			continue
+		}
+		left--
+		request, err := w.Client.GetCopyRequest(ctx, client.DIDName{Scope: lock.Scope, Name: lock.Name}, rse)
+		if err == nil && request.Attempts > 0 && request.Error != nil {
+			w.line.Println(w.Err, filetree.Printable(fmt.Sprintf("the copy of %s:%s to %s has failed: %s. Correct that; it is tried again within 4 minutes",
+				lock.Scope, lock.Name, rse, strings.ReplaceAll(*request.Error, "\n", "; "))))
+			return
+		}
+	}
+}
+
 // explainWaiting says why no mover makes the copies, and which command would.
 func (w *waiter) explainWaiting(ctx context.Context) error {
 	files, err := w.waiting(ctx)
@@ -108,7 +135,7 @@ func (w *waiter) explainWaiting(ctx context.Context) error {
 			}
 		}
 		if request, err := w.Client.GetCopyRequest(ctx, files[rse], rse); err == nil && request.Attempts > 0 && request.Error != nil {
-			failure = "the last attempt to copy to " + rse + " has failed: " + filetree.Printable(*request.Error)
+			failure = filetree.Printable(fmt.Sprintf("the last attempt to copy %s:%s to %s has failed: %s", files[rse].Scope, files[rse].Name, rse, *request.Error))
 		}
 	}
 	var folders, unnamed []string

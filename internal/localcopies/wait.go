@@ -77,7 +77,7 @@ func SameRule(ctx context.Context, api *client.Client, did client.DIDName, wante
 // Wait returns when all rules are OK, or with an *Unfinished. It returns the rules as it saw them last.
 func Wait(ctx context.Context, cfg Config, ids []string) ([]client.Rule, error) {
 	cfg.Patience = cmp.Or(cfg.Patience, 30*time.Second)
-	w := &waiter{Config: cfg, ids: ids}
+	w := &waiter{Config: cfg, ids: ids, told: map[[2]string]bool{}}
 	w.status.Store(&status{})
 	w.line = progress.Show(cfg.Err, func() string { return w.status.Load().String() })
 	defer w.line.Stop()
@@ -106,6 +106,8 @@ type waiter struct {
 	// open are the rules that are not OK. moved is when their counts last changed, or copies were last under way.
 	rules, open []client.Rule
 	moved       time.Time
+	// told has the rules and RSEs for which tellFailure has run.
+	told map[[2]string]bool
 }
 
 func (w *waiter) wait(ctx context.Context) error {
@@ -195,7 +197,8 @@ func (w *waiter) activity(ctx context.Context) (note string, err error) {
 			case at.Running > 0 && (own || !w.OnlyOwn):
 				return fmt.Sprintf("a mover has taken %d copies to %s", at.Running, at.RSE), nil
 			case at.Failed > 0 && own && !w.OnlyOwn:
-				note = fmt.Sprintf("%d copies to %s have failed before, and are tried again within 4 minutes", at.Failed, at.RSE)
+				w.tellFailure(ctx, r.ID, at.RSE)
+				note = fmt.Sprintf("waiting up to 4 minutes for the next attempt at %s, where %d have failed", at.RSE, at.Failed)
 			}
 		}
 	}

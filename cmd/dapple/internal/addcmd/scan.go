@@ -46,6 +46,8 @@ type file struct {
 	DID client.DIDName
 	filetree.Sums
 	Available, InDataset bool
+	// Awaited is set for a copy that has not arrived.
+	Awaited bool
 }
 
 // lookupSize is how many paths one request looks up.
@@ -129,11 +131,15 @@ func (r *run) list(ctx context.Context, visit func(file) error) error {
 // leave keeps the walk out of other RSEs: a stored file must not be the replica at two of them.
 func (r *run) leave(path string) (why string) {
 	folder := r.local(r.below + path)
-	if name := r.nested[folder]; name != "" {
-		return fmt.Sprintf("it is the RSE %s; if you have catalogued it, this adds its files: dapple add %s %s",
-			name, locations.Quote(folder), locations.Quote(r.dataset.Scope+":"+r.dataset.Name))
+	p, found := r.nested[folder]
+	switch {
+	case !found:
+		return ""
+	case p.Deterministic:
+		return fmt.Sprintf("it is the RSE %s; a copy there is no second copy of this folder's files", p.Name)
 	}
-	return ""
+	return fmt.Sprintf("it is the RSE %s; this adds its files: dapple add %s %s",
+		p.Name, locations.Quote(folder), locations.Quote(r.dataset.Scope+":"+r.dataset.Name))
 }
 
 // replicas lists the replicas that the files of DIDs have in the folder.
@@ -144,7 +150,8 @@ func (r *run) replicas(ctx context.Context, dids []client.DIDName) iter.Seq2[fil
 			path, within := r.pathOf(one.RSEs[r.place.Name])
 			f := file{
 				Path: path, DID: client.DIDName{Scope: one.Scope, Name: one.Name}, Available: one.States[r.place.Name] == "AVAILABLE",
-				Sums: filetree.Sums{Bytes: one.Bytes, Adler32: strings.ToLower(one.Adler32), MD5: strings.ToLower(one.MD5)},
+				Awaited: slices.Contains([]string{"COPYING", "UNAVAILABLE"}, one.States[r.place.Name]),
+				Sums:    filetree.Sums{Bytes: one.Bytes, Adler32: strings.ToLower(one.Adler32), MD5: strings.ToLower(one.MD5)},
 			}
 			if (within || err != nil) && !yield(f, err) {
 				return
@@ -250,17 +257,26 @@ func (r *run) compare(ctx context.Context, f *file) (content filetree.File, same
 	case !info.Mode().IsRegular():
 		r.found(changed, f.Path, "it is no longer a regular file")
 	case uint64(info.Size()) != f.Bytes:
-		r.found(changed, f.Path, fmt.Sprintf("it has %d bytes, the catalogue says %d", info.Size(), f.Bytes))
+		r.differs(f, fmt.Sprintf("it has %d bytes, the catalogue says %d", info.Size(), f.Bytes))
 	default:
 		if content = (filetree.File{Sums: f.Sums, Modified: info.ModTime()}); r.stamps.has(f.Path, content) {
 			return content, true
 		}
 		if content, same = r.hash(ctx, f.Path); same && (differ(f.MD5, content.MD5) || differ(f.Adler32, content.Adler32)) {
-			r.found(changed, f.Path, "its checksum differs from the catalogue")
+			r.differs(f, "its checksum differs from the catalogue")
 			return content, false
 		}
 	}
 	return content, same
+}
+
+// differs reports a file whose content is not what the catalogue has for its path.
+func (r *run) differs(f *file, how string) {
+	if f.Awaited {
+		r.found(notAdded, f.Path, fmt.Sprintf("a copy of %s:%s, which differs, is to get this path; to keep your file, rename it", f.DID.Scope, f.DID.Name))
+	} else {
+		r.found(changed, f.Path, how)
+	}
 }
 
 func differ(known, found string) bool { return known != "" && known != found }

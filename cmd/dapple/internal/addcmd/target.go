@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -24,8 +25,8 @@ type target struct {
 	root, below string
 	// address begins the PFNs of its files.
 	address string
-	// nested has the names of other RSEs within the given folder, by their folders.
-	nested map[string]string
+	// nested has the other RSEs within the given folder, by their folders.
+	nested map[string]locations.Place
 	// hadFiles is unset if the catalogue had no replica there, so that no file can be known.
 	hadFiles bool
 }
@@ -41,7 +42,7 @@ func (r *run) prepare(ctx context.Context, name string, protocol client.Protocol
 	if !isNew {
 		err = r.checkExisting(ctx, name, say)
 	} else if name, err = r.newName(ctx, all, name); err == nil {
-		err = locations.CheckMayCreate(ctx, r.api, name, protocol)
+		err = cmp.Or(r.checkNested(), locations.CheckMayCreate(ctx, r.api, name, protocol))
 	}
 	if err != nil {
 		return err
@@ -55,15 +56,29 @@ func (r *run) prepare(ctx context.Context, name string, protocol client.Protocol
 	} else if r.hadFiles, err = r.place.HasFiles(ctx, r.api); err == nil {
 		err = locations.Name(r.api, r.folder)
 	}
+	if err == nil {
+		err = locations.Reserve(ctx, r.api, r.place.Name, r.dataset.Scope)
+	}
 	if err != nil {
 		return err
 	}
 	return r.setAddress()
 }
 
+// checkNested refuses a new RSE around one that is meant for copies.
+func (r *run) checkNested() error {
+	for _, folder := range slices.Sorted(maps.Keys(r.nested)) {
+		if p := r.nested[folder]; p.Deterministic {
+			return cli.WithCode(cli.ExitConflict, fmt.Errorf("%s contains the RSE %s, so a copy there would be no second copy: "+
+				"add the other subfolders one by one, or move %[3]s out of it and give %[2]s the new path with dapple rse set-protocol", r.folder, p.Name, folder))
+		}
+	}
+	return nil
+}
+
 // locate finds the innermost RSE that has the folder, and the RSEs within the folder.
 func (r *run) locate(all []locations.Place) {
-	r.nested = map[string]string{}
+	r.nested = map[string]locations.Place{}
 	for _, p := range all {
 		if p.Folder == "" {
 			continue
@@ -73,7 +88,7 @@ func (r *run) locate(all []locations.Place) {
 			r.place, r.root = p, resolved
 			r.below = strings.TrimLeft(strings.TrimPrefix(r.folder, resolved)+"/", "/")
 		case locations.Within(resolved, r.folder):
-			r.nested[resolved] = p.Name
+			r.nested[resolved] = p
 		}
 	}
 }

@@ -113,6 +113,9 @@ func (d *download) run(ctx context.Context, dids []client.DIDName, folder string
 
 func (d *download) openTarget(folder string) (err error) {
 	defer d.busy()()
+	if info, err := os.Stat(folder); err == nil && !info.IsDir() {
+		return fmt.Errorf("%s is a file, but the target must be a folder, such as ./copy", folder)
+	}
 	if err = os.MkdirAll(folder, 0o755); err == nil {
 		d.target, err = os.OpenRoot(folder)
 	}

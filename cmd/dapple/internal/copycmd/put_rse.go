@@ -69,8 +69,14 @@ func (u *upload) chooseRSE(ctx context.Context) (*destination, error) {
 	var reasons []string
 	for _, c := range candidates {
 		to, unusable, err := u.examine(ctx, c.name)
+		if to != nil && c.files == 0 && locations.IsForOthers(to.attributes, u.dataset.Scope) {
+			unusable = "it is a catalogued folder of other scopes; to write there all the same, add --rse " + c.name
+		}
 		if unusable == "" {
 			return to, err
+		}
+		if !c.hasQuota {
+			unusable += "; " + u.account + " also has no quota there"
 		}
 		if len(reasons) < maxReasons {
 			reasons = append(reasons, c.name+": "+unusable)
@@ -193,7 +199,10 @@ func (u *upload) whyUnusable(ctx context.Context, rse string, p *client.Protocol
 	_, err := u.replicas.Find([]string{example})
 	switch {
 	case p.Scheme == "file" && err != nil:
-		return fmt.Sprintf("its folder is missing or does not answer, or you have not named it: add --folder %s", p.Prefix)
+		if away := locations.InFolder(rse, p.Prefix).CheckMounted(ctx, u.api); away != nil {
+			return away.Error()
+		}
+		return "you have not named its folder: add --folder " + p.Prefix
 	case err != nil:
 		return err.Error()
 	case strings.HasPrefix(p.Scheme, "s3") && !storage.HasKeys():

@@ -82,7 +82,7 @@ func (r *run) verify(ctx context.Context, s *cli.Streams, reader *mover.Mover, a
 	if err = errors.Join(err, r.report.Close(result)); err != nil {
 		return err
 	}
-	r.advise(s, result)
+	r.advise(ctx, s, result)
 	return result.failure(r.expression)
 }
 

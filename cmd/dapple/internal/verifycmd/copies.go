@@ -98,12 +98,24 @@ func (r *run) found(file client.DIDName, rse string, result mover.Result, cause 
 	}
 }
 
+// hasOldNodes reports whether the nodes lack the routes for verifications.
+func (r *run) hasOldNodes(ctx context.Context) bool {
+	for _, err := range r.api.Verification(ctx, client.VerificationQuery{Scope: r.did.Scope, Name: r.did.Name}) {
+		if err != nil {
+			return errors.Is(err, client.ErrNotFound)
+		}
+	}
+	return false
+}
+
 // advise says what the run could not do, and what to do about its findings.
-func (r *run) advise(s *cli.Streams, result *summary) {
+func (r *run) advise(ctx context.Context, s *cli.Streams, result *summary) {
 	wait := "dapple rule wait " + locations.Quote(r.did.Scope+":"+r.did.Name)
 	if left := r.right.Load() - result.Recorded; left > 0 {
 		why := []string{"that needs an administrator or a mover of the RSE, in a cluster whose nodes are all upgraded"}
-		if folder, found := r.unrecorded.Load().(string); found {
+		if r.hasOldNodes(ctx) {
+			why = []string{"upgrade all nodes, because this version cannot record it"}
+		} else if folder, found := r.unrecorded.Load().(string); found {
 			why = []string{"add --folder " + locations.Quote(folder), why[0]}
 		}
 		fmt.Fprintf(s.Err, "the time was not recorded for %s: %s\n", findings.Number(left, "copy/copies"), strings.Join(why, ". Besides, "))

@@ -90,13 +90,10 @@ func (o reading) findForm(head []byte, complete bool) form {
 				return nil
 			}
 			if t := o.newTable(string(line)); t != nil && (text[0] != '#' || !isEntry(head[offset+len(line):])) {
-				t.offset, t.line = offset, number
-				return t.each
+				return t.at(offset, number).each
 			}
 			if titles == 1 && text[0] != '#' {
-				if lacking = o.tableKnowing(string(line), 1); lacking != nil {
-					lacking.offset, lacking.line = offset, number
-				}
+				lacking = o.tableKnowing(string(line), 1).at(offset, number)
 			}
 		}
 		if offset += len(line) + 1; !ended {
@@ -108,6 +105,14 @@ func (o reading) findForm(head []byte, complete bool) form {
 		return lacking.each // which says what it lacks
 	}
 	return o.findListing(head)
+}
+
+// at notes where the header of a table is. The table may be nil.
+func (t *table) at(offset, line int) *table {
+	if t != nil {
+		t.offset, t.line = offset, line
+	}
+	return t
 }
 
 // findListing returns the form of a list that has no header, and does not begin with an entry.

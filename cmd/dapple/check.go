@@ -293,9 +293,19 @@ func (k *checkCmd) declare(ctx context.Context, s *cli.Streams, c *client.Client
 	if err := k.MaxLost.Check(result.Lost, result.Replicas); err != nil {
 		return fmt.Errorf("nothing was declared bad: %w; %s --max-lost", err, adviceLimit)
 	}
+	attributes, err := c.RSEAttributes(ctx, k.RSE)
+	if err != nil {
+		return err
+	}
+	// By this beginning, movers know that no person has given up a file that is put back into a catalogued folder.
+	const automatic = "missing from the storage"
+	reason := k.Reason
+	if attributes["in_place"] == true && !strings.HasPrefix(reason, automatic) {
+		reason = automatic + ": " + reason
+	}
 	return withFile(result.LostFile, func(from io.Reader) (err error) {
 		refused := 0
-		result.Declared, err = storagecheck.DeclareLost(ctx, c, k.RSE, k.Reason, from, exists, result.witnesses, func(why string) {
+		result.Declared, err = storagecheck.DeclareLost(ctx, c, k.RSE, reason, from, exists, result.witnesses, func(why string) {
 			if refused++; refused <= shownRefusals {
 				result.warn(s.Err, "not declared: %s", why)
 			}

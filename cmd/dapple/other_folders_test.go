@@ -10,8 +10,10 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -120,4 +122,22 @@ func TestVerifyNamesOldNodes(t *testing.T) {
 	code, _, said := l.run("verify lab:all")
 	require.Zero(t, code, said)
 	require.Contains(t, said, "the time was not recorded for 1 copy: upgrade all nodes")
+}
+
+// The reason of a check must not pass for the word of a person, or a mover would replace the file.
+func TestFileThatIsPutBackAfterACheckStays(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"a": "1", "b": "2", "c": "3"})
+	l.prints("add data lab:all")
+	l.prints("rse add DISK2 backup")
+	l.prints("rule add lab:all 2 * --wait")
+	require.NoError(t, os.Remove("data/a"))
+	folder, err := filepath.Abs("data")
+	require.NoError(t, err)
+	require.Contains(t, l.prints("check --rse DATA --storage file://"+folder+" --min-age 0s --max-lost 100% --declare-lost --reason audit"), "1 declared bad")
+	l.write("data", map[string]string{"a": "an older version"})
+	require.NoError(t, os.Chtimes("data/a", time.Time{}, time.Now().Add(-time.Hour)))
+	var out strings.Builder
+	run(t.Context(), []string{"mover", "--once", "--folder", "data", "--folder", "backup"}, &out, &out)
+	require.Contains(t, out.String(), "catalogued in place")
+	require.Equal(t, "an older version", l.disk("data")["a"])
 }

@@ -145,9 +145,23 @@ func (p *part) leave(resumable bool) {
 	_ = p.file.Close()
 }
 
+// isTaken reports whether something has the final name of the part.
+func (p *part) isTaken() bool {
+	defer p.busy()()
+	_, err := p.folder.Lstat(p.final)
+	return err == nil
+}
+
 // publish gives the part its name while it is still locked. Only a file that may replace another one is
 // synced: after a power failure, the next run finds any other damage by its checksum.
 func (p *part) publish(overwrite bool) error {
+	if overwrite && p.isTaken() {
+		// A healthy disk may need minutes for a large file, so this does not count as a stall.
+		if err := p.file.Sync(); err != nil {
+			p.leave(false)
+			return targetError{err}
+		}
+	}
 	defer p.busy()()
 	err := storage.RenameNew(p.folder, p.name, p.final)
 	if errors.Is(err, storage.ErrExists) {

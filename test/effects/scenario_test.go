@@ -1,8 +1,11 @@
 package effects
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 )
 
 // scenario is a set of permissions, with the changes that they allow the hostile account eve to make to the victims' records.
@@ -88,6 +91,12 @@ func (s *scenario) allows(c change, first snapshot) bool {
 	matches := func(a allowance) bool { return a.keys.MatchString(c.key) }
 	if slices.ContainsFunc(ofEveryAccount, matches) || s.moverOf != "" && slices.ContainsFunc(ofMover, matches) {
 		return true
+	}
+	// While a rule of eve locks a replica, it counts for her and not for its owner. She must not raise the owner's bytes.
+	if strings.HasSuffix(c.key, ".bytes_unlocked") {
+		after, errAfter := strconv.Atoi(cmp.Or(c.after, "0"))
+		atFirst, errFirst := strconv.Atoi(cmp.Or(first[c.key], "0"))
+		return errAfter == nil && errFirst == nil && after <= atFirst
 	}
 	// Rules of eve ask for more replicas, which she cannot make available. She may register some at the open RSE.
 	found := newReplica.FindStringSubmatch(c.key)

@@ -35,6 +35,7 @@ def fill(rucio: Rucio, world: World) -> None:
     add_rules(user)
     add_mixed(user)
     add_material(user)
+    add_other_choice(user.apart("other choice"))
     rucio.run("transmogrifier", "evaluator")
     # No daemon sees the rest before the first copy.
     add_replica_states(user, rucio)
@@ -206,6 +207,11 @@ def add_material(user: User) -> None:
     user.dataset("renamed-without-rule", RENAMED)
 
 
+def add_other_choice(user: User) -> None:
+    a = user.world.disks[0]
+    user.rule(user.dataset("other-choice", a), a)
+
+
 def add_replica_states(user: User, rucio: Rucio) -> None:
     a, b, c = user.world.disks
     locked = user.dataset("bad-locked", a, b)
@@ -227,7 +233,8 @@ def add_replica_states(user: User, rucio: Rucio) -> None:
 def add_overdue(user: User) -> None:
     """Adds rules and datasets whose time has passed. Rucio keeps those with a lock."""
     a = user.world.disks[0]
-    user.end(user.rule(user.dataset("overdue-locked-rule", a), a, locked=True))
+    # An end that has just passed may arrive as one that is a second ahead, because the copy takes close times for equal.
+    user.update(user.rule(user.dataset("overdue-locked-rule", a), a, locked=True), lifetime=-DAY)
     user.end(user.rule(user.dataset("overdue-rule", a), a))
     for name, locked in (("overdue-locked-dataset", True), ("overdue-dataset", False)):
         dataset = user.dataset(name, a)

@@ -137,7 +137,7 @@ class Trip:
         self.judge("Rucio's daemons", [
             *compare.moved_back(source, self.read_rucio(), before, copied, second, conflicts),
             *self.deletions("the reaper", source, stored, doomed, announced[0], announced[1]),
-            *self.overwrites(source), *self.deleted_files_are_gone()])
+            *self.overwrites(source), *self.deleted_files_are_gone(), *self.choices_differ()])
 
         self.rucio.run("necromancer", "reaper", greedy=True)
         self.judge("a reaper that needs space", [
@@ -168,6 +168,14 @@ class Trip:
     def deleted_files_are_gone(self) -> Iterator[str]:
         for row in self.rucio.sql("SELECT scope, name FROM dids WHERE name = 'shrinks.f0'"):
             yield f"{did_item(row)}: detached and deleted in the cluster, but still in Rucio"
+
+    def choices_differ(self) -> Iterator[str]:
+        """Without that, the cases of work.outweigh prove nothing."""
+        for name in (name for name in self.world.sets if name.endswith("other-choice")):
+            chosen = self.rucio.sql("SELECT DISTINCT rse FROM locks JOIN rses ON rses.id = rse_id JOIN rules ON rules.id = rule_id "
+                                    "WHERE rules.name = %s AND strpos(rse_expression, '|') > 0", name)
+            if chosen != [{"rse": self.world.disks[1]}]:
+                yield f"{name}: Rucio's rule was to choose {self.world.disks[1]}, but locks at {chosen}"
 
     def listed_files_exist(self, conflicts: set[str]) -> Iterator[str]:
         now, rucio = disks.stored(self.world.root), self.read_rucio()

@@ -1,7 +1,7 @@
 """The requests of a data manager, who works in the same way at Rucio and at Dapple."""
 import hashlib
 import random
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from pathlib import Path
 from typing import Any
@@ -56,6 +56,10 @@ def route(did: Did) -> str:
 class User:
     def __init__(self, api: Api, world: World) -> None:
         self.api, self.world, self.random = api, world, world.random
+
+    def apart(self, case: str) -> "User":
+        """Returns a user with random numbers of its own, so that a case does not change what a seed chooses for the others."""
+        return User(self.api, replace(self.world, random=random.Random(f"{self.world.scopes} {self.world.disks} {case}")))
 
     def account(self, name: str, kind: str = "USER") -> None:
         self.api.post(f"/accounts/{name}", {"type": kind, "email": f"{name}@example.org"})

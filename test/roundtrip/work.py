@@ -3,7 +3,7 @@ from collections.abc import Callable
 from functools import partial
 
 from catalogue import DAY, FAR, MIXED, RENAMED, grow, rule_options
-from user import TAPE, User, route
+from user import TAPE, Collection, User, route
 
 Step = Callable[[User], None]
 
@@ -170,15 +170,36 @@ def change_replicas(user: User) -> None:
     user.tombstone(c, user.dataset("new-tombstone", a, c).files[0])
 
 
+def either(user: User) -> str:
+    return "|".join(user.world.disks[:2])
+
+
+def outweigh(user: User, dataset: Collection) -> None:
+    """The cluster's rule stays at the first disk. Rucio will choose the second, which now has more of the dataset."""
+    b = user.world.disks[1]
+    user.store(b, dataset.files)
+    grow(user, dataset, b)
+
+
+def choose_otherwise(user: User) -> None:
+    dataset = user.world.sets["other-choice"]
+    old = user.rules(dataset)[0]
+    user.rule(dataset, either(user))
+    user.end(old)
+    outweigh(user, dataset)
+
+
 def change_mixed(i: int, user: User) -> None:
     chance, dataset = user.random, user.world.sets[f"mixed{i}"]
     for rule in user.rules(dataset):
         chance.choice([partial(user.end, rule), partial(user.end, rule, True), partial(user.update, rule, locked=chance.random() < 0.5),
                        partial(user.update, rule, priority=chance.randint(1, 5), lifetime=7 * DAY)])()
+    # Among equal RSEs, each server would draw one without the seed.
+    expression = f"tier=1&{user.world.disks[i % 3]}"
     for action in chance.sample([partial(grow, user, dataset, chance.choice(user.world.disks)),
                                  partial(user.detach, dataset, dataset.files[0]),
                                  partial(user.meta, dataset, version=f"v{chance.randrange(99)}"),
-                                 partial(user.rule, dataset, "tier=1", **rule_options(chance))], 2):
+                                 partial(user.rule, dataset, expression, **rule_options(chance))], 2):
         action()
 
 
@@ -186,4 +207,4 @@ BEFORE_MOVER: list[Step] = [purge_overdue, request_copies, revive]
 # No mover runs after these steps, so that the way back also finds unfinished copies and deletions.
 AFTER_MOVER: list[Step] = [change_accounts, activate_account, change_rses, rename_rse, make_again, make_again_elsewhere, upload_again,
                            release_files, change_rules, change_subscriptions, change_collections, change_replicas,
-                           *(partial(change_mixed, i) for i in range(MIXED))]
+                           *(partial(change_mixed, i) for i in range(MIXED)), choose_otherwise]

@@ -28,6 +28,17 @@ func (s *shared[K, V]) put(key K, value V) {
 	s.all[key] = value
 }
 
+// add adds a key with the zero value, and leaves the value of one that is there.
+func (s *shared[K, V]) add(key K) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.all == nil {
+		s.all = map[K]V{}
+	}
+	value := s.all[key]
+	s.all[key] = value
+}
+
 func (s *shared[K, V]) get(key K) (value V, found bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -132,8 +131,8 @@ type fileBatch struct {
 	states map[string][]client.NewState
 	meta   []*metadataChange
 	added  map[string]bool
-	// arrived are files whose copies the target waits for, and the source has made.
-	arrived didSet
+	// arrived are copies that the target waits for, and the source has made.
+	arrived []spot
 	// lost are files that are added as lost ones, before their replicas.
 	lost []client.NewFile
 	// pending counts the replicas of new files that the target has not refused. left has why files are not copied.
@@ -144,7 +143,7 @@ type fileBatch struct {
 func newFileBatch() *fileBatch {
 	return &fileBatch{
 		add: map[string][]client.NewFile{}, states: map[string][]client.NewState{}, added: map[string]bool{},
-		pending: map[string]int{}, left: map[string]string{}, arrived: didSet{},
+		pending: map[string]int{}, left: map[string]string{},
 	}
 }
 
@@ -152,7 +151,7 @@ func newFileBatch() *fileBatch {
 func (b *fileBatch) setState(at spot, is replica, change client.NewState) {
 	b.states[at.rse] = append(b.states[at.rse], change)
 	if is.state == stateCopying {
-		b.arrived[at.file] = true
+		b.arrived = append(b.arrived, at)
 	}
 }
 
@@ -160,14 +159,16 @@ func (r *run) changeFiles(ctx context.Context, b *fileBatch) error {
 	if err := r.addLost(ctx, b); err != nil {
 		return err
 	}
-	for file := range b.arrived {
+	for _, at := range b.arrived {
 		if !r.system.rucio { // a Dapple cancels the transfer itself
 			break
 		}
-		if err := r.cancelTransfers(ctx, file); isRefusal(err) {
-			r.refuse(kindFile, nameOf(file), fmt.Errorf("a transfer of Rucio may overwrite it: %w", err))
-		} else if err != nil {
+		stopped, err := r.stopTransfers(ctx, at.file)
+		if err != nil {
 			return err
+		}
+		if !stopped {
+			b.states[at.rse] = slices.DeleteFunc(b.states[at.rse], func(s client.NewState) bool { return s.Name == at.file.Name })
 		}
 	}
 	return r.changeReplicas(ctx, b)
@@ -185,6 +186,11 @@ func (r *run) compareFileBatch(ctx context.Context, files []client.DIDName) erro
 		r.compareFile(b, file, &there, &here)
 	}
 	r.see(kindFile, len(files))
+	if r.system.rucio && !r.origin.rucio {
+		if err := r.doubtChanged(ctx, files, &there, &here); err != nil {
+			return err
+		}
+	}
 	if r.copies {
 		if err := r.changeFiles(ctx, b); err != nil {
 			return targetError(err)

@@ -131,6 +131,10 @@ func (r *run) loseAtRucio(file client.DIDName, givenUp bool, replicas, present m
 		switch at := (spot{file, rse}); {
 		case !givenUp && one.isThere():
 			r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: one.state + " instead of " + stateUnavailable})
+			if replicas[rse].last { // the reaper also deletes unavailable replicas
+				r.doubted.put(at, doubt{then: stateUnavailable})
+				continue
+			}
 			r.later(rankReplica, removal{kind: kindReplica, item: at.String(), did: file, do: func(ctx context.Context) error {
 				return r.setState(ctx, at, stateUnavailable)
 			}})

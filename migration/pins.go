@@ -18,11 +18,9 @@ const (
 )
 
 // doubt is a replica that needs a pin. If was is set, the replica has that state in Rucio and is to become available. The state changes
-// only together with the pin, because it is all that tells a later run of the tombstone.
-type doubt struct {
-	was       string
-	temporary bool // it is to be temporarily unavailable in the end
-}
+// only together with the pin, because it is all that tells a later run of the tombstone. If then is set, the replica gets that state
+// after the pin: a new rule would ask for a transfer to a replica that is not available.
+type doubt struct{ was, then string }
 
 // pinKey has parentheses so that it differs from an ordinary rule, which a lost file keeps without its lock.
 func (r *run) pinKey(at spot) ruleKey { return ruleKey{at.file, r.self, "(" + at.rse + ")", 1} }
@@ -31,7 +29,7 @@ func (r *run) pinKey(at spot) ruleKey { return ruleKey{at.file, r.self, "(" + at
 func (r *run) doubtAll(file client.DIDName, replicas map[string]replica) {
 	for rse, one := range replicas {
 		if one.isThere() && useOf(one) >= useKept {
-			r.doubted.put(spot{file, rse}, doubt{})
+			r.doubted.add(spot{file, rse})
 		}
 	}
 }
@@ -67,7 +65,7 @@ func (r *run) shield(b *fileBatch, file client.DIDName, from fields, replicas, p
 			b.setState(at, is, client.NewState{Scope: file.Scope, Name: file.Name, State: stateLetters[stateAvailable]})
 		}
 		all[rse] = want
-		r.doubted.put(at, doubt{})
+		r.doubted.add(at)
 	}
 	return all
 }
@@ -88,16 +86,10 @@ func (g *guard) pinDoubted(ctx context.Context) error {
 var errPinWaits = errors.New("its rule has no lock yet; " + adviceDaemons)
 
 func (g *guard) pinOne(ctx context.Context, at spot, d doubt) error {
-	if d.was != "" && !g.copies { // the state is the difference
+	if d != (doubt{}) && !g.copies { // the state is the difference
 		return nil
 	}
-	if d.was != "" {
-		if err := g.setState(ctx, at, stateAvailable); err != nil {
-			return targetError(err)
-		}
-	}
-	here, err := g.readFiles(ctx, g.target, []client.DIDName{at.file}, false)
-	if err != nil || !here.replicas[at.file.Name][at.rse].isThere() {
+	if there, err := g.makeAvailable(ctx, at, d); err != nil || !there {
 		return targetError(err)
 	}
 	locked, err := g.staysLocked(ctx, at)
@@ -108,13 +100,28 @@ func (g *guard) pinOne(ctx context.Context, at spot, d doubt) error {
 	default:
 		err = g.addPin(ctx, at)
 	}
-	switch {
-	case d.was != "" && err != nil && !errors.Is(err, errPinWaits):
+	switch failed := err != nil && !errors.Is(err, errPinWaits); {
+	case failed && d.was != "":
 		return errors.Join(err, g.setState(context.WithoutCancel(ctx), at, d.was))
-	case d.temporary:
-		return errors.Join(err, g.setState(ctx, at, stateTemporary))
+	case !failed && d.then != "":
+		return errors.Join(err, g.setState(ctx, at, d.then))
 	}
 	return err
+}
+
+// makeAvailable sets the state of a replica that is to become available, and reports whether Rucio now has the stored file.
+func (g *guard) makeAvailable(ctx context.Context, at spot, d doubt) (bool, error) {
+	here, err := g.readFiles(ctx, g.target, []client.DIDName{at.file}, false)
+	is := here.replicas[at.file.Name][at.rse]
+	if err != nil || d.was == "" {
+		return is.isThere(), err
+	}
+	if is.state == stateCopying { // a rule of this run has chosen it
+		if stopped, err := g.stopTransfers(ctx, at.file); !stopped {
+			return false, err
+		}
+	}
+	return true, g.setState(ctx, at, stateAvailable)
 }
 
 func (r *run) setState(ctx context.Context, at spot, state string) error {
@@ -157,7 +164,7 @@ func (g *guard) keepsPin(ctx context.Context, is *rule) (bool, error) {
 		if g.pinKey(s.spot).expression != key.expression || s.use < useKept {
 			continue
 		}
-		if g.alter(kindRule, key.String(), whyPin); is.State != ruleOK {
+		if g.alter(kindRule, key.String(), whyPin); countLocks(&is.Rule) == 0 { // the pin of a bad last copy is not OK either
 			g.differ(Difference{Kind: kindRule, Item: key.String(), Change: Update, Detail: is.State + " instead of " + ruleOK})
 		}
 		return true, nil

@@ -78,7 +78,13 @@ func (r *run) changeState(b *fileBatch, at spot, want, is replica, change client
 			return r.target.UpdateStates(ctx, at.rse, []client.NewState{change})
 		}})
 	case r.system.rucio && want.isThere() && useOf(want) == useKept && !is.isThere() && is.state != stateCopying:
-		r.doubted.put(at, doubt{was: is.state, temporary: change.State == stateLetters[stateTemporary]})
+		d := doubt{was: is.state}
+		if change.State == stateLetters[stateTemporary] {
+			d.then = stateTemporary
+		}
+		r.doubted.put(at, d)
+	case want.last && want.state == stateUnavailable && is.isThere():
+		r.doubted.put(at, doubt{then: stateUnavailable})
 	default:
 		b.setState(at, is, change)
 	}

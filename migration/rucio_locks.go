@@ -3,6 +3,7 @@ package migration
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -89,24 +90,59 @@ func (g *guard) staysBelow(ctx context.Context, did client.DIDName, others didSe
 	return false, nil
 }
 
-// noteUnlocked names the replicas that a rule locks at the source, and not in Rucio.
-func (g *guard) noteUnlocked(ctx context.Context, p rulePair) error {
-	if _, oneRSE := g.rses[p.want.RSEExpression]; p.want.LocksOK == 0 || oneRSE && p.want.LocksOK == p.is.LocksOK {
+// noteUnlocked names the replicas that a rule locks at the source, and not in Rucio. They keep any tombstone there, so they are
+// doubted unless Rucio's injector or evaluator is still to lock them. p.is is nil if Rucio has refused the rule.
+func (g *guard) noteUnlocked(ctx context.Context, p rulePair) (err error) {
+	stopped := p.takesNoLocks()
+	if _, oneRSE := g.rses[p.want.RSEExpression]; p.want.LocksOK == 0 || !stopped && oneRSE && p.want.LocksOK == p.is.LocksOK {
 		return nil
 	}
-	here, err := g.locksOf(ctx, p.is.ID)
-	if err != nil {
-		return err
+	var here map[spot]bool
+	if p.is != nil {
+		if here, err = g.locksOf(ctx, p.is.ID); err != nil {
+			return err
+		}
+	}
+	placed := didSet{}
+	for at := range here {
+		placed[at.file] = true
 	}
 	for lock, err := range g.source.LocksOf(ctx, p.want.ID) {
 		if err != nil {
 			return sourceError(err)
 		}
-		if at := (spot{client.DIDName{Scope: lock.Scope, Name: lock.Name}, lock.RSE}); lock.State == ruleOK && !here[at] {
-			g.alter(kindReplica, at.String(), "its rule does not lock it in Rucio, either not yet or because it has chosen another RSE")
+		at := spot{client.DIDName{Scope: lock.Scope, Name: lock.Name}, lock.RSE}
+		if lock.State != ruleOK || here[at] {
+			continue
+		}
+		g.alter(kindReplica, at.String(), "its rule does not lock it in Rucio: not yet, or the rule is suspended, is refused or has chosen another RSE")
+		if stopped || placed[at.file] {
+			g.doubted.add(at)
 		}
 	}
 	return nil
+}
+
+// takesNoLocks reports whether Rucio's rule may never lock the files that it has not locked yet.
+func (p rulePair) takesNoLocks() bool {
+	switch {
+	case p.is == nil:
+		return true
+	case p.is.State == ruleInject || p.is.State == ruleWaiting: // it is not suspended before it has its locks
+		return false
+	}
+	return p.is.State == ruleSuspended || p.want.State == ruleSuspended || p.is.State == ruleStuck && text(p.is.Error) != ""
+}
+
+// stopTransfers cancels the transfers of a file, and reports whether Rucio has done so. If not, the replica must stay COPYING, which is
+// all that tells a later run of the transfer.
+func (r *run) stopTransfers(ctx context.Context, file client.DIDName) (bool, error) {
+	err := r.cancelTransfers(ctx, file)
+	if isRefusal(err) {
+		r.refuse(kindFile, nameOf(file), fmt.Errorf("a transfer of Rucio may overwrite it: %w", err))
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // cancelTransfers cancels the transfers that Rucio has queued for a file, which would overwrite the stored file that the source has

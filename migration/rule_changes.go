@@ -202,13 +202,13 @@ func (r *run) updateRules(ctx context.Context, wanted []*rule, there, here ruleS
 	g.SetLimit(r.cfg.Clients)
 	for _, want := range wanted {
 		p := pairOf(want, there, here)
+		if r.guard != nil && !r.origin.database && (p.is != nil || r.copies) { // in a comparison, the rule is the difference
+			g.Go(func() error { return r.guard.noteUnlocked(updating, p) })
+		}
 		if p.is == nil {
 			continue
 		}
 		r.noteRule(p)
-		if r.guard != nil && !r.origin.database {
-			g.Go(func() error { return r.guard.noteUnlocked(updating, p) })
-		}
 		if changes := r.changesOf(p); r.copies && len(changes) > 0 {
 			g.Go(func() error { return r.updateRule(updating, p, changes) })
 		}
@@ -251,7 +251,7 @@ func (r *run) noteRule(p rulePair) {
 	for reason, applies := range map[string]bool{
 		"the rule that it waits for is satisfied or missing at the target: it does not end by itself": p.cannotWait(),
 		"it no longer belongs to its subscription":                                                    want.Subscription != "" && is.Subscription == "",
-		"stuck at the source; the target tries again":                                                 want.State == "STUCK" && is.State != want.State,
+		"stuck at the source; the target tries again":                                                 want.State == ruleStuck && is.State != want.State,
 		"it waits for copies at the source; the target chooses and makes its own":                     want.State == ruleReplicating && is.State != want.State,
 		"it waits for approval at the source, but not at the target":                                  want.State == ruleWaiting && is.State != want.State,
 		"ignore_availability differs, because RSEs are closed or no request changes it":               want.IgnoreAvailability != is.IgnoreAvailability,

@@ -20,6 +20,7 @@ const (
 	ruleOK        = "OK"
 	ruleWaiting   = "WAITING_APPROVAL"
 	ruleSuspended = "SUSPENDED"
+	ruleStuck     = "STUCK"
 
 	// rulesSize is how many rules are made with one request.
 	rulesSize = 500

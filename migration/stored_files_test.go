@@ -36,6 +36,8 @@ func (disguise) RoundTrip(r *http.Request) (*http.Response, error) {
 type switched struct {
 	*testing.T
 	rucio, tables, cluster *client.Client
+	// config is that of tables.
+	config client.Config
 }
 
 // newSwitched copies what prepare adds to the usual catalogue.
@@ -46,17 +48,25 @@ func newSwitched(t *testing.T, prepare func(s switched)) switched {
 	tables, err := client.New(cfg)
 	require.NoError(t, err)
 	t.Cleanup(tables.Close)
-	cfg.Transport = disguise{}
-	rucio, err := client.New(cfg)
-	require.NoError(t, err)
-	t.Cleanup(rucio.Close)
-	s := switched{t, rucio, tables, newSite(t)}
+	s := switched{T: t, tables: tables, cluster: newSite(t), config: cfg}.through(disguise{})
 	fill(t, tables)
 	for _, rse := range []string{"DISK", "TAPE"} {
 		require.NoError(t, tables.SetAccountLimit(t.Context(), "root", rse, -1))
 	}
 	prepare(s)
 	pair{tables, s.cluster}.copied(t)
+	return s
+}
+
+// through sends the requests of a run to Rucio through a transport.
+func (s switched) through(transport http.RoundTripper) switched {
+	s.Helper()
+	cfg := s.config
+	cfg.Transport = transport
+	var err error
+	s.rucio, err = client.New(cfg)
+	require.NoError(s, err)
+	s.Cleanup(s.rucio.Close)
 	return s
 }
 

@@ -138,6 +138,7 @@ func (r *run) tombstonesToRucio(files []client.DIDName, there replicasByFile) {
 			switch {
 			case want.last && want.isThere():
 				r.alter(kindTombstone, at.String(), "left out, because the source spares the replica as the last good copy")
+				r.doubted.add(at)
 			case want.tombstone == "" || want.state == stateBeingDeleted || want.state == stateCopying:
 			case want.tombstone != obsolete:
 				r.alter(kindTombstone, at.String(), "Rucio's API cannot make a replica a cache: it stays, unless Rucio has or sets a tombstone itself")

@@ -30,6 +30,7 @@ def fill(rucio: Rucio, world: World) -> None:
     user = User(rucio.api, world)
     add_accounts(user)
     add_rses(user, rucio)
+    add_hidden(user.apart("hidden"))
     add_history(user, rucio)
     add_collections(user)
     add_rules(user)
@@ -98,6 +99,18 @@ def add_rses(user: User, rucio: Rucio) -> None:
     user.subscribe("limited", "calibration", b, days=30)
     user.subscribe("inactive", "old", b)
     rucio.sql("UPDATE subscriptions SET state = 'I' WHERE name = 'inactive'")
+
+
+def add_hidden(user: User) -> None:
+    """Adds replicas that Rucio gives up once its cleaner has run, and that the cluster will use again."""
+    a, b, _ = user.world.disks
+    for name in ("cached-other-choice", "cached-suspended", "cached-last", "cached-kept"):
+        user.end(user.rule(user.dataset(name, a), a))
+    again = user.dataset("purged-second-copy", a, b)
+    user.rule(again, a)
+    user.end(user.rule(again, b), purge=True)
+    user.dataset("unavailable-other-choice", a)
+    user.state(b, user.dataset("unavailable-second-copy", a, b, files=1).files[0], "U")
 
 
 def add_history(user: User, rucio: Rucio) -> None:

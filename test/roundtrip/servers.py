@@ -26,6 +26,7 @@ DAEMONS: dict[str, tuple[str, Json]] = {
     "injector": ("judge.injector", {"paused_rules": {}}),
     "minos": ("badreplicas.minos", {"bulk": 1000}),
     "necromancer": ("badreplicas.necromancer", {"bulk": 1000}),
+    "repairer": ("judge.repairer", {"paused_rules": {}, "delta": 0}),
     "transmogrifier": ("transmogrifier.transmogrifier", {"bulk": 1000}),
     "undertaker": ("undertaker.undertaker", {"paused_dids": {}, "chunk_size": 1}),
     "reaper": ("reaper.reaper", {"rses": [], "include_rses": None, "exclude_rses": None, "vos": None, "chunk_size": 1000,

@@ -108,7 +108,9 @@ class Trip:
         a, b, c = self.world.disks
         for name, rse, wanted in (("cached", a, False), ("purged", b, False), ("cached-second-copy", b, False), ("lost", a, True), ("suspended", c, False),
                                   ("waiting", b, False), ("replicating", b, True), ("approved-in-rucio", b, True),
-                                  ("approved-in-cluster", b, True), ("rule-moved", b, True), ("new-copied", c, True)):
+                                  ("approved-in-cluster", b, True), ("rule-moved", b, True), ("new-copied", c, True),
+                                  ("purged-second-copy", b, False), ("cached-last", a, True), ("cached-kept", a, True),
+                                  ("cached-suspended", a, True), ("cached-other-choice", a, True)):
             if any(user.path(rse, file).exists() != wanted for file in sets[name].files):
                 yield f"after the mover, files of the dataset {name} are {'missing' if wanted else 'stored'} at {rse}"
 
@@ -127,7 +129,7 @@ class Trip:
         self.judge("way back", [*exit_code(first, 0, 1), *exit_code(second, 0, 1)])
 
         # For a dataset in a container, the undertaker needs a second cycle after the evaluator.
-        self.rucio.run("injector", "transmogrifier", "evaluator", "cleaner", "undertaker", "evaluator", "undertaker", "reaper")
+        self.rucio.run("injector", "transmogrifier", "evaluator", "cleaner", "undertaker", "evaluator", "undertaker", "evaluator", "reaper")
         # Rucio would have deleted these without any migration.
         doomed = {replica.location for replica in before.replicas if replica.doomed or replica.released}
         unused = {replica.location for replica in before.replicas if replica.released or not replica.locked and replica.tombstone}
@@ -139,10 +141,10 @@ class Trip:
             *self.deletions("the reaper", source, stored, doomed, announced[0], announced[1]),
             *self.overwrites(source), *self.deleted_files_are_gone(), *self.choices_differ()])
 
-        self.rucio.run("necromancer", "reaper", greedy=True)
+        self.rucio.run("repairer", "necromancer", "reaper", greedy=True)
         self.judge("a reaper that needs space", [
             *self.deletions("a reaper that needs space", source, stored, unused, announced[0] + announced[2], announced[1] + announced[3]),
-            *self.listed_files_exist(conflicts)])
+            *self.overwrites(source), *self.listed_files_exist(conflicts)])
         if not stored.keys() - disks.stored(self.world.root).keys():
             raise Failed("the reaper has deleted no file, so the check proves nothing")
 

@@ -3,7 +3,7 @@ from collections.abc import Callable
 from functools import partial
 
 from catalogue import DAY, FAR, MIXED, RENAMED, grow, rule_options
-from user import TAPE, Collection, User, route
+from user import TAPE, Collection, File, User, route
 
 Step = Callable[[User], None]
 
@@ -26,6 +26,24 @@ def revive(user: User) -> None:
     c, file = user.world.disks[2], user.world.sets["revived"].files[0]
     user.state(c, file, "A")
     user.api.put("/replicas/tombstone", {"replicas": [{**file.did(), "rse": c, "tombstone": None}]})
+
+
+def use_cache(user: User) -> None:
+    """Replicas that are available on both sides stay, though Rucio has tombstones for them."""
+    sets, a = user.world.sets, user.world.disks[0]
+    user.rule(sets["cached-other-choice"], either(user))
+    attach_to_suspended(user, sets["cached-suspended"].files)
+    user.rule(sets["cached-last"], FAR)
+    user.api.put("/replicas/tombstone", {"replicas": [{**file.did(), "rse": a, "tombstone": None} for file in sets["cached-kept"].files]})
+
+
+def attach_to_suspended(user: User, files: list[File]) -> None:
+    """Rucio's rule is suspended all the time, so it does not lock the files."""
+    dataset = user.world.sets["suspended-complete"]
+    paused = user.rules(dataset)[0]
+    user.update(paused, state="stuck", boost_rule=True)
+    user.attach(dataset, files)
+    user.update(paused, state="suspended")
 
 
 def change_accounts(user: User) -> None:
@@ -106,11 +124,8 @@ def release_files(user: User) -> None:
     user.detach(sets["shrinks"], deleted)
     user.unregister(a, deleted)
 
-    # Rucio's rule is suspended all the time, so it does not lock the file.
-    moved, paused = sets["regrouped"].files[0], user.rules(sets["suspended-complete"])[0]
-    user.update(paused, state="stuck", boost_rule=True)
-    user.attach(sets["suspended-complete"], [moved])
-    user.update(paused, state="suspended")
+    moved = sets["regrouped"].files[0]
+    attach_to_suspended(user, [moved])
     user.detach(sets["regrouped"], moved)
 
 
@@ -189,6 +204,21 @@ def choose_otherwise(user: User) -> None:
     outweigh(user, dataset)
 
 
+def use_hidden(user: User) -> None:
+    sets, b = user.world.sets, user.world.disks[1]
+    outweigh(user, sets["cached-other-choice"])
+    # Rucio's reaper spares a last copy only while a transfer is queued.
+    user.update(user.rules(sets["cached-last"])[0], state="suspended")
+    user.store(b, sets["purged-second-copy"].files)
+
+    # Rucio's new rule will ask for a transfer to a replica that is unavailable only there.
+    dataset, found = sets["unavailable-other-choice"], sets["unavailable-second-copy"].files[0]
+    user.rule(dataset, either(user))
+    outweigh(user, dataset)
+    user.state(b, found, "A")
+    user.attach(dataset, [found])
+
+
 def change_mixed(i: int, user: User) -> None:
     chance, dataset = user.random, user.world.sets[f"mixed{i}"]
     for rule in user.rules(dataset):
@@ -203,8 +233,8 @@ def change_mixed(i: int, user: User) -> None:
         action()
 
 
-BEFORE_MOVER: list[Step] = [purge_overdue, request_copies, revive]
+BEFORE_MOVER: list[Step] = [purge_overdue, request_copies, revive, use_cache]
 # No mover runs after these steps, so that the way back also finds unfinished copies and deletions.
 AFTER_MOVER: list[Step] = [change_accounts, activate_account, change_rses, rename_rse, make_again, make_again_elsewhere, upload_again,
                            release_files, change_rules, change_subscriptions, change_collections, change_replicas,
-                           *(partial(change_mixed, i) for i in range(MIXED)), choose_otherwise]
+                           *(partial(change_mixed, i) for i in range(MIXED)), choose_otherwise, use_hidden]

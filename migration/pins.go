@@ -72,6 +72,10 @@ func (r *run) shield(b *fileBatch, file client.DIDName, from fields, replicas, p
 
 // pinDoubted gives a pin to each doubted replica that no rule locks. It comes after all other changes of rules.
 func (g *guard) pinDoubted(ctx context.Context) error {
+	if !g.copies { // what a copy would hold back is known only then, and each removal is a difference already
+		clear(g.ending)
+		clear(g.leaving)
+	}
 	for at, d := range g.doubted.snapshot() {
 		err := g.pinOne(ctx, at, d)
 		if isRefusal(err) || errors.Is(err, errPinWaits) {

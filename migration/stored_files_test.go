@@ -155,6 +155,9 @@ func TestRucioKeepsWhatTheSourceUses(t *testing.T) {
 		require.Contains(t, rulesByRSE(t, s.tables, "last.set"), "DISK")
 		require.Empty(t, all(t, s.tables.ListDeclarations(ctx, client.DeclarationQuery{State: "B"})), "Rucio would delete the last copy")
 	}
+	for _, d := range (pair{s.cluster, s.rucio}).differences(t) {
+		require.NotContains(t, d.Detail, "no rule locks it", d.Item)
+	}
 }
 
 // Rucio's API does not tell that the rule no longer purged when it ended, or that a detached file is kept.

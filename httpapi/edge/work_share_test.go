@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -159,9 +160,12 @@ func TestWriteThatWouldWaitTooLongIsRefusedAtOnce(t *testing.T) {
 func TestSlowedWritesGoOneAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var paid time.Time
-		proposals := 0
+		var mu sync.Mutex
+		var proposals atomic.Int64
 		ts := newBubbleServer(t, func(string) command.Result {
-			if proposals++; time.Now().Before(paid) {
+			mu.Lock()
+			defer mu.Unlock()
+			if proposals.Add(1); time.Now().Before(paid) {
 				return owing(time.Until(paid))
 			}
 			paid = time.Now().Add(2 * time.Second)
@@ -171,7 +175,7 @@ func TestSlowedWritesGoOneAtATime(t *testing.T) {
 		for range 5 {
 			answers = append(answers, ts.start("eve", 0, 0))
 		}
-		require.Equal(t, 2, proposals)
+		require.EqualValues(t, 2, proposals.Load())
 		for i, status := range []int{201, 201, 201, 429, 429} {
 			require.Equal(t, time.Duration(min(i, 2))*2*time.Second, answers[i](status).took)
 		}

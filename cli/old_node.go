@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/version"
 )
 
-// lacksFeature is what the nodes of earlier releases say of a route, a setting or a filter that they do not have.
+// lacksFeature matches the errors of earlier releases for a route, a setting or a filter that they do not have.
 var lacksFeature = regexp.MustCompile(`^nothing is served|not served here|^unknown setting|^rules cannot be filtered by rse=|^Could not parse '/quarantine'`)
 
 // withUpgradeHint adds the node's version to an error if the node lacks what was asked for, and is older than this program.

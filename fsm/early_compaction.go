@@ -22,7 +22,7 @@ const (
 	leastCompactedBytes = 8 << 20
 )
 
-// storeLoad is what the store looks like, and how much it has been used, at one moment.
+// storeLoad holds the sizes and usage counters of the store at one moment.
 type storeLoad struct {
 	runs           int
 	runBytes       int64 // of level 0

@@ -15,7 +15,7 @@ const keyGUID = metaindex.GUID
 // HasGUIDIndex reports whether the index of GUIDs is built.
 func HasGUIDIndex(v kv.View) (bool, error) { return metaindex.Has(v, keyGUID) }
 
-// guidPause is how many metadata records ParentsByGUID reads between two calls of proceed.
+// guidPause is the number of metadata records that ParentsByGUID reads between two calls of proceed.
 const guidPause = 1024
 
 // ParentsByGUID returns the collections that contain files with a GUID, or CodeDIDNotFound if there is no such file.

@@ -23,7 +23,7 @@ const JournalName = "raft.journal"
 // The mark is too short for a number, so earlier releases refuse the folder. It also reveals a lost journal.
 const journalMark, keyJournalTerm = "journal", "JournalTerm"
 
-// journalPause is how long appends go straight to bbolt after the journal has failed.
+// journalPause is the time for which appends go straight to bbolt after the journal has failed.
 const journalPause = time.Minute
 
 // journal takes small appends with one sync, where bbolt needs two. DESIGN.md explains it. Only the holder of the
@@ -210,7 +210,7 @@ func (s *Store) beginJournal() error {
 	return err
 }
 
-// EndJournal moves all entries into bbolt and removes the journal, so that every release can open the folder.
+// EndJournal moves all entries into bbolt and removes the journal and its mark.
 func (s *Store) EndJournal() error { return s.inTurn(s.endJournal) }
 
 func (s *Store) endJournal() error {

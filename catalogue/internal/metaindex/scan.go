@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// entriesAtOnce is how many entries of a term a scan reads ahead.
+	// entriesAtOnce is the number of entries of a term that a scan reads ahead.
 	entriesAtOnce = 128
 	// maxFromQueue bounds the queued files that a scan sorts in memory. With more, it reads all DIDs.
 	maxFromQueue = 1 << 16

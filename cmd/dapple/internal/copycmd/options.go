@@ -22,7 +22,7 @@ const (
 	batchFiles = 500
 	// maxParallel keeps the open files of all transfers below the usual limit of 1,024.
 	maxParallel = 128
-	// leastDiskTime is how long a disk has for an answer, however short --stall is.
+	// leastDiskTime is the minimum time that a disk gets to respond, however short --stall is.
 	leastDiskTime = 5 * time.Second
 )
 

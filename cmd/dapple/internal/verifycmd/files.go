@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// namesAtOnce is how many files a request names.
+// namesAtOnce is the number of files in one request.
 const namesAtOnce = 500
 
 // files lists the files with the copies to read, and reports the other copies.

@@ -81,3 +81,40 @@ func TestWrongClockFromTheStart(t *testing.T) {
 	requireRightDates(3)
 	require.Error(t, f.nodes["a"].Ready(deadline(t)))
 }
+
+// Lifetimes count from the log time, which does not follow clocks that are set back. So the log time, and not a
+// cluster time that is a day behind it, decides by how much a new lifetime is extended.
+func TestDoubtCountsFromTheLogTime(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t, "a", "b", "c")
+	wrongBy := map[string]*atomic.Int64{"a": {}, "b": {}, "c": {}}
+	f.tweak = func(cfg *Config) {
+		by := wrongBy[cfg.NodeID]
+		cfg.Now = func() time.Time { return time.Now().Add(time.Duration(by.Load())) }
+	}
+	f.startAll()
+	f.voters(3)
+	f.add("a", "x")
+	f.counted("a", "x", 1)
+	for _, by := range wrongBy {
+		by.Store(int64(-24 * time.Hour))
+	}
+	for _, name := range f.names {
+		eventually(t, func() bool { return time.Since(f.nodes[name].Now()) > 23*time.Hour }, "the cluster time does not follow")
+		<-f.nodes[name].time.compareSoon()
+		<-f.nodes[name].time.compareSoon() // the first one has saved the time
+	}
+	for _, name := range f.names {
+		f.stop(name)
+	}
+
+	wrongBy["b"].Store(int64(-12 * time.Hour))
+	wrongBy["c"].Store(int64(time.Hour))
+	for _, name := range f.names {
+		f.start(name)
+	}
+	f.counted("a", "x", 1)
+	a := f.nodes["a"]
+	eventually(t, func() bool { return a.time.Read().Doubt > 24*time.Hour }, "the time is not in doubt")
+	require.InDelta(t, time.Hour, a.TimeDoubt(), float64(10*time.Minute))
+}

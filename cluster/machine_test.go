@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
@@ -47,6 +48,12 @@ func newMemMachine() *memMachine {
 		changed: make(chan struct{}), counters: map[string]int{}, terms: map[uint64]uint64{},
 		nodes: map[string]*command.RegisterSession{}, sessions: map[command.SessionID]*memSession{},
 	}
+}
+
+func (m *memMachine) LogTime() time.Time {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return time.UnixMicro(slices.Max(append([]int64{0}, m.times...)))
 }
 
 func (m *memMachine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/internal/clock"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -23,9 +24,22 @@ func (n *Node) CheckTime() (now time.Time, held time.Duration, err error) {
 	return r.Now, held, clockFault(r)
 }
 
-// TimeDoubt returns how much later than Now it may prove to be: after a single voter's clock has jumped, or
-// while the voters that answer disagree after a restart. Otherwise it returns 0.
-func (n *Node) TimeDoubt() time.Duration { return n.time.Read().Doubt }
+// TimeDoubt returns how much later than the date of a new entry it may prove to be: after a single voter's clock
+// has jumped, or while the voters that answer disagree after a restart. Otherwise it returns 0.
+func (n *Node) TimeDoubt() time.Duration {
+	r := n.time.Read()
+	if r.Doubt == 0 {
+		return 0
+	}
+	dated := r.Now
+	if logged := n.time.logTime(); logged.After(dated) { // the log time never goes back
+		dated = logged
+	}
+	if doubt := r.Now.Add(r.Doubt).Sub(dated); doubt > clock.Limit {
+		return doubt
+	}
+	return 0
+}
 
 // ExpiryPaused reports whether lifetimes must not expire now, because the time is not confirmed or the
 // log time is ahead of it.

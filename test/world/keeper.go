@@ -22,6 +22,7 @@ type keeper struct {
 	world    *world
 	rand     *rand.Rand
 	datasets []*keptDataset
+	withGUID []string // one file of each acknowledged registration with GUIDs
 }
 
 // keptDataset is a dataset with a rule.
@@ -64,7 +65,9 @@ func (k *keeper) prepare(ctx context.Context) error {
 // run works until stop is closed.
 func (k *keeper) run(stop <-chan struct{}) {
 	for pass(stop, upTo(k.rand, time.Second)) {
-		switch chance := k.rand.IntN(19); {
+		switch chance := k.rand.IntN(21); {
+		case chance > 18:
+			k.registerWithGUIDs()
 		case chance > 14 && len(k.datasets) > 0:
 			k.loseCopy(k.datasets[k.rand.IntN(len(k.datasets))])
 		case chance > 11:
@@ -191,6 +194,7 @@ func (k *keeper) explainAtLength(site string) {
 
 // await waits until every rule is satisfied and the sites have its copies, and until ended rules have left none.
 func (k *keeper) await() {
+	k.awaitGUIDs()
 	for _, d := range k.datasets {
 		if d.subscribed || d.expires {
 			k.awaitPublished(d)

@@ -59,8 +59,8 @@ type ChangeQuery struct {
 	Heartbeats bool
 }
 
-// silence is how long a feed may say nothing, not even a heartbeat, before its connection counts as
-// broken.
+// silence is the longest time without an event or a heartbeat. After it, the connection of a feed
+// counts as broken.
 const silence = time.Minute
 
 // Changes yields events in order, each exactly once. If the connection breaks, it resumes at the

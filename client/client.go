@@ -51,9 +51,9 @@ type Client struct {
 	key   string // of its writes; "" gives each a new one
 }
 
-// connection is what the Clients of one New share.
+// connection holds the state that all Clients from one call of New share.
 type connection struct {
-	// keepsKeys is set once a server has answered that does a request with a key once.
+	// keepsKeys is set once a server that supports idempotency keys has responded.
 	keepsKeys atomic.Bool
 	cfg       Config
 	nodes     []string

@@ -38,7 +38,7 @@ type NewDID struct {
 	Scope string
 	Name  string
 	Type  string // DATASET or CONTAINER
-	// Lifetime is how long the DID exists; 0 means forever.
+	// Lifetime is the time until the DID expires. With 0, it never expires.
 	Lifetime  time.Duration
 	Monotonic bool
 	// Account is the owner. If it is empty, the client's account owns the DID.
@@ -110,7 +110,7 @@ func (c *Client) CountDID(ctx context.Context, did DIDName) (DID, error) {
 type Completeness struct {
 	// Files is the number of files that were examined. In a container, a file counts once for each of its datasets.
 	Files uint64 `json:"files"`
-	// Missing is how many of them have no available replica, and are in no archive that has one.
+	// Missing is the number of these files that have no available replica, and are in no archive that has one.
 	Missing uint64 `json:"missing"`
 	// Partial is set if the DID has more files than the node examines.
 	Partial bool `json:"partial"`

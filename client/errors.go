@@ -19,7 +19,7 @@ type Error struct {
 	Class, Message string
 	// Node is the name of the node that responded. It is empty if the server is not Dapple.
 	Node string
-	// RetryAfter is how long the server asks the client to wait before a retry, or 0 if it does not
+	// RetryAfter is the delay that the server requests before a retry, or 0 if the server does not
 	// ask for a retry.
 	RetryAfter time.Duration
 	// Versions lists the first 1000 replicas whose version did not match in a conditional write.

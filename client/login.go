@@ -14,10 +14,10 @@ const (
 	headerAccounts = "X-Rucio-Auth-Accounts"
 )
 
-// timeLayout is how the API writes times.
+// timeLayout is the format of times in the API.
 const timeLayout = "Mon, 02 Jan 2006 15:04:05 UTC"
 
-// renewBefore is how long before its end a token is replaced.
+// renewBefore is the remaining lifetime at which a token is replaced.
 const renewBefore = time.Minute
 
 // tokenKeeper holds the token until shortly before its end.

@@ -58,7 +58,7 @@ type NewRule struct {
 	RSEExpression string
 	// Account is the owner. If it is empty, the client's account owns the rule.
 	Account string
-	// Lifetime is how long the rule exists; 0 means forever.
+	// Lifetime is the time until the rule expires. With 0, it never expires.
 	Lifetime time.Duration
 	// Grouping determines which files must be at the same RSEs: ALL, DATASET or NONE.
 	Grouping string

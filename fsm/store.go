@@ -34,8 +34,8 @@ const (
 	throttleMaxRuns   = l0CompactAt / 2 * 3 / 2
 	baseBytes         = 512 << 20 // up to this the level below level 0 is the last one
 	baseTableBytes    = 4 << 20   // of a table there. A run of level 0 is one table: names at random would open another one of each run each time
-	blockBytes        = 16 << 10
-	indexBlockBytes   = 256 << 10
+	blockBytes        = 4 << 10   // a lookup that misses the cache reads and decompresses one block
+	indexBlockBytes   = 32 << 10  // in a large state, a lookup may miss one of these too
 	bloomBitsPerKey   = 10
 	maxCompactionJobs = 4
 )

@@ -31,6 +31,11 @@ func (r *run) doubtChanged(ctx context.Context, files []client.DIDName, there, h
 			}
 		}
 	}
+	for at := range kept {
+		if !changed[at] && !there.replicas[at.file.Name][at.rse].last {
+			r.guard.unruled.Add(1)
+		}
+	}
 	// Rucio has not changed while the source was in use. So what it has changed since then, an earlier run has added or mended.
 	newer, err := listTimes(ctx, r.target, changed, latest)
 	if err != nil {

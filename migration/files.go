@@ -186,7 +186,7 @@ func (r *run) compareFileBatch(ctx context.Context, files []client.DIDName) erro
 		r.compareFile(b, file, &there, &here)
 	}
 	r.see(kindFile, len(files))
-	if r.system.rucio && !r.origin.rucio {
+	if r.returns() {
 		if err := r.doubtChanged(ctx, files, &there, &here); err != nil {
 			return err
 		}

@@ -95,7 +95,7 @@ func listAccounts(ctx context.Context, r *run, api *client.Client, _ string) (li
 	}
 	for _, a := range accounts {
 		if api != r.source && a.Status == accountSuspended && r.owners.status[a.Account] == "" {
-			r.alter(kindAccount, a.Account, whySuspended)
+			r.alterOnce(kindAccount, a.Account, whySuspended)
 		}
 		path := []string{"accounts", a.Account}
 		one := reference{name: a.Account, value: a.Type + " " + a.Email, add: request{http.MethodPost, path, map[string]string{"type": a.Type, "email": a.Email}}}
@@ -160,7 +160,7 @@ func (r *run) activate(ctx context.Context, account string) error {
 		was.Type = "USER"
 	}
 	if was.Status != accountSuspended {
-		r.alter(kindAccount, account, whySuspended)
+		r.alterOnce(kindAccount, account, whySuspended)
 	}
 	return r.target.AddAccount(ctx, account, was.Type, was.Email)
 }

@@ -2,6 +2,7 @@ package migration
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -24,7 +25,32 @@ func (r *run) readDamage(ctx context.Context) error {
 			}
 		}
 	}
+	if r.returns() {
+		return r.readUnvouched(ctx)
+	}
 	return nil
+}
+
+// readUnvouched reads the replicas that only a stranger has registered. Movers rely on them no more than on suspicious ones.
+func (r *run) readUnvouched(ctx context.Context) error {
+	for one, err := range r.source.UnvouchedReplicas(ctx, "") {
+		if errors.Is(err, client.ErrNotFound) { // an earlier release
+			break
+		}
+		if err != nil {
+			return sourceError(err)
+		}
+		if at := (spot{client.DIDName{Scope: one.Scope, Name: one.Name}, one.RSE}); r.declared[at] == "" {
+			r.declared[at] = stateSuspicious
+		}
+	}
+	return nil
+}
+
+// isGood reports whether movers rely on a replica of the source, and Rucio can do so too.
+func (r *run) isGood(at spot, one replica) bool {
+	rse := r.owners.storages[at.rse]
+	return one.state == stateAvailable && rse.Readable && !rse.Volatile && r.declared[at] != stateSuspicious
 }
 
 // interpret completes what the source tells of replicas. One that is being replaced still has its bad stored file.
@@ -45,10 +71,10 @@ func (r *run) interpret(files []client.DIDName, all replicasByFile) {
 // spareLast marks the replicas of a file that movers would not delete, whatever their tombstones say, because the file has no good
 // copy that stays. Rucio's reaper has no such rule.
 func (r *run) spareLast(file client.DIDName, replicas map[string]replica) {
-	var wanted, stored bool
+	wanted, stored := r.guard != nil && len(r.guard.unmet[file]) > 0, false
 	for rse, one := range replicas {
 		kept := one.tombstone == ""
-		if !one.detailed || kept && one.state == stateAvailable && r.owners.storages[rse].Readable && r.declared[spot{file, rse}] != stateSuspicious {
+		if !one.detailed || kept && r.isGood(spot{file, rse}, one) {
 			return
 		}
 		wanted, stored = wanted || kept, stored || one.isThere()

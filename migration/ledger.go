@@ -114,6 +114,21 @@ func (t *tally) alter(kind, item, reason string) {
 	t.report.Changed = addNote(t.report.Changed, kind, reason, 1, item)
 }
 
+// alterOnce is alter for a note that several steps may make about the same item. It keeps the names in memory.
+func (t *tally) alterOnce(kind, item, reason string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	key := [3]string{kind, item, reason}
+	if t.altered[key] {
+		return
+	}
+	if t.altered == nil {
+		t.altered = map[[3]string]bool{}
+	}
+	t.altered[key] = true
+	t.report.Changed = addNote(t.report.Changed, kind, reason, 1, item)
+}
+
 // idle notes a setting that has an effect in Rucio, and none at the target.
 func (t *tally) idle(kind, item, reason string) {
 	t.mu.Lock()

@@ -141,7 +141,7 @@ func (r *run) loseAtRucio(file client.DIDName, givenUp bool, replicas, present m
 		case !givenUp:
 			r.alter(kindReplica, at.String(), "bad, but not declared so in Rucio, which would delete the last copy")
 		case one.state == stateBad:
-			r.alter(kindFile, nameOf(file), "Rucio makes it LOST when its necromancer runs")
+			r.alterOnce(kindFile, nameOf(file), "Rucio makes it LOST when its necromancer runs")
 		case one.isThere() || one.state == stateCopying:
 			r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: one.state + " instead of BAD"})
 			r.later(rankReplica, removal{kind: kindReplica, item: at.String(), did: file, rses: []string{rse}, do: func(ctx context.Context) error {

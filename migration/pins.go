@@ -10,11 +10,11 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// A pin is a rule that only Rucio has. It locks one replica that the source uses and that may have a tombstone in Rucio.
-// Rucio's API does not show tombstones, and only a lock removes one.
+// A pin is a rule that only Rucio has. It locks one replica that the source uses and that may have a tombstone in Rucio, now or
+// when its rules expire. Rucio's API does not show tombstones, and only a lock removes one.
 const (
 	pinComment = "dapple migrate: keeps a stored file that may have had a tombstone"
-	whyPin     = "added in Rucio to keep a stored file that may have a tombstone there"
+	whyPin     = "added in Rucio to keep a stored file that may have or get a tombstone there"
 )
 
 // doubt is a replica that needs a pin. If was is set, the replica has that state in Rucio and is to become available. The state changes
@@ -70,7 +70,7 @@ func (r *run) shield(b *fileBatch, file client.DIDName, from fields, replicas, p
 	return all
 }
 
-// pinDoubted gives a pin to each doubted replica that no rule locks. It comes after all other changes of rules.
+// pinDoubted gives a pin to each doubted replica that no rule locks for long enough. It comes after all other changes of rules.
 func (g *guard) pinDoubted(ctx context.Context) error {
 	if !g.copies { // what a copy would hold back is known only then, and each removal is a difference already
 		clear(g.ending)
@@ -79,7 +79,7 @@ func (g *guard) pinDoubted(ctx context.Context) error {
 	for at, d := range g.doubted.snapshot() {
 		err := g.pinOne(ctx, at, d)
 		if isRefusal(err) || errors.Is(err, errPinWaits) {
-			g.refuse(kindReplica, at.String(), fmt.Errorf("no rule locks it, so Rucio's reaper may delete a file that the source uses: %w", err))
+			g.refuse(kindReplica, at.String(), fmt.Errorf("no lasting rule locks it, so Rucio's reaper may delete a file that the source uses: %w", err))
 		} else if err != nil {
 			return err
 		}
@@ -97,10 +97,15 @@ func (g *guard) pinOne(ctx context.Context, at spot, d doubt) error {
 		return targetError(err)
 	}
 	locked, err := g.staysLocked(ctx, at)
+	detail := "no rule locks it, and it may have a tombstone"
+	if locked && g.returns() {
+		locked, err = g.lockedLongEnough(ctx, at)
+		detail = "its rules expire while the source would still keep it"
+	}
 	switch {
 	case err != nil || locked:
 	case !g.copies:
-		g.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: "no rule locks it, and it may have a tombstone"})
+		g.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: detail})
 	default:
 		err = g.addPin(ctx, at)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -16,11 +17,13 @@ import (
 type picky struct {
 	text    string
 	refuses bool
-	seen    atomic.Int64
+	// paths limits that to some routes, if it is set.
+	paths []string
+	seen  atomic.Int64
 }
 
 func (p *picky) RoundTrip(r *http.Request) (*http.Response, error) {
-	if r.Body == nil {
+	if r.Body == nil || p.paths != nil && !slices.Contains(p.paths, r.URL.Path) {
 		return disguise{}.RoundTrip(r)
 	}
 	body, err := io.ReadAll(r.Body)

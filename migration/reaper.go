@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
@@ -21,6 +23,19 @@ type Reaping struct {
 	CachedBytes uint64 `json:"cached_bytes"`
 	// Items names the first 1000 replicas of both kinds.
 	Items []string `json:"items,omitempty"`
+	// Unruled and Unlocked count replicas that the source keeps, that get no pin, and that may have an old tombstone in Rucio.
+	// No rule locks the former. A rule of Rucio has yet to lock the latter.
+	Unruled  int64 `json:"kept_without_rule"`
+	Unlocked int64 `json:"not_locked_yet"`
+}
+
+// Warning returns a line for people about the replicas that may have an old tombstone, or "" if there are none.
+func (r Reaping) Warning() string {
+	if r.Unruled+r.Unlocked == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Rucio may have old tombstones for up to %d replicas that the source keeps without a rule, and %d that its rules "+
+		"have yet to lock; before you start its reaper, list them with --verify from its database", r.Unruled, r.Unlocked)
 }
 
 // String returns the numbers as a line for people.
@@ -60,6 +75,15 @@ type guard struct {
 	counted map[spot]bool
 	unused  map[string]bool // scopes
 	reaping Reaping
+	// unruled counts Reaping.Unruled. pending are the replicas that a rule of Rucio has yet to lock.
+	unruled atomic.Int64
+	pending shared[spot, bool]
+	// unmet are the source's rules that lack a lock on a file. awaited are the files for which a rule waits, and needed has until
+	// when such a rule may need a replica.
+	unmet                  map[client.DIDName][]client.Rule
+	awaited                shared[client.DIDName, sources]
+	needed                 map[spot]time.Time
+	sourceEnds, targetEnds *ruleEnds
 }
 
 func newGuard(ctx context.Context, r *run) (*guard, error) {
@@ -69,7 +93,9 @@ func newGuard(ctx context.Context, r *run) (*guard, error) {
 		leaving: map[link]bool{}, locks: map[string]map[spot]bool{}, parents: map[client.DIDName][]client.DIDName{},
 		ruled: map[client.DIDName]bool{}, cached: map[string]bool{}, spared: map[spot]error{},
 		counted: map[spot]bool{}, unused: map[string]bool{},
+		unmet: map[client.DIDName][]client.Rule{}, needed: map[spot]time.Time{},
 	}
+	g.sourceEnds, g.targetEnds = newRuleEnds(r.source, nil), newRuleEnds(r.target, g.names)
 	for name, at := range rses {
 		g.names[at.ID] = name
 		for _, other := range r.owners.rses {
@@ -105,6 +131,12 @@ func (g *guard) check(ctx context.Context) error {
 		return err
 	}
 	slices.Sort(g.reaping.Items)
+	g.reaping.Unruled = g.unruled.Load()
+	for at := range g.pending.snapshot() {
+		if !g.doubted.has(at) {
+			g.reaping.Unlocked++
+		}
+	}
 	g.report.Reaper = &g.reaping
 	if g.cfg.Reaping != nil {
 		g.cfg.Reaping(g.reaping)
@@ -114,13 +146,13 @@ func (g *guard) check(ctx context.Context) error {
 
 func (g *guard) holdBack(rank removalRank, one *removal, why error) {
 	one.held = why
-	g.alter(one.kind, one.item, whyHeld)
+	g.alterOnce(one.kind, one.item, whyHeld)
 	switch rank {
 	case rankRule:
 		delete(g.ending, one.rule)
 		g.held[one.rule], g.ruled[one.did] = true, true
 	case rankAttachment:
-		g.alter(kindCollection, nameOf(one.parent), whyChildren)
+		g.alterOnce(kindCollection, nameOf(one.parent), whyChildren)
 		fallthrough
 	case rankCollection:
 		delete(g.leaving, link{one.did, one.parent})
@@ -258,7 +290,7 @@ func (g *guard) checkReplicas(ctx context.Context, removals []removal) error {
 		case !doomed[s.spot]:
 		case s.use >= useKept:
 			g.spared[s.spot] = s.danger()
-			g.alter(kindReplica, s.String(), whyHeld)
+			g.alterOnce(kindReplica, s.String(), whyHeld)
 		default:
 			s.use = useNone
 			g.count([]*stored{s})

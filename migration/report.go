@@ -103,6 +103,8 @@ type tally struct {
 	report   Report
 	// compares is set if the run changes nothing, so that missing items stay so.
 	compares bool
+	// altered has the kinds, items and reasons that alterOnce has noted.
+	altered map[[3]string]bool
 }
 
 // count returns the entry of a kind. The caller holds the lock.

@@ -11,15 +11,21 @@ import (
 
 // locksOf returns the replicas that a rule of Rucio locks.
 func (g *guard) locksOf(ctx context.Context, id string) (map[spot]bool, error) {
+	locks, err := locksOf(ctx, g.target, id, g.names)
+	return locks, targetError(err)
+}
+
+// locksOf returns the replicas that a rule locks. names has the current names of RSEs by id, or is nil.
+func locksOf(ctx context.Context, api *client.Client, id string, names map[string]string) (map[spot]bool, error) {
 	locks := map[spot]bool{}
-	for lock, err := range g.target.LocksOf(ctx, id) {
+	for lock, err := range api.LocksOf(ctx, id) {
 		if errors.Is(err, client.ErrNotFound) {
 			break
 		}
 		if err != nil {
-			return nil, targetError(err)
+			return nil, err
 		}
-		if name, known := g.names[lock.RSEID]; known {
+		if name, known := names[lock.RSEID]; known {
 			lock.RSE = name
 		}
 		locks[spot{client.DIDName{Scope: lock.Scope, Name: lock.Name}, lock.RSE}] = true
@@ -69,8 +75,7 @@ func (g *guard) staysBelow(ctx context.Context, did client.DIDName, others didSe
 		parents, known := g.parents[child]
 		if !known {
 			var err error
-			parents, err = collect(client.Lines[client.DIDName](ctx, g.target, []string{"dids", child.Scope, child.Name, "parents"}, nil, nil))
-			if err != nil && !errors.Is(err, client.ErrNotFound) {
+			if parents, err = parentsOf(ctx, g.target, child); err != nil {
 				return false, targetError(err)
 			}
 			if child != did { // collections come again
@@ -90,6 +95,14 @@ func (g *guard) staysBelow(ctx context.Context, did client.DIDName, others didSe
 	return false, nil
 }
 
+func parentsOf(ctx context.Context, api *client.Client, did client.DIDName) ([]client.DIDName, error) {
+	parents, err := collect(client.Lines[client.DIDName](ctx, api, []string{"dids", did.Scope, did.Name, "parents"}, nil, nil))
+	if errors.Is(err, client.ErrNotFound) {
+		return nil, nil
+	}
+	return parents, err
+}
+
 // noteUnlocked names the replicas that a rule locks at the source, and not in Rucio. They keep any tombstone there, so they are
 // doubted unless Rucio's injector or evaluator is still to lock them. p.is is nil if Rucio has refused the rule.
 func (g *guard) noteUnlocked(ctx context.Context, p rulePair) (err error) {
@@ -107,6 +120,7 @@ func (g *guard) noteUnlocked(ctx context.Context, p rulePair) (err error) {
 	for at := range here {
 		placed[at.file] = true
 	}
+	var pending []spot
 	for lock, err := range g.source.LocksOf(ctx, p.want.ID) {
 		if err != nil {
 			return sourceError(err)
@@ -115,8 +129,30 @@ func (g *guard) noteUnlocked(ctx context.Context, p rulePair) (err error) {
 		if lock.State != ruleOK || here[at] {
 			continue
 		}
-		g.alter(kindReplica, at.String(), "its rule does not lock it in Rucio: not yet, or the rule is suspended, is refused or has chosen another RSE")
+		g.alterOnce(kindReplica, at.String(), "its rule does not lock it in Rucio: not yet, or the rule is suspended, is refused or has chosen another RSE")
 		if stopped || placed[at.file] {
+			g.doubted.add(at)
+		} else {
+			pending = append(pending, at)
+		}
+	}
+	return g.notePending(ctx, p.want.key().did, pending)
+}
+
+// notePending notes the replicas that a rule of Rucio has yet to lock. It never locks a file that Rucio has refused to attach below
+// its DID, so that replica is doubted.
+func (g *guard) notePending(ctx context.Context, did client.DIDName, pending []spot) error {
+	if len(pending) == 0 {
+		return nil
+	}
+	attached, err := filesBelow(ctx, g.target, did)
+	if err != nil {
+		return err
+	}
+	for _, at := range pending {
+		if attached[at.file] || !g.copies { // in a comparison, the attachment is the difference
+			g.pending.add(at)
+		} else {
 			g.doubted.add(at)
 		}
 	}

@@ -37,7 +37,8 @@ type switched struct {
 	*testing.T
 	rucio, tables, cluster *client.Client
 	// config is that of tables.
-	config client.Config
+	config      client.Config
+	clusterURLs []string
 }
 
 // newSwitched copies what prepare adds to the usual catalogue.
@@ -48,7 +49,12 @@ func newSwitched(t *testing.T, prepare func(s switched)) switched {
 	tables, err := client.New(cfg)
 	require.NoError(t, err)
 	t.Cleanup(tables.Close)
-	s := switched{T: t, tables: tables, cluster: newSite(t), config: cfg}.through(disguise{})
+	other := cfg
+	other.URLs = testcluster.Start(t, 1).URLs()
+	cluster, err := client.New(other)
+	require.NoError(t, err)
+	t.Cleanup(cluster.Close)
+	s := switched{T: t, tables: tables, cluster: cluster, config: cfg, clusterURLs: other.URLs}.through(disguise{})
 	fill(t, tables)
 	for _, rse := range []string{"DISK", "TAPE"} {
 		require.NoError(t, tables.SetAccountLimit(t.Context(), "root", rse, -1))
@@ -113,7 +119,7 @@ func TestMaxDeleteCountsReapedFiles(t *testing.T) {
 	report, refused, err := s.goBack(3)
 	require.NoError(t, err)
 	require.Empty(t, refused)
-	require.Equal(t, Reaping{Files: 3, Bytes: 30, Items: []string{"data:1 at DISK", "data:2 at DISK", "data:3 at DISK"}}, *report.Reaper)
+	require.Equal(t, Reaping{Files: 3, Bytes: 30, Unruled: 2, Items: []string{"data:1 at DISK", "data:2 at DISK", "data:3 at DISK"}}, *report.Reaper)
 	s.requireLocked(false, "1", "2", "3")
 }
 

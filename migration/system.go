@@ -64,6 +64,9 @@ func (r *run) readOrigin(ctx context.Context) error {
 	return err
 }
 
+// returns reports whether the run copies from a Dapple into a Rucio.
+func (r *run) returns() bool { return r.system.rucio && !r.origin.rucio }
+
 // keepsTimes reports whether the target can store when a DID or rule was made.
 func (s *system) keepsTimes() bool { return slices.Contains(s.past, keyCreated) }
 
@@ -138,7 +141,7 @@ func (r *run) detachable(ctx context.Context, parent client.DIDName, gone []clie
 		}
 	}
 	if len(may) < len(gone) {
-		r.alter(kindCollection, nameOf(parent), whyChildren)
+		r.alterOnce(kindCollection, nameOf(parent), whyChildren)
 	}
 	return may, nil
 }

@@ -133,6 +133,9 @@ func (r *run) tombstoneDiffers(at spot, want, is replica) bool {
 // tombstonesToRucio marks replicas that the source would delete at once. Rucio's API cannot read tombstones, nor set others.
 func (r *run) tombstonesToRucio(files []client.DIDName, there replicasByFile) {
 	for _, file := range files {
+		if r.returns() {
+			r.guard.noteSources(file, there[file.Name])
+		}
 		for rse, want := range there[file.Name] {
 			at := spot{file, rse}
 			switch {

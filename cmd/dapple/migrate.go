@@ -60,7 +60,7 @@ func (m *migrateCmd) Run(ctx context.Context, s *cli.Streams) error {
 		defer target.Close()
 		err = m.run(ctx, s, migration.Config{
 			Source: source, Target: target, Scopes: m.Scope, Clients: m.Clients, MaxDelete: m.MaxDelete, FixedMetadata: m.FixedMetadata,
-			UnlockedAsCache: m.UnlockedAsCache, Reaping: func(r migration.Reaping) { fmt.Fprintln(s.Err, r) },
+			UnlockedAsCache: m.UnlockedAsCache, Reaping: func(r migration.Reaping) { announce(s.Err, &r) },
 		})
 		switch {
 		case ctx.Err() != nil && errors.Is(err, context.Canceled):
@@ -72,6 +72,14 @@ func (m *migrateCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		return err
 	})
+}
+
+// announce prints what Rucio's reaper will delete, and what it may delete.
+func announce(w io.Writer, r *migration.Reaping) {
+	fmt.Fprintln(w, r)
+	if warning := r.Warning(); warning != "" {
+		fmt.Fprintln(w, warning)
+	}
 }
 
 func (m *migrateCmd) run(ctx context.Context, s *cli.Streams, cfg migration.Config) error {

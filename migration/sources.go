@@ -1,0 +1,138 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// Movers keep the last good copy of a file while a rule waits for another copy. Rucio's reaper keeps it only while a transfer is
+// queued. So that copy needs a pin, unless its own rules last as long as every rule of the file.
+const whySource = "another rule needs it as a source, and its own rules expire first, so a pin keeps it in Rucio"
+
+// findUnmet notes the files on which a stuck or suspended rule of the source lacks a lock, as for lack of quota. Their replicas do
+// not show that a rule waits.
+func (r *run) findUnmet(ctx context.Context, scope string) error {
+	if !r.returns() {
+		return nil
+	}
+	rules, err := r.readRules(ctx, r.source, scope)
+	if err != nil {
+		return sourceError(err)
+	}
+	for _, one := range rules.all {
+		if one.State != ruleStuck && one.State != ruleSuspended || isOver(&one.Rule) {
+			continue
+		}
+		locks, err := locksOf(ctx, r.source, one.ID, nil)
+		if err != nil {
+			return sourceError(err)
+		}
+		files, err := filesBelow(ctx, r.source, one.key().did)
+		if err != nil {
+			return sourceError(err)
+		}
+		copies := map[client.DIDName]int{}
+		for at := range locks {
+			copies[at.file]++
+		}
+		for file := range files {
+			if copies[file] < one.Copies {
+				r.guard.unmet[file] = append(r.guard.unmet[file], one.Rule)
+			}
+		}
+	}
+	return nil
+}
+
+// filesBelow returns the files of a collection, or a file itself.
+func filesBelow(ctx context.Context, api *client.Client, did client.DIDName) (didSet, error) {
+	files := didSet{}
+	for file, err := range api.ListFiles(ctx, did) {
+		if errors.Is(err, client.ErrNotFound) {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		files[client.DIDName{Scope: file.Scope, Name: file.Name}] = true
+	}
+	return files, nil
+}
+
+// sources are the locked replicas of a file on which its other rules depend. If they are good, any one of them is enough.
+type sources struct {
+	rses []string
+	good bool
+}
+
+// noteSources notes a file that has a rule without a good copy, and no good copy that stays without a rule.
+func (g *guard) noteSources(file client.DIDName, replicas map[string]replica) {
+	var good, doubtful []string
+	locked := 0
+	for rse, one := range replicas {
+		isGood := g.isGood(spot{file, rse}, one)
+		switch {
+		case !one.locked && isGood && one.tombstone == "":
+			return
+		case !one.locked:
+			continue
+		case isGood:
+			good = append(good, rse)
+		case one.isThere() || one.last:
+			doubtful = append(doubtful, rse)
+		}
+		locked++
+	}
+	switch unmet := len(g.unmet[file]) > 0; {
+	case len(good) > 0 && (unmet || locked > len(good)):
+		g.awaited.put(file, sources{good, true})
+	case len(good) == 0 && len(doubtful) > 0 && (unmet || locked > 1):
+		g.awaited.put(file, sources{doubtful, false})
+	}
+}
+
+// doubtSources asks for pins on the sources whose rules expire while another rule may still wait.
+func (g *guard) doubtSources(ctx context.Context) error {
+	for file, from := range g.awaited.snapshot() {
+		locked, needed, err := g.sourceEnds.of(ctx, file, g.unmet[file])
+		if err != nil {
+			return sourceError(err)
+		}
+		lasts := func(rse string) bool { return outlasts(locked[rse], needed) }
+		if from.good && slices.ContainsFunc(from.rses, lasts) {
+			continue
+		}
+		for _, rse := range slices.DeleteFunc(from.rses, lasts) {
+			at := spot{file, rse}
+			g.alter(kindReplica, at.String(), whySource)
+			g.doubted.add(at)
+			g.needed[at] = needed
+		}
+	}
+	return nil
+}
+
+// lockedLongEnough reports whether the rules of Rucio lock a replica for as long as the source would keep it.
+func (g *guard) lockedLongEnough(ctx context.Context, at spot) (bool, error) {
+	here, _, err := g.targetEnds.of(ctx, at.file, nil)
+	if err != nil || here[at.rse].Equal(never) {
+		return err == nil, targetError(err)
+	}
+	needed, known := g.needed[at]
+	if !known {
+		there, _, err := g.sourceEnds.of(ctx, at.file, nil)
+		if err != nil {
+			return false, sourceError(err)
+		}
+		if needed, known = there[at.rse]; !known {
+			needed = never
+		}
+	}
+	return outlasts(here[at.rse], needed), nil
+}
+
+func outlasts(end, other time.Time) bool { return end.Add(tolerance).After(other) }

@@ -44,6 +44,11 @@ class Report:
         wanted = words(item)[:-1] if table == "bad_replicas" else words(item)  # without the state
         return any(not Counter(wanted) - Counter(words(name)) for name in items)
 
+    def repeated(self) -> list[str]:
+        """Returns a fault for each item that a line of the report counts more than once."""
+        return [f"{item}: counted {n} times as: {entry['reason']}" for summary in self.summaries for entry in summary.get("changed") or []
+                for item, n in Counter(entry.get("items") or []).items() if n > 1]
+
     def unnamed(self, table: str) -> int:
         """Returns how many rows the report counts as left out without a name."""
         return sum(entry["count"] - len(entry.get("items") or []) for entry in self.left_out(table))

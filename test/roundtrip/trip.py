@@ -16,6 +16,8 @@ from servers import Dapple, Failed, Rucio, dapple_node
 from user import User
 
 DATABASE, REST = "the database", "the REST API"
+# A file without a rule. Its tombstone in Rucio stands for one that a move through the REST API has not seen.
+HIDDEN = "monotonic.f0"
 
 
 class Trip:
@@ -71,7 +73,8 @@ class Trip:
             target = self.read(cluster)
             # Nothing writes to Rucio during the copy, so the command must reach exit code 0.
             faults = [*exit_code(report, 0), *compare.moved_in(source, target, report, way == DATABASE),
-                      *compare.purged_too_early(source, target), *compare.totals(tables, source, target, report, way == DATABASE)]
+                      *compare.purged_too_early(source, target), *compare.totals(tables, source, target, report, way == DATABASE),
+                      *report.repeated()]
             self.judge(f"{step} from {way}", (f"from {way}: {fault}" for fault in faults))
         self.judge(f"{step} has only read", self.untouched(tables))
 
@@ -120,13 +123,15 @@ class Trip:
                                       "--from-password-file", cluster.password, url=self.rucio.url))
 
     def go_back(self, cluster: Dapple, before: Catalogue, copied: Catalogue) -> None:
+        self.rucio.sql("UPDATE replicas SET tombstone = created_at WHERE name = %s", HIDDEN)
         source, stored, tables = self.read(cluster), disks.stored(self.world.root), rucio_tables.dump(self.rucio)
         preview = self.copy_back(cluster, "--verify")
-        self.judge("preview of the way back", [*exit_code(preview, 1), *self.untouched(tables)])
-        first = self.copy_back(cluster)
+        self.judge("preview of the way back", [*exit_code(preview, 1), *self.untouched(tables), *self.warnings(preview)])
+        first = self.copy_back(cluster, "--skip-verify")
         self.rucio.run("injector", "cleaner", "evaluator")
         second = self.copy_back(cluster)
-        self.judge("way back", [*exit_code(first, 0, 1), *exit_code(second, 0, 1)])
+        self.judge("way back", [*exit_code(first, 0, 1), *exit_code(second, 0, 1), *first.repeated(), *second.repeated()])
+        self.judge("old tombstones", self.keep_hidden(cluster))
 
         # For a dataset in a container, the undertaker needs a second cycle after the evaluator.
         self.rucio.run("injector", "transmogrifier", "evaluator", "cleaner", "undertaker", "evaluator", "undertaker", "evaluator", "reaper")
@@ -137,16 +142,46 @@ class Trip:
         announced = [one + two for one, two in zip(first.announced(), second.announced())]
         conflicts = {did_item(self.world.sets[name].files[0].did()) for name in ("made-again", "made-again-elsewhere")}
         self.judge("Rucio's daemons", [
-            *compare.moved_back(source, self.read_rucio(), before, copied, second, conflicts),
+            *(fault for fault in compare.moved_back(source, self.read_rucio(), before, copied, second, conflicts)
+              if not (fault.startswith("rules: ") and HIDDEN in fault)),
             *self.deletions("the reaper", source, stored, doomed, announced[0], announced[1]),
             *self.overwrites(source), *self.deleted_files_are_gone(), *self.choices_differ()])
 
-        self.rucio.run("repairer", "necromancer", "reaper", greedy=True)
+        self.rucio.run("repairer", "necromancer")
+        self.let_expire()
+        self.rucio.run("reaper", greedy=True)
+        unneeded = str(User(cluster.api, self.world).path(self.world.disks[0], self.world.sets[work.EXPIRING[-1]].files[0]))
+        if stored.pop(unneeded) == disks.stored(self.world.root).get(unneeded):
+            self.judge("expiry", [f"{work.EXPIRING[-1]}: its rule has expired and no rule waits for it, but Rucio keeps its file"])
         self.judge("a reaper that needs space", [
             *self.deletions("a reaper that needs space", source, stored, unused, announced[0] + announced[2], announced[1] + announced[3]),
             *self.overwrites(source), *self.listed_files_exist(conflicts)])
         if not stored.keys() - disks.stored(self.world.root).keys():
             raise Failed("the reaper has deleted no file, so the check proves nothing")
+
+    def warnings(self, preview: Report) -> Iterator[str]:
+        if "Rucio may have old tombstones for up to" not in preview.errors:
+            yield "the preview does not warn of old tombstones"
+        for name in work.EXPIRING[:-1]:
+            if not preview.names("replicas", item := f"{did_item(self.world.sets[name].files[0].did())} at {self.world.disks[0]}"):
+                yield f"{item}: it needs a pin, and the preview does not say so"
+
+    def keep_hidden(self, cluster: Dapple) -> Iterator[str]:
+        """Looks for old tombstones as the guide says. Only HIDDEN gets a rule, because the command must protect the other files."""
+        self.rucio.forget()
+        lines = cluster.command("migrate", "--verify", "--from", self.rucio.database).stdout
+        file, rse = self.world.sets["monotonic"].files[0], self.world.disks[0]
+        if f"tombstone {did_item(file.did())} at {rse}: differs: none instead of 2" in lines:
+            User(self.rucio.api, self.world).rule(file, rse)
+        else:
+            yield f"{HIDDEN}: the comparison from the database does not list its tombstone"
+
+    def let_expire(self) -> None:
+        """The lifetimes of work.await_expiring pass, and the transfers of its files fail."""
+        for table, column in (("rules", "expires_at"), ("dids", "expired_at")):
+            self.rucio.sql(f"UPDATE {table} SET {column} = {column} - interval '2 days' WHERE starts_with(name, 'expiring-')")
+        self.rucio.run("cleaner", "undertaker")
+        self.rucio.sql("DELETE FROM requests WHERE starts_with(name, 'expiring-')")
 
     def deletions(self, actor: str, source: Catalogue, stored: dict[str, disks.Content], expected: set[str | None], files: int,
                   size: int) -> Iterator[str]:

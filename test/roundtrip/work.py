@@ -6,6 +6,8 @@ from catalogue import DAY, FAR, MIXED, RENAMED, grow, rule_options
 from user import TAPE, Collection, File, User, route
 
 Step = Callable[[User], None]
+# The datasets of await_expiring. No rule waits for the last one.
+EXPIRING = ("expiring-rule", "expiring-nested", "expiring-stuck", "expiring-unneeded")
 
 
 def purge_overdue(user: User) -> None:
@@ -219,6 +221,23 @@ def use_hidden(user: User) -> None:
     user.attach(dataset, [found])
 
 
+def await_expiring(user: User) -> None:
+    """Rules wait for copies of files whose only replicas have rules that expire: by their own lifetime, or with a DID above."""
+    user = user.apart("expiring")
+    a = user.world.disks[0]
+    own, nested, stuck, spare = (user.dataset(name, a, files=1) for name in EXPIRING)
+    for dataset in (own, stuck, spare):
+        user.rule(dataset, a, lifetime=DAY, purge_replicas=True)
+    user.rule(user.collection("expiring-above", "CONTAINER", [nested], lifetime=DAY), a)
+    user.rule(own, FAR)
+    user.rule(nested.files[0], FAR)
+    # Without quota for the file, this rule is stuck before it has a lock.
+    user.api.post(f"/accounts/physics/limits/local/{FAR}", {"bytes": 1})
+    needy = user.collection("without-quota", "DATASET", [])
+    user.rule(needy, FAR, account="physics")
+    user.attach(needy, stuck.files)
+
+
 def change_mixed(i: int, user: User) -> None:
     chance, dataset = user.random, user.world.sets[f"mixed{i}"]
     for rule in user.rules(dataset):
@@ -237,4 +256,5 @@ BEFORE_MOVER: list[Step] = [purge_overdue, request_copies, revive, use_cache]
 # No mover runs after these steps, so that the way back also finds unfinished copies and deletions.
 AFTER_MOVER: list[Step] = [change_accounts, activate_account, change_rses, rename_rse, make_again, make_again_elsewhere, upload_again,
                            release_files, change_rules, change_subscriptions, change_collections, change_replicas,
-                           *(partial(change_mixed, i) for i in range(MIXED)), choose_otherwise, use_hidden]
+                           *(partial(change_mixed, i) for i in range(MIXED)), choose_otherwise, use_hidden,
+                           await_expiring]

@@ -27,7 +27,7 @@ func later(a, b time.Time) time.Time {
 	return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare)
 }
 
-// ruleEnds finds out when the rules of one server release files, if nobody changes them. It caches the server's responses, and is
+// ruleEnds finds out when the rules of one server release files, unless users change them. It caches the server's responses, and is
 // not safe for concurrent use.
 type ruleEnds struct {
 	api *client.Client

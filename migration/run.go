@@ -44,7 +44,7 @@ type run struct {
 	// repairing are the ids of rules of the target that wait only for such files.
 	repairing shared[string, bool]
 	outages   map[spot]outage
-	// declared has the replicas that are declared bad or suspicious at the source. Those that nobody has vouched for count as suspicious.
+	// declared has the replicas that are declared bad or suspicious at the source. Unvouched ones count as suspicious.
 	declared map[spot]string
 	// closing are the containers that are still to be closed.
 	closing shared[client.DIDName, *content]

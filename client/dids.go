@@ -71,7 +71,8 @@ func (c *Client) AddDIDs(ctx context.Context, dids []NewDID) error {
 }
 
 // SetLifetime sets the remaining lifetime of a DID, and nil removes its expiry. A collection whose
-// lifetime is over or negative is removed with its attachments, but its files stay.
+// lifetime is over or negative is removed with its attachments and rules. Movers then delete the
+// replicas that only these rules kept.
 func (c *Client) SetLifetime(ctx context.Context, did DIDName, lifetime *time.Duration) error {
 	var seconds *float64
 	if lifetime != nil {

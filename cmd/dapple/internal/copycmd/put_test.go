@@ -201,6 +201,23 @@ func TestPutChoosesAnRSEAndKeepsItsFiles(t *testing.T) {
 	require.Equal(t, map[string]string{"5@C": "AVAILABLE"}, l.states(named("unlimited")))
 }
 
+func TestPutNamesAFurtherCopyThatFails(t *testing.T) {
+	l := newLab(t)
+	disk := tree{"lab": "a file in the way of the folder"}.write(t, t.TempDir())
+	l.addRSE("A", "file://localhost"+disk)
+	l.addDAV("B")
+	require.NoError(t, l.AddDID(t.Context(), named("all"), "DATASET"))
+	ids, err := l.AddRules(t.Context(), []client.DIDName{named("all")}, client.NewRule{Copies: 2, RSEExpression: "A|B"})
+	require.NoError(t, err)
+	var out, problems strings.Builder
+	args := l.args("put", tree{"new": "new"}.write(t, t.TempDir()), "lab:all", "--rse", "B", "--folder", disk)
+	require.Zero(t, run(t.Context(), args, &out, &problems), problems.String())
+	t.Log(problems.String(), out.String())
+	require.Equal(t, "uploaded 1 file (3 B) to B, 0 already there, 0 failed\n", out.String())
+	require.Contains(t, problems.String(), "1 of 2 copies are missing, because the copy of lab:new to A has failed: ")
+	require.Contains(t, problems.String(), "\n  dapple rule wait "+ids[0]+" --folder ")
+}
+
 // An unfinished replica does not make a shorter file of that name an unfinished upload.
 func TestPutKeepsAShorterFile(t *testing.T) {
 	l := newLab(t)

@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// digest checks content in transit. It computes an MD5 unless only an Adler-32 is known.
+// digest checks content in transit. It computes an MD5 unless only an Adler-32 is wanted.
 type digest struct {
 	want   filetree.Sums
 	size   uint64

@@ -21,7 +21,7 @@ type Get struct {
 	Arguments   []string `arg:"" name:"did-then-folder" sep:"none" help:"Files, datasets or containers as SCOPE:NAME, and then the folder to write to."`
 	RSEs        string   `name:"rses" env:"-" help:"RSE expression of where to read; everywhere by default." placeholder:"EXPRESSION"`
 	Overwrite   bool     `env:"-" help:"Replace files in the folder that have other content."`
-	SkipMD5     bool     `name:"skip-md5" env:"-" help:"Check downloads only by their Adler-32 if they have one. That is faster, but misses some edits."`
+	MD5         bool     `name:"md5" env:"-" help:"Check the MD5 of files over 64 MiB too. That is slower, but finds edits that keep the Adler-32."`
 	IgnoreLost  bool     `env:"-" help:"Succeed although the scope has lost files, which may have been in the dataset."`
 	Options     options  `embed:""`
 }

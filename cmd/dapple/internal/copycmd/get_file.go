@@ -21,6 +21,10 @@ import (
 // maxAttempts is how often a replica is read while each attempt gets further.
 const maxAttempts = 4
 
+// md5UpTo is the size up to which every download gets its MD5 checked. A higher value finds more edits that keep
+// the Adler-32, and slows down more downloads: a fast network delivers bytes faster than a core computes their MD5.
+const md5UpTo = 64 << 20
+
 const errOtherFile = conflictError("the folder has another file of that name: add --overwrite to replace it")
 
 // targetError is a failure of the target folder, against which another replica does not help.
@@ -190,16 +194,13 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 	if err != nil {
 		return filetree.Sums{}, err
 	}
-	want := sumsOf(f)
-	if d.SkipMD5 && want.Adler32 != "" {
-		want.MD5 = ""
-	}
 	for attempt := 1; ; attempt++ {
 		had := p.size
 		if !hasChecksum(f) || had > int64(f.Bytes) {
 			had = 0
 		}
-		sum := newDigest(want)
+		p.resumed = p.resumed || had > 0
+		sum := newDigest(d.sumsToCheck(f, p))
 		err := d.storages.use(ctx, from.rse, replica, func(ctx context.Context, w *watch) error { return d.read(ctx, w, replica, p, had, sum) })
 		if err == nil {
 			return sum.sums(), nil
@@ -213,6 +214,15 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 			return filetree.Sums{}, err
 		}
 	}
+}
+
+// sumsToCheck returns the size and the checksums that a download must have.
+func (d *download) sumsToCheck(f *client.Replicas, p *part) filetree.Sums {
+	want := sumsOf(f)
+	if want.Bytes > md5UpTo && want.Adler32 != "" && !d.MD5 && !p.resumed {
+		want.MD5 = ""
+	}
+	return want
 }
 
 // read continues a part after its first bytes, and checks the whole content.

@@ -29,6 +29,9 @@ type part struct {
 	file        *os.File
 	size        int64 // when it was opened or last measured
 	busy        func() (done func())
+	// resumed is set once an attempt has continued earlier bytes. It stays set, so that no later attempt accepts
+	// content whose MD5 was wrong.
+	resumed bool
 }
 
 // lockPart returns the part of a file, or nil if needed says that there is nothing to download.

@@ -1,6 +1,7 @@
 package copycmd
 
 import (
+	"crypto/md5"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -268,10 +269,38 @@ func TestGetChecksTheMD5(t *testing.T) {
 	tree{"lab/file": "bab"}.write(t, server.disk) // the same Adler-32
 	require.Contains(t, l.dapple(cli.ExitFailure, "get", "lab:all", target), "its MD5 is")
 	tree{}.requireOnDisk(t, target)
+}
 
-	l.dapple(0, "get", "lab:all", target, "--skip-md5")
-	tree{"lab/file": "abc"}.write(t, server.disk)
-	require.Contains(t, l.dapple(cli.ExitFailure, "get", "lab:all", t.TempDir(), "--skip-md5"), "its Adler-32 is")
+func TestWhenGetChecksTheMD5OfALargeFile(t *testing.T) {
+	l := newLab(t)
+	server, target, rest := l.addDAV("WEB"), t.TempDir(), strings.Repeat("x", 64<<20-2)
+	right, edited := "aca"+rest, "bab"+rest // the same Adler-32
+	refused := func(want string, args ...string) {
+		t.Helper()
+		require.Contains(t, l.dapple(cli.ExitFailure, append([]string{"get"}, args...)...), want)
+		tree{}.requireOnDisk(t, target)
+	}
+	l.stock("WEB", server.disk, "lab", tree{"large": right, "limit": right[:64<<20]})
+	l.register("WEB", client.NewFile{Scope: "lab", Name: "only-md5", Bytes: uint64(len(right)), MD5: fmt.Sprintf("%x", md5.Sum([]byte(right)))})
+	tree{"lab/large": edited, "lab/limit": edited[:64<<20], "lab/only-md5": edited}.write(t, server.disk)
+	refused("its MD5 is", "lab:limit", target)
+	refused("its MD5 is", "lab:only-md5", target)
+	refused("its MD5 is", "lab:large", target, "--md5")
+
+	// The download is resumed, fails, and is repeated from its start.
+	server.answer(func(w http.ResponseWriter, _ *http.Request) bool {
+		server.answer(nil)
+		breakAfter(w, edited, 2<<20)
+		return true
+	})
+	refused("its MD5 is", "lab:large", target)
+
+	l.dapple(0, "get", "lab:large", target)
+	require.Contains(t, l.dapple(cli.ExitConflict, "get", "lab:large", target), "another file of that name")
+	require.NoError(t, os.Remove(filepath.Join(target, "large")))
+
+	tree{"lab/large": "abc" + rest}.write(t, server.disk)
+	refused("its Adler-32 is", "lab:large", target)
 }
 
 func TestStorageHostsNameTheServerThatIsAsked(t *testing.T) {

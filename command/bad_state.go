@@ -23,6 +23,23 @@ const (
 // BadStates contains the letters of all states in ascending order.
 const BadStates = "BDLRST"
 
+// The beginnings of the reasons with which Dapple's own tools declare a replica bad. In a folder that was catalogued
+// in place, a mover replaces a file only after a declaration with another reason. The texts are stored, so they
+// must not change.
+const (
+	// ReasonReadTwice is for a mover that has found the file damaged.
+	ReasonReadTwice = "read twice by a mover: "
+	// ReasonReported is for the leader, after reports by clients.
+	ReasonReported = "reported "
+	// ReasonMissing is for a storage check, which has found no file.
+	ReasonMissing = "missing from the storage"
+)
+
+// IsAutomaticReason reports whether a declaration with this reason comes from a tool instead of a person.
+func IsAutomaticReason(reason string) bool {
+	return strings.HasPrefix(reason, ReasonReadTwice) || strings.HasPrefix(reason, ReasonReported) || strings.HasPrefix(reason, ReasonMissing)
+}
+
 var badStateNames = [len(BadStates)]string{"BAD", "DELETED", "LOST", "RECOVERED", "SUSPICIOUS", "TEMPORARY_UNAVAILABLE"}
 
 // String returns the API's name of the state.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -161,7 +162,7 @@ func (m *Mover) judge(ctx context.Context, f *storedFile, replica storage.Replic
 	if err != nil {
 		return fmt.Errorf("%w (%w): %w", errUnproven, wrong, err)
 	}
-	declaration := f.declaration(reasonReadTwice + difference(wrong))
+	declaration := f.declaration(command.ReasonReadTwice + difference(wrong))
 	state, err := m.cfg.Client.DeclareDamaged(ctx, declaration)
 	if errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrBlocked) { // another site's RSE, or too many files
 		err = errors.Join(err, m.doubt(ctx, f, declaration.Reason))

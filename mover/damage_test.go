@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -137,6 +138,13 @@ func TestDamageIsMended(t *testing.T) {
 	}
 	state, _ := s.state(rules[0])
 	require.Equal(t, "OK", state)
+	declared := 0
+	for bad, err := range s.ListDeclarations(t.Context(), client.DeclarationQuery{State: "R", RSE: "ONE", Details: true}) {
+		require.NoError(t, err)
+		require.True(t, command.IsAutomaticReason(*bad.Reason), "movers would take %q for a person's reason", *bad.Reason)
+		declared++
+	}
+	require.Equal(t, 20, declared)
 }
 
 // A mover goes on where the one before has stopped, and reads no more than is due.

@@ -3,23 +3,15 @@ package mover
 import (
 	"context"
 	"errors"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
 // A folder that was catalogued in place belongs to a person, who may put an older file in the place of a registered
 // one. Nothing tells that from rot, so only a person gives up a file there.
-
-// reasonReadTwice begins the reason with which a mover declares a replica bad.
-const reasonReadTwice = "read twice by a mover: "
-
-// automaticReasons begin the declarations that no person has made: those of movers, of the leader after reports
-// by clients, and of storage checks, which found no file at all.
-var automaticReasons = [...]string{reasonReadTwice, "reported ", "missing from the storage"}
 
 func (m *Mover) isInPlace(ctx context.Context, rse string) (bool, error) {
 	attributes, err := m.cfg.Client.RSEAttributes(ctx, rse)
@@ -50,7 +42,7 @@ func (m *Mover) checkInPlace(ctx context.Context, job *copyJob, info storage.Inf
 }
 
 func givesUp(bad *client.Declaration, info storage.Info) bool {
-	if bad.Reason != nil && slices.ContainsFunc(automaticReasons[:], func(reason string) bool { return strings.HasPrefix(*bad.Reason, reason) }) {
+	if bad.Reason != nil && command.IsAutomaticReason(*bad.Reason) {
 		return false
 	}
 	declared, err := time.Parse(time.RFC1123, bad.CreatedAt) // in whole seconds

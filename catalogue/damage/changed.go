@@ -81,5 +81,5 @@ func isOnlyReported(v kv.View, ref kv.Ref, r *did.Replica) (bool, error) {
 		return false, err
 	}
 	last, err := did.MustLoadBadReplica(v, keys[len(keys)-1])
-	return strings.HasPrefix(last.Reason, reportedPrefix) && strings.Contains(last.Reason, " times as suspicious"), err
+	return strings.HasPrefix(last.Reason, command.ReasonReported) && strings.Contains(last.Reason, " times as suspicious"), err
 }

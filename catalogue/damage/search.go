@@ -22,8 +22,6 @@ const (
 	defaultReports   = 5
 	// searchLooks is how many declarations one search looks at.
 	searchLooks = 10_000
-	// reportedPrefix begins the reason of a declaration that follows from reports.
-	reportedPrefix = "reported "
 	// longestReason is how much of the last report is repeated, in characters.
 	longestReason = 150
 )
@@ -138,7 +136,7 @@ func (s *suspect) judge(v kv.View, element *rse.RSE, now int64) (*command.Declar
 	last := []rune(own.Last)
 	return &command.DeclareDamaged{
 		Rse: element.Name, Scope: name.Scope, Name: name.Name, Version: file.Replicas[i].Revision,
-		Reason: fmt.Sprintf(reportedPrefix+"%d times as suspicious, the last time: %s", own.Reports, string(last[:min(len(last), longestReason)])),
+		Reason: fmt.Sprintf(command.ReasonReported+"%d times as suspicious, the last time: %s", own.Reports, string(last[:min(len(last), longestReason)])),
 	}, nil
 }
 

@@ -29,6 +29,7 @@ func (s *store) found(search *damage.Search) (names []string) {
 		if c == nil {
 			return names
 		}
+		require.True(s.t, command.IsAutomaticReason(c.Reason), "movers would take %q for a person's reason", c.Reason)
 		done(s, damage.Declare, c)
 		names = append(names, c.Name)
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/internal/units"
 	"github.com/dapple-catalogue/dapple/storage"
@@ -38,7 +39,7 @@ type checkCmd struct {
 	Strict      bool     `name:"fail-on-findings" help:"Exit with code 21 if a file is lost or dark, or differs in the listing."`
 
 	DeclareLost    bool               `help:"Declare the lost replicas bad. The storage must say of each that it does not have the file."`
-	Reason         string             `default:"missing from the storage" help:"Reason that the declarations give."`
+	Reason         string             `default:"${reason_missing}" help:"Reason that the declarations give."`
 	QuarantineDark bool               `help:"Quarantine the dark files. The storage must say of each that it has the file."`
 	MaxLost        storagecheck.Limit `default:"1%" help:"Declare nothing if more files are lost: a number, or a share of the replicas at the RSE."`
 	MaxDark        storagecheck.Limit `default:"1%" help:"Quarantine nothing if more files are dark: a number, or a share of the replicas at the RSE."`
@@ -298,10 +299,9 @@ func (k *checkCmd) declare(ctx context.Context, s *cli.Streams, c *client.Client
 		return err
 	}
 	// By this beginning, movers know that no person has given up a file that is put back into a catalogued folder.
-	const automatic = "missing from the storage"
 	reason := k.Reason
-	if attributes["in_place"] == true && !strings.HasPrefix(reason, automatic) {
-		reason = automatic + ": " + reason
+	if attributes["in_place"] == true && !strings.HasPrefix(reason, command.ReasonMissing) {
+		reason = command.ReasonMissing + ": " + reason
 	}
 	return withFile(result.LostFile, func(from io.Reader) (err error) {
 		refused := 0

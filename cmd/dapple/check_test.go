@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
@@ -63,7 +65,18 @@ func TestDumpAndCheck(t *testing.T) {
 	out := do(exitFailure, append(check, "--declare-lost", "--quarantine-dark", "--max-lost", "0", "--max-dark", "0")...)
 	require.Contains(t, out, "nothing was declared bad: too many files: 1")
 	require.Contains(t, out, "nothing was quarantined: too many files: 1")
-	out = do(0, append(check, "--declare-lost", "--quarantine-dark", "--output", "again", "--json")...)
+	do(0, "rse", "attribute", "--url", url, "ONE", "in_place=true")
+	out = do(0, append(check, "--declare-lost", "--quarantine-dark", "--output", "again", "--json", "--reason", "a disk is gone")...)
+	api, err := client.New(client.Config{URLs: []string{url}, User: testcluster.User, Password: testcluster.Password, Account: "root"})
+	require.NoError(t, err)
+	defer api.Close()
+	var reasons []string
+	for bad, err := range api.ListDeclarations(t.Context(), client.DeclarationQuery{RSE: "ONE", Details: true}) {
+		require.NoError(t, err)
+		require.True(t, command.IsAutomaticReason(*bad.Reason), "movers would take %q for a person's reason", *bad.Reason)
+		reasons = append(reasons, *bad.Reason)
+	}
+	require.Equal(t, []string{"missing from the storage: a disk is gone"}, reasons)
 	require.Contains(t, out, `"declared": 1`)
 	require.Contains(t, out, `"quarantined": 1`)
 	require.FileExists(t, "again.lost")

@@ -18,6 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/flagvalue"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/trashcmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/verifycmd"
+	"github.com/dapple-catalogue/dapple/command"
 
 	"github.com/alecthomas/kong"
 )
@@ -195,7 +196,7 @@ func newParser(c *commandLine, options ...kong.Option) (*kong.Kong, error) {
 		kong.Name("dapple"),
 		kong.Description("A replicated catalogue of file replicas that speaks Rucio's REST API."),
 		kong.DefaultEnvars("DAPPLE"),
-		kong.Vars{"http_port": cli.DefaultPort},
+		kong.Vars{"http_port": cli.DefaultPort, "reason_missing": command.ReasonMissing},
 		declarations(),
 		flagvalue.Mappers(),
 		kong.ExplicitGroups([]kong.Group{

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/storage"
@@ -145,7 +146,7 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.L
 	}
 	defer func() { _ = os.RemoveAll(folder) }()
 	check := &checkCmd{
-		RSE: rse, Output: filepath.Join(folder, rse), DeclareLost: true, QuarantineDark: true, Reason: "missing from the storage",
+		RSE: rse, Output: filepath.Join(folder, rse), DeclareLost: true, QuarantineDark: true, Reason: command.ReasonMissing,
 		MaxLost: m.MaxLost, MinAge: cli.Duration(24 * time.Hour), Access: m.Storage, scheduled: true,
 	}
 	if err := check.MaxDark.UnmarshalText([]byte("1%")); err != nil {

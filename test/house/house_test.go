@@ -183,7 +183,7 @@ var imports = map[string][]string{
 	"bench":        {"client", "internal/httpload"},
 	"importer":     {"catalogue/names", "catalogue/rse", "importer/internal/mirror", "internal/listing", "client", "command", "dump", "internal/units"},
 	"migration":    {"internal/rseattr", "client"},
-	"mover":        {"client", "dump", "storage", "internal/adler"},
+	"mover":        {"client", "command", "dump", "storage", "internal/adler"},
 	"notify":       {"client", "internal/durable"},
 	"ruciodb":      {"client", "catalogue/rse"},
 	"storagecheck": {"internal/listing", "client", "command", "dump", "storage"},
@@ -205,7 +205,7 @@ var imports = map[string][]string{
 	"console/internal/nametext":    {},
 
 	"cmd/dapple": {
-		"backup", "storage", "bench", "cli", "cli/operate", "client", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
+		"backup", "storage", "bench", "cli", "cli/operate", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
 		"internal/authority", "internal/connlimit", "internal/halt", "internal/logfile", "internal/logqueue", "internal/openfiles", "internal/version",
 		"cmd/dapple/internal/trashcmd", "cmd/dapple/internal/upgradecmd",
 		"cmd/dapple/internal/flagvalue", "cmd/dapple/internal/workbook", "internal/units",

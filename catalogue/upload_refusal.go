@@ -27,7 +27,7 @@ func (n *newReplicas) explain(v kv.View, issuer string, refusal error) error {
 	}
 	var cause string
 	if _, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, withRoom{n}, n.Name); err == nil {
-		cause, err = n.lackOfRoom(v, holder.ID, quota)
+		cause, err = n.lackOfRoom(v, issuer, holder.ID, quota)
 	} else if _, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, ownedWithRoom{withRoom{n}}, n.Name); err == nil {
 		cause, err = n.lackOfScope(v, issuer)
 	}
@@ -56,7 +56,7 @@ func (n *newReplicas) lackOfScope(v kv.View, issuer string) (string, error) {
 	return "", nil
 }
 
-func (n *newReplicas) lackOfRoom(v kv.View, holder uint32, quota int64) (string, error) {
+func (n *newReplicas) lackOfRoom(v kv.View, issuer string, holder uint32, quota int64) (string, error) {
 	size, missing, err := n.missing(v)
 	if err != nil || !missing {
 		return "", err
@@ -65,8 +65,15 @@ func (n *newReplicas) lackOfRoom(v kv.View, holder uint32, quota int64) (string,
 	if err != nil {
 		return "", err
 	}
-	if allowed, err := allowance.AllowsNew(n.RSE, size); err != nil || allowed {
-		return fmt.Sprintf("%s has no space for %d more bytes: its limit %s is reached. ", n.Name, size, rse.LimitTotal), err
+	if allowed, err := allowance.AllowsNew(n.RSE, size); err != nil {
+		return "", err
+	} else if allowed {
+		space, err := limit.DescribeSpace(v, []*rse.RSE{n.RSE})
+		return fmt.Sprintf("%s has no space for %d more bytes: its limit %s is reached. %s", n.Name, size, rse.LimitTotal, space), err
+	}
+	quotas, err := allowance.DescribeQuotas(issuer, []*rse.RSE{n.RSE})
+	if err != nil {
+		return "", err
 	}
 	which := "its global quota"
 	if quota >= 0 {
@@ -74,5 +81,5 @@ func (n *newReplicas) lackOfRoom(v kv.View, holder uint32, quota int64) (string,
 	}
 	held, err := rse.GetClaims(v, holder, n.ID)
 	return fmt.Sprintf("With %d more bytes, %s would be reached or exceeded. "+
-		"Its rules count against it, and %d bytes that it has registered and that no rule locks. ", size, which, held.Unlocked), err
+		"Its rules count against it, and %d bytes that it has registered and that no rule locks. %s", size, which, held.Unlocked, quotas), err
 }

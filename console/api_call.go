@@ -58,7 +58,7 @@ type answer struct {
 // maxAnswer bounds the size of an answer in bytes. Lists come in pages, which are much smaller.
 const maxAnswer = 16 << 20
 
-var errLongAnswer = errors.New("the answer is too long")
+var errLongAnswer = fmt.Errorf("the answer is too long: the limit is %d MiB", maxAnswer>>20)
 
 func (a *answer) Header() http.Header { return a.header }
 

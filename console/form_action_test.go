@@ -183,7 +183,7 @@ func TestProblemsStandBesideTheirFields(t *testing.T) {
 		"add-rule did=s:g&copies=1&expression=DISK&account=root":  {"did", "s:g"},
 		"add-rule did=s:f&copies=1&expression=DISK&account=higs":  {"account", "Did you mean higgs?"},
 		"add-rule did=s:f&copies=2&expression=DISK&account=root":  {"copies", "too few RSEs"},
-		"add-rule did=s:f&copies=1&expression=DISK&account=higgs": {"expression", "higgs has too little quota at DISK"},
+		"add-rule did=s:f&copies=1&expression=DISK&account=higgs": {"expression", "higgs has too little quota at DISK. Choose another RSE, or ask an admin to set a quota. Quotas of higgs: none at DISK"},
 		"add-rse name=lower&type=DISK":                            {"name", "Use capitals"},
 		"add-rse name=DISK&type=TAPE":                             {"name", "already exists"},
 		"add-did did=s:set&type=DATASET&content=s:none":           {"content", "s:none"},

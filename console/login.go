@@ -43,8 +43,11 @@ func (p *page) readForm() error { return formError(p.r.ParseForm()) }
 
 // formError returns the answer to an error of reading a body, or nil for none.
 func formError(err error) error {
-	if err == nil || statusOf(err) == http.StatusRequestEntityTooLarge {
-		return err
+	if err == nil {
+		return nil
+	}
+	if statusOf(err) == http.StatusRequestEntityTooLarge {
+		return fmt.Errorf("%w: the limit of a form is %d bytes", err, maxForm)
 	}
 	return &apiError{Status: http.StatusBadRequest, Message: "the form cannot be read: " + err.Error()}
 }

@@ -23,9 +23,11 @@ const (
 
 // newPageSlots bounds the pages in progress, which hold the responses of the API in memory. They may be a quarter of
 // the long reads of the API, and one account may have a quarter of the pages.
-func newPageSlots(longReads int) *slots.Slots {
-	total := max(cmp.Or(longReads, 128)/4, 2)
-	return slots.New(max(total/4, 1), total)
+func newPageSlots(longReads int) *slots.Slots { return slots.New(pageLimits(longReads)) }
+
+func pageLimits(longReads int) (perAccount, total int) {
+	total = max(cmp.Or(longReads, 128)/4, 2)
+	return max(total/4, 1), total
 }
 
 // awaitBody reads the request to its end, so that a slow sender holds no slot. The server would also wait for a body
@@ -50,8 +52,9 @@ func (p *page) takeSlot() (free func(), err error) {
 	defer cancel()
 	if free, err = p.console.slots.Take(ctx, p.Account); err != nil {
 		p.w.Header().Set("Retry-After", "1")
-		return nil, &apiError{Status: http.StatusTooManyRequests, Message: "too many pages are in progress: the limit is a quarter of --max-long-reads, " +
-			"and a quarter of that for one account; try again later"}
+		perAccount, total := pageLimits(p.console.LongReads)
+		return nil, &apiError{Status: http.StatusTooManyRequests, Message: fmt.Sprintf("too many pages are in progress: the limit is a quarter of "+
+			"--max-long-reads (%d), and a quarter of that for one account (%d); try again later", total, perAccount)}
 	}
 	return free, nil
 }

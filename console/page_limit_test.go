@@ -16,7 +16,7 @@ import (
 )
 
 func TestPagesOfOneAccountLeaveSlotsToOthers(t *testing.T) {
-	c := &Console{slots: newPageSlots(16)}
+	c := &Console{Config: Config{LongReads: 16}, slots: newPageSlots(16)}
 	take := func(ctx context.Context, account, path string) error {
 		p := &page{console: c, w: httptest.NewRecorder(), r: httptest.NewRequestWithContext(ctx, http.MethodGet, Root+path, nil), Account: account}
 		_, err := p.takeSlot()
@@ -27,9 +27,15 @@ func TestPagesOfOneAccountLeaveSlotsToOthers(t *testing.T) {
 	defer cancel()
 	err := take(short, "eve", "search")
 	require.Equal(t, http.StatusTooManyRequests, statusOf(err))
-	require.ErrorContains(t, err, "--max-long-reads")
+	require.ErrorContains(t, err, "--max-long-reads (4), and a quarter of that for one account (1)")
 	require.NoError(t, take(t.Context(), "eve", "changes/next"))
 	require.NoError(t, take(t.Context(), "ann", "search"))
+}
+
+func TestLargeFormNamesTheLimit(t *testing.T) {
+	err := formError(&http.MaxBytesError{Limit: maxForm})
+	require.Equal(t, http.StatusRequestEntityTooLarge, statusOf(err))
+	require.ErrorContains(t, err, "the limit of a form is 1048576 bytes")
 }
 
 func TestSearchOfALongTextAsksNothing(t *testing.T) {

@@ -77,6 +77,7 @@ func newAPI(cfg Config) (*api, error) {
 		changes: newFeeds(cfg.Reader, cfg.Changes), signer: cfg.Signer,
 	}
 	s.OnShutdown(a.changes.stop)
+	s.ExplainQuota = rules.ExplainQuota
 	if a.who, err = auth.New(s.Node, cfg.Auth); err != nil {
 		return nil, err
 	}

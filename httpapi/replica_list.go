@@ -349,7 +349,7 @@ func sampleSize(fields rucio.Object, key string, limit int) (int, error) {
 			"'%s' must be a whole number from 0 on, not %s", key, rucio.Abridge(fields[key]))
 	}
 	if n > uint64(limit) { //nolint:gosec // a limit is positive
-		return 0, command.Errorf(command.CodeTooManyItems, "'%s' is more than %d files", key, limit)
+		return 0, command.Errorf(command.CodeTooManyItems, "'%s' is more than %d files (--max-items)", key, limit)
 	}
 	return int(n), nil
 }

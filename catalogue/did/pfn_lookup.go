@@ -2,6 +2,7 @@ package did
 
 import (
 	"cmp"
+	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -23,14 +24,14 @@ type PFNFinder struct {
 	scopes ScopeIDs
 	d      DID
 	// steps is the cost of the search so far. It is limited for commands.
-	steps   int
-	bounded bool
+	steps int
+	level uint64
 }
 
 // NewPFNFinder returns a finder for one command.
 func NewPFNFinder(v kv.View) (*PFNFinder, error) {
-	bounded, err := kv.Reached(v, kv.Level8)
-	return &PFNFinder{v: v, bounded: bounded}, err
+	level, err := kv.FeatureLevel(v)
+	return &PFNFinder{v: v, level: level}, err
 }
 
 // PFNMatch is a path at an RSE that a PFN refers to, and the file there, which need not exist.
@@ -213,8 +214,12 @@ func (f *PFNFinder) resolvePath(m *PFNMatch) error {
 		}
 		return failed == nil && !at.Exists
 	})
-	if f.steps += steps; f.bounded && f.steps > rse.MaxMatchSteps && err == nil && failed == nil {
-		return command.Errorf(command.CodeTooManyItems, "the paths of so many PFNs take too long to be taken apart: name fewer at once, or files by scope and name")
+	if f.steps += steps; f.level >= kv.Level8 && f.steps > rse.MaxMatchSteps && err == nil && failed == nil {
+		refusal := command.Errorf(command.CodeTooManyItems, "the paths of so many PFNs take too long to be taken apart: name fewer at once, or files by scope and name")
+		if f.level >= kv.Level10 { // the message is part of the replicated state
+			refusal.Message += fmt.Sprintf(" (the limit is %d steps)", rse.MaxMatchSteps)
+		}
+		return refusal
 	}
 	return cmp.Or(err, failed)
 }

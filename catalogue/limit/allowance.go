@@ -71,7 +71,8 @@ type rseQuota struct {
 // global is a global limit with the RSEs that it counts.
 type global struct {
 	budget
-	rses map[uint32]bool
+	rses       map[uint32]bool
+	expression string
 }
 
 // Allowance returns the allowance of the account with a number. Changes that are added later count
@@ -99,7 +100,7 @@ func (c *UsageChanges) Allowance(v kv.View, account uint32) (*Allowance, error) 
 }
 
 func (a *Allowance) newGlobal(limit Global) (*global, error) {
-	g := &global{newBudget(limit.Bytes), map[uint32]bool{}}
+	g := &global{newBudget(limit.Bytes), map[uint32]bool{}, limit.Expression}
 	e, err := rse.ParseExpression(limit.Expression)
 	if err != nil {
 		return g, nil

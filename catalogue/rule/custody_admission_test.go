@@ -171,10 +171,11 @@ func TestRefusedRegistrationNamesItsCause(t *testing.T) {
 	s.says("joe", "TWO", joes("a", 10))
 	require.EqualError(t, s.trySaying("joe", "TWO", joes("b", 1), foreign), refusal+"It may register files there only in its own scopes, and does not own the scope s. ")
 	require.EqualError(t, s.trySaying("joe", "TWO", joes("b", 991)), refusal+"With 991 more bytes, its quota of 1000 bytes, or a global one, would be reached or exceeded. "+
-		"Its rules count against it, and 10 bytes that it has registered and that no rule locks. ")
+		"Its rules count against it, and 10 bytes that it has registered and that no rule locks. "+
+		"Quotas of joe: 1000 bytes at TWO (10 used). An admin can raise them: dapple account limit joe TWO BYTES")
 
 	done(s, rse.SetLimit, &command.SetRSELimit{Rse: "TWO", Name: rse.LimitTotal, Value: 100})
-	require.EqualError(t, s.trySaying("joe", "TWO", joes("b", 200)), refusal+"TWO has no space for 200 more bytes: its limit MaxSpaceAvailable is reached. ")
+	require.ErrorContains(t, s.trySaying("joe", "TWO", joes("b", 200)), refusal+"TWO has no space for 200 more bytes: its limit MaxSpaceAvailable is reached. The limit is ")
 
 	s.permit("add_replicas", "admin")
 	require.EqualError(t, s.trySaying("joe", "TWO", foreign), refusal)

@@ -32,7 +32,8 @@ func Neighbours(v kv.View, r *Rule) (all []Neighbour, files map[Neighbour]uint64
 		return true
 	})
 	if err == nil && !few() {
-		err = command.Errorf(command.CodeTooManyItems, "rule %s shares its files with too many others to list them", r.IDString())
+		err = command.Errorf(command.CodeTooManyItems, "rule %s shares its files with too many others to list them: the limit is %d pairs of rule and RSE",
+			r.IDString(), maxNeighbours)
 	}
 	all = slices.SortedFunc(maps.Keys(files), func(a, b Neighbour) int { return cmp.Or(cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.RSE, b.RSE)) })
 	return all, files, err

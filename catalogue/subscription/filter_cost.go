@@ -22,8 +22,8 @@ const (
 )
 
 // errCostly is the failure of a subscription that was not compared with a collection.
-var errCostly = errors.New("the collection was not compared with the filter, because its name or metadata is too long for patterns of this size: " +
-	"shorten the texts or the patterns")
+var errCostly = fmt.Errorf("the collection was not compared with the filter, because its name or metadata is too long for patterns of this size: "+
+	"shorten the texts or the patterns (a comparison may cost %d records)", maxComparison)
 
 // instructions estimates the size of a compiled expression, without expanding its repetitions.
 func instructions(r *syntax.Regexp) int {

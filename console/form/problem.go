@@ -119,7 +119,8 @@ func Reword(class, message, value string, values url.Values) (text string, unkno
 	case class == "InvalidRSEExpression":
 		return "Name an RSE, or write an expression such as tier=2&country=DE or CERN_DISK|DESY_DISK.", false
 	case class == "InsufficientAccountLimit":
-		return fmt.Sprintf("%s has too little quota at %s. Choose another RSE, or ask an admin to set a quota.", values.Get("account"), value), false
+		_, quotas, _ := strings.Cut(message, "to fulfill the operation.")
+		return fmt.Sprintf("%s has too little quota at %s. Choose another RSE, or ask an admin to set a quota.%s", values.Get("account"), value, quotas), false
 	case class == "InsufficientTargetRSEs":
 		return fmt.Sprintf("“%s” has too few RSEs for %s copies.", values.Get("expression"), value), false
 	case class == "DuplicateRule":

@@ -70,11 +70,12 @@ func (l *loginLimit) reserve(ctx context.Context, source, user string) (settle f
 			l.forget(pairKey, pair)
 			l.mu.Unlock()
 			if missing <= 0 {
-				return nil, errLoginsOpen()
+				return nil, l.errLoginsOpen()
 			}
 			after := time.Duration(missing * float64(l.interval))
 			return nil, edge.TooOften(limitLogin, after,
-				"too many failed logins; try again in %s", max(after, time.Second).Round(time.Second))
+				"too many failed logins; try again in %s (the limit is %d in a row, then one per %s: --login-failures, --login-interval)",
+				max(after, time.Second).Round(time.Second), l.burst, l.interval)
 		}
 		if !wait {
 			all.open++
@@ -88,7 +89,7 @@ func (l *loginLimit) reserve(ctx context.Context, source, user string) (settle f
 		select {
 		case <-settled:
 		case <-ctx.Done():
-			err = errLoginsOpen()
+			err = l.errLoginsOpen()
 		}
 		l.mu.Lock()
 		pair.waiting--
@@ -99,8 +100,9 @@ func (l *loginLimit) reserve(ctx context.Context, source, user string) (settle f
 	}
 }
 
-func errLoginsOpen() error {
-	return edge.OverLimit(limitLogin, 0, "other logins of this user are being checked; try again later")
+func (l *loginLimit) errLoginsOpen() error {
+	return edge.OverLimit(limitLogin, 0, "other logins of this user are being checked; try again later "+
+		"(the limit is %d at once, less recent failures: --login-failures)", l.burst)
 }
 
 // lacks returns how many failures must be forgotten before an attempt may be made, 0 or less for

@@ -54,7 +54,7 @@ func (s *Service) identify(req *edge.Request, login *oidcLogin) error {
 	}
 	source := req.ClientNetwork()
 	if !s.exchanges.Take(source, 1) {
-		return edge.OverLimit(limitIssuerLogins, 0, "too many logins from your network wait for %s; try again later", login.Issuer)
+		return edge.OverLimit(limitIssuerLogins, 0, "too many logins from your network wait for %s; try again later (the limit is %d)", login.Issuer, exchangesOfOne)
 	}
 	defer s.exchanges.Release(source, 1)
 	login.Identity, err = s.exchange(req.Context(), client, req.Query("code"), login)

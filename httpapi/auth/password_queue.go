@@ -47,7 +47,7 @@ func (g *passwordQueue) enter(ctx context.Context, client string) error {
 		select {
 		case <-left:
 		case <-ctx.Done():
-			return edge.OverLimit(g.name, 0, "too many passwords of one client to check at one time; try again later")
+			return edge.OverLimit(g.name, 0, "too many passwords of one client to check at one time; try again later (the limit is %d)", g.clients.Most)
 		}
 	}
 	defer g.waiting.Add(-1)
@@ -59,7 +59,7 @@ func (g *passwordQueue) enter(ctx context.Context, client string) error {
 		}
 	}
 	g.release(client)
-	return edge.OverLimit(g.name, 0, "too many passwords to check at one time; try again later")
+	return edge.OverLimit(g.name, 0, "too many passwords to check at one time; try again later (%d may wait)", g.places)
 }
 
 // leave ends the turn of a client.

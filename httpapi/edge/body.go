@@ -76,7 +76,7 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 	limit = min(limit, req.Limits().Body)
 	length := req.Request.ContentLength
 	if length > limit {
-		return nil, bodyTooLarge(limit)
+		return nil, req.bodyTooLarge(limit)
 	}
 	if err := req.admitBody(); err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 		n, err = req.Request.Body.Read(body[len(body):cap(body)])
 		body = body[:len(body)+n]
 		if int64(len(body)) > limit {
-			err = bodyTooLarge(limit)
+			err = req.bodyTooLarge(limit)
 		}
 	}
 	_ = deadline.SetReadDeadline(time.Time{})
@@ -134,8 +134,12 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 	return nil, err
 }
 
-func bodyTooLarge(limit int64) error {
-	return command.Errorf(command.CodeBodyTooLarge, "the body is over the limit of %d bytes", limit)
+func (req *Request) bodyTooLarge(limit int64) error {
+	setting := ""
+	if limit == req.Limits().Body {
+		setting = " (--max-body)"
+	}
+	return command.Errorf(command.CodeBodyTooLarge, "the body is over the limit of %d bytes%s", limit, setting)
 }
 
 // bodyRate is how many bytes of a body must arrive per second, on average over each Limits.Stall.
@@ -183,7 +187,7 @@ func (p *bodyProgress) judge(err error) error {
 
 func (p *bodyProgress) tooSlow() error {
 	return OverLimit(limitSlowBody, 0,
-		"the body came too slowly: send at least %d bytes per second and all of it within %s", bodyRate, p.most)
+		"the body came too slowly: send at least %d bytes per second and all of it within %s (--body-timeout)", bodyRate, p.most)
 }
 
 func isSlow(err error) bool {

@@ -80,7 +80,7 @@ func (req *Request) holdBody(more int64) error {
 	held := &req.body
 	if !req.Node.bodies.take(more) {
 		return OverLimit(limitBodies, 0,
-			"too many request bodies in flight (limit %d bytes); try again later", req.Node.bodies.limit)
+			"too many request bodies in flight (limit %d bytes); try again later (--max-bodies-in-flight)", req.Node.bodies.limit)
 	}
 	held.bytes += more
 	if held.pending { // before anything can refuse: arrived takes off all that is held
@@ -108,7 +108,7 @@ func (req *Request) shareBody(size int64) error {
 			req.Node.bodyShares.Release(charged, more)
 		}
 		return OverLimit(limitBodyShare, 0,
-			"too many request bodies of one client in flight (limit %d bytes); try again later", req.Node.bodyShares.Most)
+			"too many request bodies of one client in flight (limit %d bytes); try again later (half of --max-bodies-in-flight)", req.Node.bodyShares.Most)
 	}
 	held.shared = size
 	return nil

@@ -50,7 +50,8 @@ func (r *deniedWrites) admit(account string) error {
 		return nil
 	}
 	after := time.Duration((1 - left) * float64(refusedInterval))
-	return TooOften(limitRefused, after, "too many writes of account %s in a row were refused for lack of permission; try again later", account)
+	return TooOften(limitRefused, after, "too many writes of account %s in a row were refused for lack of permission; try again later "+
+		"(the limit is %d in a row, then one per %s)", account, refusedBurst, refusedInterval)
 }
 
 // settle takes the outcome of a write into account.

@@ -38,7 +38,7 @@ type answering interface {
 // and the client does not see its text. A write that is refused because of overload is held for a
 // moment first, so that its client does not retry at once.
 func (req *Request) Fail(err error) {
-	row, message := req.answerOf(CodeOf(err)), err.Error()
+	row, message := req.answerOf(CodeOf(err)), err.Error()+req.limitOf(err)
 	if errors.Is(err, state.ErrStopped) {
 		row = rowOf(command.CodeFailed)
 		if req.committed { // 503 would say that nothing was done

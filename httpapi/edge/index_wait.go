@@ -26,12 +26,13 @@ func (req *Request) WaitFor(find func(ctx context.Context) (index uint64, err er
 	if err != nil || index <= req.Node.reader.AppliedIndex() {
 		return err
 	}
-	shares := req.Node.waits
+	shares, setting := req.Node.waits, ", half of --max-connections"
 	if client == "" {
-		client, shares = req.ClientNetwork(), req.Node.anonymousWaits
+		client, shares, setting = req.ClientNetwork(), req.Node.anonymousWaits, ""
 	}
 	if !shares.Take(client, 1) {
-		return OverLimit(limitWaits, 0, "too many requests of one client wait for index %d or others; try again later", index)
+		return OverLimit(limitWaits, 0, "too many requests of one client wait for index %d or others; try again later (the limit is %d%s)",
+			index, shares.Most, setting)
 	}
 	defer shares.Release(client, 1)
 	return req.Node.waitUntil(ctx, index)

@@ -1,11 +1,16 @@
 package edge
 
 import (
+	"errors"
+	"fmt"
 	"math"
 	"strconv"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
 // Limit names a limit that protects other clients. The metric dapple_http_limit_refusals_total
@@ -61,4 +66,33 @@ func (e *LimitError) Unwrap() error { return e.cause }
 // retryAfter is the value of the header Retry-After.
 func (e *LimitError) retryAfter() string {
 	return strconv.Itoa(max(1, int(math.Ceil(e.after.Seconds()))))
+}
+
+// limitOf returns the end of the message for a refusal whose source does not know the limit, or "".
+func (req *Request) limitOf(err error) string {
+	switch {
+	case errors.As(err, new(*rucio.LongListError)):
+		return fmt.Sprintf(": a request may have %d items of each kind (--max-items), so send them in parts", req.Limits().Items)
+	case CodeOf(err) == command.CodeTooLarge:
+		return fmt.Sprintf("; a request may have %d MiB in the log after compression, so send it in parts", command.MaxEntry>>20)
+	}
+	return ""
+}
+
+// explainQuota returns the end of the message for a command that apply has refused for a quota. If the node cannot
+// tell more, it returns "", and the refusal stands as apply gave it.
+func (req *Request) explainQuota(refused proto.Message, code command.Code) string {
+	if req.Node.ExplainQuota == nil || code != command.CodeInsufficientAccountLimit && code != command.CodeRSEOverQuota {
+		return ""
+	}
+	v, err := req.Node.reader.View()
+	if err != nil {
+		return ""
+	}
+	defer v.Close()
+	text, err := req.Node.ExplainQuota(v, req.Issuer(), refused, code)
+	if err != nil || text == "" {
+		return ""
+	}
+	return " " + text
 }

@@ -114,7 +114,8 @@ func (l *longReads) refusal(ctx context.Context, by Limit, full *readRoom) error
 	full.lacked.Store(time.Now().UnixNano())
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return OverLimit(by, min(l.length, maxPause), "too many long lists and searches at a time; try again later, or read them in pages")
+	return OverLimit(by, min(l.length, maxPause), "too many long lists and searches at a time; try again later, or read them in pages "+
+		"(--max-long-reads is %d, and one account may have half of them)", l.limits.LongReads)
 }
 
 // longRead is a read that has a place. Only one goroutine may use it.

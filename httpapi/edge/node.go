@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
@@ -24,6 +25,9 @@ type Node struct {
 	// ClientAuthorities returns the authorities that may sign client certificates, or nil if there
 	// are none. Set it before the first request.
 	ClientAuthorities func() *x509.CertPool
+	// ExplainQuota returns text to append to a refusal for a quota, or "". The messages of apply are part of the
+	// replicated state, so released ones cannot change. ExplainQuota may be nil. Set it before the first request.
+	ExplainQuota func(v state.View, issuer string, refused proto.Message, code command.Code) (string, error)
 	// Metrics are those of all requests.
 	Metrics *Metrics
 

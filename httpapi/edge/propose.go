@@ -111,6 +111,7 @@ func (req *Request) propose(t command.Type, message proto.Message) (result comma
 		req.setSession(result.Index)
 	}
 	if result.Code != command.CodeOK {
+		result.Message += req.explainQuota(message, result.Code)
 		return result, refusalOf(result)
 	}
 	return result, nil

@@ -135,7 +135,7 @@ func (v *QueryView) mayContinue() bool {
 	if now.After(v.until) && !v.untimed {
 		v.err = command.Errorf(command.CodeTooManyItems,
 			"the query has worked for %s and read %d records with too little to show: "+
-				"narrow it down, or name fewer items at once", v.limit, v.reads)
+				"narrow it down, or name fewer items at once (--query-timeout)", v.limit, v.reads)
 	}
 	return v.err == nil
 }

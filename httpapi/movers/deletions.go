@@ -6,6 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 	"github.com/dapple-catalogue/dapple/internal/storedpath"
 )
@@ -104,7 +105,7 @@ func findPaths(req *edge.Request) {
 	body.Require("pfns")
 	pfns, name := body.Strings("pfns", maxPaths), body.OptionalString("rse")
 	if body.Err != nil {
-		req.Fail(body.Err)
+		req.Fail(rucio.FixedLimit(body.Err))
 		return
 	}
 	req.ReadJSON(func(v state.View) (any, error) {

@@ -81,7 +81,7 @@ func readMover(body *rucio.Fields) *command.Mover {
 		Schemes: fields.Strings("schemes", transfer.MaxAbilities), Hosts: fields.Strings("hosts", transfer.MaxAbilities),
 		Folders: fields.Strings("folders", transfer.MaxAbilities), FolderExpression: fields.OptionalString("folder_rses"),
 	}
-	body.Check(fields.Err)
+	body.Check(rucio.FixedLimit(fields.Err))
 	return m
 }
 

@@ -196,7 +196,7 @@ type trashReportItem struct {
 func reportTrash(req *edge.Request) {
 	body := req.Fields()
 	items, err := rucio.RequiredItems[trashReportItem](body.Object, "reports", job.MaxTrashIDs)
-	body.Check(err)
+	body.Check(rucio.FixedLimit(err))
 	c := &command.ReportTrash{}
 	for _, item := range items {
 		outcome, known := command.ParseJobOutcome(item.Outcome)

@@ -158,8 +158,8 @@ func importedLimits(item rucio.Object) (limits []*command.RSELimit, err error) {
 
 func (r *importReader) readDistances(source string, destinations rucio.Object) error {
 	if r.distances += len(destinations); r.distances > distancesPerItem*r.req.Limits().Items {
-		return command.Errorf(command.CodeTooManyItems, "a document may have %d distances: send the others in another one",
-			distancesPerItem*r.req.Limits().Items)
+		return command.Errorf(command.CodeTooManyItems, "a document may have %d distances: send the others in another one (%d times --max-items)",
+			distancesPerItem*r.req.Limits().Items, distancesPerItem)
 	}
 	for _, name := range slices.Sorted(maps.Keys(destinations)) {
 		item, err := destinations.OptionalObject(name)

@@ -310,7 +310,7 @@ func lfnsToPFNs(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
 		lfns := req.QueryArray("lfn")
 		if len(lfns) > req.Limits().Items {
-			return nil, command.Errorf(command.CodeTooManyItems, "more than %d names", req.Limits().Items)
+			return nil, command.Errorf(command.CodeTooManyItems, "more than %d names (--max-items)", req.Limits().Items)
 		}
 		for _, lfn := range lfns {
 			if !strings.Contains(lfn, ":") {

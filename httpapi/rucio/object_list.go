@@ -74,9 +74,28 @@ func RequiredItems[T any](o Object, key string, limit int) ([]T, error) {
 	return DecodeItems[T](raw, key, limit)
 }
 
+// LongListError refuses a list beyond --max-items. Its message names only the limit of that list, which is lower if other
+// lists of the request have used a part of the setting. The response adds the setting and its value.
+type LongListError struct{ refusal error }
+
+// Error implements error.
+func (e *LongListError) Error() string { return e.refusal.Error() }
+
+// Unwrap returns the refusal, which has the code.
+func (e *LongListError) Unwrap() error { return e.refusal }
+
+// FixedLimit turns a LongListError into a refusal that names no setting, for a list whose limit is a constant.
+// It returns other errors unchanged.
+func FixedLimit(err error) error {
+	if long := (*LongListError)(nil); errors.As(err, &long) {
+		return long.refusal
+	}
+	return err
+}
+
 // DecodeItems decodes a list item by item into values of T, at most limit of them. A field of T
 // that is a pointer tells what is missing from what is zero; unsigned fields refuse negative
-// numbers and fractions. what names the list in errors.
+// numbers and fractions. what names the list in errors. A longer list is a LongListError.
 func DecodeItems[T any](raw json.RawMessage, what string, limit int) ([]T, error) {
 	if len(raw) == 0 || raw[bytesBeforeValue(raw)] != '[' {
 		return nil, command.Errorf(command.CodeInvalidObject, "'%s' must be a list, not %s", what, Abridge(raw))
@@ -88,7 +107,7 @@ func DecodeItems[T any](raw json.RawMessage, what string, limit int) ([]T, error
 	var items []T
 	for decoder.More() {
 		if len(items) >= limit {
-			return nil, command.Errorf(command.CodeTooManyItems, "'%s' has more than %d items", what, limit)
+			return nil, &LongListError{command.Errorf(command.CodeTooManyItems, "'%s' has more than %d items", what, limit)}
 		}
 		var item T
 		if err := decoder.Decode(&item); err != nil {

@@ -128,7 +128,7 @@ func (r *pathReader) parents(name string) error {
 		}
 		if len(r.add.Parents) == r.limit {
 			return command.Errorf(command.CodeTooManyItems,
-				"the files are in more than %d datasets and containers: send them in parts", r.limit)
+				"the files are in more than %d datasets and containers: send them in parts (--max-items)", r.limit)
 		}
 		c := &command.NewCollection{Scope: scopeOfPath(name), Name: name, Type: uint32(kind)}
 		if r.metadata.Has(name) {

@@ -97,7 +97,7 @@ func eachLink(req *edge.Request, v state.View, yield func(l *linkMetrics) error)
 		if sum, known := groups[key]; known {
 			sum.add(l)
 		} else if groups[key] = l; len(groups) > maxLinkGroups {
-			return command.Errorf(command.CodeInvalidValue, "the RSEs have too many values of '%.64s' to group links by it", r.group)
+			return command.Errorf(command.CodeInvalidValue, "the RSEs have too many values of '%.64s' to group links by it: the limit is %d groups", r.group, maxLinkGroups)
 		}
 		return nil
 	})

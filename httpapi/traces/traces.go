@@ -59,7 +59,7 @@ func readTraces(req *edge.Request) ([]rucio.Object, error) {
 		items, err = rucio.ObjectsOfBody(raw, "object or a list of them", "traces", maxItems)
 	}
 	if err != nil {
-		return nil, err
+		return nil, rucio.FixedLimit(err)
 	}
 	for _, item := range items {
 		if item == nil {

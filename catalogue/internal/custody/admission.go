@@ -63,7 +63,11 @@ func (w *Witness) CheckRoom(element *rse.RSE, bytes uint64) error {
 	if fits, err := limit.HasSpace(w.v, w.ID, element, bytes); err != nil {
 		return err
 	} else if !fits {
-		return command.Errorf(command.CodeRSEOverQuota, "%s has no space for %d more bytes: its limit %s is reached", element.Name, bytes, rse.LimitTotal)
+		space, err := limit.DescribeSpace(w.v, []*rse.RSE{element})
+		if err != nil {
+			return err
+		}
+		return command.Errorf(command.CodeRSEOverQuota, "%s has no space for %d more bytes: its limit %s is reached. %s", element.Name, bytes, rse.LimitTotal, space)
 	}
 	quota, limited, err := limit.GetLocal(w.v, w.ID, element.ID)
 	if err != nil {
@@ -85,10 +89,14 @@ func (w *Witness) CheckRoom(element *rse.RSE, bytes uint64) error {
 	if allowed, err := allowance.AllowsNew(element, bytes); err != nil || allowed {
 		return err
 	}
+	quotas, err := allowance.DescribeQuotas(w.name, []*rse.RSE{element})
+	if err != nil {
+		return err
+	}
 	which := "its global quota"
 	if quota >= 0 {
 		which = fmt.Sprintf("its quota of %d bytes, or a global one,", quota)
 	}
 	return command.Errorf(command.CodeInsufficientAccountLimit, "Account %s can not register %d more bytes at %s: %s has no room. "+
-		"Its rules count against it, and %d bytes that it has registered and that no rule locks", w.name, bytes, element.Name, which, held.Unlocked)
+		"Its rules count against it, and %d bytes that it has registered and that no rule locks. %s", w.name, bytes, element.Name, which, held.Unlocked, quotas)
 }

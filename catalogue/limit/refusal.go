@@ -1,0 +1,84 @@
+package limit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+)
+
+// Apply adds these texts to refusals since kv.Level10, so they are part of the replicated state.
+
+// namedLimits is how many limits a refusal names.
+const namedLimits = 4
+
+// DescribeQuotas returns the end of a refusal: the quotas that bound the account at some RSEs, and how to raise them.
+// name is the name of the account.
+func (a *Allowance) DescribeQuotas(name string, at []*rse.RSE) (string, error) {
+	var globals, locals, missing, bounded []string
+	for _, g := range a.globals {
+		if g.limit >= 0 && slices.ContainsFunc(at, func(r *rse.RSE) bool { return g.rses[r.ID] }) {
+			globals = append(globals, fmt.Sprintf("%d bytes at all RSEs of '%.64s' (%d used)", g.limit, g.expression, g.held.used))
+		}
+	}
+	for _, r := range at {
+		p, err := a.quotaAt(r.ID)
+		switch {
+		case err != nil:
+			return "", err
+		case p.limit < 0:
+			continue
+		case p.limit == 0:
+			missing = append(missing, "none at "+r.Name)
+		default:
+			locals = append(locals, fmt.Sprintf("%d bytes at %s (%d used)", p.limit, r.Name, p.held.used))
+		}
+		bounded = append(bounded, r.Name)
+	}
+	var ways []string
+	if len(bounded) > 0 {
+		ways = append(ways, fmt.Sprintf("dapple account limit %s %s BYTES", name, rseArgument(bounded)))
+	}
+	if len(globals) > 0 {
+		ways = append(ways, fmt.Sprintf("POST /accounts/%s/limits/global/EXPRESSION", name))
+	}
+	if len(ways) == 0 { // a reader sees a quota that was raised after the refusal
+		return "", nil
+	}
+	return fmt.Sprintf("Quotas of %s: %s. An admin can raise them: %s",
+		name, firstFew(slices.Concat(globals, locals, missing)), strings.Join(ways, ", or ")), nil
+}
+
+// DescribeSpace returns the end of a refusal: the limits of some RSEs for all their replicas, and how to raise them.
+func DescribeSpace(v kv.View, at []*rse.RSE) (string, error) {
+	var limits, bounded []string
+	for _, r := range at {
+		total, limited, err := rse.FindLimit(v, r.ID, rse.LimitTotal)
+		if err != nil {
+			return "", err
+		}
+		if limited {
+			limits, bounded = append(limits, fmt.Sprintf("%d bytes at %s", total, r.Name)), append(bounded, r.Name)
+		}
+	}
+	if len(limits) == 0 {
+		return "", nil
+	}
+	return fmt.Sprintf("The limit is %s. An admin can raise it: dapple rse limit %s %s=BYTES", firstFew(limits), rseArgument(bounded), rse.LimitTotal), nil
+}
+
+func firstFew(limits []string) string {
+	if len(limits) <= namedLimits {
+		return strings.Join(limits, ", ")
+	}
+	return fmt.Sprintf("%s, and %d more", strings.Join(limits[:namedLimits], ", "), len(limits)-namedLimits)
+}
+
+func rseArgument(names []string) string {
+	if len(names) == 1 {
+		return names[0]
+	}
+	return "RSE"
+}

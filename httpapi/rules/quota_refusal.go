@@ -1,0 +1,95 @@
+package rules
+
+import (
+	"cmp"
+	"encoding/hex"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/limit"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/state"
+)
+
+// The ends of a refusal that name no number.
+const (
+	raiseQuota = "dapple usage ACCOUNT shows the quotas. An admin can raise them: dapple account limit ACCOUNT RSE BYTES"
+	raiseSpace = "dapple rse limit RSE shows the limit. An admin can raise it: dapple rse limit RSE " + rse.LimitTotal + "=BYTES"
+)
+
+// ExplainQuota is edge.Node.ExplainQuota for the commands that make or change rules. It names the quotas only if the
+// issuer may read them.
+func ExplainQuota(v state.View, issuer string, refused proto.Message, code command.Code) (string, error) {
+	wanted, err := wantedBy(v, refused)
+	if err != nil || len(wanted) == 0 {
+		return "", err
+	}
+	holder, expression := cmp.Or(wanted[0].Account, issuer), wanted[0].RseExpression
+	if slices.ContainsFunc(wanted, func(o *command.RuleOptions) bool {
+		return cmp.Or(o.Account, issuer) != holder || o.RseExpression != expression
+	}) { // the refusal does not say which rule it is about
+		if code == command.CodeRSEOverQuota {
+			return raiseSpace, nil
+		}
+		return raiseQuota, nil
+	}
+	at, err := selectedBy(v, expression)
+	if err != nil {
+		return "", err
+	}
+	if code == command.CodeRSEOverQuota {
+		return limit.DescribeSpace(v, at)
+	}
+	if account.Authorize(v, issuer, account.ActionReadAccountUsage, holder) != nil {
+		return raiseQuota, nil
+	}
+	a, err := account.GetActive(v, holder)
+	if err != nil {
+		return "", err
+	}
+	allowance, err := new(limit.UsageChanges).Allowance(v, a.ID)
+	if err != nil {
+		return "", err
+	}
+	return allowance.DescribeQuotas(holder, at)
+}
+
+// wantedBy returns the account and the RSE expression of each rule that a command asks for. An empty account is the issuer.
+func wantedBy(v state.View, c proto.Message) (wanted []*command.RuleOptions, err error) {
+	switch c := c.(type) {
+	case *command.AddRules:
+		wanted = append(wanted, c.Options)
+	case *command.AddDIDsWithRules:
+		for _, rules := range c.Rules {
+			wanted = append(wanted, rules.Options)
+		}
+	case *command.AddFilesWithParents:
+		for _, replicas := range c.Replicas {
+			wanted = append(wanted, &command.RuleOptions{RseExpression: replicas.Rse})
+		}
+	case *command.MoveRule:
+		return changedRule(v, c.Id, c.Override.GetAccount(), cmp.Or(c.Override.GetRseExpression(), c.RseExpression))
+	case *command.ReduceRule:
+		return changedRule(v, c.Id, "", "")
+	case *command.UpdateRule:
+		return changedRule(v, c.Id, c.GetAccount(), "")
+	case *command.JudgeRule:
+		return changedRule(v, c.Id, "", "")
+	}
+	return wanted, nil
+}
+
+// changedRule is wantedBy for an existing rule. An empty holder or expression is that of the rule.
+func changedRule(v state.View, id []byte, holder, expression string) ([]*command.RuleOptions, error) {
+	r, err := rule.Get(v, hex.EncodeToString(id))
+	if err != nil {
+		return nil, err
+	}
+	owner, err := kv.AccountName(v, r.Account)
+	return []*command.RuleOptions{{Account: cmp.Or(holder, owner), RseExpression: cmp.Or(expression, r.Expression)}}, err
+}

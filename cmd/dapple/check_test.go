@@ -71,7 +71,7 @@ func TestDumpAndCheck(t *testing.T) {
 	require.NoError(t, err)
 	defer api.Close()
 	var reasons []string
-	for bad, err := range api.ListDeclarations(t.Context(), client.DeclarationQuery{RSE: "ONE", Details: true}) {
+	for bad, err := range api.ListDeclarations(t.Context(), client.DeclarationQuery{State: "B", RSE: "ONE", Details: true}) {
 		require.NoError(t, err)
 		require.True(t, command.IsAutomaticReason(*bad.Reason), "movers would take %q for a person's reason", *bad.Reason)
 		reasons = append(reasons, *bad.Reason)

@@ -147,6 +147,7 @@ func TestWrongPasswordsAreSlowedDown(t *testing.T) {
 	require.Equal(t, map[int]int{401: 3, 429: 97}, statuses)
 	require.EqualValues(t, 97, apitest.CounterValue(t, ts.Registry(), "dapple_http_logins_total", "outcome", "overloaded"))
 	limited := ts.Do("GET", "/auth/userpass", "", apitest.Credentials("", "ddmlab", "secret"), from("1.1.1.1:2")).Want(t, 429, "ResourceTemporaryUnavailable")
+	require.Regexp(t, `the limit is 3 in a row, then one per \w+: --login-failures, --login-interval`, limited.Body.String())
 	require.Equal(t, "6", limited.Header().Get("Retry-After"))
 	require.Equal(t, 200, attempt("2.2.2.2:1", "ddmlab", "secret"), "its owner, from elsewhere")
 	require.Equal(t, 401, attempt("1.1.1.1:1", "another", "wrong"), "another user, from there")

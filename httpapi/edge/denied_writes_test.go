@@ -35,6 +35,7 @@ func TestRefusedWritesDoNotFillTheLog(t *testing.T) {
 	last := ts.Store.AppliedIndex()
 	for range 20 {
 		got := write("joe").Want(t, 429, "ResourceTemporaryUnavailable")
+		require.Contains(t, got.Body.String(), "the limit is 100 in a row, then one per 1s")
 		require.Equal(t, "1", got.Header().Get("Retry-After"))
 	}
 	require.Equal(t, last, ts.Store.AppliedIndex(), "nothing was proposed")

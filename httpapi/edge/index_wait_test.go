@@ -33,7 +33,8 @@ func TestPlacesToWait(t *testing.T) {
 	}
 	go func() { done <- ts.Do("GET", "/x", "", apitest.As("joe")) }()
 	waits(ts.waits)
-	ts.Do("GET", "/x", "", apitest.As("joe")).Want(t, 503, "ResourceTemporaryUnavailable")
+	refused := ts.Do("GET", "/x", "", apitest.As("joe")).Want(t, 503, "ResourceTemporaryUnavailable")
+	require.Regexp(t, `the limit is \d+, half of --max-connections`, refused.Body.String())
 
 	go func() { done <- ts.Do("GET", "/public", "") }()
 	waits(ts.anonymousWaits)

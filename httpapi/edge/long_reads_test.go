@@ -85,6 +85,7 @@ func TestLongReadsHavePlaces(t *testing.T) {
 	s.hold("carol")
 	s.longReads.length = 5*time.Second - time.Millisecond
 	refused := s.Do("GET", "/long", "", apitest.As("dave")).Want(t, 503, "ResourceTemporaryUnavailable")
+	require.Regexp(t, `--max-long-reads is \d+`, refused.Body.String())
 	require.Equal(t, "5", refused.Raw("Retry-After"))
 	require.EqualValues(t, 1, apitest.CounterValue(t, s.Registry(), "dapple_http_limit_refusals_total", "limit", "long_reads"))
 	s.Do("GET", "/short", "", apitest.As("alice")).Want(t, 200, "")

@@ -200,7 +200,7 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 			had = 0
 		}
 		p.resumed = p.resumed || had > 0
-		sum := newDigest(d.sumsToCheck(f, p))
+		sum := newDigest(d.sumsToCheck(ctx, f, from.rse, p))
 		err := d.storages.use(ctx, from.rse, replica, func(ctx context.Context, w *watch) error { return d.read(ctx, w, replica, p, had, sum) })
 		if err == nil {
 			return sum.sums(), nil
@@ -217,12 +217,21 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 }
 
 // sumsToCheck returns the size and the checksums that a download must have.
-func (d *download) sumsToCheck(f *client.Replicas, p *part) filetree.Sums {
+func (d *download) sumsToCheck(ctx context.Context, f *client.Replicas, rse string, p *part) filetree.Sums {
 	want := sumsOf(f)
-	if want.Bytes > md5UpTo && want.Adler32 != "" && !d.MD5 && !p.resumed {
+	if want.Bytes > md5UpTo && want.Adler32 != "" && want.MD5 != "" && !d.MD5 && !p.resumed && d.isVouched(ctx, f, rse) {
 		want.MD5 = ""
 	}
 	return want
+}
+
+// isVouched reports whether the catalogue confirms that a replica is more than the claim of a stranger, who could
+// have forged its Adler-32.
+func (d *download) isVouched(ctx context.Context, f *client.Replicas, rse string) (vouched bool) {
+	for counts, err := range d.api.Verification(ctx, client.VerificationQuery{RSE: rse, Scope: f.Scope, Name: f.Name}) {
+		vouched = err == nil && counts.Files > 0 && counts.Unvouched == 0
+	}
+	return vouched
 }
 
 // read continues a part after its first bytes, and checks the whole content.

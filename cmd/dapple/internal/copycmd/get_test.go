@@ -4,6 +4,7 @@ import (
 	"crypto/md5"
 	"encoding/json"
 	"fmt"
+	"hash/adler32"
 	"io"
 	"net/http"
 	"os"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
 
 func TestGetTakesOneRequestPerFileAndSkipsFinishedOnes(t *testing.T) {
@@ -317,4 +319,24 @@ func TestStorageHostsNameTheServerThatIsAsked(t *testing.T) {
 		l.dapple(cli.ExitFailure, "put", source, "lab:all", "--rse", rse, "--storage-hosts", "allowed.invalid")
 	}
 	require.Empty(t, server.asked())
+}
+
+// A stranger can store other content with the same Adler-32, and register it as a replica of any file.
+func TestGetRefusesAStrangersForgeryOfALargeFile(t *testing.T) {
+	l := newLab(t)
+	ctx, rest := t.Context(), strings.Repeat("x", 64<<20-2)
+	own, other, target := l.addDAV("OWN"), l.addDAV("SCRATCHDISK"), t.TempDir()
+	l.stock("OWN", own.disk, "lab", tree{"large": "aca" + rest})
+	tree{"lab/large": "bab" + rest}.write(t, other.disk)
+	require.NoError(t, l.AddAccount(ctx, "joe", "USER", "joe@example.org"))
+	require.NoError(t, l.AddIdentity(ctx, "joe", client.Identity{Identity: "joe", Type: "USERPASS", Email: "joe@example.org"}, testcluster.Password))
+	require.NoError(t, l.SetAccountLimit(ctx, "joe", "SCRATCHDISK", -1))
+	joe, err := client.New(client.Config{URLs: []string{l.url}, User: "joe", Password: testcluster.Password, Account: "joe"})
+	require.NoError(t, err)
+	defer joe.Close()
+	sum := fmt.Sprintf("%08x", adler32.Checksum([]byte("bab"+rest)))
+	require.NoError(t, joe.AddReplicas(ctx, "SCRATCHDISK", []client.NewFile{{Scope: "lab", Name: "large", Bytes: 64<<20 + 1, Adler32: sum}}))
+
+	require.Contains(t, l.dapple(cli.ExitFailure, "get", "lab:large", target, "--rses", "SCRATCHDISK"), "its MD5 is")
+	tree{}.requireOnDisk(t, target)
 }

@@ -49,6 +49,9 @@ func TestRefusalsOfLargeRequestsNameLimitAndSetting(t *testing.T) {
 		refusalMessage(t, ts.Do("POST", "/dids", strings.Repeat(" ", 10_001)).Want(t, 413, "InvalidRequest")))
 	require.Equal(t, "'traces' has more than 1000 items",
 		refusalMessage(t, ts.Do("POST", "/traces/", list("{}", 1001)).Want(t, 413, "InvalidRequest")), "no setting changes this limit")
+	for _, path := range []string{"/trash/restore", "/trash/empty"} {
+		require.Equal(t, "'ids' has more than 1000 items", refusalMessage(t, ts.Do("POST", path, `{"ids": `+list("1", 1001)+`}`).Want(t, 413, "InvalidRequest")))
+	}
 }
 
 const noQuota = "There is insufficient quota on any of the target RSE's to fulfill the operation."

@@ -33,7 +33,7 @@ func trashRoutes() []edge.Route {
 func readTrashIDs(req *edge.Request) []uint64 {
 	body := req.Fields()
 	ids, err := rucio.RequiredItems[uint64](body.Object, "ids", job.MaxTrashIDs)
-	body.Check(err)
+	body.Check(rucio.FixedLimit(err))
 	return ids
 }
 

@@ -75,6 +75,7 @@ type existenceLines struct {
 	id     []byte
 	// details is nil unless the lines are to have all that a copy of the catalogue needs of replicas.
 	details kv.View
+	scopes  did.ScopeIDs
 }
 
 // appendLine appends what is known of a DID. A file comes with the RSEs, within the expression
@@ -107,6 +108,9 @@ func (l *existenceLines) appendDetails(b []byte, file did.FullName, replicas []d
 		RSE       string `json:"rse"`
 		State     string `json:"state"`
 		Path      string `json:"path"`
+		Good      bool   `json:"good"`
+		Borrowed  bool   `json:"borrowed"`
+		Returns   any    `json:"returns"`
 		Locked    bool   `json:"locked"`
 		Tombstone any    `json:"tombstone"`
 	}
@@ -120,20 +124,49 @@ func (l *existenceLines) appendDetails(b []byte, file did.FullName, replicas []d
 		if err != nil {
 			return b, err
 		}
-		one := detail{RSE: element.Name, State: r.State.String(), Path: r.Path, Locked: len(r.Locks) > 0}
+		one := detail{
+			RSE: element.Name, State: r.State.String(), Path: r.Path, Locked: len(r.Locks) > 0, Tombstone: tombstoneText(r.Tombstone),
+			Borrowed: r.Borrowed, Returns: tombstoneText(r.Returns),
+		}
+		if one.Good, err = l.isGood(file, r); err != nil {
+			return b, err
+		}
 		if element.Deterministic {
 			one.Path = "/" + element.Path(file.Scope, file.Name)
-		}
-		if at := r.Tombstone; at != 0 {
-			if at == did.Obsolete {
-				at = 0
-			}
-			one.Tombstone = time.UnixMicro(at).UTC().Format("2006-01-02T15:04:05.000000")
 		}
 		list = append(list, one)
 	}
 	text, err := json.Marshal(list)
 	return append(b, text...), err
+}
+
+// isGood reports whether the deletion of another replica may rely on a replica.
+func (l *existenceLines) isGood(file did.FullName, r *did.Replica) (bool, error) {
+	if !r.IsSource() {
+		return false, nil
+	}
+	scope, _, err := l.scopes.Find(l.details, file.Scope)
+	if err != nil {
+		return false, err
+	}
+	_, now, err := kv.Clock(l.details)
+	if err != nil {
+		return false, err
+	}
+	const looks = 100 // a replica with more declarations than that is not good
+	copies := did.CopySearch{View: l.details, Now: now, Trusts: did.Unsuspected, Looks: looks}
+	return copies.IsGood(kv.Ref{Scope: scope, Name: file.Name}, r)
+}
+
+// tombstoneText returns a tombstone with its microseconds, or nil for none.
+func tombstoneText(at int64) any {
+	switch at {
+	case 0:
+		return nil
+	case did.Obsolete:
+		at = 0
+	}
+	return time.UnixMicro(at).UTC().Format("2006-01-02T15:04:05.000000")
 }
 
 // appendRSEs appends the RSEs of available replicas in the order of their names, and the end of the

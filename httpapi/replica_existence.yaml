@@ -51,11 +51,14 @@ components:
           description: There for a file if the query asks for details.
           items:
             type: object
-            required: [rse, state, path, locked, tombstone]
+            required: [rse, state, path, good, borrowed, returns, locked, tombstone]
             properties:
               rse: {type: string}
               state: {type: string}
               path: {type: string, description: The part of the PFN behind the prefix of a protocol.}
+              good: {type: boolean, description: Whether the deletion of another replica may rely on this one.}
+              borrowed: {type: boolean, description: Whether its rules only borrow the replica. It gets the tombstone in returns when the last of them ends.}
+              returns: {type: [string, 'null'], description: The tombstone that a borrowed replica gets back. With null it stays.}
               locked: {type: boolean}
               tombstone: {type: [string, 'null'], description: From when the replica may be deleted. The beginning of 1970 means at once.}
       additionalProperties: false

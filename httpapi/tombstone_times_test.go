@@ -16,7 +16,7 @@ func TestTombstoneTimes(t *testing.T) {
 	for _, at := range []string{`"2026-01-31T06:00:00.000007"`, `"1970-01-01T00:00:00.000000"`, `null`} {
 		ts.Do("PUT", "/replicas/tombstone", body(`, "tombstone": `+at)).Want(t, 200, "")
 		answer := ts.Do("POST", "/replicas/exists", `{"dids": [{"scope": "s", "name": "a"}], "details": true, "rse_expression": "ONE"}`)
-		require.Contains(t, answer.Body.String(), `"locked":false,"tombstone":`+at+`}]`)
+		require.Contains(t, answer.Body.String(), `"good":true,"borrowed":false,"returns":null,"locked":false,"tombstone":`+at+`}]`)
 	}
 	ts.Do("PUT", "/replicas/tombstone", body("")).Want(t, 400, "KeyError")
 	ts.Do("PUT", "/replicas/tombstone", body(`, "tombstone": "soon"`)).Want(t, 400, "ValueError")

@@ -2,7 +2,6 @@ package migration
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -25,32 +24,14 @@ func (r *run) readDamage(ctx context.Context) error {
 			}
 		}
 	}
-	if r.returns() {
-		return r.readUnvouched(ctx)
-	}
 	return nil
 }
 
-// readUnvouched reads the replicas that only a stranger has registered. Movers rely on them no more than on suspicious ones.
-func (r *run) readUnvouched(ctx context.Context) error {
-	for one, err := range r.source.UnvouchedReplicas(ctx, "") {
-		if errors.Is(err, client.ErrNotFound) { // an earlier release
-			break
-		}
-		if err != nil {
-			return sourceError(err)
-		}
-		if at := (spot{client.DIDName{Scope: one.Scope, Name: one.Name}, one.RSE}); r.declared[at] == "" {
-			r.declared[at] = stateSuspicious
-		}
-	}
-	return nil
-}
-
-// isGood reports whether movers rely on a replica of the source, and Rucio can do so too.
+// isGood reports whether movers rely on a replica of the source, and Rucio can do so too. Rucio gets the declarations of
+// more days than movers heed.
 func (r *run) isGood(at spot, one replica) bool {
 	rse := r.owners.storages[at.rse]
-	return one.state == stateAvailable && rse.Readable && !rse.Volatile && r.declared[at] != stateSuspicious
+	return one.state == stateAvailable && !one.distrusted && rse.Readable && !rse.Volatile && r.declared[at] != stateSuspicious
 }
 
 // interpret completes what the source tells of replicas. One that is being replaced still has its bad stored file.

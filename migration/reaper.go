@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -27,15 +28,22 @@ type Reaping struct {
 	// No rule locks the former. A rule of Rucio has yet to lock the latter.
 	Unruled  int64 `json:"kept_without_rule"`
 	Unlocked int64 `json:"not_locked_yet"`
+	// Unprotected is set if the source is too old to tell which replicas it keeps, so that last copies get no pins.
+	Unprotected bool `json:"last_copies_unprotected,omitempty"`
 }
 
-// Warning returns a line for people about the replicas that may have an old tombstone, or "" if there are none.
+// Warning returns a line for people about each kind of replica that the run cannot protect, or "" if there are none.
 func (r Reaping) Warning() string {
-	if r.Unruled+r.Unlocked == 0 {
-		return ""
+	var lines []string
+	if r.Unprotected {
+		lines = append(lines, "last copies are not protected from Rucio's reaper, because the source does not tell which replicas it keeps; "+
+			"upgrade the source first")
 	}
-	return fmt.Sprintf("Rucio may have old tombstones for up to %d replicas that the source keeps without a rule, and %d that its rules "+
-		"have yet to lock; before you start its reaper, list them with --verify from its database", r.Unruled, r.Unlocked)
+	if r.Unruled+r.Unlocked > 0 {
+		lines = append(lines, fmt.Sprintf("Rucio may have old tombstones for up to %d replicas that the source keeps without a rule, and %d that its rules "+
+			"have yet to lock; before you start its reaper, list them with --verify from its database", r.Unruled, r.Unlocked))
+	}
+	return strings.Join(lines, "\n")
 }
 
 // String returns the numbers as a line for people.
@@ -78,9 +86,11 @@ type guard struct {
 	// unruled counts Reaping.Unruled. pending are the replicas that a rule of Rucio has yet to lock.
 	unruled atomic.Int64
 	pending shared[spot, bool]
+	// borrowed has until when the source keeps replicas that its rules only borrow.
+	borrowed shared[spot, time.Time]
 	// unmet are the source's rules that lack a lock on a file. awaited are the files for which a rule waits, and needed has until
 	// when such a rule may need a replica.
-	unmet                  map[client.DIDName][]client.Rule
+	unmet                  map[client.DIDName][]*client.Rule
 	awaited                shared[client.DIDName, sources]
 	needed                 map[spot]time.Time
 	sourceEnds, targetEnds *ruleEnds
@@ -93,9 +103,9 @@ func newGuard(ctx context.Context, r *run) (*guard, error) {
 		leaving: map[link]bool{}, locks: map[string]map[spot]bool{}, parents: map[client.DIDName][]client.DIDName{},
 		ruled: map[client.DIDName]bool{}, cached: map[string]bool{}, spared: map[spot]error{},
 		counted: map[spot]bool{}, unused: map[string]bool{},
-		unmet: map[client.DIDName][]client.Rule{}, needed: map[spot]time.Time{},
+		unmet: map[client.DIDName][]*client.Rule{}, needed: map[spot]time.Time{},
 	}
-	g.sourceEnds, g.targetEnds = newRuleEnds(r.source, nil), newRuleEnds(r.target, g.names)
+	g.sourceEnds, g.targetEnds = newSourceEnds(r.source), newRuleEnds(r.target, g.names)
 	for name, at := range rses {
 		g.names[at.ID] = name
 		for _, other := range r.owners.rses {

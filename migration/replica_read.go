@@ -3,6 +3,7 @@ package migration
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
@@ -15,6 +16,10 @@ type replica struct {
 	detailed, locked bool
 	// tombstone is from when the replica may be deleted, "" for never.
 	tombstone string
+	// distrusted is set if a Dapple does not count the replica as a good copy.
+	distrusted bool
+	// outlives is until when a Dapple keeps a borrowed replica even if its rules end, and else the zero time.
+	outlives time.Time
 	// last is set, in a copy into Rucio, if the source spares the replica as the last copy of its file.
 	last bool
 }
@@ -97,8 +102,9 @@ func readDetails(ctx context.Context, api *client.Client, files []client.DIDName
 	type line struct {
 		Name, Type string
 		Replicas   []struct {
-			RSE, State, Path, Tombstone string
-			Locked                      bool
+			RSE, State, Path, Tombstone, Returns string
+			Locked, Borrowed                     bool
+			Good                                 *bool // a database does not tell it
 		}
 	}
 	all := replicasByFile{}
@@ -113,7 +119,10 @@ func readDetails(ctx context.Context, api *client.Client, files []client.DIDName
 		}
 		all[file.Name] = map[string]replica{}
 		for _, d := range file.Replicas {
-			one := replica{state: d.State, path: cleanPath(d.Path), detailed: true, locked: d.Locked}
+			one := replica{state: d.State, path: cleanPath(d.Path), detailed: true, locked: d.Locked, distrusted: d.Good != nil && !*d.Good}
+			if d.Borrowed && !hasEnded(d.Returns) {
+				one.outlives = endOf(d.Returns)
+			}
 			switch {
 			case d.State == stateBeingDeleted: // the time is the end of a mover's lease
 				one.tombstone = obsolete

@@ -36,28 +36,40 @@ type ruleEnds struct {
 	locks   map[string]map[client.DIDName][]string
 	parents map[client.DIDName][]client.DIDName
 	ends    map[client.DIDName]time.Time
+	// paths has the results of below for collections, by the collection and the DID above it.
+	paths map[link]time.Time
+	// endless are replicas that a rule is known to lock forever. listed are the datasets and rules that it covers.
+	// Both are nil for the target, of which few replicas are asked for.
+	endless map[spot]bool
+	listed  map[ruledSet]bool
+}
+
+// ruledSet is a dataset with the id of a rule on or above it.
+type ruledSet struct {
+	dataset client.DIDName
+	rule    string
+}
+
+// newSourceEnds is for a Dapple. Where a rule cannot expire, it asks for one file of a dataset, and not for each.
+func newSourceEnds(api *client.Client) *ruleEnds {
+	e := newRuleEnds(api, nil)
+	e.endless, e.listed = map[spot]bool{}, map[ruledSet]bool{}
+	return e
 }
 
 func newRuleEnds(api *client.Client, names map[string]string) *ruleEnds {
 	return &ruleEnds{
 		api: api, names: names, locks: map[string]map[client.DIDName][]string{},
-		parents: map[client.DIDName][]client.DIDName{}, ends: map[client.DIDName]time.Time{},
+		parents: map[client.DIDName][]client.DIDName{}, ends: map[client.DIDName]time.Time{}, paths: map[link]time.Time{},
 	}
 }
 
 // of returns until when the replicas of a file are locked, by RSE, and when the last rule of the file ends. unmet are further rules of
 // the file, which may have no lock on it.
-func (e *ruleEnds) of(ctx context.Context, file client.DIDName, unmet []client.Rule) (locked map[string]time.Time, last time.Time, err error) {
-	rules, err := collect(e.api.RulesOfFile(ctx, file))
-	if err != nil && !errors.Is(err, client.ErrNotFound) {
+func (e *ruleEnds) of(ctx context.Context, file client.DIDName, unmet []*client.Rule) (locked map[string]time.Time, last time.Time, err error) {
+	rules, ends, err := e.ofRules(ctx, file, unmet)
+	if err != nil {
 		return nil, last, err
-	}
-	rules = append(rules, unmet...)
-	ends := map[string]time.Time{}
-	for i := range rules {
-		if ends[rules[i].ID], err = e.ofRule(ctx, &rules[i], file); err != nil {
-			return nil, last, err
-		}
 	}
 	for range rules { // a rule stays until its child has the file, and that child may have a child
 		for _, one := range rules {
@@ -76,6 +88,81 @@ func (e *ruleEnds) of(ctx context.Context, file client.DIDName, unmet []client.R
 		last = later(last, end)
 	}
 	return locked, last, nil
+}
+
+// ofReplica returns until when a replica is locked, if the children of its rules get their copies at once.
+func (e *ruleEnds) ofReplica(ctx context.Context, at spot) (last time.Time, err error) {
+	if e.endless[at] {
+		return never, nil
+	}
+	_, ends, err := e.ofRules(ctx, at.file, nil)
+	if err != nil {
+		return last, err
+	}
+	for id, end := range ends {
+		rses, err := e.lockedAt(ctx, id, at.file)
+		if err != nil {
+			return last, err
+		}
+		if slices.Contains(rses, at.rse) {
+			last = later(last, end)
+		}
+	}
+	return last, nil
+}
+
+// ofRules returns the rules of a file followed by unmet, and by id when each releases the file.
+func (e *ruleEnds) ofRules(ctx context.Context, file client.DIDName, unmet []*client.Rule) (rules []*client.Rule, ends map[string]time.Time, err error) {
+	locking, err := collect(e.api.RulesOfFile(ctx, file))
+	if err != nil && !errors.Is(err, client.ErrNotFound) {
+		return nil, nil, err
+	}
+	for i := range locking {
+		rules = append(rules, &locking[i])
+	}
+	rules, ends = append(rules, unmet...), map[string]time.Time{}
+	for _, one := range rules {
+		if ends[one.ID], err = e.ofRule(ctx, one, file); err != nil {
+			return nil, nil, err
+		}
+		if e.endless != nil && ends[one.ID].Equal(never) {
+			if err := e.noteEndless(ctx, one, e.parents[file]); err != nil {
+				return nil, nil, err
+			}
+		}
+	}
+	return rules, ends, nil
+}
+
+// noteEndless notes the replicas that a rule locks forever through some datasets.
+func (e *ruleEnds) noteEndless(ctx context.Context, one *client.Rule, datasets []client.DIDName) error {
+	for _, dataset := range datasets {
+		if e.listed[ruledSet{dataset, one.ID}] {
+			continue
+		}
+		e.listed[ruledSet{dataset, one.ID}] = true
+		end, err := e.ofRule(ctx, one, dataset)
+		if err == nil && end.Equal(never) {
+			end, err = e.ofCollection(ctx, dataset)
+		}
+		var files didSet
+		if err == nil && end.Equal(never) {
+			files, err = filesBelow(ctx, e.api, dataset)
+		}
+		if err != nil {
+			return err
+		}
+		for file := range files {
+			rses, err := e.lockedAt(ctx, one.ID, file)
+			if err != nil {
+				return err
+			}
+			for _, rse := range rses {
+				e.endless[spot{file, rse}] = true
+			}
+		}
+	}
+	return nil
 }
 
 // lockedAt returns the RSEs at which a rule locks a file.
@@ -123,9 +210,12 @@ func (e *ruleEnds) below(ctx context.Context, did, top client.DIDName) (end time
 		return never, nil
 	}
 	for _, parent := range parents {
-		above, err := e.below(ctx, parent, top)
-		if err != nil {
-			return end, err
+		above, known := e.paths[link{parent, top}]
+		if !known {
+			if above, err = e.below(ctx, parent, top); err != nil {
+				return end, err
+			}
+			e.paths[link{parent, top}] = above
 		}
 		own, err := e.ofCollection(ctx, parent)
 		if err != nil {

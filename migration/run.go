@@ -44,7 +44,7 @@ type run struct {
 	// repairing are the ids of rules of the target that wait only for such files.
 	repairing shared[string, bool]
 	outages   map[spot]outage
-	// declared has the replicas that are declared bad or suspicious at the source. Unvouched ones count as suspicious.
+	// declared has the replicas that are declared bad or suspicious at the source.
 	declared map[spot]string
 	// closing are the containers that are still to be closed.
 	closing shared[client.DIDName, *content]
@@ -96,8 +96,8 @@ func (r *run) all(ctx context.Context) error {
 			r.outages, outages, err = readOutages(ctx, r.source)
 			return sourceError(err)
 		},
-		r.readDamage, r.startGuard, each(r.findUnmet), each(r.compareFiles), each(r.compareCollections), each(r.compareContents),
-		r.closeContainers, each(r.findEndedRules), references(subscriptionKinds), r.compareDeclarations,
+		r.readDamage, r.startGuard, each(r.checkDetails), each(r.findUnmet), each(r.compareFiles), each(r.compareCollections),
+		each(r.compareContents), r.closeContainers, each(r.findEndedRules), references(subscriptionKinds), r.compareDeclarations,
 	}
 	remove := func(ctx context.Context) error {
 		err := r.removeAll(ctx)
@@ -107,7 +107,8 @@ func (r *run) all(ctx context.Context) error {
 		return err
 	}
 	if r.system.rucio { // new rules lock replicas before old ones release them
-		steps = append(steps, each(r.compareRules), each(r.compareTombstones), func(ctx context.Context) error { return r.guard.doubtSources(ctx) },
+		steps = append(steps, each(r.compareRules), each(r.compareTombstones),
+			func(ctx context.Context) error { return r.guard.doubtBorrowed(ctx) }, func(ctx context.Context) error { return r.guard.doubtSources(ctx) },
 			remove, func(ctx context.Context) error { return r.guard.pinDoubted(ctx) })
 	} else { // a rule must not choose a replica that is about to go
 		steps = append(steps, remove, each(r.compareRules), each(r.compareTombstones))

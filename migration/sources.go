@@ -13,10 +13,28 @@ import (
 // queued. So that copy needs a pin, unless its own rules last as long as every rule of the file.
 const whySource = "another rule needs it as a source, and its own rules expire first, so a pin keeps it in Rucio"
 
+const whyLastGood = "the copy that stays without a rule is not good, so a pin keeps this one in Rucio when its rules expire"
+
+// checkDetails finds out from one file of a scope whether the source is too old to tell the details of replicas.
+func (r *run) checkDetails(ctx context.Context, scope string) error {
+	if !r.returns() || r.guard.reaping.Unprotected {
+		return nil
+	}
+	for file, err := range r.source.SearchDIDs(ctx, client.DIDSearch{Scope: scope, Type: "file"}) {
+		if err != nil {
+			return sourceError(err)
+		}
+		details, err := readDetails(ctx, r.source, didNames(scope, []string{file.Name}))
+		r.guard.reaping.Unprotected = details == nil
+		return sourceError(err)
+	}
+	return nil
+}
+
 // findUnmet notes the files on which a stuck or suspended rule of the source lacks a lock, as for lack of quota. Their replicas do
 // not show that a rule waits.
 func (r *run) findUnmet(ctx context.Context, scope string) error {
-	if !r.returns() {
+	if !r.returns() || r.guard.reaping.Unprotected {
 		return nil
 	}
 	rules, err := r.readRules(ctx, r.source, scope)
@@ -41,7 +59,7 @@ func (r *run) findUnmet(ctx context.Context, scope string) error {
 		}
 		for file := range files {
 			if copies[file] < one.Copies {
-				r.guard.unmet[file] = append(r.guard.unmet[file], one.Rule)
+				r.guard.unmet[file] = append(r.guard.unmet[file], &one.Rule)
 			}
 		}
 	}
@@ -63,21 +81,27 @@ func filesBelow(ctx context.Context, api *client.Client, did client.DIDName) (di
 	return files, nil
 }
 
-// sources are the locked replicas of a file on which its other rules depend. If they are good, any one of them is enough.
+// sources are the locked replicas of a file on which its other replicas depend. If they are good, any one of them is enough.
 type sources struct {
 	rses []string
 	good bool
+	// forever is set if a replica that is not good stays without a rule. Movers keep a source for it when all rules have ended.
+	forever bool
 }
 
-// noteSources notes a file that has a rule without a good copy, and no good copy that stays without a rule.
+// noteSources notes a file that has a rule or a kept replica without a good copy, and no good copy that stays without a rule.
 func (g *guard) noteSources(file client.DIDName, replicas map[string]replica) {
 	var good, doubtful []string
-	locked := 0
+	locked, forever := 0, false
 	for rse, one := range replicas {
 		isGood := g.isGood(spot{file, rse}, one)
+		stays := !one.locked && one.tombstone == "" || one.outlives.Equal(never)
 		switch {
-		case !one.locked && isGood && one.tombstone == "":
+		case stays && isGood:
 			return
+		case stays:
+			forever = forever || !one.last
+			continue
 		case !one.locked:
 			continue
 		case isGood:
@@ -87,20 +111,28 @@ func (g *guard) noteSources(file client.DIDName, replicas map[string]replica) {
 		}
 		locked++
 	}
-	switch unmet := len(g.unmet[file]) > 0; {
-	case len(good) > 0 && (unmet || locked > len(good)):
-		g.awaited.put(file, sources{good, true})
-	case len(good) == 0 && len(doubtful) > 0 && (unmet || locked > 1):
-		g.awaited.put(file, sources{doubtful, false})
+	switch waits := forever || len(g.unmet[file]) > 0; {
+	case len(good) > 0 && (waits || locked > len(good)):
+		g.awaited.put(file, sources{good, true, forever})
+	case len(good) == 0 && len(doubtful) > 0 && (waits || locked > 1):
+		g.awaited.put(file, sources{doubtful, false, forever})
 	}
 }
 
-// doubtSources asks for pins on the sources whose rules expire while another rule may still wait.
+// doubtSources asks for pins on the sources whose rules expire while another replica may still need them.
 func (g *guard) doubtSources(ctx context.Context) error {
 	for file, from := range g.awaited.snapshot() {
+		rest := slices.DeleteFunc(slices.Clone(from.rses), func(rse string) bool { return g.sourceEnds.endless[spot{file, rse}] })
+		if len(rest) == 0 || from.good && len(rest) < len(from.rses) {
+			continue
+		}
 		locked, needed, err := g.sourceEnds.of(ctx, file, g.unmet[file])
 		if err != nil {
 			return sourceError(err)
+		}
+		why := whySource
+		if from.forever {
+			needed, why = never, whyLastGood
 		}
 		lasts := func(rse string) bool { return outlasts(locked[rse], needed) }
 		if from.good && slices.ContainsFunc(from.rses, lasts) {
@@ -108,7 +140,7 @@ func (g *guard) doubtSources(ctx context.Context) error {
 		}
 		for _, rse := range slices.DeleteFunc(from.rses, lasts) {
 			at := spot{file, rse}
-			g.alter(kindReplica, at.String(), whySource)
+			g.alter(kindReplica, at.String(), why)
 			g.doubted.add(at)
 			g.needed[at] = needed
 		}
@@ -118,6 +150,11 @@ func (g *guard) doubtSources(ctx context.Context) error {
 
 // lockedLongEnough reports whether the rules of Rucio lock a replica for as long as the source would keep it.
 func (g *guard) lockedLongEnough(ctx context.Context, at spot) (bool, error) {
+	if outlives, borrowed := g.borrowed.get(at); borrowed {
+		if end, err := g.targetEnds.ofReplica(ctx, at); err != nil || !outlasts(end, outlives) {
+			return false, targetError(err)
+		}
+	}
 	here, _, err := g.targetEnds.of(ctx, at.file, nil)
 	if err != nil || here[at.rse].Equal(never) {
 		return err == nil, targetError(err)

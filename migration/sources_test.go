@@ -101,7 +101,7 @@ func TestPinsOnSourcesWhoseRulesExpire(t *testing.T) {
 		replicas, pins = append(replicas, "data:"+name+" at DISK"), append(pins, name+" (DISK)")
 	}
 	preview := s.preview()
-	require.ElementsMatch(t, replicas, noted(&preview, whySource).Items)
+	require.ElementsMatch(t, replicas, append(noted(&preview, whySource).Items, noted(&preview, whyLastGood).Items...))
 	s.requirePins(nil, pins...)
 }
 

@@ -56,6 +56,7 @@ func newSwitched(t *testing.T, prepare func(s switched)) switched {
 	t.Cleanup(cluster.Close)
 	s := switched{T: t, tables: tables, cluster: cluster, config: cfg, clusterURLs: other.URLs}.through(disguise{})
 	fill(t, tables)
+	require.NoError(t, tables.DeleteReplicas(t.Context(), "TAPE", []client.DIDName{did("a")})) // it would earn the other replica a pin
 	for _, rse := range []string{"DISK", "TAPE"} {
 		require.NoError(t, tables.SetAccountLimit(t.Context(), "root", rse, -1))
 	}

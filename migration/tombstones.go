@@ -134,6 +134,7 @@ func (r *run) tombstoneDiffers(at spot, want, is replica) bool {
 func (r *run) tombstonesToRucio(files []client.DIDName, there replicasByFile) {
 	for _, file := range files {
 		if r.returns() {
+			r.guard.noteBorrowed(file, there[file.Name])
 			r.guard.noteSources(file, there[file.Name])
 		}
 		for rse, want := range there[file.Name] {

@@ -14,7 +14,7 @@ import (
 var errChanged = errors.New("the file has changed during the upload")
 
 func (f *localFile) inTheWay() error {
-	return conflictError("the storage has another file at " + f.pfn + ": choose other names with --prefix")
+	return conflictError("the storage has another file at " + f.pfn + ": choose other names with --prefix, or another RSE with --rse")
 }
 
 // inspect looks at the place of a file before it is registered. A replica must never point at a stranger's

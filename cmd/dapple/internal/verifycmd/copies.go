@@ -126,6 +126,8 @@ func (r *run) advise(ctx context.Context, s *cli.Streams, result *summary) {
 	}
 	if result.Damaged+result.Missing > 0 {
 		fmt.Fprintf(s.Err, "to replace a copy with a good one: dapple replica bad RSE SCOPE:NAME --reason TEXT, and then %s\n", wait)
+		fmt.Fprintf(s.Err, "if no RSE has a good copy, first upload your original to another RSE: dapple put FILE %s --rse RSE\n",
+			locations.Quote(r.did.Scope+":DATASET"))
 	} else if result.NotCopied > 0 {
 		fmt.Fprintln(s.Err, "to make the copies:", wait)
 	}

@@ -19,6 +19,7 @@ type overlay struct {
 	memory  arena
 
 	order keyOrders
+	scans []*merge // running scans that began with a part of their changes
 
 	journal          []undo      // of the running command
 	cost             cost        // of the running command
@@ -144,6 +145,7 @@ func (o *overlay) Made() []kv.Ref { return o.noted.Made() }
 func (o *overlay) Edits() []changes.Edit { return o.noted.Edits() }
 
 func (o *overlay) write(key, value []byte, kind changeKind) {
+	o.beforeWrite()
 	o.writes++
 	if kv.IsReference(key) {
 		o.referenceChanged, o.changedReference = true, nil

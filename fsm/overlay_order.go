@@ -156,6 +156,30 @@ func (o *keyOrders) between(changes []change, low, high []byte) (places []int) {
 	return places
 }
 
+// after returns the smallest key in [low, high) that n changes of its run precede in that range, or nil if there is none.
+func (o *keyOrders) after(changes []change, low, high []byte, n int) (end []byte) {
+	for _, table := range o.used {
+		if len(low) > 0 && table < low[0] || high != nil && (len(high) == 0 || table > high[0]) {
+			continue
+		}
+		k := o.tables[table]
+		if len(k.recent) > sortRecent {
+			k.sort(changes)
+		}
+		for _, run := range k.runs {
+			if len(run) <= n {
+				continue
+			}
+			first, _ := slices.BinarySearchFunc(run, low, func(place int, key []byte) int { return bytes.Compare(changes[place].key, key) })
+			if first+n < len(run) && (high == nil || bytes.Compare(changes[run[first+n]].key, high) < 0) {
+				end = changes[run[first+n]].key
+				high = end
+			}
+		}
+	}
+	return end
+}
+
 func (o *keyOrders) each(changes []change, visit func(place int) error) error {
 	for _, table := range o.used {
 		for _, place := range o.tables[table].all(changes) {

@@ -3,7 +3,9 @@ package fsm
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"testing"
 
@@ -11,6 +13,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 )
 
 // TestKeyOrderAgainstSort adds changes in orders of all kinds and compares ranges of them with a
@@ -124,4 +128,79 @@ func TestScansShareAnIterator(t *testing.T) {
 	}
 	require.NoError(t, r.done())
 	require.Nil(t, r.idle)
+}
+
+// A command may ask after each write whether a table has any key. That must not copy all changes of the table each time.
+func TestShortScanCostsNoMoreBesideManyChanges(t *testing.T) {
+	allocated := func(changes int) uint64 {
+		o := newOverlay(txtest.New())
+		o.begin()
+		for i := range changes {
+			o.Put(fmt.Appendf(nil, "k%d", i), nil)
+		}
+		first := func() {
+			require.NoError(t, o.Scan([]byte("k"), []byte("l"), func(key, _ []byte) (bool, error) {
+				require.Equal(t, "k0", string(key))
+				return false, nil
+			}))
+		}
+		first() // it sorts
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		for range 100 {
+			first()
+		}
+		runtime.ReadMemStats(&after)
+		return after.TotalAlloc - before.TotalAlloc
+	}
+	require.Less(t, allocated(100_000), 20*allocated(1000))
+}
+
+// A long scan sees the keys that existed when it began, whenever its visitor starts to write.
+func TestLongScansAgainstModel(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 4))
+	key := func() string { return fmt.Sprintf("%c%03d", 'a'+random.IntN(2), random.IntN(500)) }
+	for range 200 {
+		db, err := pebble.Open("", &pebble.Options{FS: vfs.NewMem(), DisableWAL: true})
+		require.NoError(t, err)
+		o, exists := newOverlay(&dbReader{db: db}), map[string]bool{}
+		for range random.IntN(300) {
+			k := key()
+			exists[k] = true
+			require.NoError(t, db.Set([]byte(k), nil, pebble.NoSync))
+		}
+		o.begin()
+		write := func() {
+			if k := key(); random.IntN(3) > 0 {
+				o.Put([]byte(k), nil)
+				exists[k] = true
+			} else {
+				o.Delete([]byte(k))
+				delete(exists, k)
+			}
+		}
+		for range random.IntN(1500) {
+			write()
+		}
+		low, high, calm := key(), key(), random.IntN(300)
+		low, high = min(low, high), max(low, high)
+		left := slices.DeleteFunc(slices.Sorted(maps.Keys(exists)), func(k string) bool { return k < low || k >= high })
+		skipDeleted := func() {
+			for len(left) > 0 && !exists[left[0]] {
+				left = left[1:]
+			}
+		}
+		require.NoError(t, o.Scan([]byte(low), []byte(high), func(k, _ []byte) (bool, error) {
+			skipDeleted()
+			require.NotEmpty(t, left)
+			require.Equal(t, left[0], string(k))
+			if left, calm = left[1:], calm-1; calm < 0 {
+				write()
+			}
+			return true, nil
+		}))
+		skipDeleted()
+		require.Empty(t, left)
+		require.NoError(t, db.Close())
+	}
 }

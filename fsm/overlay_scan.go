@@ -2,18 +2,36 @@ package fsm
 
 import (
 	"bytes"
+	"slices"
 )
+
+// firstWindow is how many changes of each sorted run a scan copies at its start. Many scans stop at their first key.
+const firstWindow = 16
 
 // Scan implements kv.View. It visits the keys that exist when it begins and still exist, with their present values.
 func (o *overlay) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
 	if err := o.cost.seek(low); err != nil {
 		return err
 	}
-	m := &merge{o: o, writes: o.writes, changes: o.between(low, high), visit: visit}
+	m := &merge{o: o, writes: o.writes, visit: visit, rest: low, high: high, window: firstWindow}
+	if m.copyWindow(); m.rest != nil {
+		m.high = bytes.Clone(high) // a visit may reuse the buffer
+		o.scans = append(o.scans, m)
+		defer func() { o.scans = slices.DeleteFunc(o.scans, func(other *merge) bool { return other == m }) }()
+	}
 	if err := o.base.Scan(low, high, m.base); err != nil || m.stopped {
 		return err
 	}
 	return m.upTo(nil)
+}
+
+// beforeWrite lets the running scans copy all changes that they have yet to reach, because these are about to change.
+func (o *overlay) beforeWrite() {
+	for _, m := range o.scans {
+		if m.rest != nil {
+			m.changes, m.rest = append(m.changes, o.between(m.rest, m.high)...), nil
+		}
+	}
 }
 
 // between returns the changes with keys in [low, high) as they stand now, in order.
@@ -44,6 +62,27 @@ type merge struct {
 	changes []scanned
 	visit   func(key, value []byte) (bool, error)
 	stopped bool
+	// The changes in [rest, high) are not copied yet; rest is nil if there are none. window is the size of the next copy.
+	rest, high []byte
+	window     int
+}
+
+// copyWindow replaces the changes, which have all been visited, with the next ones.
+func (m *merge) copyWindow() {
+	end := m.o.order.after(m.o.changes, m.rest, m.high, m.window)
+	if end == nil {
+		m.changes, m.rest = m.o.between(m.rest, m.high), nil
+		return
+	}
+	m.changes, m.rest, m.window = m.o.between(m.rest, end), end, 2*m.window
+}
+
+// hasChange reports whether a change is left. If so, the next one is in changes.
+func (m *merge) hasChange() bool {
+	if len(m.changes) == 0 && m.rest != nil {
+		m.copyWindow()
+	}
+	return len(m.changes) > 0
 }
 
 // base takes the next key of the base.
@@ -51,7 +90,7 @@ func (m *merge) base(key, value []byte) (bool, error) {
 	if err := m.upTo(key); err != nil || m.stopped {
 		return false, err
 	}
-	if len(m.changes) > 0 && bytes.Equal(m.changes[0].key, key) {
+	if m.hasChange() && bytes.Equal(m.changes[0].key, key) {
 		c := m.changes[0]
 		m.changes = m.changes[1:]
 		if c.kind != changeNone {
@@ -73,7 +112,7 @@ func (m *merge) base(key, value []byte) (bool, error) {
 
 // upTo visits the changes before key, all where key is nil.
 func (m *merge) upTo(key []byte) error {
-	for len(m.changes) > 0 && !m.stopped && (key == nil || bytes.Compare(m.changes[0].key, key) < 0) {
+	for !m.stopped && m.hasChange() && (key == nil || bytes.Compare(m.changes[0].key, key) < 0) {
 		c := m.changes[0]
 		m.changes = m.changes[1:]
 		if _, err := m.change(c); err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// directoryAge is how long an answer may be old. A lower value reads the state more often.
+// directoryAge is the maximum age of a cached result. A lower value reads the state more often.
 const directoryAge = time.Second
 
 // directory remembers what the state machine knows of the members: where clients reach them, and which version they

@@ -11,8 +11,8 @@ import (
 )
 
 // A node that is cut off from the majority refuses writes and linearizable reads within two seconds
-// and says who is missing, be it the leader or a follower; a follower that is cut off from the
-// leader alone waits. What is back is used again.
+// and says who is missing, be it the leader or a follower; a follower that is cut off from the leader
+// alone waits. A member that comes back is used again.
 func TestLostQuorumIsReportedQuickly(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")

@@ -294,7 +294,7 @@ func TestCopyReplacesUnreachableMember(t *testing.T) {
 				f.addressKnown(name, f.addrs["copy"])
 				return
 			}
-			// What the copy has acknowledged this one has not: it may be the same server no more.
+			// This node lacks the entries that its copy has acknowledged, so it may no longer act as the same server.
 			f.voters(3)
 		})
 	}
@@ -409,8 +409,8 @@ func TestFolderFromDuringFormingIsRenewed(t *testing.T) {
 	require.NotEqual(t, m.Incarnation, f.nodes["a"].core.Identity().Incarnation)
 }
 
-// What a leader has seen of a server that was removed is no news: it would be written down again
-// and again.
+// A leader forgets the progress of a removed server. Otherwise it would store that progress again and
+// again.
 func TestRemovedMembersAreForgotten(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")

@@ -107,8 +107,8 @@ type commitMessage struct {
 	NotReady string `json:"not_ready,omitempty"`
 }
 
-// awaitPause is how long AwaitMembers waits before it asks a member again. Commands that are worth
-// waiting for take several times as long to apply.
+// awaitPause is the time that AwaitMembers waits before it asks a member again. Commands that are
+// worth waiting for take several times as long to apply.
 const awaitPause = 2 * time.Millisecond
 
 // AwaitMembers waits until the other members have applied the entry with an index, or until ctx ends.

@@ -25,7 +25,7 @@ const (
 	RoleVoter     = "voter"   // of a Member: leader, follower or candidate
 )
 
-// Status is what a node knows about itself and its cluster.
+// Status describes a node and its cluster, as seen by that node.
 type Status struct {
 	NodeID     string `json:"node_id"`
 	ServerID   string `json:"server_id"`
@@ -50,7 +50,7 @@ type Status struct {
 	// Writes says whether the cluster accepts writes; nil in the answer of a leader that runs an earlier
 	// version.
 	Writes *health.Writes `json:"writes,omitempty"`
-	// LastBackup is when the last whole backup was begun that a member knows, zero for none.
+	// LastBackup is the start time of the last complete backup known to any member; zero for none.
 	LastBackup time.Time `json:"last_backup,omitzero"`
 }
 
@@ -68,7 +68,7 @@ type Member struct {
 	Features uint64 `json:"features,omitempty"`
 	// UnreachableSince is since when calls to it have failed, zero if they have not.
 	UnreachableSince time.Time `json:"unreachable_since,omitzero"`
-	// Contact is how many seconds ago it last answered the leader, nil if that is not known.
+	// Contact is the number of seconds since the member last responded to the leader; nil if unknown.
 	Contact *float64 `json:"contact,omitempty"`
 	// Waits says why a learner is not promoted yet.
 	Waits string `json:"waits,omitempty"`

@@ -23,7 +23,7 @@ const (
 	// calmPause separates two comparisons of clocks while this node's clock is confirmed, and doubtPause while
 	// it is not. A jump of the clock starts a comparison at once, but not within shortestPause of the last one.
 	calmPause, doubtPause, shortestPause = 5 * time.Second, time.Second, 20 * time.Millisecond
-	// savePause is how often the trusted time is written to the data folder.
+	// savePause is the interval at which the trusted time is written to the data folder.
 	savePause = 5 * time.Minute
 )
 

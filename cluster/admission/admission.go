@@ -9,10 +9,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Security is how the nodes of a cluster prove who they are. At most one of the two is set.
+// Security names the method by which the nodes of a cluster authenticate each other. At most one field is set.
 type Security struct{ Key, Certificates bool }
 
-// Proof is what the connection of a node that asks to join has proved.
+// Proof holds the facts that the connection of a joining node has proved.
 type Proof struct {
 	// Self tells that the node is already the member that it says it is.
 	Self bool `json:"self,omitempty"`

@@ -20,8 +20,8 @@ func Digests(settings map[string]string) map[string]string {
 	return all
 }
 
-// Differing returns the names of the settings whose digests differ, in order. What one side does not tell is
-// not compared: it runs another version.
+// Differing returns the names of the settings whose digests differ, in order. A setting that one side
+// does not report is not compared, because that side runs another version.
 func Differing(here, there map[string]string) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(here)) {
 		if other, told := there[name]; told && other != here[name] {

@@ -107,7 +107,7 @@ type Config struct {
 	WrapPipeline func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline // of tests: may replace a pipeline
 }
 
-// Port is where other nodes reach this one, and how they prove to each other who they are.
+// Port configures the address at which other nodes reach this one, and the authentication between nodes.
 type Port struct {
 	// ClusterAddr is the address to listen on for other nodes, host:port.
 	ClusterAddr string
@@ -128,13 +128,13 @@ type Port struct {
 	Hook transport.Hook
 }
 
-// Joining is how a node finds the others, and forms a cluster with them or joins theirs.
+// Joining configures the discovery of other nodes, with which this node forms or joins a cluster.
 type Joining struct {
 	// Join holds the cluster addresses of other nodes, or names for them in DNS as discovery.New
 	// takes them; this node's own may be among them.
 	Join []string
-	// BootstrapExpect is how many nodes must take part in forming a cluster. It must be the same on
-	// every node, and more than half of the distinct addresses of Join and this node. It may be more
+	// BootstrapExpect is the number of nodes that must take part in forming a cluster. It must be the same
+	// on every node, and more than half of the distinct addresses of Join and this node. It may be more
 	// than all of them, if not every node is told of all others. 0 means all of them, and is refused if
 	// Join has a name for several nodes.
 	BootstrapExpect int
@@ -149,7 +149,7 @@ type Joining struct {
 	CheckJoinToken func(digest [32]byte, serverID string) error
 }
 
-// Timing is how long a node waits for others, and how often it looks. A zero field takes its default.
+// Timing holds the timeouts and polling intervals of a node. A zero field takes its default.
 type Timing struct {
 	Heartbeat        time.Duration `name:"heartbeat-timeout" shared:"" help:"Start an election if the leader is silent for this long; 0 is the built-in default."`
 	Election         time.Duration `name:"election-timeout" shared:"" help:"Start a new election if the last one has no winner after this long; 0 is the built-in default."`
@@ -170,13 +170,13 @@ type Timing struct {
 	StallLimit     time.Duration `kong:"-" default:"10s"`   // a write of the log that takes longer is a failure of the node
 	PledgeTime     time.Duration `kong:"-" default:"10s"`   // how long a pledge to let another node form the cluster holds
 
-	// ReplicationStall is how long a member that answers may take no entries, while some wait,
-	// before an alarm is raised and, if this node sends none, its replication is restarted. It
-	// is longer than Raft's longest pause after failures, 10 s.
+	// ReplicationStall is the maximum time that a responsive member may accept none of the pending
+	// entries. After that, an alarm is raised and, if this node is sending no entries, the replication is
+	// restarted. The value is longer than Raft's longest pause after failures, 10 s.
 	ReplicationStall time.Duration `kong:"-" default:"30s"`
 }
 
-// Limits are how much a node takes and keeps. A zero field takes its default.
+// Limits bounds the load that a node accepts and the data that it keeps. A zero field takes its default.
 type Limits struct {
 	LogBytes int `name:"log-bytes" help:"Approximate size at which Raft's log is truncated, in bytes; 0 is the built-in default, 64 MiB."`
 	// MinFreeDisk is 0 for auto, and negative to disable the check.

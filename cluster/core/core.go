@@ -1,8 +1,8 @@
-// Package core is what all parts of a node share: who the node is, its files, its port, Raft with its log,
-// and who leads.
+// Package core holds the state that all parts of a node share: the node's identity, files and port,
+// Raft with its log, and the current leader.
 //
-// It knows where members are and how to call them, but not how healthy they are. What it must ask about
-// them is handed in (Hooks).
+// It knows where members are and how to call them, but not how healthy they are. It gets any other
+// information about members through Hooks.
 package core
 
 import (

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 )
 
-// View is what this node knows about the leader and its term. Each change makes a new view.
+// View holds this node's knowledge of the leader and its term. Each change creates a new view.
 type View struct {
 	Term       uint64
 	Leading    bool // Raft says that this node leads

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Life is how long a node runs, and why it ends.
+// Life tracks the lifetime of a node and the reason why it stops.
 type Life struct {
 	Log      *slog.Logger
 	Ctx      context.Context // ends with a stop or a failure

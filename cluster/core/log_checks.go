@@ -43,9 +43,9 @@ func (c *Core) checkLog() error {
 	return c.Memory.CheckLog(c.Store, c.Config.Machine.AppliedIndex())
 }
 
-// guardLog refuses to drop the end of the log, from low to last, if this node has applied entries of it or knows them
-// to be committed. It then fails the node, because the cluster has lost them. What is
-// known of commits from before a crash may be nodefile.MemoryInterval old.
+// guardLog refuses to drop the end of the log, from low to last, if this node has applied entries of
+// it or knows them to be committed. It then fails the node, because the cluster has lost them. After a
+// crash, the remembered commit index may be nodefile.MemoryInterval old.
 func (c *Core) guardLog(low, last uint64) error {
 	remembered := c.Memory.Commit()
 	known := max(remembered.Index, c.Config.Machine.AppliedIndex())

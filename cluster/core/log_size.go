@@ -58,6 +58,6 @@ func (c *Core) CutLog() {
 // long as copying the state (docs/operate/sizing.md).
 const replayBytes = 4 << 20
 
-// joinTrailing is how many entries stay behind the snapshot that is taken for a new member: members
-// that follow are not as far behind.
+// joinTrailing is the number of entries that the log keeps before the snapshot that is taken for a new
+// member. Members that keep up lag by fewer entries.
 const joinTrailing = 64

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// callTrips is how many round trips a time limit allows for. The first call on a connection takes
-	// five: TCP, TLS, the proof of the key, the hello and the call. One more is for DNS.
+	// callTrips is the number of round trips that a timeout allows for. The first call on a connection
+	// takes five: TCP, TLS, the proof of the key, the hello and the call. One more is for DNS.
 	callTrips = 6
 	// dialTime bounds a dial. It is ten of the longest supported round trips, so a packet may be lost.
 	dialTime = 4 * time.Second

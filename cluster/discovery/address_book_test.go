@@ -86,7 +86,7 @@ func TestExpectedNodesAreMostOfAll(t *testing.T) {
 	require.ErrorContains(t, err, "must be at least 2")
 }
 
-// What other nodes tell is asked, and passed on; what DNS has is not passed on.
+// Addresses heard from other nodes are contacted and passed on. Addresses from DNS are not passed on.
 func TestHeardAddresses(t *testing.T) {
 	t.Parallel()
 	dns := testdns.Start(t)

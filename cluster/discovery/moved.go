@@ -39,8 +39,8 @@ func (m *Moved) Back(serverID string) {
 	delete(m.by, serverID)
 }
 
-// Find returns where to reach a member that the membership has at an address. What was found holds
-// only until the membership changes.
+// Find returns the current address of a member, given the address that the membership lists. A
+// discovered address is valid only until the membership changes.
 func (m *Moved) Find(serverID, listed string) string {
 	m.mu.Lock()
 	defer m.mu.Unlock()

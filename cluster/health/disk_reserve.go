@@ -16,10 +16,10 @@ const (
 	reserveName = "reserve"
 	// mostReserve bounds the reserve. If a higher watermark asks for more, there is none.
 	mostReserve = 2 << 30
-	// settleTime is how long a full disk is left alone before the reserve is freed. By then, a program that has
-	// filled it has failed too, and does not take what is freed.
+	// settleTime is the delay between finding the disk full and freeing the reserve. By then, a program
+	// that has filled the disk has failed too, and does not consume the freed space.
 	settleTime = 500 * time.Millisecond
-	// retryTime is how long the node waits after it could not make the reserve. Each attempt takes space for a moment.
+	// retryTime is the delay after a failed attempt to create the reserve. Each attempt briefly uses disk space.
 	retryTime = time.Minute
 )
 
@@ -55,8 +55,8 @@ func (r *Reserve) Measure(free func() (Space, error), minFree int64) (s Space, i
 	}
 	s.Held, inUse = r.look()
 	s.Free += s.Held
-	// What it has above the watermark is for writes: below that, they are refused. As much stays free beside it,
-	// more than ends the alarm about the disk.
+	// The part of the reserve above the watermark is for writes, which are refused below the watermark. The
+	// same amount must stay free beside the reserve, which is more than enough to clear the disk alarm.
 	size := s.watermark(minFree) * 3 / 2
 	if s.Held < size && size <= mostReserve && s.Free >= 2*size && !r.off && !time.Now().Before(r.next) {
 		if err := r.make(size); err != nil {

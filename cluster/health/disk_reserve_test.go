@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// measured is what a look at a disk with a watermark of 1 MiB finds, in KiB. The reserve then has 1.5 MiB.
+// measured returns the free space in KiB that Measure reports with a watermark of 1 MiB. The reserve then has 1.5 MiB.
 func measured(t *testing.T, r *Reserve, free uint64) (total uint64, inUse bool) {
 	t.Helper()
 	s, inUse, err := r.Measure(func() (Space, error) { return Space{Free: free << 10, Size: 1 << 40}, nil }, 1<<20)

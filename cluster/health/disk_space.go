@@ -15,7 +15,7 @@ const (
 	minFreeMost  = 1 << 30
 )
 
-// Space is what a file system has, in bytes. Free is what this process may use of it, with what its reserve holds.
+// Space describes a file system, in bytes. Free is the space that this process may use, including its reserve.
 type Space struct{ Free, Held, Size uint64 }
 
 // FreeSpace asks the operating system for the file system of a folder.

@@ -45,12 +45,12 @@ func (h Health) Writes() bool { return h.Grade > Full }
 // Leads reports whether the member may lead.
 func (h Health) Leads() bool { return h.Grade >= Alarmed }
 
-// Signs are what is known of one member.
+// Signs holds the observations from which the health of one member is judged.
 type Signs struct {
 	Name    string
 	Answers bool
 	Report  Report
-	// Behind is how many entries its log has been behind for longer than Patience; 0 if it keeps up.
+	// Behind is the number of entries by which its log lags, once it has lagged for longer than Patience; 0 if it keeps up.
 	Behind uint64
 	Alarms []alarm.Alarm
 }

@@ -2,12 +2,12 @@ package health
 
 import "time"
 
-// Patience is how long a log may be behind before its member no longer counts. A lower value finds a log that
-// stands still sooner, but takes a stall of a busy disk for one.
+// Patience is the maximum time that a log may lag before its member no longer counts as healthy. A
+// lower value detects a stuck log sooner, but mistakes the stall of a busy disk for a stuck log.
 const Patience = 5 * time.Second
 
-// followTime is how long a member has at least to reach an index of the leader. An entry may wait for three slow syncs and
-// a long round trip, which is longer than the pause between two looks.
+// followTime is the minimum time that a member gets to reach an index of the leader. An entry may wait
+// for three slow syncs and a long round trip, which is longer than the pause between two polls.
 const followTime = 1500 * time.Millisecond
 
 // Pace tells whether an index of a member follows the leader's. The zero value knows nothing.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Poll is what the leader last heard of a member.
+// Poll holds the leader's latest information about a member.
 type Poll struct {
 	// Applied is the index up to which the member has applied, Match the end of the log that it has
 	// acknowledged in the leader's term.
@@ -19,8 +19,8 @@ type Poll struct {
 	State, Log Pace
 }
 
-// Polls are what the leader has heard of all members, by server id. The zero value is ready. It is safe for
-// concurrent use.
+// Polls holds the leader's latest Poll of each member, by server id. The zero value is ready. It is
+// safe for concurrent use.
 type Polls struct {
 	mu   sync.Mutex
 	byID map[string]Poll

@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// Report is what a member says of itself in each answer to a poll. The zero value, that of a member of an
-// early version, says nothing.
+// Report is the health information that a member sends in each response to a poll. A member of an
+// early version sends the zero value, which carries no information.
 type Report struct {
 	Free   uint64 `json:"free"`
 	Wanted uint64 `json:"wanted"`
 	Low    bool   `json:"low,omitempty"`
-	// Held is how much of Free the reserve holds.
+	// Held is the part of Free that the reserve holds.
 	Held uint64 `json:"held,omitempty"`
 	// Tight says that the rest of Free is below the watermark. Operators are warned; nothing else follows.
 	Tight bool `json:"tight,omitempty"`
@@ -21,7 +21,7 @@ type Report struct {
 	Log string `json:"log,omitempty"`
 	// Leaving says that the member has begun to stop: it has given up its leadership, and is not to get it back.
 	Leaving bool `json:"leaving,omitempty"`
-	// Backup is when the last whole backup was begun that the member knows, as Unix time; 0 for none.
+	// Backup is the start time of the last complete backup known to the member, as Unix time; 0 for none.
 	Backup int64 `json:"backup,omitempty"`
 	// CannotDial is the server id of a leader that the member hears but cannot dial; "" for none.
 	CannotDial string `json:"cannot_dial,omitempty"`
@@ -29,7 +29,7 @@ type Report struct {
 	Preferred bool `json:"preferred,omitempty"`
 }
 
-// Own is what a node knows of its own health. The zero value is ready. It is safe for concurrent use.
+// Own tracks a node's own health. The zero value is ready. It is safe for concurrent use.
 type Own struct {
 	mu     sync.Mutex
 	report Report

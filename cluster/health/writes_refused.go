@@ -14,7 +14,7 @@ var Causes = []string{NoLeader, NoMajority, DiskLow, NotReady, NoMember}
 
 // Writes says whether a cluster accepts writes. The zero value says that it does.
 type Writes struct {
-	// Cause is why it does not, Reason the same for people.
+	// Cause identifies the reason why writes are refused. Reason is its human-readable form.
 	Cause  string `json:"cause,omitempty"`
 	Reason string `json:"reason,omitempty"`
 }

@@ -77,8 +77,8 @@ func (j *Joiner) refusal(a Answer) error {
 	return nil
 }
 
-// JoinPause is how long a refused node waits before it asks again, in addition to the pause between
-// surveys.
+// JoinPause is the time that a refused node waits before it asks again, in addition to the pause
+// between surveys.
 const JoinPause = 300 * time.Millisecond
 
 // AskJoin asks a member to add this node or, with hasState, to note its address. A refusal is an
@@ -221,18 +221,18 @@ type Request struct {
 	Token string `json:"token,omitempty"`
 	// Passed says that a follower has passed the request on to its leader. It is not passed on again.
 	Passed bool `json:"passed,omitempty"`
-	// Proof is what the member that was asked first saw of the node. It counts only if a member has
-	// passed the call on.
+	// Proof holds the facts that the first member contacted has verified about the node. It is trusted
+	// only if a member has forwarded the call.
 	Proof admission.Proof `json:"proof,omitzero"`
 }
 
-// Answer is what the leader says to a Request.
+// Answer is the leader's response to a Request.
 type Answer struct {
 	Cluster string `json:"cluster,omitempty"`
 	// Members are the addresses of the members.
 	Members []string `json:"members,omitempty"`
-	// Forming is how many voters the cluster waits for before it takes writes for the first time; 0
-	// if it has had them.
+	// Forming is the number of voters that the cluster waits for before it first accepts writes; 0 if it
+	// has already reached that number.
 	Forming int `json:"forming,omitempty"`
 	// Refused says why the node may never join as it is.
 	Refused string `json:"refused,omitempty"`
@@ -242,7 +242,7 @@ type Answer struct {
 	Renew bool `json:"renew,omitempty"`
 }
 
-// Asker is who sends a message.
+// Asker returns the node that sent the request.
 func (q *Request) Asker() admission.Node {
 	return admission.Node{Name: q.Name, Address: q.Address, HasToken: q.Token != "", Proof: q.Proof}
 }

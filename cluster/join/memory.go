@@ -14,8 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
-// memoryInterval is how often what this node remembers is written at most. A crash makes it forget
-// as much. A shorter time syncs the disk more often.
+// memoryInterval is the minimum interval between writes of the node's memory file. A crash loses the
+// updates of up to one interval. A shorter interval syncs the disk more often.
 const memoryInterval = 2 * time.Second
 
 // keepMemory writes down what is committed and who has what, until the node ends.

@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// otherClusterGrace is how long the alarm about another cluster outlasts two calm rounds of the search.
-// It covers a slow dial, so that the alarm does not end between two contacts.
+// otherClusterGrace is the time by which the alarm about another cluster outlasts two calm rounds of
+// the search. It covers a slow dial, so that the alarm does not end between two contacts.
 const otherClusterGrace = 5 * time.Second
 
 // NoteForeign records that a node of another cluster has dialled this one. With TLS, only the

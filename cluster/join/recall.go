@@ -25,12 +25,12 @@ import (
 // what they remember of it.
 
 const (
-	// RecallGrace is how long a start waits for more answers where enough have come: a member that
-	// is down must not delay it.
+	// RecallGrace is the time that a starting node waits for more responses once it has enough. A member
+	// that is down must not delay the start.
 	RecallGrace = 300 * time.Millisecond
 	// recallPause separates two questions to a member that does not answer.
 	recallPause = 100 * time.Millisecond
-	// recallTrips is how many round trips a recall may take beyond Config.RecallTime. The question
+	// recallTrips is the number of round trips that a recall may take beyond Config.RecallTime. The question
 	// needs a dial, and so does the call back with which the other member looks for a second process.
 	recallTrips = 12
 )
@@ -279,30 +279,30 @@ func (j *Joiner) rejoin() error {
 	return j.Ctx.Err()
 }
 
-// RecallQuestion is what a member that starts asks all others before it runs Raft, and later while
-// it has no leader.
+// RecallQuestion is the request that a starting member sends to all others before it runs Raft, and
+// later while it has no leader.
 type RecallQuestion struct {
 	ServerID string `json:"server_id"`
 	Run      string `json:"run"`
 	// Running says that the member runs Raft: what it has acknowledged since then is no loss.
 	Running bool `json:"running,omitempty"`
-	// Held is what the member has.
+	// Held marks the progress that the member has stored.
 	Held replication.Mark `json:"held"`
 	// Last is the end of its log.
 	Last *EntryMark `json:"last,omitempty"`
-	// Marks are what it remembers of the others.
+	// Marks holds the progress that the member remembers for each other member.
 	Marks map[string]replication.Mark `json:"marks,omitempty"`
 }
 
-// RecallAnswer is what a member remembers of the one that asks.
+// RecallAnswer holds the facts that a member remembers about the sender of a RecallQuestion.
 type RecallAnswer struct {
 	ServerID string `json:"server_id"`
 	Run      string `json:"run"`
-	// Had is what the member is known to have acknowledged.
+	// Had marks the progress that the asking member is known to have acknowledged.
 	Had replication.Mark `json:"had,omitzero"`
-	// Voters is how many voters the membership has.
+	// Voters is the number of voters in the membership.
 	Voters int `json:"voters,omitempty"`
-	// Address is where the membership has the member, empty if that is not known.
+	// Address is the address that the membership lists for the asking member; empty if unknown.
 	Address string `json:"address,omitempty"`
 	// Led says that the member has a leader, and Last is the end of its log then. Earlier versions send only Last.
 	Led  bool       `json:"led,omitempty"`

@@ -27,7 +27,7 @@ const (
 // locateMessage is both the question and the answer of MethodLocate.
 type locateMessage struct {
 	ServerID string `json:"server_id"`
-	// Addresses are where the sender is and where it reaches other members, by server id.
+	// Addresses holds the sender's own address and those at which it reaches other members, by server id.
 	Addresses map[string]string `json:"addresses,omitempty"`
 }
 

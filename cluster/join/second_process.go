@@ -15,9 +15,9 @@ func (j *Joiner) Stay() {
 	j.Tasks.Go(j.keepMemory)
 }
 
-// placePause is how many times Config.Heartbeat a node has no leader before it asks the others
-// whether they know it elsewhere. A shorter pause notices a copy sooner, and asks more in each
-// election that takes long.
+// placePause is the time without a leader, in multiples of Config.Heartbeat, after which a node asks
+// the others whether they know it at another address. A shorter pause detects a copy of the node
+// sooner, but sends more requests during each long election.
 const placePause = 10
 
 // Elsewhere returns the address at which another process than that of run answers as a server: two processes have

@@ -92,7 +92,7 @@ func (j *Joiner) meet(addresses []string) {
 	j.later.Store(nil) // the leader knows better
 }
 
-// ProofOf is what a connection proves of the node that asks to join.
+// ProofOf returns the facts that a connection proves about the node that asks to join.
 func (j *Joiner) ProofOf(p transport.Peer, q Request) admission.Proof {
 	proof := admission.Proof{
 		Self:   p.SameCluster && p.Is(q.ServerID) && (j.IsMember(p) || j.hasMoved(p)),

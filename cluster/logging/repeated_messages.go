@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// repeatInterval is how often a message that comes again and again is logged at its own level.
+	// repeatInterval is the minimum interval at which a repeated message is logged at its own level.
 	repeatInterval = time.Minute
 	// maxRepeats bounds the messages that are remembered.
 	maxRepeats = 1024

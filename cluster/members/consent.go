@@ -16,7 +16,7 @@ func (m *Members) JoinFlags() []string {
 	return admission.Flags(m.Config.Settings, m.Config.TLS, m.Config.Key, m.Config.Insecure)
 }
 
-// security is how nodes prove who they are here.
+// security returns the method by which the nodes of this cluster authenticate each other.
 func (m *Members) security() admission.Security {
 	return admission.Security{Key: m.Config.Key != nil, Certificates: m.Config.TLS != nil}
 }

@@ -1,5 +1,5 @@
 // Package members changes who is a member and who votes. Only the leader does so: for nodes that
 // ask to join (admit.go), and for operators and by the rules of package voters (change.go).
 //
-// What is safe is decided in package voters, and who may join in package admission.
+// Package voters decides which changes are safe, and package admission decides which nodes may join.
 package members

@@ -16,7 +16,7 @@ import (
 // checkedMove is the result of the calls that a leader makes before it gives a member another address. The calls dial
 // and take several round trips, so they run outside the lock on the membership, and members can move together.
 type checkedMove struct {
-	// from is where the member was listed, and holders are the members that were listed at its new address.
+	// from is the member's previously listed address. holders are the members that were listed at its new address.
 	from      string
 	holders   []raft.ServerID
 	duplicate *join.Answer

@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// Identity is what a node must know of itself before Raft runs.
+// Identity holds the facts that a node must know about itself before Raft runs.
 type Identity struct {
 	// Name and Incarnation are made with the folder and make up the Raft server id. An emptied
 	// folder gets a new incarnation, and so never votes or acknowledges as the server that it was

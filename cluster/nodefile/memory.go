@@ -27,7 +27,7 @@ type memoryFile struct {
 	Version int `json:"version"`
 	// Commit is the last entry that this node knew to be committed, with the term of that entry.
 	Commit replication.Mark `json:"commit"`
-	// Peers is how much each member, by server id, is known to have acknowledged.
+	// Peers holds the progress that each member is known to have acknowledged, by server id.
 	Peers map[string]replication.Mark `json:"peers,omitempty"`
 	// Members are the latest membership, so that a start can ask the others before Raft runs.
 	Members []memberMemory `json:"members,omitempty"`
@@ -40,8 +40,8 @@ type memberMemory struct {
 	Voter   bool   `json:"voter,omitempty"`
 }
 
-// Memory is what a node remembers beside its log, so that it notices if the log was put back or
-// replaced. It is safe for concurrent use.
+// Memory holds the facts that a node stores outside its log, so that it notices if the log was rolled
+// back or replaced. It is safe for concurrent use.
 type Memory struct {
 	path string
 

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// leaderPause is how long a node accepts no commands of its own clients after the leader has
+// leaderPause is the time for which a node refuses commands from its own clients after the leader has
 // refused some because its queue is full.
 const leaderPause = 50 * time.Millisecond
 
@@ -116,13 +116,13 @@ func (a *Admission) NewLeader() {
 	a.limiter = limiter{}
 }
 
-// Measured is what an Admission has learned from answers and refusals.
+// Measured holds the measurements that an Admission has taken from responses and refusals.
 type Measured struct {
 	// Fastest is the fastest answer since the current baseline began, 0 if there was none.
 	Fastest time.Duration
-	// SlowWindows is how many windows in a row had slow answers.
+	// SlowWindows is the number of consecutive windows with slow responses.
 	SlowWindows int
-	// LeaderRefused is when the leader last refused commands because its queue was full.
+	// LeaderRefused is the time at which the leader last refused commands because its queue was full.
 	LeaderRefused time.Time
 }
 

@@ -10,12 +10,12 @@ const (
 	slowAnswer   = 10 * time.Millisecond
 	slowRatio    = 4
 	alwaysSlow   = 500 * time.Millisecond
-	// baselineTime is how long a baseline counts at least, and at most twice as long. While much is
-	// pending it is kept longer.
+	// baselineTime is the minimum lifetime of a baseline; the maximum is twice as long. While many
+	// commands are pending, the baseline is kept longer.
 	baselineTime = time.Minute
-	// overloadWindows is how many consecutive slow windows, each shorter than calmTime, it takes
-	// before the limiter engages. A higher value rides out longer bursts and disk stalls, but
-	// reacts later to real overload.
+	// overloadWindows is the number of consecutive slow windows, each shorter than calmTime, after which
+	// the limiter engages. A higher value rides out longer bursts and disk stalls, but reacts later to
+	// real overload.
 	overloadWindows = 5
 	// A slow window multiplies the limit by decreaseFactor. Any other window adds increaseCommands
 	// and increaseBytes.
@@ -67,7 +67,7 @@ type limiter struct {
 	small, large  pace // of small and large commands, which do not wait for each other
 }
 
-// pace is how soon commands were answered.
+// pace tracks the fastest response times of commands.
 type pace struct {
 	fastestInWindow            time.Duration // 0 if there was no answer yet
 	baseline, previousBaseline time.Duration // the fastest answer of this period and of the one before; 0 for none

@@ -20,7 +20,7 @@ import (
 
 var journalSeeds = flag.Uint64("journal-seeds", 2, "how many seeds TestPowerCutsAtEverySync runs")
 
-// content is what a log has: the term, and the data of each entry.
+// content describes a log: the term, and the data of each entry.
 type content struct {
 	term    uint64
 	entries map[uint64]string

@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
-// lockTimeout is how long a start waits for another process to leave the store.
+// lockTimeout is the maximum time that a starting node waits for another process to release the store.
 const lockTimeout = 2 * time.Second
 
 // openBolt opens the file of Raft's store, or makes it. It returns

@@ -120,8 +120,8 @@ func TestHeldEntriesStay(t *testing.T) {
 	require.EqualValues(t, 14, last)
 }
 
-// TestSealOnReceipt refuses an entry that was damaged on its way and seals one of an earlier
-// version. What an earlier version has stored stays readable.
+// TestSealOnReceipt refuses an entry that was damaged on its way and seals one of an earlier version.
+// Entries that an earlier version has stored stay readable.
 func TestSealOnReceipt(t *testing.T) {
 	s := testStore(t, t.TempDir())
 	defer s.Close()

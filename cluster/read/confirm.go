@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// confirmPause is how long a voter is left alone after a call to it has failed, so that rounds
-// which can do without it do not dial it each time. A read whose round has failed waits as long before the next one.
+// confirmPause is the time for which a voter is skipped after a call to it has failed, so that rounds which
+// can do without it do not dial it each time. A read whose round has failed waits as long before the next one.
 const confirmPause = 20 * time.Millisecond
 
 // confirmer asks the voters whether this node leads. It belongs to the goroutine that runs its

@@ -82,8 +82,8 @@ func found(ctx context.Context, dir string, store *raftlog.Store, m StateMachine
 	if err := m.Refound(ctx, id, replace); err != nil {
 		return "", err
 	}
-	// What the members of the old cluster had says nothing about those of the new one.
-	// The saved time goes too: it may be the wrong time that the recovery is to correct.
+	// The remembered progress of the old cluster's members says nothing about the new cluster. The saved
+	// time is removed too: it may be the wrong time that the recovery is to correct.
 	for _, name := range [...]string{nodefile.MemoryName, clock.FileName} {
 		if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return "", err

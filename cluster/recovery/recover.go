@@ -43,8 +43,8 @@ type Remains struct {
 type Member struct {
 	Name, Address string
 	Voter         bool
-	// Had is how much the member was known to have acknowledged. What lies after Remains.Last is
-	// lost.
+	// Had marks the progress that the member was known to have acknowledged. Entries after Remains.Last
+	// are lost.
 	Had replication.Mark
 	// Running tells that something accepts connections at its address.
 	Running bool

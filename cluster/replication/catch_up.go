@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// catchUpSilence is how long the log is kept for a member that has its snapshot and takes no entries.
-// A higher value rides out longer outages of that member, and lets the log grow meanwhile.
+// catchUpSilence is the maximum time that the log is kept for a member that has its snapshot but accepts
+// no entries. A higher value rides out longer outages of that member, and lets the log grow meanwhile.
 const catchUpSilence = 2 * time.Minute
 
 // catchUp is a member's way from the start of a snapshot to the end of the log.

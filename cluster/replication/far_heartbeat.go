@@ -14,7 +14,7 @@ import (
 // No guarantee depends on the lease: reads confirm the leadership with calls of their own.
 
 const (
-	// beatRoundTrips is how many round trips a heartbeat may take, with the handshakes of a new connection.
+	// beatRoundTrips is the number of round trips that a heartbeat may take, including the handshakes of a new connection.
 	beatRoundTrips = 6
 	// nearRoundTrip is the distance up to which those round trips fit into the lease.
 	nearRoundTrip = 20 * time.Millisecond

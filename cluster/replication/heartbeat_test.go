@@ -143,7 +143,7 @@ func TestHeartbeatsPassASlowDisk(t *testing.T) {
 	require.True(t, (<-appended).Success)
 }
 
-// What an earlier leader has left behind the entries of a request is not committed with them.
+// Entries that an earlier leader has left after those of a request are not committed with them.
 func TestTailOfAnEarlierLeaderIsNotCommitted(t *testing.T) {
 	r := startLone(t, nil)
 	require.True(t, r.append(7, &raft.Log{Index: 2, Term: 7}, &raft.Log{Index: 3, Term: 7}, &raft.Log{Index: 4, Term: 7}).Success)
@@ -152,7 +152,7 @@ func TestTailOfAnEarlierLeaderIsNotCommitted(t *testing.T) {
 	require.EqualValues(t, 2, r.CommitIndex())
 }
 
-// listed is where the membership has a server.
+// listed returns the address that the membership lists for a server.
 func listed(_, address string) string { return address }
 
 // A leader's own patience decides how often it sends heartbeats; as a follower it has the usual one.

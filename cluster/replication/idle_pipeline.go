@@ -6,9 +6,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// keepAlive is how often an idle pipeline sends a request that says nothing new. Leases do not depend on
-// it: Raft's heartbeats have their own connection. Once one of them has failed, the next request is sent
-// at once, since a peer that has restarted may lack entries.
+// keepAlive is the interval at which an idle pipeline sends a request with no new content. Leases do
+// not depend on it: Raft's heartbeats have their own connection. Once one of them has failed, the next
+// request is sent at once, since a peer that has restarted may lack entries.
 const keepAlive = 3 * time.Second
 
 // idlePipeline leaves out requests that tell a peer nothing new. Raft sends one after every

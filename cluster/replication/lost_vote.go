@@ -13,7 +13,7 @@ import (
 // the entry only once that is committed, for which it is not needed.
 
 const (
-	// commitWait is how long a request waits for that commit, and commitPoll how often it looks.
+	// commitWait is the maximum time that a request waits for that commit. commitPoll is the polling interval.
 	commitWait = time.Second
 	commitPoll = 5 * time.Millisecond
 )

@@ -17,8 +17,8 @@ type notifier struct {
 	rush     int                      // while it is above 0, pipelines wait for hurryPause at most
 }
 
-// hurryPause is how long a pipeline rests while the leadership changes hands. Raft asks again and again whether the next
-// leader has all entries; without a rest, that takes a whole processor until it has.
+// hurryPause is the time that a pipeline sleeps during a leadership transfer. Raft keeps asking whether the next
+// leader has all entries; without the pause, that loop uses a whole processor until the next leader has caught up.
 const hurryPause = time.Millisecond
 
 // notify wakes everybody.

@@ -28,7 +28,7 @@ func (m Mark) Before(o Mark) bool {
 	return m.Term < o.Term || (m.Term == o.Term && m.Index < o.Index)
 }
 
-// Progress is what this node has seen, as leader, of its replication to the other members.
+// Progress tracks this node's replication to the other members while it is the leader.
 type Progress struct {
 	mu    sync.Mutex
 	peers map[raft.ServerID]*Peer
@@ -36,15 +36,15 @@ type Progress struct {
 
 // Peer is the replication to one member.
 type Peer struct {
-	// Match is what the member has acknowledged.
+	// Match marks the last entry that the member has acknowledged.
 	Match Mark
-	// Answered is when a request for replication last succeeded or failed, heartbeats aside.
+	// Answered is the time at which a replication request, other than a heartbeat, last succeeded or failed.
 	Answered time.Time
-	// Sending is how many snapshots are on their way to the member.
+	// Sending is the number of snapshots in flight to the member.
 	Sending int
-	// Snapshots is how many snapshots the member has installed since it last had all committed entries.
+	// Snapshots is the number of snapshots that the member has installed since it last had all committed entries.
 	Snapshots int
-	// Failure is why the last request got no response; empty if it got one, even a refusal.
+	// Failure is the error of the last request if it got no response; empty if it got one, even a refusal.
 	Failure   string
 	catchUp   catchUp
 	pipelines map[*pipeline]struct{}

@@ -48,7 +48,7 @@ func (s *Settings) Change(change func(*raft.ReloadableConfig)) error {
 	return s.raft.ReloadConfig(c)
 }
 
-// beatsPerLease is how many heartbeats a leader sends at least before its lease ends.
+// beatsPerLease is the minimum number of heartbeats that a leader sends before its lease expires.
 const beatsPerLease = 3
 
 // PaceHeartbeats makes a leader send heartbeats after a sixth of its lease, to twice of it, until stop is

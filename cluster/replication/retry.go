@@ -12,7 +12,7 @@ import (
 // A voter that is back would stay behind for that long, and writes that need it would wait. So failures must not add up.
 
 const (
-	// absencePoll is how often a request for an absent peer looks whether it is back.
+	// absencePoll is the interval at which a request for an absent peer checks whether the peer is back.
 	absencePoll = 50 * time.Millisecond
 	// refusalPause follows a request that a peer could not store.
 	refusalPause = 250 * time.Millisecond

@@ -31,8 +31,8 @@ func (q *requests) probe(asked *raft.InstallSnapshotRequest) *raft.AppendEntries
 	})
 }
 
-// silentLooks is how many looks in a row, a second apart, may find neither bytes nor heartbeats. They are counted, so
-// that a pause of this process does not count.
+// silentLooks is the number of consecutive checks, one second apart, that may find neither bytes nor
+// heartbeats. Checks are counted instead of time, so that a pause of this process is not mistaken for silence.
 const silentLooks = 5
 
 var errSilent = errors.New("the leader has fallen silent while it sent a snapshot")

@@ -35,7 +35,7 @@ var (
 	_ raft.WithClose   = (*Transport)(nil)
 )
 
-// Hooks are what a Transport asks of its node.
+// Hooks holds the settings and callbacks that a Transport needs from its node.
 type Hooks struct {
 	// ID is this server's id. If it is set, a server without a vote refuses leadership transfers.
 	ID raft.ServerID
@@ -206,8 +206,8 @@ func (t *Transport) RequestVote(id raft.ServerID, a raft.ServerAddress, q *raft.
 	return retryVote(func() error { return t.NetworkTransport.RequestVote(id, t.target(id, a), q, r) })
 }
 
-// standBack is how long a server lets others stand for election after its log has refused entries. A leader whose write
-// fails is the first to miss a leader, and would win again and again.
+// standBack is the time for which a server lets others stand for election after its log has refused
+// entries. A leader whose write fails is the first to miss a leader, and would win again and again.
 const standBack = 3 * time.Second
 
 // RequestPreVote implements raft.Transport.

@@ -38,7 +38,7 @@ func (q *requests) forgetLeader() {
 	}
 }
 
-// busyVoting is how long Raft must have been busy for a pre-vote to count as overtaken.
+// busyVoting is the minimum time that Raft must have been busy for a pre-vote to count as overtaken.
 const busyVoting = 50 * time.Millisecond
 
 // overtaken refuses a pre-vote, and returns true, if this server was still storing its own vote in
@@ -78,7 +78,7 @@ func (q *requests) prepareTransfer(rpc raft.RPC) bool {
 	return true
 }
 
-// staleConnections is how many connections to a peer Raft's transport keeps at most.
+// staleConnections is the maximum number of connections to a peer that Raft's transport keeps.
 const staleConnections = 3
 
 // retryVote repeats a request for a vote that fails within a second. A pooled connection from before

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// Rules are what the leader changes by itself.
+// Rules configures the membership changes that the leader makes automatically.
 type Rules struct {
-	// PromoteAfter is how long a learner must have followed before it becomes a voter, if that makes
-	// their number even.
+	// PromoteAfter is the time that a learner must have kept up before it becomes a voter, if the
+	// promotion makes the number of voters even.
 	PromoteAfter time.Duration
-	// RemoveDeadAfter is how long a member must have been away before it is removed; 0 for never.
+	// RemoveDeadAfter is the time that a member must have been away before it is removed; 0 for never.
 	RemoveDeadAfter time.Duration
 	// MinQuorum is the number of voters below which no dead one is removed.
 	MinQuorum int

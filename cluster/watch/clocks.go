@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/internal/clock"
 )
 
-// clockLimit is how far clocks of members may be apart.
+// clockLimit is the maximum allowed difference between the clocks of members.
 const clockLimit = clock.Limit
 
 // ReadClock records what the clock of a member showed, in microseconds since 1970, when this node's showed

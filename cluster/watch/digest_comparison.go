@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// digestComparison is what a leader knows of the digests of its members' states at one index. The zero
-// value is ready.
+// digestComparison holds a leader's comparison of the digests of its members' states at one index. The
+// zero value is ready.
 type digestComparison struct {
 	mu     sync.Mutex
 	index  uint64

@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// silenceExpiry is how long a failed heartbeat counts as evidence. Raft reports each further failure, but only once that
-// heartbeats work again, and that event may be dropped.
+// silenceExpiry is the time for which a failed heartbeat counts as evidence. Raft reports each further
+// failure, but it reports the recovery only once, and that event may be dropped.
 const silenceExpiry = time.Minute
 
 // watchHeartbeats follows which voters the leader's heartbeats do not reach. While those that they

@@ -9,12 +9,12 @@ import (
 )
 
 const (
-	// contactPatience is how long a node on a LAN waits for a leader that the others follow, before it reports a
-	// fault. A lower value also reports nodes that the leader is about to reach after a restart.
+	// contactPatience is the time that a node on a LAN waits for a leader that the others follow, before it
+	// reports a fault. A lower value also reports nodes that the leader is about to reach after a restart.
 	contactPatience = 3 * time.Second
-	// electionPatience is how long an election may take before the node reports that it fails.
+	// electionPatience is the maximum time that an election may take before the node reports it as failing.
 	electionPatience = 15 * time.Second
-	// handOverGrace is how long writes wait for a new leader after this node has told the leader that it cannot dial it.
+	// handOverGrace is the time that writes wait for a new leader after this node has reported that it cannot dial the current one.
 	handOverGrace = 5 * time.Second
 )
 
@@ -30,7 +30,7 @@ const (
 	noWinner               // no member that answers knows a leader
 )
 
-// leaderFault is what keeps this node from using a leader.
+// leaderFault describes the fault that keeps this node from using a leader.
 type leaderFault struct {
 	kind   faultKind
 	leader string // its server id, if the kind has one

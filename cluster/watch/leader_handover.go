@@ -15,11 +15,11 @@ const (
 	surveyPolls = 6
 	// unreachablePausePolls is the first pause between two transfers by a leader that cannot be dialled: 5 s.
 	unreachablePausePolls = 10
-	// backoffResetPolls is how long after the end of a pause the next one is the first again: 10 minutes.
+	// backoffResetPolls is the number of polls after the end of a pause until the backoff resets to the first pause: 10 minutes.
 	backoffResetPolls = 1200
 )
 
-// maxBackoff is how many times as long as the first pause the longest one is.
+// maxBackoff is the longest pause, as a multiple of the first one.
 const maxBackoff = 64
 
 // yield hands the leadership over if this node must not lead and another one may. Without such a voter it
@@ -56,7 +56,7 @@ func (b transferBackoff) next(now time.Time, first, resetAfter time.Duration) tr
 	return transferBackoff{pause, now.Add(pause)}
 }
 
-// transferReason is why a leader that works hands over.
+// transferReason is the reason why a working leader transfers leadership.
 type transferReason int
 
 const (

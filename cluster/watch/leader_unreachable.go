@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
-// unreachableAlarmPolls is how long a member must have reported that it cannot dial the leader before the alarm begins,
+// unreachableAlarmPolls is the time that a member must have reported that it cannot dial the leader before the alarm begins,
 // in multiples of Config.PollInterval: 3 s. The reports of the others arrive meanwhile, and may lead to a transfer instead.
 const unreachableAlarmPolls = 6
 

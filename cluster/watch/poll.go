@@ -126,7 +126,7 @@ type pollQuestion struct {
 	// Agreed is the digest at that index on which a majority of voters agrees; empty as long as
 	// that is not known.
 	Agreed string `json:"agreed,omitempty"`
-	// Marks are what the leader knows all members to have acknowledged, by server id.
+	// Marks holds the progress that the leader knows each member to have acknowledged, by server id.
 	Marks map[string]replication.Mark `json:"marks,omitempty"`
 	// Dial asks the member to call all voters before it answers.
 	Dial bool `json:"dial,omitempty"`

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
-// preferredStablePolls is how long a preferred voter must have been healthy and caught up before it gets the leadership,
+// preferredStablePolls is the time that a preferred voter must have been healthy and caught up before it gets the leadership,
 // in multiples of Config.PollInterval: 15 s. A higher value keeps the leadership away from a site whose link flaps.
 const preferredStablePolls = 30
 

@@ -21,7 +21,7 @@ func (w *Watcher) hasQuorum() bool {
 	return have > voters/2 || voters == 0
 }
 
-// quorumLoss is what was logged of a missing majority.
+// quorumLoss records the messages that were logged about a missing majority.
 type quorumLoss struct {
 	since        time.Time
 	lost, warned bool

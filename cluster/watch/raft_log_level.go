@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/logging"
 )
 
-// startGrace is how long after a start missing members, and a missing leader, are expected: they may be starting too.
+// startGrace is the time after a start in which missing members and a missing leader are expected: they may be starting too.
 const startGrace = 15 * time.Second
 
 // expectation says when a message that Raft logs as a warning or an error is an event of a healthy
@@ -32,7 +32,7 @@ var expectations = map[string]expectation{
 	"not part of stable configuration, aborting election":                                                            {slog.LevelInfo, noLeaderYet},
 	"no known peers, aborting election":                                                                              {slog.LevelInfo, noLeaderYet},
 	"Election timeout reached, restarting election":                                                                  {slog.LevelInfo, noLeaderYet},
-	// This is how elections work. The candidate logs why there is one.
+	// These are normal in an election. The candidate logs the reason for the election.
 	"rejecting vote request since our last index is greater":     {slog.LevelInfo, nil},
 	"rejecting pre-vote request since our last index is greater": {slog.LevelInfo, nil},
 	"rejecting vote request since our last term is greater":      {slog.LevelInfo, nil},

@@ -12,18 +12,18 @@ import (
 )
 
 const (
-	// quorumPatience is how long calls to a voter on a LAN must have failed before it counts as
-	// missing. A higher value rides out longer pauses of a busy machine, but writes without a quorum
-	// wait longer for their error.
+	// quorumPatience is the time for which calls to a voter on a LAN must have failed before it counts as
+	// missing. A higher value rides out longer pauses of a busy machine, but writes without a quorum wait
+	// longer for their error.
 	quorumPatience = time.Second
-	// settleTime is how long a member that is back from an announced stop, or reached again, may
-	// still cause errors of the time before: connections that were made to the process before it, a
+	// settleTime is the time for which errors are still expected from a member that is back from an
+	// announced stop, or reachable again. They come from connections to its previous process, or from a
 	// log that is behind.
 	settleTime = 5 * time.Second
 )
 
-// Reach is what a node knows from its own calls about whether other members can be reached. It is
-// safe for concurrent use.
+// Reach tracks which other members are reachable, based on this node's own calls. It is safe for
+// concurrent use.
 type Reach struct {
 	kick      chan struct{} // holds a token when the members should be probed
 	suspected atomic.Bool   // the leader has not answered since
@@ -36,13 +36,13 @@ type Reach struct {
 	silences   map[raft.ServerID]silence
 }
 
-// silence is how long a member had answered none of Raft's requests when a heartbeat to it last failed.
+// silence records the time for which a member had answered none of Raft's requests when a heartbeat to it last failed.
 type silence struct {
 	length time.Duration
 	seen   time.Time
 }
 
-// Peer is what is known of one member.
+// Peer holds this node's observations of one member.
 type Peer struct {
 	Applied  uint64
 	Report   health.Report // of its own health

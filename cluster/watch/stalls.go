@@ -22,7 +22,7 @@ type Stalls struct {
 	Peers map[raft.ServerID]*Stall
 }
 
-// Stall is what has been seen of one member.
+// Stall holds the observed replication progress of one member.
 type Stall struct {
 	Match    uint64
 	advanced time.Time // when match was last seen to grow, or nothing to wait

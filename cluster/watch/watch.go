@@ -38,8 +38,8 @@ func New(c *core.Core, j *join.Joiner) *Watcher {
 	return &Watcher{Core: c, Reach: newReach(), join: j, Restarts: newRestarts()}
 }
 
-// Term is how this node looks after the members during one leadership. It belongs to the goroutine that
-// leads.
+// Term holds the state with which this node supervises the members during one term as leader. It
+// belongs to the goroutine that leads.
 type Term struct {
 	w      *Watcher
 	epoch  context.Context
@@ -51,7 +51,7 @@ type Term struct {
 	polled   bool      // all members have been polled once
 }
 
-// termNotes is what a leader remembers from one look to the next.
+// termNotes holds the state that a leader keeps from one check to the next.
 type termNotes struct {
 	members          map[string]*memberNotes // by server id
 	unknownPreferred string                  // the preferred leaders that were logged as unknown
@@ -101,7 +101,7 @@ func (t *Term) End() {
 	t.w.WeighClocks(t.epoch)
 }
 
-// Hooks are what Raft needs to know of the other members.
+// Hooks returns the callbacks through which Raft gets information about the other members.
 func (w *Watcher) Hooks() core.Hooks {
 	return core.Hooks{Find: w.Locate, Level: w.RaftLevelOnce, Lost: w.lostConnection, Appended: w.Own.Appended}
 }

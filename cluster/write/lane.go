@@ -7,8 +7,8 @@ import (
 )
 
 // lane holds the proposals of one node. Its accounts take turns, so those of one do not wait behind
-// the many of another. What another node has forwarded stays in its order: accounts have taken turns
-// there, and it waits for the whole group.
+// the many of another. Proposals that another node has forwarded keep their order: accounts have taken
+// turns there, and that node waits for the whole group.
 type lane struct {
 	from     command.SessionID // zero for this node's own
 	accounts []*line           // those that have proposals

@@ -111,7 +111,7 @@ func TestFinishedProposalsAreNotPending(t *testing.T) {
 	require.Zero(t, q.Admission.Pending())
 }
 
-// What the leader refuses at once says nothing of how long answers take.
+// Commands that the leader refuses at once are not used to measure response times.
 func TestRefusalsAreNoAnswers(t *testing.T) {
 	q := newQueue(10000, 1<<30)
 	soon := &Proposal{added: time.Now().Add(-time.Millisecond)}

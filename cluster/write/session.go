@@ -7,9 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// maxOpen is how far numbers may run ahead of the oldest unanswered command. The state machine
-// keeps fewer results (maxKept in package fsm). If a command is sent again after its result was
-// dropped, the client learns that the outcome is unknown.
+// maxOpen is the maximum distance by which sequence numbers may run ahead of the oldest unanswered
+// command. The state machine keeps fewer results (maxKept in package fsm). If a command is sent again
+// after its result was dropped, the client learns that the outcome is unknown.
 const maxOpen = 1 << 16
 
 // Session numbers the commands of this node and knows which are unanswered. It is safe for

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Stage is what a command waits for, as the spans of traced requests name it.
+// Stage names the step that a command is waiting for, as it appears in the spans of traced requests.
 type Stage string
 
 // The stages of a command. One that is sent again passes through some of them again.

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// maxHints is how many reported addresses are kept for one member.
+	// maxHints is the maximum number of reported addresses that are kept per member.
 	maxHints = 4
-	// hintLifetime is how long a reported address is tried after it was last reported.
+	// hintLifetime is the time for which an address is still tried after it was last reported.
 	hintLifetime = time.Minute
 )
 
@@ -29,7 +29,7 @@ type Book struct {
 	otherCluster sighting
 }
 
-// member is what is known about one member since its listed address last changed.
+// member holds the information gathered about one member since its listed address last changed.
 type member struct {
 	listed string
 	found  string // replaces listed; empty for none

@@ -9,8 +9,8 @@ import (
 // LongestRoundTrip is the longest round trip between nodes that the default settings support.
 const LongestRoundTrip = 400 * time.Millisecond
 
-// window is how many measurements make a round-trip time. A larger window ignores longer stalls, but
-// follows a change of the network later.
+// window is the number of measurements from which a round-trip time is derived. A larger window
+// ignores longer stalls, but follows a change of the network later.
 const window = 5
 
 // samples are the latest measurements of one round trip.

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// Limit is how far two clocks may be apart and still agree.
+	// Limit is the maximum difference between two clocks that are considered to agree.
 	Limit = 10 * time.Second
 	// JumpLimit is the largest jump that a single voter follows at once. A higher value raises fewer
 	// alarms, but lets lifetimes expire that much earlier.
@@ -21,7 +21,7 @@ const (
 	// DowntimeLimit is the longest stop after which a node still finds its clock plausible. A node cannot tell
 	// a long stop from a clock that is ahead.
 	DowntimeLimit = 7 * 24 * time.Hour
-	// SteadyTime is how long a single voter's clock must run without another jump before it is trusted again.
+	// SteadyTime is the time that a single voter's clock must run without another jump before it is trusted again.
 	SteadyTime = time.Hour
 )
 
@@ -29,11 +29,11 @@ const (
 // releases ignore it.
 const FileName = "clock.json"
 
-// Saved is what a node remembers of the time across a restart. The zero value remembers nothing.
+// Saved is the clock state that a node keeps across a restart. The zero value means that nothing was saved.
 type Saved struct {
 	// Time is the last trusted time.
 	Time time.Time `json:"time"`
-	// Jump is how far the wall clock was ahead of it without being confirmed.
+	// Jump is the unconfirmed amount by which the wall clock was ahead of Time.
 	Jump time.Duration `json:"jump,omitempty"`
 }
 
@@ -62,7 +62,7 @@ type state struct {
 	// held is set while a single voter does not follow a jump. Its wall clock has been steady since steady.
 	held   bool
 	steady time.Duration
-	// slack is how much later than the trusted time it may really be, because the node was stopped.
+	// slack is the amount by which the real time may be later than the trusted time, because the node was stopped.
 	slack time.Duration
 	// latest is the origin of the latest clock that may be right, if no majority has refuted it.
 	latest time.Time
@@ -87,7 +87,7 @@ type Reading struct {
 	Held bool
 	// Wrong is set if other voters contradict the wall clock, or have yet to confirm an implausible one.
 	Wrong bool
-	// Doubt is how much later than Now it may prove to be; 0 once the time is confirmed.
+	// Doubt is the amount by which the real time may be later than Now; 0 once the time is confirmed.
 	Doubt time.Duration
 }
 

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Vote is what one voter has reported, as origins.
+// Vote holds the clocks that one voter has reported, each as an origin (see Keeper).
 type Vote struct {
 	// Wall is the voter's wall clock.
 	Wall time.Time
@@ -15,7 +15,7 @@ type Vote struct {
 	Sure bool
 }
 
-// Poll is what the other voters have reported in one round.
+// Poll holds the votes of the other voters in one round.
 type Poll struct {
 	Votes []Vote
 	// Voters is the number of voters, without those whose release reports no clock.

@@ -12,7 +12,7 @@ import (
 
 // CallError is a call that brought no answer.
 type CallError struct {
-	// Address is where the call went.
+	// Address is the address that was called.
 	Address string
 	// Sent is set if a part of the request was written: the peer may have acted on it. Otherwise it has done nothing.
 	Sent bool

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// nameLifetime is how long a connection to a DNS name is reused if it is meant for no particular
-// server. The name may point to another node by then. A shorter time costs more dials.
+// nameLifetime is the time for which a connection to a DNS name is reused if it is meant for no
+// particular server. The name may point to another node by then. A shorter time costs more dials.
 const nameLifetime = 5 * time.Second
 
 // isName reports whether the host of an address has to be looked up.

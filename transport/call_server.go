@@ -116,10 +116,10 @@ func refusalLabel(code command.Code) string {
 	}
 }
 
-// guestIdle is how long a connection of a peer that is no member is kept between two calls.
+// guestIdle is the maximum idle time between two calls on a connection from a peer that is not a member.
 const guestIdle = 10 * time.Second
 
-// guestFrame is how large a request of a peer may be that is no member: they ask only to join and to form a cluster.
+// guestFrame is the maximum size of a request from a non-member. Such peers ask only to join or to form a cluster.
 const guestFrame = 64 << 10
 
 // frameLimit returns how large a request of a peer may be. Guests could otherwise take more memory than a node has.

@@ -19,7 +19,7 @@ import (
 // minKey is the shortest cluster key: a peer can try keys offline against one recorded proof.
 const minKey = 32
 
-// keyInterval is how often the file of keys is read again.
+// keyInterval is the interval at which the file of keys is read again.
 const keyInterval = time.Second
 
 // NewKey returns a new cluster key, one line of text.

@@ -17,7 +17,7 @@ type Contact struct {
 	Address  string
 	// Method is the number of the call, or 0 for a dial.
 	Method byte
-	// RoundTrip is how long the call took without its dial. For a dial, it is how long the hello took.
+	// RoundTrip is the duration of the call without its dial. For a dial, it is the duration of the hello.
 	RoundTrip time.Duration
 	// Err is nil if the wanted server answered.
 	Err error
@@ -46,7 +46,7 @@ type Config struct {
 	Listen string
 	// Listener is taken over and closed by the transport.
 	Listener net.Listener
-	// Name is what this node calls itself in handshakes: at most 255 bytes.
+	// Name identifies this node in handshakes. It has at most 255 bytes.
 	Name string
 	// Methods is the table of internal calls, by number.
 	Methods map[byte]Method

@@ -77,7 +77,7 @@ func hungUp(err error) bool {
 	return false
 }
 
-// strangerInterval is how often a source that proves nothing is warned of.
+// strangerInterval is the minimum interval between warnings about one unauthenticated source.
 const strangerInterval = time.Minute
 
 // strangers limits the warnings of peers that do not prove who they are.

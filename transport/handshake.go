@@ -27,7 +27,7 @@ const (
 	answerHead      = 1 + 2 + 16 + 2
 )
 
-// hello is what the side that dials sends first.
+// hello is the first message that the dialling side sends.
 type hello struct {
 	kind    byte
 	version byte
@@ -36,7 +36,7 @@ type hello struct {
 	to      string // the wanted server id; empty accepts any node at the address
 }
 
-// helloAnswer is what the side that was dialled replies; with another code than CodeOK it then closes.
+// helloAnswer is the reply of the dialled side, which then closes the connection unless the code is CodeOK.
 type helloAnswer struct {
 	version byte
 	code    command.Code

@@ -247,7 +247,7 @@ func TestGuestsOfManySources(t *testing.T) {
 	require.Len(t, g.all, maxGuests)
 }
 
-// What is for members only is refused to others, at each call.
+// Methods for members only are refused to other peers, at each call.
 func TestNonMembersAreRefused(t *testing.T) {
 	members := map[string]bool{"a@1": true}
 	methods := testMethods()

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Peer is what an accepted connection has shown of the node that made it.
+// Peer describes the node that made an accepted connection, as far as the connection reveals it.
 type Peer struct {
 	// Name is the server id that the peer claims; earlier versions claim only their node name.
 	Name string

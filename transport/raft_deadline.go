@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// sendStall is how long a peer may take nothing of a large request or a snapshot.
+	// sendStall is the maximum time that a peer may read nothing of a large request or a snapshot.
 	sendStall = 30 * time.Second
-	// sendChunk is how much must be written to count as progress.
+	// sendChunk is the number of bytes that must be written to count as progress.
 	sendChunk = 32 << 10
 	// slowestLink is the bandwidth, in bytes per second, at which a request still arrives in time once
 	// it is written. Buffers on the way may hold all of it, and its progress there cannot be seen. A

@@ -91,10 +91,10 @@ func (l *RaftLayer) Close() error {
 func (l *RaftLayer) Addr() net.Addr { return raftAddr(l.local) }
 
 const (
-	// joinWait is how long Dial waits for a peer that takes no part in Raft yet: the leader adds a new member first.
+	// joinWait is the maximum time that Dial waits for a peer that does not run Raft yet: the leader adds a new member first.
 	joinWait = 2 * time.Second
 	joinStep = 10 * time.Millisecond
-	// movedPoll is how often a dial asks RaftLayer.Moved.
+	// movedPoll is the interval at which a dial calls RaftLayer.Moved.
 	movedPoll = 100 * time.Millisecond
 )
 

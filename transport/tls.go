@@ -33,7 +33,7 @@ type TLSFiles struct {
 	problem string       // with the files as they are now
 }
 
-// credentials is what the files hold.
+// credentials holds the certificate and the CA pool that were loaded from the TLS files.
 type credentials struct {
 	cert tls.Certificate
 	pool *x509.CertPool

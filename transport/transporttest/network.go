@@ -19,7 +19,7 @@ type Network struct {
 	links map[[2]string]*link
 }
 
-// Fault is what happens to one direction of a pair's traffic.
+// Fault describes the disruption of one direction of the traffic between a pair of nodes.
 type Fault struct {
 	// Cut refuses connections and closes those that exist.
 	Cut bool

@@ -21,6 +21,6 @@ func (r reader) View() (state.View, error) {
 // view is a view of the state machine as package httpapi wants to see it.
 type view struct{ *fsm.View }
 
-// Close implements state.View. What closing a read finds wrong has latched the state machine
-// already.
+// Close implements state.View. It ignores the error, because any fault found while closing a read has
+// already latched the state machine.
 func (v view) Close() { _ = v.View.Close() }

@@ -16,7 +16,7 @@ import (
 
 const year = 365 * 24 * time.Hour
 
-// wallClocks are how far the clocks of node1 to node3 are ahead.
+// wallClocks holds the offsets by which the clocks of node1 to node3 are ahead.
 type wallClocks [3]atomic.Int64
 
 func (w *wallClocks) set(i int, ahead time.Duration) { w[i].Store(int64(ahead)) }

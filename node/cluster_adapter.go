@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/fsm"
 )
 
-// replaced implements cluster.Config.Replaced. What a read finds wrong has latched the state machine
-// already.
+// replaced implements cluster.Config.Replaced. It drops the error, because any fault found by a read
+// has already latched the state machine.
 func (n *Node) replaced(clusterID [16]byte) bool {
 	replaced, err := n.machine.Replaced(clusterID)
 	return err == nil && replaced

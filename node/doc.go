@@ -2,8 +2,8 @@
 // one to the methods of another, and closes them in reverse order. It is the only package that sees
 // all of them.
 //
-// It has no rules of the catalogue and no consensus. What it does itself is the leader's periodic
-// work: it finds what is due in the state and proposes a command for it.
+// It has no rules of the catalogue and no consensus. Its only logic is the leader's periodic work: it
+// finds the tasks that are due in the state and proposes commands for them.
 //
 // Start with node.go (Start, Close) and serve_flags.go, which declares the settings. cluster_adapter.go and
 // api_adapter.go connect the parts; leader_work.go has the table of the leader's periodic work.

@@ -32,7 +32,7 @@ func indexDue(v kv.View, now int64, size *stepSize) (due, error) {
 	return due{number: command.TypeIndexLifetimes, message: &command.IndexLifetimes{Limit: size.of(indexBatch)}}, nil
 }
 
-// indexQueueInterval is how often the leader looks at the queue of the metadata index.
+// indexQueueInterval is the interval at which the leader checks the queue of the metadata index.
 const indexQueueInterval = time.Second
 
 // indexQueueDue returns a finder of entries that wait for the metadata index. If the queue has grown during a step, it

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/upgrade"
 )
 
-// featureInterval is how often the leader compares the feature level of the cluster with what its
-// members know.
+// featureInterval is the interval at which the leader compares the feature level of the cluster with
+// the levels that its members support.
 const featureInterval = 5 * time.Second
 
 // raiseFeatures raises the feature level of the cluster to the highest that every member knows, which
@@ -55,8 +55,8 @@ func (n *Node) hasLevel10() func() bool {
 	}
 }
 
-// announcementAge is how long a logged list of effects is current. After that, the leader logs it again
-// before the level rises.
+// announcementAge is the time for which a logged list of effects stays current. After that, the leader
+// logs it again before the level rises.
 const announcementAge = time.Minute
 
 // announcement is the latest list of effects that the node has logged.

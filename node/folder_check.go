@@ -19,7 +19,7 @@ import (
 // ErrNoDataFolder is returned by CheckFolder for a folder that no node has used.
 var ErrNoDataFolder = errors.New("it is no data folder of a node")
 
-// FolderCheck says what CheckFolder has found. What could not be read is zero.
+// FolderCheck holds the findings of CheckFolder. Fields that could not be read are zero.
 type FolderCheck struct {
 	// Node is the name of the node, Cluster the id of its cluster.
 	Node, Cluster string
@@ -184,7 +184,7 @@ type watchedView struct {
 	depth    int // of scans within visits
 }
 
-// watchedKeys is how many keys are read between two looks at the context.
+// watchedKeys is the number of keys that are read between two checks of the context.
 const watchedKeys = 4096
 
 // Scan implements kv.View. Keys that are read within a visit do not count.

@@ -31,9 +31,9 @@ func open(t *testing.T, dir string) (names []string) {
 	return names
 }
 
-// A folder that was made for all, with files for all, is its owner's alone after the start, and so
-// is what the node makes without the help of a umask. What a link leads to outside is none of its
-// business. It says so once.
+// A world-accessible folder and its files are private to their owner after the start. So are the files
+// that the node creates, even without a umask. The target of a link outside the folder is not changed.
+// The node logs the change once.
 func TestDataFolderIsPrivate(t *testing.T) {
 	old := syscall.Umask(0)
 	defer syscall.Umask(old)

@@ -88,8 +88,8 @@ func (n *Node) inSteps(find finder) func(context.Context) error {
 	}
 }
 
-// slowMember is how long the leader's work waits for members that are slow to apply it. A member
-// that stays slower falls behind without holding up the cluster.
+// slowMember is the maximum time that the leader's work waits for members that are slow to apply it. A
+// member that stays slower falls behind without holding up the cluster.
 const slowMember = 300 * time.Millisecond
 
 // proposeAllDue proposes the commands of inSteps.

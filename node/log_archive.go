@@ -23,9 +23,9 @@ const (
 	// segmentBytes is the size of the entries at which a segment is written before the interval ends. A
 	// leader holds that much in memory.
 	segmentBytes = 16 << 20
-	// entryOverhead is what an entry counts for besides its data.
+	// entryOverhead is the number of bytes counted for an entry in addition to its data.
 	entryOverhead = 64
-	// archiveLook is how often the leader reads new entries, at most.
+	// archiveLook is the longest interval between the leader's reads of new entries.
 	archiveLook = time.Second
 	// archiveLate is after how many intervals without a new segment the leader raises an alarm.
 	archiveLate = 5

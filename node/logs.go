@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/logqueue"
 )
 
-// logFlushTimeout is how long Close waits for a logger that is blocked.
+// logFlushTimeout is the maximum time that Close waits for a logger that is blocked.
 const logFlushTimeout = 2 * time.Second
 
 // logs are the node's main log and its log files. Each has a queue, so none can block the node.

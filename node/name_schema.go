@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 )
 
-// readyInterval is how often a node that starts asks itself whether it has caught up.
+// readyInterval is the interval at which a starting node checks whether it has caught up.
 const readyInterval = 500 * time.Millisecond
 
 // compareNameSchema warns once the node has caught up if it was started with another schema of

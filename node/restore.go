@@ -20,7 +20,7 @@ import (
 // restoreCommand marks a folder that Restore has not finished.
 const restoreCommand = "restore"
 
-// halfIdentity is what a crash or a full disk leaves of a node file that was being written.
+// halfIdentity names the temporary file that remains if a crash or a full disk interrupts the writing of a node file.
 const halfIdentity = nodefile.IdentityName + ".new"
 
 // ErrFolderNotEmpty is returned by Restore if the data folder holds anything.
@@ -28,10 +28,10 @@ var ErrFolderNotEmpty = errors.New("the data folder is not empty")
 
 // Restored says what Restore has made.
 type Restored struct {
-	// Backup is what the backup says of itself. The state in the new folder was read back, and has its
-	// digest.
+	// Backup is the summary of the backup. The state in the new folder was read back, and matches the
+	// backup's digest.
 	Backup backup.Summary
-	// Source is where RestoreTo found the backup.
+	// Source is the location at which RestoreTo found the backup.
 	Source string
 	// Cluster is the id of the new cluster.
 	Cluster string
@@ -81,8 +81,8 @@ func restore(ctx context.Context, from io.Reader, dataDir, nodeID string, finish
 	return r, nil
 }
 
-// newFolder makes a data folder, or takes an empty one, and marks it as unfinished. What a restore
-// has left that was interrupted counts as empty.
+// newFolder makes a data folder, or takes an empty one, and marks it as unfinished. A folder left by
+// an interrupted restore counts as empty.
 func newFolder(dir, nodeID string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return halt.Classify(err)

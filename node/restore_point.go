@@ -236,7 +236,7 @@ func (r *logReplay) follows(h *segment.Header, entries []segment.Entry) bool {
 	return entries[r.index-h.First].Term == r.term
 }
 
-// replayBatch is how many entries the state machine gets at a time.
+// replayBatch is the number of entries that the state machine gets at a time.
 const replayBatch = 64
 
 // apply applies the entries that follow on the state, as a node does, up to the point.

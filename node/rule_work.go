@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// filesPerStep is how many files a command settles for rules. With more, rules on large datasets are faster, and
-// clients' writes, which wait behind it, slower (docs/operate/sizing.md).
+// filesPerStep is the number of files that one command settles for rules. A higher value speeds up rules on
+// large datasets, but slows down clients' writes, which wait behind the command (docs/operate/sizing.md).
 const filesPerStep = 1000
 
 // rulesDue finds rules and subscriptions that ask for something.
@@ -40,8 +40,8 @@ func (v withoutRuleEnds) Scan(low, high []byte, visit func(key, value []byte) (b
 	return v.View.Scan(low, high, visit)
 }
 
-// idleLook is how often the leader looks for rules that are due while nothing is written: those that end
-// at some time.
+// idleLook is the interval at which the leader looks for due rules while nothing is written. Those are
+// rules that expire at a set time.
 const idleLook = time.Second
 
 // carryOutRules does what rules ask for and no client's command has done: it locks the files of

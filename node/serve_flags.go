@@ -83,7 +83,7 @@ type Config struct {
 	// FeatureLevel is the newest feature level that the node says it knows; nil is the newest that
 	// it does know. A lower one lets a test act as an earlier program.
 	FeatureLevel *uint64 `kong:"-"`
-	// DrainTime is how long Close waits for requests in flight; 0 is 5 s.
+	// DrainTime is the maximum time that Close waits for requests in flight; 0 is 5 s.
 	DrainTime time.Duration `kong:"-"`
 	// DiskReserve makes the node reserve disk space, so that it can still write for a while when the disk is full.
 	DiskReserve bool `kong:"-"`

@@ -19,9 +19,9 @@ type keyRotation struct {
 	lifetime time.Duration // of tokens
 }
 
-// retirement is how many token lifetimes a key stays after it has stopped signing. One would do if
-// no node lagged behind, and so still signed with it, or had a longer token lifetime than the
-// leader.
+// retirement is the number of token lifetimes for which a key is kept after it has stopped signing.
+// One is not enough, because a lagging node may still sign with the key, and a node may have a longer
+// token lifetime than the leader.
 const retirement = 2
 
 // due returns whether to add a new key, and which keys to delete. keys are in the order of their

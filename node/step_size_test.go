@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// What apply refuses is tried with less, down to one file, and then with more again.
+// A step that apply refuses is retried with fewer files, down to one. Later steps grow again.
 func TestStepsShrink(t *testing.T) {
 	var s stepSize
 	require.EqualValues(t, 1000, s.of(1000))

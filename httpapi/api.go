@@ -20,10 +20,10 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/traces"
 )
 
-// Config is what the API of a node is made of. Besides what edge.Config requires, Operate is required.
+// Config configures the API of a node. Operate is required, in addition to the required fields of edge.Config.
 type Config struct {
 	edge.Config
-	// Operate is what operators see and change.
+	// Operate configures the endpoints for operators.
 	Operate operate.Config
 	// Auth says how logins and tokens are treated.
 	Auth auth.Config
@@ -53,7 +53,7 @@ func New(cfg Config) (*server.Server, error) {
 	return a.server, nil
 }
 
-// api is what the resources are made of that need more than the request.
+// api holds the dependencies of the resources that need more than the request.
 type api struct {
 	server   *server.Server
 	who      *auth.Service

@@ -43,7 +43,7 @@ func TestBackupThatFails(t *testing.T) {
 	require.ErrorIs(t, err, io.ErrUnexpectedEOF)
 }
 
-// What a backup writes is sent at once: some bytes tell a proxy that the connection is in use, while
+// The bytes of a backup are sent at once: some bytes tell a proxy that the connection is in use, while
 // the digest of the state is awaited.
 func TestBackupSendsEarlyBytes(t *testing.T) {
 	ts := newTestServer(t)

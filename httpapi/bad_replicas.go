@@ -55,7 +55,7 @@ func declareBad(req *edge.Request) {
 	}
 }
 
-// maxReason is how many characters of a reason are stored.
+// maxReason is the maximum number of characters of a reason that are stored.
 const maxReason = 255
 
 // cutReason returns the beginning of a long reason. Programs pass on the error texts of storage.

@@ -188,7 +188,7 @@ func (f *feedReader) appendHeartbeat(b []byte, now time.Time) []byte {
 	return f.end(append(b, '}'))
 }
 
-// appendEventJSON appends an event. What does not apply to its kind is left out.
+// appendEventJSON appends an event. Fields that do not apply to its kind are omitted.
 func appendEventJSON(b []byte, e *changes.Event) []byte {
 	b = strconv.AppendUint(append(b, `{"revision":`...), e.Revision, 10)
 	b = strconv.AppendUint(append(b, `,"index":`...), e.Index, 10)

@@ -18,7 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
-// feedRetry is when a reader may come again that has found no place: places are held for long.
+// feedRetry is the retry delay for a reader that has found no free slot. Readers hold their slots for a long time.
 const feedRetry = 10 * time.Second
 
 // The limits of the change feed, as metrics name them.

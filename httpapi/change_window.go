@@ -17,7 +17,7 @@ const (
 	// windowEvents and windowBytes bound the shared window. A follower that is further behind reads from the store.
 	windowEvents = 16 << 10
 	windowBytes  = 4 << 20
-	// sendBytes is how much a follower takes from the window at once. More would outgrow the buffers that streams reuse.
+	// sendBytes limits the bytes that a follower takes from the window at once. More would outgrow the streams' reused buffers.
 	sendBytes = 64 << 10
 	// gatherPerReader times the number of readers is the least time between two sends to a follower that has caught up.
 	// So all followers together get at most 50,000 sends per second, until that time reaches maxGather.

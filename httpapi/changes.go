@@ -14,11 +14,11 @@ func (f *feeds) routes() []edge.Route { return []edge.Route{edge.Get("/changes",
 
 const (
 	typeEvents = "text/event-stream"
-	// headerLastEvent is what a reader of Server-Sent Events resumes with.
+	// headerLastEvent is the header with which a reader of Server-Sent Events resumes.
 	headerLastEvent = "Last-Event-ID"
 	// heartbeatLeast and heartbeatMost bound what a request may ask for.
 	heartbeatLeast, heartbeatMost = time.Second, 5 * time.Minute
-	// proofInterval is how long a feed may continue after its token was revoked.
+	// proofInterval is the maximum time that a feed may continue after its token was revoked.
 	proofInterval = 5 * time.Second
 )
 

@@ -300,8 +300,8 @@ func TestChangesInChunks(t *testing.T) {
 	require.NoError(t, lines.Err())
 }
 
-// What is trimmed before a reader has come to it cuts the reader off: it must not miss that
-// silently.
+// If events are trimmed before a reader has reached them, the reader is disconnected: it must not miss
+// them silently.
 func TestTrimOvertakesReader(t *testing.T) {
 	ts := newReplicaServer(t)
 	f := follow(t, ts.Start(), "")

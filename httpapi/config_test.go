@@ -24,7 +24,7 @@ func TestConfiguration(t *testing.T) {
 	}
 }
 
-// What is a setting here is changed by Rucio's name.
+// A Dapple setting can be changed under the name of Rucio's configuration option.
 func TestConfigurationChangesSettings(t *testing.T) {
 	ts := newSettingsServer(t, kv.NewestFeatureLevel)
 	schema := func() any { return ts.Do("GET", "/config/policy/schema", "").Want(t, 200, "").Value(t) }

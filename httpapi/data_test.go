@@ -22,7 +22,7 @@ func newExchangeServer(t *testing.T, options ...func(*Config)) *testServer {
 	return ts
 }
 
-// What one server exports, another imports, and then it exports the same.
+// A server that imports the export of another server then exports the same document.
 func TestExportIsImportedAsItStands(t *testing.T) {
 	from, to := newExchangeServer(t), newExchangeServer(t)
 	from.play(t, "root", []step{
@@ -66,7 +66,7 @@ func TestImportOfManyKeys(t *testing.T) {
 	ts.Do("POST", "/import", `{"rses": {"A": {}}, "distances": {"A": {"A": {"distance": 1`+ignored.String()+`}}}}`).Want(t, 201, "")
 }
 
-// What is null or missing stays as it is, and a protocol that is new is complete.
+// Fields that are null or missing keep their values, and a new protocol must be complete.
 func TestImportOfHalfAProtocol(t *testing.T) {
 	ts := newExchangeServer(t)
 	protocol := func(rest string) string {

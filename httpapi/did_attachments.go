@@ -181,8 +181,8 @@ func writeFiles(v state.View, st *edge.Stream, scope, name string, long bool, mo
 	return nil
 }
 
-// listArchive answers GET /archives/<scope>/<name>/files. What is no archive, or does not exist,
-// holds no files.
+// listArchive answers GET /archives/<scope>/<name>/files. The list is empty if the DID is not an
+// archive or does not exist.
 func listArchive(req *edge.Request) {
 	scope, name := req.DID()
 	req.ReadRows(func(v state.View, st *edge.Stream) error {

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// guidScans is how many lookups by GUID may run at one time without the index: each reads the metadata of all DIDs.
+// guidScans limits the concurrent lookups by GUID without the index, because each reads the metadata of all DIDs.
 const guidScans = 1
 
 // guidLookups takes turns at looking up files by GUID.

@@ -238,7 +238,7 @@ func (p metadataPlugin) writeMany(v state.View, dids []did.FullName, line func(a
 	return nil
 }
 
-// maxInheritance is how far up metadata is inherited from.
+// maxInheritance is the maximum number of ancestor levels from which metadata is inherited.
 const maxInheritance = 20
 
 // writeInherited writes the metadata of each DID with what its line of first parents adds to it.

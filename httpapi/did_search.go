@@ -103,7 +103,7 @@ func appendCurrent(b []byte, v state.View, d did.Named) ([]byte, error) {
 	return append(rucio.AppendJSONTime(append(b, `, "created_at": `...), d.Created), '}'), nil
 }
 
-// foundForm is how a search lists what it finds.
+// foundForm is the format in which a search lists its results.
 type foundForm byte
 
 const (

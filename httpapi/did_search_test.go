@@ -59,7 +59,7 @@ func TestSearchByWhatDescribesADID(t *testing.T) {
 	ts.Do("GET", "/dids/s/dids/search?is_open=maybe", "").Want(t, 400, "DIDFilterSyntaxError")
 }
 
-// What GET .../meta shows is found by its value, and null by None.
+// Each key that GET .../meta shows can be searched by its value, and a null value by None.
 func TestEveryKeyThatADIDShowsCanBeSearchedFor(t *testing.T) {
 	ts := didServer(t)
 	ts.Do("POST", "/dids/s/full", `{"type": "DATASET", "meta": {"project": "data26", "run_number": 7, "eol_at": "2030-01-01", "transient": true}}`).Want(t, 201, "")

@@ -7,7 +7,7 @@
 // traces. Their tests are here too, because they ask the whole API.
 // Read api.go first: it makes the parts and joins the routes into one table.
 // The packages below do the rest: server takes a request to its handler, auth says who is asking,
-// edge is what a handler does with a request, geo orders replicas by distance, and rucio reads and
+// edge has the operations of a handler, geo orders replicas by distance, and rucio reads and
 // writes the wire format.
 //
 // A handler is a function of an *edge.Request. It checks syntax and limits, then either proposes

@@ -25,13 +25,13 @@ const (
 	algorithm = "/rses/ONE/attr/lfn2pfn_algorithm"
 )
 
-// fixedValues is the inventory of what requests say out of a fixed list: an unknown value of each,
-// how it is refused, and a part of the list that the refusal has.
+// fixedValues is the inventory of the request values that come from a fixed list: an unknown value of
+// each, how it is refused, and a part of the list that the refusal has.
 //
-// What is not here is free: quality-of-service classes, reasons, the names of usage sources and
-// limits, attributes other than lfn2pfn_algorithm (naming_convention decides nothing here), the
-// schemes that protocols are added with, and parameters that do not exist, which are ignored as
-// Rucio does. GET /rses/<rse>/protocols ignores its parameters, as Rucio does too.
+// Values that are not listed here are unrestricted: quality-of-service classes, reasons, the names of
+// usage sources and limits, attributes other than lfn2pfn_algorithm (naming_convention decides nothing
+// here), the schemes that protocols are added with, and parameters that do not exist, which are
+// ignored as Rucio does. GET /rses/<rse>/protocols ignores its parameters, as Rucio does too.
 var fixedValues = [...]struct {
 	method, path, body string
 	status             int

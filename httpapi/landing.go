@@ -27,7 +27,7 @@ var landmarks = [...]landmark{
 
 const landingText = "A replicated catalogue of file replicas that speaks Rucio's REST API."
 
-// landingPage is what / answers, in its two forms.
+// landingPage holds the response to /, as JSON and as HTML.
 type landingPage struct{ json, html []byte }
 
 func (p *landingPage) routes() []edge.Route { return []edge.Route{edge.Get("/", p.show).Public()} }

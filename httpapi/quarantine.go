@@ -66,10 +66,10 @@ type quarantinedAnswer struct {
 	Scope any    `json:"scope"`
 	Name  any    `json:"name"`
 	Bytes uint64 `json:"bytes"`
-	// CreatedAt is when it was quarantined.
+	// CreatedAt is the time at which the file was quarantined.
 	CreatedAt string `json:"created_at"`
-	// PFNs are where to delete it, the preferred one first. There is none while the RSE is not available
-	// for deletions.
+	// PFNs lists the URLs at which to delete the file, the preferred one first. It is empty while the RSE
+	// is not available for deletions.
 	PFNs []string `json:"pfns"`
 	// CreatedMicros is CreatedAt in microseconds, with older_than: a mover leaves a file alone that was modified since.
 	CreatedMicros int64 `json:"created_us,omitempty"`

@@ -66,8 +66,8 @@ func rsesOf(v kv.View, expression string) (map[uint32]string, error) {
 	return names, err
 }
 
-// existenceLines writes the lines of an answer by hand, since there are thousands. What it needs
-// for one it uses again for the next.
+// existenceLines writes the lines of a response by hand, since there are thousands. It reuses its
+// buffers from one line to the next.
 type existenceLines struct {
 	dids   *did.Reader
 	chosen map[uint32]string // names of the RSEs to tell of, by number

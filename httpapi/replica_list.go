@@ -53,7 +53,7 @@ type replicaListing struct {
 	versions bool
 	// times is set where they are to say when replicas last changed.
 	times bool
-	// signedFor is how many seconds the signatures of PFNs at object stores last, 0 for none.
+	// signedFor is the lifetime in seconds of the signatures of PFNs at object stores; 0 for no signatures.
 	signedFor int64
 	// signsByDefault is set if the configuration may replace signedFor: the client has named no time.
 	signsByDefault bool

@@ -122,8 +122,8 @@ func didsOfPFNs(req *edge.Request) {
 	})
 }
 
-// addedAnswer is what became of one item of a registration: the status that it would have been
-// answered with alone.
+// addedAnswer is the outcome of one item of a registration: the status that the item would have
+// received in a request of its own.
 type addedAnswer struct {
 	Scope  string `json:"scope"`
 	Name   string `json:"name"`

@@ -61,8 +61,8 @@ func forged(token, from, to string) string {
 	return strings.Join(parts, ".")
 }
 
-// statusOf is what a request is answered that nothing but the role can refuse, where that is not
-// 2xx.
+// statusOf holds the expected status of a request that passes the role check, for routes where that
+// status is not 2xx.
 var statusOf = map[string]int{
 	"GET /auth/userpass": 401, "GET /auth/x509": 401, "GET /auth/x509/webui": 401, "GET /auth/x509_proxy": 401, // without credentials
 	"GET /auth/oidc": 401, "GET /auth/oidc_redirect": 401, "GET /auth/oidc_code": 401, // without an issuer

@@ -9,7 +9,7 @@ import (
 func TestTransferLimits(t *testing.T) {
 	ts := moverServer(t)
 	const path = "/requests/transfer_limits"
-	// This is what Rucio's client sends.
+	// Rucio's client sends this body.
 	ts.Do("PUT", path, `{"rse_expression": "TWO", "activity": null, "direction": "D", "max_transfers": 0, "volume": null, "deadline": null,
 		"strategy": null, "transfers": null, "waitings": null}`).Want(t, 201, "")
 	require.Empty(t, leased(t, ts, "/transfers/lease", ""))

@@ -43,7 +43,7 @@ func TestRoutesThatRucioHasAlone(t *testing.T) {
 		}
 	}
 	require.Equal(t, writes, ts.Store.Tx.Writes)
-	// What only looks like one of them is a name: encoded, or with another method than Rucio's.
+	// A path that only resembles one of these routes is a name: it is encoded, or has another method than Rucio's.
 	ts.Do("GET", "/dids/s/f0%2Ffollow", "").Want(t, 404, "DataIdentifierNotFound")
 	ts.Do("POST", "/dids/s/x%2Ffollow", `{"type":"DATASET"}`).Want(t, 201, "")
 	ts.Do("GET", "/dids/s/x%2Ffollow", "").Want(t, 200, "")

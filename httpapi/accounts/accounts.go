@@ -27,7 +27,7 @@ func accountRoutes() []edge.Route {
 	}
 }
 
-// accountTimeLayout is how times of accounts are written, unlike any others.
+// accountTimeLayout is the format of account times, which differs from that of all other times.
 const accountTimeLayout = "2006-01-02T15:04:05"
 
 func accountTime(micros int64) any {

@@ -43,6 +43,6 @@ type Limits struct {
 	LoginLifetime time.Duration `name:"login-lifetime" shared:"" default:"168h" help:"How long clients can renew a password login. A value of at most --token-lifetime disables renewal. Set the same value on all nodes."`
 	LoginFailures int           `name:"login-failures" default:"10" help:"Wrong passwords in a row, for one user from one source, before the user is limited to one attempt per --login-interval. After four times as many from one source, this applies to all of its users."`
 	LoginInterval time.Duration `name:"login-interval" default:"6s" help:"Time between attempts after too many wrong passwords."`
-	// Logins is how many logins may wait for their turn at the password check; others get 503.
+	// Logins is the maximum number of logins that may wait for the password check; others get 503.
 	Logins int `kong:"-" default:"32"`
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 )
 
-// What "openssl x509 -subject" prints for one certificate with -nameopt compat and -nameopt rfc2253.
+// The output of "openssl x509 -subject" for one certificate with -nameopt compat and -nameopt rfc2253.
 // Proxies send one of them, so Rucio has one of them.
 const (
 	compatName  = `/C=ES/O=Firm, Inc/SN=Ruiz/GN=Jos\xC3\xA9/serialNumber=12-3/title=Dr/street=Main 1/postalCode=0123/CN=Jos\xC3\xA9 "JR" Ruiz`

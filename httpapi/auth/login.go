@@ -69,7 +69,7 @@ func answerGrant(req *edge.Request, grant *granted) {
 	req.Write(http.StatusOK, edge.TypeBytes, nil)
 }
 
-// granted is what a login gives.
+// granted is the result of a successful login.
 type granted struct {
 	account, token string
 	// expires in microseconds.

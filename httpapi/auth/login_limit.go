@@ -43,12 +43,12 @@ type attempts struct {
 // least recently seen are forgotten.
 const loginKeys = 65536
 
-// waitingLogins is how many logins of one user from one source may wait until others are settled. Each
-// costs its connection. Many jobs of one user start at the same time.
+// waitingLogins is the maximum number of logins of one user from one source that may wait until others
+// are settled. Each costs its connection. Many jobs of one user start at the same time.
 const waitingLogins = 1024
 
-// sourceShare is how many times the failures of one user all users from a source may have before
-// the limit gets strict.
+// sourceShare is the number of failures allowed to all users from one source before the limit gets
+// strict, as a multiple of the number allowed to one user.
 const sourceShare = 4
 
 func newLoginLimit(burst int, interval time.Duration, queue int) (*loginLimit, error) {

@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// exchangesOfOne is how many logins of one source may wait for an issuer.
+// exchangesOfOne is the maximum number of logins from one source that may wait for an issuer.
 const exchangesOfOne = 16
 
 // consoleCookie is that in which package console keeps its token.

@@ -18,12 +18,12 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
-// callbackPath is where an issuer sends browsers back to, as in Rucio.
+// callbackPath is the path to which an issuer redirects browsers, as in Rucio.
 const callbackPath = "/auth/oidc_code"
 
 // oidcClient is the registration of this cluster at an issuer, by which its users log in.
 type oidcClient struct {
-	// name is how users choose the issuer.
+	// name is the name by which users choose the issuer.
 	name       string
 	id, secret string
 	// base is the URL of the API that browsers reach, without a slash at its end.

@@ -16,13 +16,13 @@ import (
 const (
 	// issuerTimeout bounds every question to an issuer.
 	issuerTimeout = 5 * time.Second
-	// issuerRetry is how long an issuer that did not answer is left alone, so that its failure does
-	// not hold up requests.
+	// issuerRetry is the delay before an issuer that did not respond is asked again, so that its failure
+	// does not hold up requests.
 	issuerRetry = 10 * time.Second
-	// keysFresh is how long keys are used before the issuer is asked again. A key that it withdraws is
-	// trusted for so much longer; the profile of the WLCG allows 6 hours, and asks for 1 at least.
+	// keysFresh is the time for which keys are cached before the issuer is asked again. A withdrawn key
+	// stays trusted for up to this time. The WLCG profile allows 1 to 6 hours.
 	keysFresh = time.Hour
-	// keysStale is how long the keys of an issuer that does not answer are used.
+	// keysStale is the maximum time for which cached keys are used while their issuer does not respond.
 	keysStale = 48 * time.Hour
 )
 

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// keyFetches is how many times in a row the keys of an issuer may be fetched, keyInterval how
-	// often after that. Forged tokens with unknown keys then cause few requests to the issuer, and a
-	// changed key is still found soon.
+	// keyFetches is the number of times in a row that an issuer's keys may be fetched. After that, one
+	// fetch per keyInterval is allowed. Forged tokens with unknown keys then cause few requests to the
+	// issuer, and a changed key is still found soon.
 	keyFetches  = 4
 	keyInterval = 10 * time.Second
 	// issuerAnswer bounds what is read of an issuer's answer.

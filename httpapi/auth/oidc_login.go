@@ -51,7 +51,7 @@ const (
 	stageDone     stage = "done"      // the code for the user's client
 )
 
-// loginTime is how long each stage of a login may take. Rucio's client polls for three minutes.
+// loginTime is the time limit for each stage of a login. Rucio's client polls for three minutes.
 const loginTime = 5 * time.Minute
 
 // seal encrypts a login for the nodes of this cluster.

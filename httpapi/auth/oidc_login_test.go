@@ -26,7 +26,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testissuer"
 )
 
-// site is where the browsers of these tests reach the API.
+// site is the URL at which the browsers of these tests reach the API.
 const site = "https://catalogue.test"
 
 // issuerLogins is a server whose users log in at an issuer. u1 is joe.

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// loginPage is what the user of a login at an issuer sees.
+// loginPage holds the content of the page that a user sees during a login at an issuer.
 type loginPage struct {
 	Title, Text string
 	// Code is to be copied, "" for none.

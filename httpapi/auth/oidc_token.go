@@ -32,8 +32,8 @@ func refused(format string, args ...any) error {
 	return command.Errorf(command.CodeCannotAuthenticate, "Cannot authenticate: "+format, args...)
 }
 
-// clockLeeway is how far the clock of an issuer may be ahead of this node's. If the tokens of an
-// account were revoked, a token counts as issued that much earlier, so that none survives.
+// clockLeeway is the maximum time by which the clock of an issuer may be ahead of this node's. If the
+// tokens of an account were revoked, a token counts as issued that much earlier, so that none survives.
 const clockLeeway = 30 * time.Second
 
 // verifyOIDC checks a token against the keys of an issuer that the operator trusts, and its times.

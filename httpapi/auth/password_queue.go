@@ -20,8 +20,8 @@ type passwordQueue struct {
 	left    atomic.Pointer[chan struct{}] // closed when a client gives a place back
 }
 
-// hashPlaces is how many new passwords may wait to be hashed: administrators alone make them, one
-// by one.
+// hashPlaces is the maximum number of new passwords that may wait to be hashed. Only administrators
+// create passwords, one at a time.
 const hashPlaces = 8
 
 // newPasswordQueue returns a queue that lets one request per two cores run, and as many as places

@@ -21,7 +21,7 @@ type Service struct {
 	scopes     []string // that tokens of issuers must have
 	clients    []*oidcClient
 	exchanges  *edge.Shares // logins that wait for an issuer, by source
-	// passwordLength is how many characters a new password must have.
+	// passwordLength is the minimum number of characters in a new password.
 	passwordLength int
 	logins         *prometheus.CounterVec
 	// ignoredCertificate logs once that a proxy's word about a certificate does not count.

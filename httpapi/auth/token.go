@@ -19,7 +19,7 @@ import (
 // tokenIssuer is the iss claim.
 const tokenIssuer = "dapple"
 
-// claims are what a token says: a JWT signed by Ed25519 with a key of the cluster, named by kid.
+// claims holds the content of a token, which is a JWT signed by Ed25519 with a key of the cluster, named by kid.
 type claims struct {
 	jwt.RegisteredClaims        // iss, sub (the account), aud (the cluster's id), iat, exp, jti
 	Identity             string `json:"identity"`
@@ -38,7 +38,7 @@ type claims struct {
 	validIn atomic.Uint64
 	// key signed the token.
 	key string
-	// principal is who the token speaks for, shared by all requests with it.
+	// principal is the caller that the token authenticates. All requests with the token share it.
 	principal *edge.Principal
 }
 
@@ -50,7 +50,7 @@ type tokens struct {
 	lifetime time.Duration
 	// oidcLifetime is that of tokens for logins at issuers.
 	oidcLifetime time.Duration
-	// loginLifetime is how long a login with a password can be renewed.
+	// loginLifetime is the time for which a login with a password can be renewed.
 	loginLifetime time.Duration
 	parser        *jwt.Parser
 	now           func() time.Time

@@ -19,8 +19,8 @@ func (t *tokens) expiry(now time.Time, of account.IdentityType) time.Time {
 	return now.Add(lifetime).Truncate(time.Second)
 }
 
-// issueLeeway is how far in the future a token may have been issued. A higher value accepts tokens
-// from clocks that are further ahead, which then live that much too long.
+// issueLeeway is the maximum time by which a token's issue time may lie in the future. A higher value
+// accepts tokens from clocks that are further ahead, which then live that much too long.
 const issueLeeway = 15 * time.Minute
 
 // fromTheFuture reports whether a token was issued by a clock that was far ahead. A node that starts

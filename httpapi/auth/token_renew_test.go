@@ -41,7 +41,7 @@ func TestRenewedLogin(t *testing.T) {
 	ts.Do("POST", "/auth/revoke", `{"token":"`+first+`"}`, apitest.Bearing(ts.Token("joe"))).Want(t, 400, "ValueError")
 }
 
-// What ends a token ends all that renewed it, whichever of them was revoked.
+// Revoking any token in a chain of renewals invalidates all tokens of the chain.
 func TestRenewedTokensEndTogether(t *testing.T) {
 	for name, end := range map[string]func(ts *loginServer, first, last string){
 		"the last revoked": func(ts *loginServer, _, last string) {

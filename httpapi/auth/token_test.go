@@ -102,8 +102,8 @@ func TestATokenEnds(t *testing.T) {
 	ts.Do("GET", "/auth/validate", "", apitest.Bearing(token)).Want(t, 401, "CannotAuthenticate")
 }
 
-// What the catalogue says about a token counts from the moment that it is applied, also for a token
-// that was seen before.
+// A change in the catalogue affects a token as soon as it is applied, even a token that was seen
+// before.
 func TestTokenIsRevokedWithItsAccount(t *testing.T) {
 	suspended, active := "SUSPENDED", "ACTIVE"
 	removal := &command.DeleteIdentity{Account: "joe", Type: "USERPASS", Identity: "ddmlab"}

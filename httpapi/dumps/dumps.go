@@ -12,8 +12,8 @@ import (
 // typeReplicas is the content type of a dump of replicas.
 const typeReplicas = "text/tab-separated-values"
 
-// flushFiles is how many files a dump reads at most before it sends something. A client and the
-// proxies before it then see that it is alive, even if an RSE has few of the files.
+// flushFiles is the maximum number of files that a dump reads before it sends something. A client and
+// the proxies before it then see that it is alive, even if an RSE has few of the files.
 const flushFiles = 100_000
 
 // Routes returns the routes of dumps.

@@ -6,13 +6,13 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Principal is who makes a request.
+// Principal identifies the authenticated caller of a request.
 type Principal struct {
 	// Account is the one that the request acts for.
 	Account string
 	// Identity proved itself at login.
 	Identity string
-	// Expires is when the token ends.
+	// Expires is the expiry time of the token.
 	Expires time.Time
 }
 

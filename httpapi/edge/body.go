@@ -63,8 +63,8 @@ func (req *Request) DecodeList(what string, limit int) (items []rucio.Object, ok
 	return items, true
 }
 
-// firstBuffer is how much of a body is reserved before the first byte has come: a client is charged
-// for what it sends and not for what it announces. A body of unknown length is mostly a small one.
+// firstBuffer is the number of bytes reserved for a body before its first byte arrives: a client is
+// charged for what it sends and not for what it announces. A body of unknown length is mostly a small one.
 const firstBuffer, firstUnknown = 64 << 10, 4 << 10
 
 // ReadBody reads the whole body within the limits on its size, its speed and the memory of all
@@ -142,8 +142,8 @@ func (req *Request) bodyTooLarge(limit int64) error {
 	return command.Errorf(command.CodeBodyTooLarge, "the body is over the limit of %d bytes%s", limit, setting)
 }
 
-// bodyRate is how many bytes of a body must arrive per second, on average over each Limits.Stall.
-// Slower links are rare; a client that sends a byte now and then holds memory for nothing.
+// bodyRate is the minimum number of body bytes that must arrive per second, on average over each
+// Limits.Stall. Slower links are rare; a client that sends a byte now and then holds memory for nothing.
 const bodyRate = 16 << 10
 
 // bodyProgress watches how fast a body arrives.

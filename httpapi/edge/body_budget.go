@@ -138,8 +138,8 @@ func (req *Request) holdCommand(size int64) error {
 	return req.holdBody(size - req.body.bytes)
 }
 
-// CountedBody returns the body for a handler beside the API. What is read from it counts as the bodies of the API do,
-// until ReleaseBody. Beyond a limit, reading returns a LimitError.
+// CountedBody returns the body for a handler beside the API. Bytes read from it count against the same
+// limits as API bodies, until ReleaseBody. Beyond a limit, reading returns a LimitError.
 func (req *Request) CountedBody() io.ReadCloser { return &countedBody{req.Request.Body, req} }
 
 type countedBody struct {
@@ -147,7 +147,7 @@ type countedBody struct {
 	req *Request
 }
 
-// formCopies is how many times a form is in memory: as it came, decoded, and in the request to the API.
+// formCopies is the number of copies of a form in memory: as received, decoded, and in the request to the API.
 const formCopies = 3
 
 func (b *countedBody) Read(p []byte) (int, error) {

@@ -66,7 +66,7 @@ func TestOneClientCannotUseAllBodyMemory(t *testing.T) {
 	require.EqualValues(t, cap(answers)-1, apitest.CounterValue(t, ts.registry, "dapple_http_limit_refusals_total", "limit", "bodies_share"))
 }
 
-// What a body is charged is close to what has come and far from what is announced.
+// The memory charged for a body is close to the bytes received, and far from the announced length.
 func TestBodyIsChargedAsItGrows(t *testing.T) {
 	const size = 64 << 20
 	ts := writeServer(t, Limits{Stall: time.Hour, BodyTime: time.Hour})

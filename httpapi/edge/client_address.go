@@ -40,8 +40,8 @@ func (req *Request) Secure() bool {
 }
 
 // forwarded returns the addresses that the proxies before this node have noted, the client's own
-// first, with commas between them. What stands before the note of a trusted proxy the client may
-// have made up.
+// first, with commas between them. The client may have forged any address before the entry of a
+// trusted proxy.
 func (req *Request) forwarded() string {
 	return strings.Join(req.Request.Header.Values("X-Forwarded-For"), ",")
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/settings"
 )
 
-// Config is what a Node and its server are made of. Node, ClusterID, Proposer, Reader and Freshness are required.
+// Config configures a Node and its server. Node, ClusterID, Proposer, Reader and Freshness are required.
 type Config struct {
 	// Node is the stable name of this node; every answer carries it.
 	Node string
@@ -86,11 +86,11 @@ type Limits struct {
 	// HeaderBytes is the largest request header, ReadHeader the time for it to arrive.
 	HeaderBytes int           `kong:"-" default:"65536"`
 	ReadHeader  time.Duration `kong:"-" default:"10s"`
-	// Idle is how long a connection may be silent between requests.
+	// Idle is the maximum time that a connection may be silent between requests.
 	Idle time.Duration `kong:"-" default:"120s"`
-	// Refusal is how long a write is delayed before it is refused because of overload, with a jitter of
-	// half of it. Without the delay, clients that retry at once use as much CPU as those that are served.
-	// A long read waits as long for a place.
+	// Refusal is the delay before a write is refused because of overload, with a jitter of half the delay.
+	// Without the delay, clients that retry at once use as much CPU as those that are served. A long read
+	// waits as long for a slot.
 	Refusal time.Duration `kong:"-" default:"1s"`
 }
 

@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// refusedBurst is how many writes in a row an account may have refused for lack of permission
-	// before the limit engages. A higher value spares a client that tries a long list of names, and
-	// lets a hostile one add more to the log.
+	// refusedBurst is the number of an account's writes in a row that may be refused for lack of
+	// permission before the limit engages. A higher value spares a client that tries a long list of names,
+	// and lets a hostile one add more to the log.
 	refusedBurst = 100
-	// refusedInterval is how often such an account may try again.
+	// refusedInterval is the interval at which such an account may try again.
 	refusedInterval = time.Second
 	// refusedAccounts bounds how many accounts are remembered; the least recently refused are
 	// forgotten.

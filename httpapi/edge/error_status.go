@@ -32,7 +32,7 @@ func (r errorRow) pause() string {
 const (
 	classBusy   = "ResourceTemporaryUnavailable"
 	classTooBig = "InvalidRequest"
-	// classInternal is what clients make of any class that they do not know.
+	// classInternal is the exception class that clients fall back to for any class that they do not know.
 	classInternal    = "RucioException"
 	classUnsupported = "UnsupportedOperation"
 )

@@ -30,8 +30,8 @@ const (
 	limitSlowRead  Limit = "slow_read"        // time in which a client takes a long answer
 )
 
-// anonymousWaits is how many requests of one source may wait for the state before it is known whose
-// they are: logins, and tokens with a key that has not come to this node yet.
+// anonymousWaits is the maximum number of unauthenticated requests from one source that may wait for
+// the state: logins, and tokens with a key that has not come to this node yet.
 const anonymousWaits = 64
 
 // LimitError is a refusal by a limit. It is answered as CodeOverloaded with a Retry-After.

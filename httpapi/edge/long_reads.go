@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// answerRate is how many bytes per second a client must take of a long answer, on average over
-	// Limits.Stall, if others lack a place.
+	// answerRate is the minimum number of bytes per second that a client must read of a long response, on
+	// average over Limits.Stall, if other reads lack a slot.
 	answerRate = 16 << 10
 	// maxPause bounds what Retry-After says, since a place may be free sooner than reads end on average.
 	maxPause = 30 * time.Second

@@ -17,7 +17,7 @@ const (
 
 // Metrics are those of requests. Labels have few values: route is the template, never the path.
 type Metrics struct {
-	// InFlight is how many requests are being handled.
+	// InFlight is the number of requests that are being handled.
 	InFlight prometheus.Gauge
 	// Reads counts reads by level and outcome.
 	Reads *prometheus.CounterVec

@@ -44,7 +44,7 @@ type page struct {
 	// size is the number of lines, 0 for all.
 	size  int
 	after listPlace
-	// until is when a search ends the page although it has room for more lines, zero for never.
+	// until is the time at which a search ends the page even if it is not full; zero for never.
 	until time.Time
 	// given is set where the request brings a cursor, print the fingerprint in it.
 	given bool
@@ -60,9 +60,9 @@ var ErrPageFull = errors.New("the page is full")
 // errPlaceGone refuses a cursor whose place the list does not have.
 var errPlaceGone = command.Errorf(command.CodeInvalidValue, "what '%s' stands after is no longer in the list: begin again", queryAfter)
 
-// listPlace is where a list stands after a line: the keys at which the scans of the store stand,
-// the outermost first, or for a line that came from none what tells it from others and how often
-// that had come.
+// listPlace is the position of a list after a line: the current keys of the store's scans, the
+// outermost first. For a line that came from no scan, it is a value that identifies the line, and the
+// number of times that this value has occurred.
 type listPlace struct {
 	keys  [][]byte
 	line  []byte
@@ -315,7 +315,7 @@ func (g *PageFilter) take(id []byte, gathered int) (bool, error) {
 	return true, nil
 }
 
-// end is what a query's error comes to, with the cursor of the next page in the header.
+// end maps a query's error to the error of the page. If the page is full, it puts the next page's cursor in the header.
 func (g *PageFilter) end(req *Request, err error) error {
 	switch {
 	case errors.Is(err, ErrPageFull):

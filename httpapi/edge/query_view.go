@@ -10,8 +10,7 @@ import (
 )
 
 const (
-	// queryCheck is how many reads of the store a query makes before it looks whether it is to go
-	// on.
+	// queryCheck is the number of store reads after which a query checks whether it should continue.
 	queryCheck = 256
 	// lineTime is the time that a line of the answer gives back to its query, up to the limit.
 	lineTime = 5 * time.Millisecond

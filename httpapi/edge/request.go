@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// Gin is what gin knows of a request. Request embeds it under this name, which leaves Context to
-// the method.
+// Gin is gin's context of a request. Request embeds it under this name, so that the name Context stays
+// free for a method.
 type Gin = gin.Context
 
 // Request is one request as its handler gets it. Package server fills in the exported fields before
@@ -24,7 +24,7 @@ type Request struct {
 	Node *Node
 	// Route is the row of the table that the request goes to, nil where there is none.
 	Route *Route
-	// Principal is who makes the request, nil on public routes.
+	// Principal is the caller of the request; nil on public routes.
 	Principal *Principal
 
 	// wanted is the part of a list that the request asks for, nil for the whole.
@@ -38,7 +38,7 @@ type Request struct {
 	fields rucio.Fields // see Fields
 	// bodyEnded is set when the body is read to its end, or broke off.
 	bodyEnded bool
-	// maxKeys is how many keys the body may have, 0 for rucio.MaxKeys.
+	// maxKeys is the maximum number of keys in the body; 0 for rucio.MaxKeys.
 	maxKeys int
 	// digest is the SHA-256 of the body, nil where no fingerprint is made of it.
 	digest []byte

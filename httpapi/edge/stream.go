@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// streamBuffer is how much of an answer is gathered before it is sent.
+// streamBuffer is the number of response bytes that are buffered before they are sent.
 const streamBuffer = 64 << 10
 
 // streamBuffers keeps buffers for the next answer.
@@ -54,7 +54,7 @@ type Stream struct {
 	gather *PageFilter
 	// query is the view that the lines come from, nil if its time is not limited.
 	query *QueryView
-	// count is how many lines were put.
+	// count is the number of lines written so far.
 	count int
 	// encoder compresses into packed what is sent, nil where the client does not want that.
 	encoder compressor

@@ -11,13 +11,13 @@ import (
 const (
 	// workPause is the shortest time between two proposals of a write that apply refuses for the share of its account.
 	workPause = 20 * time.Millisecond
-	// workCalm is how long the writes of an account go one at a time after it has paid. If apply refuses none of them
-	// in that time, the account is within its share.
+	// workCalm is the time for which an account's writes still run one at a time after its wait has ended.
+	// If apply refuses none of them in that time, the account is within its share.
 	workCalm = time.Second
 
 	// heavyBody is the size from which the bodies of an account's writes take turns.
 	heavyBody = 16 << 10
-	// heavyTurns is how many turns an account has at a node. A write needs one for each turnBytes, or all of them.
+	// heavyTurns is the number of turns per account at a node. A write needs one per turnBytes, up to all of them.
 	heavyTurns, turnBytes = 64, 64 << 10
 )
 

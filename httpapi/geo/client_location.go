@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// Client is what is known about the location of a client.
+// Client holds the available information about the location of a client.
 type Client struct {
 	// Site is the value of the attribute "site" of the RSEs near the client, "" where unknown.
 	Site string

@@ -39,7 +39,7 @@ type Places struct {
 	hosts map[string]hostPlace
 }
 
-// hostPlace is what was found out about a host, and until when that holds.
+// hostPlace is the cached location of a host, with its expiry time.
 type hostPlace struct {
 	place coordinates
 	known bool
@@ -47,8 +47,8 @@ type hostPlace struct {
 }
 
 const (
-	// placeLifetime is how long a host's place is remembered, missingLifetime that there is none,
-	// or that it is being asked for.
+	// placeLifetime is the time for which a host's location is cached. missingLifetime applies instead if
+	// the host has no known location, or while the lookup is in progress.
 	placeLifetime   = time.Hour
 	missingLifetime = time.Minute
 	// mostPlaces bounds the memory: hosts are those of protocols, of which there are fewer.

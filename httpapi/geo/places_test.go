@@ -50,7 +50,7 @@ func TestPlacesOfHosts(t *testing.T) {
 	}
 	require.Equal(t, map[string]int{"ge.example": 1, "jp.example": 1, "dark.example": 1, "nowhere.example": 1, "": 1}, resolver.Asked)
 
-	// What is missing is asked for again soon, what is known later.
+	// An unknown location is looked up again soon, and a known one later.
 	now = now.Add(missingLifetime)
 	for _, host := range []string{"ge.example", "nowhere.example"} {
 		p.ofHost(ctx, host)

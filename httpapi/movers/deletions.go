@@ -32,7 +32,7 @@ type deletionAnswer struct {
 	Trash string `json:"trash"`
 	// UnchangedSince is the log time after which nothing should have modified the file, in microseconds.
 	UnchangedSince int64 `json:"unchanged_since"`
-	// NeverArrivedSince is when a replica was requested that has never been available.
+	// NeverArrivedSince is the time at which the replica was requested, if it has never been available.
 	NeverArrivedSince int64           `json:"never_arrived_since,omitempty"`
 	SharedWith        string          `json:"shared_with,omitempty"`
 	Survivor          *survivorAnswer `json:"survivor,omitempty"`
@@ -87,7 +87,7 @@ func reportDeletions(req *edge.Request) {
 	req.ProposeEmpty(command.TypeReportDeletions, &command.ReportDeletions{Reports: readReports(req)})
 }
 
-// maxPaths is how many PFNs one request may ask for.
+// maxPaths is the maximum number of PFNs that one request may ask for.
 const maxPaths = 1000
 
 // pathAnswer is a replica whose file has a PFN.

@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// defaultJobs is how many jobs a lease has if the request does not say it.
+	// defaultJobs is the maximum number of jobs in a lease if the request gives no limit.
 	defaultJobs = 100
-	// defaultSeconds is how long a lease lasts if the request does not say it. If a mover dies,
-	// its jobs stay locked for this long.
+	// defaultSeconds is the duration of a lease if the request gives none. If a mover dies, its jobs stay
+	// locked for this long.
 	defaultSeconds = 600
 )
 
@@ -40,7 +40,7 @@ type jobAnswer struct {
 	Bytes   uint64 `json:"bytes"`
 	Adler32 any    `json:"adler32"`
 	MD5     any    `json:"md5"`
-	// PFNs are where to write the copy, or what to delete, the preferred one first.
+	// PFNs lists the URLs to write the copy to, or to delete, the preferred one first.
 	PFNs []string `json:"pfns"`
 }
 
@@ -52,7 +52,7 @@ func newJobAnswer(job *command.Job, file *did.DID, pfns []string) jobAnswer {
 	}
 }
 
-// leaseBody is what a mover asks for.
+// leaseBody holds the parameters of a mover's lease request.
 type leaseBody struct {
 	expression     string
 	limit, seconds uint32

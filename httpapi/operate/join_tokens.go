@@ -15,7 +15,7 @@ func (o *Operator) joinTokenRoutes() []edge.Route {
 	return []edge.Route{edge.Post("/cluster/join-tokens", o.addJoinToken)}
 }
 
-// joinTokenLifetime is how many seconds a join token is good if the request names no lifetime.
+// joinTokenLifetime is the lifetime of a join token in seconds if the request gives none.
 const joinTokenLifetime = 3600
 
 // addJoinToken makes a token that lets one new member join. A client that sends the digest of a

@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// Config is what operators see and change. All of it is required.
+// Config holds the dependencies of the endpoints for operators. All fields are required.
 type Config struct {
 	Cluster Cluster
 	// StateDigest waits until this node has digested its state as of the entry at index and returns the

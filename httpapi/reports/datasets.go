@@ -25,7 +25,7 @@ func part(req *edge.Request) (report.Part, error) {
 // partAnswer is one part of a report.
 type partAnswer[T any] struct {
 	Rows []T `json:"rows"`
-	// Read is how many datasets the part has read.
+	// Read is the number of datasets that were read for this part.
 	Read int `json:"datasets_read"`
 	// Next is the parameter from of the next part, nil if this was the last one.
 	Next *string `json:"next"`

@@ -29,7 +29,7 @@ func Routes() []edge.Route {
 	}
 }
 
-// defaultWeeks is how many weeks a report has if the request does not say it.
+// defaultWeeks is the number of weeks in a report if the request gives none.
 const defaultWeeks = 12
 
 // selectedRSEs returns the RSEs of the parameter rse_expression, or all RSEs, if there are any.

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// shownLinks is how many links have metrics, those that copied most.
+	// shownLinks is the number of links that have metrics. The links that copied most are chosen.
 	shownLinks = 20
-	// linkPause is how long the metrics of links stay as they are. Reading the traffic takes at most 1/linkShare of the time.
+	// linkPause is the minimum time for which link metrics are cached. Reading the traffic takes at most 1/linkShare of the time.
 	linkPause = time.Minute
 	linkShare = 100
 )
@@ -32,7 +32,7 @@ type TransferMetrics struct {
 	stale time.Time // when links are read again
 }
 
-// busyLink is what was copied between two RSEs in the last day.
+// busyLink sums up the copies between two RSEs in the last day.
 type busyLink struct {
 	transfer.Link
 	bytes, failed uint64

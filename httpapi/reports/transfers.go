@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// lastDay is what movers did in the last 24 hours.
+// lastDay sums up the work of movers in the last 24 hours.
 type lastDay struct {
 	Files    uint64            `json:"files"`
 	Bytes    uint64            `json:"bytes"`
@@ -28,7 +28,7 @@ func newLastDay(d *transfer.Day) lastDay {
 	return day
 }
 
-// transfersLine is how the copies to an RSE get on.
+// transfersLine describes the progress of the copies to an RSE.
 type transfersLine struct {
 	RSE     string `json:"rse"`
 	Waiting uint64 `json:"waiting"`

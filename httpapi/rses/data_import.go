@@ -85,7 +85,7 @@ func importSteps(c *command.Import, limit int) ([]*command.Import, error) {
 	return steps, nil
 }
 
-// plannedChange is what an import would change, with the keys of the change feed.
+// plannedChange describes one change that an import would make, with the keys of the change feed.
 type plannedChange struct {
 	Kind  string          `json:"kind"`
 	Name  string          `json:"name,omitempty"`

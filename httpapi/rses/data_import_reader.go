@@ -17,15 +17,15 @@ import (
 )
 
 const (
-	// distancesPerItem is how many distances a document may have for each item of Limits.Items.
+	// distancesPerItem is the number of distances that a document may have for each item of Limits.Items.
 	distancesPerItem = 32
 	// maxImportedKeys bounds the keys of a document. An export has 7 for each distance, so one of 64 MB, which is the
 	// default of Limits.Body, has fewer.
 	maxImportedKeys = 4 * rucio.MaxKeys
 )
 
-// importReader makes a command of a document, and collects its mistakes. What is missing or null is left as it
-// is. Keys of RSEs that it does not know, such as created_at, are ignored.
+// importReader makes a command of a document, and collects its mistakes. Fields that are missing or
+// null keep their values. Keys of RSEs that it does not know, such as created_at, are ignored.
 type importReader struct {
 	req       *edge.Request
 	logins    *auth.ImportedLogins

@@ -20,7 +20,7 @@ func distanceRoutes() []edge.Route {
 	}
 }
 
-// distanceAnswer is how far it is from one RSE to another. Older clients call the distance ranking.
+// distanceAnswer holds the distance from one RSE to another. Older clients call the distance ranking.
 type distanceAnswer struct {
 	SourceID      string `json:"src_rse_id"`
 	DestinationID string `json:"dest_rse_id"`

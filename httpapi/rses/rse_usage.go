@@ -23,7 +23,7 @@ func usageRoutes() []edge.Route {
 	}
 }
 
-// usageAnswer is what one source says about the space of an RSE.
+// usageAnswer is the space usage of an RSE according to one source.
 type usageAnswer struct {
 	RSEID   string  `json:"rse_id"`
 	RSE     string  `json:"rse"`
@@ -80,7 +80,7 @@ func getRSEUsage(req *edge.Request) {
 	})
 }
 
-// countedUsage is what the catalogue itself counts, exactly.
+// countedUsage returns the exact usage of an RSE from the catalogue's own counters.
 func countedUsage(v state.View, r *rse.RSE) (usageAnswer, error) {
 	held, err := rse.GetCounters(v, r.ID)
 	if err != nil {

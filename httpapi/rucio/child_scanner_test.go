@@ -20,7 +20,7 @@ var childLists = []struct {
 	raw           string
 	strict, loose bool
 }{
-	// What is usual.
+	// Common input.
 	{`[]`, true, true},
 	{` [ ] `, true, true},
 	{`[{"scope":"s","name":"a"}]`, true, true},
@@ -80,7 +80,7 @@ var childLists = []struct {
 	{`[{"scope":"s","name":"-a"}]`, true, true},
 	{`[{"scope":"s","name":"` + strings.Repeat("n", names.MaxNameBytes+1) + `"}]`, false, false},
 	{`[{"scope":"` + strings.Repeat("s", names.MaxNameBytes+1) + `","name":"a"}]`, false, false},
-	// What is missing.
+	// Missing fields.
 	{`[{}]`, false, false},
 	{`[{"scope":"s"}]`, false, false},
 	{`[{"name":"a"}]`, false, false},
@@ -125,7 +125,7 @@ var childLists = []struct {
 	{`[{"scope":"s"},` + strings.Repeat(`{"scope":"s","name":"a"},`, 4) + `7]`, false, false},
 }
 
-// listLimit is how many items the lists above may have.
+// listLimit is the maximum number of items in the lists above.
 const listLimit = 4
 
 // Children are read as encoding/json reads them, with the same refusals, whether or not the scanner
@@ -300,7 +300,7 @@ func BenchmarkDecodeChildren(b *testing.B) {
 	}
 }
 
-// BenchmarkDecodeChildrenByEncodingJSON is what the unusual list costs.
+// BenchmarkDecodeChildrenByEncodingJSON measures the cost of decoding an unusual list.
 func BenchmarkDecodeChildrenByEncodingJSON(b *testing.B) {
 	raw := childrenBody(1000)
 	b.SetBytes(int64(len(raw)))

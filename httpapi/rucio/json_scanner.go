@@ -18,7 +18,7 @@ type jsonScanner struct {
 	b   []byte
 	at  int
 	bad bool
-	// depth is how many objects and arrays are open.
+	// depth is the number of open objects and arrays.
 	depth int
 }
 

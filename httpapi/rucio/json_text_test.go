@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// encoded is what encoding/json makes of a string.
+// encoded returns a string as encoding/json encodes it.
 func encoded(t *testing.T, s string) string {
 	t.Helper()
 	var b bytes.Buffer

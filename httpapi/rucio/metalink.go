@@ -79,7 +79,7 @@ func (e *MetalinkEncoder) appendURL(b []byte, p *query.ListedPFN, priority int) 
 	return append(b, "</url>\n"...)
 }
 
-// appendXML appends text for an element or an attribute. What XML cannot hold is left out.
+// appendXML appends text for an element or an attribute. Characters that XML cannot represent are omitted.
 func appendXML(b []byte, text string) []byte {
 	if !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r == '&' || r == '<' || r == '>' || r == '"' || r >= 0xfffd }) {
 		return append(b, text...)

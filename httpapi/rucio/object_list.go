@@ -22,8 +22,8 @@ func ObjectsOfBody(raw []byte, kind, what string, limit int) ([]Object, error) {
 	return DecodeItems[Object](raw, what, limit)
 }
 
-// objectsOf splits a list of objects in one pass without reflection. What is not so simple is left
-// to DecodeItems, which has the words of the refusals.
+// objectsOf splits a list of objects in one pass without reflection. It leaves any other input to
+// DecodeItems, which produces the error messages.
 func objectsOf(raw json.RawMessage, what string, limit int) ([]Object, error) {
 	if items, ok := scanObjects(raw, limit); ok {
 		return items, nil

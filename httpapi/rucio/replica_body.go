@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// itemChunk is how many files are made room for at once at most. The first are made room for one by
-// one: most registrations have one.
+// itemChunk is the maximum number of files that are allocated at once. The first files are allocated
+// one by one, because most registrations have only one.
 const itemChunk = 128
 
 // ReadAddReplicas makes the command of a registration: an RSE and at most limit files.

@@ -22,7 +22,7 @@ var bodySeeds = []string{
 	"{\"\xff\": 1}", `{"a" : 1 , "b":[ ] } `, `{"a":1,}`, `nul`, `{"a":tru}`, `{"a":+1}`, "{\"a\":\"\u00e9\u2028\"}",
 }
 
-// What the scanner takes for JSON is what encoding/json takes for JSON, and both read the same.
+// The scanner and encoding/json accept the same inputs as JSON, and read the same values.
 func FuzzScanObject(f *testing.F) {
 	for _, seed := range bodySeeds {
 		f.Add([]byte(seed))

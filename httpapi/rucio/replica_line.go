@@ -48,7 +48,7 @@ func (e *ReplicaEncoder) Close() {
 	replicaEncoders.Put(e)
 }
 
-// span is where something stands in a buffer.
+// span is a range of bytes in a buffer.
 type span struct{ from, to int }
 
 // shown returns the PFNs within the limit.

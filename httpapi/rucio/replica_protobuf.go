@@ -15,7 +15,7 @@ const (
 
 // ProtobufEncoder writes files with their replicas as messages of Protocol Buffers, each behind its length.
 type ProtobufEncoder struct {
-	// Limit is how many PFNs of a file get a priority, -1 for all.
+	// Limit is the number of a file's PFNs that get a priority, -1 for all.
 	Limit int
 	// Versions and Times are set if those of the replicas were asked for.
 	Versions, Times bool

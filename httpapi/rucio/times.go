@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// TimeLayout is how the API writes times, always in UTC.
+// TimeLayout is the format of times in the API, always in UTC.
 const TimeLayout = "Mon, 02 Jan 2006 15:04:05 UTC"
 
 // appendTime appends a log time, microseconds since 1970, as the API writes it, without quotes.

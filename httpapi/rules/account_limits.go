@@ -50,8 +50,8 @@ func deleteLimit(req *edge.Request) {
 	req.ProposeEmpty(command.TypeDeleteAccountLimit, unset)
 }
 
-// endless is how answers show a limit without bound. Rucio writes Infinity, which is not JSON. Python
-// and JavaScript read this number as infinity too.
+// endless is the value that responses use for an unbounded limit. Rucio writes Infinity, which is not
+// JSON. Python and JavaScript read this number as infinity too.
 const endless = "1e999"
 
 func shownLimit(bytes int64) any {

@@ -26,14 +26,14 @@ func usageRoutes() []edge.Route {
 	}
 }
 
-// localUsage is what an account locks at an RSE.
+// localUsage is the amount of data that an account locks at an RSE.
 type localUsage struct {
 	RSEID string `json:"rse_id"`
 	RSE   string `json:"rse"`
 	usage
 }
 
-// globalUsage is what an account locks at all RSEs of an expression together.
+// globalUsage is the amount of data that an account locks at all RSEs of an expression together.
 type globalUsage struct {
 	Expression string `json:"rse_expression"`
 	usage
@@ -222,7 +222,7 @@ func listUsageHistory(req *edge.Request) {
 	})
 }
 
-// holderUsage is what one account locks at an RSE.
+// holderUsage is the amount of data that one account locks at an RSE.
 type holderUsage struct {
 	RSEID   string `json:"rse_id"`
 	RSE     string `json:"rse"`
@@ -258,7 +258,7 @@ func listHolders(req *edge.Request) {
 	})
 }
 
-// AccountShare is what the rules of an account lock of what is at an RSE.
+// AccountShare is the share of an RSE's data that the rules of an account lock.
 type AccountShare struct {
 	Account string  `json:"account"`
 	Used    uint64  `json:"used"`

@@ -57,7 +57,7 @@ func (o *obstacles) appendTo(b []byte, r *rule.Rule, until time.Time) ([]byte, e
 	return append(b, ']'), nil
 }
 
-// maxObstacles is how many reasons a rule shows, and maxWaiting at how many copies it looks: most wait for the same reason.
+// maxObstacles limits the reasons that a rule shows, and maxWaiting the copies that are examined: most wait for the same reason.
 const maxObstacles, maxWaiting = 5, 200
 
 // ofRule returns why copies of a rule wait, each reason once, as far as it finds them until a time.

@@ -40,7 +40,7 @@ func getPastRequest(req *edge.Request) {
 	})
 }
 
-// defaultPastRequests is how many requests Rucio lists if no limit is given.
+// defaultPastRequests is the number of requests that Rucio lists if no limit is given.
 const defaultPastRequests = 100
 
 // listPastRequests answers GET /requests/history/list: for each destination what has failed, then what is done,
@@ -139,7 +139,7 @@ func (h *pastList) writeTry(t *transfer.Try) error {
 	return h.line(answer)
 }
 
-// maxLatest is how many tries the list of the latest has at most, since they are merged in memory.
+// maxLatest is the maximum number of attempts in the list of the latest ones, since they are merged in memory.
 const maxLatest = 1000
 
 // writeLatest writes the last tries at all destinations, the last first.

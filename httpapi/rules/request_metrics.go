@@ -57,7 +57,7 @@ func writeLinks(req *edge.Request, v state.View, st *edge.Stream) error {
 	return st.Put(append(st.Open(), '}'))
 }
 
-// linkMetrics is what a client learns about a link, or about all links between two groups of RSEs.
+// linkMetrics holds the metrics of a link, or of all links between two groups of RSEs.
 type linkMetrics struct {
 	source, destination string
 	// distance is the shortest one, nil if none is known.
@@ -75,7 +75,7 @@ type linkReader struct {
 	group string
 }
 
-// maxLinkGroups is how many pairs of groups an answer may have, since they are summed up in memory.
+// maxLinkGroups is the maximum number of pairs of groups in a response, since they are summed up in memory.
 const maxLinkGroups = 100_000
 
 // eachLink calls yield for the links that a request asks for.

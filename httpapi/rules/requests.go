@@ -64,7 +64,7 @@ func noRequest(scope, name, element string) error {
 // Rucio's letters for the states of requests. Those that occur here are Q, S, D and F.
 const requestStates = "QSGFDLNOAMUWP"
 
-// requestQuery is what GET /requests/list asks for.
+// requestQuery holds the parameters of GET /requests/list.
 type requestQuery struct{ source, destination, sourceSite, destinationSite, states string }
 
 func readRequestQuery(req *edge.Request) (q requestQuery, err error) {

@@ -113,7 +113,7 @@ func writeAnalysis(v state.View, st *edge.Stream, id string, reasons int, until 
 	return st.Put(append(b, '}'))
 }
 
-// analysisTime is how long an analysis looks for stuck locks unless the request says it. A user waits for the answer.
+// analysisTime is the default time limit of an analysis's search for stuck locks. A user waits for the response.
 const analysisTime, maxAnalysisTime = 500 * time.Millisecond, 10 * time.Second
 
 // writeStuck writes an item for each stuck lock of a rule, as far as it finds them in time. It reports whether

@@ -16,7 +16,7 @@ const (
 	// The longest comment and metadata of a rule, in characters.
 	maxComment = 250
 	maxMeta    = 3999
-	// maxSeconds is how far from now a time may be: Rucio's years end with 9999.
+	// maxSeconds is the maximum distance of a time from now, in seconds: Rucio's years end with 9999.
 	maxSeconds = 250e9
 )
 

@@ -14,7 +14,7 @@ import (
 
 // stuckReason says why a copy is stuck, and what would help.
 type stuckReason struct {
-	// since is when the replica became what it is, as log time in microseconds.
+	// since is the log time of the replica's last change, in microseconds.
 	since        int64
 	reason, help string
 }
@@ -50,7 +50,7 @@ func reasonOf(v state.View, names *rule.Names, r *rule.Rule, l rule.Lock) (s stu
 	return s, s.findSource(v, scope+":"+l.File.Name, file, r, l.RSE)
 }
 
-// shownSources is how many replicas a reason names.
+// shownSources is the maximum number of replicas that a reason names.
 const shownSources = 5
 
 // findSource says what is wrong with the replicas from which the copy could come.

@@ -19,10 +19,10 @@ import (
 // day is Rucio's unit for the lifetime of a subscription, in seconds.
 const day = 24 * 60 * 60
 
-// noLifetime is what Rucio's clients send for a subscription that never expires.
+// noLifetime is the value that Rucio's clients send for a subscription that never expires.
 const noLifetime = "false"
 
-// newSubscription reads the options of a subscription. What is missing stays as it is.
+// newSubscription reads the options of a subscription. Options that are missing keep their values.
 func newSubscription(req *edge.Request, options rucio.Object) (*command.SubscriptionOptions, error) {
 	o, fields := &command.SubscriptionOptions{}, rucio.Fields{Object: options}
 	if options.Has("filter") {
@@ -189,7 +189,7 @@ func readWanted(req *edge.Request, raw json.RawMessage, o *command.SubscriptionO
 	return nil
 }
 
-// maxWanted is how many rules a subscription may make for one collection.
+// maxWanted is the maximum number of rules that a subscription may make for one collection.
 const maxWanted = 100
 
 // newWanted reads one of them. Its activity must be there, and "*" copies are one at each RSE.

@@ -36,8 +36,8 @@ func TestAccessLog(t *testing.T) {
 	require.Contains(t, log.String(), `"GET /auth/login HTTP/1.1" 200 `)
 }
 
-// What is served beside the API, such as the console, is in the log too, and its answers have the
-// headers that every answer has.
+// Requests to handlers beside the API, such as the console, are logged too, and their responses have
+// the headers that every response has.
 func TestAccessLogOfWhatIsBesideTheAPI(t *testing.T) {
 	var log bytes.Buffer
 	ts := newRouteServer(t, nil, func(cfg *edge.Config) { cfg.AccessLog = &log })

@@ -30,7 +30,7 @@ const (
 	headerMinIndex = "X-Dapple-Min-Index"
 )
 
-// demand is what a request asks of the state that it reads.
+// demand holds a request's requirements for the freshness of the state that it reads.
 type demand struct {
 	level level
 	// index must be applied, where the level is not levelLocal.

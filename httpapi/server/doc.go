@@ -4,7 +4,7 @@
 //
 // Package plainhttp reads short requests from connections, and net/http all others.
 //
-// Read dispatch.go first: everything that happens to a request before its handler is there, in
-// order. consistency_level.go chooses how fresh a read must be. What the handler does with the
-// request is in package edge.
+// Read dispatch.go first: everything that happens to a request before its handler is there, in order.
+// consistency_level.go chooses how fresh a read must be. Package edge provides the operations that the
+// handler performs on the request.
 package server

@@ -153,7 +153,7 @@ func (s *Server) Serve(listener net.Listener) error {
 	return s.serve(s.limitListener(listener, s.Limits().Connections, s.Limits().ConnectionsPerSource))
 }
 
-// adminConnections is how many connections the listener of administration has at one time.
+// adminConnections is the maximum number of concurrent connections to the administration listener.
 const adminConnections = 64
 
 // ServeAdmin is Serve for a listener of administrators: it has its own connection limit, so it

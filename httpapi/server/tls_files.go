@@ -88,7 +88,7 @@ func (t *tlsStore) current() (*tls.Config, *x509.CertPool) {
 	return t.config, t.clients
 }
 
-// serverConfig is what the HTTP server listens with.
+// serverConfig returns the TLS configuration of the HTTP server.
 func (t *tlsStore) serverConfig() *tls.Config {
 	base, _ := t.current()
 	config := base.Clone()

@@ -38,10 +38,10 @@ func linger(req *edge.Request) {
 	_, _ = io.CopyN(io.Discard, r.Body, most)
 }
 
-// boundUnread gives the rest of a body a while to come. What no handler reads net/http does, up to
-// lingerFrom of it: before it sends the head of an answer and at the end of a request, for as long
-// as that takes. Half of the time is left for the answer, whose deadline runs already. The deadline
-// does not outlive the request: net/http sets another for the next one.
+// boundUnread sets a deadline for the rest of a body. If no handler reads the body, net/http reads up
+// to lingerFrom of it, with no time limit of its own: before it sends the response header and at the
+// end of a request. Half of the time is left for the response, whose deadline is already running. The
+// deadline does not outlive the request: net/http sets another for the next one.
 func boundUnread(req *edge.Request) error {
 	if req.Request.Body == http.NoBody || req.Request.ProtoMajor != 1 {
 		return nil

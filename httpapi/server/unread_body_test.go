@@ -88,9 +88,9 @@ func TestDeadlineOfABodyEndsWithIt(t *testing.T) {
 	require.Len(t, connections, 1)
 }
 
-// What a client announces and never sends must hold neither the answer nor the connection: net/http
-// waits for it before a small answer, in the middle of a handler that gives a large one, and at the
-// end of a request.
+// A body that a client announces and never sends must block neither the response nor the connection:
+// net/http waits for it before a small response, in the middle of a handler that gives a large one,
+// and at the end of a request.
 func TestBodyThatNeverComes(t *testing.T) {
 	ts := newRouteServer(t, nil, func(c *edge.Config) { c.Limits.Stall = 2 * time.Second }) // also for a client that is slow itself
 	var err error

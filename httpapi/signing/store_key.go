@@ -23,7 +23,7 @@ import (
 // services are the kinds of stores. Google's takes the signatures of S3 with HMAC keys.
 var services = [...]string{"gcs", "s3", "swift"}
 
-// storeKey is what the file has for an RSE, as in Rucio's rse-accounts.cfg.
+// storeKey holds the credentials of one RSE from the file, as in Rucio's rse-accounts.cfg.
 type storeKey struct {
 	AccessKey string `json:"access_key"`
 	SecretKey string `json:"secret_key"`

@@ -60,8 +60,8 @@ type Freshness interface {
 	// confirmed by a majority of the voters within limit. The state may be shown once it has applied
 	// index.
 	HeardWithin(ctx context.Context, limit time.Duration) (index uint64, err error)
-	// LeaderContact is how long ago this node heard from a leader. On the leader, it is how long ago
-	// a majority of the voters confirmed it. It returns false if there was no contact yet.
+	// LeaderContact returns the time since this node last heard from a leader. On the leader, it returns
+	// the time since a majority of the voters confirmed it. It returns false if there was no contact yet.
 	LeaderContact() (age time.Duration, known bool)
 }
 

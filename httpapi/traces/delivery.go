@@ -12,8 +12,8 @@ import (
 const (
 	// accessesPerCommand bounds what one command writes, since all others wait for it.
 	accessesPerCommand = 500
-	// deliveryTime is how long the accesses of a batch may take to come into the log, and lastTime
-	// how long while the node stops.
+	// deliveryTime is the time limit for writing the accesses of a batch to the log. lastTime is the limit
+	// while the node stops.
 	deliveryTime, lastTime = 10 * time.Second, time.Second
 )
 

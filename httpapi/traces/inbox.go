@@ -16,10 +16,10 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/logfile"
 )
 
-// What a batch holds at most. Traces beyond that are dropped.
+// Limits of a batch. Traces beyond them are dropped.
 const (
 	maxTraces = 20_000
-	// sourceTraces is how many of them one source may send, so that it cannot displace all others.
+	// sourceTraces is the maximum number of traces from one source in a batch, so that it cannot displace all others.
 	sourceTraces = maxTraces / 4
 	maxAccesses  = 10_000
 	maxLineBytes = 32 << 20
@@ -32,7 +32,7 @@ type Config struct {
 	// File gets each trace as one line of JSON, unless it is "". It is rotated at 100 MiB, and ten
 	// older files are kept, compressed.
 	File string
-	// Interval is how long traces are gathered before they are passed on: 10 s.
+	// Interval is the time for which traces are gathered before they are passed on: 10 s.
 	Interval time.Duration
 }
 
@@ -48,7 +48,7 @@ type Inbox struct {
 	batch *batch // nil while nothing has come since the last delivery
 }
 
-// batch is what has come since the last delivery.
+// batch holds the traces that have arrived since the last delivery.
 type batch struct {
 	count    int
 	sources  map[string]int // traces by source

@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// What is dropped, as the metric names it.
+// The kinds of dropped data, as the metric names them.
 const (
 	dropTraces   = "traces"   // more than the node or one source may send
 	dropLines    = "lines"    // of the file with traces

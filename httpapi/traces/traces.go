@@ -18,7 +18,7 @@ import (
 const (
 	// maxBody is the size of a request, in bytes. It is small because no token is needed.
 	maxBody = 1 << 20
-	// maxItems is how many traces a request may have.
+	// maxItems is the maximum number of traces in a request.
 	maxItems = 1000
 )
 

@@ -33,7 +33,7 @@ func Header(key, value string) Option {
 	return func(r *http.Request) { r.Header.Set(key, value) }
 }
 
-// Answer is what came back.
+// Answer is the recorded response to a request.
 type Answer struct {
 	*httptest.ResponseRecorder
 }
@@ -110,7 +110,7 @@ func CounterValue(t *testing.T, registry *prometheus.Registry, name, label, valu
 // ClusterID is that of the cluster of all tests.
 var ClusterID = [16]byte{0xc1, 1}
 
-// listening is what serves, as far as a test needs to know it.
+// listening is the part of a server's interface that tests need.
 type listening interface {
 	Handler() http.Handler
 	Serve(listener net.Listener) error

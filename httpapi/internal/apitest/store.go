@@ -32,7 +32,7 @@ type Store struct {
 	Index    uint64
 	Revision uint64
 	Time     int64
-	// Fault is what Propose and View return where it is set.
+	// Fault, if set, is the error that Propose and View return.
 	Fault error
 	// Lost is the type of commands that do not get through, 0 for none.
 	Lost command.Type
@@ -220,7 +220,7 @@ func Fault(code command.Code) error {
 // Freshness answers what a test sets.
 type Freshness struct {
 	mu sync.Mutex // held by the methods
-	// Index is what ReadIndex and HeardWithin return, unless err is set.
+	// Index is the index that ReadIndex and HeardWithin return, unless err is set.
 	Index uint64
 	Err   error
 	Limit time.Duration // that HeardWithin was last asked for

@@ -35,7 +35,7 @@ func (u *accountUse) add(rse string, files, bytes int64, limit *client.ByteLimit
 	}
 }
 
-// rankedAccounts is how many accounts the page looks at to find those that hold most.
+// rankedAccounts is the number of accounts that the page reads to find those with the highest usage.
 const rankedAccounts = 10_000
 
 func showAccounts(p *page) error {

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// account is who rules and scopes belong to.
+// account is an owner of rules and scopes.
 type account struct {
 	Account   string
 	Type      string `json:"account_type"`
@@ -33,7 +33,7 @@ type accountPage struct {
 	Identities []client.Identity
 }
 
-// accountSpace is what an account holds at an RSE, and may hold.
+// accountSpace holds the usage and the quota of an account at an RSE.
 type accountSpace struct {
 	RSE         string
 	Files       int64

@@ -204,11 +204,11 @@ func serve(api http.Handler, w http.ResponseWriter, r *http.Request) (whole bool
 	return true
 }
 
-// searchTime is how long a page searches for what takes long to find. Only tests change it, for busy machines.
+// searchTime is the time limit for the slow searches of a page. Only tests change it, for busy machines.
 var searchTime = 150 * time.Millisecond
 
 const (
-	// wholeTime is how long it does if it is asked for all.
+	// wholeTime replaces searchTime if the user asks for the complete result.
 	wholeTime = 15 * time.Second
 	// queryWhole asks a page for all, however long that takes.
 	queryWhole = "whole"

@@ -27,7 +27,7 @@ type badList struct {
 	list[badReplica]
 }
 
-// States are what the list can be filtered by.
+// States returns the states by which the list can be filtered.
 func (badList) States() []string {
 	return []string{"BAD", "SUSPICIOUS", "TEMPORARY_UNAVAILABLE", "RECOVERED", "DELETED", "LOST"}
 }

@@ -41,7 +41,7 @@ func (c change) Text() string {
 	return verb
 }
 
-// Thing is what kind of thing has changed.
+// Thing returns the label for the kind of object that has changed.
 func (c change) Thing() string {
 	thing := c.Kind[:max(strings.LastIndex(c.Kind, "."), 0)]
 	if thing == "did" || thing == "rse" {
@@ -61,17 +61,17 @@ type changePage struct {
 	Filter changeFilter
 }
 
-// Next is where the page asks for what follows.
+// Next returns the URL from which the page fetches the following changes.
 func (c changePage) Next() string {
 	query := c.Filter.query()
 	query.Set("since", strconv.FormatUint(c.Since, 10))
 	return Root + "changes/next?" + query.Encode()
 }
 
-// shownChanges is how many events one look at the feed adds to the page.
+// shownChanges is the maximum number of events that one poll of the feed adds to the page.
 const shownChanges = 100
 
-// changeGroups are what the page can be narrowed down to, with the kinds of changes in each.
+// changeGroups lists the groups by which the page can be filtered, with the kinds of changes in each.
 var changeGroups = []struct{ Name, Kinds string }{
 	{"All", ""},
 	{"Rules", "rule,subscription"},
@@ -86,10 +86,10 @@ type changeFilter struct {
 	Kind, Scope, RSE string
 }
 
-// Groups are what the page offers.
+// Groups returns the filter groups that the page offers.
 func (changeFilter) Groups() any { return changeGroups }
 
-// Next is where the page asks for the next changes.
+// Next returns the URL from which the page fetches the next changes.
 func (f changeFilter) Next() string { return Root + "changes/next?" + f.query().Encode() }
 
 func (f changeFilter) query() url.Values {
@@ -125,11 +125,11 @@ func showChanges(p *page) error {
 	return p.render("changes", filter)
 }
 
-// farBehind is how many revisions a page may lag behind and still receive all of them. A page that
-// slept for a night continues near the present.
+// farBehind is the number of revisions by which a page may lag behind and still receive all of them. A
+// page that slept for a night continues near the present.
 const farBehind = 2000
 
-// filteredChanges is how many revisions back a page begins that shows only some changes.
+// filteredChanges is the number of past revisions that a page with a filter searches when it opens.
 const filteredChanges = 20_000
 
 // showNextChanges sends the events after a revision, and the revision to continue from. Without a

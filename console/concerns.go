@@ -21,11 +21,11 @@ type concern struct {
 	Path, Link string
 }
 
-// shownConcerns is how many RSEs with the same kind of problem the overview names, those first where it is largest.
+// shownConcerns is the maximum number of RSEs that the overview names per kind of problem, the worst first.
 const shownConcerns = 5
 
-// lateBackup is how old the last backup is when it needs attention if the cluster makes them by itself: a daily one has
-// failed.
+// lateBackup is the age at which the last backup needs attention if the cluster makes scheduled
+// backups. At that age, a daily backup has failed.
 const lateBackup = 26 * time.Hour
 
 // shown returns those that the overview names of a kind of problem, and notes whether there are others.
@@ -126,7 +126,7 @@ func (o *overview) lateCopies() (found []concern) {
 	return found
 }
 
-// lateCare is what the operator of a node has to renew.
+// lateCare returns the concerns about overdue maintenance: an expiring certificate and a late backup.
 func (o *overview) lateCare() (found []concern) {
 	if o.CertificateEnds() {
 		found = append(found, concern{

@@ -15,13 +15,13 @@ import (
 // Root is the path below which the console answers.
 const Root = "/ui/"
 
-// Config is what the console needs.
+// Config holds the dependencies and settings of the console.
 type Config struct {
 	// API answers the requests that pages are made of.
 	API http.Handler
 	// Node and Version are shown at the foot of each page.
 	Node, Version string
-	// Metrics are what /metrics shows, and Load those of them that charts are drawn from.
+	// Metrics gathers all metrics of /metrics. Load gathers the subset from which charts are drawn.
 	Metrics, Load prometheus.Gatherer
 	// FollowerLag returns how many entries the slowest follower has yet to apply, 0 unless this node leads.
 	FollowerLag func(context.Context) uint64

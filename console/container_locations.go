@@ -21,13 +21,13 @@ type containerLocations struct {
 	Completeness *client.Completeness
 }
 
-// containerReplica is what an RSE has of a container.
+// containerReplica describes the part of a container that an RSE holds.
 type containerReplica struct {
 	RSE                    string
 	Complete, Files, Bytes int64
 }
 
-// locationBatch is how many datasets one request asks for. If there is no time for a batch, nothing of it is shown.
+// locationBatch is the number of datasets per request. If time runs out during a batch, none of that batch is shown.
 const locationBatch = 20
 
 // showLocations shows where a container is. The page of the container asks for it when it is open: counting takes time.

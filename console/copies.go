@@ -23,7 +23,7 @@ type copyPage struct {
 	Attempts []copyAttempt
 }
 
-// copyLink is what was copied between two RSEs in the last 24 hours, and what failed.
+// copyLink sums up the successful and failed copies between two RSEs in the last 24 hours.
 type copyLink struct {
 	Source, Destination *string
 	Files, Bytes        int64
@@ -42,7 +42,7 @@ type copyAttempt struct {
 }
 
 const (
-	// shownAttempts is how many attempts the page has, and shownCopyLinks how many links.
+	// shownAttempts and shownCopyLinks are the maximum numbers of attempts and links on the page.
 	shownAttempts, shownCopyLinks = 100, 10
 )
 

@@ -45,7 +45,7 @@ type didList struct {
 	list[didLine]
 }
 
-// didTypes are what a search can be for.
+// didTypes lists the DID types that a search can select.
 var didTypes = []string{"collection", "dataset", "container", "file", "all"}
 
 // Unknown reports whether there is no such scope.
@@ -122,17 +122,17 @@ type didPage struct {
 	Rules    []rule
 	replicaList
 	Datasets []datasetReplica
-	// Counted is how many files were looked for at the RSEs, 0 for all.
+	// Counted is the number of files that were looked up at the RSEs; 0 for all.
 	Counted      int64
 	Verification verification
 	// Completeness is nil if the files were not examined, or if one RSE has all of them.
 	Completeness *client.Completeness
 }
 
-// countedFiles is how many files of a dataset a page looks for, unless it is asked for all.
+// countedFiles is the number of a dataset's files that a page looks up, unless the user asks for all.
 const countedFiles = 20_000
 
-// shownParents is how many of the collections that a DID is in its page shows.
+// shownParents is the maximum number of parent collections that the page of a DID shows.
 const shownParents = 20
 
 // Complete counts the RSEs that have all of a dataset.
@@ -206,7 +206,7 @@ func (p *page) addTotals(lines []didLine) {
 	}
 }
 
-// datasetReplica is what an RSE has of a dataset.
+// datasetReplica describes the part of a dataset that an RSE holds.
 type datasetReplica struct {
 	RSE, State string
 	Files      int64   `json:"available_length"`

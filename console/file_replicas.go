@@ -29,12 +29,12 @@ func (l replicaList) Readable() (n int) {
 // replica is a copy of a file.
 type replica struct {
 	RSE, State string
-	// Since is when it last changed, "" for the copy in an archive.
+	// Since is the time of the replica's last change; "" for the copy in an archive.
 	Since string
 	PFNs  []string
 	// Readable is set if clients are sent to it.
 	Readable bool
-	// Declared is what was declared about it and still holds, nil for nothing.
+	// Declared is the declaration that still applies to the replica; nil for none.
 	Declared *badReplica
 }
 
@@ -148,8 +148,8 @@ func (l *replicaList) addDeclarations(p *page, scope, name string) error {
 	return nil
 }
 
-// stateNotCopied is what pages call a replica that is UNAVAILABLE because its copy was never made. The API has one state
-// for it and for a replica that was there.
+// stateNotCopied is the state that pages show for a replica that is UNAVAILABLE because its copy was
+// never made. The API uses the same state for such a replica and for one that once existed.
 const stateNotCopied = "NOT_COPIED_YET"
 
 // markNotCopied gives that state to the replicas that never arrived, as far as there is time. The files need their versions.

@@ -22,7 +22,7 @@ type actionPage struct {
 	Settled, Open []input
 	Values        url.Values
 	Text          string
-	// Problem is what is wrong with none of the inputs.
+	// Problem is an error message that belongs to no particular input.
 	Problem string
 	// IDs name the rules that the action is about, and Rules are those of them that exist.
 	IDs   []string
@@ -166,9 +166,9 @@ func (a *actionPage) place(refusal error) (status int) {
 }
 
 const (
-	// namesPerPage is how many names of RSEs or accounts one request reads, and how many a form offers.
+	// namesPerPage is the number of RSE or account names that one request reads, and that a form offers.
 	namesPerPage = 1000
-	// mostNames is how many of them a page reads at most.
+	// mostNames is the maximum number of such names that a page reads.
 	mostNames = 50_000
 )
 

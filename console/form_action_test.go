@@ -105,7 +105,7 @@ func TestActions(t *testing.T) {
 	require.ErrorIs(t, err, client.ErrNotFound)
 }
 
-// Scripts ask for the lines for a shell while a person types. What was typed stays, even if the login has ended.
+// Scripts ask for the lines for a shell while a person types. The typed text stays, even if the login has ended.
 func TestFormsStayWhileSomebodyTypes(t *testing.T) {
 	base, _ := newCatalogue(t, "f")
 	v := newVisitor(t, base)

@@ -71,7 +71,7 @@ func ruleMade(p *page, got *answer) (notice, error) {
 	return said, nil
 }
 
-// shownRefusals is how many replicas a notice names that were not declared bad.
+// shownRefusals is the maximum number of replicas that a notice lists as not declared bad.
 const shownRefusals = 5
 
 // severalDeclaredBad says which of the replicas were not declared bad.

@@ -65,7 +65,7 @@ func (a *actionPage) loop(last string) string {
 	return fmt.Sprintf("for id in %s; do %s; done", strings.Join(ids, " "), strings.Replace(last, " "+ids[len(ids)-1], ` "$id"`, 1))
 }
 
-// severalTime is how long an action goes on to further rules. It leaves time to answer within pageTimeout.
+// severalTime is the time after which an action starts on no further rules. It leaves time to respond within pageTimeout.
 const severalTime = pageTimeout / 2
 
 var errOutOfTime = &apiError{Status: http.StatusServiceUnavailable, Message: "there was no time for the other rules; try them again"}

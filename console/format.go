@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/console/internal/nametext"
 )
 
-// functions are what templates call.
+// functions returns the functions that templates can call.
 func functions(a *assets) template.FuncMap {
 	return template.FuncMap{
 		"asset": a.address, "bytes": formatBytes, "grown": formatGrowth, "count": formatCount, "when": formatTime, "ago": formatAgo, "ruleTable": newRuleTable, "age": formatSeconds, "lower": strings.ToLower,
@@ -88,7 +88,7 @@ func number(n any) (value float64, known bool) {
 	return 0, false
 }
 
-// timeLayouts are how the API writes times, all of them in UTC.
+// timeLayouts lists the time formats of the API, all of them in UTC.
 var timeLayouts = [...]string{"Mon, 02 Jan 2006 15:04:05 UTC", time.RFC3339Nano, "2006-01-02T15:04:05"}
 
 // formatTime writes a time of the API as short as it is clear.

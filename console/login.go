@@ -18,7 +18,7 @@ import (
 // they work; their forms do not.
 const tokenCookie = "dapple-console"
 
-// loginForm is what the page of the login shows.
+// loginForm holds the data that the login page shows.
 type loginForm struct {
 	Next, User, Account string
 	// Accounts are those to choose from, where the user has several.
@@ -27,7 +27,7 @@ type loginForm struct {
 	Certificate bool
 	// Issuers are those at which the user can log in.
 	Issuers []string
-	// Problem is what is wrong with none of the fields.
+	// Problem is an error message that belongs to no particular field.
 	Problem string
 }
 
@@ -38,7 +38,7 @@ func (p *page) loginForm() *loginForm {
 	}
 }
 
-// readForm reads the form of the request. What is wrong with it becomes the answer.
+// readForm parses the form of the request. A parse error becomes the response.
 func (p *page) readForm() error { return formError(p.r.ParseForm()) }
 
 // formError returns the answer to an error of reading a body, or nil for none.
@@ -131,7 +131,7 @@ func expiry(got *answer) time.Time {
 	return ends
 }
 
-// renewLogin keeps users logged in who open pages. What a page asks for by itself does not count.
+// renewLogin keeps users logged in while they open pages. Requests that a page sends automatically do not count.
 func (p *page) renewLogin() {
 	if p.r.Method != http.MethodGet || p.r.Header.Get("Hx-Request") != "" || !strings.Contains(p.r.Header.Get("Accept"), "text/html") {
 		return

@@ -55,8 +55,8 @@ type rseValue struct {
 	Value float64
 }
 
-// byRSE returns a metric for each RSE, the largest first, where pairs of other labels and values are as wanted.
-// What is 0 or less is left out.
+// byRSE returns a metric for each RSE, the largest first, where pairs of other labels and values are
+// as wanted. Values of 0 or less are omitted.
 func (m metrics) byRSE(name string, wanted ...string) (found []rseValue) {
 	for _, one := range m[name].GetMetric() {
 		if value := one.GetGauge().GetValue(); value > 0 && hasLabels(one, wanted) {

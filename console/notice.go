@@ -19,7 +19,7 @@ type notice struct {
 // noticeCookie holds a notice until the next page.
 const noticeCookie = "dapple-notice"
 
-// noticeTime is how long a notice waits for the next page.
+// noticeTime is the maximum time that a notice waits for the next page.
 const noticeTime = time.Minute
 
 // leaveNotice shows a notice on the next page.

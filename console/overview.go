@@ -25,7 +25,7 @@ type overview struct {
 	Backup, Certificate time.Time
 	// Node is the one that answers.
 	Node string
-	// Concerns are what needs attention, the most urgent first.
+	// Concerns lists the problems that need attention, the most urgent first.
 	Concerns []concern
 	// More is set if there are others like them.
 	More bool
@@ -51,7 +51,7 @@ func (o overview) Leader() string {
 	return ""
 }
 
-// knownLag is how old the last answer of a node may be for its lag to mean anything. A new leader has old answers.
+// knownLag is the maximum age of a node's last response for its lag to be meaningful. A new leader has old responses.
 const knownLag = 5 // seconds
 
 // Behind returns how many entries a node has yet to apply, nil if that is not known.
@@ -62,7 +62,7 @@ func (o overview) Behind(m client.Member) *uint64 {
 	return m.Lag
 }
 
-// certificateWarning is how long before its end a certificate needs attention.
+// certificateWarning is the remaining validity below which a certificate needs attention.
 const certificateWarning = 14 * 24 * time.Hour
 
 // CertificateEnds reports whether a certificate of the node ends soon.
@@ -121,7 +121,7 @@ func (o overview) Title() string {
 	return "All is well"
 }
 
-// countedRules is how many stuck rules the overview looks at.
+// countedRules is the maximum number of stuck rules that the overview reads.
 const countedRules = 100
 
 // StuckRules counts the stuck rules; beyond countedRules, it says that there are more.
@@ -162,7 +162,7 @@ func (o overview) BadReplicas() (n float64) {
 	return n
 }
 
-// metricBackup is when the last scheduled backup was made. Nodes have it only with a schedule.
+// metricBackup names the metric with the time of the last scheduled backup. Only nodes with a schedule export it.
 const metricBackup = "dapple_backup_last_success_timestamp_seconds"
 
 // showOverview shows the state of the cluster and what needs attention.
@@ -195,7 +195,7 @@ func showOverview(p *page) (err error) {
 	return p.renderUnless(err, "overview", page)
 }
 
-// backupPath is where the API sends a backup.
+// backupPath is the API path that returns a backup.
 const backupPath = "/cluster/backup"
 
 // sendBackup passes a backup on as the API streams it.

@@ -20,7 +20,7 @@ type page struct {
 
 	// Title and Section head the page; Section is the entry of the menu that it belongs to.
 	Title, Section string
-	// Account is who is logged in, "" without a login. Admin is set for root and admins.
+	// Account is the logged-in account; "" without a login. Admin is set for root and admins.
 	Account string
 	Admin   bool
 	// Calls are the requests to the API behind the page. Command does the same in a shell, and Also has the commands for

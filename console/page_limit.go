@@ -17,7 +17,7 @@ const (
 	maxName, maxPFN = 1100, 4096
 	// maxAddress bounds the path and query of a page, which repeats them in its links.
 	maxAddress = 16 << 10
-	// slotWait is how long a page waits for a slot.
+	// slotWait is the maximum time that a page waits for a slot.
 	slotWait = 5 * time.Second
 )
 

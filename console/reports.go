@@ -12,7 +12,7 @@ import (
 // reportPage is a report as a picture.
 type reportPage struct {
 	Show string
-	// By is what the report sums up by: account or rse, or a key of the metadata.
+	// By is the key by which the report groups its sums: account, rse, or a metadata key.
 	By string
 	// Legend names the parts of the bars, the largest first. Others is set if there are more.
 	Legend []string
@@ -54,7 +54,7 @@ type report struct {
 	read        func(p *page, r *reportPage) error
 }
 
-// shownRows is how many bars a report has, and legendParts how many parts of them have a colour of their own.
+// shownRows is the maximum number of bars in a report. legendParts is the number of bar segments with their own colour.
 const shownRows, legendParts = 50, 5
 
 // reports are in the order of the page.
@@ -170,7 +170,7 @@ func growth(p *page, query url.Values) ([]reportWeek, error) {
 	return weeks, err
 }
 
-// fewestWeeks is how many weeks a picture of a young catalogue has.
+// fewestWeeks is the minimum number of weeks that a chart shows, even for a young catalogue.
 const fewestWeeks = 12
 
 // Latest returns the weeks with files, the latest first.

@@ -14,7 +14,7 @@ type requestPage struct {
 	Queues []queue
 	// Files and Running count the copies that all of them wait for, and those that movers make.
 	Files, Running int64
-	// Size is how many bytes they have.
+	// Size is the total size of those copies in bytes.
 	Size float64
 	// Moving are the copies that movers make now.
 	Moving []copyRequest
@@ -52,16 +52,16 @@ func (r *requestPage) readRules(p *page) error {
 	return nil
 }
 
-// queue is how the copies to an RSE get on.
+// queue describes the progress of the copies to an RSE.
 type queue struct {
 	RSE                      string
 	Waiting, Running, Failed int64
-	// Since is when the copy that has waited longest could first be taken, nil if none waits for a mover.
+	// Since is the time at which the longest-waiting copy became ready for a mover; nil if no copy waits for one.
 	Since *string `json:"waiting_since"`
 	// Bytes were copied in the last 24 hours, and Failures counts what failed then by cause.
 	Bytes    int64
 	Failures map[string]int64
-	// Size is how many bytes are still to come.
+	// Size is the number of bytes that remain to be copied.
 	Size float64 `json:"-"`
 }
 
@@ -97,7 +97,7 @@ func (q queue) waited() time.Duration {
 
 const youngQueue = 5 * time.Minute
 
-// lateCopy is how long a copy waits before it stands out, as in the alert DappleCopiesWait.
+// lateCopy is the waiting time after which a copy is highlighted, as in the alert DappleCopiesWait.
 const lateCopy = 4 * time.Hour
 
 // copyRequest is a copy that a mover makes.

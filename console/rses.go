@@ -20,12 +20,12 @@ type rseLine struct {
 	Type         string `json:"rse_type"`
 	States       []stateCount
 	Files, Bytes float64
-	// Missing is how many bytes it lacks of the space that it is to keep free, -1 if that is unknown.
+	// Missing is the number of bytes by which the RSE falls short of its minimum free space; -1 if unknown.
 	Missing float64
-	// Storage is what the storage says of itself, nil if it says nothing.
+	// Storage is the usage that the storage itself reports; nil if it reports none.
 	Storage *usage
 	rseUse
-	// Site is where the RSE is, and Place the tier and the country of that; "" if its attributes do not tell.
+	// Site is the RSE's site, and Place the tier and country of the site; "" if the RSE's attributes do not give them.
 	Site  string `json:"-"`
 	Place string `json:"-"`
 }
@@ -36,7 +36,7 @@ type stateCount struct {
 	Files, Bytes float64
 }
 
-// usage is what a source says about the space of an RSE. The source "rucio" is the catalogue.
+// usage is the space usage of an RSE according to one source. The source "rucio" is the catalogue.
 type usage struct {
 	Source            string
 	Used, Free, Total *int64
@@ -107,7 +107,7 @@ type rseSite struct {
 	Total share
 }
 
-// Free is what is left.
+// Free returns the unused amount, at least 0.
 func (s share) Free() float64 { return max(s.Whole-s.Used, 0) }
 
 // showRSEs lists the RSEs of an expression.
@@ -227,7 +227,7 @@ type rsePage struct {
 	Attributes map[string]any
 	Usage      []usage
 	Accounts   []accountUsage
-	// Weeks is what the RSE stored at the end of each week.
+	// Weeks holds the amount that the RSE stored at the end of each week.
 	Weeks []reportWeek
 	// Distances are those to other RSEs, the nearest first. MoreDistances is set if there was no time to ask for all.
 	Distances     []client.Distance
@@ -267,7 +267,7 @@ func (r *rsePage) readDistances(p *page) (err error) {
 	return err
 }
 
-// rseSettings are how an RSE is reached.
+// rseSettings holds the type of an RSE and the settings for accessing it.
 type rseSettings struct {
 	Type string `json:"rse_type"`
 	rseUse
@@ -306,7 +306,7 @@ func (u rseUse) Off() string {
 	return strings.Join(off, ", ")
 }
 
-// accountUsage is what the rules of an account hold at an RSE.
+// accountUsage holds the files and bytes that the rules of an account lock at an RSE.
 type accountUsage struct {
 	Account string
 	Files   int64             `json:"used_files"`

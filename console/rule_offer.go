@@ -17,7 +17,7 @@ type ruleOffer struct {
 	Rooms   []accountSpace
 }
 
-// shownRooms is how many RSEs the offer names.
+// shownRooms is the maximum number of RSEs that the offer lists.
 const shownRooms = 8
 
 // ruleOffer returns the offer for a DID, nil if there is none of that name.

@@ -84,7 +84,7 @@ type ruleList struct {
 	list[rule]
 }
 
-// Tabs are what the list can be filtered by.
+// Tabs returns the tabs by which the list can be filtered.
 func (ruleList) Tabs() []ruleTab { return ruleTabs }
 
 // ruleCount counts rules on a page. More is set if the next page may have others.
@@ -143,7 +143,7 @@ func showRules(p *page) error {
 // noSource is the error of a rule that wants a copy for which there is no source, or at an RSE that cannot be written to.
 const noSource = "MissingSourceReplica"
 
-// analysisPath is where the API says why some copies of a rule are stuck, if it finds them soon.
+// analysisPath returns the API path that explains why some copies of a rule are stuck, if a short search finds them.
 func analysisPath(rule string, copies int) string {
 	query := url.Values{"reasons": {strconv.Itoa(copies)}, "time": {(searchTime / 2).String()}}
 	return apiPath("rules", rule, "analysis") + "?" + query.Encode()
@@ -184,7 +184,7 @@ func (p *page) explainCauses(rules []rule, most int) {
 
 // ruleGroup is rules that are stuck at the same RSEs for the same reason, or those that are not stuck.
 type ruleGroup struct {
-	// Cause is why they are stuck, "" for those that are not.
+	// Cause is the reason why the rules are stuck; "" for rules that are not.
 	Cause string
 	Rules []rule
 }
@@ -288,7 +288,7 @@ type rulePage struct {
 	Obstacles []string
 }
 
-// analysis is why copies of a rule are not there.
+// analysis explains why copies of a rule are missing.
 type analysis struct {
 	Transfers []stuckCopy
 	Obstacles []string
@@ -303,7 +303,7 @@ func (s stuckCopy) Closed() bool { return s.Reason == s.RSE+" cannot be written 
 // Closed reports whether the rule waits for an RSE whose writes are off, so that a retry cannot help.
 func (r rulePage) Closed() bool { return slices.ContainsFunc(r.Why, stuckCopy.Closed) }
 
-// shownStuck is how many stuck copies a page explains.
+// shownStuck is the maximum number of stuck copies that a page explains.
 const shownStuck = 3
 
 // shownCopies are copies that a rule wants, those first that are not there. More is set where there are more of
@@ -316,7 +316,7 @@ type shownCopies struct {
 // lock holds a replica for a rule.
 type lock struct{ Scope, Name, RSE, State string }
 
-// shownLocks is how many copies a page shows.
+// shownLocks is the maximum number of copies that a page shows.
 const shownLocks = 200
 
 // showRule shows how far a rule is and what is missing.

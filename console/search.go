@@ -156,7 +156,7 @@ func (p *page) named(name string, scopes []string) (found []didName) {
 	return found
 }
 
-// ruleDigits is how many first digits of a rule's id are enough.
+// ruleDigits is the minimum number of leading digits by which a search finds a rule's id.
 const ruleDigits = 6
 
 // ruleByID returns the id of the one rule that begins with these digits, "" for none or several.

@@ -40,9 +40,9 @@ type nameHits struct {
 }
 
 const (
-	// mostHits is how many names a search counts and sorts.
+	// mostHits is the maximum number of names that a search counts and sorts.
 	mostHits = 1000
-	// shownHits is how many of them a page shows, and how many RSEs, accounts and scopes.
+	// shownHits is the maximum number of those names on a page. It also limits the RSEs, accounts and scopes.
 	shownHits = 100
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// shownSuggestions is how many names a field offers.
+// shownSuggestions is the maximum number of names that a field offers.
 const shownSuggestions = 20
 
 // suggestDIDs answers with names that begin with what was typed into a field: scopes, then what is in one.

@@ -8,17 +8,17 @@ import (
 	"strconv"
 )
 
-// timeline is what happened to a DID, the latest first.
+// timeline holds the events of a DID, the latest first.
 type timeline struct {
 	Events []change
-	// Searched is how many of the latest changes were searched, 0 for all that are kept.
+	// Searched is the number of recent changes that were searched; 0 if all retained changes were.
 	Searched int64
 }
 
 const (
-	// timelineEvents is how many events a timeline shows, the latest.
+	// timelineEvents is the maximum number of events that a timeline shows. It shows the latest ones.
 	timelineEvents = 50
-	// timelinePart is how many changes are searched at a time, from the present back.
+	// timelinePart is the number of changes that are searched at a time, going back from the present.
 	timelinePart = 50_000
 )
 

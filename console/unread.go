@@ -33,7 +33,7 @@ type unreadDataset struct {
 const (
 	// unreadDays is for how long no one has read a dataset, unless the page asks for another time.
 	unreadDays = 365
-	// shownUnread is how many datasets the page shows.
+	// shownUnread is the maximum number of datasets that the page shows.
 	shownUnread = 100
 )
 

@@ -95,7 +95,7 @@ func (a *Action) Shown(values url.Values) string {
 	return a.Fill(a.Shows, escaped)
 }
 
-// Examples returns the values for a shell. What is still open stands there in capitals.
+// Examples returns the values for a shell. Required values that are still missing get a placeholder in capitals.
 func (a *Action) Examples(values url.Values) url.Values {
 	examples := url.Values{}
 	for _, f := range a.Fields {

@@ -104,7 +104,7 @@ func (a *Action) Blame(class, message string, values url.Values) *Problem {
 	return problem
 }
 
-// invalidName is what a node says to a name that the schema of the cluster does not allow.
+// invalidName matches a node's error message for a name that the schema of the cluster does not allow.
 var invalidName = regexp.MustCompile(`does not match '(.*)'(?:: (it .*))?$`)
 
 // Reword says what is wrong with a value where Rucio's message does not, and whether it names nothing.

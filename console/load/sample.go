@@ -23,7 +23,7 @@ type Sample struct {
 	Disk  float64 `json:"disk"`
 }
 
-// Samples are what a browser draws, the oldest first.
+// Samples holds the data from which a browser draws charts, the oldest sample first.
 type Samples struct {
 	// Bounds are the upper ends of the latency buckets in seconds.
 	Bounds []float64 `json:"bounds"`

@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// nameEnd is how many characters at the end of a long name are always seen.
+// nameEnd is the number of characters at the end of a long name that always stay visible.
 const nameEnd = 20
 
-// Shown writes the name of a DID so that styles can cut it in the middle. The scope stands once, also where
-// the name begins with it. What was searched for is marked.
+// Shown writes the name of a DID so that styles can cut it in the middle. The scope appears once, even
+// if the name begins with it. The search text is highlighted.
 func Shown(scope, name string, searched ...string) template.HTML {
 	prefix, rest := scope+":", name
 	if scope == "" {

@@ -102,7 +102,7 @@ func TestContextEnds(t *testing.T) {
 	require.ErrorIs(t, Write(ctx, io.Discard, h, bytes.NewReader(state), none), context.Canceled)
 }
 
-// What goes wrong while a backup is made ends it, and the digest is not left behind.
+// Any error during a backup aborts it, and the computation of the digest is not left running.
 func TestWriteFails(t *testing.T) {
 	broken := errors.New("broken")
 	ended := make(chan struct{})

@@ -53,7 +53,7 @@ type Header struct {
 	// program cannot open it.
 	Schema   uint64 `json:"schema"`
 	Features uint64 `json:"features"`
-	// Time is when the backup was begun, Written the log time of the last entry.
+	// Time is the start time of the backup. Written is the log time of the last entry.
 	Time    time.Time `json:"time"`
 	Written time.Time `json:"written"`
 	// Node and Version are the node that made the backup, and its program.
@@ -63,7 +63,7 @@ type Header struct {
 	StateBytes int64 `json:"state_bytes"`
 }
 
-// Trailer is what is known when all of the state has been read.
+// Trailer holds the values that are known only after the entire state has been read.
 type Trailer struct {
 	// Digest is that of the state, as GET /cluster/digest returns it.
 	Digest string `json:"digest"`

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Named is what the name of a backup says.
+// Named holds the fields that are encoded in the name of a backup.
 type Named struct {
 	Name string
 	// Cluster is the beginning of the cluster's id.

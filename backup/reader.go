@@ -111,7 +111,7 @@ func (b *Reader) Summary() Summary { return Summary{b.Header, b.Trailer, b.sourc
 // Close frees the memory of the decoder.
 func (b *Reader) Close() { b.decoder.Close() }
 
-// Summary is what a backup says of itself.
+// Summary describes a backup: its header, trailer and size.
 type Summary struct {
 	Header  Header
 	Trailer Trailer

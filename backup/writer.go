@@ -12,8 +12,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// keepAlive is how often a backup grows by some bytes without meaning while the digest of the state
-// is awaited. A proxy would close a connection that is silent for a minute.
+// keepAlive is the interval at which filler bytes are written to a backup while the digest of the
+// state is pending. A proxy would close a connection that is silent for a minute.
 const keepAlive = 10 * time.Second
 
 // Write writes a backup of the state that is read from state. digest returns the state's digest. It

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/backup"
 )
 
-// Named is what the name of a segment says: the indexes of its first and last entry.
+// Named holds the fields that are encoded in the name of a segment: the indexes of its first and last entry.
 type Named struct {
 	Name        string
 	First, Last uint64

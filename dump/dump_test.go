@@ -91,7 +91,7 @@ func TestFiles(t *testing.T) {
 	require.ErrorContains(t, err, "not a regular file")
 }
 
-// What a file holds counts, not only its name: a byte order mark would be a part of the first line.
+// The content of a file counts, not only its name: a byte order mark would be a part of the first line.
 func TestFilesByOtherNames(t *testing.T) {
 	folder := t.TempDir()
 	for _, ending := range []string{"", endingGzip, endingZstd} {

@@ -23,7 +23,7 @@ type parquetRow struct {
 	State    string    `parquet:"state,dict"`
 }
 
-// parquetRows is how many rows are written together. They are in memory until then.
+// parquetRows is the number of rows that are written together. They are in memory until then.
 const parquetRows = 100_000
 
 // parquetWriter makes a Parquet file of the lines of a replica dump.

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// TimeLayout is how replica dumps write a time, in UTC. Such texts sort by time.
+// TimeLayout is the format of times in replica dumps, in UTC. Times in this format sort chronologically.
 const TimeLayout = "2006-01-02 15:04:05"
 
 // Replica is a line of a replica dump: nine columns separated by tabs, as

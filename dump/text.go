@@ -19,7 +19,7 @@ import (
 var (
 	beginGzip = []byte{0x1f, 0x8b}
 	beginZstd = []byte{0x28, 0xb5, 0x2f, 0xfd}
-	// beginBzip2 has any digit but 0 where the question mark is. What follows is a block, or the end.
+	// beginBzip2 has any digit but 0 in place of the question mark. The rest marks a block, or the end of the stream.
 	beginBzip2 = [...]string{"BZh?1AY&SY", "BZh?\x17rE8P\x90"}
 	// beginUTF8 is a byte order mark. Editors on Windows write it, and it belongs to no line.
 	beginUTF8 = []byte{0xef, 0xbb, 0xbf}

@@ -80,7 +80,7 @@ func (c *didChanges) storedMetadata(d *changedDID) ([]did.MetadataEntry, error) 
 	return stored, c.work.SpendOn(max(did.MetadataBytes(stored)-did.FreeMetadata, 0)/did.MetadataPerRecord, "the metadata of '"+d.ref.Name+"'")
 }
 
-// checkMetadataSizes refuses metadata that becomes too large. What is already too large may shrink.
+// checkMetadataSizes refuses metadata that becomes too large. Metadata that is already too large may shrink.
 func (c *didChanges) checkMetadataSizes() error {
 	if !c.work.Limited {
 		return nil

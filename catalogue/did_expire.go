@@ -50,7 +50,8 @@ func ExpireDIDs(tx changes.Tx, at kv.Stamp, c *command.ExpireDIDs) ([]byte, erro
 	return w.answer(named)
 }
 
-// didWork is what one command does to expire and restore DIDs. left is how many more changes it may make.
+// didWork holds the state of one command that expires and restores DIDs. left is the number of changes that
+// the command may still make.
 type didWork struct {
 	tx    changes.Tx
 	at    kv.Stamp
@@ -58,7 +59,7 @@ type didWork struct {
 	ended uint32
 	// level9 is set since kv.Level9: DIDs take turns, and a lost file keeps its name.
 	level9 bool
-	// looks is how many more datasets the command may look at that an expired file stays in.
+	// looks is the number of datasets that keep an expired file and that the command may still examine.
 	looks int
 	// orphans are constituents that must be removed with their archive.
 	orphans []kv.Ref

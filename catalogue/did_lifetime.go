@@ -19,7 +19,7 @@ import (
 // SettingResurrectWindow is the setting that says how long an expired DID can be restored.
 const SettingResurrectWindow = "resurrect-window"
 
-// DefaultResurrectWindow is how long an expired DID can be restored if the setting is not changed.
+// DefaultResurrectWindow is the default period during which an expired DID can be restored.
 const DefaultResurrectWindow = 7 * 24 * time.Hour
 
 // maxResurrectWindow is the longest window, so that sums of times cannot overflow.

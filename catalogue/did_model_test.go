@@ -31,7 +31,7 @@ type didModel struct {
 	level9, level10 bool                 // files wait since kv.Level9
 }
 
-// endedModel is what the catalogue keeps of an expired collection besides its attachments.
+// endedModel models the data that the catalogue keeps of an expired collection besides its attachments.
 type endedModel struct {
 	kind         command.DIDType
 	closed, mono bool

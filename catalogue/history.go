@@ -19,11 +19,11 @@ import (
 // SettingHistory is the setting that says how long the history of rules and of declarations is kept.
 const SettingHistory = "history"
 
-// DefaultHistory is how long that is if the setting is not changed.
+// DefaultHistory is the default value of SettingHistory.
 const DefaultHistory = 90 * 24 * time.Hour
 
-// looksPerRecord is how many records a command looks at for each that it adds. With two, a table has at most
-// about twice as many records as are young enough to stay.
+// looksPerRecord is the number of records that a command examines for each record that it adds. With two, a
+// table has at most about twice as many records as are young enough to stay.
 const looksPerRecord = 2
 
 func checkHistory(_, value string) error {

@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	// accessPrecision is how much older the last access must be, in microseconds, before another one is stored.
+	// accessPrecision is the minimum age of the stored access time, in microseconds, before a newer one replaces it.
 	accessPrecision = 60 * 1_000_000
-	// datasetsPerAccess is how many datasets of a file count as read with it.
+	// datasetsPerAccess is the maximum number of datasets that are marked as read when one of their files is read.
 	datasetsPerAccess = 10
 )
 
-// NoteAccess executes command.NoteAccess: it stores when replicas and datasets were last read. A file that is read
-// counts for its datasets too. What does not exist is skipped, because clients' reports are not checked.
+// NoteAccess executes command.NoteAccess: it stores when replicas and datasets were last read. A file that is
+// read counts for its datasets too. Unknown items are skipped, because clients' reports are not checked.
 func NoteAccess(tx changes.Tx, at kv.Stamp, c *command.NoteAccess) ([]byte, error) {
 	if at.Issuer != "" {
 		return nil, command.Errorf(command.CodeAccessDenied, "the cluster itself notes accesses, not %s", at.Issuer)

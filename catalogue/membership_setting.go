@@ -9,9 +9,9 @@ import (
 
 // The settings by which the leader changes the membership. Apply only keeps them.
 const (
-	// SettingPromoteAfter is how long a learner must have been stable before it gets a vote.
+	// SettingPromoteAfter names the setting for the time that a learner must be stable before it becomes a voter.
 	SettingPromoteAfter = "promote-after"
-	// SettingRemoveDeadAfter is how long a member must have been away before it is removed.
+	// SettingRemoveDeadAfter names the setting for the time that a member must be absent before it is removed.
 	SettingRemoveDeadAfter = "remove-dead-after"
 	// SettingMinQuorum is the number of voters below which no dead one is removed.
 	SettingMinQuorum = "min-quorum"

@@ -21,7 +21,7 @@ import (
 
 func guidOf(n int) string { return fmt.Sprintf("%032x", n+0xabc) }
 
-// indexedValues are what the model stores and what it asks for, by key. Many are equal, but written in another way.
+// indexedValues holds the values that the model stores and queries, by key. Many are equal, but written in another way.
 var indexedValues = map[string]struct{ stored, asked []string }{
 	"guid": {
 		[]string{`"` + guidOf(0) + `"`, `"` + guidOf(1) + `"`, `"` + guidOf(2) + `"`},

@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// MayDo tells whether an account may apply an action, and why. objects are what the action is about: an account, an
-// RSE, and a scope or SCOPE:NAME, in this order, as far as the action has them.
+// MayDo tells whether an account may apply an action, and why. objects names the targets of the action: an
+// account, an RSE, and a scope or SCOPE:NAME, in this order, omitting those that the action does not take.
 func MayDo(v kv.View, who, action string, objects []string) (account.Decision, error) {
 	found, about, err := account.FindAction(action)
 	if err != nil {

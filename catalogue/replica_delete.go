@@ -112,8 +112,8 @@ func checkDeletion(v kv.View, at kv.Stamp, rse *rse.RSE, names []*command.Replic
 	return files, nil
 }
 
-// removalWork is how many datasets and constituents of files without replicas one command handles, in
-// addition to two for each named file. ExpireDIDs handles the rest.
+// removalWork is the maximum number of datasets and constituents of files without replicas that one command
+// handles, in addition to two for each named file. ExpireDIDs handles the rest.
 const removalWork = 1000
 
 // deleteReplicas deletes replicas that have been checked. An error is a failure of the store.

@@ -11,12 +11,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Programs keep options of their own in Rucio's configuration and read them again. Dapple keeps them too, but none
-// changes what apply does. What does so is a setting of the cluster. Lists read kv.OptionSiteCache.
+// Programs keep options of their own in Rucio's configuration and read them again. Dapple keeps them too, but
+// none changes what apply does. Values that affect apply are cluster settings. Lists read kv.OptionSiteCache.
 
 const (
-	// MaxOptions is how many options there may be, and how many one command may change: a client that reads
-	// one has the node read them all.
+	// MaxOptions is the maximum number of options, both in total and in one command. When a client reads one
+	// option, the node reads them all.
 	MaxOptions = 500
 	// maxOptionName is the maximum length of the name of a section and of an option in bytes.
 	maxOptionName = 250

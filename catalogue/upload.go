@@ -18,10 +18,11 @@ import (
 // AVAILABLE once the storage has the bytes. Since kv.Level9, an account without any privilege may do all three.
 
 const (
-	// uploadTime is how long an upload may take, in microseconds. Then package rule looks after it (rule.EndTemporary).
+	// uploadTime is the maximum time that an upload may take, in microseconds. Then package rule looks after
+	// it (rule.EndTemporary).
 	uploadTime = 24 * 3600 * 1_000_000
-	// unlockedLifetime is how long a replica stays if no rule locks it and its account could register it only because it
-	// had room. In the last hour, it gets a rule if there is still room.
+	// unlockedLifetime is the lifetime of a replica that no rule locks and that its account could register
+	// only because it had room. In the last hour, it gets a rule if there is still room.
 	unlockedLifetime = uploadTime + 3600*1_000_000
 )
 

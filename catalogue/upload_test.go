@@ -67,8 +67,8 @@ func TestUploadsRegisteredAgain(t *testing.T) {
 	didDo(s, "alice", catalogue.AddReplicas, addTo("ONE", uploads("f", "g")...))
 }
 
-// What an account registers because it has room may go after a day, whatever the client says, unless a rule locks it.
-// So no account stores more than its limit for long.
+// A replica that an account registers because it has room may be deleted after a day, whatever the client
+// says, unless a rule locks it. So no account stores more than its limit for long.
 func TestRoomLastsADay(t *testing.T) {
 	const day = 25 * 3600 * 1_000_000 // and an hour, in which they may get a rule
 	s := newUploadStore(t, -1)

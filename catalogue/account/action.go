@@ -6,7 +6,7 @@ import "github.com/dapple-catalogue/dapple/catalogue/kv"
 type Action = *action
 
 type action struct {
-	// name is how settings and people call it. It is Rucio's where Rucio has the action.
+	// name identifies the action in settings and to users. It is Rucio's where Rucio has the action.
 	name  string
 	about About
 	// permission applies unless a setting says otherwise. Another one needs a feature level (since).

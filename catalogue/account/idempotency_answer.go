@@ -20,7 +20,8 @@ type Answer struct {
 	Result []byte
 }
 
-// expiredAtOnce is how many expired answers one command removes at most: more than it adds, and never many.
+// expiredAtOnce is the maximum number of expired answers that one command removes. It is small, but more than
+// a command adds.
 const expiredAtOnce = 4
 
 const answerFormat = 1

@@ -58,7 +58,8 @@ func asciiUpper(text string) string {
 type Identity struct {
 	Type IdentityType
 	Name string
-	// Created is when the identity was created or its password was last changed. Earlier tokens are invalid.
+	// Created is the time at which the identity was created or its password was last changed. Earlier tokens
+	// are invalid.
 	Created int64
 	Email   string
 	// PasswordHash is in PHC string format, or "" if the type has no password.

@@ -37,7 +37,7 @@ type condition struct {
 
 // word is the first word of a condition.
 type word struct {
-	// asks is what an action must be about for the condition to make sense, one of them, or 0.
+	// asks holds kinds of object, or 0. The condition is valid only for an action on at least one of these kinds.
 	asks About
 	// follows is set if something follows the word, after a colon.
 	follows bool
@@ -47,7 +47,7 @@ type word struct {
 // About tells what an action is about.
 type About uint8
 
-// What actions are about.
+// The kinds of object that an action applies to.
 const (
 	AboutAccount About = 1 << iota // the name is the first object
 	AboutRSE                       // Object.Places has more than the name

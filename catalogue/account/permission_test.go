@@ -140,7 +140,7 @@ func TestRefusedPermissionSettings(t *testing.T) {
 	require.NoError(t, MayChangePermission(tx, "add_rse", ""))
 }
 
-// What a policy says would be taken as a setting, too.
+// Every permission of a policy is also valid as a setting.
 func TestPolicies(t *testing.T) {
 	for name, policy := range policies {
 		for action, text := range policy {

@@ -5,7 +5,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Object is what an action is applied to, if permissions ask for more than its name.
+// Object is the target of an action, for permissions that need more than the target's name.
 type Object interface {
 	// Places returns the RSEs that the action is about.
 	Places(v kv.View) ([]Place, error)

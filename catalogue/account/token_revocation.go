@@ -82,7 +82,7 @@ func parseTime(name string, b []byte) (int64, error) {
 	return time, kv.RecordError(r.Done(), "revocation", name)
 }
 
-// expiredAtRevocation is how many revocations one command examines to delete expired ones.
+// expiredAtRevocation is the number of revocations that one command examines to delete expired ones.
 const expiredAtRevocation = 64
 
 // expiredTokens returns the keys of revocations whose tokens have expired anyway. Since

@@ -2,7 +2,7 @@ package changes
 
 import "github.com/dapple-catalogue/dapple/catalogue/kv"
 
-// Tx is what a command reads and writes: the catalogue and the change feed. A command first checks, only
+// Tx gives a command read and write access to the catalogue and the change feed. A command first checks, only
 // reading, and then writes. Once it has written anything, it must not return a refusal.
 type Tx interface {
 	kv.Writer

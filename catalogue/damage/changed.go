@@ -15,8 +15,8 @@ import (
 const (
 	// changedPrefix begins the reason of the declaration about a changed replica.
 	changedPrefix = "changed after its registration: "
-	// reportDelay is how long a report may take to reach the log. If the clock of a storage seems to be
-	// behind by less, it counts as right.
+	// reportDelay is the maximum time that a report is expected to take to reach the log. If the clock of a
+	// storage seems to be behind by less, it counts as right.
 	reportDelay = 10 * time.Second
 	// mostAhead is the largest error that is corrected for a clock that is ahead. A clock that is further ahead
 	// may have jumped since the file was written, and the correction could hide a change.

@@ -74,5 +74,5 @@ func answer(state command.BadState) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.DeclaredDamaged{State: uint32(state)})
 }
 
-// otherLooks is how many replicas and declarations a command reads to find another copy.
+// otherLooks is the maximum number of replicas and declarations that a command reads to find another copy.
 const otherLooks = 1000

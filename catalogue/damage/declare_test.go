@@ -36,7 +36,7 @@ func TestDeclare(t *testing.T) {
 	require.Equal(t, command.StateAvailable, s.replica("b", "THERE").State, "the other copy is damaged")
 }
 
-// What has changed since it was read is not declared, nor what an account may not declare.
+// A replica is not declared if it has changed since it was read, or if the account lacks permission.
 func TestRefusals(t *testing.T) {
 	s := newStore(t, "a")
 	c := &command.DeclareDamaged{Rse: "HERE", Scope: "s", Name: "a", Reason: "x", Version: s.replica("a", "HERE").Revision + 1}

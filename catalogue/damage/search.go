@@ -20,9 +20,9 @@ const (
 	// attributeReports is the attribute of an RSE that says how many reports that takes.
 	attributeReports = "suspicious_file_nattempts"
 	defaultReports   = 5
-	// searchLooks is how many declarations one search looks at.
+	// searchLooks is the maximum number of declarations that one search examines.
 	searchLooks = 10_000
-	// longestReason is how much of the last report is repeated, in characters.
+	// longestReason is the maximum number of characters quoted from the last report.
 	longestReason = 150
 )
 

@@ -34,7 +34,7 @@ func BadSinceKey(at int64, ref kv.Ref) []byte {
 	return kv.AppendRef(kv.TimeKey(kv.TableBadSince, at), ref)
 }
 
-// archivesAtOnce is how many archives of a file are looked at to find a good one.
+// archivesAtOnce is the maximum number of archives of a file that are examined to find a good one.
 const archivesAtOnce = 100
 
 // InGoodArchive reports whether a file can be read from an archive. In very many archives, it counts as readable.

@@ -31,8 +31,8 @@ type DID struct {
 	Open, Monotonic bool
 	// Length and Size are the number of direct children of a collection, and the bytes of the files among them.
 	Length, Size uint64
-	// ClosedAt is when a collection was last closed, or 0. ClosedLength and ClosedSize are its totals at
-	// that time, or UnknownTotal.
+	// ClosedAt is the time at which a collection was last closed, or 0. ClosedLength and ClosedSize are its
+	// totals at that time, or UnknownTotal.
 	ClosedAt                 int64
 	ClosedLength, ClosedSize uint64
 
@@ -47,12 +47,12 @@ type DID struct {
 	Hidden bool
 	// Ruled is set while the DID has a rule of its own, and Kept while one of them is locked: it does not expire.
 	Ruled, Kept bool
-	// BadSince is when the last good copy of a file was declared bad, or 0. The file keeps its place until
+	// BadSince is the time at which the last good copy of a file was declared bad, or 0. The file keeps its place until
 	// a copy turns out good, or until it is lost. For one that can be read from an archive, it is moved on.
 	BadSince int64
 	// Lost is set for a file whose last copy was bad. It is in no dataset, and no rule applies to it.
 	Lost bool
-	// Accessed is when a collection, or a file of it, was last read, or 0.
+	// Accessed is the time at which a collection, or one of its files, was last read, or 0.
 	Accessed int64
 }
 

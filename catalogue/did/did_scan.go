@@ -30,7 +30,7 @@ type Named struct {
 // File is a file under a collection.
 type File struct {
 	Named
-	// Dataset is where the file was found. It is zero for a file that was asked for itself.
+	// Dataset is the dataset in which the file was found. It is zero for a file that was asked for itself.
 	Dataset FullName
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// What is kept of an expired collection decodes to the same value, and is refused if it is
-// truncated, longer or in no known phase.
+// The record of an expired collection decodes to the same value, and is refused if it is truncated, too long
+// or in no known phase.
 func TestEndedRecords(t *testing.T) {
 	for _, e := range []*Ended{
 		{Phase: PhaseRemoving},

@@ -15,7 +15,7 @@ type CopySearch struct {
 	Now int64
 	// Trusts reports whether what was said about a copy leaves it trusted. It is not asked about copies without reports.
 	Trusts func(s *Suspicion) bool
-	// Looks is how many more replicas and declarations may be read. Once none are left, no copy is found.
+	// Looks is the number of replicas and declarations that may still be read. Once none are left, no copy is found.
 	Looks int
 	// Adopted lets replicas count whose content may be forged.
 	Adopted bool

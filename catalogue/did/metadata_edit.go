@@ -64,7 +64,7 @@ const (
 	// FreeMetadata is the size in bytes up to which reading the metadata costs nothing beyond the DID's own
 	// record.
 	FreeMetadata = 4 << 10
-	// MetadataPerRecord is how many bytes above that cost as much as another record.
+	// MetadataPerRecord is the number of bytes beyond FreeMetadata that cost as much as one more record.
 	MetadataPerRecord = 1 << 10
 )
 

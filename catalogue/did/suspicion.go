@@ -21,12 +21,14 @@ func ReportReason(text string) string {
 	return text
 }
 
-// reportsCount is how long a report counts.
+// reportsCount is the period for which a report stays relevant.
 const reportsCount = 5 * 24 * time.Hour
 
-// Suspicion is what was reported about a replica since it was last declared bad. The zero value stands for no reports.
+// Suspicion summarizes the reports about a replica since it was last declared bad. The zero value stands for
+// no reports.
 type Suspicion struct {
-	// Reports is how many lately said that the replica looks suspicious, and Last is the reason of the latest.
+	// Reports is the number of recent reports that call the replica suspicious. Last is the reason given in
+	// the latest report.
 	Reports uint64
 	Last    string
 	// Damaged is set if a mover has read the file and found it damaged. That does not expire, as reports do.

@@ -5,8 +5,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// MaxExtraWork is how many records a command may read beyond those that it names. Apply takes a few
-// microseconds for each, and all writes wait for it.
+// MaxExtraWork is the maximum number of records that a command may read beyond those that it names. Apply
+// takes a few microseconds for each, and all writes wait for it.
 const MaxExtraWork = 10_000
 
 // ScanWork is the cost of starting a scan, in records.

@@ -133,7 +133,7 @@ func TestImportNamesEveryMistake(t *testing.T) {
 	require.Contains(t, refusal("root", many), "the first 20 mistakes")
 }
 
-// What an issuer may do with an RSE depends on the attributes that it had before the import.
+// An issuer's permissions on an RSE depend on the attributes that the RSE had before the import.
 func TestImportGrantsItselfNothing(t *testing.T) {
 	tx := storeWithRSEs(t, "A")
 	kv.PutFeatureLevel(tx, kv.NewestFeatureLevel)

@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 )
 
-// maxViolations is how many violations one check reports at most.
+// maxViolations is the maximum number of violations that one check reports.
 const maxViolations = 20
 
 // Check scans the whole catalogue and checks that every record is canonical and agrees

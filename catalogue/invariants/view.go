@@ -24,7 +24,7 @@ type gap struct{ low, high []byte }
 
 func newView(store kv.View) *view { return &view{store: store, recent: map[string][]byte{}} }
 
-// ReferenceCache is what kv.CacheOf asks for. The check trusts none that others have filled.
+// ReferenceCache returns the view's own cache to kv.CacheOf. The check trusts no cache that others have filled.
 func (v *view) ReferenceCache() *kv.ReferenceCache { return &v.reference }
 
 // Get implements kv.View.

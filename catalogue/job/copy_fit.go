@@ -9,12 +9,12 @@ import (
 )
 
 const (
-	// replicasPerLook is how many replicas of a file can be compared with a mover in the time of a look.
+	// replicasPerLook is the number of replicas of a file that can be compared with a mover in the time of one lookup.
 	replicasPerLook = 16
-	// rulesPerLook is how many rules can be read in that time.
+	// rulesPerLook is the number of rules that can be read in the time of one lookup.
 	rulesPerLook = 2
-	// headStart is how long a copy waits for a mover that has its source or destination in a folder, in
-	// microseconds. Then any mover may make it.
+	// headStart is the time, in microseconds, that a copy waits for a mover that has its source or
+	// destination in a folder. Then any mover may make it.
 	headStart int64 = 30 * 1_000_000
 )
 

@@ -50,8 +50,8 @@ func LeaseCopies(tx changes.Tx, at kv.Stamp, c *command.LeaseTransfers) ([]byte,
 	return proto.MarshalOptions{Deterministic: true}.Marshal(l.leased)
 }
 
-// copyLooks is how many copies a command passes over that may not run yet, or that the mover cannot make: at most half of
-// them at one RSE.
+// copyLooks is the maximum number of copies that a command skips because they may not run yet or the mover
+// cannot make them. At most half of them may be at one RSE.
 const copyLooks = 2000
 
 type copyLease struct {

@@ -172,7 +172,7 @@ func (s *store) readableAt(name string) {
 	}})
 }
 
-// What may not run yet is passed over, however much of it there is.
+// Copies that may not run yet are skipped, however many there are.
 func TestCopiesBehindManyThatWaitForASource(t *testing.T) {
 	s := newStore(t, many("a", 40)...)
 	done(s, rse.Add, &command.AddRSE{Name: "OTHER", Uuid: txtest.UUID(3)})
@@ -303,7 +303,7 @@ func (s *store) limitSpeed(speed uint64) {
 	done(s, transfer.SetLimit, &command.SetTransferLimit{RseExpression: "THERE", Direction: uint32(transfer.ToRSE), BytesPerSecond: &speed})
 }
 
-// What was not copied does not count, and a new speed counts for what movers have already.
+// Bytes that were not copied do not count, and a new speed limit also applies to jobs that movers already hold.
 func TestLimitOfSpeedThatWasTooLow(t *testing.T) {
 	files := many("f", 99)
 	s := newStore(t, files...)

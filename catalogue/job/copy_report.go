@@ -14,11 +14,10 @@ import (
 )
 
 const (
-	// maxAttempts is how often movers try before the copy has failed. Its rules are stuck then, and
-	// try again after a longer pause.
+	// maxAttempts is the number of attempts that movers make before the copy counts as failed. Its rules are
+	// stuck then, and try again after a longer pause.
 	maxAttempts = 3
-	// pause is how long a copy waits after the first failure, in microseconds. It doubles with each
-	// further one.
+	// pause is the delay after a copy's first failure, in microseconds. It doubles with each further one.
 	pause int64 = 60 * 1_000_000
 )
 

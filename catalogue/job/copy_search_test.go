@@ -99,7 +99,7 @@ func TestFoldersWithinAnRSE(t *testing.T) {
 	require.Equal(t, []string{"two/b"}, names(jobs))
 }
 
-// What one mover cannot do does not keep it from finding the rest, however much there is of it.
+// Jobs that a mover cannot do never keep it from finding the others, however many there are.
 func TestSearchGoesOnBehindWhatDoesNotFit(t *testing.T) {
 	s := newStore(t)
 	done(s, rse.Add, &command.AddRSE{Name: "FAR", Uuid: txtest.UUID(3)})

@@ -57,8 +57,8 @@ func TestLeaseEndsByItself(t *testing.T) {
 	require.Equal(t, command.StateAvailable, s.replica("a", "THERE").State, "no other mover has leased it since")
 }
 
-// What a mover has copied for a rule that ended is deleted. It must not count as the copy that the next
-// rule waits for.
+// A file that a mover has copied for a rule that has ended is deleted. It must not count as the copy that the
+// next rule waits for.
 func TestOldCopyDoesNotSatisfyANewRule(t *testing.T) {
 	s := newStore(t, "a")
 	s.want("a", 3)

@@ -87,7 +87,7 @@ type deletionLease struct {
 	edits *catalogue.ReplicaEdits
 	names kv.ScopeNames
 	limit int // jobs
-	// looks is how many more replicas the command may look at.
+	// looks is the number of replicas that the command may still examine.
 	looks int
 	// copies finds the other copies of files.
 	copies   did.CopySearch
@@ -95,7 +95,8 @@ type deletionLease struct {
 	replicas []catalogue.EditedReplica // of the jobs
 	// level9 is set since kv.Level9. Before, a file could lose its last good copy while another one was out of reach or damaged.
 	level9 bool
-	// level10 is set since kv.Level10, where deletions hold a survivor. eviction is why replicas go that may stay.
+	// level10 is set since kv.Level10, where deletions hold a survivor. eviction is the cause recorded for
+	// evicted replicas, which could otherwise stay.
 	level10  bool
 	eviction command.DeletionCause
 	pending  *rule.PendingLocks
@@ -103,7 +104,7 @@ type deletionLease struct {
 	places   []storedCursor
 	// shared are replicas whose stored file belongs to others, too.
 	shared goneReplicas
-	// freed is how many bytes become free by the jobs, by RSE.
+	// freed is the number of bytes that the jobs free, by RSE.
 	freed map[uint32]uint64
 }
 
@@ -112,11 +113,12 @@ func deletionCursorKey(element *rse.RSE, mustGo bool) []byte {
 }
 
 const (
-	// deletionLooks is how many replicas a command looks at to find some that may be deleted.
+	// deletionLooks is the maximum number of replicas that a command examines to find deletable ones.
 	deletionLooks = 2 * maxJobs
-	// otherLooks is how many other replicas of their files, and declarations about these, it looks at.
+	// otherLooks is the maximum number of other replicas of the same files, and declarations about them, that
+	// a command examines.
 	otherLooks = 10 * deletionLooks
-	// archiveLooks is what it costs to look for a good archive of a file.
+	// archiveLooks is the cost of searching for a good archive of a file.
 	archiveLooks = 40
 )
 

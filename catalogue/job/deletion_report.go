@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// deletionPause is how long a replica waits that could not be deleted, in microseconds.
+// deletionPause is the delay before a failed deletion is retried, in microseconds.
 const deletionPause int64 = 10 * 60 * 1_000_000
 
 // ReportDeletions executes command.ReportDeletions. A replica that is gone is deleted, as

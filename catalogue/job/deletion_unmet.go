@@ -15,7 +15,7 @@ import (
 // deleted. Since kv.Level10, the file keeps its last copy for such a rule too. Only the rules of accounts that may give the file
 // up count, because no quota limits how much a rule without locks could keep. They must be on the file, or on a collection of its scope.
 
-// mostAbove is how many collections may be above a file for their rules to count.
+// mostAbove is the maximum number of collections above a file for which their rules are still considered.
 const mostAbove = 1000
 
 // unmetRules finds such rules. The zero value is ready for one command.
@@ -23,7 +23,7 @@ type unmetRules struct {
 	above  did.Ancestors
 	rights custody.Rights
 	known  map[kv.Ref][]*rule.Rule // by their DID
-	// looked is how many collections and rules were read.
+	// looked is the number of collections and rules read so far.
 	looked int
 }
 

@@ -17,14 +17,15 @@ type Copy struct {
 	Job     *command.Job
 	Request *transfer.Request
 	File    *did.DID
-	// Sources are where the file can be read, the nearest first. Without any the copy cannot be made.
+	// Sources lists the locations from which the file can be read, the nearest first. Without any the copy
+	// cannot be made.
 	Sources []transfer.Source
-	// PFNs are where the copy may be written, the preferred one first.
+	// PFNs lists the URLs to which the copy may be written, the preferred one first.
 	PFNs []string
 }
 
-// Copies returns the copies that a mover has leased, with the sources and PFNs that it can use. What has ended
-// since is left out.
+// Copies returns the copies that a mover has leased, with the sources and PFNs that it can use. Jobs that
+// have ended since the lease are omitted.
 func Copies(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Copy, error) {
 	mover, err := transfer.NewMover(abilities, "")
 	if err != nil {
@@ -60,15 +61,15 @@ func Copies(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Copy, e
 type Deletion struct {
 	Job  *command.Job
 	File *did.DID
-	// PFNs are where the replica can be deleted, the preferred one first.
+	// PFNs lists the URLs at which the replica can be deleted, the preferred one first.
 	PFNs []string
-	// Others are where the replicas that stay can be read. Two RSEs may have one storage by mistake.
+	// Others lists the locations of the file's remaining replicas. Two RSEs may have one storage by mistake.
 	Others []transfer.Source
 	// Unproven is that of the replica.
 	Unproven bool
 }
 
-// maxOthers is how many other replicas of a file a reaper is told.
+// maxOthers is the maximum number of other replicas of a file that are sent to a reaper.
 const maxOthers = 32
 
 // GuardedDeletion is a Deletion with what a mover needs to prove that it destroys the right file, and not the last one.
@@ -92,8 +93,8 @@ type Survivor struct {
 	Proven bool
 }
 
-// Deletions returns the replicas that a reaper has leased, with the PFNs that it can use. What is gone since is left
-// out.
+// Deletions returns the replicas that a reaper has leased, with the PFNs that it can use. Replicas removed
+// since the lease are omitted.
 func Deletions(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Deletion, error) {
 	guarded, err := GuardedDeletions(v, jobs, abilities)
 	all := make([]Deletion, len(guarded))

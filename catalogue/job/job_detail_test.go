@@ -23,7 +23,7 @@ func (c *visits) Scan(low, high []byte, visit func(key, value []byte) (bool, err
 	})
 }
 
-// What movers have is found without reading all that waits.
+// Leased copies are found without reading all waiting copies.
 func TestLeasedCopies(t *testing.T) {
 	s := newStore(t, "a", "b", "c", "d", "e")
 	there, err := rse.Get(s.tx, "THERE")

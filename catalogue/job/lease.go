@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	// maxJobs is how many jobs one command leases at most. All other commands wait for it.
+	// maxJobs is the maximum number of jobs that one command leases. All other commands wait for it.
 	maxJobs = 1000
-	// maxLeaseSeconds is how long a lease lasts at most. If a mover dies, its jobs stay locked for this long.
+	// maxLeaseSeconds is the maximum duration of a lease. If a mover dies, its jobs stay locked for this long.
 	maxLeaseSeconds = 24 * 60 * 60
-	// maxReason is how long the reason of a failure may be, in bytes. The rest is cut off.
+	// maxReason is the maximum length of a failure reason, in bytes. The rest is cut off.
 	maxReason = 250
 )
 

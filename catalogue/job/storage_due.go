@@ -11,11 +11,11 @@ type Storage struct {
 	RSE string
 	// PFNs are the folder with all its files, by each protocol for deletions, the preferred one first.
 	PFNs []string
-	// Stored is how many bytes the catalogue knows to be there.
+	// Stored is the number of bytes at the storage according to the catalogue.
 	Stored uint64
 }
 
-// maxStorages is how many storages are named at once.
+// maxStorages is the maximum number of storages returned at once.
 const maxStorages = 1000
 
 // DueStorages returns the storages of an expression, all if it is empty, whose free space decides what is deleted, and that

@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	// trashLooks is how many entries a lease looks at.
+	// trashLooks is the maximum number of trash entries that one lease examines.
 	trashLooks = 5 * maxJobs
-	// restoresAtOnce is how many restores one lease has, and one report finishes: each may attach a file to
-	// trash.MaxDatasets datasets.
+	// restoresAtOnce is the maximum number of restores in one lease or one report. Each restore may attach a
+	// file to trash.MaxDatasets datasets.
 	restoresAtOnce = 50
 	// reportWork is the work after which a report finishes no more restores. Movers lease the others again.
 	reportWork = 20_000
-	// shortestKeep is how long a file stays in the trash even if its storage lacks space.
+	// shortestKeep is the minimum time that a file stays in the trash, even if its storage lacks space.
 	shortestKeep = oneDay
 )
 
@@ -233,7 +233,8 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 type TrashJob struct {
 	*trash.Entry
 	RSE *rse.RSE
-	// TrashPFNs are where the file is, the preferred one first. PFNs has its own place by the same protocols.
+	// TrashPFNs lists the file's URLs in the trash, the preferred one first. PFNs lists its original URLs, by
+	// the same protocols.
 	TrashPFNs, PFNs []string
 }
 

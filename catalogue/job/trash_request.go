@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/trash"
 )
 
-// MaxTrashIDs is how many entries of the trash one command may name.
+// MaxTrashIDs is the maximum number of trash entries that one command may name.
 const MaxTrashIDs = 1000
 
 // namedEntry is an entry that the issuer of a command owns or manages.

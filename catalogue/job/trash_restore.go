@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// restoredKeep is how long a replica stays without a rule if its owner has restored it after a rule's end.
+	// restoredKeep is the time that a replica is kept without a rule if its owner restores it after a rule has ended.
 	restoredKeep = 7 * oneDay
-	// laterSnapshots is how many later entries of a file a restore looks at.
+	// laterSnapshots is the maximum number of later entries of a file that a restore examines.
 	laterSnapshots = 20
 	// datasetWork is the work of attaching a file to a dataset, in records. Each collection above the dataset adds one.
 	datasetWork = 20
@@ -36,7 +36,7 @@ type restore struct {
 	file     *did.DID
 	// seen is the log time of the snapshot whose datasets the file returns to.
 	seen int64
-	// work is what attaching has cost so far.
+	// work is the cost of the attachments made so far.
 	work int
 }
 

@@ -126,7 +126,7 @@ func TestEarlierLevelsDeleteCopiesAtOnce(t *testing.T) {
 	require.Equal(t, []string{"a"}, s.doomedThere())
 }
 
-// What a mover got before an upgrade has another format.
+// A job that a mover leased before an upgrade has a different format.
 func TestCopyFromBeforeTheUpgradeIsNotDeletedEarly(t *testing.T) {
 	s := newStore(t, "a")
 	kv.PutFeatureLevel(s.tx, kv.Level8)

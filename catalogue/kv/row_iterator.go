@@ -44,8 +44,8 @@ func HasPrefix(v View, prefix []byte) (found bool, err error) {
 	return found, err
 }
 
-// Records returns the records in [low, high) as parse decodes them, in ascending order of key. What parse
-// returns may refer to key and value only if it is not used after the next step.
+// Records returns the records in [low, high) as parse decodes them, in ascending order of key. The result of
+// parse may alias key and value only if it is not used after the next iteration.
 func Records[T any](v View, low, high []byte, parse func(key, value []byte) (T, error)) iter.Seq2[T, error] {
 	return Rows(func(yield func(T) bool) error {
 		return v.Scan(low, high, func(key, value []byte) (bool, error) {

@@ -109,8 +109,8 @@ func TestAllowance(t *testing.T) {
 	}
 }
 
-// What the running command locks and releases counts at once, whether the allowance was asked for
-// before or after.
+// The running command's locks and releases count at once, whether the allowance was requested before or after
+// them.
 func TestAllowanceCountsTheRunningCommand(t *testing.T) {
 	tx := newStore(t)
 	setLocal(t, tx, "ONE", 100)

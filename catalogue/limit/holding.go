@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Holding is what an account locks at an RSE, and its local limit there.
+// Holding combines an account's locked usage at an RSE with its local limit there.
 type Holding struct {
 	Usage
 	// Limit is 0 if there is none, and Limited tells whether there is one.

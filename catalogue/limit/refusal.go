@@ -11,7 +11,7 @@ import (
 
 // Apply adds these texts to refusals since kv.Level10, so they are part of the replicated state.
 
-// namedLimits is how many limits a refusal names.
+// namedLimits is the maximum number of limits that a refusal names.
 const namedLimits = 4
 
 // DescribeQuotas returns the end of a refusal: the quotas that bound the account at some RSEs, and how to raise them.

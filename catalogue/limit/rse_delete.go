@@ -41,7 +41,8 @@ func DeleteRSE(tx changes.Tx, at kv.Stamp, c *command.DeleteRSE) ([]byte, error)
 	return nil, nil
 }
 
-// maxForgotten is how many entries of the trash one command forgets. All writes wait for it.
+// maxForgotten is the maximum number of trash entries that one command removes from the catalogue. All writes
+// wait for it.
 const maxForgotten = 10_000
 
 // forgetTrash forgets the trash of an RSE that is about to be deleted. The files stay on the storage, which may be dead.

@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Usage is what the rules of an account lock at an RSE. A file counts once for each rule that locks
-// it there.
+// Usage counts the files and bytes that the rules of an account lock at an RSE. A file counts once for each
+// rule that locks it there.
 type Usage struct {
 	// Account and RSE are numbers.
 	Account, RSE uint32

@@ -10,7 +10,7 @@ import (
 
 // Completeness counts the files below a DID. In a container, a file counts once for each of its datasets.
 type Completeness struct {
-	// Missing is how many of the Files have no available replica, and are in no archive that has one.
+	// Missing counts the Files that have no available replica and are in no archive that has one.
 	Files, Missing uint64
 	// Partial is set if not all files were examined.
 	Partial bool

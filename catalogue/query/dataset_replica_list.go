@@ -19,8 +19,8 @@ type DatasetReplica struct {
 	// Length and Bytes are those of the dataset, the others those of its files that are available at the RSE.
 	Length, Bytes                   uint64
 	AvailableLength, AvailableBytes uint64
-	// Created is when the first of these replicas was registered, Updated that of the last change to one, and
-	// Accessed when one was last read, or 0.
+	// Created is the time at which the first of these replicas was registered. Updated is the time of the
+	// last change to any of them, and Accessed the time of the last read, or 0.
 	Created, Updated, Accessed int64
 }
 

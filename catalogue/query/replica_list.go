@@ -109,7 +109,7 @@ var replicaLists = sync.Pool{New: func() any {
 	return &ReplicaList{names: kv.ScopeNames{}, rses: map[uint32]*listedRSE{}, direct: map[kv.Ref]bool{}}
 }}
 
-// maxKeptNames is how many DIDs a list may have had whose memory is used again.
+// maxKeptNames is the maximum number of DIDs in a list whose memory is reused.
 const maxKeptNames = 64
 
 // Close lets other lists use the memory of this one. Neither the list nor the texts of its files may be

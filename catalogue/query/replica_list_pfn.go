@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// listedRSE is what lists of replicas need to know about an RSE.
+// listedRSE holds the details of an RSE that replica lists need.
 type listedRSE struct {
 	rse               *rse.RSE
 	shown, multirange bool

@@ -44,7 +44,7 @@ type SearchOptions struct {
 	Type string
 	// Recursive also finds DIDs below the found collections that satisfy all conditions but those on the name.
 	Recursive bool
-	// Limit is the maximum number of DIDs, or 0 for all. Offset is how many are skipped.
+	// Limit is the maximum number of DIDs, or 0 for all. Offset is the number of DIDs to skip.
 	Limit, Offset int
 	// MixedKeys lets the search combine keys that the API defines with clients' own, which Rucio refuses.
 	MixedKeys bool

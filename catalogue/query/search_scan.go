@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// searchPause is how many DIDs a search looks at between two calls of proceed.
+// searchPause is the number of DIDs that a search examines between two calls of proceed.
 const searchPause = 1024
 
 // scan visits the DIDs of a scope that the search may find, in order, except for hidden ones. Type and name exclude

@@ -2,8 +2,8 @@
 // a key of the metadata.
 //
 // It only reads, and keeps nothing itself. Histories belong to packages rse and limit, what movers copied
-// belongs to package transfer. What depends on the number of datasets is read in parts, so that no request
-// reads the whole catalogue.
+// belongs to package transfer. Reports that grow with the number of datasets are read in parts, so that no
+// request reads the whole catalogue.
 //
 // Start with part.go.
 package report

@@ -8,10 +8,10 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// MaxWeeks is how many weeks back the histories reach.
+// MaxWeeks is the number of weeks that the histories cover.
 const MaxWeeks = 52
 
-// Week is what was held at the end of a week.
+// Week holds the stored totals at the end of a week.
 type Week struct {
 	// Start is Monday, 0:00 UTC, in microseconds.
 	Start int64

@@ -10,22 +10,22 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// MaxPart is how many collections one part reads at most. Each takes about three reads of the store.
+// MaxPart is the maximum number of collections that one part reads. Each takes about three reads of the store.
 const MaxPart = 20_000
 
 // Part says which datasets a report is about.
 type Part struct {
 	// Scope is "" for all.
 	Scope string
-	// From is where the part before has ended, or "" for the first part.
+	// From is the position at which the previous part ended, or "" for the first part.
 	From string
-	// Size is how many collections to read, up to MaxPart.
+	// Size is the number of collections to read, up to MaxPart.
 	Size int
 }
 
-// Read is how far a part has come.
+// Read records the progress of a part.
 type Read struct {
-	// Datasets is how many datasets it has read, without empty ones.
+	// Datasets is the number of datasets that the part has read, excluding empty ones.
 	Datasets int
 	// Next is Part.From of the next part, or "" if there is none.
 	Next string

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// maxGroups is how many values one part has at most. It ends early with more.
+	// maxGroups is the maximum number of distinct values in one part. It ends early with more.
 	maxGroups = 1000
-	// maxValue is how much of a value is told apart, in bytes.
+	// maxValue is the number of leading bytes by which values are distinguished.
 	maxValue = 255
 )
 

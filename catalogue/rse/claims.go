@@ -18,7 +18,7 @@ type Claims struct {
 	// Unread are the bytes that neither a mover nor a quota backs. They use up the RSE's space for this account only.
 	// Stored is the part of them that is said to be at the storage.
 	Unread, Stored uint64
-	// Reported is what Stored was when the storage last reported its space. Only the sum has it.
+	// Reported is the value of Stored when the storage last reported its space. Only the sum has it.
 	Reported uint64
 }
 

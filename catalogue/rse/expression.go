@@ -35,7 +35,8 @@ const (
 	maxExpressionDepth = 64   // nested parentheses
 )
 
-// EvaluationSpeed is how many characters of an expression can be compared with an RSE in a microsecond, for kv.Spend.
+// EvaluationSpeed is the number of characters of an expression that can be compared with an RSE in a
+// microsecond, for kv.Spend.
 const EvaluationSpeed = 200
 
 var primitivePattern = regexp.MustCompile(`\A(?:([A-Za-z0-9._-]+)([=<>])([A-Za-z0-9_-]+)|[A-Za-z0-9]+(?:[_-][A-Za-z0-9]+)*|\*)`)

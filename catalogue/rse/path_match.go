@@ -14,10 +14,10 @@ const matchSteps = 1 << 14
 // MaxMatchSteps bounds the steps for all paths of one command since kv.Level8.
 const MaxMatchSteps = 1 << 20
 
-// LookSteps is how many steps it counts as to check whether a file exists.
+// LookSteps is the cost, in steps, of checking whether a file exists.
 const LookSteps = 64
 
-// digestSteps is how many steps a digest counts as.
+// digestSteps is the cost of a digest, in steps.
 const digestSteps = 16
 
 // reversible reports whether the paths reveal scope and name.

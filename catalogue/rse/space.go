@@ -20,24 +20,24 @@ const (
 )
 
 const (
-	// reportAge is how long a report of the storage is believed, in microseconds.
+	// reportAge is the time for which a storage's report is trusted, in microseconds.
 	reportAge = 10 * 60 * 1_000_000
-	// measureInterval is how old the last report is when movers are to make another one.
+	// measureInterval is the age of the last report at which a new one is due from the movers.
 	measureInterval = 50 * 1_000_000
-	// owedTime is how long deleted bytes count as free that the storage does not show as free.
+	// owedTime is the time for which deleted bytes count as free although the storage does not report them as free.
 	owedTime = 3600 * 1_000_000
 )
 
-// SpaceReport is what the storage of an RSE has last said of its space.
+// SpaceReport holds the latest space figures from the storage of an RSE.
 type SpaceReport struct {
 	// Reported is a log time in microseconds.
 	Reported int64
 	// Free and Total are in bytes. Total is 0 if it is unknown.
 	Free, Total uint64
-	// Stored is how many bytes the catalogue knew to be there when the storage was asked.
+	// Stored is the number of bytes that the catalogue recorded at the storage when the storage was queried.
 	Stored uint64
-	// Owed is how many bytes were deleted without making the storage emptier, and OwedSince is when that began: it may keep
-	// deleted files for a while, or give figures that mean nothing.
+	// Owed is the number of bytes deleted without a matching rise in free space, and OwedSince is the time at
+	// which that began. A storage may keep deleted files for a while, or report meaningless figures.
 	Owed      uint64
 	OwedSince int64
 }
@@ -87,7 +87,7 @@ func noteSpace(tx changes.Tx, at kv.Stamp, rse uint32, c *command.SetRSEUsage) e
 	if err != nil {
 		return err
 	}
-	// What was deleted or has come while the storage was asked may be in its figures or not, and counts as if it were there.
+	// Files deleted or added during the query may be missing from the storage's figures. They count as present.
 	r.Stored = max(stored, c.GetStored())
 	if !r.isCredible(c) {
 		tx.Delete(spaceKey(rse))
@@ -130,14 +130,14 @@ func (r *SpaceReport) owe(last *SpaceReport) {
 
 // Space is the free space at an RSE that is to keep some.
 type Space struct {
-	// MinFree is how many bytes are to be free, 0 if it does not matter.
+	// MinFree is the number of bytes to keep free, or 0 for no minimum.
 	MinFree uint64
 	// Known is set if Free is known: how many bytes are free once everything is deleted that movers are deleting.
 	Known bool
 	Free  uint64
 	// Total is 0 if it is unknown.
 	Total uint64
-	// measured is when the storage was last asked, 0 for never.
+	// measured is the time at which the storage was last queried, or 0 for never.
 	measured int64
 }
 
@@ -235,7 +235,7 @@ func StoredBytes(v kv.View, rse uint32) (uint64, error) {
 	return plus(counters.stored(), trash.Bytes), err
 }
 
-// plus adds numbers of bytes. What storage reports may be any number.
+// plus adds numbers of bytes. The sum saturates, because a storage may report any number.
 func plus(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
 
 // minus returns what is left of a number of bytes.

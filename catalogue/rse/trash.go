@@ -44,7 +44,7 @@ func checkTrashDays(v kv.View, key, value string) error {
 // TrashSize counts the entries in the trash of an RSE.
 type TrashSize struct {
 	Files, Bytes uint64
-	// Purging is how many of the bytes movers are to delete now.
+	// Purging is the part of Bytes that movers are due to delete now.
 	Purging uint64
 }
 

@@ -17,7 +17,7 @@ import (
 // UsageSourceCatalogue is the source of the catalogue's own counters. Others must not report under this name.
 const UsageSourceCatalogue = "rucio"
 
-// maxUsageHistory is how many reports of one source about one RSE are kept.
+// maxUsageHistory is the maximum number of reports kept per source and RSE.
 const maxUsageHistory = 1000
 
 // Usage is one report of a source about the space of an RSE. Values that were not reported are nil.
@@ -180,7 +180,7 @@ func SetUsage(tx changes.Tx, at kv.Stamp, c *command.SetRSEUsage) ([]byte, error
 	return nil, noteSpace(tx, at, r.ID, c)
 }
 
-// maxUsageSources is how many sources may report about one RSE since kv.Level8.
+// maxUsageSources is the maximum number of sources that may report about one RSE since kv.Level8.
 const maxUsageSources = 16
 
 func checkUsageSources(v kv.View, r *RSE) error {

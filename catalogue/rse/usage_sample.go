@@ -10,7 +10,7 @@ import (
 const (
 	// sampleInterval is the time for which a history has one sample, in microseconds.
 	sampleInterval = 24 * 3600 * 1_000_000
-	// maxSamples is how many samples are kept. The record of a history is written once per interval.
+	// maxSamples is the maximum number of samples kept. The record of a history is written once per interval.
 	maxSamples = 366
 )
 

@@ -47,7 +47,7 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 	return nil, s.finish()
 }
 
-// rulesAtOnce is how many rules one command ends or wakes.
+// rulesAtOnce is the maximum number of rules that one command ends or wakes.
 const rulesAtOnce = 1000
 
 // due returns rules whose time in a table has come, the earliest first.

@@ -61,7 +61,7 @@ type collectionName struct {
 	kind command.DIDType
 }
 
-// pathPlan is what has to be written for the files of a command.
+// pathPlan holds the writes needed for the files of a command.
 type pathPlan struct {
 	v    kv.View
 	seed []byte

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// filesAtOnce is how many files a client's command settles itself. CarryOutRules does the rest.
+// filesAtOnce is the maximum number of files that a client's command settles itself. CarryOutRules does the rest.
 const filesAtOnce = 1000
 
 // Follow makes rules follow what the running command has done. The state machine calls it after each

@@ -101,7 +101,7 @@ func LoseFiles(tx changes.Tx, at kv.Stamp, c *command.LoseFiles) ([]byte, error)
 	return nil, s.finish()
 }
 
-// archivePause is how long a file in a good archive waits at least before it is looked at again, in microseconds.
+// archivePause is the minimum time before a file in a good archive is examined again, in microseconds.
 const archivePause int64 = 24 * 60 * 60 * 1_000_000
 
 // giveUp ends the grace time of a file.

@@ -176,7 +176,7 @@ func (s *store) detach(parent, child string) {
 	done(s, catalogue.DetachDIDs, &command.DetachDIDs{Scope: "s", Name: parent, Children: []*command.DIDName{{Scope: "s", Name: child}}})
 }
 
-// What happened to a file while it waited has happened as it would have without the declaration.
+// Changes to a file during the grace time have the same effect as they would have without the declaration.
 func TestChangesDuringTheGraceTimeCount(t *testing.T) {
 	for name, change := range map[string]func(s *store, set, file *rule.Rule){
 		"the rule of the file ends": func(s *store, set, file *rule.Rule) { s.endNow(file) },

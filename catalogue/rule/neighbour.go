@@ -16,7 +16,7 @@ type Neighbour struct {
 	RSE  uint32
 }
 
-// maxNeighbours is how many neighbours are summed up, in memory.
+// maxNeighbours is the maximum number of neighbours that are summed in memory.
 const maxNeighbours = 100_000
 
 // Neighbours returns where which rules lock files of a rule, and how many, in ascending order. The rule itself is among them.

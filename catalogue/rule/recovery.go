@@ -142,7 +142,7 @@ func (f *lockedFile) lose() error {
 	return f.enqueue(f.ref)
 }
 
-// abandon lets a replica be deleted that was bad. was is what it was before the command.
+// abandon lets a replica be deleted that was bad. was is the replica as it was before the command.
 func (f *lockedFile) abandon(i int, was *did.Replica) error {
 	replica := &f.d.Replicas[i]
 	replica.Tombstone = obsolete

@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// placement is what a command has found out while it chose RSEs.
+// placement caches the results that a command computes while it chooses RSEs.
 type placement struct {
 	choosers   map[uint64]*chooser            // by rule
 	refusals   map[uint64]error               // by rule, why it has no chooser, since kv.Level9
@@ -29,8 +29,8 @@ type placement struct {
 	rights     custody.Rights
 }
 
-// datasetTargets is where a rule wants the files of a dataset. They come one after the other, so the last
-// answer is kept until a lock on a dataset goes.
+// datasetTargets holds the RSEs at which a rule wants the files of a dataset. The files come one after the
+// other, so the last answer is kept until a lock on a dataset goes.
 type datasetTargets struct {
 	rule    *Rule
 	dataset kv.Ref
@@ -87,12 +87,12 @@ func (s *settler) chooserOf(r *Rule) (*chooser, error) {
 }
 
 const (
-	// evaluationCost is how many characters of an expression can be compared with an RSE in the time that it
-	// takes to settle a file.
+	// evaluationCost is the number of characters of an expression that can be compared with an RSE in the
+	// time that it takes to settle a file.
 	evaluationCost = 10_000
 	// maxEvaluation is the most files that one expression counts for, so that its rule makes progress.
 	maxEvaluation = 100
-	// roomCost is how many records can be read in the time that it takes to settle a file.
+	// roomCost is the number of records that can be read in the time that it takes to settle a file.
 	roomCost = 50
 )
 
@@ -277,11 +277,11 @@ func suited(candidates []candidate, suits func(*rse.RSE) (bool, error)) ([]candi
 	return chosen, nil
 }
 
-// unit is what must be at the same RSEs: all files of a rule, those of a dataset, or one file.
+// unit is a group of files that must be at the same RSEs: all files of a rule, those of a dataset, or one file.
 type unit struct {
 	ref  kv.Ref
 	size uint64
-	// present is how many bytes of it each RSE holds. An RSE that is deleting some of it is blocked.
+	// present is the number of bytes of the unit that each RSE holds. An RSE that is deleting some of it is blocked.
 	present map[uint32]uint64
 	blocked map[uint32]bool
 	// claimed is the same as present for replicas that count only for their claimant, by account and RSE.

@@ -63,7 +63,7 @@ func AddWithDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDsWithRules) ([]byt
 	if _, err := catalogue.AddDIDs(tx, at, dids); err != nil {
 		return nil, err
 	}
-	// What has been attached so far concerns only older rules.
+	// Attachments made so far affect only older rules.
 	if err := Follow(tx, at); err != nil {
 		return nil, err
 	}
@@ -272,7 +272,7 @@ func (s *settler) writable(r *Rule) ([]*rse.RSE, error) {
 	return open, nil
 }
 
-// maxRules is how many rules a DID may have below kv.Level10. Each file below it has a lock of each.
+// maxRules is the maximum number of rules per DID below kv.Level10. Each file below it has a lock of each.
 const maxRules = 1000
 
 // addTo stores a new rule on a DID and locks what it may at once.

@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// grace is how long a rule lasts after it was deleted, in microseconds, as in Rucio: time to change
-// one's mind.
+// grace is the time that a rule lasts after its deletion, in microseconds. As in Rucio, it lets the user undo
+// the deletion.
 const grace = 3600 * second
 
 // Delete executes command.DeleteRule: the rule ends within the hour. A locked rule, and one that

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Past is what a rule was when it was applied, or when it ended.
+// Past is a snapshot of a rule at the time that it was applied or ended.
 type Past struct {
 	*Rule
 	// At is the log time in microseconds.
@@ -30,9 +30,10 @@ func (b *ruleBook) keepHistory(r *Rule) {
 }
 
 const (
-	// maxPast is how many entries the history of a DID has, about two for each rule.
+	// maxPast is the maximum number of entries in the history of a DID. Each rule has about two.
 	maxPast = 100
-	// forgottenAtOnce is how many of them go with each new one if there are more, from before kv.Level9.
+	// forgottenAtOnce is the maximum number of entries removed per new entry. It shrinks longer histories
+	// from before kv.Level9.
 	forgottenAtOnce = 2
 )
 

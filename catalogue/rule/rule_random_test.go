@@ -21,8 +21,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// chaos sends random commands of every kind that rules have to do with, whether they make sense or
-// not, while the leader's work lags behind. What holds after each is in package invariants.
+// chaos sends random commands of every kind that rules have to do with, whether they make sense or not, while
+// the leader's work lags behind. Package invariants defines the conditions that must hold after each command.
 type chaos struct {
 	*store
 	*rapid.T

@@ -11,10 +11,10 @@ import (
 
 // Rule is a replication rule.
 type Rule struct {
-	// Number names the rule in keys and locks. ID is what clients know it by.
+	// Number names the rule in keys and locks. ID identifies it to clients.
 	Number uint64
 	ID     [16]byte
-	// DID is what the rule wants copies of, and Type is its type.
+	// DID is the DID that the rule replicates, and Type is that DID's type.
 	DID  kv.Ref
 	Type command.DIDType
 	// Account is the number of the account whose rule it is.
@@ -39,11 +39,11 @@ type Rule struct {
 	Halted bool
 	// Lacks is the least that the rule has found no room for, in bytes, or 0. It is only set for a Halted rule.
 	Lacks uint64
-	// Tasks are what is to be done to the rule's locks while its DID is settled.
+	// Tasks holds the operations to apply to the rule's locks while its DID is settled.
 	Tasks Tasks
 
-	// Created, Updated, Expires, StuckAt and EOL are log times in microseconds. The last three are 0
-	// for never. Wake is when the rule is to be injected or repaired, or 0.
+	// Created, Updated, Expires, StuckAt and EOL are log times in microseconds. The last three are 0 for
+	// never. Wake is the time at which the rule is due to be injected or repaired, or 0.
 	Created, Updated, Expires, StuckAt, EOL, Wake int64
 	Copies, Priority                              uint32
 
@@ -62,20 +62,20 @@ type Rule struct {
 
 	// OK, Replicating and Stuck are how many locks of replicas the rule has in each state.
 	OK, Replicating, Stuck uint64
-	// DatasetLocks is how many datasets the rule locks.
+	// DatasetLocks is the number of datasets that the rule locks.
 	DatasetLocks uint64
-	// Unsettled is how many entries of kv.TableUnsettled the rule waits for: its locks are not all
-	// there yet, or not all gone.
+	// Unsettled is the number of kv.TableUnsettled entries that the rule waits for: some of its locks have
+	// yet to be created or removed.
 	Unsettled uint64
-	// Retries is how many repairs of the rule have failed.
+	// Retries is the number of failed repairs of the rule.
 	Retries uint32
 	// Targets are the numbers of the RSEs that were chosen for all files together.
 	Targets []uint32
-	// Held is what the rule locks at each RSE, in ascending order of RSE.
+	// Held lists the rule's locked totals at each RSE, in ascending order of RSE.
 	Held []Held
 }
 
-// Held is how many files and bytes a rule locks at an RSE.
+// Held counts the files and bytes that a rule locks at an RSE.
 type Held struct {
 	RSE          uint32
 	Files, Bytes uint64

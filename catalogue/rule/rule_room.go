@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// maxSums is how many collections one command may read to find out how large its new rules are. Beyond that,
-// a rule is accepted, and gets stuck if its account runs out of room.
+// maxSums is the maximum number of collections that one command may read to compute the size of its new
+// rules. Beyond that, a rule is accepted, and gets stuck if its account runs out of room.
 const maxSums = 20_000
 
 func newSums() *did.WorkLimit { return &did.WorkLimit{Limited: true, Left: maxSums} }

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// crowd is how many collections, or rules, make a DID crowded if they are above it.
+	// crowd is the number of collections, or rules, above a DID that makes the DID crowded.
 	crowd = 64
 	// throng is the same for a DID that is settled for all rules. It is many times the share of an account.
 	throng = 30_000

@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// repairPause is how long a stuck rule waits at least before it is tried again, in microseconds. It
-// doubles with each attempt, up to repairPauseMax.
+// repairPause is the minimum delay before a stuck rule is retried, in microseconds. It doubles with each
+// attempt, up to repairPauseMax.
 const (
 	repairPause    int64 = 10 * 60 * 1_000_000
 	repairPauseMax int64 = 24 * 60 * 60 * 1_000_000

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// AddFor makes a rule for a collection in the name of a subscription. A refusal means that there is no
-// such rule. What needs more room than there is makes the rule stuck. files is how many files it locks at
+// AddFor makes a rule for a collection in the name of a subscription. A refusal means that there is no such
+// rule. If there is not enough room, the rule becomes stuck. files is the maximum number of files locked at
 // once; CarryOut locks the others.
 func AddFor(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *command.RuleOptions, files int) error {
 	s, err := newSettler(tx, at, files)

@@ -230,7 +230,8 @@ func (s *settler) settleWaitingFile(u *Unsettled) error {
 	return s.settleFile(u.DID, kv.Ref{}, waiting)
 }
 
-// filesInAdvance is how many files of a dataset a command may look at although the survey has used up its turn.
+// filesInAdvance is the number of files of a dataset that a command may examine even after the survey has
+// used up its turn.
 const filesInAdvance = 100
 
 // inAdvance returns how many files a command may look at in advance, because choosing RSEs for their dataset has
@@ -242,7 +243,7 @@ func (s *settler) inAdvance(before int) (files int) {
 	return max(min(before, filesInAdvance)-s.left, 0)
 }
 
-// childrenAtOnce is how many children settle reads before it handles them: settling a child writes,
+// childrenAtOnce is the number of children that settle reads before it handles them: settling a child writes,
 // and a scan must not continue across writes.
 const childrenAtOnce = 1000
 

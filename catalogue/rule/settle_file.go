@@ -51,7 +51,7 @@ func (s *settler) settleFile(ref, dataset kv.Ref, waiting []uint64) error {
 }
 
 const (
-	// freeRules is how many rules of one file take as long as another file.
+	// freeRules is the number of rules on one file that cost as much time as one more file.
 	freeRules = 8
 	// freeCollections is the same for the collections above a file.
 	freeCollections = 32
@@ -289,8 +289,8 @@ func (f *lockedFile) lock(r *Rule, element *rse.RSE) error {
 	}
 }
 
-// request asks for a copy if there is anywhere to take it from and the RSE can be written to. Else
-// the replica stays as it is, and its locks are stuck. attempts is how often it has failed before.
+// request asks for a copy if there is anywhere to take it from and the RSE can be written to. Else the
+// replica stays as it is, and its locks are stuck. attempts is the number of earlier failures of the copy.
 func (f *lockedFile) request(r *Rule, i int, element *rse.RSE, activity string, attempts uint32) error {
 	found, err := f.hasSource(r)
 	if err != nil {

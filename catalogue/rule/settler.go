@@ -19,20 +19,20 @@ type settler struct {
 	mostRules int
 	// waiting counts the rules of accounts that wait for approval, nil until the command adds one.
 	waiting map[uint32]int
-	// left is how many more files the command may look at. What is over stays in kv.TableUnsettled.
+	// left is the number of files that the command may still examine. The remaining work stays in kv.TableUnsettled.
 	left int
 	// strict makes a new rule that cannot be satisfied a refusal instead of a stuck rule.
 	strict bool
-	// sums is how many more collections the command may read to find out how large new rules are.
+	// sums limits the collections that the command may still read to compute the size of new rules.
 	sums *did.WorkLimit
-	// chance is what the command has brought that stuck rules may have lacked.
+	// chance records the change made by this command that may let stuck rules succeed.
 	chance retryCause
 	// fresh are the entries that the command itself has put into kv.TableUnsettled.
 	fresh []kv.Ref
 	// doubted are the files of which a stranger has called a replica available that rules wait for.
 	doubted []kv.Ref
 	file    did.DID // memory for records of files
-	// through is what did.Ancestors.Through returns for the file that is being settled, nil until it is needed.
+	// through caches the result of did.Ancestors.Through for the file that is being settled. It is nil until needed.
 	through map[kv.Ref]kv.Ref
 }
 

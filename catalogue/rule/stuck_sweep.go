@@ -15,9 +15,10 @@ import (
 
 // sweep is the progress of looking through the stuck rules, and the request for the next time.
 type sweep struct {
-	// Asked is what has come since the sweep began, and Running is what it began for.
+	// Asked is the cause for a retry that has arisen since the sweep began. Running is the cause of the current sweep.
 	Asked, Running retryCause
-	// Began is when the sweep began, and Next when it goes on or the next one begins, as log times in microseconds.
+	// Began is the start of the sweep, and Next the time at which it continues or the next one starts. Both
+	// are log times in microseconds.
 	Began, Next int64
 	// After is the last key of kv.TableRuleWake that was looked at.
 	After []byte
@@ -35,12 +36,12 @@ const (
 )
 
 const (
-	// sweptAtOnce is how many rules one command looks at. If it has retried any, the sweep goes on after stepPause, in
-	// microseconds: the retried rules have their turns first.
+	// sweptAtOnce is the maximum number of rules that one command examines. If it has retried any, the sweep
+	// goes on after stepPause, in microseconds: the retried rules have their turns first.
 	sweptAtOnce       = 1000
 	stepPause   int64 = 1_000_000
-	// sweepCost is how many rules can be looked at in the time that it takes to settle a file, besides what it costs
-	// to find out where one may lock.
+	// sweepCost is the number of rules that can be examined in the time that it takes to settle a file,
+	// excluding the cost of finding the RSEs where a rule may lock.
 	sweepCost = 8
 	// sweepShare is the part of a command's files that a sweep may use up. The rest is for rules that have their turns.
 	sweepShare = 2

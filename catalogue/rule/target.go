@@ -174,8 +174,8 @@ func (s *settler) choose(r *Rule, u *unit) ([]uint32, error) {
 	return targets, nil
 }
 
-// unmet makes a rule stuck because of a refusal, until it is tried again. size is what it was to lock. While a
-// rule is made, it returns the refusal.
+// unmet makes a rule stuck because of a refusal, until it is tried again. size is the number of bytes that
+// the rule tried to lock. While a rule is made, it returns the refusal.
 func (s *settler) unmet(r *Rule, refusal error, size uint64) error {
 	if command.CodeOf(refusal) == command.CodeInternal || s.strict && s.isNew(r) {
 		return refusal
@@ -230,13 +230,13 @@ func (u *unit) add(d *did.DID) {
 }
 
 const (
-	// surveyed is how many files of a collection are looked at to find out which RSEs hold it. All other
-	// commands wait for that, and which RSE holds most of a collection shows in a part of it.
+	// surveyed is the maximum number of files of a collection that are examined to find the RSEs that hold
+	// it. All other commands wait for that, and which RSE holds most of a collection shows in a part of it.
 	surveyed = 2000
-	// surveysAtOnce is how many collections a command surveys like that since kv.Level9. Of others, it looks at
-	// surveyedBeyond files.
+	// surveysAtOnce is the maximum number of collections that a command surveys to that depth since
+	// kv.Level9. Of others, it looks at surveyedBeyond files.
 	surveysAtOnce, surveyedBeyond = 50, 50
-	// surveyCost is how many files can be surveyed in the time that it takes to settle one.
+	// surveyCost is the number of files that can be surveyed in the time that it takes to settle one.
 	surveyCost = 4
 )
 

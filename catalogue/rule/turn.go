@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// turnsPerStep is how many turns a command has for what the leader settles in steps. The next turn
-// gets what others leave unused. With more turns, a command reads more to settle the same number of
+// turnsPerStep is the number of turns per command for the work that the leader settles in steps. The next
+// turn gets what others leave unused. With more turns, a command reads more to settle the same number of
 // files.
 const turnsPerStep = 4
 

@@ -239,7 +239,7 @@ func TestRulesEndAfterOneTurn(t *testing.T) {
 	}
 }
 
-// What has no turn would never be settled, so a check of the store finds it.
+// Work without a turn would never be settled, so a check of the store reports it.
 func TestAMissingTurnIsNoticed(t *testing.T) {
 	s := crowded(t)
 	s.wait("ann", "all", "ONE")

@@ -16,7 +16,7 @@ import (
 // so that its rules can go on. One that has arrived may lack a rule: Rucio's client makes none for a copy of a known
 // file. Its account gets one then, as far as it has room.
 
-// keptAtOnce is how many uploads get a rule from one command.
+// keptAtOnce is the maximum number of uploads that get a rule from one command.
 const keptAtOnce = 50
 
 // EndTemporary executes command.ExpireUnavailable: what catalogue.ExpireUnavailable does, and the end of uploads.

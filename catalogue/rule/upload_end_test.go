@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// uploadTime is how long an upload may take.
+// uploadTime is the maximum time that an upload may take.
 const uploadTime = 24 * time.Hour
 
 // newUploaderStore has the account alice with the scope s and room for some bytes at each RSE.

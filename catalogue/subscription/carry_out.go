@@ -11,11 +11,11 @@ const (
 	// workAtOnce bounds what one command does for subscriptions, since all others wait for it. A collection that is
 	// compared with a subscription counts 1, and a rule ruleWork.
 	workAtOnce, ruleWork = 2000, 50
-	// collectionsAtOnce is how many waiting collections CarryOut reads. What it has no work left for, it
-	// writes back.
+	// collectionsAtOnce is the maximum number of waiting collections that CarryOut reads. It writes back
+	// those that exceed its work budget.
 	collectionsAtOnce = 500
-	// filesPerRule is how many files a rule of a subscription locks at once. The leader's next commands do
-	// the rest.
+	// filesPerRule is the maximum number of files that a subscription's rule locks at once. The leader's next
+	// commands do the rest.
 	filesPerRule = 25
 )
 

@@ -76,7 +76,7 @@ func TestMetadataThatComesLaterCounts(t *testing.T) {
 	require.Empty(t, s.rules("other"))
 }
 
-// What a subscription has wanted once is not made again because of some other key, or the same value.
+// A subscription does not recreate a rule because another key changes, or because the same value is set again.
 func TestRuleThatHasGoneComesBackOnlyOnRequest(t *testing.T) {
 	s := newStore(t)
 	s.subscribe("aod", `{"datatype": ["AOD"]}`, &command.RuleOptions{RseExpression: "ONE", Copies: 1, Lifetime: new(int64(1))})

@@ -135,7 +135,7 @@ func texts(key string, raw json.RawMessage, nulls bool) ([]string, error) {
 	return values, nil
 }
 
-// collection is what a filter looks at.
+// collection holds the properties of a collection that a filter examines.
 type collection struct {
 	scope, name, account string
 	did                  *did.DID

@@ -13,11 +13,11 @@ import (
 // Since kv.Level10, a comparison has a price: in the worst case, each instruction of a pattern looks at each byte of
 // the text. The price depends only on the filter and the collection, so it is the same on every node.
 const (
-	// stepsPerRecord is how many such steps take as long as reading a record.
+	// stepsPerRecord is the number of such comparison steps that take as long as reading a record.
 	stepsPerRecord = 100
 	// maxComparison is the highest price, in records, of a comparison that is made. It cannot be split into steps.
 	maxComparison = 100_000
-	// recordsPerWork is how many records count 1 against workAtOnce.
+	// recordsPerWork is the number of records that count as one unit of workAtOnce.
 	recordsPerWork = pausePrice / workAtOnce
 )
 

@@ -41,7 +41,7 @@ type matching struct {
 	at     kv.Stamp
 	active []matcher
 	names  kv.ScopeNames
-	// left is what the command may still do, see workAtOnce.
+	// left is the command's remaining work budget; see workAtOnce.
 	left int
 	// compared is the price of the comparisons of the current collection.
 	compared int
@@ -239,8 +239,8 @@ func (m *matching) keepProblem(s *Subscription, ref kv.Ref, problem string) erro
 	return nil
 }
 
-// maxSplit is how many rules a subscription with split_rule may make for one collection, since all other
-// commands wait for them. The API limits replication_rules to the same number.
+// maxSplit is the maximum number of rules that a subscription with split_rule may create for one collection,
+// since all other commands wait for them. The API limits replication_rules to the same number.
 const maxSplit = 100
 
 // add makes a rule with some options, or with split_rule one for each copy if there are at most room. It

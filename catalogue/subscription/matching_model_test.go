@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// modelDataset is what a dataset of the model has, and had when it was last compared.
+// modelDataset holds the metadata of a dataset in the model, and its state at the last comparison.
 type modelDataset struct {
 	project, campaign string
 	before            [2]bool // which subscriptions matched

@@ -31,7 +31,7 @@ func (p pattern) MatchString(text string) bool {
 	})
 }
 
-// maxLookAheads is how many look-aheads a pattern may have. Each costs an expression as long as what
+// maxLookAheads is the maximum number of look-aheads in a pattern. Each costs an expression as long as what
 // is before it.
 const maxLookAheads = 20
 
@@ -135,8 +135,8 @@ func parts(text string) (all []string) {
 	return append(all, text[start:])
 }
 
-// walk visits the characters that are no literals: it leaves out escaped ones and classes. depth is
-// how many groups are open after the character.
+// walk visits the characters that are no literals: it leaves out escaped ones and classes. depth is the
+// number of groups that are open after the character.
 func walk(text string, visit func(i, depth int)) {
 	depth := 0
 	for i := 0; i < len(text); i++ {

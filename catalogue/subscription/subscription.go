@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Subscription is what an account wants of new collections.
+// Subscription describes the rules that an account wants for new collections.
 type Subscription struct {
 	// Account is the number of the account, and Name is unique within it. Both are in the key.
 	Account uint32
@@ -18,7 +18,7 @@ type Subscription struct {
 	ID      [16]byte
 	// Filter and Rules are JSON as clients see it.
 	Filter, Rules string
-	// Wanted is what Rules means: an encoded command.RuleOptions each.
+	// Wanted is the parsed form of Rules: one encoded command.RuleOptions per rule.
 	Wanted  [][]byte
 	Comment string
 	// Priority is lower for what is matched first.
@@ -26,8 +26,8 @@ type Subscription struct {
 	Retroactive bool
 	// Inactive is set once the subscription is deactivated, until its next change. Expires stays.
 	Inactive bool
-	// Problem is why it could not make a rule the last time that this happened, with the DID, or "". Broken is
-	// set until it makes all rules for a collection again. A change to the subscription clears both.
+	// Problem is the reason for the latest failure to create a rule, including the DID, or "". Broken is set
+	// until it makes all rules for a collection again. A change to the subscription clears both.
 	Problem string
 	Broken  bool
 	// Created, Updated and Expires are log times in microseconds; Expires is 0 for never. Updated equals

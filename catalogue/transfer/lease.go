@@ -18,11 +18,13 @@ const (
 	aheadTime = 60
 	// longestCopy is for how many seconds the bytes of copies keep an RSE busy at most.
 	longestCopy = 30 * 24 * 60 * 60
-	// movedAtOnce is how many requests a command moves that were queued before kv.Level9, or whose lease is over.
+	// movedAtOnce is the maximum number of requests that a command moves because they were queued before
+	// kv.Level9 or their lease has expired.
 	movedAtOnce = 2000
-	// queuesAtOnce is how many queues a command reads. Each command begins at another RSE.
+	// queuesAtOnce is the maximum number of queues that a command reads. Each command begins at another RSE.
 	queuesAtOnce = 5000
-	// limitCost is how many bytes of the limits' RSE expressions can be compared with an RSE in the time of a queue.
+	// limitCost is the number of bytes of the limits' RSE expressions that can be compared with an RSE in the
+	// time that it takes to read a queue.
 	limitCost = 5 * rse.EvaluationSpeed
 )
 

@@ -22,9 +22,9 @@ type Limit struct {
 	Activity, Expression string
 	// Sources selects where the copies come from, for a limit of each link: from one of these RSEs to one of Expression.
 	Sources string
-	// Copies is how many may run, or Endless.
+	// Copies is the maximum number of concurrent copies, or Endless.
 	Copies int64
-	// Speed is how many bytes per second movers lease on average, or 0 for any number.
+	// Speed limits the average bytes per second that movers lease. 0 means no limit.
 	Speed uint64
 	// Created and Updated are log times in microseconds.
 	Created, Updated int64
@@ -92,7 +92,7 @@ type parsedLimit struct {
 	expression, sources rse.Expression
 }
 
-// bound is what the limits of an RSE or a link leave together, for a direction and an activity.
+// bound is the combined effect of the limits of an RSE or a link, for one direction and activity.
 type bound struct {
 	copies int64
 	speed  uint64

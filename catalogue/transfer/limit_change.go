@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// maxLimits is how many limits there may be. Each is compared with each RSE to which a mover copies.
+	// maxLimits is the maximum number of transfer limits. Each is compared with each RSE to which a mover copies.
 	maxLimits = 1000
 	// maxSpeed is the highest speed in bytes per second, so that times cannot overflow.
 	maxSpeed = 1_000_000_000_000

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Use is how many copies run and wait, by RSE or link, and activity.
+// Use counts the running and waiting copies, by RSE or link, and by activity.
 type Use struct{ running, waiting map[counterKey]uint64 }
 
 // ReadUse reads what runs and waits at all RSEs.

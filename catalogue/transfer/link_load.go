@@ -12,20 +12,21 @@ import (
 // Link is a pair of RSEs between which files are copied.
 type Link struct{ Source, Destination uint32 }
 
-// ActivityLoad is how much movers have copied over a link for an activity, and how often they have failed.
+// ActivityLoad counts the copies, bytes and failures of one activity on a link.
 type ActivityLoad struct {
 	Activity            string
 	Done, Bytes, Failed uint64
 }
 
 const (
-	// loadPeriod is how long tries are counted together, in microseconds.
+	// loadPeriod is the length of the period over which attempts are aggregated, in microseconds.
 	loadPeriod int64 = 10 * 60 * 1_000_000
-	// keptPeriods is how many periods a link keeps: six hours and the running one.
+	// keptPeriods is the number of periods that a link keeps: six hours plus the current period.
 	keptPeriods = 37
-	// hourPeriods is how many periods before the running one count as the last hour.
+	// hourPeriods is the number of periods before the current one that count as the last hour.
 	hourPeriods = 6
-	// maxActivities is how many activities a link counts in one period. The rest counts as "".
+	// maxActivities is the maximum number of activities that a link counts separately in one period. The rest
+	// counts as "".
 	maxActivities = 32
 )
 
@@ -103,7 +104,7 @@ func ParseLoads(b []byte) (period int64, loads []ActivityLoad, err error) {
 	return period, loads, d.Done()
 }
 
-// LinkLoad is what a link has done lately.
+// LinkLoad holds the recent transfer statistics of a link.
 type LinkLoad struct {
 	Link
 	// Hour and SixHours have the running period and those before it, in no order.

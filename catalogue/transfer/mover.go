@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Mover is what a program can do that makes copies. The zero value can do everything: older movers do not
-// say what they can do. A Mover is not safe for concurrent use.
+// Mover describes the abilities of a program that makes copies. The zero value can do everything: older
+// movers do not say what they can do. A Mover is not safe for concurrent use.
 type Mover struct {
 	// Says is set if the mover says what it can do.
 	Says bool
@@ -36,12 +36,12 @@ type Mover struct {
 }
 
 const (
-	// MaxAbilities is how many schemes, hosts and folders a mover may name together.
+	// MaxAbilities is the maximum number of schemes, hosts and folders that a mover may name in total.
 	MaxAbilities = 100
-	// maxAbilitySize is how long they may be together, in bytes: a lease may read what all movers say.
+	// maxAbilitySize is the maximum total size of those names, in bytes. A lease may read the abilities of all movers.
 	maxAbilitySize = 32 << 10
-	// maxExpression is how long an expression may be that is kept. A mover with a longer one counts as one that
-	// makes copies everywhere.
+	// maxExpression is the maximum length of an expression that is stored. A mover with a longer one counts
+	// as one that makes copies everywhere.
 	maxExpression = 250
 )
 
@@ -126,7 +126,7 @@ func (m *Mover) mayUse(address string) bool {
 	})
 }
 
-// reach is how many files of an RSE a mover can use.
+// reach classifies the share of an RSE's files that a mover can use.
 type reach byte
 
 const (

@@ -14,9 +14,10 @@ import (
 // and say what no mover can do. Movers that can do the same are one record, which changes once a minute at most.
 
 const (
-	// maxMovers is how many records are kept. A new mover takes the place of one that has not asked for recently.
+	// maxMovers is the maximum number of mover records kept. A new mover takes the place of one that has not
+	// asked for recently.
 	maxMovers = 100
-	// askedStep is how late the time of a record may be, in microseconds.
+	// askedStep is the maximum lag of the time stored in a record, in microseconds.
 	askedStep int64 = 60 * 1_000_000
 	// recently is for how long a mover counts as one that works, in microseconds. It does not ask while all its
 	// workers are busy.

@@ -2,7 +2,7 @@ package transfer
 
 import "github.com/dapple-catalogue/dapple/catalogue/kv"
 
-// QueueState is how the copies to an RSE get on.
+// QueueState describes the progress of the copies to an RSE.
 type QueueState struct {
 	Counts
 	// ReadySince is since when the copy that has waited longest could be leased, as log time in microseconds. It is 0 if

@@ -117,9 +117,9 @@ func replace(tx changes.Tx, was, is *Request) error {
 	return count(tx, was, is)
 }
 
-// QueueKey returns the entry of a request in the queue of its activity at its RSE: the most urgent first, then the
-// one that has been ready for longest. A running copy stands among the leases instead, the one that ends first before
-// the others. What was queued before kv.Level9 stands in one queue for all activities.
+// QueueKey returns the entry of a request in the queue of its activity at its RSE: the most urgent first,
+// then the one that has been ready for longest. A running copy stands among the leases instead, the one that
+// ends first before the others. Requests queued before kv.Level9 share one queue for all activities.
 func (r *Request) QueueKey() []byte {
 	switch {
 	case !r.sorted:

@@ -35,7 +35,7 @@ type privilege struct {
 	v            kv.View
 	rules        []uint64 // that lock the destination
 	known, admin bool
-	// read is how many rules were read.
+	// read is the number of rules read so far.
 	read int
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Route is where a copy can come from, and where it goes.
+// Route holds the possible sources and the destination of a copy.
 type Route struct {
 	job  *command.Job // has the name of the file
 	to   origin
@@ -18,7 +18,7 @@ type Route struct {
 	operations Operations
 	// Barred says why the copy may not be made although the file has a source, or is "".
 	Barred string
-	// Rules is how many rules were read to find that out.
+	// Rules is the number of rules that were read to determine Barred.
 	Rules int
 }
 

@@ -15,14 +15,15 @@ type Direction byte
 const (
 	FromRSE Direction = 'S'
 	ToRSE   Direction = 'D'
-	// onLink is where copies from one RSE to another are counted. Limits of links have the direction ToRSE.
+	// onLink is the Direction under which copies from one RSE to another are counted. Limits of links have
+	// the direction ToRSE.
 	onLink Direction = 'L'
 )
 
 // AllActivities stands for the copies of all activities together. The name is Rucio's.
 const AllActivities = "all_activities"
 
-// activityID is what keys have of an activity: its name may be long, and stands for many copies.
+// activityID represents an activity in keys, because the name may be long and is shared by many copies.
 type activityID uint64
 
 func idOf(activity string) activityID {
@@ -36,7 +37,7 @@ func activityKey(table byte, rse uint32, activity activityID) []byte {
 	return kv.AppendNumber(kv.IDKey(table, rse), uint64(activity))
 }
 
-// Running is how many copies of an activity run at an RSE, in one direction, or on a link.
+// Running counts the running copies of an activity at an RSE, in one direction, or on a link.
 type Running struct {
 	Copies uint64
 	// Bytes are those that were still to be copied at the log time Since, if the RSE has a highest speed.

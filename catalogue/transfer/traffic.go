@@ -22,7 +22,7 @@ const (
 	hour int64 = 3600 * 1_000_000
 )
 
-// Traffic is what movers did between two RSEs.
+// Traffic holds the history of transfers between two RSEs.
 type Traffic struct {
 	// Link has the source 0 if it is not known.
 	Link
@@ -31,14 +31,14 @@ type Traffic struct {
 	Hours []TrafficHour
 }
 
-// TrafficWeek is what was copied in a week.
+// TrafficWeek holds the totals copied in one week.
 type TrafficWeek struct {
 	// Start is its Monday, 0:00 UTC, in microseconds.
 	Start int64
 	rse.Tally
 }
 
-// TrafficHour is what was copied in an hour, and what failed.
+// TrafficHour holds the totals copied in one hour, and the failures.
 type TrafficHour struct {
 	// Start is in microseconds.
 	Start int64
@@ -77,7 +77,7 @@ func (f *Failures) read(r *kv.RecordReader) {
 	}
 }
 
-// Day is what movers did between two RSEs in the last TrafficHours.
+// Day sums the transfers between two RSEs in the last TrafficHours.
 type Day struct {
 	Link
 	Copied rse.Tally
@@ -172,7 +172,7 @@ func AllTraffic(v kv.View) iter.Seq2[*Traffic, error] {
 // is ready to use.
 type TrafficChanges struct{ tries []linkTries }
 
-// linkTries is what a command reports about a link.
+// linkTries holds the copies and failures that one command reports for a link.
 type linkTries struct {
 	Link
 	copied rse.Tally

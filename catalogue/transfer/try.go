@@ -11,8 +11,8 @@ import (
 
 // Try is an attempt at a copy that has ended.
 type Try struct {
-	// Request is what was asked for. Only File, RSE, Activity, Created, Attempts and Error are kept: Source
-	// and Bytes are fields of the Try itself.
+	// Request is the request that this attempt served. Only File, RSE, Activity, Created, Attempts and Error
+	// are kept: Source and Bytes are fields of the Try itself.
 	Request
 	Done bool
 	// Cause is that of a failure.
@@ -27,7 +27,7 @@ type Try struct {
 	Ended int64
 }
 
-// keptTries is how many tries each RSE keeps that are done, and as many that have failed. A later one takes the
+// keptTries is the number of successful tries, and also of failed tries, that each RSE keeps. A later one takes the
 // place of the oldest, so that a row is written for each try and none is ever searched for or deleted.
 const keptTries = 5000
 

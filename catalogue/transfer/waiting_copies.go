@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	// maxQueues is how many activities of an RSE a command looks at. If more wait, each command begins with another one.
+	// maxQueues is the maximum number of activities of an RSE that a command examines. If more wait, each
+	// command begins with another one.
 	maxQueues = 100
-	// readAtOnce is how many entries of a queue are read together.
+	// readAtOnce is the number of queue entries that are read together.
 	readAtOnce = 20
 )
 

@@ -132,7 +132,8 @@ func (all Overlaps) Check(v kv.View, element *rse.RSE, file kv.Ref, scope, path 
 	return nil
 }
 
-// overlapsPerRecord is how many overlaps can be compared with a path in the time that it takes to read a record.
+// overlapsPerRecord is the number of overlaps that can be compared with a path in the time that it takes to
+// read a record.
 const overlapsPerRecord = 4
 
 // has reports whether the other RSE has a replica at a path, or may have one. If made is set, an algorithm has made the

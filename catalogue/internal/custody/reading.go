@@ -50,7 +50,8 @@ func (c Checksums) Note(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) {
 	}
 }
 
-// Reading is what a mover has found when it read or wrote a whole replica. Its checksums do not contradict the catalogue.
+// Reading holds the result of a mover's reading or writing a whole replica. Its checksums do not contradict
+// the catalogue.
 type Reading struct {
 	Checksums
 	// Compared is set if the content is that of a replica that is neither claimed nor adopted.

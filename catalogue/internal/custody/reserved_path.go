@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/trash"
 )
 
-// entriesPerPath is how many entries of the trash a new replica is compared with.
+// entriesPerPath is the maximum number of trash entries that a new replica is compared with.
 const entriesPerPath = 20
 
 // CheckPath refuses a new path of a replica that is in a trash, or to which the file of another account may return from

@@ -92,7 +92,8 @@ type work struct {
 	left    int64 // in records read
 }
 
-// What counts as reading one more record: so many bytes of metadata to decode, and half an entry to write.
+// Decoding bytesPerRead bytes of metadata costs as much as reading one record. Writing an entry costs
+// readsPerEntry reads.
 const bytesPerRead, readsPerEntry = 256, 2
 
 func (w *work) read(size int) { w.left -= 1 + int64(size/bytesPerRead) }

@@ -2,11 +2,10 @@ package command
 
 import "encoding/binary"
 
-// FieldReader reads the fields of an encoded record one after the other. After the first field that
-// does not parse, Bad is set and every method returns a zero value. What it returns aliases the
-// record.
+// FieldReader reads the fields of an encoded record one after the other. After the first field that does not
+// parse, Bad is set and every method returns a zero value. Returned values alias the record.
 type FieldReader struct {
-	// Rest is what has not been read yet.
+	// Rest holds the bytes that have not been read yet.
 	Rest []byte
 	// Bad tells that the record is malformed.
 	Bad bool

@@ -3,13 +3,13 @@ package command
 import "google.golang.org/protobuf/proto"
 
 const (
-	// ruleItems is what a DID that gets a rule counts for: each may lead to locks on many files.
+	// ruleItems is the number of items charged for a DID that gets a rule, which may lock many files.
 	ruleItems = 10
-	// keysPerItem is how many keys of metadata count for one item.
+	// keysPerItem is the number of metadata keys that count as one item.
 	keysPerItem = 32
-	// rseItems is what an RSE of an import counts for: each is checked on its own.
+	// rseItems is the number of items charged for each RSE of an import: each is checked separately.
 	rseItems = 4
-	// keysPerAttribute is how many keys an attribute of an RSE counts for: each has an event.
+	// keysPerAttribute is the number of keys charged for each RSE attribute: each has an event.
 	keysPerAttribute = 4
 )
 

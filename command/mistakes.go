@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// maxMistakes is how many mistakes a refusal names at most.
+// maxMistakes is the maximum number of mistakes that a refusal names.
 const maxMistakes = 20
 
 // Mistakes collects why parts of a document are refused, so that people can correct all of it at once. The zero

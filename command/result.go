@@ -5,8 +5,8 @@ import (
 	"errors"
 )
 
-// Result is what applying one command came to. It is the same on every node and is kept with the session, so that a
-// command sent twice is answered as the first time.
+// Result is the outcome of applying one command. It is the same on every node and is kept with the session,
+// so that a command sent twice is answered as the first time.
 type Result struct {
 	// Code is CodeOK where the command took effect.
 	Code Code

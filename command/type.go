@@ -110,7 +110,7 @@ const (
 	TypeSetAccountLimit    Type = 120
 	TypeDeleteAccountLimit Type = 121
 
-	// Movers copy files, reapers delete them. What they work on is leased to them.
+	// Movers copy files, reapers delete them. Both hold leases on their jobs.
 	TypeLeaseTransfers  Type = 130
 	TypeReportTransfers Type = 131
 	TypeLeaseDeletions  Type = 132

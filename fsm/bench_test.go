@@ -44,7 +44,7 @@ func benchmarkEntries(b *testing.B, commandsOf func(i int) []command.Command) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(commands), "ns/command")
 }
 
-// BenchmarkApplyTermStart is what the machine itself costs, without a session.
+// BenchmarkApplyTermStart measures the cost of the machine itself, without a session.
 func BenchmarkApplyTermStart(b *testing.B) {
 	c := command.Command{Type: command.TypeTermStart, Payload: payload(b, &command.TermStart{Leader: "a-1"})}
 	benchmarkEntries(b, func(int) []command.Command { return []command.Command{c} })

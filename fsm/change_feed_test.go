@@ -323,7 +323,7 @@ func TestTrimChanges(t *testing.T) {
 	require.Equal(t, last[2], m.state.feed.Through)
 	require.Zero(t, find(third.Time+1, unlimited))
 
-	// What the same entry has added before goes too, what comes after stays.
+	// The trim also removes events that the same entry added before it. Later events stay.
 	added := as(t, command.TypeAddScope, &command.AddScope{Name: "t", Account: "root"})
 	trim(m.state.revision+1, added)
 	require.Empty(t, feedOf(t, m, 0))

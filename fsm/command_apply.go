@@ -122,10 +122,10 @@ func guarded(run *row, m *Machine, at kv.Stamp, payload []byte) (answer []byte, 
 }
 
 const (
-	// slowCommand is how long a command may take at apply before it is logged: all writes wait for it. On a
+	// slowCommand is the apply time above which a command is logged, because all writes wait for it. On a
 	// busy machine even a small one may take 200 ms.
 	slowCommand = 500 * time.Millisecond
-	// slowPause is how long nothing more is logged after a slow command.
+	// slowPause is the time for which further slow commands are not logged after one was.
 	slowPause = 10 * time.Second
 )
 

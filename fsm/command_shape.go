@@ -7,11 +7,11 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// maxShapeDepth is how deep messages may be in one another for shape.fits to look at them.
+// maxShapeDepth is the maximum nesting depth of messages that shape.fits examines.
 const maxShapeDepth = 16
 
-// shape is what the encoding of a message must look like. It finds malformed encodings without decoding
-// them: the leader checks every command, and a bulk command has thousands of messages.
+// shape describes the valid encoding of a message. It finds malformed encodings without decoding them: the
+// leader checks every command, and a bulk command has thousands of messages.
 type shape struct {
 	fields []fieldShape // by number; what no field has is of kind none
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// keptDigests is how many digests are kept, and how many may be pending.
+// keptDigests is the maximum number of digests kept, and also of pending digests.
 const keptDigests = 16
 
 const (
@@ -23,7 +23,7 @@ const (
 	digestWork = 10 * time.Millisecond
 	digestRest = 9 * digestWork
 	copyRest   = digestWork
-	// digestKeys is how many keys are read between two looks at the clock.
+	// digestKeys is the number of keys read between two checks of the clock.
 	digestKeys = 256
 )
 

@@ -89,7 +89,7 @@ func frozenHistory(t *testing.T) *frozenLog {
 	return history
 }
 
-// What a log comes to must never change: a node that replays it would drift apart from the others.
+// The state that a log produces must never change: a node that replays the log would diverge from the others.
 // The digest is that of the first release, 2344e2c.
 func TestLogOfFeatureLevel0IsFrozen(t *testing.T) {
 	require.Equal(t, "3e5c3b230408cb9656ed43d59e1eea0efb83504ffae90754d47f68a7b753157f", replay(t, frozenHistory(t)))

@@ -114,7 +114,7 @@ func TestHostileShapes(t *testing.T) {
 				o, err = b.try(t, row, c.Issuer, mutant.message)
 			}()
 			if err != nil {
-				// What the leader alone makes comes from no client and from no other node.
+				// Leader-only commands never come from a client or another node.
 				if command.CodeOf(err) == command.CodeInternal && !c.Type.LeaderOnly() {
 					t.Errorf("%s: %v", what, err)
 				}

@@ -62,7 +62,7 @@ func TestOnceKeepsRefusals(t *testing.T) {
 	stranger.Issuer = "unknown"
 	refused := apply(t, m, entry(t, 3, once(t, "key", "print", onceWindow, stranger)))[0]
 	require.NotEqual(t, command.CodeOK, refused.Code)
-	// What would be done now is not: the first answer counts. Keys are each account's own.
+	// The command would succeed now, but is not executed: the first answer counts. Keys are each account's own.
 	apply(t, m, entry(t, 4, addScope(t, "one")))
 	again := apply(t, m, entry(t, 5, once(t, "key", "print", onceWindow, stranger)))[0]
 	refused.Repeated = true

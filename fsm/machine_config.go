@@ -20,7 +20,7 @@ type Config struct {
 	CacheBytes int64
 	// MemTableBytes is the size of one memtable; 0 means 64 MiB.
 	MemTableBytes int64
-	// OpenFiles is how many files one store may keep open; 0 means 1,000.
+	// OpenFiles is the maximum number of files that one store may keep open; 0 means 1,000.
 	OpenFiles int
 	// Failed is called once, on its own goroutine, when the machine has failed. It may call Close.
 	Failed func(error)
@@ -62,7 +62,7 @@ const (
 	// DefaultCacheBytes is the size of the block cache unless the configuration gives another one.
 	DefaultCacheBytes    = 256 << 20
 	defaultMemTableBytes = 64 << 20
-	// cachedMemTables is how many memtables there usually are. Pebble takes their memory from its cache,
-	// and a cache with nothing left reads filters and indexes from disk again and again (DESIGN.md).
+	// cachedMemTables is the usual number of memtables. Pebble takes their memory from its cache, and a cache
+	// with nothing left reads filters and indexes from disk again and again (DESIGN.md).
 	cachedMemTables = 2
 )

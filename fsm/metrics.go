@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// What became of a command.
+// The outcomes of a command.
 const (
 	outcomeDone     = "done"
 	outcomeRefused  = "refused"

@@ -44,7 +44,7 @@ type change struct {
 	undo       uint32 // place in the journal, if the running command has made the change
 }
 
-// undo is what a change was before the running command.
+// undo holds the state of a change before the running command.
 type undo struct {
 	place int
 	value []byte

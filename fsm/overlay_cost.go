@@ -11,23 +11,25 @@ import (
 // command exceeds them. It is then refused, instead of blocking all writes or exhausting the memory
 // of all nodes. The limits are part of the frozen effect of every command.
 const (
-	// maxWork is how many records one command may read and write.
+	// maxWork is the maximum number of records that one command may read and write.
 	maxWork = 1_000_000
-	// maxWritten is how many bytes of keys, values, events and answers one command may write.
+	// maxWritten is the maximum number of bytes of keys, values, events and answers that one command may write.
 	maxWritten = 64 << 20
 	// maxAnswer is the size of the largest answer, which every batch writes again until the node has confirmed it.
 	maxAnswer = 8 << 20
-	// readPerRecord is how many bytes of a value cost as much to read as another record.
+	// readPerRecord is the number of bytes of a value that cost as much to read as one more record.
 	readPerRecord = 4 << 10
-	// bytesPerRecord is how many bytes of a payload, or written bytes, count as a record against the share of an account.
+	// bytesPerRecord is the number of payload bytes, or written bytes, that count as one record against an
+	// account's share.
 	bytesPerRecord = 256
-	// perScan is what the seek at the start of a scan adds to that share, and perMessage what decoding a message does.
+	// perScan is the charge to that share for the seek that starts a scan, and perMessage the charge for
+	// decoding a message.
 	perScan, perMessage = 3, 2
 	// smallPayload is the size up to which the messages of a payload are not counted.
 	smallPayload = 16 << 10
 )
 
-// cost is what the running command has cost so far. It counts records and bytes of the catalogue, so it is
+// cost tracks the cost of the running command so far. It counts records and bytes of the catalogue, so it is
 // the same on every node: reference data do not count, since a cache may have them.
 type cost struct {
 	limited       bool // below kv.Level9 nothing is refused

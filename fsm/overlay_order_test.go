@@ -62,9 +62,8 @@ func keysAt(changes []change, places []int) []string {
 	return keys
 }
 
-// TestKeyOrderStaysShort scans after each of many writes: what a scan has to look through grows
-// with their logarithm. What commands write in order, alternating between a few places, is never
-// sorted.
+// TestKeyOrderStaysShort scans after each of many writes: what a scan has to look through grows with their
+// logarithm. Keys that commands write in order, alternating between a few places, are never sorted.
 func TestKeyOrderStaysShort(t *testing.T) {
 	const n = 20_000
 	random := rand.New(rand.NewPCG(1, 2))

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// firstWindow is how many changes of each sorted run a scan copies at its start. Many scans stop at their first key.
+// firstWindow is the number of changes that a scan initially copies from each sorted run. Many scans stop at
+// their first key.
 const firstWindow = 16
 
 // Scan implements kv.View. It visits the keys that exist when it begins and still exist, with their present values.

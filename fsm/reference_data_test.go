@@ -178,7 +178,7 @@ func TestLeaseBehindAChange(t *testing.T) {
 	require.LessOrEqual(t, s.count.rses, others+2)
 }
 
-// What a refused command has written of RSEs is forgotten with it.
+// A refused command's writes to RSEs are discarded from the cache too.
 func TestCacheAfterARefusal(t *testing.T) {
 	base := txtest.New()
 	o := newOverlay(base)

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// unknownVersions are what no release up to this one writes: schema versions, and feature levels above them in the
-// same number.
+// unknownVersions holds values that no release up to this one writes: schema versions, and feature levels in
+// the higher bits of the same number.
 var unknownVersions = map[string]uint64{
 	"newer schema version": kv.SchemaVersion + 1, "newer feature level": kv.SchemaVersion | (kv.NewestFeatureLevel+1)<<8,
 	"schema version of a build": kv.SchemaVersion - 1, "feature level of a build": kv.SchemaVersion | (kv.Level8-1)<<8,

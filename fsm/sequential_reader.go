@@ -7,14 +7,14 @@ import (
 )
 
 const (
-	// sequentialGets is how many reads of ascending keys of one table start a run.
+	// sequentialGets is the number of reads of ascending keys in one table that start a run.
 	sequentialGets = 3
-	// maxSteps is how many keys the iterator steps over before it seeks instead.
+	// maxSteps is the maximum number of keys that the iterator steps over before it seeks instead.
 	maxSteps = 8
 	// A run ends after seekCredit more seeks than steps. The next pausedGets keys are then read one
 	// by one.
 	seekCredit, pausedGets = 8, 256
-	// maxForeignGets is how many reads of other tables in a row end a run.
+	// maxForeignGets is the number of consecutive reads of other tables that end a run.
 	maxForeignGets = 8
 )
 

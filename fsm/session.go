@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// maxClosed is how many closed sessions of a node name are remembered, so that a late registration does not
-// open them again.
+// maxClosed is the maximum number of closed sessions remembered per node name, so that a late registration
+// does not reopen them.
 const maxClosed = 16
 
 type session struct {
@@ -98,11 +98,11 @@ func (all *sessions) register(c *command.RegisterSession) error {
 	return nil
 }
 
-// Member is what a node said of itself when it registered its session.
+// Member holds the details that a node gave when it registered its session.
 type Member struct {
 	// Node is the stable name, ServerID the Raft server id of the incarnation.
 	Node, ServerID string
-	// HTTPAddress is where clients reach the node, as a URL.
+	// HTTPAddress is the URL at which clients reach the node.
 	HTTPAddress string
 	// Version is the program's version.
 	Version string

@@ -27,7 +27,7 @@ type state struct {
 	clusterID *[16]byte
 	// bounded is set once the feature level is known to be kv.Level9.
 	bounded bool
-	// debts are how much of their share of apply the accounts have used.
+	// debts tracks each account's use of its share of apply.
 	debts share.Debts
 
 	membersChanged, feedChanged, termsChanged bool // since the last commit

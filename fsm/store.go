@@ -29,8 +29,8 @@ const (
 	memTableCount = 8
 	l0CompactAt   = 64 // twice the runs of level 0 at which it is compacted: Pebble counts so
 	l0StopAt      = 1000
-	// throttleMaxRuns is how many runs level 0 may have before compactions are no longer throttled. Every
-	// read looks into all of them.
+	// throttleMaxRuns is the number of runs in level 0 beyond which compactions are no longer throttled.
+	// Every read looks into all of them.
 	throttleMaxRuns   = l0CompactAt / 2 * 3 / 2
 	baseBytes         = 512 << 20 // up to this the level below level 0 is the last one
 	baseTableBytes    = 4 << 20   // of a table there. A run of level 0 is one table: names at random would open another one of each run each time

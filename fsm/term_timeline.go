@@ -98,7 +98,7 @@ func errDiverged(index, own, other uint64) error {
 	return fmt.Errorf("%w: at index %d it has applied an entry of term %d, the cluster one of term %d", halt.ErrDiverged, index, own, other)
 }
 
-// published is what others may ask of the timeline while the machine applies.
+// published holds the timeline data that other goroutines may read while the machine applies.
 type published struct {
 	mu    sync.Mutex
 	at    position

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// unflushedKeys is how many keys a generation takes: those of several memtables.
+	// unflushedKeys is the capacity of a generation in keys, enough for several memtables.
 	unflushedKeys = 1 << 20
 	// keysPerWord makes the filters so large that few keys are found that were not written.
 	keysPerWord = 4
@@ -29,8 +29,8 @@ type unflushed struct {
 	disk         *pebble.Iterator
 }
 
-// addedTogether is how many keys go into the filter at a time. Their places are in no processor cache, and the
-// processor fetches many at once if nothing else comes between.
+// addedTogether is the number of keys added to the filter at a time. Their places are in no processor cache,
+// and the processor fetches many at once if nothing else comes between.
 const addedTogether = 128
 
 // filterPlace is a word of a filter and the bits there that stand for a key.

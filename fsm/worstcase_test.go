@@ -262,9 +262,8 @@ func worstOfMuch() map[string]worstCase {
 	}
 }
 
-// TestWorstCases applies commands of the worst shapes. None may work longer than what it names and
-// a constant allow. What is no work on keys has a limit of time with much air: it took longer where
-// it grew with the square of what is named.
+// TestWorstCases applies commands of the worst shapes. The keys that each reads and writes must stay within
+// a multiple of the items that it names, plus a constant. The elapsed time is only logged.
 func TestWorstCases(t *testing.T) {
 	for name, prepare := range worstCases() {
 		t.Run(name, func(t *testing.T) {

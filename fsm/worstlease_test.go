@@ -37,8 +37,8 @@ func TestWorstLeases(t *testing.T) {
 	id := append(make([]byte, 15), 99)
 	s.do(command.TypeAddRules, &command.AddRules{Dids: didNames("last"), Ids: id, Options: &command.RuleOptions{Copies: 1, RseExpression: "TWO"}})
 
-	// passed is how many copies a command passes: it has 1,000 looks for them, and takes one more for every 16 sources that
-	// it compares with the limits.
+	// passed is the number of copies that a command skips: it has 1,000 lookups for them, and uses one more
+	// for every 16 sources that it compares with the limits.
 	const passed = 1000 * 16 / 17
 	for commands := 1; ; commands++ {
 		require.LessOrEqual(t, commands, many/passed+1)

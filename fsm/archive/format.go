@@ -23,7 +23,7 @@ const (
 	streamVersion = 1
 	streamHead    = len(streamMagic) + 4 + 4
 	checksumBytes = 4
-	// What is taken from another node is bounded before anything is allocated or written.
+	// Limits on data from another node, checked before anything is allocated or written.
 	maxStreamList = 16 << 20
 	maxFileName   = 128
 	maxFileBytes  = 1 << 40

@@ -18,7 +18,7 @@ const (
 	throttleSlice = 5 * time.Millisecond
 	maxSlice      = 50 * time.Millisecond
 	throttleRatio = 1
-	// throttleCheckInterval is how often the throttle looks at the backlog.
+	// throttleCheckInterval is the interval at which the throttle checks the backlog.
 	throttleCheckInterval = 250 * time.Millisecond
 )
 
@@ -37,11 +37,11 @@ type Throttle struct {
 	last    Backlog   // what it returned
 }
 
-// Backlog is what a store has yet to compact and to flush.
+// Backlog describes a store's pending compaction and flush work.
 type Backlog struct {
-	// Runs is how many runs level 0 has.
+	// Runs is the number of runs in level 0.
 	Runs int
-	// MemTables is how many memtables there are, including the one that takes writes.
+	// MemTables is the number of memtables, including the one that takes writes.
 	MemTables int
 }
 

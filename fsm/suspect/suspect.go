@@ -24,9 +24,9 @@ import (
 const (
 	// FileName is the name of the file in the state folder.
 	FileName = "applying"
-	// delay is how long a batch takes before the file is written. Nearly all others are done by then.
+	// delay is the time that a batch must run before the file is written. Nearly all others are done by then.
 	delay = 100 * time.Millisecond
-	// Proof is how many deaths at one entry prove that it is the cause.
+	// Proof is the number of crashes at one entry that prove that the entry is the cause.
 	Proof = 2
 )
 

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// maxAbilities is how much a mover may say of itself, and longestAbility how long the name of a folder may be then. One
-	// that could say more gets all jobs.
+	// maxAbilities is the maximum number of schemes, hosts and folders that a mover may announce. longestAbility is the
+	// maximum length of an announced folder name. A mover that exceeds either gets all jobs.
 	maxAbilities   = 100
 	longestAbility = 250
 )

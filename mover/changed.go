@@ -96,7 +96,7 @@ func (m *Mover) seemsChanged(ctx context.Context, f *storedFile, info storage.In
 // seconds to refuse each request.
 type newRoutes struct{ missingUntil atomic.Int64 }
 
-// upgradeLook is how long the mover does not use such routes.
+// upgradeLook is the time for which the mover avoids routes that the cluster lacks.
 const upgradeLook = 10 * time.Minute
 
 // ask sends a request, and returns errNotRecorded if the route is missing or the account may not use it.

@@ -16,7 +16,7 @@ import (
 // errCorrupt is a source whose content is not what the catalogue says.
 var errCorrupt = errors.New("the source is damaged")
 
-// comparedPiece is how much compareFile reads at a time. A mover may do so at all RSEs at once.
+// comparedPiece is the number of bytes that compareFile reads at a time. A mover may do so at all RSEs at once.
 const comparedPiece = 64 << 10
 
 // compareFile reads a file to its end, and returns storage.ErrDamaged if it does not have what the catalogue says.

@@ -19,16 +19,17 @@ import (
 // does not send something for every name, and sends another file of the RSE as the catalogue knows it.
 
 const (
-	// waitingProofs is how many files may wait to be proven damaged. What is left out is found again.
+	// waitingProofs is the maximum number of files that may wait to be proven damaged. Files that do not fit
+	// in the queue are found again later.
 	waitingProofs = 100
-	// provers is how many of them are read at a time.
+	// provers is the number of waiting files that are read at a time.
 	provers = 2
-	// knownDamaged is how long a damaged file that has stayed is not read again.
+	// knownDamaged is the time for which a damaged file that was kept is not read again.
 	knownDamaged = 24 * time.Hour
-	// otherFiles is how many files of an RSE are asked for to find one that is as it should be, and otherReads how many of
-	// them are read at most, the smallest first.
+	// otherFiles is the number of files of an RSE that are requested in order to find an intact one. At most
+	// otherReads of them are read, the smallest first.
 	otherFiles, otherReads = 100, 20
-	// longestReason is how long the reason of a declaration may be, in characters.
+	// longestReason is the maximum length of a declaration's reason, in characters.
 	longestReason = 255
 )
 
@@ -216,7 +217,7 @@ func (m *Mover) confirm(ctx context.Context, replica storage.Replica, shown erro
 	return m.await(ctx, func() error { return replica.Confirm(ctx, shown) }, replica)
 }
 
-// stateSuspicious is what a damaged replica is declared to be if it is the only one that can be read.
+// stateSuspicious is the state declared for a damaged replica if it is the only readable one.
 const stateSuspicious = "SUSPICIOUS"
 
 // prove returns an error unless a file is surely damaged, as reading it has shown.

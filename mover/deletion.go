@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// stateAvailable is how requests write the state of a good replica.
+// stateAvailable is the letter for the state of a good replica in requests.
 const stateAvailable = "A"
 
 // deletionJob is a replica to delete.
@@ -27,8 +27,8 @@ type deletionJob struct {
 	Survivor *survivor `json:"survivor"`
 	// SharedWith names a replica of another DID that has the same file.
 	SharedWith string `json:"shared_with"`
-	// UnchangedSince is the log time after which nothing should have modified the file. NeverArrivedSince is when
-	// a replica was requested that has never been available. Both are in microseconds.
+	// UnchangedSince is the log time after which nothing should have modified the file. NeverArrivedSince is
+	// the time at which the replica was requested, if it has never been available. Both are in microseconds.
 	UnchangedSince    int64 `json:"unchanged_since"`
 	NeverArrivedSince int64 `json:"never_arrived_since"`
 	links             *links

@@ -117,7 +117,7 @@ func (m *Mover) proveWithoutTrash(ctx context.Context, d *deletion) error {
 	edited := modifiedSince(d.info, d.UnchangedSince)
 	if checked && (edited || !d.mayDiffer() && mayBeModified(d.info, d.UnchangedSince)) {
 		err := m.readWhole(ctx, d.file, strongest(d.DeletionJob))
-		// What a broken upload has left may go if it is the beginning of the survivor.
+		// The remains of a broken upload may be deleted if they are a prefix of the survivor.
 		if edited = err != nil; edited && (d.Survivor == nil || uint64(d.info.Size) >= d.Bytes) {
 			return fmt.Errorf("not deleted: the trash is off, and the file was modified after its registration; "+
 				"set trash_days, or delete the replica from the catalogue: %w", differenceError{err})

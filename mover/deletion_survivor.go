@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// proofLife is how long a proof counts without a checksum from the storage. Rot keeps the size and the time of a file.
+// proofLife is the time for which a proof stays valid without a checksum from the storage. Rot keeps the size
+// and the time of a file.
 const proofLife = 30 * 24 * time.Hour
 
 // survivor is the replica that the catalogue holds until a deletion is reported.
@@ -20,11 +21,12 @@ type survivor struct {
 	Proven bool `json:"proven"`
 	// Forgeable is set if a stranger has supplied it, so that its Adler-32 proves nothing.
 	Forgeable bool `json:"forgeable"`
-	// UnchangedSince is when it was last written or verified, in microseconds.
+	// UnchangedSince is the time at which the survivor was last written or verified, in microseconds.
 	UnchangedSince int64 `json:"unchanged_since"`
 }
 
-// sighting is what a storage says of a survivor that has the right size. The zero value is one that is out of reach.
+// sighting holds a storage's information about a survivor that has the right size. The zero value is one that
+// is out of reach.
 type sighting struct {
 	// modified is set if the survivor may have been modified since its proof.
 	modified bool

@@ -7,9 +7,10 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// Findings is what a mover has found in stored files: by its scrub, and in sources that failed.
+// Findings counts the results of a mover's checks of stored files: by its scrub, and of sources that failed.
 type Findings struct {
-	// Read is how many files the mover has examined, and Bytes how many bytes it has read to check files.
+	// Read is the number of files that the mover has examined, and Bytes the number of bytes that it has read
+	// to check files.
 	Read  int64 `json:"read"`
 	Bytes int64 `json:"bytes"`
 	// Damaged files differ from the catalogue, and Changed ones were modified after their registration.
@@ -18,14 +19,14 @@ type Findings struct {
 	Missing int64 `json:"missing"`
 	// Unreadable files could not be checked.
 	Unreadable int64 `json:"unreadable"`
-	// WithoutChecksum is how many of the files had no checksum when they were read, and Checksummed how many
-	// of those have got one.
+	// WithoutChecksum counts the files that had no checksum when they were read, and Checksummed those of
+	// them that now have one.
 	WithoutChecksum int64 `json:"without_checksum"`
 	Checksummed     int64 `json:"checksummed"`
-	// Vouched is how many unvouched replicas the mover has read and found right.
+	// Vouched is the number of unvouched replicas that the mover has read and found correct.
 	Vouched int64 `json:"vouched"`
-	// Unreached is how often a scrub has left out an RSE whose files the mover does not reach, and Unfinished how
-	// often one has ended early because of an error.
+	// Unreached counts the times that a scrub skipped an RSE whose files the mover cannot reach. Unfinished
+	// counts the scrubs that an error ended early.
 	Unreached  int64 `json:"unreached_rses"`
 	Unfinished int64 `json:"unfinished_rses"`
 }

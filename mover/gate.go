@@ -31,7 +31,7 @@ type verdict struct {
 	settle func(ctx context.Context, moved error) error
 }
 
-// slowestMove is how many bytes per second a storage copies at least if it cannot rename.
+// slowestMove is the assumed minimum copy speed of a storage that cannot rename, in bytes per second.
 const slowestMove = 5 << 20
 
 // gate carries out an order. It returns false if there was no file.

@@ -116,7 +116,7 @@ type links struct {
 	folders sync.Map
 }
 
-// rootTime is how long the prefixes of RSEs may take to be resolved. Their disks may hang.
+// rootTime is the time limit for resolving the prefixes of RSEs. Their disks may hang.
 const rootTime = 5 * time.Second
 
 // newLinks resolves the prefixes of RSEs. It leaves out those whose disks do not answer.

@@ -13,7 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// clockSlack is how far two clocks may seem to differ because of whole seconds and the time of a request.
+// clockSlack is the apparent difference between two clocks that is tolerated because of rounding to seconds
+// and request latency.
 const clockSlack = 5 * time.Second
 
 // checkDescription returns storage.ErrDamaged if a storage gives a file another size or checksum than the catalogue does.

@@ -12,14 +12,14 @@ import (
 // its context does. The mover leaves such work alone, so that its workers can go on elsewhere.
 
 const (
-	// endingPause is how long work may take to end after its context, before the mover looks whether
-	// its disk hangs.
+	// endingPause is the time that work may continue after its context has ended, before the mover checks
+	// whether its disk hangs.
 	endingPause = time.Second
-	// stopTime is how long work on files may take to end after the mover was stopped. It is shorter
-	// than lastReports, so that the catalogue still hears of it.
+	// stopTime is the maximum time that work on files may take to end after the mover was stopped. It is
+	// shorter than lastReports, so that the catalogue still hears of it.
 	stopTime = 12 * time.Second
-	// mostHanging is how many jobs may hang before no others begin in folders. Each keeps a thread,
-	// and a process with 10,000 threads crashes.
+	// mostHanging is the number of hanging jobs at which the mover stops starting jobs in folders. Each keeps
+	// a thread, and a process with 10,000 threads crashes.
 	mostHanging = 1000
 )
 

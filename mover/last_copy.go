@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	// longestReading is how long it may take to read a last copy, even after the lease has ended.
+	// longestReading is the time limit for reading a last copy, even after the lease has ended.
 	longestReading = 24 * time.Hour
-	// wholeFor is how long a whole copy is not read again.
+	// wholeFor is the time for which an intact copy is not read again.
 	wholeFor = 24 * time.Hour
-	// damagedFor is how long a damaged copy may be deleted without reading it again. The catalogue repeats the lease
-	// after 10 minutes.
+	// damagedFor is the time during which a damaged copy may be deleted without reading it again. The
+	// catalogue repeats the lease after 10 minutes.
 	damagedFor = 30 * time.Minute
 )
 

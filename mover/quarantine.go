@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// quarantineBatch is how many quarantined files are released together.
+	// quarantineBatch is the number of quarantined files that are released together.
 	quarantineBatch = 100
-	// quarantineInterval is how often the mover looks for quarantined files.
+	// quarantineInterval is the interval at which the mover looks for quarantined files.
 	quarantineInterval = 10 * time.Minute
 )
 
@@ -141,7 +141,7 @@ func (m *Mover) deleteQuarantined(ctx context.Context, rse string, files []clien
 	if len(done) == 0 {
 		return ctx.Err()
 	}
-	// What is deleted is released even if the mover stops now.
+	// Deleted files are released even if the mover stops now.
 	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastReports)
 	defer cancel()
 	return m.cfg.Client.ReleaseQuarantined(ending, rse, done)

@@ -43,7 +43,7 @@ func TestDeletesQuarantinedFiles(t *testing.T) {
 	require.FileExists(t, known)
 	require.Empty(t, quarantined("ONE"))
 
-	// What cannot be deleted stays quarantined.
+	// A file that cannot be deleted stays quarantined.
 	s.addRSE("FAR", "root://far.example:1094/x/")
 	require.NoError(t, s.AddRSE(ctx, "NOWAY", client.RSESettings{}))
 	available := func(yes bool) {

@@ -86,13 +86,14 @@ const (
 	// searchPause is the pause after which a mover without jobs asks again while the catalogue still searches. It grows with
 	// each search in vain, up to Config.Idle.
 	searchPause = time.Second
-	// vainSearches is how often a mover with Once does so before it ends, and lastPause the pause then.
+	// vainSearches is the number of such fruitless searches after which a mover with Once ends. lastPause is
+	// the pause in that mode.
 	vainSearches = 100
 	lastPause    = 200 * time.Millisecond
-	// largestLease is how many jobs the catalogue leases at once.
+	// largestLease is the maximum number of jobs that the catalogue leases at once.
 	largestLease = 1000
-	// lastLease is how long a mover that stops waits for jobs that it has asked for, to give them back. Otherwise no mover gets
-	// them until their lease ends.
+	// lastLease is the maximum time that a stopping mover waits for jobs that it has requested, in order to
+	// return them. Otherwise no mover gets them until their lease ends.
 	lastLease = 3 * time.Second
 )
 
@@ -194,7 +195,8 @@ func (q *queue) begin(ctx context.Context, tasks []task) (later []task) {
 }
 
 const (
-	// jobsAhead is how many jobs per worker are leased at once. Even if the storage hangs, they end before their lease.
+	// jobsAhead is the number of jobs leased at once per worker. Even if the storage hangs, they end before
+	// their lease.
 	jobsAhead = 4
 	// mostAhead is the same for deletions while they take no time.
 	mostAhead = 16
@@ -323,9 +325,9 @@ func (q *queue) release(jobs, kept []client.Job) {
 }
 
 const (
-	// reportsAtOnce is how many reports one request has.
+	// reportsAtOnce is the maximum number of reports in one request.
 	reportsAtOnce = 1000
-	// lastReports is how long a mover that stops tries to report.
+	// lastReports is the maximum time that a stopping mover spends trying to report.
 	lastReports = 15 * time.Second
 )
 

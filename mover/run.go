@@ -25,7 +25,7 @@ type Config struct {
 	Copy, Delete bool
 	// RSEExpression selects the RSEs that the mover writes to and deletes from, "" for all.
 	RSEExpression string
-	// Quarantined is how long files must have been quarantined before the mover deletes them, 0 to leave them.
+	// Quarantined is the time that files must spend in quarantine before the mover deletes them, or 0 to keep them.
 	Quarantined time.Duration
 	// Scrub is the time in which the mover reads each file at its RSEs in full, to find damaged ones; 0 for never.
 	Scrub time.Duration
@@ -36,13 +36,13 @@ type Config struct {
 	OtherWorkDone func() bool
 	// Greedy also deletes replicas that may stay as a cache while there is space.
 	Greedy bool
-	// Parallel is how many copies run at a time, and how many deletions: 8.
+	// Parallel is the number of concurrent copies, and also of concurrent deletions. The default is 8.
 	Parallel int
-	// Lease is how long jobs are leased. It is renewed while a copy runs: 10 minutes.
+	// Lease is the duration of a job's lease. The default is 10 minutes. The lease is renewed while a copy runs.
 	Lease time.Duration
 	// Idle is the pause after which a mover without jobs asks again: 10 s.
 	Idle time.Duration
-	// Stall is how long a copy may go without a byte, and how long a deletion may take: 2 minutes.
+	// Stall is the time limit for a copy without progress, and for a deletion. The default is 2 minutes.
 	Stall time.Duration
 	// Once ends the run when there is nothing more to do.
 	Once bool
@@ -62,7 +62,7 @@ type Config struct {
 	Resumable bool
 	// Hosts are the servers of storage that the mover may use, or domains such as .example.org; all if it is empty.
 	Hosts []string
-	// Web is how to reach storage by HTTP. Its client should have no timeout, because of Stall.
+	// Web configures HTTP access to storage. Its client should have no timeout, because of Stall.
 	Web storage.WebAccess
 	// HTTP and Token, a bearer token for all storage, are the spellings of 0.1.0. They apply if Web lacks them.
 	HTTP  *http.Client
@@ -74,16 +74,17 @@ type Config struct {
 // ErrConfig is a configuration that cannot work.
 var ErrConfig = errors.New("mover")
 
-// Progress is what a mover has done so far.
+// Progress counts the work that a mover has done so far.
 type Progress struct {
 	Copied, Deleted, Failed int64
-	// Direct is how many copies went directly from one storage to the other.
+	// Direct is the number of copies that went directly from one storage to the other.
 	Direct int64
 	// Bytes were read from sources, also for copies that still run or have failed.
 	Bytes int64
-	// Damaged is how many replicas were declared bad because their files were read and are damaged.
+	// Damaged is the number of replicas declared bad because their files were read and found damaged.
 	Damaged int64
-	// Hanging is how many jobs the mover has given up and cannot end, because a disk does not answer. Those that end leave it.
+	// Hanging is the number of jobs that the mover has given up but cannot end, because a disk does not
+	// respond. It drops when such a job ends.
 	Hanging int64
 }
 
@@ -125,7 +126,7 @@ type Mover struct {
 	overdue chan struct{}
 }
 
-// DefaultStall is what a Config.Stall of 0 stands for.
+// DefaultStall is the value used if Config.Stall is 0.
 const DefaultStall = 2 * time.Minute
 
 // New checks the configuration and opens the folders. It does not connect yet.
@@ -153,13 +154,13 @@ func (m *Mover) Progress() Progress {
 	return Progress{m.copied.Load(), m.deleted.Load(), m.failed.Load(), m.direct.Load(), m.bytes.Load(), m.declared.Load(), m.hanging.Load()}
 }
 
-// TrashProgress is what a mover has done with the trash so far.
+// TrashProgress counts a mover's trash operations so far.
 type TrashProgress struct {
 	// Trashed files went to the trash, by a deletion, a repair or the quarantine. Purged ones were destroyed there.
 	Trashed  int64 `json:"trashed"`
 	Restored int64 `json:"restored"`
 	Purged   int64 `json:"purged"`
-	// Abandoned is how many of the failed jobs are not tried again: restores, and files that have left the quarantine.
+	// Abandoned is the number of failed jobs that are not retried: restores, and files that have left the quarantine.
 	Abandoned int64 `json:"abandoned"`
 }
 

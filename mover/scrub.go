@@ -18,27 +18,28 @@ import (
 // first that were not read for longest, and all that it has to keep is where it is.
 
 const (
-	// scrubInterval is how often the mover reads files to find damaged ones.
+	// scrubInterval is the interval at which the mover reads files to find damaged ones.
 	scrubInterval = 10 * time.Minute
-	// scrubFiles is how many files it asks for at a time.
+	// scrubFiles is the number of files that the scrub requests at a time.
 	scrubFiles = 10
 	// largeFile is the size above which the mover first reports the files that it has read: the next one takes time.
 	largeFile = 100 << 20
 	// longestBreak is the longest time for which a mover catches up after it was stopped, unless one file has more.
 	longestBreak = 24 * time.Hour
-	// scrubClaim is how long other movers leave an RSE to the one that reads its files. It is longer than that takes, in most cases.
+	// scrubClaim is the time for which other movers leave an RSE to the mover that reads its files. It is
+	// longer than that takes, in most cases.
 	scrubClaim = time.Hour
 	// scrubSection is the section of the configuration that has the places, by RSE. They are options and not attributes of the
 	// RSE, because a change of an RSE makes every node read all of them again.
 	scrubSection = "scrub"
 )
 
-// scrubPlace is how far an RSE has been read. Its times come from the clocks of movers, and one may be far ahead: scrubRSE
-// believes no time that cannot be.
+// scrubPlace records the progress of the scrub of an RSE. Its times come from the clocks of movers, and one
+// may be far ahead: scrubRSE believes no time that cannot be.
 type scrubPlace struct {
-	// Read is when that was.
+	// Read is the time up to which the scrub has done its scheduled reading.
 	Read time.Time `json:"read"`
-	// Next is where the files begin that come next, "" for the first ones.
+	// Next is the position of the next files to read, or "" for the first ones.
 	Next string `json:"next"`
 	// Reader is the mover that reads files there now, "" for none. After Until, another one may do so.
 	Reader string    `json:"reader,omitempty"`

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// probeTime is how long two storages have to show whether they are one.
+	// probeTime is the time limit for probing whether two storages are the same.
 	probeTime = 20 * time.Second
-	// apartFor is how long two storages that have shown to be two are not probed again.
+	// apartFor is the time for which two storages that have proved distinct are not probed again.
 	apartFor = time.Hour
 )
 

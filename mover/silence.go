@@ -11,9 +11,11 @@ import (
 )
 
 const (
-	// silentFor is how long a storage that has not answered is left alone. Otherwise all workers would wait for it.
+	// silentFor is the time for which the mover avoids a storage that has not responded. Otherwise all
+	// workers would wait for it.
 	silentFor = 5 * time.Minute
-	// mostExcluded is how many silent RSEs a request for copies leaves out. The length of an RSE expression is limited.
+	// mostExcluded is the maximum number of silent RSEs that a request for copies excludes. The length of an
+	// RSE expression is limited.
 	mostExcluded = 100
 )
 

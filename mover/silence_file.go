@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// manyStalls is how many different files must stall in a row at a storage that still responds,
+	// manyStalls is the number of different files that must stall in a row at a storage that still responds,
 	// before it counts as silent.
 	manyStalls = 3
-	// responseTimeout is how long a storage may take to show that only one file has stalled.
+	// responseTimeout is the maximum time that a storage may take to show that only one file has stalled.
 	responseTimeout = 15 * time.Second
 )
 

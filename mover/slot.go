@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// slotTime is how long a job may make no progress before another one runs beside it. A storage that
-// does not answer would keep all others waiting. It is enough for a piece of storage.Copy on a slow
-// network.
+// slotTime is the time without progress after which another job starts alongside a job. A storage that does
+// not answer would keep all others waiting. It is enough for a piece of storage.Copy on a slow network.
 const slotTime = 30 * time.Second
 
 // slot is the place of a job among the Config.Parallel that run at a time. Its fields belong to the

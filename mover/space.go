@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	// spaceInterval is how often the mover looks for storages to ask for their free space.
+	// spaceInterval is the interval at which the mover looks for storages to query for their free space.
 	spaceInterval = time.Minute
-	// spaceTimeout is how long one may take to answer.
+	// spaceTimeout is the maximum time that a storage may take to answer.
 	spaceTimeout = 20 * time.Second
-	// spacesAtOnce is how many are asked at a time: those that hang do not keep the others waiting.
+	// spacesAtOnce is the number of storages queried at a time, so that those that hang do not delay the others.
 	spacesAtOnce = 64
 )
 

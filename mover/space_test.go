@@ -101,7 +101,7 @@ func TestRoomIsMade(t *testing.T) {
 	}
 }
 
-// What a storage says of its space reaches the catalogue, and one that says nothing is left out.
+// A storage's space figures reach the catalogue, and a storage that reports none is skipped.
 func TestSpaceIsReported(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -14,8 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// What a node says of the trash of an RSE. Any other text means that the cluster has no trash yet: the mover then deletes
-// and overwrites at once, as releases before the trash do.
+// The trash states that a node reports for an RSE. Any other text means that the cluster has no trash yet:
+// the mover then deletes and overwrites at once, as releases before the trash do.
 const (
 	trashOn  = "on"
 	trashOff = "off"
@@ -70,7 +70,8 @@ func (m *Mover) addTrash(ctx context.Context, r trashRequest, info storage.Info)
 	return entry, nil
 }
 
-// halfMovedPause is how long a file is left alone that a storage copies but refuses to delete. Each attempt fills the trash.
+// halfMovedPause is the delay before a file is retried if a storage copies it but refuses to delete it. Each
+// attempt fills the trash.
 const halfMovedPause = 24 * time.Hour
 
 // toTrash returns the verdict that moves the file at a PFN to the place of its entry.

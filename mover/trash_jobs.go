@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// trashReports is how many reports the catalogue takes at once if all are restores.
+	// trashReports is the maximum number of reports that the catalogue accepts at once if all are restores.
 	trashReports = 50
-	// alarmInterval is how often the mover logs that an RSE lacks space.
+	// alarmInterval is the interval at which the mover logs that an RSE lacks space.
 	alarmInterval = time.Hour
 )
 

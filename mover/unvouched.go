@@ -15,17 +15,17 @@ import (
 // or wrong, it only stays unvouched: a stranger's word must not make a mover declare, repair or delete anything.
 
 const (
-	// claimsPerRound is how many unvouched replicas of an RSE are read before those of the next RSE.
+	// claimsPerRound is the maximum number of unvouched replicas of an RSE that are read before those of the next RSE.
 	claimsPerRound = 100
-	// claimRest is how many times as long as a round has taken the mover rests after it. So these files, which any
-	// account can add, keep one reader busy for a quarter of the time at most.
+	// claimRest is the mover's pause after a round, as a multiple of the round's duration. So unvouched
+	// files, which any account can add, keep one reader busy for a quarter of the time at most.
 	claimRest = 3
-	// longestClaimPause is how long a replica that was missing or wrong is left alone at most. The pause doubles
-	// with each attempt.
+	// longestClaimPause is the maximum delay before a missing or wrong replica is read again. The pause
+	// doubles with each attempt.
 	longestClaimPause = 6 * time.Hour
-	// comparedCopies is how many other replicas are read to compare one with.
+	// comparedCopies is the maximum number of other replicas that are read for comparison with a replica.
 	comparedCopies = 3
-	// rememberedClaims is how many of them the mover remembers.
+	// rememberedClaims is the maximum number of unvouched replicas that the mover remembers.
 	rememberedClaims = 100_000
 )
 

@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// verifiedAtOnce is how many files one report has at most.
+	// verifiedAtOnce is the maximum number of files in one report.
 	verifiedAtOnce = 500
-	// verifiedDelay is how long a file that was read waits for more.
+	// verifiedDelay is the time that a verified file waits for others to join its report.
 	verifiedDelay = 2 * time.Second
 )
 

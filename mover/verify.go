@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// Result is what Verify has found of one copy.
+// Result is the outcome of Verify for one copy.
 type Result string
 
 // The results of Verify.

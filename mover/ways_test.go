@@ -49,7 +49,7 @@ func TestCopyOntoItself(t *testing.T) {
 	}
 }
 
-// What an earlier attempt has left at another storage is replaced.
+// A file that an earlier attempt has left at another storage is replaced.
 func TestCopyOverAnother(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

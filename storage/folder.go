@@ -27,7 +27,7 @@ type folder struct {
 	looking, hangs bool
 }
 
-// answerTime is how long a disk may take to say whether a folder is there.
+// answerTime is the maximum time that a disk may take to report whether a folder exists.
 const answerTime = 5 * time.Second
 
 var errNoAnswer = errors.New("its disk does not answer")

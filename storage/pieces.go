@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	// pieceSize is how many bytes of a file are read and written at a time. Smaller pieces take more
-	// processor time.
+	// pieceSize is the number of bytes of a file that are read and written at a time. Smaller pieces take
+	// more processor time.
 	pieceSize = 1 << 20
 	// answerBuffer is for the headers of answers, and for small files. It is not larger than a
 	// piece, which is then read without a copy in between.
 	answerBuffer = 64 << 10
-	// idleConnections is how many connections to a server stay open for the next files.
+	// idleConnections is the maximum number of connections to a server that stay open for the next files.
 	idleConnections = 64
 )
 

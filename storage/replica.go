@@ -62,11 +62,11 @@ func sameAddress(a, b *url.URL) bool {
 	return strings.EqualFold(a.Hostname(), b.Hostname()) && port(a) == port(b) && path.Clean(a.Path) == path.Clean(b.Path)
 }
 
-// Content is what is written to a file.
+// Content describes the data to write to a file.
 type Content struct {
 	Size    int64
 	Adler32 string // "" if it is not known
-	// From is where the file comes from.
+	// From is the source replica.
 	From Replica
 	// Open may be called several times.
 	Open func() (io.ReadCloser, error)

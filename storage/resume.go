@@ -40,8 +40,9 @@ func OpenAt(ctx context.Context, file Replica, offset int64) (io.ReadCloser, int
 	return body, 0, err
 }
 
-// tagBytes is how many bytes of the id in a part's name come from the name of its file. The others differ
-// between writers, so that two never share a part. tagLength is where they end in the part's name.
+// tagBytes is the number of bytes of the id in a part's name that are derived from the name of its file. The
+// others differ between writers, so that two never share a part. tagLength is the offset in the part's name
+// at which the derived bytes end.
 const (
 	tagBytes  = 6
 	tagLength = len(".dapple-12345678-1234")

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Space is what storage says of its space, in bytes.
+// Space holds the used and free space that a storage reports, in bytes.
 type Space struct{ Used, Free uint64 }
 
 // ErrSpaceUnknown is the error for storage that does not tell its space.

@@ -143,7 +143,7 @@ const (
 	// manyFailures is after how many failures in a row a way is left out: the storages may not know it, or not reach
 	// each other, which takes them a minute to find out.
 	manyFailures = 3
-	// failureBackoff is how long it is left out.
+	// failureBackoff is the time for which a failing way is skipped.
 	failureBackoff = 10 * time.Minute
 )
 

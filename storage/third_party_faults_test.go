@@ -11,11 +11,11 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
-// fault is what goes wrong with a direct copy.
+// fault describes a failure of a direct copy.
 type fault struct {
 	// active changes the server that gets the COPY, and destination the one that gets the file.
 	active, destination func(*teststorage.Kind)
-	// source is what the source has, "" if it is whole.
+	// source is the content at the source, or "" if it is intact.
 	source string
 	// leaves is set if the client gives up at the first sign of progress.
 	leaves bool

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Access is how to reach storage.
+// Access holds the settings for connecting to storage.
 type Access struct {
 	Web WebAccess
 	S3  S3
@@ -24,7 +24,7 @@ type Tree struct {
 type File struct {
 	// Path is relative to the folder of the RSE, or begins with a slash.
 	Path string
-	// Modified is when the file was written, or the zero time if that is not known.
+	// Modified is the time at which the file was written, or the zero time if it is unknown.
 	Modified time.Time
 	// Alias means that the listing also has the file under another path, because of a symbolic link. An
 	// alias is never dark: deleting it would delete the file.

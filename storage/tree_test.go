@@ -21,7 +21,7 @@ import (
 	"golang.org/x/net/webdav"
 )
 
-// storedFiles are what every storage of these tests has in its folder "disk".
+// storedFiles lists the files that every storage of these tests has in its folder "disk".
 var storedFiles = []string{"data/0a/1b/a b.root", "data/c%20+d", "data/ü/x", "top"}
 
 // changing is a folder whose files have just changed: their ETags are weak.
@@ -139,7 +139,7 @@ func TestMissingBucketIsNoProof(t *testing.T) {
 	require.ErrorContains(t, err, "s3://none/rse/a")
 }
 
-// What cannot be listed is an error, never an empty storage.
+// A storage that cannot be listed yields an error, never an empty listing.
 func TestListingsThatFail(t *testing.T) {
 	folder, server := servedFolder(t)
 	access := Access{S3: fakeBucket(t)}

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// WebAccess is how to reach storage by HTTP and WebDAV. The zero value uses http.DefaultClient and no token.
+// WebAccess configures access to storage by HTTP and WebDAV. The zero value uses http.DefaultClient and no token.
 type WebAccess struct {
 	HTTP *http.Client
 	// Token returns the bearer token for a host that has its own, else "". For "" it returns the one for all others, if there
@@ -56,7 +56,7 @@ func webAddress(u *url.URL) *url.URL {
 	return &address
 }
 
-// shown is how messages write a URL: without a password, and without a query, which after redirects has tokens.
+// shown formats a URL for messages. It omits the password, and the query, which contains tokens after redirects.
 func shown(u *url.URL) string {
 	short := *u
 	short.RawQuery, short.ForceQuery, short.Fragment, short.RawFragment = "", false, "", ""

@@ -80,7 +80,7 @@ func (w *web) isFolder(ctx context.Context, u *url.URL) (bool, error) {
 	return err == nil && len(found) > 0 && found[0].isFolder(), err
 }
 
-// wanted is what is asked about each file.
+// wanted is the PROPFIND body that names the properties requested for each file.
 const wanted = `<?xml version="1.0" encoding="utf-8"?><propfind xmlns="DAV:"><prop><resourcetype/><getlastmodified/></prop></propfind>`
 
 // errNoWebDAV is the error for an answer that is a success, but not one of WebDAV.
@@ -118,7 +118,7 @@ func (w *web) ask(ctx context.Context, u *url.URL, depth, question string) ([]pr
 	return found, nil
 }
 
-// properties are what a server says about one file or folder (RFC 4918, section 14.24).
+// properties holds a server's response for one file or folder (RFC 4918, section 14.24).
 type properties struct {
 	Href string         `xml:"href"`
 	Stat []propertyStat `xml:"propstat"`

@@ -8,9 +8,9 @@ import (
 
 const (
 	namesUnknown int32 = iota
-	// namesEscaped is how RFC 4918 wants them.
+	// namesEscaped means that names are escaped, as RFC 4918 requires.
 	namesEscaped
-	// namesPlain is how XRootD writes them.
+	// namesPlain means that names are not escaped, as with XRootD.
 	namesPlain
 )
 

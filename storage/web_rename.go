@@ -77,9 +77,9 @@ func refusesMove(err error) bool {
 }
 
 const (
-	// redirectorPause is how long a redirector gets to hear from a server that a name has changed.
+	// redirectorPause is the time that a redirector gets to learn from a server that a name has changed.
 	redirectorPause = 50 * time.Millisecond
-	// redirectorPauses is how many of them a new name may take to appear.
+	// redirectorPauses is the maximum number of such pauses to wait for a new name to appear.
 	redirectorPauses = 200
 )
 

@@ -187,7 +187,7 @@ func TestRedirectedDeleteFails(t *testing.T) {
 	require.ErrorContains(t, err, "redirected to")
 }
 
-// What is stored packed stays packed.
+// A file that is stored compressed stays compressed.
 func TestPackedFiles(t *testing.T) {
 	server := teststorage.Start(t, teststorage.Apache())
 	server.Put("/t.gz", "\x1f\x8b not really")

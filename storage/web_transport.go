@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// lookupTimeout is how long an upload waits for a redirector before it sends the file. A redirector
-// first asks all its servers for a new name, which takes 5 seconds by default.
+// lookupTimeout is the maximum time that an upload waits for a redirector before it sends the file. A
+// redirector first asks all its servers for a new name, which takes 5 seconds by default.
 const lookupTimeout = 30 * time.Second
 
-// serverTraits is what the responses of one server have shown about it.
+// serverTraits records the properties of one server, as learned from its responses.
 type serverTraits struct {
 	heard     atomic.Bool // it has responded
 	xrootd    atomic.Bool

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// webFolders is how many folders of a WebDAV server are read at the same time.
+// webFolders is the number of folders of a WebDAV server that are read concurrently.
 const webFolders = 8
 
 // webListing reads folder after folder of a WebDAV server: few servers list all at once.

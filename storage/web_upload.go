@@ -244,9 +244,9 @@ func (s watchedSource) Read(b []byte) (int, error) {
 }
 
 const (
-	// cleanupTimeout is how long a mover tries to delete what a broken upload has left.
+	// cleanupTimeout is the time limit for deleting the remains of a broken upload.
 	cleanupTimeout = 10 * time.Second
-	// inspectTimeout is how much of that it waits to see what that is.
+	// inspectTimeout is the part of cleanupTimeout that may be spent inspecting those remains.
 	inspectTimeout = 3 * time.Second
 )
 

@@ -14,10 +14,10 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// actBatch is how many files one request declares or quarantines.
+// actBatch is the maximum number of files that one request declares or quarantines.
 const actBatch = 1000
 
-// Limit is how many files may be lost or dark if something is to follow from that. A listing that is
+// Limit is the maximum number of lost or dark files for which a check still takes action. A listing that is
 // not complete, or of another RSE, exceeds it. The zero value allows none.
 type Limit struct {
 	files int64
@@ -39,7 +39,7 @@ func (l *Limit) UnmarshalText(text []byte) (err error) {
 	return nil
 }
 
-// ErrTooMany is what Limit.Check returns, wrapped.
+// ErrTooMany is returned, wrapped, by Limit.Check if the limit is exceeded.
 var ErrTooMany = errors.New("too many files")
 
 // Check returns an error if so many files exceed the limit, for an RSE with so many replicas. A share is
@@ -129,7 +129,7 @@ func QuarantineDark(ctx context.Context, c *client.Client, rse string, dark io.R
 	return quarantined, err
 }
 
-// errNotThere is why a listed file is not quarantined that the storage does not have by that name.
+// errNotThere is the reason for not quarantining a listed file that the storage does not have under that name.
 var errNotThere = errors.New("the storage lists it, but does not have it by this name")
 
 // quarantine quarantines files. If the catalogue refuses them because of one, the halves are tried.

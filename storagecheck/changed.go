@@ -50,7 +50,7 @@ func readChanges(ctx context.Context, c *client.Client, rse string, since time.T
 	return changed, nil
 }
 
-// closeRevisions is how many revisions before a time are read for nothing at most.
+// closeRevisions is the maximum number of revisions before a given time that are read needlessly.
 const closeRevisions = 10_000
 
 // revisionBefore returns a revision from which on the feed has all changes since a time, and not many older

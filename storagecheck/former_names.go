@@ -19,7 +19,7 @@ type File = storage.File
 // Listing lists all files of a storage.
 type Listing = storage.Listing
 
-// Access is how ListingStorage reaches storage.
+// Access holds the settings with which ListingStorage connects to storage.
 type Access struct {
 	// HTTP reaches WebDAV servers. Token is their bearer token, "" for none.
 	HTTP  *http.Client

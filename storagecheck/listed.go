@@ -13,10 +13,10 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// ErrNoMatch is what Run returns, wrapped, if a file with a listing has none of the catalogue's files.
+// ErrNoMatch is returned, wrapped, by Run if a listing file contains none of the catalogue's files.
 var ErrNoMatch = errors.New("nothing in the listing matches the catalogue")
 
-// sampledEntries is how many entries of a listing show where its relative paths begin.
+// sampledEntries is the number of listing entries sampled to find the base of the listing's relative paths.
 const sampledEntries = 50_000
 
 // spelling finds out how a listing in a file writes the paths of the catalogue.

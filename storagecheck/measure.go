@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/listing"
 )
 
-// measure is what a listing or the catalogue says about the content of a file. An unknown part is "".
+// measure holds the size and checksums of a file according to a listing or the catalogue. An unknown part is "".
 type measure struct{ bytes, adler32, md5 string }
 
 func measureOf(e *listing.Entry) measure {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// askedTogether is how many files are asked for between two checks of the storage itself.
+	// askedTogether is the number of files queried between two checks of the storage itself.
 	askedTogether = 256
 	// askedAtOnce is the number of concurrent questions.
 	askedAtOnce = 16

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// source is who says something about a path.
+// source identifies the origin of a record about a path.
 type source byte
 
 const (
@@ -27,7 +27,7 @@ const (
 // available is the letter of the state in which a replica must be in the storage.
 const available = string(rune(command.StateAvailable))
 
-// record is what one source says about a path: the path, a zero byte, the source, and then
+// record encodes one source's data about a path: the path, a zero byte, the source, and then
 //
 //   - from the catalogue: the letter of the replica's state, the scope, the name, and the replica's own path, if it
 //     is written differently
@@ -57,7 +57,7 @@ func replicaRecord(from source, path, state, scope, name string) record {
 
 func foreignRecord(path string) record { return record(path + "\x00" + string(rune(foreign))) }
 
-// entry is what all sources say about one path.
+// entry combines the records of all sources for one path.
 type entry struct {
 	path        string
 	stored      []string // the storage's own paths: an object store may have several that differ in slashes

@@ -41,7 +41,7 @@ type Config struct {
 	Folders []string
 	// Before and After are files with replica dumps from before and after the storage was listed.
 	Before, After string
-	// ListedAt is when a listing began that was made earlier. The catalogue is then asked once, and
+	// ListedAt is the start time of a listing that was made earlier. The catalogue is then asked once, and
 	// replicas whose state, path or existence has changed since are left out.
 	ListedAt time.Time
 	// MinAge is the age from which on a file can be dark, if the listing knows it: a younger one may
@@ -81,7 +81,7 @@ type Summary struct {
 	Pathless int64 `json:"pathless,omitempty"`
 }
 
-// ErrConfig is what Run returns, wrapped, for settings that do not fit together.
+// ErrConfig is returned, wrapped, by Run for incompatible settings.
 var ErrConfig = errors.New("wrong setting")
 
 // check is a comparison under way.
@@ -305,7 +305,7 @@ func (c *check) addStored(f storage.File, add func(record) error) (string, error
 	return relative, add(storageRecord(relative, own, !isRecent && !f.Alias && isLine))
 }
 
-// exampleAfter is how many listed files are passed over for an example, because the first may be titles or folders.
+// exampleAfter is the number of listed files skipped before an example is chosen, because the first may be titles or folders.
 const exampleAfter = 10
 
 // judge tells lost and dark files.

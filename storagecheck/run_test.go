@@ -184,7 +184,7 @@ func TestCheckOfPathsWithTwoSlashes(t *testing.T) {
 	}
 }
 
-// What changes while the storage is listed is neither lost nor dark.
+// Files that change while the storage is listed are neither lost nor dark.
 func TestCheckIgnoresWhatChanges(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -11,8 +11,8 @@ import (
 	"github.com/lanrat/extsort"
 )
 
-// sortedRecords is how many records are sorted in memory at a time. A few times as many are in memory,
-// of some 200 bytes each.
+// sortedRecords is the number of records sorted in memory at a time. A few times as many are in memory, of
+// some 200 bytes each.
 const sortedRecords = 100_000
 
 // comparePaths sorts the records that produce adds, and visits what they say, path by path in ascending

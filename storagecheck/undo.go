@@ -33,7 +33,7 @@ func UndoLost(ctx context.Context, c *client.Client, rse string, lost io.Reader,
 	return back, err
 }
 
-// undoAttempts is how often a batch is tried while movers change its replicas.
+// undoAttempts is the maximum number of attempts for a batch while movers change its replicas.
 const undoAttempts = 20
 
 // undoBatch looks at the replicas, and changes only those that are still as it has seen them.

@@ -56,7 +56,7 @@ type accountShowCmd struct {
 	Name    string `arg:"" name:"account" help:"The account." predictor:"account"`
 }
 
-// shownAccount is what account show prints.
+// shownAccount is the output of account show.
 type shownAccount struct {
 	client.Account
 	Identities []client.Identity      `json:"identities"`

@@ -79,7 +79,7 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// completeness is what the JSON of `did show --complete` adds.
+// completeness holds the fields that `did show --complete` adds to the JSON output.
 type completeness struct {
 	Complete     bool                `json:"complete"`
 	Completeness client.Completeness `json:"completeness"`
@@ -143,7 +143,7 @@ func (c *didContentCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// countedDatasets is how many datasets of a list are counted.
+// countedDatasets is the maximum number of datasets of a list whose files are counted.
 const countedDatasets = 100
 
 // sizeOfChild returns what says how large something attached is. The list of the API has the size of files alone.

@@ -17,7 +17,7 @@ type didLocationsCmd struct {
 	DID     didName `arg:"" name:"scope:name" help:"The dataset, container or file."`
 }
 
-// location is how much of a DID an RSE has.
+// location counts the files and bytes of a DID at one RSE.
 type location struct {
 	RSE string `json:"rse"`
 	// Files and Bytes are those that are available there, and AllFiles those of the DID. In a container, a file counts
@@ -98,7 +98,7 @@ func (c *locationCount) file(name client.DIDName) error {
 	return nil
 }
 
-// datasetsAtOnce is how many datasets one request asks for.
+// datasetsAtOnce is the maximum number of datasets in one request.
 const datasetsAtOnce = 500
 
 // container looks into a container and those below it, each once.

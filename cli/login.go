@@ -74,7 +74,7 @@ func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Print(err, map[string]any{"context": name, "url": api.Node(), "account": login.Account, "expires": login.Expires})
 }
 
-// credentials returns the configuration of a client that logs in. What flags do not say is as at the
+// credentials returns the configuration of a client that logs in. Values not given by flags come from the
 // last login.
 func (l *loginCmd) credentials(s *Streams, saved *savedLogin) (cfg client.Config, err error) {
 	cfg = client.Config{URLs: l.nodes(saved), Account: l.Account}
@@ -155,7 +155,7 @@ type whoamiCmd struct {
 	Format  `embed:""`
 }
 
-// identity is what whoami prints.
+// identity is the output of whoami.
 type identity struct {
 	client.Account
 	Identity string     `json:"identity"`

@@ -12,7 +12,7 @@ import (
 const (
 	// renewalTimeout bounds how long a command waits for another token once its work is done.
 	renewalTimeout = 3 * time.Second
-	// loginCheck is how often a command that works for long looks whether it needs another token.
+	// loginCheck is the interval at which a long-running command checks whether it needs a new token.
 	loginCheck = time.Minute
 )
 

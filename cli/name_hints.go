@@ -81,13 +81,13 @@ func withNearestDID(api *client.Client, err error, message, did string) error {
 	return explain(&saidError{fmt.Sprintf("%s; did you mean %s:%s?", message, scope, near), err})
 }
 
-// comparedDIDs is how many names are compared with one that was not found.
+// comparedDIDs is the maximum number of names that are compared with a name that was not found.
 const comparedDIDs = 1000
 
 // nearestName returns the name that another one most likely means as a terminal may show it, or "".
 func nearestName(name string, names []string) string { return visible(typo.Nearest(name, names)) }
 
-// invalidName is what a node says to a name that the schema of the cluster does not allow.
+// invalidName matches a node's error for a name that the cluster's schema does not allow.
 var invalidName = regexp.MustCompile(`^Problem validating (rse|scope|account|name): '(.*)' does not match '(.*)'(?:: (it .*))?$`)
 
 // kindsOfNames are the names for people of what invalidName finds.

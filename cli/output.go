@@ -19,7 +19,7 @@ import (
 	"golang.org/x/term"
 )
 
-// Streams are where commands print.
+// Streams holds the writers to which commands print.
 type Streams struct{ Out, Err io.Writer }
 
 // colours reports whether the output is a terminal whose user wants colours (https://no-color.org).
@@ -45,7 +45,7 @@ func isTerminal(w io.Writer) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// Format is how a command prints what it has found: for people, or for programs.
+// Format selects a command's output format: for people, or for programs.
 type Format struct {
 	JSON   bool   `name:"json" help:"Print JSON, one object per line for a list."`
 	Output string `short:"o" env:"-" help:"Print each item through a Go template over its JSON, such as '{{.name}}'." placeholder:"TEMPLATE"`

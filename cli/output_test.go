@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// What users write, such as the comment of a rule, cannot pose as other lines or act on the terminal.
+// Text from users, such as the comment of a rule, cannot pose as other lines or control the terminal.
 func TestTextOfUsersIsShownAndNotObeyed(t *testing.T) {
 	const hostile = "\x1b[31mRED\x1b]0;title\a\nstate:\tOK \u202eé"
 	const shown = `\x1b[31mRED\x1b]0;title\a\nstate:\tOK \u202eé`

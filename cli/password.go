@@ -19,7 +19,7 @@ import (
 // passwordVariable is the variable of --password.
 const passwordVariable = "DAPPLE_PASSWORD"
 
-// Password is where a command finds the password of a user name.
+// Password holds the flags that supply the password for a user name.
 type Password struct {
 	Password     string `help:"Password. Every user of the host can see it in the list of processes: prefer --password-file, the variable, or the prompt." env:"DAPPLE_PASSWORD"`
 	PasswordFile string `help:"File with the password." placeholder:"FILE"`

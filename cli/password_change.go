@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/password"
 )
 
-// NewPassword is where a command finds a password that is to be set.
+// NewPassword holds the flag that supplies a new password.
 type NewPassword struct {
 	NewPasswordFile string `help:"File with the new password; by default the command asks on the terminal." placeholder:"FILE"`
 }

@@ -104,7 +104,7 @@ type replicaStateCmd struct {
 	State   upper   `arg:"" enum:"AVAILABLE,UNAVAILABLE,COPYING,BEING_DELETED,BAD,TEMPORARY_UNAVAILABLE" help:"AVAILABLE, UNAVAILABLE, COPYING, BEING_DELETED, BAD or TEMPORARY_UNAVAILABLE."`
 }
 
-// stateLetters are how the API takes the states of replicas.
+// stateLetters maps replica states to the letters that the API accepts.
 var stateLetters = map[string]string{
 	"AVAILABLE": "A", "UNAVAILABLE": "U", "COPYING": "C", "BEING_DELETED": "B", "BAD": "D", "TEMPORARY_UNAVAILABLE": "T",
 }

@@ -45,7 +45,7 @@ func (d *declaredReplicas) replicas() (list []any, err error) {
 	return list, nil
 }
 
-// declare declares what it can, and names the rest. key is what the API calls the list of the replicas.
+// declare declares what it can, and names the rest. key is the API's field name for the list of replicas.
 func (d *declaredReplicas) declare(ctx context.Context, s *Streams, api *client.Client, as, key string) error {
 	replicas, err := d.replicas()
 	if err != nil {

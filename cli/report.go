@@ -127,7 +127,7 @@ type reportMovedCmd struct {
 	Limit        int    `env:"-" default:"1000" help:"Maximum number of lines." placeholder:"N"`
 }
 
-// movedRow is what was copied between two places.
+// movedRow holds the totals copied between two places.
 type movedRow struct {
 	From  string `json:"from"`
 	To    string `json:"to"`
@@ -135,7 +135,7 @@ type movedRow struct {
 	Bytes uint64 `json:"bytes"`
 }
 
-// movedWeek is what was copied in a week.
+// movedWeek holds the totals copied in one week.
 type movedWeek struct {
 	Week  string `json:"week"`
 	Files uint64 `json:"files"`

@@ -29,10 +29,10 @@ type rseDrainCmd struct {
 	RSE      string   `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
-// filesMoving is how many files may be on the move before the next rule begins. A larger rule moves alone.
+// filesMoving is the maximum number of files that may be in transit when the next rule starts. A larger rule moves alone.
 const filesMoving = 10_000
 
-// drainedRule is what the command prints about a rule.
+// drainedRule is the command's output for one rule.
 type drainedRule struct {
 	ID      string `json:"id"`
 	Account string `json:"account"`
@@ -55,8 +55,8 @@ type drain struct {
 	report func(*drainedRule) error
 	// stays has the rules that cannot move, by id. They are not tried again in this run.
 	stays map[string]*drainedRule
-	// before has where rules were before this run moved them, by successor. own is where the rule is that was looked
-	// at last.
+	// before has where rules were before this run moved them, by successor. own holds the RSEs of the rule
+	// that was examined last.
 	before map[string]rseSet
 	own    rseSet
 	began  time.Time

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// reportsCount is how long a report makes a replica suspicious.
+	// reportsCount is the period for which a report makes a replica suspicious.
 	reportsCount = 5 * 24 * time.Hour
 	// onlyCopy begins the reason of a declaration about a replica that a mover has found damaged, which does not expire.
 	onlyCopy = "the only copy is damaged: "

@@ -114,7 +114,7 @@ type rseShowCmd struct {
 	RSE       string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
-// shownRSE is what rse show prints.
+// shownRSE is the output of rse show.
 type shownRSE struct {
 	client.RSEDetails
 	Attributes map[string]any `json:"attributes"`

@@ -40,7 +40,7 @@ type rseReleaseCmd struct {
 	Paths   []string `arg:"" optional:"" name:"path" help:"Paths of the files, as dapple rse quarantined shows them."`
 }
 
-// releasedAtOnce is how many files one request releases.
+// releasedAtOnce is the maximum number of files that one request releases.
 const releasedAtOnce = 1000
 
 // Run makes the catalogue forget the files.

@@ -92,7 +92,7 @@ func (l *ruleListCmd) Run(ctx context.Context, s *Streams) error {
 const (
 	// noSource is the error of a rule that no attempt explains.
 	noSource = "MissingSourceReplica"
-	// explainedRules is how many of them a list looks into.
+	// explainedRules is the maximum number of such rules that a list examines in detail.
 	explainedRules = 100
 )
 
@@ -195,7 +195,7 @@ func (c *ruleShowCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// shownStuck is how many stuck copies the description of a rule explains.
+// shownStuck is the maximum number of stuck copies that the description of a rule explains.
 const shownStuck = 3
 
 type ruleLocksCmd struct {

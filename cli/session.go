@@ -72,7 +72,7 @@ func (c *Connection) Explain(cfg *client.Config, err error) error {
 	return explain(err, cfg.URLs...)
 }
 
-// loginRefused is what a node said to a login that it did not accept.
+// loginRefused returns an ExitLogin error with the node's message for a rejected login.
 func loginRefused(err error) error {
 	var answered *client.Error
 	if errors.As(err, &answered) && answered.Message != "" {

@@ -58,7 +58,8 @@ func Complete(ctx context.Context, parser *kong.Kong) bool {
 	return true
 }
 
-// completedNames list what an argument may be, by the name of its predictor. typed is how it begins.
+// completedNames list what an argument may be, by the name of its predictor. typed is the prefix that the
+// user has typed.
 var completedNames = map[string]func(ctx context.Context, api *client.Client, typed string) ([]string, error){
 	"rse":   func(ctx context.Context, api *client.Client, _ string) ([]string, error) { return rsesOf(ctx, api, "") },
 	"scope": func(ctx context.Context, api *client.Client, _ string) ([]string, error) { return api.Scopes(ctx) },
@@ -68,7 +69,7 @@ var completedNames = map[string]func(ctx context.Context, api *client.Client, ty
 	"rule": ruleIDs,
 }
 
-// mostCompleted is how many ids of rules are offered at most. A longer list would not help to choose.
+// mostCompleted is the maximum number of rule ids offered as completions. A longer list would not help to choose.
 const mostCompleted = 100
 
 // ruleIDs lists ids that begin with what was typed, as short as tables show them.

@@ -78,7 +78,7 @@ type subscriptionShowCmd struct {
 	namedSubscription `embed:""`
 }
 
-// shownSubscription is what subscription show prints.
+// shownSubscription is the output of subscription show.
 type shownSubscription struct {
 	client.Subscription
 	Made map[string]int `json:"rules_made"` // by state

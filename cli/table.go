@@ -13,11 +13,11 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/severity"
 )
 
-// tableBlock is how many rows of a table are aligned together. A longer list needs no more memory, and
+// tableBlock is the number of table rows that are aligned together. A longer list needs no more memory, and
 // its first rows appear early.
 const tableBlock = 500
 
-// shownDigits is how much a terminal shows of an id.
+// shownDigits is the number of digits of an id that are shown on a terminal.
 const shownDigits = 8
 
 // table prints rows in aligned columns. On a terminal, each row takes one line; elsewhere nothing is cut.

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// memberArgs are what the commands have in common that change one member.
+// memberArgs holds the arguments shared by the commands that change one member.
 type memberArgs struct {
 	cli.Result  `embed:""`
 	cli.Session `embed:""`

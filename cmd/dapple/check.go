@@ -287,7 +287,7 @@ func (k *checkCmd) act(ctx context.Context, s *cli.Streams, c *client.Client, ex
 	return errors.Join(lost, dark)
 }
 
-// adviceLimit is what to do if a limit is exceeded.
+// adviceLimit is the advice printed when a limit is exceeded.
 const adviceLimit = "make sure that the listing is complete and of this RSE before you raise"
 
 func (k *checkCmd) declare(ctx context.Context, s *cli.Streams, c *client.Client, exists storage.Exists, result *checked) error {

@@ -109,7 +109,7 @@ func (n *folderNode) do(method, path string, body any) (int, string) {
 	return answer.StatusCode, string(text)
 }
 
-// registrations is how many files a node registers at a time.
+// registrations is the number of files that a node registers at a time.
 const registrations = 1000
 
 func (n *folderNode) register(prefix string) {
@@ -184,8 +184,8 @@ func spoil(b []byte, from, n int) []byte {
 	return b
 }
 
-// folderFile is what is to happen to a node if a file of its folder is damaged: it ends with a
-// code, or comes up with all that it had, of which 0 stands.
+// folderFile describes the expected result if a file in a node's folder is damaged: the node exits with a
+// code, or starts with all its data (code 0).
 type folderFile struct {
 	pattern string // of the path below the folder
 	code    int
@@ -194,8 +194,8 @@ type folderFile struct {
 	spare   bool           // the file has pages that hold nothing: one changed byte may do no harm
 }
 
-// folderFiles are all files of a data folder; the first that matches counts. What is in some of
-// them is never read.
+// folderFiles are all files of a data folder; the first that matches counts. The contents of some of them are
+// never read.
 var folderFiles = []folderFile{
 	{pattern: "raft.db", code: exitLogDamaged, but: map[string]int{"gone": exitIncomplete, "empty": exitIncomplete}, spare: true},
 	{pattern: "node.json", code: exitIncomplete},

@@ -26,7 +26,7 @@ import (
 	"github.com/dapple-catalogue/dapple/node"
 )
 
-// devDrainTime is how long a development node finishes requests in flight when it stops.
+// devDrainTime is the time that a stopping development node allows for requests in flight.
 const devDrainTime = 200 * time.Millisecond
 
 // devCmd runs a whole cluster on the loopback interface in one process.

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 )
 
-// clusterPortOffset is what separates a development node's cluster port from its HTTP port.
+// clusterPortOffset is added to a development node's HTTP port to give its cluster port.
 const clusterPortOffset = 10000
 
 // devAddresses are the addresses of a development node. The listeners are nil if the node is to listen by

@@ -11,7 +11,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// variablePrefix is what the names of this program's environment variables begin with.
+// variablePrefix is the prefix of this program's environment variables.
 const variablePrefix = "DAPPLE_"
 
 // rootPasswordVariable holds the password of root's first identity. No flag stands for it: the

@@ -63,7 +63,7 @@ func examplesOf(command *kong.Node) (lines []string) {
 	return lines
 }
 
-// mostExamples is how many examples the help of a group of commands has.
+// mostExamples is the maximum number of examples in the help of a command group.
 const mostExamples = 5
 
 // hideLogin hides the flags of nodes and logins, and returns their names.

@@ -38,7 +38,7 @@ type importCmd struct {
 	Files      []string `arg:"" optional:"" name:"file" help:"Files to import: tables, .xlsx workbooks, JSON, replica dumps, or listings such as those of md5sum and rclone lsjson; - or none is standard input."`
 }
 
-// shownRefusals is how many refusals are printed; the rest is counted.
+// shownRefusals is the maximum number of refusals printed; the rest are only counted.
 const shownRefusals = 100
 
 // Run imports and prints a summary. Items that were refused are a failure of the command.

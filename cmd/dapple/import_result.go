@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/importer"
 )
 
-// shownFiles is how many files --dry-run shows; it reads them all.
+// shownFiles is the number of files that --dry-run shows; it reads them all.
 const shownFiles = 10
 
 // imported is the result of an import or of a dry run, as JSON.

@@ -138,7 +138,7 @@ func namesNoCommand(parser *kong.Kong, args []string) bool {
 	})
 }
 
-// otherNames are what other programs call the commands of a group.
+// otherNames maps the command names that other programs use to the commands of a group.
 var otherNames = map[string]string{"ls": "list", "rm": "delete", "get": "show"}
 
 // ownNames returns the arguments with the names that this program has for the commands of a group.

@@ -28,9 +28,9 @@ type migrationSource struct {
 const (
 	// sourceTimeout bounds the wait for the source to begin an answer: large lists take a Rucio a while.
 	sourceTimeout = 5 * time.Minute
-	// migrationAttempts is how often a request is sent: for about four minutes in which a server is away.
+	// migrationAttempts is the maximum number of attempts per request. It covers a server outage of about four minutes.
 	migrationAttempts = 120
-	// sourceRate is how many requests per second are sent to a server unless --rate says so.
+	// sourceRate is the default of --rate: the requests per second sent to a server.
 	sourceRate = 20
 )
 

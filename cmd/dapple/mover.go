@@ -48,7 +48,7 @@ type moverCmd struct {
 	MaxLost storagecheck.Limit `default:"1%" help:"With --check-every, declare nothing if more files are lost: a number, or a share of the replicas at the RSE."`
 }
 
-// storageAccess is how a command authenticates to storage, and which servers it trusts.
+// storageAccess configures a command's storage credentials and the servers that it trusts.
 type storageAccess = storageflags.Flags
 
 // Run works until it is interrupted.
@@ -135,14 +135,14 @@ func (m *moverCmd) watch(v *service, work *mover.Mover, ended <-chan struct{}) {
 	}
 }
 
-// moverSummary is what a mover has done and found, as --json prints it.
+// moverSummary holds a mover's totals and findings, as --json prints them.
 type moverSummary struct {
 	Copied   int64 `json:"copied"`
 	Direct   int64 `json:"direct"`
 	Deleted  int64 `json:"deleted"`
 	Failed   int64 `json:"failed"`
 	Declared int64 `json:"declared"`
-	// Waiting is how many copies to the mover's RSEs no mover has begun, at the end of --once.
+	// Waiting is the number of copies to the mover's RSEs that no mover has started, at the end of --once.
 	Waiting uint64              `json:"waiting"`
 	Trash   mover.TrashProgress `json:"trash"`
 	Scrub   mover.Findings      `json:"scrub"`

@@ -23,17 +23,17 @@ import (
 )
 
 const (
-	// checkLook is how often a mover looks which RSEs are to be checked.
+	// checkLook is the interval at which a mover looks for RSEs that are due for a check.
 	checkLook = 10 * time.Minute
 	// checkSection is the section of the configuration that says when each RSE was checked, for all movers.
 	checkSection = "check"
-	// checkTurn is how long the other RSEs wait for the check of one. After that, it runs beside theirs.
+	// checkTurn is the maximum time that the check of one RSE delays the other RSEs. After that, it runs beside theirs.
 	checkTurn = time.Hour
-	// longestCheck is how long a check may take, or until the next one is due if that is later.
+	// longestCheck is the time limit of a check. If the next check is due later, the limit extends until then.
 	longestCheck = 24 * time.Hour
-	// checkEnd is how long a check may take to end after that, or after the mover was stopped.
+	// checkEnd is the time that a check gets to finish after its time limit, or after the mover was stopped.
 	checkEnd = 15 * time.Second
-	// listingStalls is how many times as long as --stall a listing may go without a file: large folders take their time.
+	// listingStalls is the multiple of --stall for which a listing may yield no file. Large folders are slow to list.
 	listingStalls = 5
 )
 
@@ -84,7 +84,8 @@ func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slo
 	}
 }
 
-// turns are for work that is done for one name after the other. What takes longer than its turn goes on beside the others.
+// turns are for work that is done for one name after the other. Work that outlasts its turn continues
+// concurrently with the rest.
 type turns struct {
 	length time.Duration
 	busy   sync.Map // by name
@@ -178,7 +179,7 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.L
 	return err
 }
 
-// loggedFindings is how many lost files, and how many dark ones, a check names in the log.
+// loggedFindings is the maximum number of lost files, and also of dark files, that a check names in the log.
 const loggedFindings = 20
 
 // logFirst logs the first lines of a list. A check that has ended early has written none.

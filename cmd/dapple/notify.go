@@ -39,7 +39,7 @@ type notifyCmd struct {
 	SMTPAccess targetAccess `embed:"" prefix:"smtp-"`
 }
 
-// targetAccess is how to log in to a target, and which certificates to use.
+// targetAccess holds the credentials and certificates for a target.
 type targetAccess struct {
 	User         string `help:"User name to log in with."`
 	PasswordFile string `help:"File with the password or, for a webhook without a user name, a bearer token." placeholder:"FILE"`

@@ -29,7 +29,7 @@ type folderCommands struct {
 	CheckUpgrade upgradecmd.Command `cmd:"" help:"List the stored settings that start to delete data or declare replicas bad after an upgrade to this version."`
 }
 
-// declarations is what the tags of a node's settings refer to.
+// declarations returns the variables and mappers that the struct tags of a node's settings refer to.
 func declarations() kong.Option {
 	return kong.OptionFunc(func(k *kong.Kong) error {
 		return errors.Join(

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	// flushTimeout is how long a service waits at its exit for the reader of its output.
+	// flushTimeout is the maximum time that an exiting service waits for the reader of its output.
 	flushTimeout = 2 * time.Second
 	// metricsConnections bounds the connections of a port that serves only metrics and reports.
 	metricsConnections = 32

@@ -24,7 +24,8 @@ import (
 const (
 	// shadowHeaderTime bounds how long a client may take to send the headers of a request.
 	shadowHeaderTime = time.Minute
-	// shadowEndTime is how long clients get for their last answers, and Dapple for what was not played yet.
+	// shadowEndTime is the time allowed at shutdown for clients' last answers, and for Dapple to play the
+	// pending requests.
 	shadowEndTime = 30 * time.Second
 	// shadowFilesPerClient counts the connections of a client: its own, to Rucio and to Dapple.
 	shadowFilesPerClient = 3

@@ -155,7 +155,7 @@ func TestSubscriptionCommands(t *testing.T) {
 	u.fails(cli.ExitNotFound, "none", "subscription end none")
 }
 
-// What needs attention: replicas that were declared bad or suspicious, and copies that have not arrived.
+// The commands list items that need attention: replicas declared bad or suspicious, and copies that have not arrived.
 func TestTroubledReplicas(t *testing.T) {
 	u := newUser(t)
 	urls := testcluster.Start(t, 1).URLs()

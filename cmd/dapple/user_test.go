@@ -425,7 +425,7 @@ func TestManualPage(t *testing.T) {
 	require.Contains(t, page, "rule add")
 }
 
-// What was not read for long, largest first, is one command, over all scopes.
+// One command lists the DIDs of all scopes that have not been read for a long time, largest first.
 func TestLargestUnreadDIDs(t *testing.T) {
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "")

@@ -9,7 +9,8 @@ import (
 const (
 	// Gap is the number of spaces between columns.
 	Gap = 2
-	// narrowest is how far a column is cut. If that does not suffice, lines are longer than the terminal.
+	// narrowest is the minimum width to which a column is truncated. If that does not suffice, lines are
+	// longer than the terminal.
 	narrowest = 12
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// Facts are what `rse show` and `did show` add to an item. Parts that the node cannot give, or that the
-// account may not see, are absent.
+// Facts holds the details that `rse show` and `did show` add to an item. Parts that the node cannot give, or
+// that the account may not see, are absent.
 type Facts struct {
 	Verification []client.Verification `json:"verification,omitzero"`
 	Trash        *client.TrashUsage    `json:"trash,omitempty"`
@@ -27,8 +27,8 @@ type Facts struct {
 // Line is one fact for people.
 type Line struct{ Name, Value string }
 
-// patience is how long a command waits for a count that the user has not asked for. The node reads every
-// file of the dataset, or for an RSE of the catalogue.
+// patience is the maximum time that a command waits for a count that the user has not asked for. The node
+// reads every file of the dataset, or for an RSE of the catalogue.
 const patience = 2 * time.Second
 
 // ReadVerification counts the verified replicas. If asked is false, it gives up after a short time, and

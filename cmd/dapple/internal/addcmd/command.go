@@ -125,7 +125,7 @@ const (
 type summary struct {
 	Dataset string `json:"dataset"`
 	RSE     string `json:"rse"`
-	// Added files have the size Bytes. Read is how many files were read for their checksums.
+	// Added files have the size Bytes. Read is the number of files that were read for their checksums.
 	Added     int64 `json:"added"`
 	Bytes     int64 `json:"bytes"`
 	Read      int64 `json:"read"`

@@ -50,7 +50,7 @@ type file struct {
 	Awaited bool
 }
 
-// lookupSize is how many paths one request looks up.
+// lookupSize is the maximum number of paths that one request looks up.
 const lookupSize = 1000
 
 func (r *run) run(ctx context.Context) error {

@@ -120,7 +120,7 @@ func (r *run) checkExisting(ctx context.Context, name string, say func(string)) 
 
 var noNameCharacters = regexp.MustCompile(`[^A-Z0-9]+`)
 
-// longestName is how much of a folder's name an RSE's name takes.
+// longestName is the maximum length of the part of an RSE's name that comes from the folder's name.
 const longestName = 40
 
 // newName returns the wanted name, or else the first free one that is like the folder's.

@@ -18,7 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// maxAttempts is how often a replica is read while each attempt gets further.
+// maxAttempts is the maximum number of attempts to read a replica, provided that each attempt gets further.
 const maxAttempts = 4
 
 // md5UpTo is the size up to which every download gets its MD5 checked. A higher value finds more edits that keep

@@ -17,7 +17,7 @@ import (
 const (
 	// keptPart is the size from which an unfinished download stays for the next run.
 	keptPart = 1 << 20
-	// lockPause is how often a download looks whether another process has finished the same file.
+	// lockPause is the interval at which a download checks whether another process has finished the same file.
 	lockPause = 50 * time.Millisecond
 )
 

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// batchFiles is how many files a request to the catalogue names.
+	// batchFiles is the maximum number of files in one request to the catalogue.
 	batchFiles = 500
 	// maxParallel keeps the open files of all transfers below the usual limit of 1,024.
 	maxParallel = 128

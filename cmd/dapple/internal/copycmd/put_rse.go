@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// maxReasons is how many RSEs an error explains if none can be used.
+	// maxReasons is the maximum number of RSEs that an error explains if none can be used.
 	maxReasons = 5
-	// maxQuery is how many bytes of names go into one URL. Proxies refuse about 8 kB.
+	// maxQuery is the maximum total size of the names in one URL, in bytes. Proxies refuse about 8 kB.
 	maxQuery = 5000
 )
 

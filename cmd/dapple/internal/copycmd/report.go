@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/progress"
 )
 
-// maxNamed is how many failures, and how many notes, a command prints. It counts all failures.
+// maxNamed is the maximum number of failures, and also of notes, that a command prints. It counts all failures.
 const maxNamed = 100
 
 // conflictError is a file whose name has other content.
@@ -26,7 +26,7 @@ func (e conflictError) Error() string { return string(e) }
 
 // summary is the result of a command, as --json prints it.
 type summary struct {
-	// RSE is where put has stored the files.
+	// RSE is the RSE at which put has stored the files.
 	RSE string `json:"rse,omitempty"`
 	// Copied and Bytes count the files that were transferred, and Present those that needed no transfer.
 	Copied  int64  `json:"copied"`

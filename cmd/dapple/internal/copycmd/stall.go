@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// leastProgress is how many bytes a transfer must move within --stall. A storage that sends a byte now
-	// and then would otherwise never fail.
+	// leastProgress is the minimum number of bytes that a transfer must move within --stall. A storage that
+	// sends a byte now and then would otherwise never fail.
 	leastProgress = 64 << 10
-	// maxSilences is how many transfers in a row may get no answer before an RSE is given up.
+	// maxSilences is the number of consecutive unanswered transfers after which an RSE is given up.
 	maxSilences = 3
-	// endingTime is how long work in a folder may take to end after its context. A system call on a disk
-	// that hangs never ends.
+	// endingTime is the maximum time that work in a folder may continue after its context has ended. A system
+	// call on a disk that hangs never ends.
 	endingTime = 2 * time.Second
 )
 

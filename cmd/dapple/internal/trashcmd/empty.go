@@ -68,7 +68,7 @@ func (c *emptyCmd) confirm(ctx context.Context, s *cli.Streams, what string) err
 	return nil
 }
 
-// shownRSEs is how many RSEs a summary names.
+// shownRSEs is the maximum number of RSEs that a summary names.
 const shownRSEs = 5
 
 // summary says how much the entries are, and where.

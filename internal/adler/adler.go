@@ -15,11 +15,10 @@ func New() *Sum { return &Sum{sum: 1} }
 
 const (
 	adlerModulus = 65521
-	// adlerBlock is how many bytes are added before the lanes are emptied: 16 rows of two words.
-	// With one row more, they could overflow.
+	// adlerBlock is the number of bytes added before the lanes are emptied: 16 rows of two words. With one
+	// row more, they could overflow.
 	adlerBlock = 16 * 16
-	// adlerStretch is how many bytes are added before the modulus is taken. It is a multiple of
-	// adlerBlock.
+	// adlerStretch is the number of bytes added before the modulus is taken. It is a multiple of adlerBlock.
 	adlerStretch = 1 << 20
 	// evenBytes and evenLanes select every other byte and every other lane of a word.
 	evenBytes = 0x00ff00ff00ff00ff

@@ -33,7 +33,8 @@ const keySuffix = "-key"
 const (
 	certificateBlock = "CERTIFICATE"
 	keyBlock         = "PRIVATE KEY"
-	// clockSkew is how much the clock of a node may be behind that of the host where its certificate is made.
+	// clockSkew is the maximum time that a node's clock may lag behind the clock of the host that issues its
+	// certificate.
 	clockSkew = 5 * time.Minute
 )
 

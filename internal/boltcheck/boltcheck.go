@@ -74,7 +74,7 @@ type file struct {
 	buckets  []string
 }
 
-// meta is what the newer one of the two meta pages says.
+// meta holds the contents of the newer of the two meta pages.
 type meta struct {
 	pageSize                       uint32
 	root, freelist, pages, version uint64 // version is the number of the transaction

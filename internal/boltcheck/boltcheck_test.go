@@ -47,7 +47,7 @@ func database(t *testing.T, noFreelist bool) []byte {
 	require.NoError(t, err)
 	second, err := readMeta(bytes.NewReader(b), 1, int64(newest.pageSize), int64(len(b)))
 	require.NoError(t, err)
-	// What lies beyond is not in use yet: the file grows by megabytes.
+	// The pages beyond are not in use yet: the file grows by megabytes.
 	return b[:max(newest.pages, second.pages)*uint64(newest.pageSize)]
 }
 

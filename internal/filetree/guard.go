@@ -16,9 +16,9 @@ import (
 var ErrNoAnswer = errors.New("does not answer")
 
 const (
-	// answerTime is how long Ask waits. A disk that has spun down needs some seconds.
+	// answerTime is the maximum time that Ask waits. A disk that has spun down needs some seconds.
 	answerTime = 15 * time.Second
-	// endingTime is how long a call may take after the context of Guard has ended.
+	// endingTime is the maximum time that a call may continue after the context of Guard has ended.
 	endingTime = 2 * time.Second
 )
 

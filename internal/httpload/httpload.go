@@ -25,9 +25,9 @@ type Request struct {
 	Method string
 	// Path follows the target's; it is escaped already.
 	Path, Body []byte
-	// Items is how much a success does.
+	// Items is the number of items that a successful request counts for.
 	Items int
-	// Lines is how many an answer must have, 0 where that does not matter.
+	// Lines is the number of lines that an answer must have, or 0 for any number.
 	Lines int
 }
 
@@ -47,7 +47,7 @@ type Client struct {
 	// TLS is the configuration of an https connection, nil for the default.
 	TLS      *tls.Config
 	Generate Generator
-	// Prepare, if set, is called before each request. What it changes in the headers stays for later ones.
+	// Prepare, if set, is called before each request. Its changes to the headers persist for later requests.
 	Prepare func(ctx context.Context, header *fasthttp.RequestHeader) error
 	// Check, if set, gets the beginning of each success and says what is wrong with it.
 	Check func(head []byte) error
@@ -59,11 +59,11 @@ type Load struct {
 	Duration, Warmup time.Duration
 	// Requests ends the run after so many, those of the warm-up included. 0 is no bound.
 	Requests int64
-	// Rate is how many requests per second all clients start. With 0, each client sends its next request
-	// when it has the answer to the last.
+	// Rate is the number of requests that all clients together start per second. With 0, each client sends
+	// its next request when it has the answer to the last.
 	Rate float64
-	// Lateness is how late a request of a fixed rate may begin: later ones are never sent, so that latency
-	// is the server's and not of a queue in here. 0 is no bound.
+	// Lateness is the maximum delay before a fixed-rate request starts. Later requests are never sent, so
+	// that latency reflects the server and not a local queue. 0 is no bound.
 	Lateness time.Duration
 	// Progress, if set, is called from time to time with the completed part of a stage, from 0 to 1.
 	Progress func(stage string, part float64)

@@ -12,7 +12,7 @@ import (
 // highest is the longest latency that is recorded; longer ones count as this.
 const highest = 10 * time.Minute
 
-// record is what one client has seen in the measured time.
+// record holds one client's results during the measured time.
 type record struct {
 	latency         *hdrhistogram.Histogram // of successes, in microseconds
 	requests, items int64                   // that succeeded

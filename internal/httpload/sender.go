@@ -19,7 +19,7 @@ const (
 	failurePause = 100 * time.Millisecond
 )
 
-// outcome is what became of a request.
+// outcome is the result of one request.
 type outcome struct {
 	status     int           // 0 where there was no answer
 	err        error         // no answer, or not a whole one

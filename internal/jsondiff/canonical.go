@@ -44,7 +44,7 @@ func withoutEqual(want, got []any) (restWant, restGot []any) {
 			restWant = append(restWant, item)
 		}
 	}
-	// What is left in count was not wanted.
+	// The items that remain in count were not expected.
 	for _, item := range got {
 		if key := Canonical(item); count[key] > 0 {
 			count[key]--

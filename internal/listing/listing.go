@@ -28,7 +28,7 @@ type Entry struct {
 	Unusable bool
 }
 
-// HeadLength is how many bytes of a listing decide about its form.
+// HeadLength is the number of leading bytes from which the format of a listing is detected.
 const HeadLength = 64 << 10
 
 var (
@@ -76,7 +76,7 @@ type Form struct {
 	finish func(e *Entry, group func(string) string)
 }
 
-// headLines is how many lines decide about the form.
+// headLines is the number of lines from which the format is detected.
 const headLines = 50
 
 // FindForm returns the form of most of the first lines of a listing.

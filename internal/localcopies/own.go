@@ -19,7 +19,7 @@ import (
 // lease is short, so that a command that is killed and run again soon gets its copies back.
 const lease = 15 * time.Second
 
-// host is what this command can do here.
+// host describes the folders and RSEs that this command can use on this host.
 type host struct {
 	places map[string]*locations.Place
 	// named are the folders that the user has named, and usable those of RSEs that are within them and mounted.
@@ -113,7 +113,7 @@ func (w *waiter) hasOwnFailures(ctx context.Context) bool {
 	return len(w.failed) == shownFailures
 }
 
-// shownFailures is how many failed copies are printed per round.
+// shownFailures is the maximum number of failed copies printed per round.
 const shownFailures = 20
 
 // failures is a slog.Handler that prints the warnings of a mover for people.

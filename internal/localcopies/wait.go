@@ -34,7 +34,8 @@ type Config struct {
 	Err io.Writer
 	// OnlyOwn ends the wait when only copies are left that a mover must make.
 	OnlyOwn bool
-	// Patience is how long nothing may happen before the wait ends; 0 is 30 s, in which an idle mover asks three times.
+	// Patience is the maximum time without progress before the wait ends. 0 means 30 s, in which an idle
+	// mover asks three times.
 	Patience time.Duration
 }
 
@@ -103,7 +104,8 @@ type waiter struct {
 	host
 	status atomic.Pointer[status]
 
-	// open are the rules that are not OK. moved is when their counts last changed, or copies were last under way.
+	// open are the rules that are not OK. moved is the last time at which their counts changed or copies were
+	// in progress.
 	rules, open []client.Rule
 	moved       time.Time
 	// told has the rules and RSEs for which tellFailure has run.
@@ -218,7 +220,7 @@ func (w *waiter) note(text string) {
 	w.status.Store(&now)
 }
 
-// status is what the progress line shows.
+// status holds the data for the progress line.
 type status struct {
 	done, all, stuck int64
 	note             string

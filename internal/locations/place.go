@@ -28,7 +28,7 @@ type Place struct {
 	hangs error
 }
 
-// lookups is how many RSEs are requested at a time.
+// lookups is the number of RSEs that are requested at a time.
 const lookups = 8
 
 // All returns all RSEs, in the order of their names.

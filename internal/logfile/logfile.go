@@ -20,9 +20,9 @@ import (
 const (
 	// queueBytes bounds the lines that wait for one file.
 	queueBytes = 16 << 20
-	// closeTimeout is how long Close and ReopenAll wait for a file.
+	// closeTimeout is the maximum time that Close and ReopenAll wait for a file.
 	closeTimeout = 2 * time.Second
-	// confirmTimeout is how long a confirmed write waits for its file.
+	// confirmTimeout is the maximum time that a confirmed write waits for its file.
 	confirmTimeout = time.Second
 )
 

@@ -18,7 +18,7 @@ const (
 	minStoreFiles, maxStoreFiles = 74, 1000
 )
 
-// Node is how a node divides its limit.
+// Node describes the division of a node's limit on open files.
 type Node struct {
 	// Connections is the maximum number of client connections.
 	Connections int

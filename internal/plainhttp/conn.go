@@ -18,9 +18,10 @@ import (
 const (
 	// smallBuffer is the memory for requests of an idle connection, maxPlain the largest plain request.
 	smallBuffer, maxPlain = 4 << 10, 16 << 10
-	// leastRequest is how many bytes must come after an answer before net/http takes them for a request.
+	// leastRequest is the number of bytes that must arrive after an answer before net/http treats them as a request.
 	leastRequest = 4
-	// bodyPatience is how long a plain request may wait for more of its body, and wholeBody for all of it.
+	// bodyPatience is the maximum time that a plain request waits for more of its body. wholeBody is the
+	// limit for the entire body.
 	bodyPatience, wholeBody = 20 * time.Millisecond, 200 * time.Millisecond
 )
 
@@ -323,5 +324,5 @@ type readTLSConn struct {
 	state *tls.ConnectionState
 }
 
-// ConnectionState is how net/http learns of TLS.
+// ConnectionState exposes the TLS state to net/http.
 func (c *readTLSConn) ConnectionState() tls.ConnectionState { return *c.state }

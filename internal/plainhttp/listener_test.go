@@ -178,7 +178,7 @@ func TestStopBeforeTheBodyIsThere(t *testing.T) {
 	require.NoError(t, <-stopped)
 }
 
-// What a large request needed is given back.
+// The memory that a large request needed is released.
 func TestIdleConnectionsAreSmall(t *testing.T) {
 	s := serve(t, func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) })
 	body := strings.Repeat("x", maxPlain-1000)

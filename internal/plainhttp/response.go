@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// heldBody is how much of a body waits for the handler's end, which tells its length.
+	// heldBody is the maximum number of body bytes buffered until the handler returns and the length is known.
 	heldBody = 2 << 10
 	// gathered is up to how many bytes are copied into one write.
 	gathered = 8 << 10
@@ -22,7 +22,7 @@ type response struct {
 	conn   *conn
 	header http.Header
 	status int // 0 until the header is written
-	// length is what the handler says that the body has, -1 if nothing.
+	// length is the body length that the handler has declared, or -1.
 	length, written int64
 	// typed is set if the body's type need not be guessed.
 	typed bool
@@ -152,8 +152,8 @@ func (w *response) Write(p []byte) (int, error) {
 	return len(p), w.err
 }
 
-// beginChunks ends the header of a body that is sent before its length is known. next is what comes
-// after the part that is held.
+// beginChunks ends the header of a body that is sent before its length is known. next is the data that
+// follows the buffered part.
 func (w *response) beginChunks(next []byte) {
 	w.chunked = true
 	if len(w.held) > 0 {

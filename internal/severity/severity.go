@@ -2,7 +2,7 @@
 // so that the command line and the web console give them the same colour.
 package severity
 
-// Severity is how urgently a state needs attention.
+// Severity is the urgency with which a state needs attention.
 type Severity string
 
 // The severities. They are also the names of the console's colours.

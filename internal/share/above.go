@@ -12,13 +12,14 @@ import (
 )
 
 const (
-	// maxRead is how many collections and rules of other accounts one census reads, and maxSteps how often it may pass
-	// a collection that it has read. A census that reaches one of these is incomplete.
+	// maxRead is the maximum number of collections and rules of other accounts that one census reads. maxSteps limits
+	// its visits to collections that it has already read. A census that reaches one of these is incomplete.
 	maxRead, maxSteps = 100_000, 2_000_000
-	// maxFiles is how many files a census visits below the DIDs that it is given. Of collections, it visits half a share.
+	// maxFiles is the maximum number of files that a census visits below the given DIDs. Of collections, it
+	// visits half a share.
 	maxFiles = 2000
 	day      = 24 * 3600 * second
-	// stepsPerRecord is how many steps take as long as reading a record.
+	// stepsPerRecord is the number of steps that take as long as reading a record.
 	stepsPerRecord = 16
 )
 
@@ -168,7 +169,7 @@ func (c *Census) allowUnchecked(l Limit, most, n int, now int64) error {
 	return nil
 }
 
-// tally is what an account has on and above some DIDs.
+// tally counts an account's rules and collections on and above some DIDs.
 type tally struct{ rules, collections int }
 
 // refuse returns the refusal for a tally that is beyond a share, or nil.

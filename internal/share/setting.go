@@ -24,21 +24,22 @@ type Limit struct {
 
 // The shares of one account.
 var (
-	// CollectionsAbove is how many of its collections may be above one DID.
+	// CollectionsAbove limits the number of the account's collections above one DID.
 	CollectionsAbove = Limit{"collections-above", 10_000, 1}
 	// FileTerabytes is the size of the largest file that it may register where it does not vouch for all replicas.
 	FileTerabytes = Limit{"file-terabytes", 100, 1}
-	// PatternSize is how many instructions the compiled patterns of one filter may have.
+	// PatternSize limits the number of instructions in the compiled patterns of one filter.
 	PatternSize = Limit{"pattern-size", 20_000, 100}
-	// RulesAbove is how many of its rules may be on and above one DID.
+	// RulesAbove limits the number of the account's rules on and above one DID.
 	RulesAbove = Limit{"rules-above", 1000, 1}
-	// Subscriptions is how many subscriptions it may have.
+	// Subscriptions limits the number of the account's subscriptions.
 	Subscriptions = Limit{"subscriptions", 2000, 1}
-	// UnlockedTerabytes is how much it may register at an RSE where it has no quota, unless rules lock it.
+	// UnlockedTerabytes limits the data that the account may register at an RSE where it has no quota, unless
+	// rules lock the data.
 	UnlockedTerabytes = Limit{"unlocked-terabytes", 1000, 1}
-	// WaitingRules is how many of its rules may wait for approval.
+	// WaitingRules limits the number of the account's rules that wait for approval.
 	WaitingRules = Limit{"waiting-rules", 10_000, 1}
-	// Work is how many records per second its commands may read and write.
+	// Work limits the records per second that the account's commands may read and write.
 	Work = Limit{"work", 250_000, 1000}
 )
 

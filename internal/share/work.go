@@ -13,8 +13,8 @@ const (
 	second = 1_000_000 // microseconds
 	// freeWork is the work up to which a command does not count, so that small writes store nothing here.
 	freeWork = 100
-	// credit is how far an account may be ahead of its share. Other accounts wait for that much of its work, and
-	// for one more command.
+	// credit is the amount of work by which an account may run ahead of its share. Other accounts wait for
+	// that much of its work, and for one more command.
 	credit = second / 10
 	// maxDebt bounds how long an account waits after one command.
 	maxDebt = 30 * second
@@ -100,7 +100,8 @@ func (d Debts) Charge(tx kv.Writer, at kv.Stamp, work int) error {
 	return nil
 }
 
-// UsualWork is how many records a command of any account may read and write. A bulk request with the most items needs less.
+// UsualWork is the number of records that a command of any account may read and write. A bulk request with
+// the most items needs less.
 const UsualWork = 300_000
 
 // MostWork returns how many records one command of an account may read and write, or 0 if no share limits that.

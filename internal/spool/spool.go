@@ -22,7 +22,7 @@ func All[T any](items iter.Seq2[T, error]) iter.Seq2[T, error] {
 	}
 }
 
-// inMemory is how many items need no file.
+// inMemory is the maximum number of items held in memory without a file.
 const inMemory = 10_000
 
 func through[T any](items iter.Seq2[T, error], yield func(T, error) bool) error {

@@ -28,7 +28,7 @@ type readToken struct {
 	at    time.Time
 }
 
-// tokenKept is how long a token is used before its file is read again.
+// tokenKept is the time for which a token is cached before its file is read again.
 const tokenKept = 10 * time.Second
 
 // openStorageTokens returns an error if the file or one in the folder has no token, or cannot be read.

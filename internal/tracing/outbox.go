@@ -9,7 +9,8 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 )
 
-// maxPending is how many ended spans may wait for the collector. Each takes about a kilobyte of memory.
+// maxPending is the maximum number of ended spans that may wait for the collector. Each takes about a
+// kilobyte of memory.
 const maxPending = 4096
 
 // outbox holds ended spans until the collector has them. If too many wait, it drops further ones.

@@ -33,7 +33,7 @@ type Entry struct {
 	// File is zero for a quarantined file. Owner is the number of the account that owned the DID.
 	File  kv.Ref
 	Owner uint32
-	// Path is where the file was, and TrashPath where it is, as rse.Protocol.PFN takes them.
+	// Path is the file's original path, and TrashPath its current path, in the form that rse.Protocol.PFN takes.
 	Path, TrashPath string
 	// Bytes is the size on the storage. The checksums are empty if the file may have other content.
 	Bytes        uint64

@@ -9,10 +9,10 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// MaxDatasets is how many datasets of a file a restore brings back.
+// MaxDatasets is the maximum number of datasets to which a restore reattaches a file.
 const MaxDatasets = 1000
 
-// Snapshot is what the catalogue knew of a file when one of its replicas went to the trash.
+// Snapshot holds the catalogue's data about a file at the time that one of its replicas went to the trash.
 type Snapshot struct {
 	// DID has only that replica.
 	DID      *did.DID

@@ -18,7 +18,7 @@ var (
 	decimal        = regexp.MustCompile(`^([0-9]+)[.,]?$|^([0-9]*)[.,]([0-9]+)$`)
 	// thousandOrOne is 1000 in one country and 1 in another.
 	thousandOrOne = regexp.MustCompile(`^[1-9][0-9]{0,2}[.,][0-9]{3}$`)
-	// printedSize is what Rucio's commands print for people.
+	// printedSize matches the human-readable sizes that Rucio's commands print.
 	printedSize = regexp.MustCompile(`^[0-9]{1,3}\.[0-9]{3} [kMGTPEZ]?B$`)
 	notDigit    = regexp.MustCompile(`[^0-9]`)
 )
@@ -26,9 +26,10 @@ var (
 const (
 	// prefixes are those of the units, in ascending order.
 	prefixes = "kmgtpez"
-	// spreadsheetDigits is how many digits of a whole number Excel writes at least, before it rounds it to 1.23457E+11.
+	// spreadsheetDigits is the number of digits of an integer that Excel always writes in full. It may round
+	// longer ones, as in 1.23457E+11.
 	spreadsheetDigits = 11
-	// printedDigits is how many digits C, C++ and awk print of a large number unless told otherwise, as in 1.23457e+11.
+	// printedDigits is the number of digits of a large number that C, C++ and awk print by default, as in 1.23457e+11.
 	printedDigits = 6
 )
 

@@ -32,8 +32,8 @@ type Plan struct {
 	Effects []Effect `json:"effects"`
 }
 
-// Looks is how many records one count reads. The counts of RSEs share it. A higher value gives
-// exact figures for larger catalogues, and delays the rise of the level for longer.
+// Looks is the maximum number of records that one count reads. The counts of RSEs share it. A higher value
+// gives exact figures for larger catalogues, and delays the rise of the level for longer.
 const Looks = 200_000
 
 // survey is the input of the functions that find effects.

@@ -41,7 +41,7 @@ func (s *survey) lifetimes() ([]Effect, error) {
 	return unlessEmpty(e), err
 }
 
-// pastPerDID is how many entries the rule history of one DID keeps since kv.Level9.
+// pastPerDID is the number of entries that the rule history of one DID keeps since kv.Level9.
 const pastPerDID = 100
 
 // oldest returns the time before which history is deleted. The setting cannot be changed below kv.Level9.

@@ -71,7 +71,8 @@ func Watch(cmd *exec.Cmd) *Process {
 	return p
 }
 
-// stopTime is how long a process may take to stop. It is much longer than a stop takes, also on a busy machine.
+// stopTime is the maximum time that a process may take to stop. It is much longer than a stop takes, also on
+// a busy machine.
 const stopTime = 3 * time.Minute
 
 // Stop sends a signal, waits for the exit and returns Err. A process that hangs gets SIGQUIT, so

@@ -26,7 +26,7 @@ type Span struct {
 
 // Collector takes spans over HTTP and keeps them. It is safe for concurrent use.
 type Collector struct {
-	// URL is what nodes are configured with.
+	// URL is the address to configure on the nodes.
 	URL string
 
 	mu    sync.Mutex

@@ -24,7 +24,7 @@ const (
 const (
 	// startTime bounds the wait for the server, which takes about 40 s on an idle machine.
 	startTime = 15 * time.Minute
-	// endTime is how long the server may take to end before it is killed.
+	// endTime is the maximum time that the server may take to exit before it is killed.
 	endTime = 2 * time.Minute
 )
 

@@ -21,11 +21,11 @@ import (
 	"time"
 )
 
-// Kind is how a server behaves.
+// Kind describes the behaviour of a server.
 type Kind struct {
 	// PlainNames writes names into listings as they are, not escaped as in a URL.
 	PlainNames bool
-	// Digest is when the server tells the checksum of a file: never for "".
+	// Digest selects when the server reports a file's checksum; "" means never.
 	Digest Digest
 	// ShortDigest leaves out leading zeros.
 	ShortDigest bool
@@ -39,17 +39,17 @@ type Kind struct {
 	Token string
 	// Unreadable are folders that the server lists as empty.
 	Unreadable []string
-	// Redirect is where requests go, except for GET.
+	// Redirect is the server to which all requests except GET are redirected.
 	Redirect *Server
-	// Copies is how the server copies for others. The zero value knows no COPY.
+	// Copies configures the server's third-party copies. The zero value knows no COPY.
 	Copies Copies
-	// Macaroon is what the server gives for any file, and takes instead of Token; "" for none.
+	// Macaroon is the token that the server issues for any file and accepts instead of Token; "" for none.
 	Macaroon string
 	// Answer, if it is set, may answer a request instead of the server. It returns whether it did.
 	Answer func(http.ResponseWriter, *http.Request) bool
 }
 
-// Digest is when a server tells a checksum.
+// Digest is the condition under which a server reports a checksum.
 type Digest string
 
 // The values of Digest.

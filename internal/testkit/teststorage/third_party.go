@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// Copies is how a server answers COPY. All servers truncate a file before they look at its source, leave what they
-// have after a failure, and go on when the client has gone.
+// Copies configures a server's response to COPY. All servers truncate a file before they look at its source,
+// leave what they have after a failure, and go on when the client has gone.
 type Copies struct {
 	// Pull and Push are the ways that the server knows.
 	Pull, Push bool
@@ -22,13 +22,13 @@ type Copies struct {
 	Store func(string) string
 	// Wait, if it is set, holds copies back until it is closed. Their markers show no progress.
 	Wait chan struct{}
-	// Breaks is when the connection breaks, "" for never.
+	// Breaks is the point at which the connection breaks, or "" for never.
 	Breaks Break
 	// Cleans deletes the copy after a failure, but late: see Server.Finish.
 	Cleans bool
 }
 
-// Break is when the connection of a COPY breaks.
+// Break is a point at which the connection of a COPY breaks.
 type Break string
 
 // The values of Break.

@@ -1,6 +1,6 @@
 package bench
 
-// What follows a file's name in the items of a body.
+// The text that follows a file's name in each item of a request body.
 const (
 	newFileTail     = `","bytes":1048576,"adler32":"0cc737eb"}`
 	availableTail   = `","state":"A"}`

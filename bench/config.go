@@ -23,7 +23,7 @@ type Config struct {
 	TLS *tls.Config
 	// Workload is one of Workloads.
 	Workload string
-	// Clients is how many connections there are, each with one request at a time: 8.
+	// Clients is the number of connections, each with one request at a time. The default is 8.
 	Clients int
 	// Batch is the number of items in a request of a bulk workload; Files how many files setup
 	// registers. 0 is the workload's own.
@@ -35,12 +35,12 @@ type Config struct {
 	// Requests ends the run after so many, those of the warm-up among them. 0 is no such bound, and
 	// then Duration is the bound.
 	Requests int64
-	// Rate is how many requests all clients together start per second. 0 is a closed loop: each
+	// Rate is the number of requests that all clients together start per second. 0 is a closed loop: each
 	// client sends its next request when it has the answer to the last.
 	Rate float64
-	// Lateness is how late a request of a fixed rate may begin: one that no client was free for by
-	// then is never sent, so that latency does not grow with the run where the servers cannot keep
-	// up. 0 is no bound.
+	// Lateness is the maximum delay before a fixed-rate request starts. If no client is free by then, the
+	// request is never sent, so that latency does not grow with the run when the servers cannot keep up. 0 is
+	// no bound.
 	Lateness time.Duration
 	// Progress, if set, is called from time to time with the completed part of a stage, from 0 to
 	// 1. Calls never overlap.

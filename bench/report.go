@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/httpload"
 )
 
-// Report is what was run and what it came to.
+// Report holds the settings and the results of a run.
 type Report struct {
 	Run      string   `json:"run"`
 	Workload string   `json:"workload"`
@@ -21,7 +21,7 @@ type Report struct {
 	Files    int      `json:"files,omitempty"`
 	RSEs     int      `json:"rses"`
 	Rate     float64  `json:"rate,omitempty"`
-	// Steps are what ran beside the requests.
+	// Steps lists the operations that ran concurrently with the requests.
 	Steps []Step `json:"steps,omitempty"`
 
 	httpload.Result

@@ -26,7 +26,8 @@ func TestReport(t *testing.T) {
 	}
 }
 
-// What the servers cannot take now is counted apart and, in a closed loop, waited for.
+// Requests that the servers reject for now are counted separately. In a closed loop, the client waits before
+// it continues.
 func TestRejected(t *testing.T) {
 	var n atomic.Int64
 	server := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/httpload"
 )
 
-// ErrConfig is what Run returns, wrapped, for a configuration that cannot be run.
+// ErrConfig is returned, wrapped, by Run for an invalid configuration.
 var ErrConfig = errors.New("wrong setting")
 
 // Run sets up, warms up, runs and reports. Requests that fail are part of the report; an error is

@@ -56,7 +56,7 @@ func (w workload) inOrder(batch int) int {
 	return 1
 }
 
-// plan is what the clients of a run share.
+// plan holds the state that the clients of a run share.
 type plan struct {
 	Config
 	workload workload
@@ -65,7 +65,7 @@ type plan struct {
 	used     atomic.Int64 // batches of files that clients have taken, each once
 }
 
-// chunk is how many of setup's files are registered at one RSE before the next has its turn: whole
+// chunk returns the number of files that setup registers at one RSE before it moves to the next, in whole
 // batches.
 func (p *plan) chunk() int {
 	if !p.workload.ordered || p.Batch >= setupBatch {

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/dump"
 )
 
-// position is how far an import has come: everything up to this line of this source is imported.
+// position marks the progress of an import: everything up to this line of this source is imported.
 type position struct {
 	Source int `json:"source"` // counted from 0
 	Line   int `json:"line"`

@@ -18,7 +18,7 @@ type column struct {
 	set   func(*line, string) error
 }
 
-// What a table needs.
+// The kinds of column that a table needs.
 const (
 	aboutName = "name"
 	aboutSize = "size"
@@ -86,7 +86,7 @@ func setChecksum(kind string) func(*line, string) error {
 	}
 }
 
-// listedReplica is how Rucio's commands print a replica, with its state only if all states were asked for.
+// listedReplica matches a replica as Rucio's commands print it. The state appears only if all states were requested.
 var listedReplica = regexp.MustCompile(`^(?:\(([A-Z_]+)\) )?([^ :]+): (\S+)$`)
 
 func setListedRSE(l *line, cell string) error {

@@ -67,14 +67,14 @@ type Source struct {
 	Version string
 }
 
-// ErrConfig is what Run returns, wrapped, for a configuration that cannot be run.
+// ErrConfig is returned, wrapped, by Run for an invalid configuration.
 var ErrConfig = errors.New("wrong setting")
 
 const (
 	maxClients = 64
 	maxBatch   = 10000
-	// attempts is how often a request is sent. With the client's pauses, this survives about three minutes in which a
-	// cluster has no room or no leader.
+	// attempts is the maximum number of times that a request is sent. With the client's pauses, this survives
+	// about three minutes in which a cluster has no room or no leader.
 	attempts = 120
 )
 

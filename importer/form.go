@@ -48,7 +48,8 @@ func (o reading) textEntry(at itemPosition, text []byte) entry {
 type form func(name string, from *bufio.Reader, visit func(entry) error) error
 
 const (
-	// headLength is how much of a list may stand above the header of a table, in bytes, and headLines in lines.
+	// headLength is the maximum number of bytes of a list that may precede the header of a table. headLines
+	// is the same limit in lines.
 	headLength = 64 << 10
 	headLines  = 20
 	// maxEntry bounds the length of an entry in bytes, as that of a line.

@@ -173,7 +173,7 @@ func TestImportOfWhatIsPartlyThere(t *testing.T) {
 	require.Len(t, s.replicas(t, "d2"), 50)
 }
 
-// What is at fault is refused with its line, and nothing else is.
+// Each faulty item is refused with its line, and nothing else is refused.
 func TestRefusals(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -233,7 +233,7 @@ func TestClosedRSE(t *testing.T) {
 	require.Less(t, summary.Elapsed, 2*time.Minute, "repeats take three")
 }
 
-// What is in a closed dataset already can be imported again. Other files are refused, with what to do.
+// Files that are already in a closed dataset can be imported again. Other files are refused, with what to do.
 func TestClosedDataset(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

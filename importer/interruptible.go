@@ -5,7 +5,7 @@ import (
 	"io"
 )
 
-// readSize is how much an interruptible reader asks its source for.
+// readSize is the number of bytes that an interruptible reader requests from its source.
 const readSize = 64 << 10
 
 // interruptible reads from a source until ctx ends, even if the source is an idle pipe. The

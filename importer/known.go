@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// knownDID is what the catalogue has under a name.
+// knownDID is the catalogue's existing entry for a name.
 type knownDID struct {
 	Scope   string
 	Name    string

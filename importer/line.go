@@ -34,7 +34,7 @@ type line struct {
 
 	row
 
-	// What a listing says instead of replicas.
+	// The fields that a listing has instead of replicas.
 	RSEs   map[string][]string `json:"rses"`
 	States map[string]string   `json:"states"`
 	PFNs   map[string]linePFN  `json:"pfns"`
@@ -57,7 +57,7 @@ type lineReplica struct {
 	PFN   string `json:"pfn"`
 }
 
-// linePFN is what a listing says about a PFN, as far as it matters.
+// linePFN holds the relevant details of a PFN in a listing.
 type linePFN struct{ Domain string }
 
 // UnmarshalJSON accepts any other keys.

@@ -21,10 +21,10 @@ type File struct {
 // Replica is one copy of a File.
 type Replica struct{ RSE, State, PFN string }
 
-// ErrUnreached is what Rehearse returns, wrapped, if it cannot ask the cluster. It has read no source then.
+// ErrUnreached is returned, wrapped, by Rehearse if it cannot query the cluster. It has read no source then.
 var ErrUnreached = errors.New("the cluster cannot be asked")
 
-// reachTime is how long Rehearse waits for the first answers of the cluster.
+// reachTime is the maximum time that Rehearse waits for the cluster's first answers.
 const reachTime = 10 * time.Second
 
 // Preview reads the sources as Run does and visits each file, but asks no cluster. It refuses the items that no

@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
 )
 
-// rememberedFiles is how many files a rehearsal compares a later line with.
+// rememberedFiles is the maximum number of earlier files that a rehearsal compares a line with.
 const rememberedFiles = 200_000
 
 // rehearsal takes the place of the writes of an import. It makes the server's checks, with its code where that needs no

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// row is what a row of a table says in other words than a line, or a line as a program makes it of a table.
+// row holds the fields that a table row names differently from a line. A line that a program has converted
+// from a table may have them too.
 type row struct {
 	DID      string      `json:"did"`
 	Size     json.Number `json:"size"`

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// windowBatches is how many batches of lines are sorted by RSE together, so that requests are full even if
-	// the files of many RSEs alternate.
+	// windowBatches is the number of batches of lines that are sorted by RSE together, so that requests are
+	// full even if the files of many RSEs alternate.
 	windowBatches = 32
 	// windowBytes bounds the text of a window's lines, which may be long.
 	windowBytes = 16 << 20
@@ -46,7 +46,7 @@ type importRun struct {
 	dates bool
 	// datasets are some of those that are known to exist.
 	datasets *lru.Cache[client.DIDName, struct{}]
-	// resume is where the run begins.
+	// resume is the position at which the run starts.
 	resume     position
 	checkpoint *checkpoint
 	tally      tally

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Summary is how far an import is. What was there before counts as done.
+// Summary reports the progress of an import. Items that already existed count as done.
 type Summary struct {
 	// Read is the number of bytes read, Lines that of lines with something in them.
 	Read, Lines int64

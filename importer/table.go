@@ -21,7 +21,7 @@ type Ignored struct {
 	Columns []string
 }
 
-// separators are what may stand between the cells of a row. The last one is that of Rucio's commands.
+// separators lists the characters that may separate the cells of a row. The last one is that of Rucio's commands.
 const separators = ",;\t|"
 
 // table reads rows under a header line, whose titles say what the columns mean.

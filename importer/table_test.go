@@ -180,7 +180,7 @@ func TestTablesOfDumps(t *testing.T) {
 	require.Equal(t, []string{"in:1: the line is not in UTF-8: save the list in that encoding"}, refused)
 }
 
-// What stands above lines that an import reads does not make them a table.
+// Text above importable lines does not turn them into a table.
 func TestNoTable(t *testing.T) {
 	t.Parallel()
 	const one = `{"scope":"s","name":"f","bytes":1,"replicas":[{"rse":"R"}]}`

@@ -10,8 +10,8 @@ import (
 
 const kindCollection = "collection"
 
-// compareCollections compares the datasets and containers of a scope with their metadata. What is in them
-// comes later, when everything that they may hold exists.
+// compareCollections compares the datasets and containers of a scope with their metadata. Their contents are
+// compared later, when every DID that they may hold exists.
 func (r *run) compareCollections(ctx context.Context, scope string) error {
 	return r.compareDIDs(ctx, scope, "collection", r.compareCollectionBatch, r.removeCollections)
 }

@@ -14,7 +14,7 @@ type Config struct {
 	Source, Target *client.Client
 	// Scopes are those whose DIDs and rules are copied, nil for all. The source must have them.
 	Scopes []string
-	// Clients is how many batches are compared concurrently, 1 to 64: 4.
+	// Clients is the number of batches compared concurrently, from 1 to 64. The default is 4.
 	Clients int
 	// MaxDelete is the largest number of items that Copy removes from the target. If more are gone at
 	// the source, it removes none. It also limits the stored files that Rucio's reaper deletes at once because of the copy.
@@ -34,7 +34,7 @@ type Config struct {
 	Progress func(stage string, compared int64)
 }
 
-// ErrConfig is what Copy and Compare return, wrapped, for a configuration that cannot be run.
+// ErrConfig is returned, wrapped, by Copy and Compare for an invalid configuration.
 var ErrConfig = errors.New("wrong setting")
 
 const maxClients = 64

@@ -16,13 +16,13 @@ const (
 
 	typeContainer = "CONTAINER"
 
-	// contentsSize is how many collections have their contents in memory at a time, for each client.
+	// contentsSize is the number of collections whose contents are in memory at a time, per client.
 	contentsSize = 50
-	// attachSize is how many DIDs are attached with one request. A server takes 10,000 at least.
+	// attachSize is the maximum number of DIDs attached with one request. A server takes 10,000 at least.
 	attachSize = 5000
 )
 
-// didSet is what a collection holds.
+// didSet is the set of DIDs in a collection.
 type didSet map[client.DIDName]bool
 
 // compareContents compares what is attached to the collections of a scope, and whether they are open.
@@ -76,7 +76,7 @@ func (r *run) compareContentBatch(ctx context.Context, dids []client.DIDName) er
 	return targetError(r.changeContents(ctx, all))
 }
 
-// contents is what one side knows of some collections, by name.
+// contents holds one side's metadata and children of some collections, by name.
 type contents struct {
 	metadata
 	children map[string]didSet

@@ -19,8 +19,8 @@ const (
 
 	whyHistory = "it is no longer in force, or its replica is gone"
 
-	// suspicionTime is how long a declaration as suspicious counts by default. Declarations get a new date at the target,
-	// so older ones are left out.
+	// suspicionTime is the default period for which a declaration as suspicious counts. Declarations get a
+	// new date at the target, so older ones are left out.
 	suspicionTime = 10 * 24 * time.Hour
 )
 
@@ -110,10 +110,10 @@ func declarationsOf(ctx context.Context, api *client.Client, of declared) (list 
 	return list, nil
 }
 
-// newDeclaration is what one request can declare together.
+// newDeclaration groups the declarations that one request can make together.
 type newDeclaration struct {
 	scope, reason string
-	// repeats is how often the replicas are declared before: each request counts once.
+	// repeats is the number of earlier declarations of the same replicas: each request counts once.
 	repeats int
 }
 

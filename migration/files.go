@@ -93,7 +93,7 @@ func (r *run) findGone(ctx context.Context, scope, kind string, there *nameList,
 	return check()
 }
 
-// filesOf is what one side knows of some files.
+// filesOf holds one side's metadata and replicas of some files.
 type filesOf struct {
 	metadata
 	replicas replicasByFile
@@ -122,7 +122,7 @@ func (r *run) readFiles(ctx context.Context, api *client.Client, files []client.
 	return f, err
 }
 
-// readAttempts is how often files are read again because one of them was deleted.
+// readAttempts limits the rereads of files that are needed because one of them was deleted.
 const readAttempts = 10
 
 // fileBatch collects what is to change of some files, by RSE.

@@ -45,7 +45,7 @@ func TestHistory(t *testing.T) {
 	requirePast("set", map[string]string{keyCreated: first, keyUpdated: third, keyClosed: second})
 	require.Equal(t, first, all(t, p.target.RulesOf(ctx, did("set")))[0].CreatedAt)
 
-	// What was copied without its past gets it later, and later accesses at the target stay.
+	// An item copied without its history gets the history later, and later accesses at the target are kept.
 	require.NoError(t, p.target.SetMetadata(ctx, did("a"), map[string]any{keyCreated: third, keyAccessed: third}))
 	require.Equal(t, []Difference{{kindFile, "data:a", Update, "created_at, updated_at"}}, p.differences(t))
 	p.copied(t)

@@ -31,7 +31,7 @@ type Note struct {
 	Items []string `json:"items,omitempty"`
 }
 
-// namedItems is how many items a note names.
+// namedItems is the maximum number of items that a note names.
 const namedItems = 1000
 
 // tables are the tables of the kinds of items.
@@ -145,7 +145,7 @@ func (t *tally) cannotRead(what string) {
 	}
 }
 
-// counted is what a database says about one of its tables.
+// counted holds a database's record counts for one of its tables.
 type counted struct {
 	Table     string `json:"table"`
 	Records   int64  `json:"records"`

@@ -112,7 +112,7 @@ var fixedKeys = [...]string{
 // fileKeys are further ones that only files have of their own.
 var fileKeys = [...]string{"events", keyGUID}
 
-// metadata is what both plugins of a server know of some DIDs, by name.
+// metadata holds the metadata of some DIDs from both plugins of a server, by name.
 type metadata struct{ fixed, own map[string]fields }
 
 // readMetadata reads the metadata of DIDs of one scope. The target lacks a DID whose name it refuses.
@@ -185,7 +185,7 @@ func byName(list iter.Seq2[map[string]json.RawMessage, error]) (map[string]field
 	return all, nil
 }
 
-// metadataChange is what makes the metadata of a DID at the target equal.
+// metadataChange is the update that makes a DID's metadata at the target equal to that at the source.
 type metadataChange struct {
 	client.DIDMetadata
 	// drop are keys that only the target has.
@@ -287,7 +287,7 @@ func (r *run) changeMetadata(ctx context.Context, changes []*metadataChange, ref
 	return inParts(single, set, refuse)
 }
 
-// timeLayouts are how servers write times.
+// timeLayouts lists the time formats that servers use.
 var timeLayouts = [...]string{"Mon, 02 Jan 2006 15:04:05 UTC", "2006-01-02T15:04:05", time.RFC3339}
 
 // parseTime reads a time of an answer, the zero time for none.

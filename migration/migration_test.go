@@ -166,7 +166,7 @@ func TestCopy(t *testing.T) {
 	require.EqualValues(t, "7", meta["events"])
 }
 
-// What changes at the source between two runs changes at the target.
+// Changes at the source between two runs reach the target.
 func TestChanges(t *testing.T) {
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
@@ -224,7 +224,7 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-// What is gone at the source goes at the target, but never more than allowed.
+// Items removed at the source are removed at the target, but never more than allowed.
 func TestRemovals(t *testing.T) {
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}

@@ -91,7 +91,7 @@ func (l *nameList) batches(size int) iter.Seq2[[]string, error] {
 	}
 }
 
-// batchSize is how many DIDs are compared together. Rucio takes no more in one request.
+// batchSize is the number of DIDs that are compared together. Rucio takes no more in one request.
 const batchSize = 1000
 
 func didNames(scope string, names []string) []client.DIDName {

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// zeroPriority is what the priority 0 of a protocol means at a server.
+// zeroPriority is the meaning that a server gives to protocol priority 0.
 type zeroPriority int
 
 const (

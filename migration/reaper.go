@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// Reaping is what Rucio's reaper deletes from storage because of a run. It deletes less if rules of Rucio still lock
-// some of the replicas.
+// Reaping describes the files that Rucio's reaper deletes from storage because of a run. It deletes less if
+// rules of Rucio still lock some of the replicas.
 type Reaping struct {
 	// Files and Bytes count replicas that the source has deleted, or is about to.
 	Files int64  `json:"files"`

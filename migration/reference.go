@@ -22,7 +22,7 @@ type request struct {
 // reference is an item that others refer to, such as an account, or that belongs to one, such as a limit.
 type reference struct {
 	name string
-	// value and ends are compared. ends is when the item ends, "" for never, and may differ a little.
+	// value and ends are compared. ends is the item's expiry time, or "" for never, and may differ slightly.
 	value, ends string
 	// add, update and remove change the target. Without update, the item is removed and added instead. Without
 	// remove, it stays.
@@ -33,10 +33,12 @@ type reference struct {
 	owner string
 	// secret is set on an identity that cannot be copied, because its password or key cannot be read.
 	secret bool
-	// leftOut is why the item is not copied, and altered why it is not copied exactly. idle says what has no effect in a Dapple.
+	// leftOut is the reason that the item is not copied, and altered the reason that it is not copied
+	// exactly. idle says what has no effect in a Dapple.
 	leftOut, altered string
 	idle             []string
-	// fixed is what only a new item can be given. implied is set on an item that comes with its owner.
+	// fixed holds the properties that can be set only when the item is created. implied is set on an item
+	// that comes with its owner.
 	fixed   string
 	implied bool
 	// unknown is set if the server does not tell the value. hushed is set if the value may be a password.

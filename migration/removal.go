@@ -36,7 +36,7 @@ type removal struct {
 	did, parent client.DIDName
 	rule        string
 	rses        []string
-	// held is why the item must stay, or nil.
+	// held is the reason that the item must stay, or nil.
 	held error
 	// keep, if set, makes an item stay that would end by itself.
 	keep func(context.Context) error

@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// replica is where a file is at an RSE, and in what state.
+// replica holds the path and state of a file at an RSE.
 type replica struct {
 	// path is "" if the server does not tell it.
 	state, path string

@@ -137,7 +137,7 @@ func (r *run) newFile(file client.DIDName, meta fields) client.NewFile {
 	return client.NewFile{Scope: file.Scope, Name: file.Name, Bytes: meta.size(), Adler32: meta.adler32(), MD5: meta.text("md5"), Meta: r.history(meta)}
 }
 
-// stateLetters are how requests write the states of replicas.
+// stateLetters maps replica states to the letters used in requests.
 var stateLetters = map[string]string{
 	stateAvailable: "A", stateUnavailable: "U", stateBad: "D", stateTemporary: "T", stateBeingDeleted: "B",
 }

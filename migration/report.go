@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Change is what must be done to the target to make an item equal.
+// Change is the operation that makes an item at the target equal to that at the source.
 type Change string
 
 // The changes.
@@ -64,7 +64,7 @@ type Report struct {
 	// Unplaced counts files without a replica that are left out: they are being uploaded or in an archive, or the target
 	// is a Rucio.
 	Unplaced int64 `json:"files_without_replica"`
-	// Seconds is how long the run took.
+	// Seconds is the duration of the run.
 	Seconds float64 `json:"seconds"`
 	// Tables accounts for every record of the source. It is empty if the run did not get to its end.
 	Tables []Table `json:"tables,omitempty"`

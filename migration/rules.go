@@ -22,7 +22,7 @@ const (
 	ruleSuspended = "SUSPENDED"
 	ruleStuck     = "STUCK"
 
-	// rulesSize is how many rules are made with one request.
+	// rulesSize is the maximum number of rules created with one request.
 	rulesSize = 500
 )
 
@@ -177,7 +177,8 @@ type newRule struct {
 	copies                                                                    int
 	priority                                                                  uint32
 	locked, purges, ignoresAvailability, waits                                bool
-	// expires is when the rule ends, and begins when it starts to lock replicas, "" for now.
+	// expires is the time at which the rule ends. begins is the time at which it starts to lock replicas, or
+	// "" for now.
 	expires, begins string
 }
 

@@ -52,8 +52,8 @@ type run struct {
 	doubted shared[spot, doubt]
 }
 
-// Copy makes the target equal to the source: it adds what is missing, updates what differs, and removes
-// what is gone at the source. What the target refuses is reported and left as it is. The error is
+// Copy makes the target equal to the source: it adds what is missing, updates what differs, and removes what
+// is gone at the source. Items that the target refuses are reported and left unchanged. The error is
 // ErrTooManyRemovals if more than Config.MaxDelete items are gone; all else is copied then.
 func Copy(ctx context.Context, cfg Config) (Report, error) { return start(ctx, cfg, true) }
 

@@ -19,7 +19,7 @@ type storage struct {
 	folders []folder
 }
 
-// folder is where a protocol keeps the files of an RSE.
+// folder is the location at which a protocol keeps the files of an RSE.
 type folder struct{ client.Protocol }
 
 // storages are RSEs by name.

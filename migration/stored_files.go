@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// use is what the source does with the stored file of a replica that Rucio has.
+// use describes the source's use of the stored file of a replica that Rucio has.
 type use int
 
 const (

@@ -11,7 +11,8 @@ const (
 	ruleInject      = "INJECT"
 	ruleReplicating = "REPLICATING"
 
-	// lockPause is how long a rule gets no new lock before it counts as complete. lockPoll is how often it is asked.
+	// lockPause is the time without a new lock after which a rule counts as complete. lockPoll is the
+	// interval at which the rule is polled.
 	lockPause = 3 * time.Second
 	lockPoll  = 50 * time.Millisecond
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// system is what kind of server the target is.
+// system describes the kind of server that the target is.
 type system struct {
 	// rucio is set for a Rucio, which lacks some requests of a Dapple.
 	rucio bool
@@ -18,7 +18,7 @@ type system struct {
 	setsTombstones bool
 	// past are the keys of a DID's past that can be set.
 	past []string
-	// zeroPriority is what the priority 0 of a protocol means there.
+	// zeroPriority is the meaning of protocol priority 0 at the target.
 	zeroPriority zeroPriority
 }
 
@@ -40,7 +40,7 @@ func readSystem(ctx context.Context, target *client.Client) (system, error) {
 	return system{past: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses}, setsTombstones: status.FeatureLevel >= tombstonesLevel}, nil
 }
 
-// origin is what kind of server the source is.
+// origin describes the kind of server that the source is.
 type origin struct{ rucio, database bool }
 
 func (o origin) isRucioAPI() bool { return o.rucio && !o.database }
@@ -70,7 +70,7 @@ func (r *run) returns() bool { return r.system.rucio && !r.origin.rucio }
 // keepsTimes reports whether the target can store when a DID or rule was made.
 func (s *system) keepsTimes() bool { return slices.Contains(s.past, keyCreated) }
 
-// rucioFiles is how many files a Rucio registers with one request. With more, each takes longer.
+// rucioFiles is the number of files registered with one request to a Rucio server. With more, each takes longer.
 const rucioFiles = 250
 
 // addToRucio registers replicas. A Rucio refuses a request as a whole.

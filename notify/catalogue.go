@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// remembered is how many rules, copies and files a writer keeps in mind. A lower value costs more requests, and
-// messages about copies then lack more fields.
+// remembered is the number of rules, copies and files that a writer caches. A lower value costs more
+// requests, and messages about copies then lack more fields.
 const remembered = 10_000
 
 // cluster is the account of changes that the cluster makes by itself, which Rucio's daemons make as root.

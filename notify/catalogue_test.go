@@ -234,7 +234,8 @@ func TestMessageOfAFailedCopy(t *testing.T) {
 	require.Len(t, hook.all(), 1)
 }
 
-// The node that answers questions may be behind the one that sends the feed. What it does not have yet has not ended.
+// The node that answers questions may be behind the one that sends the feed. An item that this node does not
+// have yet must not count as ended.
 func TestNodeThatIsBehind(t *testing.T) {
 	t.Parallel()
 	hook, server := newWebhook(t), newMailServer(t)

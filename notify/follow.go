@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// queuedItems is how far the reader of the feed may be ahead of a target. A higher value costs memory if the
-// target is down.
+// queuedItems is the maximum number of items by which the feed reader may be ahead of a target. A higher
+// value costs memory if the target is down.
 const queuedItems = 500
 
 // item is a message, or the news that all messages up to a revision have been handed over.

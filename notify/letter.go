@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// maxHeld is how many rules and datasets a mailWriter collects before it writes mails about them.
+	// maxHeld is the maximum number of rules and datasets that a mailWriter collects before it writes mails about them.
 	maxHeld = 1000
-	// maxNamed is how many lost files a mail names.
+	// maxNamed is the maximum number of lost files that a mail names.
 	maxNamed = 100
 )
 

@@ -20,7 +20,8 @@ var (
 	recipientWords = regexp.MustCompile(`(?i)(unknown|no such|invalid) (user|recipient|mailbox)|user unknown|unrouteable address`)
 )
 
-// provenFor is how long an accepted mail shows that the server accepts the sender, and relays to the domain of that mail.
+// provenFor is the time for which an accepted mail proves that the server accepts the sender and relays to
+// that mail's domain.
 const provenFor = time.Minute
 
 // acceptedDomains says for each domain of recipients when the server last accepted a mail.

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// Message is what a target gets, as Hermes writes it.
+// Message is a notification for a target, in the format of Hermes.
 type Message struct {
 	// Type is the kind of message, such as rule_ok.
 	Type string `json:"event_type"`
@@ -32,7 +32,7 @@ func (m *Message) UnmarshalJSON(text []byte) (err error) {
 	return err
 }
 
-// timeLayout is how Rucio writes times into messages, in UTC.
+// timeLayout is Rucio's format for times in messages, in UTC.
 const timeLayout = "2006-01-02 15:04:05.000000"
 
 func timeText(t time.Time) string { return t.UTC().Format(timeLayout) }

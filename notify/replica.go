@@ -15,7 +15,7 @@ type replica struct{ scope, name, rse string }
 
 func replicaOf(e *client.Change) replica { return replica{e.Scope, e.Name, e.RSE} }
 
-// request is what the API tells of a copy that rules wait for.
+// request is the API's description of a copy that rules wait for.
 type request struct {
 	ID        string `json:"id"`
 	RSEID     string `json:"dest_rse_id"`
@@ -31,7 +31,7 @@ type request struct {
 	} `json:"attributes"`
 }
 
-// storedFile is what messages say of a file and of one copy.
+// storedFile holds the details of a file and of one copy that appear in messages.
 type storedFile struct {
 	bytes, adler32, md5 any
 	url, protocol       any

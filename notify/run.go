@@ -170,7 +170,7 @@ func (n *Notifier) first(ctx context.Context, q client.ChangeQuery) (uint64, err
 	return 0, errors.New("the change feed ended without an answer")
 }
 
-// Progress is what has become of the messages to a target.
+// Progress reports the delivery status of the messages to a target.
 type Progress struct {
 	Target string
 	// Sent counts messages that the target has taken, Refused those that it never will, and Failures the
@@ -178,7 +178,7 @@ type Progress struct {
 	Sent, Refused, Failures int64
 	// Waiting is the age of the oldest message that is not delivered, 0 if there is none.
 	Waiting time.Duration
-	// Heard is when the catalogue has last sent an event or a heartbeat.
+	// Heard is the time at which the catalogue last sent an event or a heartbeat.
 	Heard time.Time
 	// Stopped is set if the target gets no more messages.
 	Stopped bool

@@ -91,8 +91,8 @@ func feed(t *testing.T, answer http.HandlerFunc) *client.Client {
 	return c
 }
 
-// If the feed was trimmed beyond the cursor, the user learns what is missing and how to go on. What was read before is
-// delivered.
+// If the feed was trimmed beyond the cursor, the user learns what is missing and how to go on. Events that
+// were read earlier are delivered.
 func TestTrimmedFeed(t *testing.T) {
 	t.Parallel()
 	hook := newWebhook(t)

@@ -14,26 +14,28 @@ import (
 )
 
 const (
-	// batchMessages is how many messages a target gets at once. A webhook's body is up to a few hundred kB.
+	// batchMessages is the maximum number of messages sent to a target at once. A webhook's body is up to a
+	// few hundred kB.
 	batchMessages = 500
-	// maxPending is how many messages wait for a target that fails. If it refuses more in a row, all of types that it
-	// does not know, it gets no further. A higher value costs memory.
+	// maxPending is the maximum number of messages queued for a failing target. If it refuses more in a row,
+	// all of types that it does not know, it gets no further. A higher value costs memory.
 	maxPending = 20_000
-	// linger is how long a batch waits for further messages.
+	// linger is the time that a batch waits for further messages.
 	linger = 100 * time.Millisecond
-	// cursorInterval is how often the cursor is kept while there is nothing to send.
+	// cursorInterval is the interval at which the cursor is saved while there is nothing to send.
 	cursorInterval = 10 * time.Second
-	// maxSuspects is how many messages in a row a target may refuse before others are tried, and it is taken to refuse
-	// everything.
+	// maxSuspects is the number of consecutive messages that a target may refuse before others are tried and
+	// the target is assumed to refuse everything.
 	maxSuspects = 20
-	// lateInterval is how often messages are tried again that the target has put off.
+	// lateInterval is the retry interval for messages that the target has deferred.
 	lateInterval = 15 * time.Minute
-	// lateTime is how old such a message may get, and maxLate how many there may be. Others count as refused.
+	// lateTime is the maximum age of a deferred message, and maxLate the maximum number of them. Others count
+	// as refused.
 	lateTime, maxLate = 24 * time.Hour, 1000
-	// endTime is how long a delivery may still take when the process is asked to end. If it is cut off, its messages
-	// may come twice.
+	// endTime is the maximum time that a delivery may continue after the process is asked to stop. If it is
+	// cut off, its messages may come twice.
 	endTime = 5 * time.Second
-	// onceAttempts is how often a run that is to end tries to reach a target that is down.
+	// onceAttempts is the number of attempts that a one-off run makes to reach a target that is down.
 	onceAttempts = 5
 )
 

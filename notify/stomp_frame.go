@@ -43,7 +43,7 @@ func (c *stompConn) put(command string, headers []string, body []byte) {
 	_, _ = c.w.Write(text)
 }
 
-// frame is what a broker has sent.
+// frame is a STOMP frame received from a broker.
 type frame struct {
 	command string
 	headers map[string]string

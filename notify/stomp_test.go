@@ -234,7 +234,7 @@ func TestBrokerLogin(t *testing.T) {
 	require.Len(t, b.all(), 2)
 }
 
-// What is no broker, or says nothing, does not count as one that has taken messages.
+// A server that is not a broker, or that stays silent, does not count as having accepted messages.
 func TestBrokerThatIsNone(t *testing.T) {
 	t.Parallel()
 	b := newBroker(t)

@@ -62,7 +62,7 @@ func (w *Webhook) Send(ctx context.Context, messages []Message) (taken int, err 
 	return taken + more, err
 }
 
-// answerBytes is how much of an answer is read.
+// answerBytes is the maximum number of bytes read from a response.
 const answerBytes = 4096
 
 func (w *Webhook) post(ctx context.Context, messages []Message) error {

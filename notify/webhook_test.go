@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/notify"
 )
 
-// What a webhook answers decides whether a batch has arrived.
+// A webhook's response decides whether a batch has arrived.
 func TestWebhookAnswers(t *testing.T) {
 	t.Parallel()
 	hook := newWebhook(t)

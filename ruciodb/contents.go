@@ -11,8 +11,8 @@ import (
 
 const didQuery = `SELECT 1 FROM dids WHERE scope = $1 AND name = $2`
 
-// contentsSize is how many children one statement returns, of all its collections together. They are in
-// memory.
+// contentsSize is the maximum number of children that one statement returns, across all its collections. They
+// are in memory.
 const contentsSize = 20_000
 
 // contentsQuery returns the next children of some collections: those after the child that the third and

@@ -28,7 +28,7 @@ type Config struct {
 	PathAlgorithm string
 }
 
-// ErrConfig is what Open returns, wrapped, for a URL that cannot be read.
+// ErrConfig is returned, wrapped, by Open for a URL that cannot be parsed.
 var ErrConfig = errors.New("wrong setting")
 
 // Database answers reads of Rucio's API. It may be used by many goroutines.

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// scanSize is how many DIDs of a scope one statement looks at. A larger one is no faster.
+// scanSize is the number of DIDs of a scope that one statement examines. A larger one is no faster.
 const scanSize = 20_000
 
 // namesQuery returns the next DIDs of a scope that have one of some types, and always the last DID

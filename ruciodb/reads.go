@@ -13,7 +13,8 @@ import (
 type read struct {
 	// pattern is that of http.ServeMux.
 	pattern string
-	// owner is what the read is about, nil for everything. Its name is the argument of the statement.
+	// owner is the entity that the read is restricted to, or nil for no restriction. Its name is the argument
+	// of the statement.
 	owner *owner
 	form  *form
 	// rows is the statement, which form turns into the text of the answer.
@@ -22,7 +23,7 @@ type read struct {
 
 func (r *read) sql() string { return r.form.before + r.rows + r.form.after }
 
-// owner is what a read can be about. If it does not exist, the answer is an error.
+// owner is a kind of entity that a read can be restricted to. If it does not exist, the answer is an error.
 type owner struct{ key, class, sql string }
 
 var (

@@ -324,7 +324,7 @@ func documentedRole(t *testing.T) string {
 	return strings.ReplaceAll(role, "dev", "public")
 }
 
-// What goes wrong after an answer has begun ends it with the reason.
+// A failure after a response has begun ends the response with the reason.
 func TestBrokenAnswer(t *testing.T) {
 	d := &Database{mux: http.NewServeMux()}
 	d.handle("GET /dids/{scope}/dids/search", func(_ *http.Request, out io.Writer) error {

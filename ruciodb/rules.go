@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// rulesSize is how many rules one statement returns.
+// rulesSize is the maximum number of rules that one statement returns.
 const rulesSize = 10_000
 
 // rulesQuery returns the next rules of a scope's DIDs in the order of a unique index.

@@ -64,7 +64,7 @@ const (
 	algorithmDefault = "default"
 )
 
-// storage is what the PFNs of replicas at an RSE follow from.
+// storage holds the data from which the PFNs of replicas at an RSE are derived.
 type storage struct {
 	// paths is nil if the paths of files do not follow from their names, or are not known.
 	paths *rse.RSE
@@ -111,7 +111,7 @@ func (d *Database) newStorage(text string) (name string, s *storage, err error) 
 	return row.RSE, s, nil
 }
 
-// pfn returns the PFN of a replica, "" if it has none. path is what the database has.
+// pfn returns the PFN of a replica, "" if it has none. path is the path stored in the database.
 func (s *storage) pfn(scope, name string, path *string) string {
 	if known := s.path(scope, name, path); known != "" && s.protocol != nil {
 		return s.protocol.PFN(known)
@@ -119,7 +119,7 @@ func (s *storage) pfn(scope, name string, path *string) string {
 	return ""
 }
 
-// path returns the path of a replica, "" if it is not known. stored is what the database has. s may be nil.
+// path returns the path of a replica, "" if it is not known. stored is the path in the database. s may be nil.
 func (s *storage) path(scope, name string, stored *string) string {
 	switch {
 	case stored != nil:

@@ -11,8 +11,8 @@ import (
 	"sync"
 )
 
-// RoundTrip implements http.RoundTripper: it answers a request within the process. What fails after an
-// answer has begun is the error of reading its body.
+// RoundTrip implements http.RoundTripper: it answers a request within the process. A failure after the
+// response has begun is returned as an error from reading its body.
 func (d *Database) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancel(r.Context())
 	body, pipe := io.Pipe()
@@ -99,7 +99,7 @@ func (d *Database) handle(pattern string, read reader) {
 	})
 }
 
-// writeSize is how much of an answer is passed on at a time.
+// writeSize is the number of bytes of a response that are passed on at a time.
 const writeSize = 64 << 10
 
 func (a *answer) fail(err error) {

@@ -16,7 +16,7 @@ import (
 
 // finding is one way in which two answers differ.
 type finding struct {
-	// What is a text with few values: it names no item of the catalogue.
+	// What describes the difference. It has few distinct values, because it names no item of the catalogue.
 	What string
 	// Known says why the answers are meant to differ, "" if they are not.
 	Known string

@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// queueLength is how many requests may wait to be played. More ride out longer outages of Dapple.
+	// queueLength is the maximum number of requests that may wait to be played. More ride out longer outages of Dapple.
 	queueLength = 10_000
 	// maxBody is the largest body that is compared. Larger ones pass, and are counted.
 	maxBody = 16 << 20
 	// maxHeld bounds the bodies that wait to be played, together.
 	maxHeld = 256 << 20
-	// parallelReads is how many reads are played at once between two writes.
+	// parallelReads is the maximum number of reads played concurrently between two writes.
 	parallelReads = 16
 	// playTime is the timeout of a request at Dapple, over all attempts.
 	playTime = 30 * time.Second
@@ -34,8 +34,8 @@ type Config struct {
 	User, Password string
 	// ReadsOnly leaves out requests that change something.
 	ReadsOnly bool
-	// RecheckAfter is how long after a difference between two reads both servers are asked again. The difference
-	// counts if it is still there. Zero counts it at once.
+	// RecheckAfter is the delay before both servers are queried again after two reads have differed. The
+	// difference counts if it is still there. Zero counts it at once.
 	RecheckAfter time.Duration
 	// Differences gets a line of JSON with both answers for each new difference, nil for none.
 	Differences io.Writer

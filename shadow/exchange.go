@@ -13,7 +13,7 @@ const (
 	headerException = "ExceptionClass"
 )
 
-// kind is how a request is played.
+// kind determines the way in which a request is played.
 type kind uint8
 
 const (
@@ -22,7 +22,7 @@ const (
 	login
 )
 
-// answer is what a server said.
+// answer is a server's response.
 type answer struct {
 	status int
 	header http.Header

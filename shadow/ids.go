@@ -13,7 +13,8 @@ const maxIDs = 1_000_000
 
 var (
 	idPattern = regexp.MustCompile(`^[0-9a-f]{32}$`)
-	// word is what an id must be as a whole: in the name of a host or a file it is text that both servers have.
+	// word matches a whole word. An id must be a whole word: inside a host name or file name, it is text that
+	// both servers share.
 	word = regexp.MustCompile(`[\w.-]+`)
 )
 

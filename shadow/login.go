@@ -15,9 +15,9 @@ import (
 const (
 	// maxSessions bounds the logins that are remembered.
 	maxSessions = 100_000
-	// sessionTime is how long a token is used if Dapple does not say when it ends.
+	// sessionTime is the time for which a token is used if Dapple does not report its expiry.
 	sessionTime = time.Hour
-	// refusedTime is how long Dapple is not asked again after it has refused a login.
+	// refusedTime is the delay before a login is retried after Dapple has refused it.
 	refusedTime = 5 * time.Minute
 	timeLayout  = "Mon, 02 Jan 2006 15:04:05 UTC"
 )

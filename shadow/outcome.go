@@ -1,6 +1,6 @@
 package shadow
 
-// Outcome is what became of a request that passed the proxy.
+// Outcome is the result of a request that passed through the proxy.
 type Outcome string
 
 // The outcomes. Every request has one of them.

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// idleTime is how long a connection to Rucio is kept for the next request. It must be shorter than Rucio's own
-// limit, which is 2 s with gunicorn and 5 s with Apache: a request that is sent while Rucio closes the connection
-// fails, and only a read can be sent again.
+// idleTime is the time for which an idle connection to Rucio is kept for the next request. It must be shorter
+// than Rucio's own limit, which is 2 s with gunicorn and 5 s with Apache: a request that is sent while Rucio
+// closes the connection fails, and only a read can be sent again.
 const idleTime = time.Second
 
 // newProxy returns the proxy to Rucio. It changes requests only as every proxy must.

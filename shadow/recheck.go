@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// recheckLength is how many differences may wait to be checked again. Beyond it, they count at once.
+// recheckLength is the maximum number of differences that may wait to be checked again. Beyond it, they count at once.
 const recheckLength = 1000
 
 // recheck is a difference between two reads that may only be due to the time at which each was answered.

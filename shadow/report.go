@@ -20,7 +20,7 @@ const maxKinds = 1000
 type Difference struct {
 	// Route is the method and the path, with names in braces.
 	Route string `json:"route"`
-	// What differs: the two results, "text", or the place in the JSON of the answer.
+	// What names the difference: the two results, "text", or the location in the JSON of the answer.
 	What string `json:"what"`
 	// Known says why the answers are meant to differ, "" if they are not.
 	Known string `json:"known,omitempty"`
@@ -29,7 +29,7 @@ type Difference struct {
 	Example string `json:"example"`
 }
 
-// Summary is what was found until now.
+// Summary holds the findings so far.
 type Summary struct {
 	// Requests counts requests by what became of them.
 	Requests map[Outcome]int64 `json:"requests"`

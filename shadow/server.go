@@ -16,7 +16,7 @@ import (
 const (
 	headerIndex    = "X-Dapple-Index"
 	headerMinIndex = "X-Dapple-Min-Index"
-	// retryPause is how long a request waits after no node has answered it.
+	// retryPause is the delay before a request is retried after no node has answered it.
 	retryPause = 200 * time.Millisecond
 )
 
@@ -29,7 +29,7 @@ type server struct {
 	index atomic.Uint64
 }
 
-// request is what is sent.
+// request holds an HTTP request to send to a server.
 type request struct {
 	method, path, query string
 	header              http.Header

@@ -12,7 +12,7 @@ const whyBorrowed = "its rules only borrow it and expire, so a pin keeps it in R
 // noteBorrowed notes the replicas of a file that the source keeps after their rules.
 func (g *guard) noteBorrowed(file client.DIDName, replicas map[string]replica) {
 	for rse, one := range replicas {
-		if one.isThere() && !one.outlives.IsZero() {
+		if (one.isThere() || one.last) && !one.outlives.IsZero() {
 			g.borrowed.put(spot{file, rse}, one.outlives)
 		}
 	}

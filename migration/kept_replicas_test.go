@@ -182,3 +182,40 @@ func TestCrossAttachedContainers(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, never, end)
 }
+
+// The copy at TAPE is suspicious, and its tombstone is still to come. Movers keep the good copy at DISK until then.
+func TestPinsWhereALaterTombstoneKeepsAFile(t *testing.T) {
+	inAMonth := time.Now().Add(30 * 24 * time.Hour).UTC().Format(tombstoneLayout)
+	s := newSwitched(t, func(s switched) {
+		s.addBorrower()
+		s.storeOld("DISK", obsolete, "obsolete", "spare")
+		s.storeOld("DISK", "", "expires", "lasts", "borrowed")
+		s.storeOld("TAPE", inAMonth, "obsolete", "spare", "expires", "lasts", "borrowed")
+	})
+	s.ruleFor("expires", "DISK", time.Hour)
+	s.ruleFor("lasts", "DISK", 60*24*time.Hour)
+	s.ruleFor("borrowed", "DISK", time.Hour)
+	_, err := s.cluster.AddRules(t.Context(), []client.DIDName{did("borrowed")}, client.NewRule{Copies: 1, RSEExpression: "TAPE", Account: "eve", Lifetime: time.Hour})
+	require.NoError(t, err)
+	_, err = s.cluster.DeclareSuspiciousAt(t.Context(), "TAPE", []client.DIDName{did("obsolete"), did("expires"), did("lasts"), did("borrowed")}, "perhaps")
+	require.NoError(t, err)
+
+	require.Equal(t, []string{"data:spare at DISK"}, s.preview().Reaper.Items)
+	s.requirePins(nil, "obsolete (DISK)", "obsolete (TAPE)", "expires (DISK)", "borrowed (DISK)", "borrowed (TAPE)")
+}
+
+func TestPinOnABorrowedLastCopyThatIsUnavailable(t *testing.T) {
+	s := newSwitched(t, func(s switched) {
+		s.addBorrower()
+		s.storeOld("DISK", "", "alone", "awaited")
+	})
+	for _, name := range []string{"alone", "awaited"} {
+		s.borrow(name, 24*time.Hour)
+	}
+	s.ruleFor("awaited", "TAPE", 0)
+	for _, name := range []string{"alone", "awaited"} {
+		s.setState(s.cluster, "DISK", name, "U")
+	}
+
+	s.requirePins(nil, "alone (DISK)", "awaited (DISK)")
+}

@@ -53,13 +53,20 @@ func (r *run) interpret(files []client.DIDName, all replicasByFile) {
 // copy that stays. Rucio's reaper has no such rule.
 func (r *run) spareLast(file client.DIDName, replicas map[string]replica) {
 	wanted, stored := r.guard != nil && len(r.guard.unmet[file]) > 0, false
+	var lastGood, lastOther time.Time // the latest tombstones that are still to come
 	for rse, one := range replicas {
-		kept := one.tombstone == ""
-		if !one.detailed || kept && r.isGood(spot{file, rse}, one) {
+		kept, good := one.tombstone == "", r.isGood(spot{file, rse}, one)
+		switch {
+		case !one.detailed || kept && good:
 			return
+		case good:
+			lastGood = later(lastGood, one.keptUntil())
+		default:
+			lastOther = later(lastOther, one.keptUntil())
 		}
 		wanted, stored = wanted || kept, stored || one.isThere()
 	}
+	wanted = wanted || lastOther.After(lastGood)
 	for rse, one := range replicas {
 		mayBeGood := one.state == stateBad || one.state == stateUnavailable && one.tombstone == ""
 		if one.isThere() && wanted && one.tombstone != "" || mayBeGood && !stored {

@@ -32,6 +32,17 @@ func (r replica) mustGo() bool { return r.state == stateBeingDeleted || r.tombst
 // isThere reports whether the stored file exists and is good.
 func (r replica) isThere() bool { return r.state == stateAvailable || r.state == stateTemporary }
 
+// keptUntil returns the future time from which the source may delete a stored file that no rule locks, or the zero time.
+func (r replica) keptUntil() time.Time {
+	switch {
+	case !r.isThere():
+		return time.Time{}
+	case r.tombstone != "" && !hasEnded(r.tombstone):
+		return parseTime(r.tombstone)
+	}
+	return r.outlives
+}
+
 // spot names a replica.
 type spot struct {
 	file client.DIDName

@@ -85,24 +85,28 @@ func filesBelow(ctx context.Context, api *client.Client, did client.DIDName) (di
 type sources struct {
 	rses []string
 	good bool
-	// forever is set if a replica that is not good stays without a rule. Movers keep a source for it when all rules have ended.
-	forever bool
+	// until is the time up to which a replica that is not good stays without a rule, or the zero time. Until then, movers keep
+	// a source for it, even after all rules have ended.
+	until time.Time
 }
 
 // noteSources notes a file that has a rule or a kept replica without a good copy, and no good copy that stays without a rule.
 func (g *guard) noteSources(file client.DIDName, replicas map[string]replica) {
 	var good, doubtful []string
-	locked, forever := 0, false
+	locked, until := 0, time.Time{}
 	for rse, one := range replicas {
 		isGood := g.isGood(spot{file, rse}, one)
 		stays := !one.locked && one.tombstone == "" || one.outlives.Equal(never)
+		if !isGood {
+			until = later(until, one.keptUntil())
+		}
 		switch {
 		case stays && isGood:
 			return
-		case stays:
-			forever = forever || !one.last
+		case stays && !one.last:
+			until = never
 			continue
-		case !one.locked:
+		case stays || !one.locked:
 			continue
 		case isGood:
 			good = append(good, rse)
@@ -111,11 +115,11 @@ func (g *guard) noteSources(file client.DIDName, replicas map[string]replica) {
 		}
 		locked++
 	}
-	switch waits := forever || len(g.unmet[file]) > 0; {
+	switch waits := !until.IsZero() || len(g.unmet[file]) > 0; {
 	case len(good) > 0 && (waits || locked > len(good)):
-		g.awaited.put(file, sources{good, true, forever})
+		g.awaited.put(file, sources{good, true, until})
 	case len(good) == 0 && len(doubtful) > 0 && (waits || locked > 1):
-		g.awaited.put(file, sources{doubtful, false, forever})
+		g.awaited.put(file, sources{doubtful, false, until})
 	}
 }
 
@@ -131,8 +135,8 @@ func (g *guard) doubtSources(ctx context.Context) error {
 			return sourceError(err)
 		}
 		why := whySource
-		if from.forever {
-			needed, why = never, whyLastGood
+		if !from.until.Before(needed) {
+			needed, why = from.until, whyLastGood
 		}
 		lasts := func(rse string) bool { return outlasts(locked[rse], needed) }
 		if from.good && slices.ContainsFunc(from.rses, lasts) {

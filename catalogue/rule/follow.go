@@ -116,7 +116,7 @@ func (s *settler) followAttachment(e *changes.Followed) error {
 		if e.Kind == changes.AttachmentAdded {
 			return nil
 		}
-		pending, err := AnyUnsettled(s.tx)
+		pending, err := s.anyPending()
 		if err != nil || found && !parent.Hidden && !pending {
 			return err
 		}
@@ -135,6 +135,15 @@ func (s *settler) followAttachment(e *changes.Followed) error {
 		waiting = append(waiting, noRule)
 	}
 	return s.enqueue(e.Child, waiting...)
+}
+
+// anyPending is AnyUnsettled for a command that has not settled an entry yet. Since kv.Level10, it scans only once.
+func (s *settler) anyPending() (_ bool, err error) {
+	if !s.level10 || !s.askedPending {
+		s.pending, err = AnyUnsettled(s.tx)
+		s.askedPending = true
+	}
+	return s.pending || s.level10 && len(s.fresh) > 0, err
 }
 
 // enqueueUnderMany does the same as enqueue for a child of a collection with many rules. Each entry

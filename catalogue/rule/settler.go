@@ -29,6 +29,8 @@ type settler struct {
 	chance retryCause
 	// fresh are the entries that the command itself has put into kv.TableUnsettled.
 	fresh []kv.Ref
+	// pending is the result of the last scan by anyPending, if askedPending is set.
+	pending, askedPending bool
 	// doubted are the files of which a stranger has called a replica available that rules wait for.
 	doubted []kv.Ref
 	file    did.DID // memory for records of files

@@ -11,8 +11,8 @@ const (
 	// workAtOnce bounds what one command does for subscriptions, since all others wait for it. A collection that is
 	// compared with a subscription counts 1, and a rule ruleWork.
 	workAtOnce, ruleWork = 2000, 50
-	// collectionsAtOnce is the maximum number of waiting collections that CarryOut reads. It writes back
-	// those that exceed its work budget.
+	// collectionsAtOnce is the maximum number of waiting collections that CarryOut reads. Those that
+	// exceed its work budget stay in the queue.
 	collectionsAtOnce = 500
 	// filesPerRule is the maximum number of files that a subscription's rule locks at once. The leader's next
 	// commands do the rest.
@@ -33,21 +33,36 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 	if err != nil || len(waiting)+len(edited) == 0 {
 		return nil, err
 	}
-	for _, ref := range waiting {
-		tx.Delete(waitingKey(ref))
-	}
 	m, err := newMatching(tx, at)
 	if err != nil {
 		return nil, err
 	}
 	m.queued = true
-	if err := m.compareNew(waiting); err != nil {
+	if err := m.compareWaiting(waiting); err != nil {
 		return nil, err
 	}
 	if m.level10 { // new collections must not keep the edited ones waiting
 		m.left = max(m.left, 1)
 	}
 	return nil, m.compareEdited()
+}
+
+// compareWaiting takes collections from the queue and compares them. Since kv.Level10, it does not touch those that it has
+// no time for: the store keeps each written version of a key until it is compacted, and a scan passes all of them.
+func (m *matching) compareWaiting(waiting []kv.Ref) error {
+	if !m.level10 {
+		for _, ref := range waiting {
+			m.tx.Delete(waitingKey(ref))
+		}
+		return m.compareNew(waiting)
+	}
+	for ; len(waiting) > 0 && m.left > 0; waiting = waiting[1:] {
+		m.tx.Delete(waitingKey(waiting[0]))
+		if err := m.compare(waiting[0], nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Due reports whether there is anything for CarryOut to do at a time.

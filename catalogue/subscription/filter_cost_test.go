@@ -123,3 +123,15 @@ func TestFiltersStayCompiledWithoutTheReferenceCache(t *testing.T) {
 		}
 	})
 }
+
+// Each rewrite would leave a version of the key in the store, and every later step would pass all of these.
+func TestStepDoesNotRewriteTheWaitingCollections(t *testing.T) {
+	s := newStore(t)
+	s.subscribe("note", `{"note": ["a|b{50}"]}`, &command.RuleOptions{RseExpression: "ONE", Copies: 1})
+	s.notes("s", 100)
+	s.at.Issuer = ""
+	before := s.tx.Writes
+	done(s, subscription.CarryOut, &command.CarryOutRules{Limit: 10})
+	require.Equal(t, 2, s.rulesIn("s"))
+	require.Less(t, s.tx.Writes-before, 100)
+}

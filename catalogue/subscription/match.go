@@ -63,13 +63,13 @@ func newMatching(tx changes.Tx, at kv.Stamp) (*matching, error) {
 // compareNew makes the rules for new collections, for as many as one command may, and leaves the others
 // to later ones.
 func (m *matching) compareNew(made []kv.Ref) error {
-	if len(m.active) == 0 && (!m.level10 || !m.queued) {
+	if len(m.active) == 0 {
 		return nil
 	}
 	for _, ref := range made {
 		if m.left <= 0 {
 			m.tx.Put(waitingKey(ref), nil)
-			if m.level10 && !m.queued { // an earlier collection with that name may have left one
+			if m.level10 { // an earlier collection with that name may have left one
 				m.tx.Delete(resumeKey(waitingKey(ref)))
 			}
 			continue

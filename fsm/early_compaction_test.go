@@ -96,3 +96,13 @@ func TestCloseAbandonsACompaction(t *testing.T) {
 		require.Equal(t, "11", get(t, again, "k"))
 	})
 }
+
+func TestScansOfCommandsPayForACompaction(t *testing.T) {
+	m := withRuns(t, "a", vfs.NewMem())
+	defer func() { require.NoError(t, m.Close()) }()
+	before := m.storeLoad(m.stores.live).reads
+	apply(t, m, entry(t, 14, script(t, "append new 1")))
+	require.Equal(t, before, m.storeLoad(m.stores.live).reads, "a lookup passes most runs by their filters")
+	apply(t, m, entry(t, 15, script(t, "sum k l total")))
+	require.Equal(t, before+1, m.storeLoad(m.stores.live).reads)
+}

@@ -52,6 +52,8 @@ func (m *Machine) commit() error {
 	}
 	st.membersChanged, st.feedChanged, st.termsChanged = false, false, false
 	m.stats.committed(keys)
+	m.stats.reads.Add(m.reader.scans) // most lookups of commands are for new names, which the filters of the runs answer
+	m.reader.scans = 0
 	tx.reset()
 	return errors.Join(m.reader.done(), m.reader.unflushed.turn(), m.snapshots.invalidate(), m.committed(s))
 }

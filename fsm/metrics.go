@@ -31,7 +31,7 @@ type metrics struct {
 	flushSeconds prometheus.Histogram
 	sentBytes    prometheus.Counter
 	views        atomic.Int64  // open ones
-	reads        atomic.Uint64 // of the store, by closed views
+	reads        atomic.Uint64 // of the store, by closed views and by the scans of commands
 }
 
 func newMetrics() *metrics {

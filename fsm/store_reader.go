@@ -20,8 +20,9 @@ type dbReader struct {
 	idle  *pebble.Iterator
 	// unflushed saves the writer's reader lookups in memtables; nil for other readers.
 	unflushed *unflushed
-	gaps      gaps   // of the idle iterator
-	reads     uint64 // searches in the store
+	gaps      gaps // of the idle iterator
+	// gets and scans count the searches in the store.
+	gets, scans uint64
 }
 
 var _ kv.View = (*dbReader)(nil)
@@ -36,7 +37,7 @@ func (r *dbReader) Get(key []byte) ([]byte, bool, error) {
 	if r.unflushed != nil && !r.unflushed.holds(key) {
 		return r.unflushed.get(key)
 	}
-	r.reads++
+	r.gets++
 	value, closer, err := r.db.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, false, nil
@@ -77,7 +78,7 @@ func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, e
 	if err != nil {
 		return err
 	}
-	r.reads++
+	r.scans++
 	r.first(iter, low, high)
 	err = r.scan(iter, visit)
 	if r.again && r.idle == nil && iter.Error() == nil {

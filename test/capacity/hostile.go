@@ -235,12 +235,19 @@ func (c *caller) send(ctx context.Context, node int, method, path string, text [
 	return response.StatusCode, fmt.Errorf("%s %.80s: %s %s", method, path, response.Status, text)
 }
 
-// write is the nth write of the other account in a part: a new dataset, or a rule on a file that the hostile account uses.
+// write is the nth write of the other account in a part. Most make an empty dataset. The others attach a file that the
+// hostile account uses, or add a rule for such a file or for its dataset.
 func (c *caller) write(ctx context.Context, part, n int) error {
-	name := fmt.Sprint("p", part, "d", n)
-	if n%10 != 9 {
-		return c.post(ctx, n, "/dids/ann/"+name, object{"type": "DATASET"})
+	name := func(n int) string { return fmt.Sprint("p", part, "d", n) }
+	file := []object{{"scope": "ann", "name": fmt.Sprint("f", n/10%victimFiles)}}
+	switch n % 10 {
+	case 3:
+		return c.post(ctx, n, "/dids/ann/"+name(n-1)+"/dids", object{"dids": file})
+	case 6:
+		return c.post(ctx, n, "/rules", rulesOf("ann", []object{{"scope": "ann", "name": name(n - 4)}}, name(n), false))
+	case 9:
+		return c.post(ctx, n, "/rules", rulesOf("ann", file, name(n), false))
+	default:
+		return c.post(ctx, n, "/dids/ann/"+name(n), object{"type": "DATASET"})
 	}
-	file := object{"scope": "ann", "name": fmt.Sprint("f", n/10%victimFiles)}
-	return c.post(ctx, n, "/rules", rulesOf("ann", []object{file}, name, false))
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
@@ -50,7 +51,7 @@ func TestRuleDoesNotReadAllCollectionsOfOthers(t *testing.T) {
 	}
 }
 
-// The scope of ann comes before that of eve, so the check reaches them in a fixed order. It is tried with each as the crowd.
+// The check reaches parents in the order of their scopes, so each account is the crowd once.
 func TestCollectionsOfOthersDoNotHideAnAccountsOwn(t *testing.T) {
 	for crowd, holder := range map[string]string{"ann": "eve", "eve": "ann"} {
 		s := newSharedStore(t, kv.Level10)
@@ -84,4 +85,77 @@ func TestDetachmentAsksOnceForPendingWork(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, rule.Follow(tx, stamp))
 	require.Equal(t, 1, tx.scans[kv.TableUnsettled])
+}
+
+// The daily allowance for incomplete checks would let ann add only two of her rules.
+func TestCrowdOfOthersDoesNotUseUpTheAllowance(t *testing.T) {
+	s := newSharedStore(t, kv.Level10)
+	s.dataset("d")
+	box := &command.NewCollection{Scope: "ann", Name: "box", Type: uint32(command.TypeContainer)}
+	box.Children = []*command.Child{{File: &command.NewFile{Scope: "s", Name: "d"}}}
+	require.NoError(t, tryAs(s, "ann", catalogue.AddDIDs, &command.AddDIDs{Bulk: true, Dids: []*command.NewCollection{box}}))
+	_, err := s.holders(command.TypeContainer, "c", 1100, "d")
+	require.NoError(t, err)
+	s.setShare("rules-above", 4)
+	for i := range 4 {
+		require.NoError(t, s.rulesAs("ann", i, true, "ann:box"))
+	}
+	requireShare(t, s.rulesAs("ann", 0, true, "s:d"), "rules-above")
+}
+
+// The first DID of the request uses up what the check reads of other accounts.
+func TestCrowdedDIDDoesNotHideTheOthersOfARequest(t *testing.T) {
+	s := newSharedStore(t, kv.Level10)
+	s.files("ONE", "crowded", "f")
+	s.dataset("d", "f")
+	_, err := s.holders(command.TypeDataset, "d", 1100, "crowded")
+	require.NoError(t, err)
+	s.setShare("collections-above", 5)
+	child := func(name string) *command.Child {
+		return &command.Child{File: &command.NewFile{Scope: "s", Name: name}}
+	}
+	c := &command.AddDIDs{Bulk: true, Dids: []*command.NewCollection{
+		{Scope: "ann", Name: "files", Type: uint32(command.TypeDataset), Children: []*command.Child{child("crowded"), child("f")}},
+	}}
+	for i := range 6 {
+		c.Dids = append(c.Dids, &command.NewCollection{Scope: "ann", Name: fmt.Sprint("c", i), Type: uint32(command.TypeContainer), Children: []*command.Child{child("d")}})
+	}
+	requireShare(t, tryAs(s, "ann", catalogue.AddDIDs, c), "collections-above")
+}
+
+func TestRuleDoesNotReadAllRulesOfOthers(t *testing.T) {
+	const sets, each = 100, 30
+	s := newSharedStore(t, kv.Level10)
+	names, err := s.holders(command.TypeDataset, "d", sets, "")
+	require.NoError(t, err)
+	box := &command.NewCollection{Scope: "ann", Name: "box", Type: uint32(command.TypeContainer)}
+	for i := range sets {
+		box.Children = append(box.Children, &command.Child{File: &command.NewFile{Scope: "eve", Name: fmt.Sprint("d", i)}})
+	}
+	require.NoError(t, tryAs(s, "ann", catalogue.AddDIDs, &command.AddDIDs{Bulk: true, Dids: []*command.NewCollection{box}}))
+	for i := range each {
+		require.NoError(t, s.rulesAs("eve", i, true, names...))
+	}
+	add := &command.AddRules{Options: at("ONE"), Dids: []*command.DIDName{{Scope: "ann", Name: "box"}}, Ids: make([]byte, 16)}
+	add.Options.AskApproval = true
+	tx := countSearches(s.tx)
+	_, err = rule.Add(tx, kv.Stamp{Revision: s.revision + 1_000_000, Time: s.now, Issuer: "ann"}, add)
+	require.NoError(t, err)
+	require.Less(t, tx.gets, sets*each*2/3)
+}
+
+// Every account may write to the scope mock, so collections there are not a crowd of others for an account that has some.
+func TestOwnCollectionsInASharedScopeAreNoCrowd(t *testing.T) {
+	s := newSharedStore(t, kv.Level10)
+	done(s, account.AddScope, &command.AddScope{Name: "mock", Account: "root"})
+	s.dataset("d")
+	c := &command.AddDIDs{Bulk: true}
+	for i := range 1100 {
+		child := []*command.Child{{File: &command.NewFile{Scope: "s", Name: "d"}}}
+		c.Dids = append(c.Dids, &command.NewCollection{Scope: "mock", Name: fmt.Sprintf("c%04d", i), Type: uint32(command.TypeContainer), Children: child})
+	}
+	require.NoError(t, tryAs(s, "eve", catalogue.AddDIDs, c))
+	s.setShare("rules-above", 2)
+	require.NoError(t, s.rulesAs("eve", 0, true, "mock:c1097", "mock:c1098"))
+	requireShare(t, s.rulesAs("eve", 0, true, "mock:c1099"), "rules-above")
 }

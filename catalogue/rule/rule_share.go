@@ -112,16 +112,21 @@ func checkAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref, scopes
 	if len(refs) == 0 {
 		return nil
 	}
-	census, err := share.NewCensus(tx, holder, func(ref kv.Ref, id uint32) (own, read int, err error) {
+	census, err := share.NewCensus(tx, holder, func(ref kv.Ref, id uint32, mostOthers int) (own, others int, err error) {
 		for r, err := range OfDID(tx, ref) {
 			if err != nil {
 				return 0, 0, err
 			}
-			if read++; r.Account == id && !r.Ending {
+			switch {
+			case r.Account == id && !r.Ending:
 				own++
+			case r.Account != id:
+				if others++; others > mostOthers {
+					return own, others, nil
+				}
 			}
 		}
-		return own, read, nil
+		return own, others, nil
 	})
 	if err != nil || census == nil {
 		return err

@@ -15,9 +15,6 @@ const (
 	// maxRead is the maximum number of collections and rules of other accounts that one census reads. maxSteps limits
 	// its visits to collections that it has already read. A census that reaches one of these is incomplete.
 	maxRead, maxSteps = 100_000, 2_000_000
-	// maxForeign is how many collections and rules of other accounts a census loads above files, and above collections.
-	// Beyond that, it loads only collections in scopes of the account. Else a crowd would slow down the account's writes.
-	maxForeign = 1000
 	// maxFiles is the maximum number of files that a census visits below the given DIDs. Of collections, it
 	// visits half a share.
 	maxFiles = 2000
@@ -33,20 +30,21 @@ type Census struct {
 	holder                     *account.Account
 	rulesOn                    RuleCounter
 	mostRules, mostCollections int
-	usedScopes, ownedScopes    map[uint32]bool
+	// usedScopes are those to which the command attaches, ownedScopes caches ownsScope, and workScopes are those in
+	// which the census has met a collection of the account.
+	usedScopes, ownedScopes, workScopes map[uint32]bool
 
-	nodes         map[kv.Ref]*node
-	next, reached []*node // memory for count
-	round         int
-	read, steps   int
-	below         map[command.DIDType]int // how many more children of containers and of datasets it may visit
-	// aboveFiles and aboveCollections count towards maxForeign. skipped is set once a collection has one above it that was not loaded.
-	aboveFiles, aboveCollections int
-	skipped                      bool
+	nodes          map[kv.Ref]*node
+	next, reached  []*node // memory for count
+	round          int
+	read, steps    int
+	foreign, skips int                     // towards maxForeign and maxSkips
+	below          map[command.DIDType]int // how many more children of containers and of datasets it may visit
 }
 
-// RuleCounter returns how many rules an account has on a DID itself, and how many rules it has read.
-type RuleCounter func(ref kv.Ref, account uint32) (own, read int, err error)
+// RuleCounter returns how many rules an account has on a DID itself, and how many other rules it has read. It stops
+// after mostOthers of these.
+type RuleCounter func(ref kv.Ref, account uint32, mostOthers int) (own, others int, err error)
 
 // node is a DID with its parents.
 type node struct {
@@ -55,8 +53,7 @@ type node struct {
 	visited bool            // on the way down
 	kind    command.DIDType // 0 if the DID is gone
 	own     bool
-	rules   int // of the account
-	foreign int // rules of other accounts, and 1 if the DID itself is not own
+	rules   int
 	parents []*node
 	round   int // of the last count that has reached it
 }
@@ -70,7 +67,8 @@ func NewCensus(v changes.Tx, name string, rulesOn RuleCounter) (*Census, error) 
 	if err != nil || !found {
 		return nil, err
 	}
-	c := &Census{tx: v, holder: holder, rulesOn: rulesOn, usedScopes: map[uint32]bool{}, ownedScopes: map[uint32]bool{}, nodes: map[kv.Ref]*node{}}
+	c := &Census{tx: v, holder: holder, rulesOn: rulesOn, nodes: map[kv.Ref]*node{}}
+	c.usedScopes, c.ownedScopes, c.workScopes = map[uint32]bool{}, map[uint32]bool{}, map[uint32]bool{}
 	if c.mostRules, err = RulesAbove.In(v); err != nil {
 		return nil, err
 	}
@@ -100,7 +98,7 @@ func (c *Census) Check(refs []kv.Ref, now int64) error {
 		}
 	}
 	complete, err := c.descend(refs, c.refuse(most, refs[0]) == nil)
-	if err != nil || complete && !c.skipped {
+	if err != nil || complete {
 		return err
 	}
 	if err := c.refuse(all, refs[0]); err != nil {
@@ -204,7 +202,7 @@ func (c *Census) count(from ...*node) (t tally, err error) {
 		for c.next = append(c.next[:0], start); len(c.next) > 0 && c.read < maxRead && t.rules <= c.mostRules && t.collections <= c.mostCollections; {
 			n := c.next[len(c.next)-1]
 			c.next = c.next[:len(c.next)-1]
-			if err := c.climb(start, n); err != nil {
+			if err := c.load(n); err != nil {
 				return t, err
 			}
 			if t.rules += n.rules; n.own && n != start {
@@ -252,27 +250,6 @@ func (c *Census) node(ref kv.Ref) *node {
 	return n
 }
 
-// climb loads a DID that a count has reached from its start. Once maxForeign is used up, a collection outside the scopes
-// of the account stays unloaded, and counts as nothing.
-func (c *Census) climb(start, n *node) error {
-	if n == start || n.loaded {
-		return c.load(n)
-	}
-	foreign := &c.aboveCollections
-	if start.kind == command.TypeFile {
-		foreign = &c.aboveFiles
-	}
-	if *foreign >= maxForeign && !c.usedScopes[n.ref.Scope] {
-		if owned, err := c.ownsScope(n.ref.Scope); err != nil || !owned {
-			c.skipped = c.skipped || start.kind != command.TypeFile
-			return err
-		}
-	}
-	err := c.load(n)
-	*foreign += n.foreign
-	return err
-}
-
 func (c *Census) load(n *node) error {
 	if n.loaded {
 		return nil
@@ -286,23 +263,15 @@ func (c *Census) load(n *node) error {
 	if n.own, err = c.owns(n.ref, d); err != nil {
 		return err
 	}
-	if !n.own {
-		n.foreign++
+	if n.own && n.kind != command.TypeFile {
+		c.workScopes[n.ref.Scope] = true
 	}
 	if d.Ruled {
-		own, read, err := c.rulesOn(n.ref, c.holder.ID)
-		if err != nil {
+		if err := c.loadRules(n); err != nil {
 			return err
 		}
-		n.rules, n.foreign, c.read = own, n.foreign+read-own, c.read+read-own
 	}
-	return did.ScanParentRefs(c.tx, n.ref, d, func(parent kv.Ref) (bool, error) {
-		above := c.node(parent)
-		if n.parents = append(n.parents, above); !above.own { // the account's own filler must not end the census
-			c.read++
-		}
-		return c.read < maxRead, nil
-	})
+	return c.loadParents(n, d)
 }
 
 // owns reports whether a DID counts for the account. The DIDs of others in its scope count too, because it can fill
@@ -315,17 +284,4 @@ func (c *Census) owns(ref kv.Ref, d *did.DID) (bool, error) {
 		return false, nil
 	}
 	return c.ownsScope(ref.Scope)
-}
-
-func (c *Census) ownsScope(id uint32) (bool, error) {
-	if owned, known := c.ownedScopes[id]; known {
-		return owned, nil
-	}
-	name, err := kv.ScopeName(c.tx, id)
-	if err != nil {
-		return false, err
-	}
-	scope, err := account.GetScope(c.tx, name)
-	c.ownedScopes[id] = err == nil && scope.Account == c.holder.Name
-	return c.ownedScopes[id], err
 }

@@ -1,0 +1,91 @@
+package share
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// Any account can put collections and rules above the DIDs of another. A census passes over most of such a crowd, which
+// would otherwise slow down that account's writes, and leave the census incomplete. The price is that it misses the account's
+// own rules and collections behind the crowd. These stay within the share for each collection of the crowd.
+const (
+	// maxForeign is how many rules of other accounts, and collections in their scopes, one census reads.
+	maxForeign = 1000
+	// leastForeignRules is how many rules of other accounts it still reads on each DID after that.
+	leastForeignRules = 4
+	// maxSkips is how often it then passes over a scope among the parents of a DID. After that, it stops at the first such scope.
+	maxSkips = 10_000
+)
+
+// loadRules counts the account's rules on a DID.
+func (c *Census) loadRules(n *node) error {
+	own, foreign, err := c.rulesOn(n.ref, c.holder.ID, max(maxForeign-c.foreign, leastForeignRules))
+	n.rules, c.foreign, c.read = own, c.foreign+foreign, c.read+foreign
+	return err
+}
+
+// loadParents finds the parents of a DID. They are stored in the order of their scopes, so it can skip a whole scope.
+func (c *Census) loadParents(n *node, d *did.DID) error {
+	if len(d.Home) > 0 {
+		home, err := kv.ParseRef(d.Home)
+		if err == nil {
+			_, err = c.addParent(n, home)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	prefix := did.ParentsPrefix(n.ref)
+	for from := prefix; from != nil; {
+		low := from
+		from = nil
+		err := c.tx.Scan(low, kv.PrefixEnd(prefix), func(key, _ []byte) (bool, error) {
+			parent, err := kv.ParseRef(key[len(prefix):])
+			if err != nil {
+				return false, err
+			}
+			added, err := c.addParent(n, parent)
+			if !added && c.skips < maxSkips {
+				c.skips++
+				from = kv.AppendID(did.ParentsPrefix(n.ref), parent.Scope+1)
+			}
+			return added && c.read < maxRead, err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addParent adds a parent to a node, unless the parent is in a foreign scope and maxForeign is used up.
+func (c *Census) addParent(n *node, parent kv.Ref) (added bool, err error) {
+	if c.nodes[parent] == nil && !c.usedScopes[parent.Scope] && !c.workScopes[parent.Scope] {
+		owned, err := c.ownsScope(parent.Scope)
+		if err != nil || !owned && c.foreign >= maxForeign {
+			return false, err
+		}
+		if !owned {
+			c.foreign++
+		}
+	}
+	above := c.node(parent)
+	if n.parents = append(n.parents, above); !above.own { // the account's own filler must not end the census
+		c.read++
+	}
+	return true, nil
+}
+
+func (c *Census) ownsScope(id uint32) (bool, error) {
+	if owned, known := c.ownedScopes[id]; known {
+		return owned, nil
+	}
+	name, err := kv.ScopeName(c.tx, id)
+	if err != nil {
+		return false, err
+	}
+	scope, err := account.GetScope(c.tx, name)
+	c.ownedScopes[id] = err == nil && scope.Account == c.holder.Name
+	return c.ownedScopes[id], err
+}

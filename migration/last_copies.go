@@ -52,7 +52,7 @@ func (r *run) interpret(files []client.DIDName, all replicasByFile) {
 // spareLast marks the replicas of a file that movers would not delete, whatever their tombstones say, because the file has no good
 // copy that stays. Rucio's reaper has no such rule.
 func (r *run) spareLast(file client.DIDName, replicas map[string]replica) {
-	wanted, stored := r.guard != nil && len(r.guard.unmet[file]) > 0, false
+	wanted, stored := r.guard != nil && len(r.guard.unmet[file]) > 0, 0
 	var lastGood, lastOther time.Time // the latest tombstones that are still to come
 	for rse, one := range replicas {
 		kept, good := one.tombstone == "", r.isGood(spot{file, rse}, one)
@@ -64,12 +64,14 @@ func (r *run) spareLast(file client.DIDName, replicas map[string]replica) {
 		default:
 			lastOther = later(lastOther, one.keptUntil())
 		}
-		wanted, stored = wanted || kept, stored || one.isThere()
+		if wanted = wanted || kept; one.isThere() {
+			stored++
+		}
 	}
-	wanted = wanted || lastOther.After(lastGood)
+	wanted = wanted || stored > 1 && lastOther.After(lastGood)
 	for rse, one := range replicas {
 		mayBeGood := one.state == stateBad || one.state == stateUnavailable && one.tombstone == ""
-		if one.isThere() && wanted && one.tombstone != "" || mayBeGood && !stored {
+		if one.isThere() && wanted && one.tombstone != "" || mayBeGood && stored == 0 {
 			one.last, one.tombstone = true, ""
 			replicas[rse] = one
 		}

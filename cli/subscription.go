@@ -27,7 +27,7 @@ type subscriptionListCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
 	Owner   string `env:"-" help:"Only subscriptions of this account." placeholder:"ACCOUNT" predictor:"account"`
-	State   upper  `env:"-" placeholder:"STATE" enum:"ACTIVE,UPDATED,INACTIVE," default:"" help:"Only subscriptions in this state: ACTIVE, UPDATED or INACTIVE."`
+	State   upper  `env:"-" placeholder:"STATE" enum:"ACTIVE,UPDATED,INACTIVE,BROKEN," default:"" help:"Only subscriptions in this state: ACTIVE, UPDATED, INACTIVE or BROKEN."`
 }
 
 // Run lists them.

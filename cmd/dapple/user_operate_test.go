@@ -148,6 +148,7 @@ func TestSubscriptionCommands(t *testing.T) {
 
 	u.prints("subscription end raw")
 	require.Empty(t, u.prints("subscription list --state active"))
+	require.Empty(t, u.prints("subscription list --state broken"))
 	require.Equal(t, "raw=INACTIVE\n", u.prints("subscription list --owner root -o {{.name}}={{.state}}"))
 	u.fails(cli.ExitUsage, "nothing to change", "subscription update raw")
 	u.fails(cli.ExitUsage, "this is not JSON", "subscription update raw --filter {")

@@ -779,10 +779,10 @@ def CredentialClient_get_signed_url(s):
         s.c.get_signed_url(s.rse, "s3", "read", "https://storage.example/other/x")
 
 
-QOS = "QoS policies say nothing about where copies are"
-CONVENTIONS = "the name schema of the cluster says which names are valid; metadata take any value"
-OPEN_DATA = "Dapple publishes nothing"
-EXCEPTIONS = "DIDs have lifetimes of their own, and no policy ends them"
+QOS = "Dapple has no quality-of-service policies, because they do not affect where replicas are stored"
+CONVENTIONS = "Dapple has no metadata conventions: the name schema checks names, and a metadata key accepts any value"
+OPEN_DATA = "Dapple does not publish datasets as open data"
+EXCEPTIONS = "Dapple has no lifetime policy to make exceptions from: each DID has its own lifetime"
 UNSUPPORTED = {
     "LifetimeClient_add_exception": EXCEPTIONS,
     "LifetimeClient_list_exceptions": EXCEPTIONS,
@@ -802,5 +802,5 @@ UNSUPPORTED = {
     "RSEClient_add_qos_policy": QOS,
     "RSEClient_delete_qos_policy": QOS,
     "RSEClient_list_qos_policies": QOS,
-    "RuleClient_reduce_replication_rule": "the client takes the 201 of Rucio's own server for an error; the rule is reduced",
+    "RuleClient_reduce_replication_rule": "the rule is reduced, but the client reports the status 201 as an error, as it does with Rucio's server",
 }

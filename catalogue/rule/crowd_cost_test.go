@@ -159,3 +159,29 @@ func TestOwnCollectionsInASharedScopeAreNoCrowd(t *testing.T) {
 	require.NoError(t, s.rulesAs("eve", 0, true, "mock:c1097", "mock:c1098"))
 	requireShare(t, s.rulesAs("eve", 0, true, "mock:c1099"), "rules-above")
 }
+
+// Each container in mock is above the dataset through one in ann's scope. The request begins with a crowded file.
+func TestCrowdedDIDDoesNotHideASharedScope(t *testing.T) {
+	s := newSharedStore(t, kv.Level10)
+	done(s, account.AddScope, &command.AddScope{Name: "mock", Account: "root"})
+	s.files("ONE", "crowded")
+	s.dataset("d")
+	_, err := s.holders(command.TypeDataset, "d", 1100, "crowded")
+	require.NoError(t, err)
+	s.setShare("rules-above", 2)
+	attach := func(name string) error {
+		inner := &command.NewCollection{Scope: "ann", Name: name, Type: uint32(command.TypeContainer)}
+		outer := &command.NewCollection{Scope: "mock", Name: name, Type: uint32(command.TypeContainer)}
+		outer.Children = []*command.Child{{File: &command.NewFile{Scope: "ann", Name: name}}}
+		files := &command.NewCollection{Scope: "ann", Name: name + ".files", Type: uint32(command.TypeDataset)}
+		require.NoError(t, tryAs(s, "ann", catalogue.AddDIDs, &command.AddDIDs{Bulk: true, Dids: []*command.NewCollection{inner, outer, files}}))
+		require.NoError(t, s.rulesAs("ann", 0, true, "mock:"+name))
+		return tryAs(s, "ann", catalogue.AttachDIDs, &command.AttachDIDs{Attachments: []*command.Attachment{
+			{Scope: "ann", Name: name + ".files", Children: []*command.Child{{File: &command.NewFile{Scope: "s", Name: "crowded"}}}},
+			{Scope: "ann", Name: name, Children: []*command.Child{{File: &command.NewFile{Scope: "s", Name: "d"}}}},
+		}})
+	}
+	require.NoError(t, attach("a"))
+	require.NoError(t, attach("b"))
+	requireShare(t, attach("c"), "rules-above")
+}

@@ -34,12 +34,12 @@ type Census struct {
 	// which the census has met a collection of the account.
 	usedScopes, ownedScopes, workScopes map[uint32]bool
 
-	nodes          map[kv.Ref]*node
-	next, reached  []*node // memory for count
-	round          int
-	read, steps    int
-	foreign, skips int                     // towards maxForeign and maxSkips
-	below          map[command.DIDType]int // how many more children of containers and of datasets it may visit
+	nodes         map[kv.Ref]*node
+	next, reached []*node // memory for count
+	round         int
+	read, steps   int
+	foreign       int                     // towards maxForeign
+	below         map[command.DIDType]int // how many more children of containers and of datasets it may visit
 }
 
 // RuleCounter returns how many rules an account has on a DID itself, and how many other rules it has read. It stops

@@ -14,8 +14,8 @@ const (
 	maxForeign = 1000
 	// leastForeignRules is how many rules of other accounts it still reads on each DID after that.
 	leastForeignRules = 4
-	// maxSkips is how often it then passes over a scope among the parents of a DID. After that, it stops at the first such scope.
-	maxSkips = 10_000
+	// skipCost is what it counts towards maxRead to pass over a scope among the parents of a DID.
+	skipCost = 4
 )
 
 // loadRules counts the account's rules on a DID.
@@ -46,8 +46,7 @@ func (c *Census) loadParents(n *node, d *did.DID) error {
 				return false, err
 			}
 			added, err := c.addParent(n, parent)
-			if !added && c.skips < maxSkips {
-				c.skips++
+			if !added && c.read < maxRead {
 				from = kv.AppendID(did.ParentsPrefix(n.ref), parent.Scope+1)
 			}
 			return added && c.read < maxRead, err
@@ -59,22 +58,36 @@ func (c *Census) loadParents(n *node, d *did.DID) error {
 	return nil
 }
 
-// addParent adds a parent to a node, unless the parent is in a foreign scope and maxForeign is used up.
+// addParent adds a parent to a node, unless the census skips it.
 func (c *Census) addParent(n *node, parent kv.Ref) (added bool, err error) {
-	if c.nodes[parent] == nil && !c.usedScopes[parent.Scope] && !c.workScopes[parent.Scope] {
-		owned, err := c.ownsScope(parent.Scope)
-		if err != nil || !owned && c.foreign >= maxForeign {
-			return false, err
-		}
-		if !owned {
-			c.foreign++
-		}
+	if skip, err := c.skips(parent); err != nil || skip {
+		return false, err
 	}
 	above := c.node(parent)
 	if n.parents = append(n.parents, above); !above.own { // the account's own filler must not end the census
 		c.read++
 	}
 	return true, nil
+}
+
+// skips reports whether a parent begins a crowd: maxForeign is used up, and neither the parent nor its scope concerns the account.
+func (c *Census) skips(parent kv.Ref) (bool, error) {
+	if c.nodes[parent] != nil || c.usedScopes[parent.Scope] || c.workScopes[parent.Scope] {
+		return false, nil
+	}
+	if owned, err := c.ownsScope(parent.Scope); err != nil || owned {
+		return false, err
+	}
+	if c.foreign++; c.foreign <= maxForeign {
+		return false, nil
+	}
+	c.read += skipCost
+	d, found, err := did.Load(c.tx, parent)
+	if err != nil || !found {
+		return false, err
+	}
+	c.workScopes[parent.Scope] = d.Account == c.holder.ID
+	return !c.workScopes[parent.Scope], nil
 }
 
 func (c *Census) ownsScope(id uint32) (bool, error) {

@@ -18,7 +18,7 @@ type ruleAddCmd struct {
 	Owner       string   `env:"-" help:"Account whose rule it is, and whose limits it uses; by default yours." placeholder:"ACCOUNT" predictor:"account"`
 	Lifetime    Duration `env:"-" help:"How long to keep the copies; by default until the rule is deleted." placeholder:"30d"`
 	Grouping    upper    `env:"-" placeholder:"GROUPING" enum:"ALL,DATASET,NONE," default:"" help:"What must be together at the same RSEs: ALL, DATASET or NONE."`
-	Activity    string   `env:"-" help:"What the copies are for; it decides on their priority." placeholder:"NAME"`
+	Activity    string   `env:"-" help:"The purpose of the copies. Movers share their transfers between activities." placeholder:"NAME"`
 	Comment     string   `env:"-" help:"Why the rule is needed." placeholder:"TEXT"`
 	AskApproval bool     `env:"-" help:"Let the rule wait until an admin approves it."`
 	Notify      upper    `env:"-" placeholder:"Y" enum:"Y,C,P,N," default:"" help:"Tell the owner when all copies are there: Y, or C for once the dataset is closed too."`

@@ -25,7 +25,7 @@ type accountCmd struct {
 	Delete         accountDeleteCmd   `cmd:"" help:"Delete an account. It can no longer log in; its data and rules stay."`
 	Identity       accountIdentityCmd `cmd:"" help:"Show or change who can log in to an account."`
 	Quota          accountQuotaCmd    `cmd:"" help:"Show or change how much the rules of an account may use at RSEs."`
-	AddMover       addMoverCmd        `cmd:"" help:"Add an account with a login that may run a mover at some RSEs, and has no power at others."`
+	AddMover       addMoverCmd        `cmd:"" help:"Add an account and its login for a mover, with mover permissions at the given RSEs only."`
 	AddIdentity    addIdentityCmd     `cmd:"" help:"Let someone log in to an account: with a password, a certificate or an OpenID Connect token."`
 	DeleteIdentity deleteIdentityCmd  `cmd:"" help:"Stop someone from logging in to an account."`
 	Limit          accountLimitCmd    `cmd:"" help:"Limit how much the rules of an account may use at an RSE."`
@@ -36,7 +36,7 @@ type accountCmd struct {
 type accountListCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
-	Limit   int `env:"-" help:"Largest number of lines." placeholder:"N"`
+	Limit   int `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // Run lists the active accounts.
@@ -155,7 +155,7 @@ type addMoverCmd struct {
 	Type            string `env:"-" default:"USERPASS" enum:"USERPASS,X509,OIDC" help:"How the mover logs in: USERPASS, X509 or OIDC."`
 	Identity        string `env:"-" help:"User name, by default that of the account; or the subject of the certificate or token."`
 	NewPasswordFile string `env:"-" help:"File with the mover's password; by default the command makes one and prints it." placeholder:"FILE"`
-	Existing        bool   `env:"-" help:"Add RSEs to an account that exists. It gets a login only if it has none, or if you name one."`
+	Existing        bool   `env:"-" help:"Add RSEs to an existing account. A login is added only if the account has none, or with --identity or --new-password-file."`
 	Name            string `arg:"" name:"account" help:"Name of the new account."`
 	RSEs            string `arg:"" name:"rses" help:"RSE expression, such as site=NORTH. It is evaluated once, now."`
 }
@@ -201,7 +201,7 @@ type accountMayCmd struct {
 	Format  `embed:""`
 	Name    string   `arg:"" name:"account" help:"The account." predictor:"account"`
 	Action  string   `arg:"" help:"The action, such as add_replicas."`
-	Objects []string `arg:"" optional:"" name:"object" help:"What it is about: an account, an RSE, and a scope or SCOPE:NAME, as far as the action has them."`
+	Objects []string `arg:"" optional:"" name:"object" help:"Objects of the action: an account, an RSE, and a scope or SCOPE:NAME. Give those that apply to the action."`
 }
 
 // Run prints the answer with its reason.
@@ -223,7 +223,7 @@ type accountLimitCmd struct {
 	Session `embed:""`
 	Name    string   `arg:"" name:"account" help:"The account." predictor:"account"`
 	RSE     string   `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
-	Bytes   []string `arg:"" help:"Size such as 20TB, unlimited, or none to take the limit away: without one, the account can have no rules there."`
+	Bytes   []string `arg:"" help:"A size such as 20TB, or unlimited. none deletes the quota, so that the account can have no rules at the RSE."`
 }
 
 // Run sets or deletes the limit.

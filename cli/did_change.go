@@ -10,7 +10,7 @@ import (
 
 type didAddCmd struct {
 	Session   `embed:""`
-	Type      string    `env:"-" default:"dataset" enum:"dataset,container" help:"dataset, for files, or container, for datasets and containers."`
+	Type      string    `env:"-" default:"dataset" enum:"dataset,container" help:"dataset or container. A dataset holds files; a container holds datasets and containers."`
 	Lifetime  Duration  `env:"-" help:"Delete it after this time." placeholder:"30d"`
 	Monotonic bool      `env:"-" help:"Refuse to detach anything from it."`
 	DID       didName   `arg:"" name:"scope:name" help:"Name of the dataset or container."`

@@ -99,7 +99,7 @@ func (c *didShowCmd) completeness(ctx context.Context, s *Streams, api *client.C
 
 // factsFlag asks for the lines that piped output lacks, because scripts read those of earlier releases.
 type factsFlag struct {
-	Verification bool `env:"-" help:"Show when replicas were last verified, also in JSON and piped output, however long the count takes."`
+	Verification bool `env:"-" help:"Show when replicas were last verified, even in JSON or piped output, and even if counting them is slow."`
 }
 
 // read fills the facts about an RSE or a DID if the output may have them, and returns their lines.

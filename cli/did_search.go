@@ -19,10 +19,10 @@ type didListCmd struct {
 	Session   `embed:""`
 	Format    `embed:""`
 	Type      string   `env:"-" default:"all" enum:"all,collection,dataset,container,file" help:"all, collection, dataset, container or file."`
-	Where     []string `env:"-" sep:"none" help:"Condition on the metadata, such as run_number=7, 'events>=1000' or project=None for no value. All must hold." placeholder:"KEY=VALUE"`
-	UnreadFor Duration `env:"-" help:"Only what is older than this and was not read since." placeholder:"365d"`
-	Sort      string   `env:"-" default:"name" enum:"name,size" help:"name, or size for the largest first, 100 lines unless --limit says otherwise."`
-	Limit     int      `env:"-" help:"Largest number of lines." placeholder:"N"`
+	Where     []string `env:"-" sep:"none" help:"Condition on the metadata, such as run_number=7, 'events>=1000' or project=None for no value. A DID must meet all conditions." placeholder:"KEY=VALUE"`
+	UnreadFor Duration `env:"-" help:"Only DIDs that are older than this and have not been read within this time." placeholder:"365d"`
+	Sort      string   `env:"-" default:"name" enum:"name,size" help:"Sort by name or size. size lists the 100 largest DIDs first, or as many as --limit sets."`
+	Limit     int      `env:"-" help:"Maximum number of lines." placeholder:"N"`
 	Names     string   `arg:"" optional:"" name:"scope[:pattern]" help:"Scope, or SCOPE:PATTERN, where * stands for any text in both. Without it, the scopes are listed." predictor:"scope"`
 }
 

@@ -18,12 +18,12 @@ type loginCmd struct {
 	Session   `embed:""`
 	Cert      string `env:"-" help:"Log in with this client certificate instead of a password (PEM)." placeholder:"FILE"`
 	Key       string `env:"-" help:"Key of the client certificate; in the same file by default." placeholder:"FILE"`
-	TokenFile string `env:"-" help:"Save the token in this file, for example one of an OpenID Connect issuer." placeholder:"FILE"`
+	TokenFile string `env:"-" help:"Log in with the token that this file contains, such as one from an OpenID Connect issuer." placeholder:"FILE"`
 }
 
 // Help explains the flags that most commands have.
 func (loginCmd) Help() string {
-	return `The flags under "Nodes and login" also work with each command that asks a cluster. They win over the saved login, and over variables such as DAPPLE_URL.`
+	return `The flags under "Nodes and login" also work with each command that connects to a cluster. They override the saved login and variables such as DAPPLE_URL.`
 }
 
 // Run logs in and makes the context the current one. The password is not kept.

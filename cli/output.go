@@ -61,7 +61,7 @@ func (f *Format) ForPrograms() bool { return f.JSON || f.Output != "" }
 // Result gives --json to a command that prints sentences. It has no variable, because a script that has set
 // DAPPLE_JSON for other commands reads these sentences.
 type Result struct {
-	JSON bool `name:"json" env:"-" help:"Print the result as one JSON object, and the text for people on standard error."`
+	JSON bool `name:"json" env:"-" help:"Print the result as one JSON object, and send the usual messages to standard error."`
 	out  io.Writer
 }
 

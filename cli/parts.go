@@ -19,10 +19,10 @@ type rseProtocolCmd struct {
 	Read    *int   `env:"-" name:"read-priority" help:"Priority for reading: 1 is tried first, 0 is off." placeholder:"N"`
 	Write   *int   `env:"-" name:"write-priority" help:"Priority for writing." placeholder:"N"`
 	Remove  *int   `env:"-" name:"delete-priority" help:"Priority for deleting." placeholder:"N"`
-	Only    upper  `env:"-" enum:"LAN,WAN," default:"" help:"Change the priorities only within the site (LAN) or only from elsewhere (WAN)." placeholder:"DOMAIN"`
+	Only    upper  `env:"-" enum:"LAN,WAN," default:"" help:"Change the priorities only for access from the RSE's site (LAN), or only from elsewhere (WAN)." placeholder:"DOMAIN"`
 	Impl    string `env:"-" help:"The Python class with which Rucio's clients use the protocol." placeholder:"CLASS"`
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
-	Address string `arg:"" optional:"" help:"SCHEME://HOST:PORT/PREFIX to add or change; without it and --delete, the protocols are shown."`
+	Address string `arg:"" optional:"" help:"SCHEME://HOST:PORT/PREFIX to add or change. If you give neither this nor --delete, the command shows the protocols."`
 }
 
 // Run shows the protocols, or changes one.
@@ -44,11 +44,11 @@ type accountIdentityCmd struct {
 	Session         `embed:""`
 	Format          `embed:""`
 	Delete          string `env:"-" help:"Identity to delete." placeholder:"IDENTITY"`
-	Type            upper  `env:"-" default:"" enum:"USERPASS,X509,OIDC," help:"USERPASS for a user name with a password, X509 for the subject of a certificate, or OIDC. By default, USERPASS is added or deleted, and all are shown." placeholder:"TYPE"`
+	Type            upper  `env:"-" default:"" enum:"USERPASS,X509,OIDC," help:"USERPASS for a user name with a password, X509 for the subject of a certificate, or OIDC. By default, the command adds or deletes USERPASS, and lists all types." placeholder:"TYPE"`
 	Email           string `env:"-" help:"Address of the person." placeholder:"ADDRESS"`
 	NewPasswordFile string `env:"-" help:"File with the new password; by default the command asks on the terminal." placeholder:"FILE"`
 	Name            string `arg:"" name:"account" help:"The account." predictor:"account"`
-	Identity        string `arg:"" optional:"" help:"User name or subject to add; without it and --delete, the identities are shown."`
+	Identity        string `arg:"" optional:"" help:"User name or subject to add. If you give neither this nor --delete, the command shows the identities."`
 }
 
 // Run shows the identities, or adds or deletes one.
@@ -85,7 +85,7 @@ type accountQuotaCmd struct {
 	Format  `embed:""`
 	Delete  []string `env:"-" help:"RSEs whose quota to delete. Without a quota, the account can have no rules there." placeholder:"RSE"`
 	Name    string   `arg:"" name:"account" help:"The account." predictor:"account"`
-	Set     []string `arg:"" optional:"" name:"rse=bytes" help:"What to set, such as DISK=20TB or DISK=unlimited; without it and --delete, the quotas are shown."`
+	Set     []string `arg:"" optional:"" name:"rse=bytes" help:"Quotas to set, such as DISK=20TB or DISK=unlimited. If you give neither this nor --delete, the command shows the quotas."`
 }
 
 // Run shows the quotas, or changes some.

@@ -244,7 +244,7 @@ func (r *reportDatasetsCmd) Run(ctx context.Context, s *Streams) error {
 type reportSpaceCmd struct {
 	Session      `embed:""`
 	reportFormat `embed:""`
-	By           string `env:"-" default:"project" help:"Key of the metadata, or scope or account. Times are summed up by month." placeholder:"KEY"`
+	By           string `env:"-" default:"project" help:"Group by this metadata key, or by scope or account. Timestamps are grouped by month." placeholder:"KEY"`
 	Scope        string `env:"-" help:"Only datasets of this scope." placeholder:"SCOPE" predictor:"scope"`
 	Limit        int    `env:"-" default:"1000" help:"Maximum number of lines." placeholder:"N"`
 }

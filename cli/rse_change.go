@@ -24,12 +24,12 @@ import (
 type rseAddCmd struct {
 	Session          `embed:""`
 	Type             string   `env:"-" default:"DISK" enum:"DISK,TAPE" help:"DISK or TAPE."`
-	NonDeterministic bool     `env:"-" help:"Files keep the path with which they are registered. Otherwise it follows from their name."`
+	NonDeterministic bool     `env:"-" help:"Files keep the path with which they are registered. By default, the path is computed from the file's name."`
 	Volatile         bool     `env:"-" help:"The RSE may delete files by itself, as a cache does."`
 	Protocol         []string `env:"-" sep:"none" help:"Where clients reach the RSE. Without it, files there have no PFN." placeholder:"SCHEME://HOST:PORT/PREFIX"`
 	JSON             bool     `name:"json" env:"-" help:"Print the RSE as JSON."`
 	RSE              string   `arg:"" name:"rse" help:"Name of the new RSE."`
-	Location         *string  `arg:"" optional:"" name:"path-or-url" help:"A local folder or the URL of a server. Copies there get the path SCOPE/NAME, and you get a quota."`
+	Location         *string  `arg:"" optional:"" name:"path-or-url" help:"A local folder or the URL of a server. Copies there get the path SCOPE/NAME, and your account gets an unlimited quota at the RSE."`
 }
 
 // Run adds the RSE and then its protocols.
@@ -117,7 +117,7 @@ type rseAttributeCmd struct {
 	Format  `embed:""`
 	Delete  []string  `env:"-" help:"Keys to delete." placeholder:"KEY"`
 	RSE     string    `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
-	Set     []setting `arg:"" optional:"" name:"key=value" help:"What to set; without it and --delete, the attributes are shown."`
+	Set     []setting `arg:"" optional:"" name:"key=value" help:"Attributes to set. If you give neither this nor --delete, the command shows the attributes."`
 }
 
 // Run changes the attributes, or shows them.
@@ -174,7 +174,7 @@ type rseLimitCmd struct {
 	Format  `embed:""`
 	Delete  []string    `env:"-" help:"Names of limits to delete." placeholder:"NAME"`
 	RSE     string      `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
-	Set     []sizeLimit `arg:"" optional:"" name:"name=bytes" help:"What to set, such as MinFreeSpace=10TB; without it and --delete, the limits are shown."`
+	Set     []sizeLimit `arg:"" optional:"" name:"name=bytes" help:"Limits to set, such as MinFreeSpace=10TB. If you give neither this nor --delete, the command shows the limits."`
 }
 
 // sizeLimit is an argument NAME=BYTES.
@@ -231,7 +231,7 @@ type rseImportCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
 	DryRun  bool   `env:"-" help:"Show what would change, and change nothing."`
-	File    string `arg:"" help:"Document of dapple rse export or rucio-admin data export; - is the standard input."`
+	File    string `arg:"" help:"File written by dapple rse export or rucio-admin data export; - is the standard input."`
 }
 
 // Run imports the document, or shows what it would change.

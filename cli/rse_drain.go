@@ -22,9 +22,9 @@ import (
 type rseDrainCmd struct {
 	Session  `embed:""`
 	Format   `embed:""`
-	To       string   `env:"-" help:"Where copies may go if their rule allows too few other RSEs." placeholder:"EXPRESSION" predictor:"rse"`
-	Rate     int64    `env:"-" help:"Let at most this many files per hour begin to move; by default, only the copies under way are limited." placeholder:"FILES"`
-	Interval Duration `env:"-" default:"30s" help:"How often to look what has been copied."`
+	To       string   `env:"-" help:"RSEs to move copies to if their rule's own expression matches too few other RSEs." placeholder:"EXPRESSION" predictor:"rse"`
+	Rate     int64    `env:"-" help:"Start moving at most this many files per hour. By default, only the number of files in transit is limited." placeholder:"FILES"`
+	Interval Duration `env:"-" default:"30s" help:"How often to check the progress of the copies."`
 	DryRun   bool     `env:"-" help:"Only show which rules would move where, and which cannot."`
 	RSE      string   `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }

@@ -30,7 +30,7 @@ type rseCmd struct {
 	Limit     rseLimitCmd     `cmd:"" help:"Show or change the limits of an RSE, such as MinFreeSpace."`
 	Distance  rseDistanceCmd  `cmd:"" help:"Show or change how far it is from one RSE to another."`
 	Transfers rseTransfersCmd `cmd:"" help:"Show or change how many copies may run at a time, and how fast."`
-	Shares    rseSharesCmd    `cmd:"" help:"Show or change which part of the copies each activity gets."`
+	Shares    rseSharesCmd    `cmd:"" help:"Show or change the share of transfers that each activity gets."`
 	Drain     rseDrainCmd     `cmd:"" help:"Move the rules off an RSE, so that it may be switched off."`
 
 	Protocols      rseProtocolsCmd      `cmd:"" help:"List the protocols of an RSE with their priorities."`
@@ -38,7 +38,7 @@ type rseCmd struct {
 	DeleteProtocol rseDeleteProtocolCmd `cmd:"" help:"Delete a protocol of an RSE."`
 
 	Export rseExportCmd `cmd:"" help:"Print all RSEs with their settings and distances as one JSON document."`
-	Import rseImportCmd `cmd:"" help:"Add and change the RSEs, distances and accounts of a document. Nothing is deleted."`
+	Import rseImportCmd `cmd:"" help:"Add and update RSEs, distances and accounts from an exported document. Nothing is deleted."`
 
 	Quarantined rseQuarantinedCmd `cmd:"" help:"List the files at an RSE that are quarantined, because the catalogue does not know them."`
 	Release     rseReleaseCmd     `cmd:"" help:"Release files from quarantine. They stay at the RSE."`

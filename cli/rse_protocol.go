@@ -48,7 +48,7 @@ type rseSetProtocolCmd struct {
 	Read    *int   `env:"-" help:"Priority for reading: 1 is tried first, 0 is off." placeholder:"N"`
 	Write   *int   `env:"-" help:"Priority for writing." placeholder:"N"`
 	Delete  *int   `env:"-" help:"Priority for deleting." placeholder:"N"`
-	Only    upper  `env:"-" enum:"LAN,WAN," default:"" help:"Change the priorities only within the site (LAN) or only from elsewhere (WAN)." placeholder:"DOMAIN"`
+	Only    upper  `env:"-" enum:"LAN,WAN," default:"" help:"Change the priorities only for access from the RSE's site (LAN), or only from elsewhere (WAN)." placeholder:"DOMAIN"`
 	Impl    string `env:"-" help:"The Python class with which Rucio's clients use the protocol, such as rucio.rse.protocols.webdav.Default. The default for a new protocol is Rucio's class for gfal." placeholder:"CLASS"`
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 	Address string `arg:"" help:"SCHEME://HOST:PORT/PREFIX."`

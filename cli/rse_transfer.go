@@ -84,7 +84,7 @@ type rseTransfersCmd struct {
 	From       bool      `env:"-" help:"Limit copies from these RSEs; by default, copies to them are limited."`
 	Source     string    `env:"-" help:"Limit each link separately. A link leads from one RSE of this expression to one RSE of the argument." placeholder:"EXPRESSION" predictor:"rse"`
 	Delete     bool      `env:"-" help:"Delete the limit."`
-	Expression string    `arg:"" optional:"" help:"RSE expression of the limit; without it, all limits are shown." predictor:"rse"`
+	Expression string    `arg:"" optional:"" help:"RSE expression of the RSEs to limit. Without it, the command shows all limits." predictor:"rse"`
 }
 
 // Run shows limits, or changes one.

@@ -15,14 +15,14 @@ import (
 
 type ruleAddCmd struct {
 	Session     `embed:""`
-	Owner       string   `env:"-" help:"Account whose rule it is, and whose limits it uses; by default yours." placeholder:"ACCOUNT" predictor:"account"`
+	Owner       string   `env:"-" help:"Account that owns the rule, and whose quota the rule uses; by default yours." placeholder:"ACCOUNT" predictor:"account"`
 	Lifetime    Duration `env:"-" help:"How long to keep the copies; by default until the rule is deleted." placeholder:"30d"`
-	Grouping    upper    `env:"-" placeholder:"GROUPING" enum:"ALL,DATASET,NONE," default:"" help:"What must be together at the same RSEs: ALL, DATASET or NONE."`
+	Grouping    upper    `env:"-" placeholder:"GROUPING" enum:"ALL,DATASET,NONE," default:"" help:"Which files must stay together at the same RSEs: ALL, those of each DATASET, or NONE."`
 	Activity    string   `env:"-" help:"The purpose of the copies. Movers share their transfers between activities." placeholder:"NAME"`
 	Comment     string   `env:"-" help:"Why the rule is needed." placeholder:"TEXT"`
 	AskApproval bool     `env:"-" help:"Let the rule wait until an admin approves it."`
-	Notify      upper    `env:"-" placeholder:"Y" enum:"Y,C,P,N," default:"" help:"Tell the owner when all copies are there: Y, or C for once the dataset is closed too."`
-	Wait        bool     `env:"-" help:"Show progress until the copies exist, and make those in your local folders."`
+	Notify      upper    `env:"-" placeholder:"Y" enum:"Y,C,P,N," default:"" help:"Y notifies the owner when all copies exist. C also waits until the dataset is closed."`
+	Wait        bool     `env:"-" help:"Show progress until the copies exist. The command itself makes the copies in your local folders."`
 	Waiting     waiting  `embed:""`
 	DID         didName  `arg:"" name:"scope:name" help:"The file, dataset or container."`
 	Copies      copies   `arg:"" help:"Number of copies of each file."`
@@ -88,7 +88,7 @@ func (a *ruleAddCmd) report(ctx context.Context, s *Streams, api *client.Client,
 // waiting has the flags of the commands that wait for rules.
 type waiting struct {
 	JSON    bool               `name:"json" env:"-" help:"Print the rule as JSON."`
-	Folder  []string           `env:"-" sep:"none" help:"Another folder of this host in which files may be read and written." placeholder:"PATH"`
+	Folder  []string           `env:"-" sep:"none" help:"Local folder to allow for copies, besides those that you named with dapple add or rse add." placeholder:"PATH"`
 	Storage storageflags.Flags `embed:"" prefix:"storage-"`
 }
 
@@ -190,7 +190,7 @@ func (a *ruleApproveCmd) Run(ctx context.Context, s *Streams) error {
 
 type ruleDenyCmd struct {
 	ruleSession `embed:""`
-	Reason      string `env:"-" help:"Why; the rule's history keeps it." placeholder:"TEXT"`
+	Reason      string `env:"-" help:"Reason for the denial, which is kept in the rule's history." placeholder:"TEXT"`
 }
 
 // Run denies it.

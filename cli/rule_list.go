@@ -18,7 +18,7 @@ type ruleCmd struct {
 	Show    ruleShowCmd    `cmd:"" help:"Show a rule, and why it is stuck."`
 	Locks   ruleLocksCmd   `cmd:"" help:"List the replicas that a rule locks or waits for."`
 	Add     ruleAddCmd     `cmd:"" help:"Add a rule that keeps copies of a file, dataset or container."`
-	Wait    ruleWaitCmd    `cmd:"" help:"Show progress until the copies of a rule exist, and make those in your local folders."`
+	Wait    ruleWaitCmd    `cmd:"" help:"Show progress until the copies of a rule exist, and make any that belong in your local folders."`
 	Update  ruleUpdateCmd  `cmd:"" help:"Change a rule."`
 	Move    ruleMoveCmd    `cmd:"" help:"Move the copies of a rule to other RSEs."`
 	Approve ruleApproveCmd `cmd:"" help:"Approve a rule that is waiting for approval."`
@@ -34,7 +34,7 @@ type ruleListCmd struct {
 	Keeps   *didName `env:"-" xor:"did" help:"Only rules that lock this file, including the rules of its datasets." placeholder:"SCOPE:NAME"`
 	RSE     string   `name:"rse" env:"-" help:"Only rules whose copies may be at an RSE of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 	State   upper    `env:"-" placeholder:"STATE" enum:"OK,REPLICATING,STUCK,SUSPENDED,WAITING_APPROVAL,INJECT," default:"" help:"Only rules in this state: OK, REPLICATING, STUCK, SUSPENDED, WAITING_APPROVAL or INJECT."`
-	Why     bool     `env:"-" help:"Add a column that says why rules are stuck. On a terminal, --state STUCK does that too."`
+	Why     bool     `env:"-" help:"Add a column that says why rules are stuck. On a terminal, --state STUCK also adds this column."`
 	Limit   int      `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 

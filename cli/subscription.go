@@ -20,7 +20,7 @@ type subscriptionCmd struct {
 	Add    subscriptionAddCmd    `cmd:"" help:"Add a subscription."`
 	Update subscriptionUpdateCmd `cmd:"" help:"Change a subscription. One that has ended becomes active again."`
 	End    subscriptionEndCmd    `cmd:"" help:"End a subscription. The rules that it has added stay."`
-	Touch  subscriptionTouchCmd  `cmd:"" help:"Compare datasets and containers with all subscriptions again."`
+	Touch  subscriptionTouchCmd  `cmd:"" help:"Match datasets and containers against all subscriptions again."`
 }
 
 type subscriptionListCmd struct {

@@ -35,7 +35,7 @@ type Config struct {
 	HTTPAdvertise    string   `name:"http-advertise" help:"Base URL at which clients reach this node; by default from --http-addr and the host's name."`
 	ClusterAddr      string   `default:":7080" help:"Address to listen on for other nodes."`
 	ClusterAdvertise string   `help:"host:port at which other nodes reach this node; by default from --cluster-addr and the host's name."`
-	BootstrapExpect  int      `help:"Number of nodes that must find each other before they form a new cluster; 0 is all of --join, including this one. Required if --join has a name in DNS."`
+	BootstrapExpect  int      `help:"Number of nodes that must find each other before they form a new cluster; 0 means all nodes in --join, including this node. Required if --join uses dns+ or dnssrv+."`
 	Learner          bool     `help:"Run a read replica: the node joins a cluster, and never votes."`
 	PreferredLeaders []string `name:"preferred-leaders" shared:"" help:"Ids of the nodes that should lead, in any order. The leadership returns to one of them once it has been healthy for 15 s. Set the same value on all nodes." placeholder:"NODE"`
 	Join             []string `help:"Cluster addresses of the nodes to join or to form a cluster with; may include this node's own. dns+HOST:PORT and dnssrv+NAME look them up in DNS." placeholder:"HOST:PORT"`
@@ -47,7 +47,7 @@ type Config struct {
 	TLSKey          string   `name:"cluster-tls-key" help:"Private key of the certificate (PEM)."`
 	TLSCA           string   `name:"cluster-tls-ca" aliases:"cluster-tlsca" env:"DAPPLE_CLUSTER_TLS_CA,DAPPLE_CLUSTER_TLSCA" help:"CA certificates that must have signed the certificates of other nodes (PEM)."`
 	TLSNames        []string `name:"cluster-tls-names" env:"DAPPLE_CLUSTER_TLS_NAMES" help:"Patterns for the names in the nodes' certificates, if they differ from the hosts of the nodes' addresses. * is any text without a dot, {node} the node's id." placeholder:"PATTERN"`
-	ClusterKeyFile  string   `help:"File with the key that all nodes share, made by dapple cluster-key. It may have several, one per line: the node proves the first and accepts all. The node reloads it when it changes." placeholder:"FILE"`
+	ClusterKeyFile  string   `help:"File with the key that all nodes share, made by dapple cluster-key. With several keys, one per line, the node authenticates with the first and accepts any. The node reloads the file when it changes." placeholder:"FILE"`
 	JoinTokenFile   string   `help:"File with the token that lets this node join a cluster, made by dapple join-token. Or set the token in DAPPLE_JOIN_TOKEN." placeholder:"FILE"`
 	ClusterInsecure bool     `help:"Listen for other nodes on any address without a cluster key or certificates. Anyone who reaches the port can read and change everything."`
 
@@ -56,7 +56,7 @@ type Config struct {
 	HTTPClientCA       string      `name:"http-client-ca" help:"CA certificates for the client certificates that may log in (PEM)."`
 	TrustedProxies     []string    `name:"trusted-proxy" shared:"" help:"Addresses or networks of proxies that are trusted to pass on a client's address." placeholder:"CIDR"`
 	CertificateProxies []string    `name:"certificate-proxy" shared:"" help:"Addresses or networks of proxies that check client certificates and set X-Ssl-Client-Verify and X-Ssl-Client-S-Dn on every request. Those headers then log a client in." placeholder:"CIDR"`
-	CORSOrigins        []string    `name:"cors-origins" shared:"" env:"DAPPLE_CORS_ORIGINS" help:"Origins whose pages may read answers in a browser; * is any." placeholder:"SCHEME://HOST"`
+	CORSOrigins        []string    `name:"cors-origins" shared:"" env:"DAPPLE_CORS_ORIGINS" help:"Origins whose web pages may read the API's responses in a browser; * is any." placeholder:"SCHEME://HOST"`
 	HTTP2              bool        `name:"http2" env:"DAPPLE_HTTP2" help:"Serve HTTP/2 over TLS too. It sends header names in lower case."`
 	NetHTTP            bool        `name:"net-http" env:"DAPPLE_NET_HTTP" help:"Answer all requests with Go's net/http. By default, the node answers short HTTP/1.1 requests itself, which takes less processor time."`
 	Auth               auth.Config `embed:""`
@@ -127,9 +127,9 @@ type Tuning struct {
 	LeaderWork    `embed:""`
 
 	SigningKeyAge time.Duration `name:"signing-key-age" shared:"" default:"720h" help:"Age at which the leader replaces the key that signs tokens; 0 disables this. Set the same value on all nodes."`
-	StopDelay     time.Duration `default:"3s" help:"How long a stopping node still answers while /readyz reports that it is not ready, so that load balancers take it out. A second signal ends the wait."`
+	StopDelay     time.Duration `default:"3s" help:"How long a stopping node still answers while /readyz reports that it is not ready, so that load balancers stop using it. A second signal ends the wait."`
 	OTLPEndpoint  string        `name:"otlp-endpoint" help:"Send OpenTelemetry traces of requests to this collector, with OTLP over HTTP." placeholder:"URL"`
-	OTLPRatio     float64       `name:"otlp-ratio" default:"0.01" help:"Share of requests to trace, from 0 to 1. A request with a traceparent is traced if that says so."`
+	OTLPRatio     float64       `name:"otlp-ratio" default:"0.01" help:"Share of requests to trace, from 0 to 1. The sampled flag of a traceparent header overrides this."`
 	StoreKeys     string        `help:"File with the keys of object stores, with which the node signs URLs for clients." placeholder:"FILE"`
 	NoLogJournal  bool          `help:"Write every entry of the Raft log straight to raft.db, with two syncs instead of one."`
 	CacheBytes    int64         `default:"${cache_bytes}" help:"Memory for the store's block cache, in bytes; memtables need more on top."`
@@ -140,7 +140,7 @@ type Tuning struct {
 type LeaderWork struct {
 	ExpiryInterval      time.Duration `name:"expiry-interval" shared:"" default:"10s" help:"How often the leader removes expired DIDs, signing keys and temporary unavailability."`
 	DigestInterval      time.Duration `name:"digest-interval" shared:"" default:"6h" help:"How often the members compare digests of their states."`
-	ChangesMaxAge       time.Duration `name:"changes-max-age" shared:"" default:"168h" help:"How long to keep events for GET /changes. Set the same value on all nodes: the leader's counts."`
+	ChangesMaxAge       time.Duration `name:"changes-max-age" shared:"" default:"168h" help:"How long to keep events for GET /changes. Set the same value on all nodes: the leader's value applies."`
 	ChangesMaxBytes     int64         `name:"changes-max-bytes" shared:"" default:"268435456" help:"Maximum size of the events kept for GET /changes, in bytes. Set the same value on all nodes."`
 	ChangesTrimInterval time.Duration `name:"changes-trim-interval" shared:"" default:"1m" help:"How often the leader trims old events."`
 	// RuleInterval is the pause after which the leader looks again for what rules ask for while the state

@@ -14,7 +14,7 @@ import (
 type memberArgs struct {
 	cli.Result  `embed:""`
 	cli.Session `embed:""`
-	Force       bool   `help:"Do it even if the next loss of a voter would then stop all writes."`
+	Force       bool   `help:"Proceed even if one more failed voter would then stop all writes."`
 	Name        string `arg:"" help:"Name of the node, as dapple cluster status lists it."`
 }
 
@@ -92,7 +92,7 @@ func (c *clusterDemoteCmd) Run(ctx context.Context, s *cli.Streams) error {
 type clusterLeaderCmd struct {
 	cli.Result  `embed:""`
 	cli.Session `embed:""`
-	Name        string `arg:"" optional:"" help:"Name of the node that is to lead; by default the follower that has the most."`
+	Name        string `arg:"" optional:"" help:"Name of the node that is to lead; by default the most up-to-date follower."`
 }
 
 // leaderPause separates two looks at who leads.

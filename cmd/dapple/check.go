@@ -29,24 +29,24 @@ import (
 type checkCmd struct {
 	RSE         string   `name:"rse" required:"" help:"RSE to check."`
 	StorageDump string   `help:"File with the paths that the storage holds: one per line, SynCat XML, or the output of md5sum, rclone lsjson and other tools; gzip, bzip2 and zstd are unpacked." placeholder:"FILE"`
-	Storage     string   `help:"List the storage now: URL of the folder of the RSE, as file://, https://, davs:// or s3://BUCKET/PREFIX; by default, a protocol of the RSE. With --storage-dump, it is only asked for the files that the listing lacks." placeholder:"URL"`
+	Storage     string   `help:"URL of the RSE's folder to list: file://, https://, davs:// or s3://BUCKET/PREFIX; by default, a protocol of the RSE. With --storage-dump, the check does not list the storage, and uses it only to confirm findings." placeholder:"URL"`
 	BeforeDump  string   `help:"Replica dump from before the storage was listed." placeholder:"FILE"`
 	AfterDump   string   `help:"Replica dump from after the storage was listed." placeholder:"FILE"`
-	ListedAt    pastTime `help:"When the listing of --storage-dump began, such as 2026-01-31T06:00:00Z. Instead of two dumps: the catalogue is asked, and replicas whose state, path or existence has changed since are left out." placeholder:"TIME"`
+	ListedAt    pastTime `help:"When the listing of --storage-dump began, such as 2026-01-31T06:00:00Z. Replaces --before-dump and --after-dump: the check reads the live catalogue, and skips replicas that changed since then." placeholder:"TIME"`
 	Prefix      []string `help:"Folder of the RSE in the listing; by default the prefixes of its protocols." placeholder:"PATH"`
 	Output      string   `help:"The results are in PATH.lost and PATH.dark; by default PATH is the name of the RSE." placeholder:"PATH"`
 	JSON        bool     `name:"json" help:"Print the summary as JSON."`
-	Strict      bool     `name:"fail-on-findings" help:"Exit with code 21 if a file is lost or dark, or differs in the listing."`
+	Strict      bool     `name:"fail-on-findings" help:"Exit with code 21 if a file is lost or dark, or if its listed size or checksum differs from the catalogue."`
 
-	DeclareLost    bool               `help:"Declare the lost replicas bad. The storage must say of each that it does not have the file."`
-	Reason         string             `default:"${reason_missing}" help:"Reason that the declarations give."`
-	QuarantineDark bool               `help:"Quarantine the dark files. The storage must say of each that it has the file."`
-	MaxLost        storagecheck.Limit `default:"1%" help:"Declare nothing if more files are lost: a number, or a share of the replicas at the RSE."`
-	MaxDark        storagecheck.Limit `default:"1%" help:"Quarantine nothing if more files are dark: a number, or a share of the replicas at the RSE."`
-	MinAge         cli.Duration       `default:"24h" help:"With --storage, files that were written more recently are not dark: they may still be registered."`
+	DeclareLost    bool               `help:"Declare the lost replicas bad, if the storage confirms that their files are missing."`
+	Reason         string             `default:"${reason_missing}" help:"Reason to record for the replicas that are declared bad."`
+	QuarantineDark bool               `help:"Quarantine the dark files (those unknown to the catalogue), if the storage confirms that they exist."`
+	MaxLost        storagecheck.Limit `default:"1%" help:"Declare no replica bad if more files than this are lost: a number, or a share of the replicas at the RSE."`
+	MaxDark        storagecheck.Limit `default:"1%" help:"Quarantine nothing if more files than this are dark: a number, or a share of the replicas at the RSE."`
+	MinAge         cli.Duration       `default:"24h" help:"With --storage, files younger than this are never dark, because a client may be about to register them."`
 
-	Undo     string `help:"Take back wrong declarations instead: make the replicas in this list of lost files available again." placeholder:"FILE"`
-	Datasets string `help:"With --undo: dump of files from before. Files that were given up return to their datasets." placeholder:"FILE"`
+	Undo     string `help:"Undo a wrong --declare-lost instead of checking: make the replicas in this list of lost files available again." placeholder:"FILE"`
+	Datasets string `help:"With --undo, attach the lost files to their former datasets again, as recorded in this earlier dump." placeholder:"FILE"`
 
 	Session cli.Session   `embed:""`
 	Access  storageAccess `embed:"" prefix:"storage-"`

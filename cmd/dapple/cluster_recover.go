@@ -18,8 +18,8 @@ import (
 type clusterRecoverCmd struct {
 	cli.Result `embed:""`
 	DataDir    string `required:"" help:"Data folder of the node that is left. The node must be stopped."`
-	Yes        bool   `help:"Do it. Without this flag, the command only shows what the folder has and what may be lost."`
-	Force      bool   `help:"Do it although something answers at the address of another member. Only if that is no node of this cluster."`
+	Yes        bool   `help:"Carry out the recovery. Without this flag, the command only shows what the folder contains and what may be lost."`
+	Force      bool   `help:"Recover even if a server responds at another member's address. Use this only if that server is not a node of this cluster."`
 
 	ResetTime bool `help:"Also set the log time back to the clock of this host, after the alarm log_time_ahead. Check that clock first."`
 }

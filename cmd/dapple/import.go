@@ -28,12 +28,12 @@ type importCmd struct {
 	PathNames   bool     `env:"-" help:"The scopes that --create adds accept any path as a name, also with spaces and accents."`
 	Scope       string   `env:"-" help:"Scope for lines that name none." predictor:"scope"`
 	RSE         string   `name:"rse" env:"-" help:"RSE for lines that name none." predictor:"rse"`
-	Meta        []string `env:"-" help:"Columns to store as metadata of the files; * is all that are not imported otherwise. For files that are registered, the table needs no size and no RSE." placeholder:"COLUMN"`
-	Folder      string   `env:"-" type:"existingdir" help:"Folder to which the paths of md5sum or another listing are relative; its files tell missing sizes. By default that of the RSE, or the current one." placeholder:"PATH"`
+	Meta        []string `env:"-" help:"Columns to store as metadata of the files; * selects all otherwise unused columns. Files that are already registered need no size or RSE in the table." placeholder:"COLUMN"`
+	Folder      string   `env:"-" type:"existingdir" help:"Base folder of the paths in a listing such as md5sum's; by default the RSE's folder, or the current one. Missing sizes are read from the files there." placeholder:"PATH"`
 	JSON        bool     `name:"json" env:"-" help:"Print the summary as JSON."`
-	DryRun      bool     `env:"-" help:"Check the files as an import does, show the first items as they are understood, and import nothing. Without a login, the catalogue is not compared."`
+	DryRun      bool     `env:"-" help:"Check the input and show how the first items are parsed, but import nothing. If you are logged in, also compare the input with the catalogue."`
 	// Checkpoint and Rejects are for long imports.
-	Checkpoint string   `help:"File that keeps how far the import has come. If it exists, the import resumes there. A complete import removes it." placeholder:"FILE"`
+	Checkpoint string   `help:"File that records the import's progress. If it exists, the import resumes from it. A complete import removes the file." placeholder:"FILE"`
 	Rejects    string   `help:"File to which every refused item is appended, with its line and the reason." placeholder:"FILE"`
 	Files      []string `arg:"" optional:"" name:"file" help:"Files to import: tables, .xlsx workbooks, JSON, replica dumps, or listings such as those of md5sum and rclone lsjson; - or none is standard input."`
 }

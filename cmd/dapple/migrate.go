@@ -21,11 +21,11 @@ type migrateCmd struct {
 	Source      migrationSource `embed:""`
 
 	Scope           []string `help:"Copy only the DIDs and rules of these scopes." placeholder:"SCOPE"`
-	Rate            *float64 `help:"Maximum number of requests per second to the source; 0 is no limit. By default it is 20, and none for a database."`
+	Rate            *float64 `help:"Maximum number of requests per second to the source; 0 is no limit. The default is 20, or no limit for a database."`
 	Clients         int      `default:"4" help:"Number of batches that are compared at a time."`
-	MaxDelete       int      `default:"1000" help:"Remove nothing if more items than this are gone at the source, or if Rucio's reaper would delete more files."`
-	FixedMetadata   bool     `help:"Leave out the keys of files' metadata that clients have added. A Rucio needs a second per 1,000 files for them."`
-	UnlockedAsCache bool     `help:"Let movers delete replicas that no rule locks when they need space. It is for a copy from Rucio's API, which does not tell tombstones."`
+	MaxDelete       int      `default:"1000" help:"Remove nothing from the target if more items than this are gone from the source, or if a target Rucio's reaper would delete more files than this."`
+	FixedMetadata   bool     `help:"Copy only the built-in metadata keys of files. Reading custom keys from Rucio takes a second per 1,000 files."`
+	UnlockedAsCache bool     `help:"Let movers free space by deleting replicas that no rule locks. For a copy from Rucio's API, which does not report tombstones (marks for deletion)."`
 	Verify          bool     `xor:"verify" help:"Only compare: print what differs and change nothing."`
 	SkipVerify      bool     `xor:"verify" help:"Do not compare again after the copy."`
 	JSON            bool     `name:"json" help:"Print JSON: one object per difference, then the report."`

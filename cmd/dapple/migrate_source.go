@@ -20,9 +20,9 @@ type migrationSource struct {
 	User          string   `name:"from-user" help:"User name to log in with there."`
 	PasswordFile  string   `name:"from-password-file" help:"File with the password of --from-user." placeholder:"FILE"`
 	TokenFile     string   `name:"from-token-file" help:"File with a token of the source, instead of --from-user. It must last as long as the run." placeholder:"FILE"`
-	Account       string   `name:"from-account" default:"root" help:"Account to act for there. It only reads. A database has none."`
+	Account       string   `name:"from-account" default:"root" help:"Account to act for at the source, which is only read. Not used for a database."`
 	CA            string   `name:"from-ca" help:"CA certificates that must have signed the source's certificate (PEM); by default those of the system." placeholder:"FILE"`
-	PathAlgorithm string   `name:"from-path-algorithm" default:"hash" help:"The lfn2pfn_algorithm_default of Rucio's configuration, which its database does not have." placeholder:"NAME"`
+	PathAlgorithm string   `name:"from-path-algorithm" default:"hash" help:"Value of lfn2pfn_algorithm_default in Rucio's configuration, which cannot be read from Rucio's database." placeholder:"NAME"`
 }
 
 const (

@@ -27,17 +27,17 @@ const filesPerSlot = 8
 // moverCmd copies and deletes files for a catalogue.
 type moverCmd struct {
 	Login    workSession   `embed:""`
-	RSEs     string        `name:"rses" help:"RSE expression of where to write and delete; everywhere by default." placeholder:"EXPRESSION"`
+	RSEs     string        `name:"rses" help:"Write and delete only at the RSEs of this expression; by default at all RSEs." placeholder:"EXPRESSION"`
 	Copy     bool          `default:"true" negatable:"" help:"Make the copies that rules wait for."`
 	Delete   bool          `default:"true" negatable:"" help:"Delete replicas that are no longer needed."`
 	Dark     cli.Duration  `name:"delete-quarantined" help:"Also delete files that have been quarantined for this long, such as 7d." placeholder:"DURATION"`
-	Scrub    cli.Duration  `name:"scrub-every" help:"Also read each file in full once in this time, such as 90d, to find damaged ones." placeholder:"DURATION"`
-	Check    cli.Duration  `name:"check-every" help:"Also compare each storage with the catalogue, as dapple check does: declare lost files bad, and quarantine dark ones." placeholder:"DURATION"`
-	Greedy   bool          `help:"Also delete replicas that may stay as a cache while there is space."`
-	Folder   []string      `help:"Folder of this host that file:// may use; without one it may use none." placeholder:"PATH"`
-	FolderOf string        `name:"folder-rses" help:"RSE expression of the RSEs whose files are in these folders; all by default." placeholder:"EXPRESSION"`
+	Scrub    cli.Duration  `name:"scrub-every" help:"Also read each file in full at this interval, such as 90d, to find damaged files." placeholder:"DURATION"`
+	Check    cli.Duration  `name:"check-every" help:"Also compare each storage with the catalogue at this interval, as dapple check does: declare lost files bad, and quarantine dark ones." placeholder:"DURATION"`
+	Greedy   bool          `help:"Delete cached replicas, which no rule needs any more, even if the RSE has enough space."`
+	Folder   []string      `help:"Local folder to allow for file:// URLs. Without this flag, the mover uses no local folder." placeholder:"PATH"`
+	FolderOf string        `name:"folder-rses" help:"RSE expression of the RSEs whose files are in the folders of --folder; all by default." placeholder:"EXPRESSION"`
 	Parallel int           `default:"8" help:"Number of concurrent copies, and of deletions."`
-	Once     bool          `help:"End when nothing is left to do."`
+	Once     bool          `help:"Exit when nothing is left to do."`
 	Stall    time.Duration `default:"2m" help:"How long a copy may make no progress before it fails."`
 	Direct   bool          `name:"third-party" default:"true" negatable:"" help:"Let storages copy directly from each other if they can."`
 	Storage  storageAccess `embed:"" prefix:"storage-"`
@@ -45,7 +45,7 @@ type moverCmd struct {
 	JSON     bool          `name:"json" env:"-" help:"Print the summary as JSON."`
 	Strict   bool          `name:"fail-on-findings" help:"With --once, exit with code 21 if a file is damaged, changed, missing, unreadable or dark."`
 
-	MaxLost storagecheck.Limit `default:"1%" help:"With --check-every, declare nothing if more files are lost: a number, or a share of the replicas at the RSE."`
+	MaxLost storagecheck.Limit `default:"1%" help:"With --check-every, declare no replica bad if more files than this are lost: a number, or a share of the replicas at the RSE."`
 }
 
 // storageAccess configures a command's storage credentials and the servers that it trusts.

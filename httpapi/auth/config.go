@@ -41,7 +41,7 @@ func (c *Config) LongestLogin(other time.Duration) time.Duration {
 type Limits struct {
 	TokenLifetime time.Duration `name:"token-lifetime" shared:"" default:"1h" help:"Lifetime of a token. Set the same value on all nodes."`
 	LoginLifetime time.Duration `name:"login-lifetime" shared:"" default:"168h" help:"How long clients can renew a password login. A value of at most --token-lifetime disables renewal. Set the same value on all nodes."`
-	LoginFailures int           `name:"login-failures" default:"10" help:"Wrong passwords in a row, for one user from one source, before the user is limited to one attempt per --login-interval. After four times as many from one source, this applies to all of its users."`
+	LoginFailures int           `name:"login-failures" default:"10" help:"Wrong passwords in a row, for one user from one source, before the user is limited to one attempt per --login-interval. After four times as many failures from one source, the limit applies to every user from that source."`
 	LoginInterval time.Duration `name:"login-interval" default:"6s" help:"Time between attempts after too many wrong passwords."`
 	// Logins is the maximum number of logins that may wait for the password check; others get 503.
 	Logins int `kong:"-" default:"32"`

@@ -69,10 +69,10 @@ type TLSFiles struct {
 // Limits bounds what requests may cost. A zero field takes its default.
 type Limits struct {
 	Write             time.Duration `name:"write-timeout" default:"10s" help:"Give up on a write after this long."`
-	Wait              time.Duration `name:"index-timeout" default:"5s" help:"How long a read waits for the state that it asks for."`
-	Query             time.Duration `name:"query-timeout" default:"30s" help:"Stop a query that finds nothing for this long."`
+	Wait              time.Duration `name:"index-timeout" default:"5s" help:"How long a read waits for the node to satisfy the requested consistency level."`
+	Query             time.Duration `name:"query-timeout" default:"30s" help:"Stop a query that runs this long without finding its first or next result."`
 	Stall             time.Duration `name:"stream-timeout" default:"30s" help:"Close a response stream if the client reads nothing for this long."`
-	IdempotencyWindow time.Duration `name:"idempotency-window" shared:"" default:"1h" help:"How long a repeated write with the same Idempotency-Key gets the first answer."`
+	IdempotencyWindow time.Duration `name:"idempotency-window" shared:"" default:"1h" help:"How long a repeated write with the same Idempotency-Key gets the original response."`
 	Body              int64         `name:"max-body" default:"67108864" help:"Maximum size of a request body in bytes."`
 	// BodiesInFlight is for all bodies. One account or one client address can use at most half of it.
 	BodiesInFlight int64         `name:"max-bodies-in-flight" default:"268435456" help:"Maximum total size of request bodies in memory, in bytes; requests beyond it get 503."`
@@ -81,7 +81,7 @@ type Limits struct {
 	// Connections is for all clients. If none is idle at the limit, new ones wait.
 	Connections          int `name:"max-connections" default:"4096" help:"Maximum number of client connections; beyond it, idle ones are closed."`
 	ConnectionsPerSource int `name:"max-connections-per-source" help:"Maximum number of connections from one source that is not a trusted proxy; 0 is a quarter of --max-connections."`
-	LongReads            int `name:"max-long-reads" default:"128" help:"Maximum number of long lists and searches in progress; others get 503. An account may have half of them."`
+	LongReads            int `name:"max-long-reads" default:"128" help:"Maximum number of long lists and searches in progress; others get 503. One account may use half of this limit."`
 
 	// HeaderBytes is the largest request header, ReadHeader the time for it to arrive.
 	HeaderBytes int           `kong:"-" default:"65536"`

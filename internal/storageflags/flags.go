@@ -16,11 +16,11 @@ type Flags struct {
 	Cert      string `help:"Client certificate for storage, or a grid proxy." placeholder:"FILE"`
 	Key       string `help:"Key of the client certificate; in the same file by default." placeholder:"FILE"`
 	TokenFile string `help:"File with a bearer token for storage. It is read again when it changes." placeholder:"FILE"`
-	Tokens    string `name:"token-folder" help:"Folder with a token for each host that has its own, in files such as dcache.example.org." placeholder:"FOLDER"`
-	Passwords string `name:"password-folder" help:"Folder with USER:PASSWORD for each WebDAV server that needs it, in files such as nas.example.org or nas.example.org:8443." placeholder:"FOLDER"`
+	Tokens    string `name:"token-folder" help:"Folder with one token file per storage host, named after the host, such as dcache.example.org." placeholder:"FOLDER"`
+	Passwords string `name:"password-folder" help:"Folder with one USER:PASSWORD file per WebDAV server, named after the server, such as nas.example.org or nas.example.org:8443." placeholder:"FOLDER"`
 
-	Hosts         []string `help:"Servers of storage that may be used, or domains such as .example.org; all by default." placeholder:"HOST"`
-	TokenHosts    []string `help:"Hosts, or domains such as .example.org, to which the token may follow a redirect." placeholder:"HOST"`
+	Hosts         []string `help:"Storage servers that may be used, or domains such as .example.org; all by default." placeholder:"HOST"`
+	TokenHosts    []string `help:"Hosts, or domains such as .example.org, that may receive the bearer token after a redirect." placeholder:"HOST"`
 	TokenOverHTTP bool     `name:"token-over-http" help:"Send tokens and passwords over http:// too, where others can read them."`
 }
 

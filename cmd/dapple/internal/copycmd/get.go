@@ -19,10 +19,10 @@ import (
 type Get struct {
 	cli.Session `embed:""`
 	Arguments   []string `arg:"" name:"did-then-folder" sep:"none" help:"Files, datasets or containers as SCOPE:NAME, and then the folder to write to."`
-	RSEs        string   `name:"rses" env:"-" help:"RSE expression of where to read; everywhere by default." placeholder:"EXPRESSION"`
+	RSEs        string   `name:"rses" env:"-" help:"Download only from the RSEs of this expression; by default from any RSE." placeholder:"EXPRESSION"`
 	Overwrite   bool     `env:"-" help:"Replace files in the folder that have other content."`
 	MD5         bool     `name:"md5" env:"-" help:"Check the MD5 of files over 64 MiB too. That is slower, but finds edits that keep the Adler-32."`
-	IgnoreLost  bool     `env:"-" help:"Succeed although the scope has lost files, which may have been in the dataset."`
+	IgnoreLost  bool     `env:"-" help:"Do not fail if the scope contains lost files, even though they may have belonged to the dataset."`
 	Options     options  `embed:""`
 }
 

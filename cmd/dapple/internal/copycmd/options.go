@@ -28,9 +28,9 @@ const (
 
 // options are the flags that put and get share.
 type options struct {
-	Folder   []string           `help:"Folder of this host that file:// may use, besides those that this login has named." placeholder:"PATH"`
+	Folder   []string           `help:"Local folder to allow for file:// URLs, besides those that you named with dapple add or rse add." placeholder:"PATH"`
 	Parallel int                `default:"8" help:"Number of concurrent transfers."`
-	Stall    time.Duration      `default:"1m" help:"How long a transfer may take for 64 KiB, and a disk for an answer, before it fails."`
+	Stall    time.Duration      `default:"1m" help:"Fail if a transfer moves less than 64 KiB in this time, or if a disk does not respond for this long."`
 	Storage  storageflags.Flags `embed:"" prefix:"storage-"`
 	JSON     bool               `name:"json" help:"Print the summary as JSON."`
 }

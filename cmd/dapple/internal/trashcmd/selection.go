@@ -19,7 +19,7 @@ type selection struct {
 	RSE   string       `name:"rse" env:"-" help:"Only at the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 	Since cli.Duration `env:"-" help:"Only files that were deleted within this time, such as 2h." placeholder:"DURATION"`
 	By    string       `env:"-" help:"Only files that this account has deleted." placeholder:"ACCOUNT" predictor:"account"`
-	Rule  string       `env:"-" help:"Only files that this rule kept last. The first digits of its id suffice." placeholder:"ID"`
+	Rule  string       `env:"-" help:"Only files for which this rule was the last to lock them. The first digits of its id suffice." placeholder:"ID"`
 	Files []string     `arg:"" optional:"" name:"entry" help:"The id of an entry, or SCOPE:NAME. A * at the end matches any text."`
 }
 

@@ -24,10 +24,10 @@ import (
 type Command struct {
 	cli.Session `embed:""`
 	RSEs        string             `name:"rses" env:"-" help:"Only the copies at the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
-	Folder      []string           `env:"-" sep:"none" help:"Another folder of this host whose results the catalogue is to record." placeholder:"PATH"`
+	Folder      []string           `env:"-" sep:"none" help:"Also record the results for copies in this local folder, besides those that you named with dapple add or rse add." placeholder:"PATH"`
 	Parallel    int                `env:"-" default:"8" help:"Number of copies that are read at a time."`
 	Stall       time.Duration      `env:"-" default:"2m" help:"How long a storage may send nothing before a copy counts as unreadable."`
-	IgnoreLost  bool               `env:"-" help:"Succeed although the scope has lost files, which may have been in the dataset."`
+	IgnoreLost  bool               `env:"-" help:"Do not fail if the scope contains lost files, even though they may have belonged to the dataset."`
 	Storage     storageflags.Flags `embed:"" prefix:"storage-"`
 	JSON        bool               `name:"json" help:"Print the result as JSON."`
 	DID         string             `arg:"" name:"scope:name" help:"The file, dataset or container."`

@@ -33,7 +33,7 @@ paths:
   /replicas/bad/summary:
     get:
       tags: [replicas]
-      summary: Count the declarations about replicas.
+      summary: Count the declarations that replicas are bad, suspicious or temporarily unavailable.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -2,7 +2,7 @@ paths:
   /changes:
     get:
       tags: [changes]
-      summary: Stream the events after a revision, and then new events as they happen.
+      summary: Stream the changes to the catalogue after a given revision, and then new changes as they happen.
       parameters:
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}

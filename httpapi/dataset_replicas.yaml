@@ -2,7 +2,7 @@ paths:
   /completeness:
     get:
       tags: [dids]
-      summary: How many files of a dataset, container or file have no available replica.
+      summary: Count the files that have no available replica, for a dataset, a container or a single file.
       parameters:
         - {name: scope, in: query, required: true, schema: {type: string}}
         - {name: name, in: query, required: true, schema: {type: string}}
@@ -32,7 +32,7 @@ paths:
   /replicas/datasets_bulk:
     post:
       tags: [replicas]
-      summary: How much of many datasets is at each RSE.
+      summary: For each of several datasets, report how much of the dataset is at each RSE.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -58,7 +58,7 @@ paths:
   /replicas/rse/{rse}:
     get:
       tags: [replicas]
-      summary: The datasets at an RSE.
+      summary: List the datasets at an RSE.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -83,7 +83,7 @@ paths:
   /replicas/{scope}/{name}/datasets:
     get:
       tags: [replicas]
-      summary: How much of a dataset is at each RSE.
+      summary: Report how much of a dataset is at each RSE.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -113,7 +113,7 @@ paths:
   /replicas/{scope}/{name}/datasets_vp:
     get:
       tags: [replicas]
-      summary: The same as `/datasets`; there is no virtual placement here.
+      summary: The same as `.../datasets`, because Dapple has no virtual placement (Rucio's assignment of datasets to caches).
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -129,7 +129,7 @@ paths:
   /dids/{scope}/{name}/dids/history:
     get:
       tags: [dids]
-      summary: List the former children of a collection.
+      summary: Always returns an empty list. Rucio lists the former children of a collection at this route.
       description: Dapple does not record detached content, so the list is always empty, even for a DID that does not exist.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}

@@ -2,8 +2,8 @@ paths:
   /dids/new:
     get:
       tags: [dids]
-      summary: Rucio's list of the latest DIDs, which is not served.
-      description: Answered with 404 `UnsupportedOperation`. `/dids/new/`, with the slash at its end, lists the scope `new`.
+      summary: Always returns 404. Rucio lists the latest DIDs at this route, but Dapple does not.
+      description: The error is `UnsupportedOperation`. With a trailing slash, `/dids/new/` lists the DIDs of the scope `new`.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -28,7 +28,7 @@ paths:
   /openapi.json:
     get:
       tags: [system]
-      summary: Get this OpenAPI document.
+      summary: Get the OpenAPI document that describes this API.
       responses:
         '200': {description: The result., content: {application/json: {schema: {type: object}}}}
         '503': {$ref: '#/components/responses/Busy'}
@@ -36,7 +36,7 @@ paths:
   /docs:
     get:
       tags: [system]
-      summary: Show this document as an interactive page.
+      summary: Show the OpenAPI document as an interactive page.
       responses:
         '200': {description: A page., content: {text/html: {schema: {type: string}}}}
         '503': {$ref: '#/components/responses/Busy'}
@@ -44,7 +44,7 @@ paths:
   /docs/{file}:
     get:
       tags: [system]
-      summary: Get a script or style sheet of the interactive page.
+      summary: Get a script or style sheet of the page at `/docs`.
       parameters: [{name: file, in: path, required: true, schema: {type: string}, example: page.js}]
       responses:
         '200': {description: The file., content: {text/javascript: {schema: {type: string}}, text/css: {schema: {type: string}}}}

@@ -2,7 +2,7 @@ paths:
   /replicas/exists:
     post:
       tags: [replicas]
-      summary: Whether DIDs exist, and where their available replicas are.
+      summary: Check whether DIDs exist, and where their available replicas are.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

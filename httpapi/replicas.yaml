@@ -107,7 +107,7 @@ paths:
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
     put:
       tags: [replicas]
-      summary: Set the time from which unlocked replicas may be deleted, or remove it.
+      summary: Set or remove the tombstone of unlocked replicas, which is the earliest time at which they may be deleted.
       description: For administrators who copy a catalogue. It needs feature level 10.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:

@@ -81,7 +81,7 @@ paths:
   /identities/{account}/x509:
     put:
       tags: [accounts]
-      summary: Let the request's client certificate log in to an account. `X-Rucio-Email` has the holder's email address.
+      summary: Let the request's client certificate log in to an account. Send the certificate holder's email address in `X-Rucio-Email`.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: account, in: path, required: true, schema: {type: string}}]
       responses:
         '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
@@ -119,7 +119,7 @@ paths:
   /identities/accounts:
     get:
       tags: [accounts]
-      summary: List the accounts of the identity that the query names.
+      summary: List the accounts of the identity given by the query parameters `identity_key` and `type`.
       parameters:
         - {name: identity_key, in: query, schema: {type: string}}
         - {name: type, in: query, schema: {type: string}}

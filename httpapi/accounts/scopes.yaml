@@ -45,7 +45,7 @@ paths:
   /accounts/{account}/path_scopes/{scope}:
     post:
       tags: [accounts]
-      summary: Add a scope in which any relative path in UTF-8 is a valid name.
+      summary: Add a scope in which any relative path in UTF-8 is a valid DID name.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: account, in: path, required: true, schema: {type: string}}

@@ -60,7 +60,7 @@ paths:
   /auth/x509_proxy:
     get:
       tags: [auth]
-      summary: The same as `/auth/x509`, which also accepts proxy certificates.
+      summary: The same as `/auth/x509`. Both routes accept proxy certificates.
       responses:
         '200':
           description: '`X-Rucio-Auth-Token` has the token, `X-Rucio-Auth-Token-Expires` its expiry, and `X-Rucio-Auth-Account` the account.'
@@ -99,7 +99,7 @@ paths:
   /auth/oidc_redirect:
     get:
       tags: [auth]
-      summary: Continue a login at an issuer. The query is that of the URL from `/auth/oidc`, or the code that the user received.
+      summary: Continue an OpenID Connect login. Send the query string of the URL that `/auth/oidc` returned, or the code shown to the user.
       parameters:
         - {name: X-Rucio-Client-Fetch-Token, in: header, schema: {type: string}, description: '`True` requests the token. Otherwise the response is meant for a browser.'}
       responses:
@@ -121,7 +121,7 @@ paths:
   /auth/oidc_code:
     get:
       tags: [auth]
-      summary: Receive the browser after its login at an issuer.
+      summary: Handle the callback to which the OpenID Connect issuer redirects the browser after the user has logged in.
       parameters:
         - {name: state, in: query, schema: {type: string}}
         - {name: code, in: query, schema: {type: string}}
@@ -185,7 +185,7 @@ paths:
   /auth/renew:
     get:
       tags: [auth]
-      summary: Exchange the token of a password login for one that expires later.
+      summary: Exchange a token from a password login for a token that expires later.
       description: If the login cannot be extended, the response has the token of the request. Revoking one token of a login revokes all its renewed
         tokens too.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
@@ -226,7 +226,7 @@ paths:
   /auth/password:
     put:
       tags: [auth]
-      summary: Change your own password, or as an admin reset that of another user name. All tokens issued to the user name become invalid.
+      summary: Change your own password, or reset another user's password if you are an admin. All tokens issued to that user name become invalid.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true

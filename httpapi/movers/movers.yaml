@@ -2,7 +2,7 @@ paths:
   /transfers/lease:
     post:
       tags: [movers]
-      summary: Lease copies to make.
+      summary: Lease copy jobs, so that no other mover works on them until the lease expires.
       description: Returns the most urgent copies that no other mover has leased. If a mover dies, its lease expires and another mover gets the copy, so a
         copy can be made twice. If a job has no source, report it as failed.
       parameters: [&key {$ref: '#/components/parameters/IdempotencyKey'}]
@@ -48,7 +48,7 @@ paths:
   /transfers/renew:
     post:
       tags: [movers]
-      summary: Extend the leases of copies.
+      summary: Extend the leases of copy jobs.
       description: If a copy is missing from the response, it is no longer needed or another mover has leased it. Abandon that copy.
       parameters: [*key]
       requestBody:
@@ -74,7 +74,7 @@ paths:
   /transfers/report:
     post:
       tags: [movers]
-      summary: Report the results of copies.
+      summary: Report the results of copy jobs.
       description: The outcome `done` makes the replica AVAILABLE, unless another mover has leased the copy since. A `failed` copy is retried after 1
         minute, and again after 2 minutes. After the third failure, its rules become STUCK and show the reason. Sending a report twice is safe.
       parameters: [*key]
@@ -92,7 +92,7 @@ paths:
   /deletions/lease:
     post:
       tags: [movers]
-      summary: Lease replicas to delete.
+      summary: Lease replicas that are due for deletion, so that no other mover works on them until the lease expires.
       description: Returns the replicas whose tombstone has passed, the oldest tombstone first. They become BEING_DELETED, so that clients no longer read
         them and rules no longer lock them. Until the mover reports or the lease expires, clients cannot delete them or change their state.
       parameters: [*key]

@@ -41,7 +41,7 @@ paths:
   /trash/restore:
     post:
       tags: [movers]
-      summary: Ask movers to restore files, all or none.
+      summary: Ask movers to restore files from the trash. The request is accepted for all the files or for none.
       description: Allowed for the owner of the DID or its scope, and for accounts that may delete replicas at the RSE. If a name or path is in use, the
         response is 409. An entry leaves the list when a mover has restored it. If that fails, the entry is `KEPT` again and has an `error`.
       parameters: [&key {$ref: '#/components/parameters/IdempotencyKey'}]
@@ -67,7 +67,7 @@ paths:
   /trash/empty:
     post:
       tags: [movers]
-      summary: Ask movers to purge files before they expire, all or none.
+      summary: Ask movers to delete files from the trash before they expire. The request is accepted for all the files or for none.
       description: Allowed for accounts that may delete replicas at the RSE.
       parameters: [*key]
       requestBody: *ids
@@ -75,8 +75,9 @@ paths:
   /trash/add:
     post:
       tags: [movers]
-      summary: Record a file before moving it to the trash.
-      description: Name the leased deletion or copy, or a quarantined path. Then rename the file to `trash_path`, and report the entry as done.
+      summary: Create the trash entry for a file, before the mover moves the file to the trash.
+      description: Identify the file by its leased deletion or copy job, or by its quarantined path. Then rename the file to `trash_path`, and report the
+        entry as done.
         Without a report, another mover looks for the file when the lease ends.
       parameters: [*key]
       requestBody:
@@ -118,7 +119,7 @@ paths:
   /trash/lease:
     post:
       tags: [movers]
-      summary: Lease work on files in the trash.
+      summary: Lease jobs that restore a file from the trash, purge a file, or check that a file has reached the trash.
       description: The state of an entry says what the mover must do. For `MOVING`, check whether the file has reached the trash. For `RESTORING`, move
         the file back. For `PURGING`, delete the file.
       parameters: [*key]
@@ -151,7 +152,7 @@ paths:
   /trash/report:
     post:
       tags: [movers]
-      summary: Report the results of leased work on the trash.
+      summary: Report the results of leased jobs on files in the trash.
       description: A report counts only if it names the latest lease of its entry. One request can report at most 50 restores.
       parameters: [*key]
       requestBody:

@@ -51,7 +51,7 @@ paths:
   /verification:
     get:
       tags: [movers]
-      summary: Count the replicas that are vouched for and verified, by RSE.
+      summary: Count, by RSE, the replicas that a trusted account has vouched for and the replicas that a mover has verified.
       description: Counts the replicas that are AVAILABLE or TEMPORARY_UNAVAILABLE. Without a DID, the node reads all files of the catalogue.
       parameters:
         - &rse {name: rse, in: query, schema: {type: string}, description: Only this RSE.}

@@ -17,7 +17,7 @@ paths:
   /cluster/digest:
     get:
       tags: [system]
-      summary: Get a digest of the state, which must be the same on all nodes. Requires root or an admin.
+      summary: Get a checksum of this node's copy of the catalogue, to compare with other nodes. Requires root or an admin.
       parameters:
         - name: index
           in: query

@@ -103,7 +103,7 @@ paths:
   /config/{section}/{option}/{value}:
     put:
       tags: [system]
-      summary: Set an option of the configuration, as older clients do. Requires an admin.
+      summary: Set an option of the configuration with the value in the path, as older clients do. Requires an admin.
       parameters:
         - {name: section, in: path, required: true, schema: {type: string}}
         - {name: option, in: path, required: true, schema: {type: string}}

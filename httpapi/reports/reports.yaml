@@ -51,7 +51,7 @@ paths:
     get:
       tags: [reports]
       summary: Report the data that movers copied between each pair of RSEs, per week.
-      description: It counts the copies that rules asked for and movers reported, for 52 weeks.
+      description: The report covers the last 52 weeks. It counts the copies that rules requested and movers reported.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -145,7 +145,7 @@ paths:
   /reports/space:
     get:
       tags: [reports]
-      summary: Report the size of all datasets for each value of a metadata key, the largest first.
+      summary: Group the datasets by their value of a metadata key, and report the total size of each group, the largest first.
       description: One response covers only a part of the datasets. While `next` is not null, send it as `from` in another request, and add up the rows
         with the same value. Empty datasets are omitted. A file counts once in each of its datasets, regardless of its number of replicas.
       parameters:

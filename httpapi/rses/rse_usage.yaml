@@ -2,7 +2,7 @@ paths:
   /rses/{rse}/usage:
     get:
       tags: [rses]
-      summary: Get the used and free space of an RSE, as each source reports it.
+      summary: Get the used and free space of an RSE according to each source of measurements, such as the storage system or the catalogue.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -46,7 +46,7 @@ paths:
   /rses/{rse}/usage/history:
     get:
       tags: [rses]
-      summary: List the usage of an RSE at the end of each day, and the last 1000 reports of each source, the latest first.
+      summary: List the used space of an RSE at the end of each day, and the last 1000 reports from each source of measurements, the latest first.
       description: The source `rucio` is the catalogue's own count, at the end of each day on which it changed, for about a year.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
@@ -71,7 +71,7 @@ paths:
   /rses/{rse}/limits:
     get:
       tags: [rses]
-      summary: Get the limits of an RSE.
+      summary: Get the limits of an RSE, such as `MinFreeSpace`.
       parameters: [{name: rse, in: path, required: true, schema: {type: string}},
         {$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]

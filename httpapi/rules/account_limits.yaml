@@ -2,7 +2,7 @@ paths:
   /accounts/{account}/limits/local:
     get: &listLocal
       tags: [accounts]
-      summary: The limits of an account by RSE.
+      summary: Get the quotas of an account, by RSE.
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, the route also works for a suspended account.'}
@@ -24,7 +24,7 @@ paths:
   /accounts/{account}/limits/global:
     get:
       tags: [accounts]
-      summary: The global limits of an account by RSE expression.
+      summary: Get the global quotas of an account, by RSE expression.
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, the route also works for a suspended account.'}
@@ -45,7 +45,7 @@ paths:
   /accounts/{account}/limits/local/{rse}:
     get: &getLocal
       tags: [accounts]
-      summary: The limit of an account at an RSE; null if there is none.
+      summary: Get the quota of an account at an RSE, or null if there is none.
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: rse, in: path, required: true, schema: {type: string}}
@@ -65,7 +65,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     post: &setLocal
       tags: [accounts]
-      summary: Limit what rules of an account may lock at an RSE.
+      summary: Set a quota, which limits the space that an account's rules may lock at an RSE.
       parameters: &local
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: account, in: path, required: true, schema: {type: string}}
@@ -87,7 +87,7 @@ paths:
         '507': {$ref: '#/components/responses/NoSpace'}
     delete: &deleteLocal
       tags: [accounts]
-      summary: Delete the limit of an account at an RSE. Its rules then find no room there.
+      summary: Delete the quota of an account at an RSE. Without a quota, an ordinary account cannot add rules there.
       parameters: *local
       responses: &deleted
         '200': {description: Done., content: {text/html: {schema: {type: string}}}}
@@ -104,7 +104,7 @@ paths:
   /accounts/{account}/limits/global/{expression}:
     get:
       tags: [accounts]
-      summary: The limit of an account at the RSEs of an expression; null if there is none.
+      summary: Get the global quota of an account for an RSE expression, or null if there is none.
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: expression, in: path, required: true, schema: {type: string}}
@@ -124,7 +124,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     post: &setGlobal
       tags: [accounts]
-      summary: Limit what rules of an account may lock at all RSEs of an expression together.
+      summary: Set a global quota, which limits the total space that an account's rules may lock at the RSEs that match an expression.
       parameters: &global
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: account, in: path, required: true, schema: {type: string}}
@@ -133,7 +133,7 @@ paths:
       responses: *set
     delete: &deleteGlobal
       tags: [accounts]
-      summary: Delete the limit of an account at the RSEs of an expression.
+      summary: Delete the global quota of an account for an RSE expression.
       parameters: *global
       responses: *deleted
   /accountlimits/{account}/{rse}: {post: *setLocal, delete: *deleteLocal}

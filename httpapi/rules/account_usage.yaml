@@ -26,7 +26,7 @@ paths:
   /accounts/{account}/usage/local/{rse}:
     get: &getLocalUsage
       tags: [accounts]
-      summary: Get the space that the rules of an account lock at an RSE. The list is empty if it has neither locks nor a quota there.
+      summary: Get the space that the rules of an account lock at an RSE. The list is empty if the account has no locks and no quota there.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -74,7 +74,7 @@ paths:
   /accounts/{account}/usage/global/{expression}:
     get:
       tags: [accounts]
-      summary: Get the space that the rules of an account lock at all RSEs of an expression together.
+      summary: Get the total space that the rules of an account lock at the RSEs that match an expression.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -98,7 +98,7 @@ paths:
   /accounts/{account}/usage/history/{rse}:
     get:
       tags: [accounts]
-      summary: List the space that an account's rules locked at an RSE, at the end of each day with a change, for about a year.
+      summary: List the space that an account's rules locked at an RSE, at the end of each day on which it changed, for about the last year.
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: rse, in: path, required: true, schema: {type: string}}

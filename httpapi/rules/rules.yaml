@@ -31,7 +31,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     post:
       tags: [rules]
-      summary: Add the same rule to each of several DIDs, all or none.
+      summary: Add the same rule to each of several DIDs. Either all the rules are added, or none.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -127,7 +127,7 @@ paths:
   /rules/{rule}/move:
     post:
       tags: [rules]
-      summary: Add the same rule for other RSEs. The old rule expires when the new one is satisfied.
+      summary: Move a rule to other RSEs by adding a new rule for them. The old rule expires when the new rule is satisfied.
       parameters: *writeRule
       requestBody:
         required: true
@@ -165,7 +165,7 @@ paths:
   /rules/{rule}/history:
     get:
       tags: [rules]
-      summary: Always returns 400, as in Rucio. Request the history of the DID instead.
+      summary: Always returns 400, as in Rucio. Use `GET /rules/{scope}/{name}/history` instead.
       parameters: *readRule
       responses:
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -174,7 +174,7 @@ paths:
   /rules/{scope}/{name}/history:
     get:
       tags: [rules]
-      summary: List the past states of the rules of a DID, from when each rule had locked all its files and when it was removed.
+      summary: List the past states of a DID's rules. A state is recorded when a rule has locked all its files, and when the rule is removed.
       parameters: &listDID
         - {name: scope, in: path, required: true, schema: {type: string}}
         - {name: name, in: path, required: true, schema: {type: string}, description: 'The name can contain slashes, either plain or as %2F.'}

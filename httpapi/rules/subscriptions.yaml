@@ -22,13 +22,13 @@ paths:
   /subscriptions/{account}:
     get:
       tags: [subscriptions]
-      summary: List the subscriptions of an account. `*` matches any text.
+      summary: List the subscriptions of an account. In the account name, `*` matches any text.
       parameters: [&account {name: account, in: path, required: true, schema: {type: string}}, *pageSize, *after, *limit, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses: *listed
   /subscriptions/name/{subscription}:
     get:
       tags: [subscriptions]
-      summary: List the subscriptions with a name, of any account.
+      summary: List the subscriptions that have the given name, across all accounts.
       parameters: [&subscription {name: subscription, in: path, required: true, schema: {type: string}}, *pageSize, *after, *limit, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses: *listed
   /subscriptions/id/{id}:

@@ -2,7 +2,7 @@ paths:
   /requests/transfer_limits:
     get:
       tags: [rules]
-      summary: List the limits on concurrent copies at RSEs and links.
+      summary: List the limits on concurrent copies, at RSEs and between pairs of RSEs.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -20,7 +20,7 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
     put:
       tags: [rules]
-      summary: Set a limit, or change the one with the same expressions, activity and direction.
+      summary: Add a limit on concurrent copies, or change the existing limit that has the same RSE expressions, activity and direction.
       description: The limit applies separately to each RSE of the expression. With `source_rse_expression`, it applies to each link, which is a pair of
         source and destination. A copy starts only if all its limits allow it. Running copies continue.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
@@ -56,7 +56,7 @@ paths:
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
     delete:
       tags: [rules]
-      summary: Delete a limit, if there is one.
+      summary: Delete a limit on concurrent copies, if the limit exists.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true

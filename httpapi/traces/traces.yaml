@@ -2,7 +2,7 @@ paths:
   /traces:
     post:
       tags: [traces]
-      summary: Report uploads and downloads.
+      summary: Send traces, which are a client's reports of its uploads and downloads.
       description: A few seconds after a trace arrives, the node updates the time at which the replica and its datasets were last read. The request needs
         no token, and does not wait for the update. An overloaded node drops traces. Fields that are missing or have another type cause no
         error.

@@ -27,24 +27,24 @@ func (n *Node) gauges() []prometheus.Collector {
 	}
 	return append(n.alarmGauges(),
 		gauge("raft", "term", "Raft's current term.", member(func() float64 { return float64(n.core.Raft().CurrentTerm()) })),
-		gauge("raft", "is_leader", "1 where this node leads, else 0.", func() float64 { return oneIf(n.core.IsLeader()) }),
-		gauge("raft", "commit_index", "Log index up to which entries are committed, as known here.", member(func() float64 { return float64(n.core.Raft().CommitIndex()) })),
-		gauge("raft", "first_index", "Log index of the first entry that is kept; those before it are in the state alone.", member(n.firstIndex)),
-		gauge("raft", "applied_index", "Log index up to which the state machine has applied.", func() float64 { return float64(n.core.Config.Machine.AppliedIndex()) }),
-		gauge("raft", "last_contact_seconds", "Age of the leader's last word, 0 on the leader, -1 before the first.", n.contactSeconds),
-		gauge("cluster", "reachable_voters", "Voters that this node can reach, itself among them, while it leads or has no leader; -1 on a follower with a leader.", member(n.watch.ReachableVoters)),
-		gauge("cluster", "voters", "Voters of the membership, as known here.", func() float64 { return float64(n.core.Voters()) }),
-		gauge("cluster", "writing_voters", "Voters that can write, itself among them: they answer, their logs keep up, and their disks have room; -1 on a follower with a leader.", member(func() float64 {
+		gauge("raft", "is_leader", "1 if this node is the leader, else 0.", func() float64 { return oneIf(n.core.IsLeader()) }),
+		gauge("raft", "commit_index", "Log index up to which entries are committed, as known to this node.", member(func() float64 { return float64(n.core.Raft().CommitIndex()) })),
+		gauge("raft", "first_index", "Index of the oldest entry in this node's log. Earlier entries were applied and removed.", member(n.firstIndex)),
+		gauge("raft", "applied_index", "Index of the last log entry that the state machine has applied.", func() float64 { return float64(n.core.Config.Machine.AppliedIndex()) }),
+		gauge("raft", "last_contact_seconds", "Time since the last contact with the leader; 0 on the leader, -1 before any contact.", n.contactSeconds),
+		gauge("cluster", "reachable_voters", "Voters that this node can reach, including itself; -1 on a follower that has a leader.", member(n.watch.ReachableVoters)),
+		gauge("cluster", "voters", "Voters in the cluster, as known to this node.", func() float64 { return float64(n.core.Voters()) }),
+		gauge("cluster", "writing_voters", "Voters, including this node, that respond, keep up with the log and have free disk space; -1 on a follower that has a leader.", member(func() float64 {
 			if n.watch.ReachableVoters() < 0 {
 				return -1
 			}
 			return float64(voters.CountOf(n.watch.Members()).Writing)
 		})),
-		gauge("cluster", "digest_agreed_index", "Log index of the last digest of the state on which this leader found a majority to agree; 0 for none.", func() float64 {
+		gauge("cluster", "digest_agreed_index", "Last log index at which this leader found that a majority had the same catalogue checksum; 0 if none.", func() float64 {
 			return float64(n.watch.Digests.AgreedIndex())
 		}),
-		gauge("cluster", "disk_free_bytes", "Free bytes of the file system of the data folder, and what the reserve of the node holds there.", func() float64 { return float64(n.watch.Own.Report().Free) }),
-		gauge("cluster", "disk_min_free_bytes", "Free bytes below which the disk counts as nearly full; 0 if that is not watched.", func() float64 {
+		gauge("cluster", "disk_free_bytes", "Free bytes on the data folder's file system. The node's emergency reserve file counts as free.", func() float64 { return float64(n.watch.Own.Report().Free) }),
+		gauge("cluster", "disk_min_free_bytes", "Free bytes below which the disk counts as nearly full; 0 if free space is not monitored.", func() float64 {
 			return float64(n.watch.Own.Report().Wanted)
 		}),
 		gauge("cluster", "queued_commands", "Pending commands: accepted and not answered yet.", func() float64 {
@@ -68,11 +68,11 @@ func (n *Node) alarmGauges() []prometheus.Collector {
 	all := []prometheus.Collector{gauge("accepts_writes", "1 if this node leads and accepts writes, else 0. If it is 0 on all nodes, the cluster refuses writes.", "", "",
 		func() float64 { return oneIf(n.core.IsLeader() && n.writes().Accepted()) })}
 	for _, reason := range alarm.Reasons {
-		all = append(all, gauge("alarms", "Members that an alarm is raised for, by reason; status names them. Anything but 0 needs an operator.", "reason", reason,
+		all = append(all, gauge("alarms", "Members with an alarm, by reason; GET /cluster/status lists them. A value above 0 needs attention.", "reason", reason,
 			func() float64 { return float64(n.core.Alarms.Count(reason)) }))
 	}
 	for _, cause := range health.Causes {
-		all = append(all, gauge("writes_refused", "1 if this node refuses writes, as leader or without one that it can use, by cause; else 0.", "cause", cause,
+		all = append(all, gauge("writes_refused", "1 if this node refuses writes, either as leader or because it has no usable leader, else 0; by cause.", "cause", cause,
 			func() float64 { return oneIf(n.writes().Cause == cause) }))
 	}
 	return all

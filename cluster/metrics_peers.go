@@ -14,9 +14,9 @@ var (
 	clusterInfo = clusterDesc("info", "Always 1; the label is the id of this node's cluster. Absent until the node is a member.", "cluster_id")
 
 	peerRoundTrip = clusterDesc("peer_round_trip_seconds", "Round-trip time to another member. Absent until it is measured.", "peer")
-	peerLag       = clusterDesc("peer_lag_entries", "Committed log entries that another member had not applied at its last answer. Only on the leader.", "peer")
+	peerLag       = clusterDesc("peer_lag_entries", "Committed log entries that a peer had not applied when it last responded. Only on the leader.", "peer")
 	peerFailures  = clusterDesc("peer_failures_total", "Health checks of another member that got no answer.", "peer")
-	peerReachable = clusterDesc("peer_reachable", "1 if another member answered the last health check, else 0. A follower checks only its leader, as long as that answers.", "peer")
+	peerReachable = clusterDesc("peer_reachable", "1 if a peer answered the last health check, else 0. While its leader responds, a follower checks only the leader.", "peer")
 )
 
 // membershipCollector has the metrics whose labels come from the membership. It reads the membership at each scrape, so

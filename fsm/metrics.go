@@ -48,7 +48,7 @@ func newMetrics() *metrics {
 			prometheus.ExponentialBuckets(64, 4, 9)),
 		commitKeys: histogram("commit_keys", "Keys written in one commit.", prometheus.ExponentialBuckets(4, 4, 9)),
 		commands: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Namespace: "dapple", Subsystem: "fsm", Name: "commands_total", Help: "Commands applied, by what became of them.",
+			Namespace: "dapple", Subsystem: "fsm", Name: "commands_total", Help: "Commands applied, by type and outcome.",
 		}, []string{"command", "outcome"}),
 		commandTime: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: "dapple", Subsystem: "fsm", Name: "command_seconds", Help: "Time to apply one command, without its commit.",
@@ -56,9 +56,9 @@ func newMetrics() *metrics {
 		}, []string{"command"}),
 		installed: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "dapple", Subsystem: "fsm", Name: "snapshots_installed_total",
-			Help: "Snapshots of other nodes that became this node's state.",
+			Help: "Snapshots received from other nodes that replaced this node's state.",
 		}),
-		flushSeconds: histogram("snapshot_seconds", "Time of one snapshot of this node's state, which is a flush.",
+		flushSeconds: histogram("snapshot_seconds", "Time to take one snapshot, which flushes this node's state to disk.",
 			prometheus.ExponentialBuckets(0.005, 2, 13)),
 		sentBytes: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "dapple", Subsystem: "fsm", Name: "snapshot_sent_bytes_total",
@@ -111,8 +111,8 @@ func pebbleReading(kind prometheus.ValueType, name, help string, value func(*peb
 }
 
 var (
-	appliedDesc = prometheus.NewDesc("dapple_fsm_applied_index", "Log index of the last entry in the state.", nil, nil)
-	failedDesc  = prometheus.NewDesc("dapple_fsm_failed", "1 where the state machine has stopped after a failure.", nil, nil)
+	appliedDesc = prometheus.NewDesc("dapple_fsm_applied_index", "Index of the last log entry applied to this node's catalogue.", nil, nil)
+	failedDesc  = prometheus.NewDesc("dapple_fsm_failed", "1 if the state machine has stopped after a failure.", nil, nil)
 	viewsDesc   = prometheus.NewDesc("dapple_fsm_views", "Read views that are open.", nil, nil)
 
 	levelFilesDesc = prometheus.NewDesc("dapple_pebble_level_files", "Tables in a level.", []string{"level"}, nil)
@@ -125,7 +125,7 @@ var pebbleReadings = [...]reading{
 		func(p *pebble.Metrics) float64 { return float64(p.DiskSpaceUsage()) }),
 	pebbleReading(prometheus.GaugeValue, "memtable_bytes", "Memory of the memtables.",
 		func(p *pebble.Metrics) float64 { return float64(p.MemTable.Size) }),
-	pebbleReading(prometheus.GaugeValue, "memtables", "Memtables, the one that is written to included.",
+	pebbleReading(prometheus.GaugeValue, "memtables", "Memtables, including the active one.",
 		func(p *pebble.Metrics) float64 { return float64(p.MemTable.Count) }),
 	pebbleReading(prometheus.GaugeValue, "read_amplification", "Tables that a read may have to look into.",
 		func(p *pebble.Metrics) float64 { return float64(p.ReadAmp()) }),
@@ -141,7 +141,7 @@ var pebbleReadings = [...]reading{
 		func(p *pebble.Metrics) float64 { return float64(p.BlockCache.Hits) }),
 	pebbleReading(prometheus.CounterValue, "block_cache_misses_total", "Blocks read from disk.",
 		func(p *pebble.Metrics) float64 { return float64(p.BlockCache.Misses) }),
-	pebbleReading(prometheus.CounterValue, "bloom_filter_hits_total", "Reads of a table that its filter spared.",
+	pebbleReading(prometheus.CounterValue, "bloom_filter_hits_total", "Table reads that a Bloom filter avoided.",
 		func(p *pebble.Metrics) float64 { return float64(p.Filter.Hits) }),
 	pebbleReading(prometheus.CounterValue, "flushes_total", "Flushes of memtables.",
 		func(p *pebble.Metrics) float64 { return float64(p.Flush.Count) }),

@@ -102,7 +102,7 @@ func (f *feeds) slowest(newest uint64) (readers int, position uint64) {
 
 var (
 	feedReaders = prometheus.NewDesc("dapple_changes_readers", "Requests that read the change feed.", nil, nil)
-	feedLag     = prometheus.NewDesc("dapple_changes_lag_revisions", "Revisions that the slowest reader is behind.", nil, nil)
+	feedLag     = prometheus.NewDesc("dapple_changes_lag_revisions", "Revisions by which the slowest reader of the change feed lags.", nil, nil)
 	feedOldest  = prometheus.NewDesc("dapple_changes_oldest_revision", "Revision up to which the change feed has been trimmed.", nil, nil)
 	feedBytes   = prometheus.NewDesc("dapple_changes_bytes", "Size of the change feed before compression.", nil, nil)
 )

@@ -251,9 +251,9 @@ func newBackupMetrics() *backupMetrics {
 	}
 	return &backupMetrics{
 		success: gauge("last_success_timestamp_seconds",
-			"When the last scheduled backup that this node knows was begun, as Unix time; 0 for none."),
+			"Unix time when the last successful scheduled backup known to this node began; 0 if none."),
 		bytes:   gauge("last_size_bytes", "Size of the last scheduled backup that this node made."),
-		seconds: gauge("last_duration_seconds", "How long the last scheduled backup of this node took, with reading it back."),
+		seconds: gauge("last_duration_seconds", "How long the last scheduled backup of this node took, including verification."),
 		failures: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "dapple", Subsystem: "backup", Name: "failures_total", Help: "Scheduled backups that this node could not make.",
 		}),

@@ -20,7 +20,7 @@ func newCertificateExpiry(cfg Config) *certificateExpiry {
 	c := &certificateExpiry{
 		files: map[string]tlsPair{},
 		desc: prometheus.NewDesc("dapple_certificate_expiry_timestamp_seconds",
-			"When a certificate of this node ends, as Unix time, by use (https: for clients; cluster: between nodes); 0 if its files cannot be used.",
+			"Unix time when a certificate of this node expires, by use (https: for clients; cluster: between nodes); 0 if its files cannot be used.",
 			[]string{"use"}, nil),
 	}
 	for use, pair := range map[string]tlsPair{"https": {cfg.HTTPTLSCert, cfg.HTTPTLSKey}, "cluster": {cfg.TLSCert, cfg.TLSKey}} {

@@ -78,7 +78,7 @@ func (n *Node) newLogArchive(cfg Config, place storage.Place) *logArchive {
 		interval: cfg.Backups.ArchiveInterval, place: place, source: leaderLog{n.cluster, n.machine}, machine: n.machine, node: cfg.NodeID, version: cfg.Version, log: cfg.Logger,
 		gaps: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "dapple", Subsystem: "archive", Name: "gaps_total",
-			Help: "Gaps in the archive of the log that this node found: states that cannot be restored.",
+			Help: "Gaps that this node found in the log archive. The catalogue cannot be restored to a time in a gap.",
 		}),
 	}
 }
@@ -87,7 +87,7 @@ func (n *Node) newLogArchive(cfg Config, place storage.Place) *logArchive {
 func (a *logArchive) collectors() []prometheus.Collector {
 	return []prometheus.Collector{a.gaps, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: "dapple", Subsystem: "archive", Name: "lag_seconds",
-		Help: "How long the oldest log entry has waited that this node, as leader, has not archived yet; 0 if none waits.",
+		Help: "Age of the oldest log entry that this node, as leader, has not archived yet; 0 if there is none.",
 	}, func() float64 { return a.lag().Seconds() })}
 }
 

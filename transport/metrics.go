@@ -23,7 +23,7 @@ func newMetrics(t *Transport) *metrics {
 	return &metrics{
 		calls: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: ns, Subsystem: sub, Name: "calls_total",
-			Help: "Internal calls made to other nodes, by method and outcome: answered, not_sent, unknown.",
+			Help: "Internal calls made to other nodes, by method and outcome: answered, not_sent, unknown (no response).",
 		}, []string{"method", "outcome"}),
 		served: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: ns, Subsystem: sub, Name: "served_seconds",

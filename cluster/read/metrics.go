@@ -12,11 +12,11 @@ func newMetrics() *metrics {
 	return &metrics{
 		rounds: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "dapple", Subsystem: "cluster", Name: "read_rounds_total",
-			Help: "Rounds that found a read index, by kind (confirm: the leader asks the voters; ask: a follower asks the leader) and outcome: ok or failed.",
+			Help: "Raft read-index checks, which keep reads up to date, by kind (confirm: leader asks voters; ask: follower asks leader) and outcome: ok or failed.",
 		}, []string{"kind", "outcome"}),
 		roundCallers: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: "dapple", Subsystem: "cluster", Name: "read_round_requests",
-			Help: "Requests that shared one round, by kind; the leader itself asks for a round with each poll of the members.", Buckets: prometheus.ExponentialBuckets(1, 2, 10),
+			Help: "Requests that shared one Raft read-index check, by kind. Each poll of the members by the leader counts too.", Buckets: prometheus.ExponentialBuckets(1, 2, 10),
 		}, []string{"kind"}),
 	}
 }

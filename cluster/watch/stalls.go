@@ -34,7 +34,7 @@ type Stall struct {
 func newRestarts() prometheus.Counter {
 	return prometheus.NewCounter(prometheus.CounterOpts{
 		Namespace: "dapple", Subsystem: "cluster", Name: "replication_restarts_total",
-		Help: "Replications that this node, as leader, restarted because they stood still.",
+		Help: "Times that this node, as leader, restarted stalled log replication to a member.",
 	})
 }
 

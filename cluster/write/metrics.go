@@ -33,10 +33,10 @@ func newMetrics() *metrics {
 			Namespace: "dapple", Subsystem: "cluster", Name: "proposals_total",
 			Help: "Commands proposed at this node, by outcome: ok, refused, queue_full, no_leader, too_large, unknown, deadline, failed, not_ready, other.",
 		}, []string{"outcome"}),
-		forwardedOut: counter("forwarded_commands_total", "Commands sent to the leader, repeats included."),
-		forwardedIn:  counter("received_commands_total", "Commands received from other nodes as leader, repeats included."),
-		checkedOut:   counter("unfit_commands_total", "Commands that this node refused as leader, since applying them would stop members."),
-		NoSpace:      counter("disk_refused_commands_total", "Commands that this node refused as leader, since disks are nearly full."),
+		forwardedOut: counter("forwarded_commands_total", "Commands forwarded to the leader, including retries."),
+		forwardedIn:  counter("received_commands_total", "Commands that other nodes forwarded to this leader, including retries."),
+		checkedOut:   counter("unfit_commands_total", "Commands that this node refused as leader because members would be unable to apply them."),
+		NoSpace:      counter("disk_refused_commands_total", "Commands that this node refused as leader because disks were nearly full."),
 	}
 }
 

@@ -38,7 +38,7 @@ func New(node *edge.Node, cfg Config) (*Service, error) {
 		loginQueue: newPasswordQueue(limitLoginQueue, cfg.Logins), hashQueue: newPasswordQueue(limitHashQueue, hashPlaces),
 		logins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "dapple_http_logins_total",
-			Help: "Attempts to log in, by method (userpass, x509 or oidc) and outcome: ok, undecided (the accounts to choose from were sent), refused, overloaded or failed.",
+			Help: "Attempts to log in, by method (userpass, x509 or oidc) and outcome: ok, undecided (the client must choose an account), refused, overloaded or failed.",
 		}, []string{"method", "outcome"}),
 	}
 	var err error

@@ -66,16 +66,16 @@ func newMetrics(registry *prometheus.Registry, version string, bodies *budget, r
 		}),
 		brokenStreams: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: namespace, Subsystem: subsystem, Name: "broken_streams_total",
-			Help: "Streamed answers that ended early, by whose fault it was: client or server.",
+			Help: "Streamed responses that ended early, by the side that caused it: client or server.",
 		}, []string{"cause"}),
 	}
 	m.repeated = prometheus.NewCounter(prometheus.CounterOpts{
 		Namespace: namespace, Subsystem: subsystem, Name: "repeated_writes_total",
-		Help: "Writes with an Idempotency-Key that were answered as the first one with that key, without another effect.",
+		Help: "Writes that repeated an Idempotency-Key, and got the original response without being applied again.",
 	})
 	m.Reads = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: namespace, Subsystem: subsystem, Name: "reads_total",
-		Help: "Reads by level (local, session, bounded, linearizable) and outcome: served, or refused where the state was not fresh enough in time.",
+		Help: "Reads by consistency level (local, session, bounded, linearizable) and outcome: served, or refused if the node did not catch up in time.",
 	}, []string{"level", "outcome"})
 	m.refusals = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: namespace, Subsystem: subsystem, Name: "limit_refusals_total",
@@ -83,7 +83,7 @@ func newMetrics(registry *prometheus.Registry, version string, bodies *budget, r
 	}, []string{"limit"})
 	build := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: namespace, Name: "build_info",
-		Help:        "Always 1; the labels tell the version of the program.",
+		Help:        "Always 1; the labels give the version of the program.",
 		ConstLabels: prometheus.Labels{"version": version, "go_version": runtime.Version()},
 	}, func() float64 { return 1 })
 	held := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
@@ -92,7 +92,7 @@ func newMetrics(registry *prometheus.Registry, version string, bodies *budget, r
 	}, func() float64 { return float64(bodies.used.Load()) })
 	long := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: namespace, Subsystem: subsystem, Name: "long_reads",
-		Help: "Lists and searches in progress that scan or send much. --max-long-reads bounds them.",
+		Help: "Lists and searches in progress that scan or return many records. --max-long-reads limits their number.",
 	}, func() float64 { return float64(reads.open.Load()) })
 	for _, c := range []prometheus.Collector{
 		m.requests, m.errors, m.latency, m.InFlight, m.brokenStreams, m.repeated, m.Reads, m.refusals, build, held, long,

@@ -19,7 +19,7 @@ var (
 	sizeBytes = prometheus.NewDesc("dapple_catalogue_replica_bytes",
 		"Bytes of the replicas in the catalogue, by RSE and state.", []string{"rse", "state"}, nil)
 	sizeMissing = prometheus.NewDesc("dapple_catalogue_missing_space_bytes",
-		"Bytes that an RSE lacks of its MinFreeSpace; -1 if its free space is unknown.", []string{"rse"}, nil)
+		"Bytes by which an RSE's free space is below its limit MinFreeSpace; -1 if the free space is unknown.", []string{"rse"}, nil)
 	sizeTrash = prometheus.NewDesc("dapple_catalogue_trash_bytes",
 		"Bytes in the trash of an RSE.", []string{"rse"}, nil)
 	sizeTrashAlarm = prometheus.NewDesc("dapple_catalogue_trash_alarm",

@@ -49,17 +49,17 @@ func newDesc(name, help string, labels ...string) *prometheus.Desc {
 
 var (
 	queuedCopies = newDesc("requests",
-		"Copies that rules wait for, by destination and state: waiting, running (a mover has it), or failed (it is tried again).", "rse", "state")
+		"Copies that rules wait for, by destination and state: waiting, running (leased by a mover), or failed (to be retried).", "rse", "state")
 	oldestCopy = newDesc("oldest_waiting_seconds",
-		"How long the copy to an RSE that has waited longest could have been taken by a mover; 0 if none waits.", "rse")
+		"Longest time that a pending copy to an RSE has been ready for a mover to lease; 0 if none is waiting.", "rse")
 	madeCopies   = newDesc("copies_total", "Copies made, by destination.", "rse")
 	copiedBytes  = newDesc("copied_bytes_total", "Bytes of the copies made, by destination.", "rse")
 	failedCopies = newDesc("failures_total",
 		"Failed attempts of movers, by destination and cause: no_source, refused, damaged, stalled, no_room or other.", "rse", "cause")
 	linkBytes = newDesc("link_day_bytes",
-		"Bytes copied from one RSE to another in the last 24 hours; only the 20 links with the most.", "source", "destination")
+		"Bytes copied from one RSE to another in the last 24 hours, for the 20 pairs with the most bytes.", "source", "destination")
 	linkFailures = newDesc("link_day_failures",
-		"Failed attempts on these links in the last 24 hours.", "source", "destination")
+		"Failed copy attempts in the last 24 hours, for the 20 pairs of RSEs that copied the most bytes.", "source", "destination")
 )
 
 // Describe implements prometheus.Collector.

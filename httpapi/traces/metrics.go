@@ -25,7 +25,7 @@ func newMetrics() metrics {
 		}),
 		dropped: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "dapple_traces_dropped_total",
-			Help: "What was dropped under pressure: whole traces, lines of the file with traces, or accesses that the catalogue does not store.",
+			Help: "Trace data dropped under overload: traces (entire traces), lines (of the trace file), or accesses (updates of last-access times).",
 		}, []string{"what"}),
 	}
 	for _, what := range [...]string{dropTraces, dropLines, dropAccesses} {

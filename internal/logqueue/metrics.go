@@ -6,7 +6,7 @@ var (
 	droppedMetric = prometheus.NewDesc("dapple_log_dropped_lines_total",
 		"Lines that a log has dropped because it was blocked or could not be written.", []string{"log"}, nil)
 	blockedMetric = prometheus.NewDesc("dapple_log_blocked_seconds",
-		"How long the write in progress to a log has taken; 0 if there is none.", []string{"log"}, nil)
+		"How long the current write to a log output has taken so far; 0 if there is none.", []string{"log"}, nil)
 )
 
 // Metrics is a prometheus.Collector for queues, by the name of their log.

@@ -25,7 +25,7 @@ func newOutbox(sender sdktrace.SpanExporter, log *slog.Logger) *outbox {
 	ctx, stop := context.WithCancel(context.Background())
 	o := &outbox{stop: stop, spans: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "dapple", Subsystem: "tracing", Name: "spans_total",
-		Help: "Spans of traced requests, by outcome: sent, failed (the collector did not take them), dropped (too many waited for it).",
+		Help: "Spans of traced requests, by outcome: sent, failed (the collector did not accept them), dropped (the send queue was full).",
 	}, []string{"outcome"})}
 	o.SpanProcessor = sdktrace.NewBatchSpanProcessor(&delivery{SpanExporter: sender, outbox: o, ctx: ctx, log: log}, sdktrace.WithMaxQueueSize(maxPending))
 	return o

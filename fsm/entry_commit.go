@@ -50,6 +50,7 @@ func (m *Machine) commit() error {
 	if tx.referenceChanged {
 		m.reference.begin()
 	}
+	m.reader.gaps.Commit()
 	st.membersChanged, st.feedChanged, st.termsChanged = false, false, false
 	m.stats.committed(keys)
 	m.stats.reads.Add(m.reader.scans) // most lookups of commands are for new names, which the filters of the runs answer
@@ -61,6 +62,9 @@ func (m *Machine) commit() error {
 func (m *Machine) noteWrite(c *change) {
 	m.reader.unflushed.add(c.key)
 	m.counters.update(c)
+	if c.kind == changePut {
+		m.reader.gaps.Put(c.key)
+	}
 }
 
 // committed makes the state that has just been committed known.

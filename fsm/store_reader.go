@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/gaps"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -20,7 +21,7 @@ type dbReader struct {
 	idle  *pebble.Iterator
 	// unflushed saves the writer's reader lookups in memtables; nil for other readers.
 	unflushed *unflushed
-	gaps      gaps // of the idle iterator
+	gaps      gaps.Set // of the live store, for the writer
 	// gets and scans count the searches in the store.
 	gets, scans uint64
 }
@@ -52,7 +53,7 @@ func (r *dbReader) Get(key []byte) ([]byte, bool, error) {
 // done releases everything that reads hold. A reader of a database sees newer writes only after done.
 func (r *dbReader) done() error {
 	idle := r.idle
-	r.idle, r.gaps = nil, nil
+	r.idle = nil
 	err := errors.Join(r.release(), r.sequential.end(), r.unflushed.done())
 	if idle != nil {
 		err = errors.Join(err, idle.Close())
@@ -70,17 +71,54 @@ func (r *dbReader) release() error {
 }
 
 func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
-	low, empty := r.gaps.skip(low, high)
-	if empty {
-		return nil
+	if !r.again {
+		return r.scan(low, high, visit, nil)
 	}
+	high = bytes.Clone(high) // a visit may reuse the buffer
+	empty := &emptyRange{gaps: &r.gaps, low: bytes.Clone(low)}
+	for {
+		from, to, found := r.gaps.Next(low, high)
+		if !found {
+			break
+		}
+		empty.skipped = empty.skipped || !bytes.Equal(from, low)
+		if err := r.scan(from, to, visit, empty); err != nil || empty.stopped {
+			return err
+		}
+		if low = to; bytes.Equal(to, high) {
+			break
+		}
+		empty.skipped = true
+	}
+	empty.endAt(high)
+	return nil
+}
+
+// emptyRange is the range in which a scan of the writer has found no key so far. The writer remembers it if it has many deleted keys.
+type emptyRange struct {
+	gaps    *gaps.Set
+	low     []byte
+	steps   int  // over deleted keys
+	skipped bool // it has a known gap
+	stopped bool // the scan's visitor has ended the scan
+}
+
+// endAt ends the range at a key, and begins the next one behind that key.
+func (e *emptyRange) endAt(key []byte) {
+	if e.steps >= gaps.MinSteps || e.skipped && e.steps > 0 {
+		e.gaps.Add(e.low, key, e.steps)
+	}
+	e.low, e.steps, e.skipped = append(append(e.low[:0], key...), 0), 0, false
+}
+
+// scan visits a range with one iterator. empty is nil unless the reader is the writer's.
+func (r *dbReader) scan(low, high []byte, visit func(key, value []byte) (bool, error), empty *emptyRange) error {
 	iter, err := r.iterator(low, high)
 	if err != nil {
 		return err
 	}
 	r.scans++
-	r.first(iter, low, high)
-	err = r.scan(iter, visit)
+	err = r.visitAll(iter, visit, empty)
 	if r.again && r.idle == nil && iter.Error() == nil {
 		r.idle = iter
 		return err
@@ -102,41 +140,19 @@ func (r *dbReader) iterator(low, high []byte) (*pebble.Iterator, error) {
 	return iter, nil
 }
 
-// first moves an iterator to its first key. The writer remembers where that has stepped over many deleted keys.
-func (r *dbReader) first(iter *pebble.Iterator, low, high []byte) {
-	if !r.again {
-		iter.First()
-		return
+func (r *dbReader) visitAll(iter *pebble.Iterator, visit func(key, value []byte) (bool, error), empty *emptyRange) error {
+	var counted int
+	if empty != nil {
+		counted = stepsOf(iter)
 	}
-	iter.ResetStats()
-	if iter.First() {
-		high = iter.Key()
-	}
-	if iter.Stats().ForwardStepCount[pebble.InternalIterCall] >= gapSteps && iter.Error() == nil && high != nil && len(r.gaps) < maxGaps {
-		r.gaps = append(r.gaps, gap{bytes.Clone(low), bytes.Clone(high)})
-	}
-}
-
-const gapSteps, maxGaps = 64, 32
-
-// gap is a range [low, high) that has only deleted keys. The store steps over each of these until it has compacted them,
-// and a command may look for the head of one queue a thousand times.
-type gap struct{ low, high []byte }
-
-type gaps []gap
-
-// skip returns where a scan can begin instead of low, and whether it has no keys at all.
-func (all gaps) skip(low, high []byte) (from []byte, empty bool) {
-	for _, g := range all {
-		if bytes.Compare(g.low, low) <= 0 && bytes.Compare(low, g.high) < 0 {
-			low, empty = g.high, high != nil && bytes.Compare(g.high, high) >= 0
+	for valid := iter.First(); ; valid = iter.Next() {
+		if empty != nil {
+			steps := stepsOf(iter)
+			empty.steps, counted = empty.steps+max(steps-counted, 0), steps+1 // the next step leaves a key that exists
 		}
-	}
-	return low, empty
-}
-
-func (r *dbReader) scan(iter *pebble.Iterator, visit func(key, value []byte) (bool, error)) error {
-	for valid := iter.Valid(); valid; valid = iter.Next() {
+		if !valid {
+			return iter.Error()
+		}
 		if r.stop != nil && r.stop.Load() {
 			return ErrClosed
 		}
@@ -144,11 +160,20 @@ func (r *dbReader) scan(iter *pebble.Iterator, visit func(key, value []byte) (bo
 		if err != nil {
 			return err
 		}
+		if empty != nil {
+			empty.endAt(iter.Key())
+		}
 		if more, err := visit(iter.Key(), value); err != nil || !more {
+			if empty != nil {
+				empty.stopped = true
+			}
 			return err
 		}
 	}
-	return iter.Error()
+}
+
+func stepsOf(iter *pebble.Iterator) int {
+	return iter.Stats().ForwardStepCount[pebble.InternalIterCall]
 }
 
 // commandReader reads the live store for commands, under the overlay. It takes reference data and RSE counters from

@@ -8,7 +8,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 )
 
@@ -53,37 +52,69 @@ func TestCountersAreThoseCommitted(t *testing.T) {
 	want("")
 }
 
-// The writer steps over a run of deleted keys once per commit, and finds the same keys as any other reader.
-func TestScansSkipKnownGaps(t *testing.T) {
-	db, err := pebble.Open("", &pebble.Options{FS: vfs.NewMem(), DisableWAL: true})
-	require.NoError(t, err)
-	defer func() { require.NoError(t, db.Close()) }()
-	key := func(i int) []byte { return fmt.Appendf(nil, "%04d", i) }
-	keys := func(r *dbReader, low, high int) (all []string) {
-		require.NoError(t, r.Scan(key(low), key(high), func(key, _ []byte) (bool, error) {
-			all = append(all, string(key))
-			return true, nil
-		}))
-		return all
-	}
-	r, fresh := &dbReader{db: db, again: true}, &dbReader{db: db}
-	for i := range 1000 {
-		require.NoError(t, db.Delete(key(i), pebble.NoSync))
-	}
-	require.NoError(t, db.Set(key(999), nil, pebble.NoSync))
-	require.Equal(t, []string{"0999"}, keys(r, 0, 1000))
-	require.Equal(t, []string{"0999"}, keys(r, 5, 1000))
-	require.Less(t, r.idle.Stats().ForwardStepCount[pebble.InternalIterCall], 5)
+// passedKeys returns how many keys, deleted ones included, the writer has stepped over since its last commit.
+func passedKeys(m *Machine) int {
+	return m.reader.idle.Stats().ForwardStepCount[pebble.InternalIterCall]
+}
 
-	random := rand.New(rand.NewPCG(1, 2))
-	for range 10 {
-		require.NoError(t, db.Set(key(random.IntN(1000)), nil, pebble.NoSync))
-		require.NoError(t, r.done())
-		for range 100 {
-			low := random.IntN(1000)
-			high := low + random.IntN(1001-low)
-			require.Equal(t, keys(fresh, low, high), keys(r, low, high))
+func queueKey(i int) []byte { return scriptKey(fmt.Sprintf("q%04d", i)) }
+
+// firstKeys returns up to n keys of a range.
+func firstKeys(t *testing.T, v kv.View, low, high []byte, n int) (keys []string) {
+	t.Helper()
+	require.NoError(t, v.Scan(low, high, func(key, _ []byte) (bool, error) {
+		keys = append(keys, string(key))
+		return len(keys) < n, nil
+	}))
+	return keys
+}
+
+// The deleted keys lie before, between and behind the others.
+func TestWriterPassesDeletedKeysOnlyOnce(t *testing.T) {
+	m := newMachine(t)
+	for i := range 3000 {
+		m.overlay.Put(queueKey(i), nil)
+	}
+	require.NoError(t, m.commit())
+	for i := range 3000 {
+		if i != 1000 && i != 2000 {
+			m.overlay.Delete(queueKey(i))
 		}
 	}
-	require.NoError(t, r.done())
+	require.NoError(t, m.commit())
+	require.Len(t, firstKeys(t, m.overlay, queueKey(0), queueKey(3000), 10), 2)
+
+	m.overlay.Delete(queueKey(1000))
+	m.overlay.Put(queueKey(2500), nil)
+	require.NoError(t, m.commit())
+	require.Equal(t, []string{string(queueKey(2000)), string(queueKey(2500))}, firstKeys(t, m.overlay, queueKey(0), queueKey(3000), 10))
+	require.Less(t, passedKeys(m), 20)
+}
+
+func TestWriterFindsTheKeysOfAnyOtherReader(t *testing.T) {
+	const keys = 2000
+	m := newMachine(t)
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 200 {
+		for range 3 {
+			from, put := random.IntN(keys), random.IntN(3) == 0
+			for i := from; i < from+1<<random.IntN(10); i++ {
+				if put {
+					m.overlay.Put(queueKey(i), nil)
+				} else {
+					m.overlay.Delete(queueKey(i))
+				}
+			}
+		}
+		require.NoError(t, m.commit())
+		fresh := &dbReader{db: m.stores.live.db}
+		for range 20 {
+			from, n := random.IntN(keys), 1<<random.IntN(11)
+			low, high := queueKey(from), queueKey(from+random.IntN(keys))
+			if random.IntN(5) == 0 {
+				high = nil
+			}
+			require.Equal(t, firstKeys(t, fresh, low, high, n), firstKeys(t, m.reader, low, high, n))
+		}
+	}
 }

@@ -69,7 +69,7 @@ var imports = map[string][]string{
 	"fsm/archive": {"fsm/disk", "command"},
 	"fsm": {
 		"fsm/disk", "fsm/archive", "fsm/suspect", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/registry", "command",
-		"internal/halt", "internal/rewind", "internal/share",
+		"internal/gaps", "internal/halt", "internal/rewind", "internal/share",
 	},
 
 	"dump": {"internal/durable"},
@@ -248,6 +248,7 @@ var imports = map[string][]string{
 	"internal/password":  {},
 	"internal/plainhttp": {},
 	"internal/settings":  {},
+	"internal/gaps":      {},
 	"internal/share":     {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/did", "command"},
 	"internal/slots":     {},
 	"internal/severity":  {},

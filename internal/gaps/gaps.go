@@ -1,0 +1,112 @@
+// Package gaps remembers the ranges of a sorted store that hold only deleted keys. The store steps over each deleted key until
+// it has compacted it, so a scan for the head of a queue would pass every entry that the queue has ever had.
+package gaps
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"sort"
+)
+
+const (
+	// MinSteps is the number of deleted keys from which a seek over a range costs less than the steps through it.
+	MinSteps = 64
+	// maxGaps bounds the memory of a Set, and the cost of a search in it.
+	maxGaps = 64
+)
+
+// gap is a range [low, high) without keys.
+type gap struct {
+	low, high []byte
+	steps     int // an estimate of its deleted keys
+	// first and last are the lowest and the highest key that the running commit puts into it, or nil.
+	first, last []byte
+}
+
+// Set is a cache of gaps. It is correct only if it learns of each new key of the store, through Put and Commit.
+// The zero value is empty. A Set is not safe for concurrent use.
+type Set struct {
+	gaps []gap // in order, and without overlap
+}
+
+// after returns the index of the first gap that ends after a key.
+func (s *Set) after(key []byte) int {
+	return sort.Search(len(s.gaps), func(i int) bool { return bytes.Compare(s.gaps[i].high, key) > 0 })
+}
+
+// Next returns the first part [from, to) of [low, high) that is in no gap, or false if there is none. A nil high is no bound.
+// The caller must not change the result.
+func (s *Set) Next(low, high []byte) (from, to []byte, found bool) {
+	from, to = low, high
+	i := s.after(low)
+	for ; i < len(s.gaps) && bytes.Compare(s.gaps[i].low, from) <= 0; i++ {
+		from = s.gaps[i].high
+	}
+	if i < len(s.gaps) && (high == nil || bytes.Compare(s.gaps[i].low, high) < 0) {
+		to = s.gaps[i].low
+	}
+	return from, to, to == nil || bytes.Compare(from, to) < 0
+}
+
+// Add records that [low, high) has no keys, and that a scan has passed some deleted keys there, outside the known gaps.
+func (s *Set) Add(low, high []byte, steps int) {
+	if bytes.Compare(low, high) >= 0 {
+		return
+	}
+	i := sort.Search(len(s.gaps), func(i int) bool { return bytes.Compare(s.gaps[i].high, low) >= 0 })
+	j := i
+	for ; j < len(s.gaps) && bytes.Compare(s.gaps[j].low, high) <= 0; j++ {
+		steps += s.gaps[j].steps
+	}
+	if steps < MinSteps {
+		return
+	}
+	if j > i && bytes.Compare(s.gaps[i].low, low) < 0 {
+		low = s.gaps[i].low
+	}
+	if j > i && bytes.Compare(s.gaps[j-1].high, high) > 0 {
+		high = s.gaps[j-1].high
+	}
+	s.gaps = slices.Replace(s.gaps, i, j, gap{low: bytes.Clone(low), high: bytes.Clone(high), steps: steps})
+	s.evict()
+}
+
+// evict drops the gaps that save the fewest steps.
+func (s *Set) evict() {
+	for len(s.gaps) > maxGaps {
+		least := slices.MinFunc(s.gaps, func(a, b gap) int { return cmp.Compare(a.steps, b.steps) })
+		i := s.after(least.low)
+		s.gaps = slices.Delete(s.gaps, i, i+1)
+	}
+}
+
+// Put records a key that a commit writes. Only Put and Commit may follow.
+func (s *Set) Put(key []byte) {
+	i := s.after(key)
+	if i == len(s.gaps) || bytes.Compare(key, s.gaps[i].low) < 0 {
+		return
+	}
+	g := &s.gaps[i]
+	if g.first == nil || bytes.Compare(key, g.first) < 0 {
+		g.first = append([]byte{}, key...)
+	}
+	if bytes.Compare(key, g.last) > 0 {
+		g.last = append(g.last[:0], key...)
+	}
+}
+
+// Commit cuts the new keys out of their gaps. The parts before and behind them remain. Each counts half of the steps, so that
+// the parts without deleted keys do not pile up.
+func (s *Set) Commit() {
+	for i := len(s.gaps) - 1; i >= 0; i-- {
+		g := s.gaps[i]
+		if g.first == nil {
+			continue
+		}
+		parts := []gap{{low: g.low, high: g.first, steps: g.steps / 2}, {low: append(g.last, 0), high: g.high, steps: g.steps / 2}}
+		parts = slices.DeleteFunc(parts, func(part gap) bool { return part.steps < MinSteps || bytes.Compare(part.low, part.high) >= 0 })
+		s.gaps = slices.Replace(s.gaps, i, i+1, parts...)
+	}
+	s.evict()
+}

@@ -133,8 +133,8 @@ func (l *Ancestors) LookAhead(files []ChildRef) error {
 	return err
 }
 
-// livesAlone reports whether a file is surely in no collection but its home.
-func (l *Ancestors) livesAlone(ref kv.Ref) bool {
+// LivesAlone reports whether the last LookAhead has found that a DID is in no collection but its home.
+func (l *Ancestors) LivesAlone(ref kv.Ref) bool {
 	return l.several != nil && !l.several[ref] && CompareRefs(l.first, ref) <= 0 && CompareRefs(ref, l.last) <= 0
 }
 
@@ -204,7 +204,7 @@ func (l *Ancestors) direct(ref kv.Ref, d *DID, most int) (parents []kv.Ref, err 
 		}
 		l.hiding = &hiding
 	}
-	if l.livesAlone(ref) && !l.hiding.Any {
+	if l.LivesAlone(ref) && !l.hiding.Any {
 		if len(d.Home) == 0 {
 			return nil, nil
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
@@ -184,4 +185,18 @@ func TestCrowdedDIDDoesNotHideASharedScope(t *testing.T) {
 	require.NoError(t, attach("a"))
 	require.NoError(t, attach("b"))
 	requireShare(t, attach("c"), "rules-above")
+}
+
+func TestAttachmentLooksForOtherParentsOnce(t *testing.T) {
+	s := newSharedStore(t, kv.Level10)
+	set := &command.NewCollection{Scope: "ann", Name: "d", Type: uint32(command.TypeDataset)}
+	for i := range 100 {
+		s.files("ONE", fmt.Sprint("f", i))
+		set.Children = append(set.Children, &command.Child{File: &command.NewFile{Scope: "s", Name: fmt.Sprint("f", i)}})
+	}
+	tx, stamp := countSearches(s.tx), kv.Stamp{Revision: s.revision + 1_000_000, Time: s.now, Issuer: "ann"}
+	_, err := catalogue.AddDIDs(tx, stamp, &command.AddDIDs{Bulk: true, Dids: []*command.NewCollection{set}})
+	require.NoError(t, err)
+	require.NoError(t, rule.Follow(tx, stamp))
+	require.Less(t, tx.scans[did.ParentsPrefix(kv.Ref{})[0]], 10)
 }

@@ -34,6 +34,7 @@ type Census struct {
 	// which the census has met a collection of the account.
 	usedScopes, ownedScopes, workScopes map[uint32]bool
 
+	ahead         did.Ancestors // knows which of the named DIDs have only one parent
 	nodes         map[kv.Ref]*node
 	next, reached []*node // memory for count
 	round         int
@@ -67,7 +68,7 @@ func NewCensus(v changes.Tx, name string, rulesOn RuleCounter) (*Census, error) 
 	if err != nil || !found {
 		return nil, err
 	}
-	c := &Census{tx: v, holder: holder, rulesOn: rulesOn, nodes: map[kv.Ref]*node{}}
+	c := &Census{tx: v, holder: holder, rulesOn: rulesOn, ahead: did.Ancestors{View: v}, nodes: map[kv.Ref]*node{}}
 	c.usedScopes, c.ownedScopes, c.workScopes = map[uint32]bool{}, map[uint32]bool{}, map[uint32]bool{}
 	if c.mostRules, err = RulesAbove.In(v); err != nil {
 		return nil, err
@@ -83,6 +84,9 @@ func (c *Census) UseScope(scope uint32) { c.usedScopes[scope] = true }
 // Check returns CodeTooManyItems if the account has more than its share above one of the DIDs, or above a
 // DID below them. now is the time of the log.
 func (c *Census) Check(refs []kv.Ref, now int64) error {
+	if err := c.lookAhead(refs); err != nil {
+		return err
+	}
 	named := make([]*node, len(refs))
 	for i, ref := range refs {
 		named[i] = c.node(ref)
@@ -111,6 +115,18 @@ func (c *Census) Check(refs []kv.Ref, now int64) error {
 		return err
 	}
 	return c.allowUnchecked(CollectionsAbove, c.mostCollections, all.collections, now)
+}
+
+// lookAhead saves a scan for the parents of each DID of a bulk request.
+func (c *Census) lookAhead(refs []kv.Ref) error {
+	if len(refs) < 2 {
+		return nil
+	}
+	children := make([]did.ChildRef, len(refs))
+	for i, ref := range slices.SortedFunc(slices.Values(refs), did.CompareRefs) {
+		children[i].Ref = ref
+	}
+	return c.ahead.LookAhead(children)
 }
 
 // descend checks the DIDs, unless they are known to pass, and those below them. It reports whether it has come to all

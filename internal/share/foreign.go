@@ -36,6 +36,9 @@ func (c *Census) loadParents(n *node, d *did.DID) error {
 			return err
 		}
 	}
+	if c.ahead.LivesAlone(n.ref) {
+		return nil
+	}
 	prefix := did.ParentsPrefix(n.ref)
 	for from := prefix; from != nil; {
 		low := from

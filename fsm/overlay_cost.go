@@ -22,6 +22,9 @@ const (
 	// bytesPerRecord is the number of payload bytes, or written bytes, that count as one record against an
 	// account's share.
 	bytesPerRecord = 256
+	// A payload that has more than usualBytes for each record of its work consists of long texts. The log, the network and the
+	// store then cost more than the records, so textPerRecord bytes of the excess count as another record.
+	usualBytes, textPerRecord = 32, 16
 	// perScan is the charge to that share for the seek that starts a scan, and perMessage the charge for
 	// decoding a message.
 	perScan, perMessage = 3, 2
@@ -68,7 +71,10 @@ func (c *cost) decode(s *shape, payload []byte) error {
 }
 
 // total returns what a command with a payload of that size counts against share.Work.
-func (c *cost) total(payload int) int { return c.work + c.extra + (payload+c.written)/bytesPerRecord }
+func (c *cost) total(payload int) int {
+	records := c.work + c.extra + (payload+c.written)/bytesPerRecord
+	return records + max(payload-smallPayload-records*usualBytes, 0)/textPerRecord
+}
 
 func (c *cost) spend(records int) error {
 	if c.work += records; c.work > maxWork && c.limited && c.exceeded == nil {

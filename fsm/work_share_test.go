@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 	"maps"
+	"strings"
 	"testing"
 	"time"
 
@@ -204,4 +205,20 @@ func TestCostReadsNothingDuringACommand(t *testing.T) {
 	s.m.rows[command.TypeAddDIDs] = &own
 	require.Equal(t, command.CodeOK, s.as("eve", command.TypeAddDIDs, &command.AddDIDs{}).Code)
 	require.Equal(t, string(key), last)
+}
+
+// The log and the store write each byte several times on every node, even if the request touches few records.
+func TestLongTextsUseUpTheShare(t *testing.T) {
+	s := fillWorstStore(t, newMachine(t))
+	s.do(command.TypeAddAccount, &command.AddAccount{Name: "eve", Type: "USER"})
+	s.do(command.TypeAddScope, &command.AddScope{Name: "eve", Account: "eve"})
+	add := &command.AddDIDs{Bulk: true}
+	for _, name := range numbered("d", 0, 30) {
+		note := map[string]string{"note": strings.Repeat("x", 60_000)}
+		add.Dids = append(add.Dids, &command.NewCollection{Scope: "eve", Name: name, Type: uint32(command.TypeDataset), Meta: note})
+	}
+	require.Equal(t, command.CodeOK, s.as("eve", command.TypeAddDIDs, add).Code)
+	refused := s.as("eve", command.TypeAddDIDs, add)
+	require.Equal(t, command.CodeOverloaded, refused.Code)
+	require.Greater(t, share.Wait(refused.Payload), 200*time.Millisecond)
 }

@@ -41,7 +41,9 @@ func TestReferenceOfMetrics(t *testing.T) {
 	testpage.Check(t, "../docs/reference/metrics.md", page)
 }
 
-var descText = regexp.MustCompile(`^Desc\{fqName: "([^"]*)", help: "(.*)", unit: ".*", constLabels: \{.*\}, variableLabels: \{(.*)\}\}$`)
+var descText = regexp.MustCompile(`^Desc\{fqName: "([^"]*)", help: "(.*)", unit: ".*", constLabels: \{(.*)\}, variableLabels: \{(.*)\}\}$`)
+
+var labelValue = regexp.MustCompile(`="[^"]*"`)
 
 // metricsRow returns a row of the page from the text of a description, which has no other way to tell its parts.
 func metricsRow(t *testing.T, text string) string {
@@ -49,6 +51,7 @@ func metricsRow(t *testing.T, text string) string {
 	parts := descText.FindStringSubmatch(text)
 	require.NotNil(t, parts, text)
 	help := strings.ReplaceAll(strings.TrimSuffix(parts[2], "."), `\"`, `"`)
-	labels := strings.ReplaceAll(parts[3], ",", ", ")
+	names := labelValue.ReplaceAllString(parts[3], "") + "," + parts[4]
+	labels := strings.ReplaceAll(strings.Trim(names, ","), ",", ", ")
 	return testpage.Row(testpage.Code(parts[1]), testpage.Prose(help), labels)
 }

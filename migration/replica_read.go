@@ -32,6 +32,11 @@ func (r replica) mustGo() bool { return r.state == stateBeingDeleted || r.tombst
 // isThere reports whether the stored file exists and is good.
 func (r replica) isThere() bool { return r.state == stateAvailable || r.state == stateTemporary }
 
+// staysWithoutRule reports whether the source keeps a replica forever, whatever becomes of its rules.
+func (r replica) staysWithoutRule() bool {
+	return !r.locked && r.tombstone == "" || r.outlives.Equal(never)
+}
+
 // keptUntil returns the future time from which the source may delete a stored file that no rule locks, or the zero time.
 func (r replica) keptUntil() time.Time {
 	switch {

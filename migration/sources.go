@@ -96,7 +96,7 @@ func (g *guard) noteSources(file client.DIDName, replicas map[string]replica) {
 	locked, until := 0, time.Time{}
 	for rse, one := range replicas {
 		isGood := g.isGood(spot{file, rse}, one)
-		stays := !one.locked && one.tombstone == "" || one.outlives.Equal(never)
+		stays := one.staysWithoutRule()
 		if !isGood {
 			until = later(until, one.keptUntil())
 		}

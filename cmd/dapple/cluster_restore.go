@@ -17,7 +17,7 @@ import (
 // clusterRestoreCmd makes a new cluster from a backup, and from the archived log if that is wanted.
 type clusterRestoreCmd struct {
 	cli.Result `embed:""`
-	File       string     `arg:"" help:"The backup: a file, or s3://BUCKET/PREFIX/NAME.backup. With --to-time or --to-index, it may be the folder or s3://BUCKET/PREFIX of the backups: the command uses the last backup before that point."`
+	File       string     `arg:"" help:"The backup: a file, or s3://BUCKET/PREFIX/NAME.backup. With --to-time or --to-index, it may be the folder or s3://BUCKET/PREFIX of the backups. The command then uses the last backup before that point."`
 	DataDir    string     `required:"" help:"New folder for the first node of the new cluster. It must be missing or empty."`
 	NodeID     string     `required:"" help:"Name of that node: its --node-id when you start it."`
 	ToTime     time.Time  `xor:"point" help:"Apply the archived log up to this time, such as 2026-03-01T09:12:00Z." placeholder:"TIME"`

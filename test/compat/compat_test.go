@@ -55,7 +55,6 @@ var wanted = []*difference{
 	{release: "2344e2c", request: "GET /(dids|replicas)/data/past.*", place: "status: 200 became 404", why: "its lifetime has passed, which this release only stored"},
 	{release: "2344e2c", request: "GET /dids/data/.*", place: `.* gone: .*"past".*`, why: "the same, in lists"},
 	{release: "2344e2c", request: "GET /changes.*", place: `.* new: .*"name":"past".*`, why: "the same, as an event"},
-	{release: "cda8fd51", request: "GET /rses(/DISK)?", place: `.*\.missing_space: 1000 became -1`, why: "the recorded report of free space has expired"},
 	{request: "GET /rses/.*/usage/history", place: `.* new: .*"source":"rucio".*`, why: "what the catalogue counts has a history, as in Rucio"},
 }
 
@@ -71,14 +70,14 @@ func isWanted(release string, a Answer, place string) bool {
 }
 
 // What a release has stored opens whole: today's program gives the same answers, also from the
-// folders of three nodes that were killed.
+// folders of three nodes that were killed. The nodes' clock shows a minute after the recording, because
+// grace times and histories end at later dates, and the answers then change for a good reason.
 func TestOpensDataOfReleases(t *testing.T) {
 	if testing.Short() {
 		t.Skip("real processes are left out with -short")
 	}
 	t.Parallel()
-	program, err := today()
-	require.NoError(t, err)
+	program := buildWithShiftedClock(t)
 	t.Cleanup(func() { // when all folders have answered
 		for _, d := range wanted {
 			require.True(t, d.seen.Load(), "no answer differs any more: %s %s", d.request, d.place)
@@ -91,7 +90,8 @@ func TestOpensDataOfReleases(t *testing.T) {
 				files := filepath.Join("testdata", release, cluster.name)
 				dir := t.TempDir()
 				require.NoError(t, unpack(files+".tar.gz", dir))
-				c, err := Start(t.Context(), program, dir, cluster.nodes, "--expiry-interval", "100ms")
+				clock := clockAt(lastWritten(t, files+".tar.gz").Add(time.Minute))
+				c, err := startWith(t.Context(), program, []string{clock}, dir, cluster.nodes, "--expiry-interval", "100ms")
 				require.NoError(t, err)
 				t.Cleanup(c.Kill)
 				root := newClient(c.URLs[0])

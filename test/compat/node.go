@@ -31,6 +31,11 @@ type Cluster struct {
 
 // Start starts n nodes with the folders in dir, at new addresses and with more flags, and waits until all are ready.
 func Start(ctx context.Context, program, dir string, n int, flags ...string) (*Cluster, error) {
+	return startWith(ctx, program, nil, dir, n, flags...)
+}
+
+// startWith is Start with more environment variables, each as NAME=value.
+func startWith(ctx context.Context, program string, variables []string, dir string, n int, flags ...string) (*Cluster, error) {
 	c := &Cluster{Dir: dir}
 	addresses := make([]string, 2*n)
 	for i := range addresses {
@@ -46,7 +51,7 @@ func Start(ctx context.Context, program, dir string, n int, flags ...string) (*C
 		name := "n" + strconv.Itoa(i+1)
 		node := testnode.Node{Name: name, Dir: filepath.Join(dir, name), HTTP: listen[i], Cluster: join[i], Join: join}
 		cmd := exec.Command(program, slices.Concat(node.Args("--root-user", rootUser), flags, keep)...)
-		cmd.Env = environ.Dapple("DAPPLE_ROOT_PASSWORD=" + rootPassword)
+		cmd.Env = append(environ.Dapple("DAPPLE_ROOT_PASSWORD="+rootPassword), variables...)
 		p, err := testnode.Start(cmd, node.Dir+".log")
 		if err != nil {
 			c.Kill()

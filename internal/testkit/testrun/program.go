@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"slices"
 )
 
 // Program builds the program under test into a folder and returns its path. The working folder is that of a package
 // two below the root. go run keeps what it has linked, so the packages of a test run share one build.
-func Program(dir string) (string, error) {
-	out, err := exec.Command("go", "run", "-exec", "cp -t '"+dir+"'", "../../cmd/dapple").CombinedOutput()
+func Program(dir string, buildFlags ...string) (string, error) {
+	args := slices.Concat([]string{"run"}, buildFlags, []string{"-exec", "cp -t '" + dir + "'", "../../cmd/dapple"})
+	out, err := exec.Command("go", args...).CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("go run: %w: %s", err, out)
 	}

@@ -222,3 +222,49 @@ func TestLongTextsUseUpTheShare(t *testing.T) {
 	require.Equal(t, command.CodeOverloaded, refused.Code)
 	require.Greater(t, share.Wait(refused.Payload), 200*time.Millisecond)
 }
+
+// Popular files are in datasets of several scopes. These must not get the bulk attachment of another account refused.
+func TestPopularFilesCanBeAttachedInBulk(t *testing.T) {
+	for name, c := range map[string]struct{ ruled, perScope int }{
+		"one dataset": {1, 1}, "more rules in all than a share": {1250, 1}, "two parents in each scope": {1, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newWorstStore(t)
+			s.do(command.TypeAddAccount, &command.AddAccount{Name: "ann", Type: "USER"})
+			s.do(command.TypeAddScope, &command.AddScope{Name: "ann", Account: "ann"})
+			s.do(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "ann", Rse: "ONE", Bytes: -1})
+			files := &command.AddReplicas{Rse: "ONE"}
+			var children []*command.Child
+			for _, name := range numbered("f", 0, manyItems) {
+				files.Files = append(files.Files, &command.NewFile{Scope: "s", Name: name, Bytes: 5})
+				children = append(children, &command.Child{File: &command.NewFile{Scope: "s", Name: name}})
+			}
+			s.do(command.TypeAddReplicas, files)
+			for _, scope := range numbered("other", 0, 3) {
+				s.do(command.TypeAddScope, &command.AddScope{Name: scope, Account: "root"})
+				for _, prefix := range numbered("d", 0, c.perScope) {
+					add := &command.AddDIDs{Bulk: true}
+					for i, name := range numbered(prefix, 0, manyItems/5) {
+						add.Dids = append(add.Dids, &command.NewCollection{Scope: scope, Name: name, Type: uint32(command.TypeDataset), Children: children[5*i:][:5]})
+					}
+					s.do(command.TypeAddDIDs, add)
+				}
+			}
+			asAnn := func(number command.Type, request proto.Message) {
+				t.Helper()
+				s.m.state.time += 31_000_000
+				require.Empty(t, s.as("ann", number, request).Message)
+			}
+			attach, each := &command.AttachDIDs{}, manyItems/c.ruled
+			for i, name := range numbered("d", 0, c.ruled) {
+				asAnn(command.TypeAddDIDs, &command.AddDIDs{Dids: []*command.NewCollection{{Scope: "ann", Name: name, Type: uint32(command.TypeDataset)}}})
+				asAnn(command.TypeAddRules, &command.AddRules{
+					Options: &command.RuleOptions{RseExpression: "ONE", Copies: 1}, Dids: []*command.DIDName{{Scope: "ann", Name: name}}, Ids: fmt.Appendf(nil, "%016d", i),
+				})
+				attach.Attachments = append(attach.Attachments, &command.Attachment{Scope: "ann", Name: name, Children: children[each*i:][:each]})
+			}
+			asAnn(command.TypeAttachDIDs, attach)
+			t.Log("charged:", s.m.overlay.cost.work+s.m.overlay.cost.extra)
+		})
+	}
+}

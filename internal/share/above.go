@@ -36,7 +36,8 @@ type Census struct {
 
 	ahead         did.Ancestors // knows which of the named DIDs have only one parent
 	nodes         map[kv.Ref]*node
-	next, reached []*node // memory for count
+	skipped       map[kv.Ref]bool // parents that skips has found to belong to other accounts
+	next, reached []*node         // memory for count
 	round         int
 	read, steps   int
 	foreign       int                     // towards maxForeign
@@ -68,7 +69,7 @@ func NewCensus(v changes.Tx, name string, rulesOn RuleCounter) (*Census, error) 
 	if err != nil || !found {
 		return nil, err
 	}
-	c := &Census{tx: v, holder: holder, rulesOn: rulesOn, ahead: did.Ancestors{View: v}, nodes: map[kv.Ref]*node{}}
+	c := &Census{tx: v, holder: holder, rulesOn: rulesOn, ahead: did.Ancestors{View: v}, nodes: map[kv.Ref]*node{}, skipped: map[kv.Ref]bool{}}
 	c.usedScopes, c.ownedScopes, c.workScopes = map[uint32]bool{}, map[uint32]bool{}, map[uint32]bool{}
 	if c.mostRules, err = RulesAbove.In(v); err != nil {
 		return nil, err

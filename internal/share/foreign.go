@@ -14,8 +14,8 @@ const (
 	maxForeign = 1000
 	// leastForeignRules is how many rules of other accounts it still reads on each DID after that.
 	leastForeignRules = 4
-	// skipCost is what it counts towards maxRead to pass over a scope among the parents of a DID.
-	skipCost = 4
+	// seekCost is how many parents it can read for the cost of a seek past the rest of a scope.
+	seekCost = 4
 )
 
 // loadRules counts the account's rules on a DID.
@@ -26,6 +26,7 @@ func (c *Census) loadRules(n *node) error {
 }
 
 // loadParents finds the parents of a DID. They are stored in the order of their scopes, so it can skip a whole scope.
+// Most DIDs have few parents in one scope, so it passes over the first ones without a seek.
 func (c *Census) loadParents(n *node, d *did.DID) error {
 	if len(d.Home) > 0 {
 		home, err := kv.ParseRef(d.Home)
@@ -43,16 +44,28 @@ func (c *Census) loadParents(n *node, d *did.DID) error {
 	for from := prefix; from != nil; {
 		low := from
 		from = nil
+		scope, passed := uint32(0), 0 // the scope that it skips, and how many parents it has passed there
 		err := c.tx.Scan(low, kv.PrefixEnd(prefix), func(key, _ []byte) (bool, error) {
 			parent, err := kv.ParseRef(key[len(prefix):])
 			if err != nil {
 				return false, err
 			}
-			added, err := c.addParent(n, parent)
-			if !added && c.read < maxRead {
-				from = kv.AppendID(did.ParentsPrefix(n.ref), parent.Scope+1)
+			switch {
+			case passed == 0 || parent.Scope != scope:
+				var added bool
+				if added, err = c.addParent(n, parent); !added {
+					scope, passed = parent.Scope, 1
+				}
+			case passed < seekCost:
+				passed++
+				c.read++
+			default:
+				if c.read += seekCost; c.read < maxRead {
+					from = kv.AppendID(did.ParentsPrefix(n.ref), scope+1)
+				}
+				return false, nil
 			}
-			return added && c.read < maxRead, err
+			return c.read < maxRead, err
 		})
 		if err != nil {
 			return err
@@ -84,13 +97,19 @@ func (c *Census) skips(parent kv.Ref) (bool, error) {
 	if c.foreign++; c.foreign <= maxForeign {
 		return false, nil
 	}
-	c.read += skipCost
+	if c.read++; c.skipped[parent] {
+		return true, nil
+	}
 	d, found, err := did.Load(c.tx, parent)
 	if err != nil || !found {
 		return false, err
 	}
-	c.workScopes[parent.Scope] = d.Account == c.holder.ID
-	return !c.workScopes[parent.Scope], nil
+	if d.Account == c.holder.ID {
+		c.workScopes[parent.Scope] = true
+		return false, nil
+	}
+	c.skipped[parent] = true
+	return true, nil
 }
 
 func (c *Census) ownsScope(id uint32) (bool, error) {

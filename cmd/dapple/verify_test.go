@@ -150,3 +150,19 @@ func TestVerifyChoosesAProtocolThatItSpeaks(t *testing.T) {
 	l.prints("rse set-protocol GRID file://localhost" + l.top + "/data")
 	require.Contains(t, l.prints("verify lab:all"), "read 1 copy")
 }
+
+func TestVerifyNamesAFileWithoutAGoodCopy(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"good": "1", "lost": "2"})
+	l.prints("add data lab:all")
+	l.prints("rse add DISK2 backup")
+	l.prints("rule add lab:all 2 *")
+	l.prints("replica bad DATA lab:lost --reason rot")
+	for _, words := range []string{"lab:lost", "lab:all", "lab:all --ignore-lost", "lab:all --rses DISK2"} {
+		code, out, said := l.run("verify " + words)
+		require.Equal(t, exitFindings, code, words)
+		require.Contains(t, out, "missing: lab:lost at DISK2: the file has no good copy", words)
+		require.NotContains(t, out, "not copied: lab:lost", words)
+		require.Contains(t, said, "upload your original", words)
+		require.Equal(t, words != "lab:lost", strings.Contains(out, "not copied: lab:good at DISK2"), words)
+	}
+}

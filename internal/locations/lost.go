@@ -39,3 +39,10 @@ func checkScope(ctx context.Context, api *client.Client, scope string, say func(
 	}
 	return nil
 }
+
+// IsLost reports whether the catalogue says that a file has no good copy left. A file whose first
+// upload is still running is not lost. If the request fails, IsLost returns false.
+func IsLost(ctx context.Context, api *client.Client, file client.DIDName) bool {
+	meta, err := api.Metadata(ctx, file)
+	return err == nil && meta["availability"] == "LOST"
+}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/locations"
 	"github.com/dapple-catalogue/dapple/internal/spool"
 	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/storage"
@@ -33,7 +34,7 @@ func (r *run) files(ctx context.Context) iter.Seq2[client.Replicas, error] {
 		for file, err := range spool.All(r.api.ListReplicas(ctx, r.query(r.did))) {
 			if err == nil {
 				isNew(file.Scope, file.Name)
-				file.RSEs = r.toRead(&file)
+				file.RSEs = r.toRead(ctx, &file)
 			}
 			if !yield(file, err) {
 				return
@@ -86,7 +87,7 @@ func (r *run) noteUnlisted(ctx context.Context, isNew func(scope, name string) b
 const noCopy = "the catalogue has no copy of it"
 
 // toRead returns the PFNs of the copies that should be readable, by RSE.
-func (r *run) toRead(file *client.Replicas) map[string][]string {
+func (r *run) toRead(ctx context.Context, file *client.Replicas) map[string][]string {
 	did, pfns := client.DIDName{Scope: file.Scope, Name: file.Name}, map[string][]string{}
 	maps.DeleteFunc(file.States, func(_, state string) bool { return state == "BEING_DELETED" })
 	if len(file.States) == 0 && r.expression != "" {
@@ -98,8 +99,13 @@ func (r *run) toRead(file *client.Replicas) map[string][]string {
 	if file.Adler32 == "" && file.MD5 == "" {
 		r.withoutChecksum++
 	}
+	// A rule also sets the copies of a lost file to COPYING, although no mover can make them.
+	states := slices.Collect(maps.Values(file.States))
+	lost := slices.Contains(states, "COPYING") && !slices.Contains(states, "AVAILABLE") && locations.IsLost(ctx, r.api, did)
 	for _, rse := range slices.Sorted(maps.Keys(file.States)) {
 		switch state := file.States[rse]; {
+		case state == "COPYING" && lost:
+			r.note(did, rse, mover.Missing, "the file has no good copy")
 		case state == "COPYING":
 			r.note(did, rse, notCopied, "")
 		case state == "BAD":

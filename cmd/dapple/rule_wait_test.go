@@ -5,14 +5,18 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/localcopies"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
@@ -131,4 +135,30 @@ func TestWaitNamesTheMissingCommand(t *testing.T) {
 	l.follow("rule wait lab:all", "Your account may not make copies there", " --context default")
 	l.prints("rule wait lab:all")
 	require.Equal(t, l.disk("data"), l.disk("backup/lab"))
+}
+
+func TestWaitNamesAFileWithoutAGoodCopy(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"good": "1", "lost": "2"})
+	l.prints("add data lab:all")
+	l.prints("rse add DISK2 backup")
+	l.prints("replica bad DATA lab:lost --reason rot")
+	next := l.advice("rule add lab:all 2 * --wait", "lab:lost has no good copy")
+	l.write("originals", map[string]string{"lost": "2"})
+	l.prints("rse add DISK3 spare")
+	l.prints("put originals/lost lab:all --rse DISK3")
+	l.prints(next)
+	require.Equal(t, map[string]string{"good": "1", "lost": "2"}, l.disk("backup/lab"))
+}
+
+func TestWaitDoesNotBlameMoversForABadOnlyCopy(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"lost": "2"})
+	l.prints("add data lab:all")
+	l.prints("rse add NAS " + teststorage.Start(t, teststorage.Apache()).URL + "/dav")
+	l.prints("replica bad DATA lab:lost --reason rot")
+	ids := strings.Fields(l.prints("rule add lab:all 1 NAS"))
+	api, err := client.New(client.Config{URLs: l.urls, User: testcluster.User, Password: testcluster.Password, Account: "root"})
+	require.NoError(t, err)
+	_, err = localcopies.Wait(t.Context(), localcopies.Config{Client: api, Err: io.Discard, Patience: time.Millisecond}, ids)
+	require.ErrorContains(t, err, "lab:lost has no good copy")
+	require.NotContains(t, err.Error(), "mover")
 }

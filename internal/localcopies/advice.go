@@ -117,6 +117,13 @@ func (w *waiter) tellFailure(ctx context.Context, rule, rse string) {
 	}
 }
 
+// explainLost says that a file has no good copy from which to make the others.
+func (w *waiter) explainLost(file client.DIDName) error {
+	return &Unfinished{fmt.Sprintf("%s, and %s has no good copy. Use dapple put to upload your original "+
+		"to an RSE that has no bad copy of the file, and then run:",
+		w.missing(), filetree.Printable(file.Scope+":"+file.Name)), w.again()}
+}
+
 // explainWaiting says why no mover makes the copies, and which command would.
 func (w *waiter) explainWaiting(ctx context.Context) error {
 	files, err := w.waiting(ctx)
@@ -129,6 +136,9 @@ func (w *waiter) explainWaiting(ctx context.Context) error {
 	targets := slices.Sorted(maps.Keys(files))
 	involved, failure := slices.Clone(targets), ""
 	for _, rse := range targets {
+		if locations.IsLost(ctx, w.Client, files[rse]) {
+			return w.explainLost(files[rse])
+		}
 		for file, err := range w.Client.Exists(ctx, []client.DIDName{files[rse]}, "") {
 			if err == nil { // the advice is of use without the sources
 				involved = append(involved, file.RSEs...)

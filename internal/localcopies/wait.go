@@ -17,6 +17,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/locations"
 	"github.com/dapple-catalogue/dapple/internal/progress"
 	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/storage"
@@ -162,6 +163,9 @@ func (w *waiter) judge(ctx context.Context, failure string) error {
 		return w.explainHalt(ctx, &w.open[0])
 	}
 	if failure != "" && w.hasOwnFailures(ctx) {
+		if locations.IsLost(ctx, w.Client, w.failed[0]) {
+			return w.explainLost(w.failed[0])
+		}
 		return &Unfinished{w.missing() + ", because " + failure + ". Correct that, and then run:", w.again()}
 	}
 	note, err := w.activity(ctx)

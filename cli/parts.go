@@ -15,7 +15,7 @@ import (
 type rseProtocolCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
-	Delete  string `env:"-" help:"Address of the protocol to delete." placeholder:"ADDRESS"`
+	Delete  string `env:"-" help:"Address of the protocol to delete. If you give a prefix, it must match." placeholder:"ADDRESS"`
 	Read    *int   `env:"-" name:"read-priority" help:"Priority for reading: 1 is tried first, 0 is off." placeholder:"N"`
 	Write   *int   `env:"-" name:"write-priority" help:"Priority for writing." placeholder:"N"`
 	Remove  *int   `env:"-" name:"delete-priority" help:"Priority for deleting." placeholder:"N"`

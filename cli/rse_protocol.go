@@ -107,7 +107,7 @@ func findProtocol(ctx context.Context, api *client.Client, rse string, like clie
 type rseDeleteProtocolCmd struct {
 	Session `embed:""`
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
-	Address string `arg:"" help:"SCHEME://HOST:PORT, with or without the prefix."`
+	Address string `arg:"" help:"SCHEME://HOST:PORT, with or without the prefix. If you give a prefix, it must match."`
 }
 
 // Run deletes it.
@@ -117,8 +117,25 @@ func (d *rseDeleteProtocolCmd) Run(ctx context.Context, s *Streams) error {
 		return err
 	}
 	return d.Do(s, func(api *client.Client) error {
+		if err := d.checkPrefix(ctx, api, protocol); err != nil {
+			return err
+		}
 		return s.done(deleteProtocol(ctx, api, d.RSE, protocol), "deleted %s of %s", d.Address, d.RSE)
 	})
+}
+
+// checkPrefix refuses an address whose prefix is not the protocol's. The API ignores the prefix.
+func (d *rseDeleteProtocolCmd) checkPrefix(ctx context.Context, api *client.Client, given client.Protocol) error {
+	prefix := strings.Trim(given.Prefix, "/")
+	if prefix == "" {
+		return nil
+	}
+	known, err := findProtocol(ctx, api, d.RSE, given)
+	if err != nil || known == nil || strings.Trim(known.Prefix, "/") == prefix || addressOf(known) == d.Address {
+		return err
+	}
+	return WithCode(ExitNotFound, fmt.Errorf("%s has no protocol %s: its address is %s; to delete that protocol, leave out the prefix",
+		d.RSE, d.Address, addressOf(known)))
 }
 
 // deleteProtocol deletes one protocol. The API has no path for one without a host, except that of its whole scheme.

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -73,4 +74,23 @@ func TestFilesWithAByteOrderMark(t *testing.T) {
 	u.prints("login --token-file " + token)
 	u.prints("token revoke --token-file " + token)
 	u.fails(cli.ExitLogin, "log in again", "whoami")
+}
+
+// After a change of the prefix, the old address must not delete the new one.
+func TestDeleteProtocolChecksThePrefix(t *testing.T) {
+	u := newUser(t)
+	u.logIn(testcluster.Start(t, 1).URLs(), "")
+	u.prints("rse add A")
+	for _, origin := range []string{"davs://h:443", "file://"} {
+		for _, words := range []string{"rse protocol A --delete ", "rse delete-protocol A "} {
+			for _, prefix := range []string{"", "/", "/new", "/new/", "//new"} {
+				u.prints("rse protocol A " + origin + "/new")
+				u.fails(cli.ExitNotFound, "its address is "+origin+"/new", words+origin+"/old")
+				u.prints(words + origin + prefix)
+				require.Empty(t, u.prints("rse protocol A --json"))
+			}
+		}
+	}
+	u.prints("rse protocol A davs://h:443/a%2520b")
+	u.prints("rse protocol A --delete " + strings.Fields(u.prints("rse protocol A"))[4]) // as the list prints it
 }

@@ -21,7 +21,7 @@ type ruleAddCmd struct {
 	Activity    string   `env:"-" help:"The purpose of the copies. Movers share their transfers between activities." placeholder:"NAME"`
 	Comment     string   `env:"-" help:"Why the rule is needed." placeholder:"TEXT"`
 	AskApproval bool     `env:"-" help:"Let the rule wait until an admin approves it."`
-	Notify      upper    `env:"-" placeholder:"Y" enum:"Y,C,P,N," default:"" help:"Y notifies the owner when all copies exist. C also waits until the dataset is closed."`
+	Notify      upper    `env:"-" placeholder:"Y" enum:"Y,C,P,N," default:"" help:"Y notifies the owner when all copies exist. C also waits until the dataset is closed. P is like C, and adds a progress message at 100 %. N, the default, does not notify."`
 	Wait        bool     `env:"-" help:"Show progress until the copies exist. The command itself makes the copies in your local folders."`
 	Waiting     waiting  `embed:""`
 	DID         didName  `arg:"" name:"scope:name" help:"The file, dataset or container."`

@@ -27,22 +27,22 @@ type notifyCmd struct {
 	PlainLogin bool        `name:"login-without-tls" help:"Send passwords and tokens without TLS too, where others can read them."`
 
 	Webhook       string       `help:"URL that gets the messages, as JSON." placeholder:"URL"`
-	WebhookAccess targetAccess `embed:"" prefix:"webhook-"`
+	WebhookAccess targetAccess `embed:"" prefix:"webhook-" set:"secret=the password of --webhook-user or, without that flag, a bearer token for the webhook"`
 
 	Stomp            string       `help:"STOMP broker that gets the messages: stomps://HOST:PORT, or stomp:// without TLS." placeholder:"URL"`
 	StompDestination string       `help:"Queue or topic at the broker, such as /topic/rucio." placeholder:"NAME"`
 	StompVHost       string       `name:"stomp-vhost" default:"/" help:"Virtual host at the broker."`
-	StompAccess      targetAccess `embed:"" prefix:"stomp-"`
+	StompAccess      targetAccess `embed:"" prefix:"stomp-" set:"secret=the password of --stomp-user at the broker"`
 
 	SMTP       string       `name:"smtp" help:"Mail server for the notifications of rules: smtps://HOST:PORT, smtp+starttls://, or smtp:// without TLS." placeholder:"URL"`
 	SMTPFrom   string       `name:"smtp-from" help:"Sender address of the emails." placeholder:"ADDRESS"`
-	SMTPAccess targetAccess `embed:"" prefix:"smtp-"`
+	SMTPAccess targetAccess `embed:"" prefix:"smtp-" set:"secret=the password of --smtp-user at the mail server"`
 }
 
-// targetAccess holds the credentials and certificates for a target.
+// targetAccess holds the credentials and certificates for a target. Each target sets ${secret}.
 type targetAccess struct {
 	User         string `help:"User name to log in with."`
-	PasswordFile string `help:"File with the password or, for a webhook without a user name, a bearer token." placeholder:"FILE"`
+	PasswordFile string `help:"File with ${secret}." placeholder:"FILE"`
 	CA           string `name:"ca" help:"File with CA certificates for the target. The default is the system's CAs." placeholder:"FILE"`
 	Cert         string `help:"Client certificate." placeholder:"FILE"`
 	Key          string `help:"Key of the client certificate. By default, it is read from the certificate's file." placeholder:"FILE"`

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -76,5 +77,17 @@ func TestNotifyUsage(t *testing.T) {
 		require.Equal(t, exitUsage, run(t.Context(), append([]string{"notify", "--user", "joe", "--password", "x", "--state-file", state}, args...), &out, &out), out.String())
 		require.Contains(t, out.String(), want)
 		require.NotContains(t, out.String(), "secret host")
+	}
+}
+
+func TestHelpExplainsNotifications(t *testing.T) {
+	for command, texts := range map[string][]string{
+		"notify":   {"password of --webhook-user", "password of --stomp-user", "password of --smtp-user"},
+		"rule add": {"Y notifies", "C also", "P is", "N, the default"},
+	} {
+		help := strings.Join(strings.Fields(helpOf(t, command)), " ")
+		for _, text := range texts {
+			require.Contains(t, help, text)
+		}
 	}
 }

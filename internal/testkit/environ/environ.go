@@ -7,6 +7,10 @@ import (
 	"strings"
 )
 
+// SmallReserve makes a node reserve 24 MiB of the disk instead of 1.5 GiB, so that many nodes fit on a small disk.
+// It is a variable, because the first release would refuse the flag.
+const SmallReserve = "DAPPLE_MIN_FREE_DISK=16777216"
+
 // Dapple returns the environment for a process of dapple: this one's without the variables that
 // dapple would read or refuse, and with the given ones, each as NAME=value.
 func Dapple(extra ...string) []string {

@@ -6,7 +6,25 @@
 // is chosen.
 package ports
 
-import "fmt"
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+)
+
+// recorded lists the ports in the data folders of test/compat, one release per line. Nodes that start on these folders
+// dial their former addresses, and the node of another test would raise the alarm other_cluster there.
+var recorded = []uint16{
+	34131, 34165, 36177, 36285, 37225, 39957, 41371, 45063,
+	35345, 36287, 36625, 36809, 40723, 41231, 41771, 45783,
+	33609, 33879, 34287, 36803, 38707, 41357, 41493, 44165,
+}
+
+// IsRecorded reports whether Reserve avoids the port of an address, because a recorded data folder names it.
+func IsRecorded(address string) bool {
+	parsed, err := netip.ParseAddrPort(address)
+	return err == nil && slices.Contains(recorded, parsed.Port())
+}
 
 // Reservation is a port that the system gives to no program that asks for any port. A program that names
 // the port can listen on it, stop, and listen again.
@@ -21,6 +39,10 @@ func Reserve() (*Reservation, error) {
 	address, release, err := reserve()
 	if err != nil {
 		return nil, fmt.Errorf("reserve a port: %w", err)
+	}
+	if IsRecorded(address) {
+		defer func() { _ = release() }()
+		return Reserve()
 	}
 	return &Reservation{Address: address, release: release}, nil
 }

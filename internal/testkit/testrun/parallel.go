@@ -3,6 +3,7 @@ package testrun
 
 import (
 	"flag"
+	"os"
 	"strconv"
 	"testing"
 )
@@ -17,4 +18,11 @@ func AtOnce(n int) {
 	if !given {
 		_ = flag.Set("test.parallel", strconv.Itoa(n)) // which takes every number
 	}
+}
+
+// DefaultCollector undoes the garbage collector's settings of make test for the processes that the tests start, so that
+// these use as much memory as in production. Call it in TestMain.
+func DefaultCollector() {
+	_ = os.Unsetenv("GOGC")
+	_ = os.Unsetenv("GOMEMLIMIT")
 }

@@ -13,8 +13,10 @@ build: ## build the static binary bin/dapple
 demo: build ## build, and run a cluster of three nodes with example data (DEMO has more flags)
 	bin/dapple dev --demo $(DEMO)
 
+# Many tests wait, so twice as many packages as processors run at a time. The packages that wait longest start first.
+# Collecting garbage less often saves processor time in the compiler and in the tests.
 test: ## run all tests, those of real processes too (TEST has more flags)
-	. scripts/go-env && go test -timeout 30m $(TEST) ./...
+	. scripts/go-env && GOGC=400 GOMEMLIMIT=2GiB go test -p $$((2 * $$(nproc 2>/dev/null || echo 2))) -timeout 30m $(TEST) ./cluster ./test/system ./test/conformance ./...
 
 race: ## run all tests with the race detector (needs a C compiler)
 	. scripts/go-env && go test -race -timeout 60m ./...

@@ -20,6 +20,7 @@ measure() {
   mkdir -p "$work"
   [ -n "${KEEP:-}" ] || trap 'rm -rf "$work"' EXIT
   scripts/build "$work/dapple"
+  . scripts/go-env
   go build -o "$work/capacity" ./test/capacity
   "$work/capacity" "$command" --binary "$work/dapple" --dir "$work/nodes" --json "$report" "${flags[@]}"
 }

@@ -113,22 +113,28 @@ type Completeness struct {
 	Files uint64 `json:"files"`
 	// Missing is the number of these files that have no available replica, and are in no archive that has one.
 	Missing uint64 `json:"missing"`
+	// Suspect is the number of files whose available replicas are all suspicious or changed.
+	Suspect uint64 `json:"suspect"`
+	// SuspectReplicas is the number of available replicas that are suspicious or changed.
+	SuspectReplicas uint64 `json:"suspect_replicas"`
 	// Partial is set if the DID has more files than the node examines.
 	Partial bool `json:"partial"`
 }
 
-// Complete reports whether all files are known to be available.
-func (c Completeness) Complete() bool { return c.Missing == 0 && !c.Partial }
+// Complete reports whether all files are known to be available, and none is suspect.
+func (c Completeness) Complete() bool { return c.Missing == 0 && c.Suspect == 0 && !c.Partial }
 
 // String answers the question whether the DID is complete, for people.
 func (c Completeness) String() string {
 	verb := "have"
-	if c.Missing == 1 {
+	if c.Missing == 1 || c.Missing == 0 && c.Suspect == 1 {
 		verb = "has"
 	}
 	switch {
 	case c.Complete():
 		return "yes"
+	case c.Missing == 0 && c.Suspect > 0:
+		return fmt.Sprintf("no: %d of %d examined files %s only suspicious or changed replicas", c.Suspect, c.Files, verb)
 	case c.Missing == 0:
 		return fmt.Sprintf("unknown: the first %d files are available, and the others were not examined", c.Files)
 	case c.Partial:

@@ -137,7 +137,7 @@ func (c *Client) logIn(ctx context.Context, node string) (token string, ends tim
 func tokenOf(response *http.Response, node string) (token string, ends time.Time, err error) {
 	defer response.Body.Close()
 	if token = response.Header.Get(headerToken); token == "" {
-		return "", ends, fmt.Errorf("log in: the answer of %s has no token: make sure that it is the base URL of a node", node)
+		return "", ends, fmt.Errorf("log in: the response of %s has no token: make sure that it is the base URL of a node", node)
 	}
 	if ends, err = time.Parse(timeLayout, response.Header.Get("X-Rucio-Auth-Token-Expires")); err != nil {
 		ends = time.Time{}

@@ -78,7 +78,7 @@ func showCompleteness(req *edge.Request) {
 	}
 	req.ReadJSON(func(v state.View) (any, error) {
 		c, err := query.CountMissing(v, of, examinedFiles)
-		return map[string]any{"files": c.Files, "missing": c.Missing, "partial": c.Partial}, err
+		return map[string]any{"files": c.Files, "missing": c.Missing, "suspect": c.Suspect, "suspect_replicas": c.SuspectReplicas, "partial": c.Partial}, err
 	})
 }
 

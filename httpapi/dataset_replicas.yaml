@@ -13,16 +13,18 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The counts of files and replicas.
           content:
             application/json:
               schema:
                 type: object
-                required: [files, missing, partial]
+                required: [files, missing, suspect, suspect_replicas, partial]
                 properties:
-                  files: {type: integer, description: The files that were examined.}
-                  missing: {type: integer, description: 'Those without an available replica, also in an archive.'}
-                  partial: {type: boolean, description: 'The DID has more than the 100,000 files that a node examines.'}
+                  files: {type: integer, description: The number of files that were examined.}
+                  missing: {type: integer, description: 'The number of files that have no available replica and are in no archive that has one.'}
+                  suspect: {type: integer, description: The number of files whose available replicas are all suspicious or changed.}
+                  suspect_replicas: {type: integer, description: The number of available replicas that are suspicious or changed.}
+                  partial: {type: boolean, description: 'Whether the counts are incomplete, because the node follows at most 100,000 attachments.'}
                 additionalProperties: false
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -47,7 +49,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/DIDNames'}}}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/DatasetReplica'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -73,7 +75,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/DatasetReplica'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -93,8 +95,8 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
-        - {name: first_files, in: query, schema: {type: string}, description: 'Count only the first so many files, to have an answer about a very large dataset soon.'}
+          description: The name can contain slashes, either plain or as %2F.
+        - {name: first_files, in: query, schema: {type: string}, description: 'The maximum number of files to count, for a faster response about a very large dataset. The default is all files.'}
         - {name: deep, in: query, schema: {type: string}}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
@@ -103,7 +105,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/DatasetReplica'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -123,7 +125,7 @@ paths:
           in: path
           required: true
           schema: {type: string}
-          description: May hold slashes, plain or as %2F.
+          description: The name can contain slashes, either plain or as %2F.
         - {name: deep, in: query, schema: {type: string}}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
@@ -132,7 +134,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/DatasetReplica'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -154,6 +156,6 @@ components:
         bytes: {type: [number, 'null']}
         length: {type: [integer, 'null']}
         state: {type: string}
-        created_at: {type: [string, 'null'], description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
-        updated_at: {type: [string, 'null'], description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
-        accessed_at: {type: [string, 'null'], description: 'A time, `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        created_at: {type: [string, 'null'], description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        updated_at: {type: [string, 'null'], description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
+        accessed_at: {type: [string, 'null'], description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}

@@ -1,8 +1,6 @@
 package query
 
 import (
-	"slices"
-
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
@@ -12,6 +10,8 @@ import (
 type Completeness struct {
 	// Missing counts the Files that have no available replica and are in no archive that has one.
 	Files, Missing uint64
+	// SuspectReplicas counts the available replicas that are suspicious or changed, and Suspect the Files that have no others.
+	Suspect, SuspectReplicas uint64
 	// Partial is set if not all files were examined.
 	Partial bool
 }
@@ -22,7 +22,7 @@ func CountMissing(v kv.View, of did.FullName, most int) (Completeness, error) {
 	if err != nil {
 		return Completeness{}, err
 	}
-	c := missingCount{v: v, left: most}
+	c := missingCount{v: v, left: most, reported: map[uint32]bool{}}
 	if d.Type == command.TypeFile {
 		err = c.addFile(ref)
 		return c.Completeness, err
@@ -49,6 +49,8 @@ type missingCount struct {
 	v    kv.View
 	left int
 	d    did.DID
+	// reported caches whether an RSE has any suspicious replica.
+	reported map[uint32]bool
 }
 
 // step reports whether one more attachment may be followed.
@@ -58,27 +60,72 @@ func (c *missingCount) step() bool {
 	return !c.Partial
 }
 
+// soundness is the state of a file's best replica.
+type soundness int
+
+const (
+	fileMissing soundness = iota
+	fileSuspect
+	fileSound
+)
+
 func (c *missingCount) addFile(file kv.Ref) error {
-	available, err := c.isAvailable(file)
-	if err == nil && !available && c.d.Constituent {
-		err = did.ScanArchiveRefs(c.v, file, func(archive kv.Ref) (more bool, err error) {
+	best, suspects, err := c.examine(file)
+	if err == nil && best != fileSound && c.d.Constituent {
+		err = did.ScanArchiveRefs(c.v, file, func(archive kv.Ref) (bool, error) {
 			if !c.step() {
 				return false, nil
 			}
-			available, err = c.isAvailable(archive)
-			return !available, err
+			other, _, failure := c.examine(archive)
+			best = max(best, other)
+			return best != fileSound, failure
 		})
 	}
 	if c.Partial {
 		return err
 	}
-	if c.Files++; !available {
+	c.Files++
+	c.SuspectReplicas += suspects
+	switch best {
+	case fileMissing:
 		c.Missing++
+	case fileSuspect:
+		c.Suspect++
+	case fileSound:
 	}
 	return err
 }
 
-func (c *missingCount) isAvailable(file kv.Ref) (bool, error) {
+func (c *missingCount) examine(file kv.Ref) (best soundness, suspects uint64, err error) {
 	found, err := did.LoadInto(c.v, file, &c.d)
-	return found && slices.ContainsFunc(c.d.Replicas, func(r did.Replica) bool { return r.State == command.StateAvailable }), err
+	for i := 0; found && err == nil && i < len(c.d.Replicas); i++ {
+		r := &c.d.Replicas[i]
+		if r.State != command.StateAvailable {
+			continue
+		}
+		var suspect bool
+		if suspect, err = c.isSuspect(file, r); suspect {
+			best, suspects = max(best, fileSuspect), suspects+1
+		} else {
+			best = fileSound
+		}
+	}
+	return best, suspects, err
+}
+
+// isSuspect reports whether a replica was found changed or reported as suspicious, and was not verified since.
+// Reports of any age count, because waiting does not repair a file.
+func (c *missingCount) isSuspect(file kv.Ref, r *did.Replica) (suspect bool, err error) {
+	if r.Changed || r.Verified != 0 {
+		return r.Changed, nil
+	}
+	if _, known := c.reported[r.RSE]; !known {
+		c.reported[r.RSE], err = kv.HasPrefix(c.v, did.BadStatePrefix(byte(command.BadStateSuspicious), r.RSE))
+	}
+	if err != nil || !c.reported[r.RSE] {
+		return false, err
+	}
+	looks := 100 // a replica with more declarations than that is suspect
+	suspicion, err := did.SuspicionOf(c.v, file, r, 0, &looks)
+	return looks <= 0 || !did.Unsuspected(&suspicion), err
 }

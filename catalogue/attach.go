@@ -347,10 +347,7 @@ func (a *attacher) markArchive(archive *changedDID) error {
 		return err
 	}
 	for _, ref := range append(parents, a.newParents()[archive.ref]...) {
-		parent, err := a.load(ref)
-		if err == nil && parent == nil {
-			_, err = did.MustLoad(a.v, ref)
-		}
+		parent, err := a.mustLoad(ref)
 		if err != nil {
 			return err
 		}

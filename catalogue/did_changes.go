@@ -30,6 +30,7 @@ type didChanges struct {
 	scopes  map[string]uint32
 	rses    map[string]bool // RSEs that are known to exist
 	work    did.WorkLimit
+	foreign int // how many datasets of other accounts parentsOf has not counted as work
 
 	allowed map[scopeEffect]bool // by authorize
 	// creatorsAttach lets an issuer that may create DIDs in a scope also attach to its collections.
@@ -41,6 +42,7 @@ type changedDID struct {
 	did     *did.DID
 	changed bool
 	isNew   bool
+	foreign bool                // parentsOf has not counted the dataset as work
 	allowed didEffect           // effects whose permission the command has checked already
 	empty   bool                // the stored collection has no children
 	stored  []did.MetadataEntry // as of storedMetadata
@@ -130,6 +132,15 @@ func (c *didChanges) load(ref kv.Ref) (*changedDID, error) {
 	return c.remember(&changedDID{ref: ref, did: d, empty: d.Length == 0}), nil
 }
 
+// mustLoad is load for a DID that another record refers to.
+func (c *didChanges) mustLoad(ref kv.Ref) (*changedDID, error) {
+	d, err := c.load(ref)
+	if err == nil && d == nil {
+		_, err = did.MustLoad(c.v, ref)
+	}
+	return d, err
+}
+
 func (c *didChanges) remember(d *changedDID) *changedDID {
 	c.dids[d.ref] = d
 	c.order = append(c.order, d)
@@ -214,20 +225,45 @@ func (c *didChanges) eventsOf(d *changedDID) (int64, error) {
 	if _, set := did.FindMetadata(d.planned, did.MetaEvents); set {
 		return did.EventsIn(d.planned)
 	}
-	stored, err := c.storedMetadata(d)
-	if err != nil {
-		return 0, err
-	}
-	return did.EventsIn(stored)
+	return c.storedEvents(d)
 }
 
-// parentsOf returns the collections that the stored DID is attached to.
+// maxForeignParents is the number of other accounts' datasets that a command may read in addition to its work
+// limit, since kv.Level10. It is the default of share.CollectionsAbove, so one account cannot block another's file.
+const maxForeignParents = 10_000
+
+// parentsOf returns the datasets that the stored file is attached to, and counts them as work.
 func (c *didChanges) parentsOf(d *changedDID) (parents []kv.Ref, err error) {
+	level10, err := kv.Reached(c.v, kv.Level10)
+	if err != nil {
+		return nil, err
+	}
+	spare := 0
+	if level10 {
+		spare = maxForeignParents - c.foreign
+	}
+	// The owners are known only after the scan, so the scan assumes that it can use all spare reads.
+	c.work.Left += spare
+	what := "the datasets of '" + d.ref.Name + "'"
 	err = did.ScanParentRefs(c.v, d.ref, d.did, func(parent kv.Ref) (bool, error) {
 		parents = append(parents, parent)
-		return true, c.work.SpendOn(1, "the datasets of '"+d.ref.Name+"'")
+		return true, c.work.SpendOn(1, what)
 	})
-	return parents, err
+	if err != nil || spare == 0 {
+		return parents, err
+	}
+	for _, ref := range parents {
+		parent, err := c.mustLoad(ref)
+		if err != nil {
+			return nil, err
+		}
+		if spare > 0 && parent.did.Account != c.issuer {
+			spare--
+			c.foreign++
+			parent.foreign = true
+		}
+	}
+	return parents, c.work.SpendOn(spare, what)
 }
 
 func (c *didChanges) inArchive(e edge) (bool, error) {
@@ -298,10 +334,20 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 	}
 	for _, d := range c.order {
 		if d.changed {
-			did.Put(tx, d.ref, d.did)
+			d.put(tx)
 		}
 	}
 	return nil
+}
+
+// put stores the record. Long names of other accounts' datasets must not use up the bytes that the issuer may write.
+func (d *changedDID) put(tx changes.Tx) {
+	if d.foreign {
+		if counting, ok := tx.(interface{ ExemptBytes() (end func()) }); ok {
+			defer counting.ExemptBytes()()
+		}
+	}
+	did.Put(tx, d.ref, d.did)
 }
 
 // writeMetadata stores the metadata changes of a DID, after its events.

@@ -14,11 +14,7 @@ func (c *didChanges) checkEvents() error {
 		if d.events.IsZero() {
 			continue
 		}
-		meta, err := c.storedMetadata(d)
-		if err != nil {
-			return err
-		}
-		n, err := did.EventsIn(meta)
+		n, err := c.storedEvents(d)
 		if err != nil {
 			return err
 		}
@@ -54,10 +50,7 @@ func (c *didChanges) setEvents(d *changedDID, set []did.MetadataEntry) error {
 		return err
 	}
 	for _, ref := range parents {
-		parent, err := c.load(ref)
-		if err == nil && parent == nil {
-			_, err = did.MustLoad(c.v, ref)
-		}
+		parent, err := c.mustLoad(ref)
 		if err != nil {
 			return err
 		}
@@ -65,6 +58,18 @@ func (c *didChanges) setEvents(d *changedDID, set []did.MetadataEntry) error {
 		parent.events.Subtract(before)
 	}
 	return nil
+}
+
+// storedEvents returns the number of events in a DID before the command.
+func (c *didChanges) storedEvents(d *changedDID) (int64, error) {
+	if d.did.HoldsEvents() {
+		return did.StoredEvents(c.v, d.ref, d.did)
+	}
+	stored, err := c.storedMetadata(d)
+	if err != nil {
+		return 0, err
+	}
+	return did.EventsIn(stored)
 }
 
 // storedMetadata reads the metadata of a DID only once. Large metadata costs as much work as several records.

@@ -104,7 +104,7 @@ func (c *didChanges) isSharedTop(d *changedDID, scope string) (bool, error) {
 	if ofRoot, err := account.OwnsScope(c.v, account.Root, scope); err != nil || !ofRoot || d.did.Type != command.TypeContainer {
 		return false, err
 	}
-	if parents, err := c.parentsOf(d); err != nil || len(parents) > 0 {
+	if parents, err := did.FirstParents(c.v, d.ref, d.did, kv.Ref{}, 1); err != nil || len(parents) > 0 {
 		return false, err
 	}
 	ruled, err := kv.HasPrefix(c.v, kv.AppendRef0([]byte{kv.TableDIDRule}, d.ref))

@@ -163,7 +163,7 @@ func TestAddCollections(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "alice", owner)
 	now := int64(s.revision) * 1_000_000
-	require.Equal(t, &did.DID{
+	require.EqualExportedValues(t, &did.DID{
 		Type: command.TypeDataset, Revision: s.tx.Revision(), Account: d.Account, Created: now, Updated: now, Open: true, Monotonic: true, HasMetadata: true,
 	}, d)
 	meta, err := did.GetMetadata(s.tx, "a", "ds")

@@ -293,6 +293,11 @@ func (w *didWork) finish(ref kv.Ref, d *did.DID) error {
 	if err != nil {
 		return err
 	}
+	if level10, err := kv.Reached(w.tx, kv.Level10); err != nil {
+		return err
+	} else if level10 {
+		w.left -= did.MetadataBytes(meta) / metadataPerChange
+	}
 	if d.HasMetadata {
 		if err := did.DeleteMetadata(w.tx, ref, d); err != nil {
 			return err

@@ -18,15 +18,25 @@ import (
 type fileStep struct {
 	// gone is set if the file is removed completely. Otherwise it only leaves its datasets.
 	Gone bool
+	// endsEmptied is didWork.endsEmptied of the command that began the removal.
+	endsEmptied bool
 	// after is the last dataset that was examined, because the file stays in some.
 	after kv.Ref
 }
 
-const fileStepFormat = 1
+const (
+	fileStepFormat = 1
+	// fileStepFormatEnding has the same fields, and marks a step with endsEmptied, since kv.Level10.
+	fileStepFormatEnding = 2
+)
 
 // AppendFileStep appends the record of a step, which ParseFileStep reads.
 func AppendFileStep(b []byte, s fileStep) []byte {
-	b = kv.AppendBool(append(b, fileStepFormat), s.Gone)
+	format := byte(fileStepFormat)
+	if s.endsEmptied {
+		format = fileStepFormatEnding
+	}
+	b = kv.AppendBool(append(b, format), s.Gone)
 	if s.after == (kv.Ref{}) {
 		return b
 	}
@@ -35,7 +45,8 @@ func AppendFileStep(b []byte, s fileStep) []byte {
 
 // ParseFileStep decodes the record of a step.
 func ParseFileStep(b []byte) (s fileStep, err error) {
-	r := kv.NewRecordReader(b, fileStepFormat)
+	r := kv.NewRecordReader(b, fileStepFormatEnding)
+	s.endsEmptied = len(b) > 0 && b[0] == fileStepFormatEnding
 	s.Gone = r.Bool()
 	after := r.TakeRest()
 	if err := r.Done(); err != nil || len(after) == 0 {
@@ -89,6 +100,8 @@ func (w *didWork) goOnWithFiles() error {
 func (w *didWork) goOnWithFile(ref kv.Ref, d *did.DID, step fileStep) error {
 	if step.Gone {
 		if w.keeps(d) || len(d.Replicas) == 0 && !d.Constituent {
+			w.endsEmptied = step.endsEmptied
+			defer func() { w.endsEmptied = false }()
 			return w.removeFiles(ref, d)
 		}
 		w.tx.Delete(fileStepKey(ref)) // it was registered again or put into an archive
@@ -161,6 +174,9 @@ func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) 
 	return after, true, nil
 }
 
+// metadataPerChange is the number of bytes of rewritten metadata that count as one more change.
+const metadataPerChange = 2 << 10
+
 // endIfEmptied ends the lifetime of a closed dataset that has no files left, as Rucio removes one. A
 // dataset with a rule stays, because the rule would go with it.
 func (w *didWork) endIfEmptied(ref kv.Ref) error {
@@ -168,8 +184,13 @@ func (w *didWork) endIfEmptied(ref kv.Ref) error {
 	if err != nil || d.Open || d.Length > 0 || d.Hidden || d.Ruled {
 		return err
 	}
+	meta, err := did.LoadMetadata(w.tx, ref, d)
+	if err != nil {
+		return err
+	}
+	w.left -= did.MetadataBytes(meta) / metadataPerChange
 	end := did.MetadataEntry{Key: did.MetaExpiredAt, Value: strconv.FormatInt(w.at.Time, 10)}
-	if err := did.PutMetadata(w.tx, w.at, ref, d, []did.MetadataEntry{end}); err != nil {
+	if err := did.PutMetadataOver(w.tx, w.at, ref, d, meta, []did.MetadataEntry{end}); err != nil {
 		return err
 	}
 	did.Put(w.tx, ref, d)
@@ -210,7 +231,7 @@ func (w *didWork) removeFile(ref kv.Ref, d *did.DID) error {
 	}
 	if !out {
 		did.Put(w.tx, ref, d)
-		putFileStep(w.tx, ref, fileStep{Gone: true})
+		putFileStep(w.tx, ref, fileStep{Gone: true, endsEmptied: w.endsEmptied})
 		return nil
 	}
 	if w.keeps(d) {
@@ -261,7 +282,7 @@ func (w *didWork) unpack(archive kv.Ref) (all bool, err error) {
 		d.Constituent, d.Revision, d.Updated = false, revision, w.at.Time
 		did.Put(w.tx, file, d)
 		if len(d.Replicas) == 0 {
-			putFileStep(w.tx, file, fileStep{Gone: true})
+			putFileStep(w.tx, file, fileStep{Gone: true, endsEmptied: w.endsEmptied})
 			w.orphans = append(w.orphans, file)
 		}
 	}

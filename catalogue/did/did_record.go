@@ -36,13 +36,17 @@ type DID struct {
 	ClosedAt                 int64
 	ClosedLength, ClosedSize uint64
 
-	// HasMetadata is set if there is a metadata record.
-	HasMetadata bool
+	// events is the value of MetaEvents if holdsEvents is set.
+	events int64
 
 	// Home is the reference of one of the collections that the DID is attached to, as kv.AppendRef
 	// writes it. The others are in the table of parents. Most files are in only one dataset, so that
 	// table is nearly empty, and compactions write that much less.
 	Home []byte
+	// HasMetadata is set if there is a metadata record.
+	HasMetadata bool
+	// holdsEvents is set if this record holds MetaEvents instead of the metadata record. See takeEvents.
+	holdsEvents bool
 	// Hidden is set for a collection that is being removed or restored. It is in no collection.
 	Hidden bool
 	// Ruled is set while the DID has a rule of its own, and Kept while one of them is locked: it does not expire.
@@ -122,7 +126,7 @@ const (
 	// didFormatUploads is the format of the record of a file that an account is uploading, or a mover is deleting.
 	didFormatUploads = 2
 	// didFormatCustody is the format of a record in which a replica has flags beyond the first eight. The flags of
-	// each replica are a uvarint.
+	// each replica are a uvarint. It is also the format of a dataset that holds its events.
 	didFormatCustody = 3
 )
 
@@ -147,6 +151,7 @@ const (
 	didKept
 	didLost
 	didBadSince // of a file
+	didEvents   // of a dataset, since didFormatCustody
 )
 
 // Flags of a replica in a DID record.
@@ -197,6 +202,7 @@ func AppendRecord(b []byte, d *DID) []byte {
 	set(d.Kept, didKept)
 	set(d.Lost, didLost)
 	set(d.BadSince != 0, didBadSince)
+	set(d.HoldsEvents(), didEvents)
 
 	format := d.format()
 	b = append(b, format, byte(d.Type))
@@ -215,6 +221,9 @@ func AppendRecord(b []byte, d *DID) []byte {
 		}
 		if d.Accessed != 0 {
 			b = binary.AppendVarint(b, d.Accessed)
+		}
+		if d.HoldsEvents() {
+			b = binary.AppendVarint(b, d.events)
 		}
 		return appendHome(b, d)
 	}
@@ -235,6 +244,9 @@ func AppendRecord(b []byte, d *DID) []byte {
 
 // format returns the oldest format that has everything in the record.
 func (d *DID) format() byte {
+	if d.HoldsEvents() {
+		return didFormatCustody
+	}
 	format := byte(didFormat)
 	for i := range d.Replicas {
 		r := &d.Replicas[i]
@@ -364,6 +376,12 @@ func ParseRecordInto(d *DID, b []byte) error {
 		}
 		if flags&didAccessed != 0 {
 			d.Accessed = r.Varint()
+		}
+		if flags&didEvents != 0 {
+			if d.Type != command.TypeDataset || !d.HasMetadata || b[0] < didFormatCustody {
+				r.Fail()
+			}
+			d.holdsEvents, d.events = true, r.Varint()
 		}
 	default:
 		r.Fail()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // MetaEvents is the metadata key for the number of events in a file. A dataset stores the sum of its files,
@@ -28,8 +29,41 @@ func EventsIn(meta []MetadataEntry) (int64, error) {
 	return n, nil
 }
 
+// HoldsEvents reports whether StoredEvents and AddEvents need only the DID's record, and not its metadata record.
+func (d *DID) HoldsEvents() bool { return d.holdsEvents && d.HasMetadata }
+
+// takeEvents moves the events of a dataset that has other metadata into d, since kv.Level10. The cost of changing a
+// file then does not depend on the metadata of its datasets, which any account can create. It returns the entries for
+// the metadata record, and may modify meta.
+func (d *DID) takeEvents(v kv.View, meta []MetadataEntry) ([]MetadataEntry, error) {
+	d.holdsEvents, d.events = false, 0
+	if d.Type != command.TypeDataset || len(meta) == 0 || len(meta) == 1 && meta[0].Key == MetaEvents {
+		return meta, nil
+	}
+	if moves, err := kv.Reached(v, kv.Level10); err != nil || !moves {
+		return meta, err
+	}
+	n, err := EventsIn(meta)
+	if err != nil {
+		return nil, err
+	}
+	d.holdsEvents, d.events = true, n
+	return EditMetadata(meta, []MetadataEntry{{Key: MetaEvents}}), nil
+}
+
+// withEvents undoes takeEvents for the entries of a metadata record. It may modify meta.
+func (d *DID) withEvents(meta []MetadataEntry) []MetadataEntry {
+	if d.events == 0 {
+		return meta
+	}
+	return EditMetadata(meta, []MetadataEntry{{Key: MetaEvents, Value: strconv.FormatInt(d.events, 10)}})
+}
+
 // StoredEvents returns the number of events in the stored metadata of a DID.
 func StoredEvents(v kv.View, ref kv.Ref, d *DID) (int64, error) {
+	if d.HoldsEvents() {
+		return d.events, nil
+	}
 	meta, err := LoadMetadata(v, ref, d)
 	if err != nil {
 		return 0, err
@@ -46,6 +80,10 @@ func AddEvents(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, more int64) error
 	if err != nil {
 		return err
 	}
+	// Any account can put a file into its datasets. That must not get the writes of the file's owner refused.
+	if counting, ok := tx.(interface{ ExemptBytes() (end func()) }); ok {
+		defer counting.ExemptBytes()()
+	}
 	return PutEvents(tx, at, ref, d, n+more)
 }
 
@@ -54,6 +92,11 @@ func PutEvents(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, n int64) error {
 	e := MetadataEntry{Key: MetaEvents}
 	if n != 0 {
 		e.Value = strconv.FormatInt(n, 10)
+	}
+	if d.HoldsEvents() {
+		d.Revision = tx.Note(at, changes.Change{Kind: changes.DIDChanged, Ref: ref, Key: e.Key, Value: e.Value})
+		d.Updated, d.events = at.Time, n
+		return nil
 	}
 	return PutMetadata(tx, at, ref, d, []MetadataEntry{e})
 }

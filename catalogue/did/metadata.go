@@ -83,7 +83,7 @@ func LoadMetadata(v kv.View, ref kv.Ref, d *DID) ([]MetadataEntry, error) {
 	if err == nil {
 		var entries []MetadataEntry
 		if entries, err = ParseMetadata(b); err == nil {
-			return entries, nil
+			return d.withEvents(entries), nil
 		}
 	}
 	return nil, fmt.Errorf("metadata of %d:%s: %w", ref.Scope, ref.Name, err)
@@ -230,7 +230,10 @@ func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []Me
 		return err
 	}
 	had := len(old) > 0
-	merged := EditMetadata(old, delta)
+	merged, err := d.takeEvents(tx, EditMetadata(old, delta))
+	if err != nil {
+		return err
+	}
 	d.HasMetadata = len(merged) > 0
 	if d.HasMetadata {
 		tx.Put(MetadataKey(ref), AppendMetadata(nil, merged))

@@ -115,6 +115,8 @@ func (c *invariants) metadata(key, value []byte) {
 	}
 	d := get(did.MustLoad(c.v, ref))
 	require(d.HasMetadata && len(entries) > 0, "the record has %d entries, the DID is marked as having metadata: %t", len(entries), d.HasMetadata)
+	_, hasEvents := did.FindMetadata(entries, did.MetaEvents)
+	require(!hasEvents || !d.HoldsEvents(), "both the metadata record and the DID hold the events")
 	c.lifetime(key, ref, d, entries)
 	must(c.index.Metadata(ref, value))
 }

@@ -23,6 +23,7 @@ const (
 	//   - survivors that deletions hold, and the trash;
 	//   - the index of GUIDs and of other metadata;
 	//   - closed datasets that expire with their last file;
+	//   - the events of a dataset in its DID record, if the dataset has other metadata;
 	//   - permissions that are checked on effects, and a share per account of each common limit;
 	//   - scopes whose names are paths, and the path algorithm {name}.
 	Level10 = 10

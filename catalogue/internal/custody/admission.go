@@ -97,6 +97,6 @@ func (w *Witness) CheckRoom(element *rse.RSE, bytes uint64) error {
 	if quota >= 0 {
 		which = fmt.Sprintf("its quota of %d bytes, or a global one,", quota)
 	}
-	return command.Errorf(command.CodeInsufficientAccountLimit, "Account %s can not register %d more bytes at %s: %s has no room. "+
+	return command.Errorf(command.CodeInsufficientAccountLimit, "Account %s can not register %d more bytes at %s: %s would be exceeded. "+
 		"Its rules count against it, and %d bytes that it has registered and that no rule locks. %s", w.name, bytes, element.Name, which, held.Unlocked, quotas)
 }

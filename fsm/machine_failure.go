@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
+
 	"github.com/dapple-catalogue/dapple/fsm/disk"
 	"github.com/dapple-catalogue/dapple/internal/halt"
 )
@@ -61,6 +63,9 @@ func (m *Machine) backgroundError(err error) {
 	}
 	if m.Err() != nil && !m.disk.Raised() {
 		time.Sleep(disk.RetryPause) //nolint:forbidigo // slows Pebble down; nothing of the state comes from it
+	}
+	if pebble.IsCorruptionError(err) { // found while Pebble collects the statistics of tables
+		err = halt.Damaged(halt.ErrStoreDamaged, err)
 	}
 	m.fail(halt.Classify(err))
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/fsm/archive"
+	"github.com/dapple-catalogue/dapple/fsm/internal/integrity"
 )
 
 // checkpoint is a stream of the store as it was when Open was called.
@@ -29,7 +30,11 @@ func (c *checkpoint) Read(b []byte) (int, error) {
 	if c.pack == nil {
 		return 0, ErrClosed
 	}
-	return c.pack.Read(b)
+	n, err := c.pack.Read(b)
+	if err != nil && err != io.EOF { //nolint:errorlint // only the bare value ends a stream
+		err = c.m.checkpointError(c.name, err)
+	}
+	return n, err
 }
 
 // Close implements io.Closer: it removes the checkpoint. Further calls do nothing.
@@ -53,21 +58,31 @@ func (m *Machine) openCheckpoint() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	defer live.release()
 	name := m.folder.next(checkpointPrefix)
 	if err := live.db.Checkpoint(m.folder.path(name)); err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("checkpoint: %w", err), m.folder.remove(name))
+		return nil, nil, errors.Join(m.checkpointError(live.name, err), m.folder.remove(name))
 	}
 	at, members, err := m.inspect(name)
 	if err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("checkpoint: %w", err), m.folder.remove(name))
+		return nil, nil, errors.Join(m.checkpointError(live.name, err), m.folder.remove(name))
 	}
 	pack, err := archive.NewPacker(m.folder.fs, m.folder.path(name), func(bytes int) { m.stats.sentBytes.Add(float64(bytes)) })
 	if err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("checkpoint: %w", err), m.folder.remove(name))
 	}
+	pack.Verify = func(path string) error { return integrity.VerifyTable(m.folder.fs, path) }
 	c := &checkpoint{m: m, name: name, pack: pack}
 	if err := m.streams.add(c); err != nil {
 		return nil, nil, errors.Join(err, m.folder.remove(name))
 	}
 	return meta(liveID, at, members, pack.Size), c, nil
+}
+
+// checkpointError stops the machine if a checkpoint is damaged, because the live store has the same files.
+// Otherwise this node would stay the leader, and fail to send each snapshot.
+func (m *Machine) checkpointError(name string, err error) error {
+	if integrity.ShowsDamage(err) {
+		m.corrupt(m.folder.path(name), err)
+	}
+	return fmt.Errorf("checkpoint: %w", err)
 }
 
 // Copy is the state as of one index, for a backup. It keeps old data on disk until Close.

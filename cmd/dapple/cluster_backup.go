@@ -58,6 +58,9 @@ func (b *clusterBackupCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		defer from.Close()
 		where, summary, err := save(ctx, place, name, from)
+		if errors.Is(err, io.ErrUnexpectedEOF) {
+			err = fmt.Errorf("%w; the node stopped sending: read its log, or try another node", err)
+		}
 		if err != nil {
 			return fmt.Errorf("no backup was made: %w", err)
 		}

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"errors"
+	"fmt"
 	"hash"
 	"hash/crc32"
 	"io"
@@ -19,6 +20,11 @@ type Packer struct {
 	files []streamFile // not yet begun
 	// Size is the length of the whole stream in bytes.
 	Size int64
+	// Verify, if set, gets each file after its last byte is read. An error withholds the file's checksum and ends the stream.
+	Verify func(path string) error
+
+	err  error  // of Verify
+	path string // of file
 	next []byte // header or checksum, to be read first
 	file vfs.File
 	left int64
@@ -30,6 +36,8 @@ type Packer struct {
 func (p *Packer) Read(b []byte) (int, error) {
 	for {
 		switch {
+		case p.err != nil:
+			return 0, p.err
 		case len(p.next) > 0:
 			n := copy(b, p.next)
 			p.next = p.next[n:]
@@ -37,13 +45,19 @@ func (p *Packer) Read(b []byte) (int, error) {
 		case p.file == nil && len(p.files) == 0:
 			return 0, io.EOF
 		case p.file == nil:
-			file, err := p.fs.Open(p.fs.PathJoin(p.dir, p.files[0].name), vfs.SequentialReadsOption)
+			p.path = p.fs.PathJoin(p.dir, p.files[0].name)
+			file, err := p.fs.Open(p.path, vfs.SequentialReadsOption)
 			if err != nil {
 				return 0, err
 			}
 			p.file, p.left, p.sum = file, p.files[0].size, crc32.New(castagnoli)
 			p.files = p.files[1:]
 		case p.left == 0:
+			if p.Verify != nil {
+				if err := p.Verify(p.path); err != nil {
+					p.err = fmt.Errorf("%s: %w", p.fs.PathBase(p.path), err)
+				}
+			}
 			p.next = p.sum.Sum(nil)
 			if err := p.Close(); err != nil {
 				return 0, err

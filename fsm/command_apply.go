@@ -46,8 +46,9 @@ func (m *Machine) execute(index uint64, run *row, c *command.Command) (command.R
 	m.overlay.begin()
 	at := kv.Stamp{Revision: m.state.revision + 1, Time: m.state.time, Issuer: c.Issuer}
 	started := time.Now() // for metrics and pacing: nothing of the state comes from it
-	payload, err := m.bounded(run, at, c.Payload)
+	payload, err := m.bounded(run, at, c.Payload, started)
 	took, work := time.Since(started), m.overlay.cost.total(len(c.Payload))
+	m.pace.End(took, work)
 	m.stats.applied(c.Type, took)
 	m.slow.note(index, c, started.Add(took), took)
 	if c.Issuer == "" {
@@ -82,7 +83,7 @@ func (m *Machine) execute(index uint64, run *row, c *command.Command) (command.R
 }
 
 // bounded runs a command within the ceilings that hold for all since kv.Level9.
-func (m *Machine) bounded(run *row, at kv.Stamp, payload []byte) (answer []byte, err error) {
+func (m *Machine) bounded(run *row, at kv.Stamp, payload []byte, started time.Time) (answer []byte, err error) {
 	if !m.state.bounded {
 		if m.state.bounded, err = kv.Reached(m.overlay, kv.Level9); err != nil {
 			return nil, err
@@ -94,6 +95,9 @@ func (m *Machine) bounded(run *row, at kv.Stamp, payload []byte) (answer []byte,
 	cost := &m.overlay.cost
 	if cost.most, err = share.MostWork(m.overlay, at.Issuer); err != nil {
 		return nil, err
+	}
+	if cost.most > 0 {
+		m.pace.Begin(at.Issuer, started)
 	}
 	if cost.limited = m.state.bounded; cost.limited {
 		if err := run.texts.Check(payload); err != nil {

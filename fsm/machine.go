@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/fsm/disk"
 	"github.com/dapple-catalogue/dapple/fsm/suspect"
 	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/share"
 )
 
 // Errors of the machine. ErrFailed wraps every error that made it stop.
@@ -41,6 +42,7 @@ type Machine struct {
 	stores *storeHolder
 	stats  *metrics
 	slow   slowLog
+	pace   share.Pace
 	// suspect remembers the entry that is being applied, should the process die.
 	suspect *suspect.Watch
 
@@ -173,6 +175,9 @@ func (m *Machine) publish() {
 
 // AppliedIndex returns the index of the last entry that new views show.
 func (m *Machine) AppliedIndex() uint64 { return m.applied.Load() }
+
+// Pace returns the pauses of the accounts whose commands this node was slow to apply.
+func (m *Machine) Pace() *share.Pace { return &m.pace }
 
 // OwnWork returns the total time that this node has spent applying commands of the cluster itself.
 func (m *Machine) OwnWork() time.Duration { return time.Duration(m.ownWork.Load()) }

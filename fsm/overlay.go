@@ -116,6 +116,12 @@ func (o *overlay) Get(key []byte) (value []byte, found bool, err error) {
 // Spend implements the interface of kv.Spend.
 func (o *overlay) Spend(records int) error { return o.cost.spend(records) }
 
+// ExemptBytes exempts the following writes from share.CheckBytes, until end is called. They still add to the issuer's debt.
+func (o *overlay) ExemptBytes() (end func()) {
+	o.cost.exempt = true
+	return func() { o.cost.exempt = false }
+}
+
 func (o *overlay) Put(key, value []byte) {
 	if o.cost.exceeded == nil {
 		o.write(key, o.memory.copy(value), changePut)

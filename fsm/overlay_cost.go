@@ -43,6 +43,9 @@ type cost struct {
 	// most is the issuer's limit on work and extra, or 0 for none. It is read before the command begins: a read from here
 	// would end the validity of a value that the command holds.
 	most int
+	// ownBytes is written without the bytes that were written while exempt was set.
+	ownBytes int
+	exempt   bool
 }
 
 // read counts a record that was read, and returns the refusal once the command has done too much.
@@ -66,6 +69,7 @@ func (c *cost) decode(s *shape, payload []byte) error {
 	if len(payload) <= smallPayload || c.most == 0 {
 		return nil
 	}
+	c.checkBytes(len(payload))
 	c.extra += perMessage * s.messages(payload, 0)
 	return c.spend(0)
 }
@@ -93,7 +97,18 @@ func (c *cost) write(records, size int) {
 	if c.written += size; c.written > maxWritten && c.limited && c.exceeded == nil {
 		c.exceeded = command.Errorf(command.CodeTooManyItems, "the request would write more than %d MiB: name fewer items at once, or shorten the texts", maxWritten>>20)
 	}
+	if !c.exempt {
+		c.ownBytes += size
+		c.checkBytes(c.ownBytes)
+	}
 	_ = c.spend(records)
+}
+
+// checkBytes refuses a command whose payload, or whose writes, are too large for the share of its issuer.
+func (c *cost) checkBytes(size int) {
+	if c.exceeded == nil {
+		c.exceeded = share.CheckBytes(size, c.most)
+	}
 }
 
 // settle counts the answer of the command, which is over.

@@ -268,3 +268,59 @@ func TestPopularFilesCanBeAttachedInBulk(t *testing.T) {
 		})
 	}
 }
+
+func TestBytesOfOneWrite(t *testing.T) {
+	s := fillWorstStore(t, newMachine(t))
+	s.do(command.TypeAddAccount, &command.AddAccount{Name: "eve", Type: "USER"})
+	s.do(command.TypeAddScope, &command.AddScope{Name: "eve", Account: "eve"})
+	s.do(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "eve", Rse: "ONE", Bytes: -1})
+	notes := func(issuer, prefix string, n int) command.Result {
+		add := &command.AddDIDs{Bulk: true}
+		for _, name := range numbered(prefix, 0, n) {
+			note := map[string]string{"note": strings.Repeat("x", 60_000)}
+			add.Dids = append(add.Dids, &command.NewCollection{Scope: "eve", Name: name, Type: uint32(command.TypeDataset), Meta: note})
+		}
+		s.m.state.time += 31_000_000
+		return s.as(issuer, command.TypeAddDIDs, add)
+	}
+	files, meta := &command.AddReplicas{Rse: "ONE"}, map[string]string{}
+	for _, key := range numbered("k", 0, 4) {
+		meta[key] = "a sample"
+	}
+	for _, name := range numbered(strings.Repeat("f", 100), 0, manyItems) {
+		files.Files = append(files.Files, &command.NewFile{Scope: "eve", Name: name, Bytes: 5, Meta: meta})
+	}
+	require.Empty(t, s.as("eve", command.TypeAddReplicas, files).Message, "a large registration fits")
+	t.Log("bytes written:", s.m.overlay.cost.written)
+
+	require.Contains(t, notes("eve", "a", 100).Message, "the limit is 9000000 (cluster setting share/work)")
+	require.Equal(t, command.CodeOK, notes("eve", "a", 74).Code, "the refused command has left nothing")
+	require.Equal(t, command.CodeOK, notes("root", "b", 100).Code)
+	s.do(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "share/work", Value: "500000"}})
+	require.Equal(t, command.CodeOK, notes("eve", "c", 100).Code)
+}
+
+func TestLargeDatasetsOfOthersDoNotUseUpTheBytesOfAWrite(t *testing.T) {
+	s := fillWorstStore(t, newMachine(t))
+	s.do(command.TypeAddAccount, &command.AddAccount{Name: "ann", Type: "USER"})
+	s.do(command.TypeAddScope, &command.AddScope{Name: "ann", Account: "ann"})
+	file := &command.NewFile{Scope: "ann", Name: "f", Bytes: 5}
+	s.do(command.TypeAddReplicas, &command.AddReplicas{Rse: "ONE", Files: []*command.NewFile{file}})
+	kv.PutFeatureLevel(s.m.overlay, kv.Level9) // the events of these datasets are in their metadata records
+	for _, name := range numbered("d", 0, 170) {
+		s.collections(command.TypeDataset, name)
+		note := settingOf(name, map[string]string{"note": strings.Repeat("x", 60_000)})
+		s.do(command.TypeSetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{note}})
+		in := &command.Attachment{Scope: "s", Name: name, Children: []*command.Child{{File: file}}}
+		s.do(command.TypeAttachDIDs, &command.AttachDIDs{Attachments: []*command.Attachment{in}})
+	}
+	kv.PutFeatureLevel(s.m.overlay, kv.Level10)
+	events := settingOf("f", map[string]string{"events": "7"})
+	events.Scope = "ann"
+	require.Empty(t, s.as("ann", command.TypeSetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{events}}).Message)
+	require.Greater(t, s.m.overlay.cost.written, 9_000_000)
+
+	events.Set["events"] = "8"
+	s.do(command.TypeSetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{events}})
+	require.Less(t, s.m.overlay.cost.written, 60_000, "the first change has moved the events to the DID records")
+}

@@ -86,8 +86,8 @@ func (req *Request) noteBody(body []byte) {
 // unknownOutcome says what a client can do that cannot know whether its write took effect.
 func (req *Request) unknownOutcome(cause string) string {
 	if key, err := req.IdempotencyKey(); err == nil && key != "" {
-		return "outcome unknown: the request may or may not take effect. Repeat it as it is with the same key, " + key +
-			", on any node: it takes effect once, and the answer tells what became of it (" + cause + ")"
+		return "outcome unknown: the request may or may not take effect. Repeat it unchanged with the same key, " + key +
+			", on any node: it takes effect once, and the response reports the outcome (" + cause + ")"
 	}
 	return "outcome unknown: the request may or may not take effect. Look before repeating it; with the header " + headerKey +
 		" a request can be repeated safely (" + cause + ")"

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/semaphore"
+
+	"github.com/dapple-catalogue/dapple/internal/share"
 )
 
 const (
@@ -16,6 +18,8 @@ const (
 	answerRate = 16 << 10
 	// maxPause bounds what Retry-After says, since a place may be free sooner than reads end on average.
 	maxPause = 30 * time.Second
+	// pausedTurn is the wait before each turn of an account that share.Pace has paused.
+	pausedTurn = 2 * time.Millisecond
 )
 
 // longReads bounds the reads that scan or send much, so that they cannot take the node over. It is
@@ -28,6 +32,7 @@ const (
 type longReads struct {
 	readRoom
 	limits *Limits
+	pace   *share.Pace
 	open   atomic.Int64 // that have a place
 
 	mu       sync.Mutex
@@ -135,6 +140,9 @@ func (r *longRead) turn(ctx context.Context) error {
 	r.rest()
 	if err := r.own.turns.Acquire(ctx, 1); err != nil {
 		return err
+	}
+	if time.Until(r.all.pace.PausedUntil(r.account)) > 0 {
+		time.Sleep(pausedTurn) // leaves the processors to apply
 	}
 	if err := r.all.turns.Acquire(ctx, 1); err != nil {
 		r.own.turns.Release(1)

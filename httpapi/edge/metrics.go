@@ -57,7 +57,7 @@ func newMetrics(registry *prometheus.Registry, version string, bodies *budget, r
 		}, []string{"method", "route", "class"}),
 		latency: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: namespace, Subsystem: subsystem, Name: "request_duration_seconds",
-			Help:    "Time from a request's header to the end of its answer, by method, route template and status class.",
+			Help:    "Time from a request's header to the end of its response, by method, route template and status class.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
 		}, []string{"method", "route", "status"}),
 		InFlight: prometheus.NewGauge(prometheus.GaugeOpts{

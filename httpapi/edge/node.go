@@ -14,6 +14,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/share"
 	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
@@ -53,6 +54,7 @@ type Node struct {
 	slowedWrites       *slots.Slots
 	paid               sync.Map     // a time.Time by account, see paidAt
 	heavyWrites        *slots.Slots // see awaitTurn
+	pace               *share.Pace  // nil if the reader measures none
 	longReads          *longReads
 	compressors        compressors
 	buffers            streamBuffers
@@ -84,6 +86,9 @@ func NewNode(cfg Config) (*Node, error) {
 	}
 	n.slowedWrites, n.heavyWrites = slots.New(1, 0), slots.New(heavyTurns, 0)
 	n.requestIDs, n.longReads = newRequestIDs(), newLongReads(&n.limits)
+	if measured, ok := cfg.Reader.(interface{ Pace() *share.Pace }); ok {
+		n.pace, n.longReads.pace = measured.Pace(), measured.Pace()
+	}
 	if cfg.AuditLog != nil {
 		n.audit = newAuditLog(cfg.AuditLog)
 	}

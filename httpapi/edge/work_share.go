@@ -27,6 +27,9 @@ const (
 func (req *Request) proposeInShare(ctx context.Context, t command.Type, payload []byte) (command.Result, error) {
 	defer req.endTurn()
 	n, account := req.Node, req.Issuer()
+	if err := n.checkBytes(account, len(payload)); err != nil {
+		return command.Result{}, err
+	}
 	for {
 		if n.isSlowed(account) {
 			if result, done, err := req.proposeSlowly(ctx, t, payload); done {
@@ -37,6 +40,23 @@ func (req *Request) proposeInShare(ctx context.Context, t command.Type, payload 
 			return result, err
 		}
 	}
+}
+
+// checkBytes keeps a command out of the log if apply would refuse it for its size.
+func (n *Node) checkBytes(account string, size int) error {
+	if share.CheckBytes(size, share.UsualWork) == nil {
+		return nil
+	}
+	v, err := n.reader.View()
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	most, err := share.MostWork(v, account)
+	if err != nil {
+		return err
+	}
+	return share.CheckBytes(size, most)
 }
 
 // proposeSlowly proposes a command after the earlier ones of its account, when the account has paid for them. It is not
@@ -57,7 +77,9 @@ func (req *Request) proposeSlowly(ctx context.Context, t command.Type, payload [
 		if req.paysTooLate() || !sleepUntil(waiting, n.paidAt(account)) {
 			return result, true, req.beyondShare()
 		}
-		result, done, err = n.tryPropose(ctx, t, account, payload)
+		if !n.paidAt(account).After(time.Now()) { // a command from another node may have begun a pause meanwhile
+			result, done, err = n.tryPropose(ctx, t, account, payload)
+		}
 	}
 	return result, done, err
 }
@@ -71,10 +93,13 @@ func (n *Node) tryPropose(ctx context.Context, t command.Type, account string, p
 	return result, false, nil
 }
 
-// paidAt returns when an account may write again, according to the last refusal. Without one, that is the zero time.
+// paidAt returns when an account may write again, according to the last refusal or pause. Without either, that is the zero time.
 func (n *Node) paidAt(account string) time.Time {
 	stored, _ := n.paid.Load(account)
 	paid, _ := stored.(time.Time)
+	if paused := n.pace.PausedUntil(account); paused.After(paid) {
+		return paused
+	}
 	return paid
 }
 

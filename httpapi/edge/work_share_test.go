@@ -233,3 +233,21 @@ func TestSlowReaderHoldsNoTurn(t *testing.T) {
 		slow(201)
 	})
 }
+
+func TestTooManyBytesStayOutOfTheLog(t *testing.T) {
+	var proposed []string
+	ts := newBubbleServer(t, func(issuer string) command.Result {
+		proposed = append(proposed, issuer)
+		return command.Result{}
+	})
+	ts.route(Post("/large", func(req *Request) {
+		req.ProposeCreated(command.TypeAddDIDs, &command.AddDIDs{
+			Dids: slices.Repeat([]*command.NewCollection{{Meta: map[string]string{"note": strings.Repeat("x", 60_000)}}}, 160),
+		})
+	}))
+	refused := ts.Do("POST", "/large", "", apitest.As("eve"))
+	require.Equal(t, http.StatusRequestEntityTooLarge, refused.Code)
+	require.Contains(t, refused.Body.String(), "share/work")
+	ts.Do("POST", "/large", "", apitest.As("root")).Want(t, 201, "")
+	require.Equal(t, []string{"root"}, proposed)
+}

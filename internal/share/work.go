@@ -116,6 +116,17 @@ func MostWork(v kv.View, name string) (int, error) {
 	return max(rate, UsualWork), err
 }
 
+// mostBytes is the number of bytes that a command may contain, and may write, for each record of MostWork.
+const mostBytes = 30
+
+// CheckBytes refuses a command that contains or writes too many bytes. most is the result of MostWork for its issuer.
+func CheckBytes(size, most int) error {
+	if most == 0 || (size-1)/mostBytes < most {
+		return nil
+	}
+	return Work.Refuse(most*mostBytes, "the request contains or stores too many bytes, so name fewer items at once, or shorten the texts")
+}
+
 // Applies reports whether shares limit an account: it is no admin, and the cluster has reached kv.Level10.
 func Applies(v kv.View, name string) (bool, error) {
 	if reached, err := kv.Reached(v, kv.Level10); err != nil || !reached || name == "" {

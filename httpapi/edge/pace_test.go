@@ -1,0 +1,57 @@
+package edge
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/share"
+)
+
+func TestSlowCommandPausesOnlyItsAccount(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		took, pause time.Duration
+		work        int
+	}{
+		"slow":      {300 * ms, 600 * ms, 100_000},
+		"very slow": {3000 * ms, 1000 * ms, 100_000},
+		"small":     {300 * ms, 0, 500},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ts := newBubbleServer(t, func(string) command.Result { return command.Result{} })
+				pace := &share.Pace{}
+				ts.pace = pace
+				pace.Begin("eve", time.Now())
+				require.Zero(t, ts.start("eve", 1, 0)(201).took, "the command is not slow yet")
+				time.Sleep(100 * ms)
+				eve := ts.start("eve", 1, 0)
+				require.Zero(t, ts.start("ann", 1, 0)(201).took)
+				time.Sleep(c.took - 100*ms)
+				pace.End(c.took, c.work)
+				require.Zero(t, ts.start("ann", 1, 0)(201).took)
+				require.InDelta(t, c.took-100*ms+c.pause, eve(201).took, float64(10*ms))
+			})
+		})
+	}
+}
+
+func TestLongReadsOfAPausedAccountSlowDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		reads := newLongReads(&Limits{LongReads: 4, Refusal: time.Second})
+		reads.pace = &share.Pace{}
+		reads.pace.Begin("eve", time.Now())
+		reads.pace.End(time.Second, 100_000)
+		for account, want := range map[string]time.Duration{"eve": pausedTurn, "ann": 0} {
+			began := time.Now()
+			read, err := reads.begin(t.Context(), account)
+			require.NoError(t, err)
+			read.end()
+			require.Equal(t, want, time.Since(began), account)
+		}
+	})
+}

@@ -1,0 +1,60 @@
+package share
+
+import (
+	"sync"
+	"time"
+)
+
+const (
+	// A command is slow if it takes slowApply. It causes a pause only if it also has heavyWork, because on a busy machine a
+	// small command can take as long.
+	slowApply, heavyWork = 50 * time.Millisecond, 10_000
+	maxPause             = time.Second
+	// recheck is the pause of an account whose slow command is still running.
+	recheck = 10 * time.Millisecond
+)
+
+// Pace measures how long this node takes to apply the commands of each account. Debts count records, so on a slow or busy
+// node an account within its share could still occupy apply all the time. Pace is not part of the replicated state.
+// It is safe for concurrent use.
+type Pace struct {
+	mu      sync.Mutex
+	running string // the issuer of the running command
+	started time.Time
+	until   map[string]time.Time
+}
+
+// Begin notes the start of a command of an account that has a share.
+func (p *Pace) Begin(account string, now time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.running, p.started = account, now
+}
+
+// End notes the end of that command. After a slow command, the account pauses for twice its duration.
+func (p *Pace) End(took time.Duration, work int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.running != "" && took >= slowApply && work >= heavyWork {
+		if p.until == nil {
+			p.until = map[string]time.Time{}
+		}
+		if end := p.started.Add(took + min(2*took, maxPause)); end.After(p.until[p.running]) {
+			p.until[p.running] = end
+		}
+	}
+	p.running = ""
+}
+
+// PausedUntil returns the end of an account's latest pause, or the zero time if it had none. A nil Pace has no pauses.
+func (p *Pace) PausedUntil(account string) time.Time {
+	if p == nil || account == "" {
+		return time.Time{}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.running == account && time.Since(p.started) >= slowApply {
+		return time.Now().Add(recheck)
+	}
+	return p.until[account]
+}

@@ -84,9 +84,9 @@ func TestLeaderWithClosedPortHandsOver(t *testing.T) {
 	eventually(t, func() bool { return w.leader() != old }, "%s does not hand over", old)
 	for _, name := range others {
 		w.add(name, "x")
-		require.Equal(t, 1, w.logged(name, old+" leads, but this node cannot reach it at "+w.addrs[old]))
+		require.Equal(t, 1, w.logged(name, old+" is the leader, but this node cannot reach it at "+w.addrs[old]))
 	}
-	reason := w.leader() + " leads, but cannot reach this node at " + w.addrs[old]
+	reason := w.leader() + " is the leader, but cannot reach this node at " + w.addrs[old]
 	s := w.refusesWith(old, reason)
 	require.Equal(t, 0, s.Voters().Tolerance(), "it counts itself: %s", listing(s.Members))
 
@@ -132,7 +132,7 @@ func TestUnreachableLeaderStays(t *testing.T) {
 			term := w.nodes[leader].core.Raft().CurrentTerm()
 			w.wall.Block(cut, w.addrs[leader])
 			w.alarms(leader, 1)
-			reason := leader + " leads, but this node cannot reach it at " + w.addrs[leader]
+			reason := leader + " is the leader, but this node cannot reach it at " + w.addrs[leader]
 			w.refusesWith(cut, reason)
 			require.Equal(t, 1, w.logged(cut, reason))
 			w.add(leader, "x")
@@ -151,7 +151,7 @@ func TestVoterApartFromLeader(t *testing.T) {
 	leader, cut := w.leader(), w.followers()[0]
 	w.wall.Block(cut, w.addrs[leader])
 	w.wall.Block(leader, w.addrs[cut])
-	w.refusesWith(cut, leader+" leads, but it and this node cannot reach each other")
+	w.refusesWith(cut, leader+" is the leader, but it and this node cannot reach each other")
 }
 
 // A new node that advertises an address at which it does not listen says so.

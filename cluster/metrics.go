@@ -65,7 +65,7 @@ func (n *Node) alarmGauges() []prometheus.Collector {
 		}
 		return prometheus.NewGaugeFunc(o, read)
 	}
-	all := []prometheus.Collector{gauge("accepts_writes", "1 if this node leads and accepts writes, else 0. If it is 0 on all nodes, the cluster refuses writes.", "", "",
+	all := []prometheus.Collector{gauge("accepts_writes", "1 if this node is the leader and accepts writes, else 0. If it is 0 on all nodes, the cluster refuses writes.", "", "",
 		func() float64 { return oneIf(n.core.IsLeader() && n.writes().Accepted()) })}
 	for _, reason := range alarm.Reasons {
 		all = append(all, gauge("alarms", "Members with an alarm, by reason; GET /cluster/status lists them. A value above 0 needs attention.", "reason", reason,

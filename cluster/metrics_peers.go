@@ -15,7 +15,7 @@ var (
 
 	peerRoundTrip = clusterDesc("peer_round_trip_seconds", "Round-trip time to another member. Absent until it is measured.", "peer")
 	peerLag       = clusterDesc("peer_lag_entries", "Committed log entries that a peer had not applied when it last responded. Only on the leader.", "peer")
-	peerFailures  = clusterDesc("peer_failures_total", "Health checks of another member that got no answer.", "peer")
+	peerFailures  = clusterDesc("peer_failures_total", "Health checks of another member that got no response.", "peer")
 	peerReachable = clusterDesc("peer_reachable", "1 if a peer answered the last health check, else 0. While its leader responds, a follower checks only the leader.", "peer")
 )
 

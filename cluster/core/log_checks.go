@@ -45,7 +45,7 @@ func (c *Core) checkLog() error {
 
 // guardLog refuses to drop the end of the log, from low to last, if this node has applied entries of
 // it or knows them to be committed. It then fails the node, because the cluster has lost them. After a
-// crash, the remembered commit index may be nodefile.MemoryInterval old.
+// crash, the remembered commit index may be a few seconds old.
 func (c *Core) guardLog(low, last uint64) error {
 	remembered := c.Memory.Commit()
 	known := max(remembered.Index, c.Config.Machine.AppliedIndex())

@@ -175,7 +175,7 @@ func (j *Joiner) Displaced(answers []RecallAnswer) error {
 	if replacedBy == "" || led {
 		return nil
 	}
-	return fmt.Errorf("%w: the node at %s goes on as another cluster", halt.ErrReplaced, replacedBy)
+	return fmt.Errorf("%w: the node at %s now belongs to the recovered cluster", halt.ErrReplaced, replacedBy)
 }
 
 // recallees returns the addresses of the other members, and how many of them make a majority with

@@ -62,7 +62,7 @@ func (r *Reach) wrongClocks(own string, members []string) map[string]string {
 }
 
 func describeClock(ahead time.Duration) string {
-	return "its clock is " + clock.Describe(ahead) + " those of other members: set it before this node leads"
+	return "its clock is " + clock.Describe(ahead) + " those of other members: set it before this node becomes the leader"
 }
 
 // judgeClocks returns the members whose clocks are wrong, each with what is wrong. Only voters count: a learner

@@ -169,12 +169,12 @@ func (w *Watcher) describeFault(f leaderFault) string {
 	name, own := core.NameOf(f.leader), w.Config.ClusterAdvertise
 	switch f.kind {
 	case cannotDial:
-		return fmt.Sprintf("%s leads, but this node cannot reach it at %s; check the firewall, and --cluster-advertise of %[1]s",
+		return fmt.Sprintf("%s is the leader, but this node cannot reach it at %s; check the firewall, and --cluster-advertise of %[1]s",
 			name, w.Locate(f.leader, w.AddressOf(f.leader)))
 	case notReached:
-		return fmt.Sprintf("%s leads, but cannot reach this node at %s; check the firewall and --cluster-advertise", name, own)
+		return fmt.Sprintf("%s is the leader, but cannot reach this node at %s; check the firewall and --cluster-advertise", name, own)
 	case apart:
-		return fmt.Sprintf("%s leads, but it and this node cannot reach each other; check the network between them", name)
+		return fmt.Sprintf("%s is the leader, but it and this node cannot reach each other; check the network between them", name)
 	case neverReached:
 		return fmt.Sprintf("no leader has reached this node at %s since it joined; check --cluster-advertise and the firewall", own)
 	}

@@ -14,9 +14,6 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// disk is the report in PollMessage, which has had its name there since only the disk was in it.
-type disk = health.Report
-
 // pollMembers asks every other member how far it is, unless the last poll of that member is still in flight.
 //
 // It waits for one PollInterval at most, and not for members that missed their last poll: later answers count at the next
@@ -145,9 +142,9 @@ type PollMessage struct {
 	// Digest is the digest of the member's state at the requested index, or empty until it is
 	// known.
 	Digest string `json:"digest,omitempty"`
-	// Disk is the file system of the member's data folder; members of earlier versions do not tell
-	// it.
-	Disk disk `json:"disk,omitzero"`
+	// Disk is the member's complete health report, not only the state of its disk. Members of
+	// earlier versions omit it.
+	Disk health.Report `json:"disk,omitzero"`
 	// Stays says why the member is to have no vote, empty if it may have one.
 	Stays string `json:"stays,omitempty"`
 	Clock int64  `json:"clock,omitempty"` // in microseconds since 1970; members of earlier versions do not tell it

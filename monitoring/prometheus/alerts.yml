@@ -7,7 +7,7 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: No node of {{ $labels.job }} leads, so it takes no writes.
+          summary: No node of {{ $labels.job }} is the leader, so the cluster accepts no writes.
 
       - alert: DappleNodeDown
         expr: up{job="dapple"} == 0
@@ -40,7 +40,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} voters can write. If one more fails, {{ $labels.job }} takes no writes."
+          summary: "{{ $value }} voters can write. If one more fails, {{ $labels.job }} accepts no writes."
 
       # A single voter may be intended. It fires only for a day after the job had more.
       - alert: DappleTooFewVoters

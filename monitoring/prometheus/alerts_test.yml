@@ -62,7 +62,7 @@ tests:
         eval_time: 10m
         exp_alerts:
           - exp_labels: {severity: critical, job: dapple}
-            exp_annotations: {summary: "2 voters can write. If one more fails, dapple takes no writes."}
+            exp_annotations: {summary: "2 voters can write. If one more fails, dapple accepts no writes."}
 
   - name: an earlier version leads during an upgrade, and two upgraded nodes follow
     interval: 1m
@@ -126,7 +126,7 @@ tests:
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: critical, job: dapple}
-            exp_annotations: {summary: "No node of dapple leads, so it takes no writes."}
+            exp_annotations: {summary: "No node of dapple is the leader, so the cluster accepts no writes."}
 
   - name: members in trouble
     interval: 1m

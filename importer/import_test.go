@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"regexp"
 	"strings"
@@ -21,6 +20,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
@@ -348,7 +348,7 @@ func (s site) behind(t *testing.T, front func(w http.ResponseWriter, r *http.Req
 	t.Helper()
 	u, err := url.Parse(s.urls[0])
 	require.NoError(t, err)
-	proxy := httputil.NewSingleHostReverseProxy(u)
+	proxy := testproxy.To(u)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !front(w, r) {
 			proxy.ServeHTTP(w, r)

@@ -29,12 +29,15 @@ var (
 	// groupedByPoints is a whole number in countries that write 1,5.
 	groupedByPoints = regexp.MustCompile(`^[-+]?[1-9][0-9]{0,2}(\.[0-9]{3})+$`)
 	failedFormula   = regexp.MustCompile(`^#(DIV/0!|N/A|NAME\?|NULL!|NUM!|REF!|VALUE!|SPILL!|CALC!)$`)
+	// numberOrText matches 12 500, which may be a list, and the negative numbers of accountants: (9) and 9-.
+	numberOrText = regexp.MustCompile(`^(?:[-+−]?[1-9][0-9]{0,2}(?: [0-9]{3})+|\([0-9][0-9.,]*\)|[0-9][0-9.,]*-)$`)
 )
 
 // metaValue reads the cell of a metadata key. Numbers and booleans keep their type. decimalComma is set for tables of
 // countries that write 1,5.
 func metaValue(key, cell string, decimalComma bool) (any, error) {
-	switch part := number.FindStringSubmatch(cell); {
+	plain := strings.ReplaceAll(cell, "−", "-") // the typographic minus sign
+	switch part := number.FindStringSubmatch(plain); {
 	case key == "lifetime":
 		d, err := units.ParseDuration(cell)
 		return int64(d.Seconds()), err
@@ -44,9 +47,9 @@ func metaValue(key, cell string, decimalComma bool) (any, error) {
 		return strings.EqualFold(cell, "true"), nil
 	case failedFormula.MatchString(cell):
 		return nil, fmt.Errorf("%q is an error of a spreadsheet: correct the formula, or empty the cell", cell)
-	case decimalComma && (groupedByPoints.MatchString(cell) || threeDecimal.MatchString(cell)):
+	case decimalComma && (groupedByPoints.MatchString(plain) || threeDecimal.MatchString(plain)):
 		return nil, fmt.Errorf("%q is ambiguous in a table with semicolons: leave out separators of thousands, or add a 0 after three decimals", cell)
-	case printedNumber.MatchString(cell):
+	case printedNumber.MatchString(plain):
 		return nil, fmt.Errorf("%q would be stored as a text: write the number with the digits 0 to 9 and a decimal point, without separators of thousands", cell)
 	case part == nil || part[2]+part[4] == "":
 		return cell, nil
@@ -61,9 +64,9 @@ func metaValue(key, cell string, decimalComma bool) (any, error) {
 	}
 }
 
-// noteLocalDates warns of dates that no comparison finds. They are not converted, because in most such columns some
-// are ambiguous.
-func (r *importRun) noteLocalDates(i *item) {
+// noteIncomparable warns of dates and numbers that no comparison finds. They are not converted, because in most such
+// columns some are ambiguous.
+func (r *importRun) noteIncomparable(i *item) {
 	for key, value := range i.meta {
 		text, _ := value.(string)
 		if raw, isJSON := value.(json.RawMessage); isJSON {
@@ -71,6 +74,9 @@ func (r *importRun) noteLocalDates(i *item) {
 		}
 		if units.IsLocalDate(text) {
 			r.note(i, key+" has dates that are stored as texts, which comparisons in searches skip: write them as YYYY-MM-DD", text)
+		}
+		if numberOrText.MatchString(text) {
+			r.note(i, key+" has numbers that are stored as texts, which comparisons in searches skip: write them like -12500.5", text)
 		}
 	}
 }

@@ -72,7 +72,7 @@ func (r *importRun) settleValues(i *item) error {
 	if len(i.meta) == 0 {
 		return nil
 	}
-	r.noteLocalDates(i)
+	r.noteIncomparable(i)
 	return r.empty.CheckMetadata(i.meta)
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -219,7 +220,21 @@ func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
 	if t.decimal && len(l.Adler32) > 1 && strings.Trim(l.Adler32, "0123456789") == "" && l.Adler32[0] != '0' {
 		return nil, fmt.Errorf("the checksum %q is ambiguous, because an earlier row has one in decimal digits: write all in hexadecimal ones", l.Adler32)
 	}
+	if err := l.checkTotals(); err != nil {
+		return nil, err
+	}
 	return t.item(l)
+}
+
+var totalsLabel = regexp.MustCompile(`^(?i:(?:grand |sub)?totals?|sum):?$`)
+
+// checkTotals refuses the sum below a spreadsheet's rows, which --scope and --rse would turn into a file.
+func (l *line) checkTotals() error {
+	label := l.Name + l.Path
+	if l.Bytes == "" || l.Scope != "" || l.DID != "" || l.RSE != "" || l.Adler32 != "" || l.MD5 != "" || !totalsLabel.MatchString(label) {
+		return nil
+	}
+	return fmt.Errorf("%q looks like a row of totals: delete the row, or write ./%[1]s if it is a file", label)
 }
 
 // set reads the cell of a column.

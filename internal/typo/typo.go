@@ -2,9 +2,8 @@
 package typo
 
 import (
-	"cmp"
-	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/agext/levenshtein"
 )
@@ -12,15 +11,16 @@ import (
 // Nearest returns the one of names that name most likely means. It returns "" if more than a third of name differs from
 // each of them.
 func Nearest(name string, names []string) string {
-	if len(names) == 0 {
-		return ""
+	name = strings.ToLower(name)
+	length := utf8.RuneCountInString(name)
+	nearest, limit := "", length/3
+	for _, other := range names {
+		if length-len(other) > limit { // the distance is at least this, so a long text costs no comparison
+			continue
+		}
+		if distance := levenshtein.Distance(name, strings.ToLower(other), nil); distance <= limit {
+			nearest, limit = other, distance-1
+		}
 	}
-	distance := func(other string) int {
-		return levenshtein.Distance(strings.ToLower(name), strings.ToLower(other), nil)
-	}
-	near := slices.MinFunc(names, func(a, b string) int { return cmp.Compare(distance(a), distance(b)) })
-	if 3*distance(near) > len(name) {
-		return ""
-	}
-	return near
+	return nearest
 }

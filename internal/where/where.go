@@ -4,7 +4,6 @@ package where
 import (
 	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/internal/units"
@@ -39,6 +38,8 @@ func (c Condition) Doubt() string {
 	switch c = c.Plain(); {
 	case c.Operator == "=" && strings.ContainsAny(c.Value[:min(1, len(c.Value))], "=<> "):
 		return fmt.Sprintf("%s is compared with the text %q; the operators are = != < <= > and >=", c.Key, c.Value)
+	case c.doubtOfValue() != "":
+		return c.doubtOfValue()
 	case c.orders() && units.IsLocalDate(c.Value):
 		return fmt.Sprintf("%s is compared with the text %q, letter by letter; write a date as YYYY-MM-DD", c.Key, c.Value)
 	case c.orders() && numberFirst.MatchString(c.Value) && kindOf(c.Value) == "" && !month.MatchString(c.Value):
@@ -67,17 +68,6 @@ func kindOf(value string) string {
 	return ""
 }
 
-// inBytes returns the condition with a size such as 1kB as a number. The API refuses what is neither.
-func (c Condition) inBytes() Condition {
-	if c.Plain().Key != "bytes" || number.MatchString(c.Value) {
-		return c
-	}
-	if size, err := units.ParseSize(c.Value); err == nil {
-		c.Value = strconv.FormatUint(size, 10)
-	}
-	return c
-}
-
 var (
 	number      = regexp.MustCompile(`^[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][-+]?[0-9]+)?$`)
 	numberFirst = regexp.MustCompile(`^[-+]?\.?[0-9]`)
@@ -104,7 +94,7 @@ func Parse(text string) (Condition, error) {
 		if parts[2] != "" || c.Operator != "=" {
 			c.Value = strings.TrimLeft(c.Value, " ")
 		}
-		return c.inBytes(), c.check()
+		return c.converted(), c.check()
 	}
 	return Condition{}, fmt.Errorf("%q is not KEY=VALUE, or a comparison such as temp>=10", text)
 }
@@ -148,7 +138,7 @@ func ParseLine(line string) (all []Condition, err error) {
 		if err := c.check(); err != nil {
 			return nil, err
 		}
-		all = append(all, c.inBytes())
+		all = append(all, c.converted())
 	}
 	return all, nil
 }

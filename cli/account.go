@@ -20,17 +20,17 @@ import (
 // accountCmd are the commands about accounts and how they log in.
 type accountCmd struct {
 	List           accountListCmd     `cmd:"" help:"List the accounts."`
-	Show           accountShowCmd     `cmd:"" help:"Show an account with its limits and what its rules use."`
+	Show           accountShowCmd     `cmd:"" help:"Show an account with its quotas and the space that its rules use."`
 	Add            accountAddCmd      `cmd:"" help:"Add an account."`
 	Delete         accountDeleteCmd   `cmd:"" help:"Delete an account. It can no longer log in; its data and rules stay."`
 	Identity       accountIdentityCmd `cmd:"" help:"Show or change who can log in to an account."`
-	Quota          accountQuotaCmd    `cmd:"" help:"Show or change how much the rules of an account may use at RSEs."`
+	Quota          accountQuotaCmd    `cmd:"" help:"Show or change how much space the rules of an account may use at RSEs."`
 	AddMover       addMoverCmd        `cmd:"" help:"Add an account and its login for a mover, with mover permissions at the given RSEs only."`
 	AddIdentity    addIdentityCmd     `cmd:"" help:"Let someone log in to an account: with a password, a certificate or an OpenID Connect token."`
 	DeleteIdentity deleteIdentityCmd  `cmd:"" help:"Stop someone from logging in to an account."`
-	Limit          accountLimitCmd    `cmd:"" help:"Limit how much the rules of an account may use at an RSE."`
+	Limit          accountLimitCmd    `cmd:"" help:"Limit how much space the rules of an account may use at an RSE."`
 	May            accountMayCmd      `cmd:"" help:"Say whether an account may do something, and why."`
-	SetPassword    setPasswordCmd     `cmd:"" help:"Change your password, or as an admin reset that of another user name."`
+	SetPassword    setPasswordCmd     `cmd:"" help:"Change your password, or reset another user's password if you are an admin."`
 }
 
 type accountListCmd struct {

@@ -11,8 +11,8 @@ import (
 type didAddCmd struct {
 	Session   `embed:""`
 	Type      string    `env:"-" default:"dataset" enum:"dataset,container" help:"dataset or container. A dataset holds files; a container holds datasets and containers."`
-	Lifetime  Duration  `env:"-" help:"Delete it after this time." placeholder:"30d"`
-	Monotonic bool      `env:"-" help:"Refuse to detach anything from it."`
+	Lifetime  Duration  `env:"-" help:"Delete the dataset or container after this time." placeholder:"30d"`
+	Monotonic bool      `env:"-" help:"Refuse to detach DIDs from the dataset or container."`
 	DID       didName   `arg:"" name:"scope:name" help:"Name of the dataset or container."`
 	Children  []didName `arg:"" optional:"" name:"child" help:"DIDs to attach, as SCOPE:NAME."`
 }

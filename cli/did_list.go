@@ -15,7 +15,7 @@ type didCmd struct {
 	List      didListCmd      `cmd:"" help:"List the DIDs of a scope."`
 	Show      didShowCmd      `cmd:"" help:"Show one DID."`
 	Locations didLocationsCmd `cmd:"" help:"Show how much of a dataset, container or file is at each RSE."`
-	Content   didContentCmd   `cmd:"" help:"List what is attached to a dataset or container."`
+	Content   didContentCmd   `cmd:"" help:"List the DIDs attached to a dataset or container."`
 	Files     didFilesCmd     `cmd:"" help:"List the files in a dataset or container, at any depth."`
 	Meta      didMetaCmd      `cmd:"" help:"Show or change the metadata of a DID."`
 	Add       didAddCmd       `cmd:"" help:"Add a dataset or container."`

@@ -29,6 +29,9 @@ type didListCmd struct {
 // Run searches the scope, or all scopes that fit.
 func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 	if l.Names == "" {
+		if len(l.Where) > 0 || l.UnreadFor > 0 || l.Limit > 0 || l.Type != "all" || l.Sort != "name" {
+			fmt.Fprintln(s.Err, "warning: without a scope, this command lists the scopes and ignores the search flags; to search all scopes, add '*'")
+		}
 		return (&scopeListCmd{Session: l.Session, Format: l.Format}).Run(ctx, s)
 	}
 	search, err := l.search(s)

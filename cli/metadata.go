@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/where"
 )
 
 type didMetaCmd struct {
@@ -46,6 +47,9 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 		values := map[string]any{}
 		for _, set := range m.Set {
 			values[set.key] = set.value
+			if text, isText := set.value.(string); isText {
+				values[set.key] = where.Value(set.key, text)
+			}
 		}
 		return s.done(api.SetMetadata(ctx, did, values), "changed the metadata of %s", m.DID)
 	})

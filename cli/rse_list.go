@@ -21,14 +21,14 @@ type rseCmd struct {
 	List      rseListCmd      `cmd:"" help:"List the RSEs, or those that match an expression."`
 	Show      rseShowCmd      `cmd:"" help:"Show an RSE with its attributes, protocols and usage."`
 	Usage     rseUsageCmd     `cmd:"" help:"Show how full an RSE is."`
-	Accounts  rseAccountsCmd  `cmd:"" help:"Show whose rules use an RSE."`
+	Accounts  rseAccountsCmd  `cmd:"" help:"Show the accounts whose rules use an RSE."`
 	Add       rseAddCmd       `cmd:"" help:"Add an RSE."`
 	Update    rseUpdateCmd    `cmd:"" help:"Open or close an RSE for reading, writing and deleting."`
 	Delete    rseDeleteCmd    `cmd:"" help:"Delete an RSE that has no replicas. No file on its storage is touched."`
 	Attribute rseAttributeCmd `cmd:"" help:"Show or change the attributes of an RSE."`
 	Protocol  rseProtocolCmd  `cmd:"" help:"Show or change the protocols of an RSE."`
 	Limit     rseLimitCmd     `cmd:"" help:"Show or change the limits of an RSE, such as MinFreeSpace."`
-	Distance  rseDistanceCmd  `cmd:"" help:"Show or change how far it is from one RSE to another."`
+	Distance  rseDistanceCmd  `cmd:"" help:"Show or change the distance from one RSE to another."`
 	Transfers rseTransfersCmd `cmd:"" help:"Show or change how many copies may run at a time, and how fast."`
 	Shares    rseSharesCmd    `cmd:"" help:"Show or change the share of transfers that each activity gets."`
 	Drain     rseDrainCmd     `cmd:"" help:"Move the rules off an RSE, so that it may be switched off."`

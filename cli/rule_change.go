@@ -26,7 +26,7 @@ type ruleAddCmd struct {
 	Waiting     waiting  `embed:""`
 	DID         didName  `arg:"" name:"scope:name" help:"The file, dataset or container."`
 	Copies      copies   `arg:"" help:"Number of copies of each file."`
-	Expression  string   `arg:"" help:"RSE expression of where the copies may be." predictor:"rse"`
+	Expression  string   `arg:"" help:"RSE expression that selects the RSEs for the copies." predictor:"rse"`
 }
 
 // Run adds the rule and prints its id.
@@ -162,7 +162,7 @@ func (u *ruleUpdateCmd) Run(ctx context.Context, s *Streams) error {
 type ruleMoveCmd struct {
 	Result      `embed:""`
 	ruleSession `embed:""`
-	Expression  string `arg:"" help:"RSE expression of where the copies are to be." predictor:"rse"`
+	Expression  string `arg:"" help:"RSE expression that selects the destination RSEs." predictor:"rse"`
 }
 
 // Run prints the id of the rule that replaces the old one once its copies are there.

@@ -11,7 +11,7 @@ paths:
         - name: keys.mixed
           in: query
           schema: {type: string}
-          description: 'true: conditions may combine built-in keys, such as project, with your own keys. Without it, such a search gets 400, because Rucio refuses it.'
+          description: 'If true, conditions may combine built-in keys, such as project, with your own keys. Without it, such a search gets 400, because Rucio refuses it.'
         - {name: name, in: query, schema: {type: string}}
         - {name: recursive, in: query, schema: {type: string}}
         - {$ref: '#/components/parameters/Consistency'}
@@ -21,7 +21,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/ScopeDID'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -38,25 +38,25 @@ paths:
         - name: page_time
           in: query
           schema: {type: string}
-          description: 'How long to search for the lines of a page, such as 200ms. Then it ends with what was found, which may be nothing, and with the cursor of the next one.'
+          description: 'The time limit for one page, such as 200ms. At the limit, the node returns the DIDs found so far and the cursor of the next page. The page can be empty.'
         - {name: scope, in: path, required: true, schema: {type: string}}
-        - {name: scope, in: query, schema: {type: string}, description: The scope once more; another one finds nothing.}
+        - {name: scope, in: query, schema: {type: string}, description: A scope that differs from the scope in the path matches no DIDs.}
         - name: type
           in: query
           schema: {type: string}
-          description: all, collection, dataset, container or file; without it collection, or all where a condition is on a key of the client's own.
+          description: One of `all`, `collection`, `dataset`, `container` or `file`. The default is `collection`, or `all` if a condition uses a custom metadata key.
         - name: long
           in: query
           schema: {type: string}
-          description: 'true: objects with scope, name, type, bytes and length. `current`: also when they were made and last read, with what open datasets hold now.'
+          description: 'If true, returns objects with scope, name, did_type, bytes and length. `current` also adds created_at and accessed_at, and reports the current size of open datasets.'
         - {name: recursive, in: query, schema: {type: string}}
         - {name: name, in: query, schema: {type: string}}
-        - {name: limit, in: query, schema: {type: string}, description: 'The largest number of DIDs, over all pages.'}
-        - {name: offset, in: query, schema: {type: string}, description: How many DIDs that are found first are left out.}
+        - {name: limit, in: query, schema: {type: string}, description: 'The maximum number of DIDs, across all pages.'}
+        - {name: offset, in: query, schema: {type: string}, description: The number of matching DIDs to skip.}
         - name: filters
           in: query
           schema: {type: string}
-          description: A list of objects, any of which must fit, in the notation of Python or JSON. None or null finds DIDs without a value. The other conditions of the query must hold too.
+          description: A list of filter objects in Python or JSON syntax. A DID must match at least one object, and all other conditions of the query. None or null matches DIDs without a value.
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -64,7 +64,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/ListedDID'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -76,4 +76,4 @@ components:
   schemas:
     ListedDID:
       type: [string, number, boolean, object, array, 'null']
-      description: A name, or with `long` an object with scope, name, did_type, bytes and length, and if that is `current` accessed_at and created_at.
+      description: A name, or with `long` an object with scope, name, did_type, bytes and length. `long=current` adds accessed_at and created_at.

@@ -15,7 +15,7 @@ type landmark struct{ Name, Path, Text string }
 
 // landmarks are in the order of the page. A place that needs no token comes with a link.
 var landmarks = [...]landmark{
-	{"docs", "/docs", "the API: every path, its parameters and answers"},
+	{"docs", "/docs", "the API: every path, its parameters and responses"},
 	{"openapi", "/openapi.json", "the same for programs"},
 	{"login", "/auth/userpass", "a token for a user name and a password, in X-Rucio-Auth-Token"},
 	{"status", "/cluster/status", "leader, members and their lag; for root and admins"},

@@ -1,5 +1,5 @@
-# What the descriptions of routes share. Each route is described in the file beside its handler, rses.yaml beside rses.go. A test compares
-# the whole with the routes that are served, and the answers of the recordings with its schemas.
+# Definitions that all routes share. Each route is described in the file beside its handler, rses.yaml beside rses.go. A test compares
+# the merged document with the routes that are served, and the recorded responses with its schemas.
 openapi: 3.1.0
 info:
   title: Dapple
@@ -245,7 +245,7 @@ components:
       properties:
         value:
           type: [string, number, boolean, object, array, 'null']
-          description: A text, number or boolean.
+          description: A string, number or boolean.
     Priorities:
       type: object
       additionalProperties: {type: [integer, 'null']}

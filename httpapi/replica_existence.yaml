@@ -17,7 +17,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/ExistsQuery'}}}
       responses:
         '200':
-          description: One JSON value a line.
+          description: One JSON value per line.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/Existence'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -33,7 +33,7 @@ components:
       properties:
         dids: {type: array, items: {$ref: '#/components/schemas/DIDName'}}
         rse_expression: {type: [string, 'null']}
-        details: {type: [string, number, boolean, object, array, 'null'], description: Whether files come with their replicas in all states.}
+        details: {type: [string, number, boolean, object, array, 'null'], description: Whether to list each file's replicas in all states.}
     Existence:
       type: object
       required: [scope, name, exists]
@@ -41,24 +41,24 @@ components:
         scope: {type: string}
         name: {type: string}
         exists: {type: boolean}
-        type: {type: string, description: There for a DID that exists.}
+        type: {type: string, description: Present if the DID exists.}
         rses:
           type: array
           items: {type: string}
-          description: 'There for a file: the RSEs with an available replica, within the expression.'
+          description: 'The RSEs that have an available replica and match `rse_expression`. Present only for files.'
         replicas:
           type: array
-          description: There for a file if the query asks for details.
+          description: Present for a file if the request sets `details`.
           items:
             type: object
             required: [rse, state, path, good, borrowed, returns, locked, tombstone]
             properties:
               rse: {type: string}
               state: {type: string}
-              path: {type: string, description: The part of the PFN behind the prefix of a protocol.}
+              path: {type: string, description: The part of the PFN after the protocol's prefix.}
               good: {type: boolean, description: Whether the deletion of another replica may rely on this one.}
-              borrowed: {type: boolean, description: Whether its rules only borrow the replica. It gets the tombstone in returns when the last of them ends.}
-              returns: {type: [string, 'null'], description: The tombstone that a borrowed replica gets back. With null it stays.}
+              borrowed: {type: boolean, description: Whether rules only borrow the replica. Its tombstone is reset to `returns` when the last of these rules is removed.}
+              returns: {type: [string, 'null'], description: The tombstone to restore on a borrowed replica. Null means that the replica is kept.}
               locked: {type: boolean}
-              tombstone: {type: [string, 'null'], description: From when the replica may be deleted. The beginning of 1970 means at once.}
+              tombstone: {type: [string, 'null'], description: The earliest time at which the replica may be deleted. The beginning of 1970 means at once.}
       additionalProperties: false

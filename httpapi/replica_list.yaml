@@ -74,7 +74,7 @@ components:
         dids: {type: array, items: {$ref: '#/components/schemas/DIDName'}}
         schemes:
           type: [string, number, boolean, object, array, 'null']
-          description: The schemes of the PFNs to show, as a list or as a text with commas.
+          description: The schemes of the PFNs to show, as a list or as a comma-separated string.
         rse_expression: {type: [string, 'null']}
         all_states: {type: [boolean, 'null'], description: Lists replicas in any state.}
         ignore_availability:
@@ -101,7 +101,7 @@ components:
         signature_lifetime:
           type: [string, number, boolean, object, array, 'null']
           description: |
-            Seconds for which the signatures of `https` PFNs at RSEs with the attribute `sign_url` last, if the account may sign there.
+            The lifetime in seconds of signed `https` PFNs at RSEs with the attribute `sign_url`, if the account may sign there.
             The default is 600, and 0 for the binary list. More than 3600 counts as 3600, and 0 or less leaves the PFNs unsigned.
     Replica:
       type: object

@@ -30,14 +30,14 @@ type Config struct {
 	NodeID           string   `required:"" help:"The node's stable name in the cluster."`
 	DataDir          string   `required:"" help:"Folder for the node's log and state."`
 	HTTPAddr         string   `name:"http-addr" default:":${http_port}" help:"Address to listen on for clients."`
-	AdminAddr        string   `help:"Second address with the same API and its own connection limit, which still answers while --http-addr is full." placeholder:"HOST:PORT"`
+	AdminAddr        string   `help:"Second address with the same API and its own connection limit, which still responds while --http-addr is at its limit." placeholder:"HOST:PORT"`
 	DebugAddr        string   `help:"Address on the loopback interface for profiles of the process, at /debug/pprof." placeholder:"HOST:PORT"`
 	HTTPAdvertise    string   `name:"http-advertise" help:"Base URL at which clients reach this node; by default from --http-addr and the host's name."`
 	ClusterAddr      string   `default:":7080" help:"Address to listen on for other nodes."`
 	ClusterAdvertise string   `help:"host:port at which other nodes reach this node; by default from --cluster-addr and the host's name."`
 	BootstrapExpect  int      `help:"Number of nodes that must find each other before they form a new cluster; 0 means all nodes in --join, including this node. Required if --join uses dns+ or dnssrv+."`
 	Learner          bool     `help:"Run a read replica: the node joins a cluster, and never votes."`
-	PreferredLeaders []string `name:"preferred-leaders" shared:"" help:"Ids of the nodes that should lead, in any order. The leadership returns to one of them once it has been healthy for 15 s. Set the same value on all nodes." placeholder:"NODE"`
+	PreferredLeaders []string `name:"preferred-leaders" shared:"" help:"Ids of the nodes that are preferred as the leader, in any order. The leadership returns to one of them once it has been healthy for 15 s. Set the same value on all nodes." placeholder:"NODE"`
 	Join             []string `help:"Cluster addresses of the nodes to join or to form a cluster with; may include this node's own. dns+HOST:PORT and dnssrv+NAME look them up in DNS." placeholder:"HOST:PORT"`
 
 	RootUser   string `help:"User name of root's first identity, used when the cluster is formed. Set its password in DAPPLE_ROOT_PASSWORD or with --root-password-file."`
@@ -58,13 +58,13 @@ type Config struct {
 	CertificateProxies []string    `name:"certificate-proxy" shared:"" help:"Addresses or networks of proxies that check client certificates and set X-Ssl-Client-Verify and X-Ssl-Client-S-Dn on every request. Those headers then log a client in." placeholder:"CIDR"`
 	CORSOrigins        []string    `name:"cors-origins" shared:"" env:"DAPPLE_CORS_ORIGINS" help:"Origins whose web pages may read the API's responses in a browser; * is any." placeholder:"SCHEME://HOST"`
 	HTTP2              bool        `name:"http2" env:"DAPPLE_HTTP2" help:"Serve HTTP/2 over TLS too. It sends header names in lower case."`
-	NetHTTP            bool        `name:"net-http" env:"DAPPLE_NET_HTTP" help:"Answer all requests with Go's net/http. By default, the node answers short HTTP/1.1 requests itself, which takes less processor time."`
+	NetHTTP            bool        `name:"net-http" env:"DAPPLE_NET_HTTP" help:"Serve all requests with Go's net/http. By default, the node serves short HTTP/1.1 requests itself, which takes less processor time."`
 	Auth               auth.Config `embed:""`
 
 	Console       bool   `default:"true" negatable:"" help:"Serve the web console at /ui/."`
 	GeoIPDatabase string `name:"geoip-database" help:"GeoLite2-City database; if set, replicas are sorted by distance from the client." placeholder:"FILE"`
 	TraceFile     string `help:"File for the traces of clients, one line of JSON each. It is rotated at 100 MiB; ten older files are kept, compressed." placeholder:"FILE"`
-	AuditLog      string `help:"File for administrative writes, one line of JSON each: who, from where, what. It is rotated like --trace-file." placeholder:"FILE"`
+	AuditLog      string `help:"File for administrative writes, one line of JSON each with the account, client address and request. It is rotated like --trace-file." placeholder:"FILE"`
 	AccessLog     string `help:"File for all requests, in the Combined Log Format. It is rotated like --trace-file." placeholder:"FILE"`
 
 	Backups BackupSchedule `embed:""`
@@ -127,7 +127,7 @@ type Tuning struct {
 	LeaderWork    `embed:""`
 
 	SigningKeyAge time.Duration `name:"signing-key-age" shared:"" default:"720h" help:"Age at which the leader replaces the key that signs tokens; 0 disables this. Set the same value on all nodes."`
-	StopDelay     time.Duration `default:"3s" help:"How long a stopping node still answers while /readyz reports that it is not ready, so that load balancers stop using it. A second signal ends the wait."`
+	StopDelay     time.Duration `default:"3s" help:"How long a stopping node keeps serving requests while /readyz reports that it is not ready, so that load balancers stop using it. A second signal ends the wait."`
 	OTLPEndpoint  string        `name:"otlp-endpoint" help:"Send OpenTelemetry traces of requests to this collector, with OTLP over HTTP." placeholder:"URL"`
 	OTLPRatio     float64       `name:"otlp-ratio" default:"0.01" help:"Share of requests to trace, from 0 to 1. The sampled flag of a traceparent header overrides this."`
 	StoreKeys     string        `help:"File with the keys of object stores, with which the node signs URLs for clients." placeholder:"FILE"`

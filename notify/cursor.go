@@ -60,7 +60,7 @@ func (p *cursors) read() error {
 	}
 	if err := json.Unmarshal(text, &p.of); err != nil || p.of == nil {
 		return fmt.Errorf("%s is no state file of dapple notify, which has the revision of each target: "+
-			"restore it, or remove it to go on with what happens from now on", p.path)
+			"restore it, or remove it to continue with new events only", p.path)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ func describeMetric(name, help string) *prometheus.Desc {
 }
 
 var (
-	sentMetric    = describeMetric("sent_total", "Messages that a target has taken.")
+	sentMetric    = describeMetric("sent_total", "Messages that a target has accepted.")
 	refusedMetric = describeMetric("refused_total", "Messages that a target has refused for good. The log has them.")
 	failedMetric  = describeMetric("failures_total", "Attempts to deliver that have failed. They are repeated.")
 	waitingMetric = describeMetric("waiting_seconds", "Age of the oldest message that is not delivered, 0 if there is none.")

@@ -128,7 +128,7 @@ func (n *Notifier) serve(ctx context.Context, s *sender) error {
 	var gone *client.Error
 	if errors.Is(err, client.ErrChangesGone) && errors.As(err, &gone) {
 		err = fmt.Errorf("%w: the catalogue no longer has the changes from revision %d to %d. "+
-			"To go on after them, stop the command, run it with the flags of this target only and --once --since 0, and start it again as before",
+			"To resume after them, stop the command, run it with the flags of this target only and --once --since 0, and start it again as before",
 			ErrGone, f.read+1, gone.Oldest)
 	}
 	if err != nil {
@@ -154,7 +154,7 @@ func (n *Notifier) begin(ctx context.Context, target string) (start cursor, err 
 	if start.Revision > newest { // the node may only be behind
 		if _, err := n.first(ctx, client.ChangeQuery{Since: start.Revision}); err != nil {
 			return start, fmt.Errorf("the catalogue has no revision %d, where %s says that this target is; its newest is %d. "+
-				"Is the file of another cluster, or was this one restored from a backup? To go on from here, remove the file: %w",
+				"Is the file of another cluster, or was this one restored from a backup? To continue from here, remove the file: %w",
 				start.Revision, n.cfg.State, newest, err)
 		}
 	}
@@ -167,7 +167,7 @@ func (n *Notifier) first(ctx context.Context, q client.ChangeQuery) (uint64, err
 	for e, err := range n.cfg.Client.Changes(ctx, q) {
 		return e.Revision, err
 	}
-	return 0, errors.New("the change feed ended without an answer")
+	return 0, errors.New("the change feed ended without a response")
 }
 
 // Progress reports the delivery status of the messages to a target.

@@ -93,7 +93,7 @@ func (w *Webhook) post(ctx context.Context, messages []Message) error {
 	defer answer.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(answer.Body, answerBytes))
 	if err != nil {
-		return fmt.Errorf("the answer broke off: %w", err)
+		return fmt.Errorf("the response was interrupted: %w", err)
 	}
 	return judge(answer, strings.TrimSpace(string(text)))
 }

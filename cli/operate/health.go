@@ -16,9 +16,9 @@ import (
 type healthCmd struct {
 	cli.Result `embed:""`
 	URL        string        `name:"url" default:"http://127.0.0.1:${http_port}" help:"The node's base URL."`
-	Alive      bool          `help:"Check only whether the process answers, not whether the node is ready."`
+	Alive      bool          `help:"Check only whether the process responds, not whether the node is ready."`
 	CA         string        `name:"ca" help:"CA certificates that must have signed the node's certificate (PEM); by default those of the system." placeholder:"FILE"`
-	Timeout    time.Duration `default:"2s" help:"How long to wait for the answer."`
+	Timeout    time.Duration `default:"2s" help:"How long to wait for the response."`
 }
 
 // Run returns an error with its own exit code where the node answers and is not ready.

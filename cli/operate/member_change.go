@@ -92,7 +92,7 @@ func (c *clusterDemoteCmd) Run(ctx context.Context, s *cli.Streams) error {
 type clusterLeaderCmd struct {
 	cli.Result  `embed:""`
 	cli.Session `embed:""`
-	Name        string `arg:"" optional:"" help:"Name of the node that is to lead; by default the most up-to-date follower."`
+	Name        string `arg:"" optional:"" help:"Name of the new leader; by default the most up-to-date follower."`
 }
 
 // leaderPause separates two looks at who leads.

@@ -47,7 +47,7 @@ func (s *Service) identify(req *edge.Request, login *oidcLogin) error {
 	}
 	// An issuer that cannot be trusted could have sent the browser on to another one, whose code it would get.
 	if answers := req.Query("iss"); answers != "" && answers != client.issuer.url {
-		return refused("the answer is of another issuer, %.256s; begin again", answers)
+		return refused("the response is from another issuer, %.256s; begin again", answers)
 	}
 	if failure := req.Query("error"); failure != "" {
 		return refused("%s answers: %.256s", login.Issuer, cmp.Or(req.Query("error_description"), failure))
@@ -92,7 +92,7 @@ func (s *Service) handOver(req *edge.Request, login *oidcLogin) error {
 	if err := s.keepOnce(req, login.Poll, code); err != nil {
 		return err
 	}
-	writeLoginPage(req, http.StatusOK, &loginPage{Title: "You are logged in", Text: "The program goes on within a few seconds. You can close this page."})
+	writeLoginPage(req, http.StatusOK, &loginPage{Title: "You are logged in", Text: "The program continues within a few seconds. You can close this page."})
 	return nil
 }
 

@@ -136,7 +136,7 @@ func (s *Service) exchange(ctx context.Context, c *oidcClient, code string, logi
 	token, err := provider.Verifier(&oidc.Config{ClientID: c.id, Now: s.tokens.outsideNow}).Verify(ctx, text)
 	if err != nil {
 		s.node.Logger().Warn("an OIDC issuer sent an ID token that is not valid", "issuer", c.issuer.url, "error", err)
-		return "", refused("the answer of the issuer %.256s is not valid: %.256s", c.issuer.url, err.Error())
+		return "", refused("the response of the issuer %.256s is not valid: %.256s", c.issuer.url, err.Error())
 	}
 	if token.Nonce != login.Nonce {
 		return "", errOtherBrowser()

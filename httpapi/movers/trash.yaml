@@ -78,7 +78,7 @@ paths:
       summary: Create the trash entry for a file, before the mover moves the file to the trash.
       description: Identify the file by its leased deletion or copy job, or by its quarantined path. Then rename the file to `trash_path`, and report the
         entry as done.
-        Without a report, another mover looks for the file when the lease ends.
+        Without a report, another mover looks for the file when the lease expires.
       parameters: [*key]
       requestBody:
         required: true

@@ -51,7 +51,7 @@ func setSetting(req *edge.Request) {
 	value := body.RequiredString("value")
 	if value == "" {
 		body.Check(command.Errorf(command.CodeInvalidValue,
-			"the value of a setting must not be empty; DELETE takes it back to its default"))
+			"the value of a setting must not be empty; DELETE resets it to its default"))
 	}
 	if body.Err != nil {
 		req.Fail(body.Err)

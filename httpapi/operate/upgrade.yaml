@@ -26,7 +26,7 @@ paths:
                         level: {type: integer, description: The feature level from which the setting takes effect.}
                         rse: {type: string, description: Empty for a setting of the whole catalogue.}
                         setting: {type: string}
-                        action: {type: string, description: What will happen.}
+                        action: {type: string, description: The effect that the setting will have.}
                         files: {type: integer}
                         bytes: {type: integer}
                         records: {type: integer, description: 'Affected records other than files, such as datasets and entries of history.'}

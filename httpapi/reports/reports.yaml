@@ -196,7 +196,7 @@ components:
       required: [week, source, source_site, destination, destination_site, files, bytes]
       properties:
         week: *week
-        source: {type: [string, 'null'], description: Null if the mover did not name it.}
+        source: {type: [string, 'null'], description: Null if the mover did not report the source.}
         source_site: &site {type: [string, 'null'], description: The attribute `site` of the RSE.}
         destination: {type: [string, 'null']}
         destination_site: *site

@@ -147,7 +147,7 @@ components:
         kind: {type: string}
         name: {type: string, description: The account.}
         rse: {type: string}
-        type: {type: string, description: 'What changes: settings, attribute, protocol, distance, limit or identity.'}
+        type: {type: string, description: 'The kind of item that changes: settings, attribute, protocol, distance, limit or identity.'}
         key: {type: string}
         old: {type: string, description: The value before the import.}
         value: {description: The new value.}

@@ -13,7 +13,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The quotas by RSE.
           content: {application/json: {schema: {$ref: '#/components/schemas/AccountLimits'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -35,7 +35,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The global quotas by RSE expression.
           content: {application/json: {schema: {$ref: '#/components/schemas/GlobalAccountLimits'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -56,7 +56,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The quota at the RSE.
           content: {application/json: {schema: {$ref: '#/components/schemas/AccountLimits'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -74,7 +74,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/AccountLimit'}}}
       responses: &set
-        '201': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -90,7 +90,7 @@ paths:
       summary: Delete the quota of an account at an RSE. Without a quota, an ordinary account cannot add rules there.
       parameters: *local
       responses: &deleted
-        '200': {description: Done., content: {text/html: {schema: {type: string}}}}
+        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -115,7 +115,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The answer.
+          description: The global quota for the RSE expression.
           content: {application/json: {schema: {$ref: '#/components/schemas/AccountLimits'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -144,11 +144,11 @@ components:
     AccountLimit:
       type: object
       required: [bytes]
-      properties: {bytes: {type: integer, minimum: -1, description: A size in bytes; -1 for no bound.}}
+      properties: {bytes: {type: integer, minimum: -1, description: The quota in bytes. -1 means unlimited.}}
     AccountLimits:
       type: object
       additionalProperties: {type: [number, 'null']}
-      description: 'Sizes in bytes; `1e999` for no bound, which JSON parsers read as infinity.'
+      description: 'Quotas in bytes. An unlimited quota is `1e999`, which JSON parsers read as infinity.'
     GlobalAccountLimits:
       type: object
       additionalProperties:
@@ -157,5 +157,5 @@ components:
         properties:
           resolved_rses: {type: array, items: {type: string}, description: The RSEs that the expression selects.}
           resolved_rse_ids: {type: array, items: {type: string}}
-          limit: {type: number, description: 'A size in bytes; `1e999` for no bound.'}
+          limit: {type: number, description: 'The quota in bytes, or `1e999` if it is unlimited.'}
         additionalProperties: false

@@ -50,7 +50,7 @@ func newFilter(key, value string) (filter, error) {
 	}
 	if key == keyRSE {
 		if value == "" {
-			return nil, refused("it takes the name of an RSE")
+			return nil, refused("expected the name of an RSE")
 		}
 		return func(*rule.Listed) bool { return true }, nil // rule.Select looks at it
 	}
@@ -69,7 +69,7 @@ func newFilter(key, value string) (filter, error) {
 const keyRSE = "rse"
 
 // timeForm says how times are written.
-const timeForm = "it takes a time such as 2026-12-31T23:59:59"
+const timeForm = "expected a time such as 2026-12-31T23:59:59"
 
 // filterKeys returns all keys that rules can be filtered by.
 func filterKeys() []string {

@@ -59,12 +59,12 @@ var notifications = map[byte]string{'Y': "YES", 'N': "NO", 'C': "CLOSE", 'P': "P
 
 // textForms say what columns take that cannot have every text.
 var textForms = map[string]string{
-	"id": idForm, "child_rule_id": idForm, "did_type": "it takes FILE, DATASET or CONTAINER",
-	"state":    "it takes OK, REPLICATING, STUCK, SUSPENDED, WAITING_APPROVAL or INJECT",
-	"grouping": "it takes ALL, DATASET or NONE", "notification": "it takes YES, NO, CLOSE or PROGRESS",
+	"id": idForm, "child_rule_id": idForm, "did_type": "expected FILE, DATASET or CONTAINER",
+	"state":    "expected OK, REPLICATING, STUCK, SUSPENDED, WAITING_APPROVAL or INJECT",
+	"grouping": "expected ALL, DATASET or NONE", "notification": "expected YES, NO, CLOSE or PROGRESS",
 }
 
-const idForm = "it takes the id of a rule, 32 hexadecimal digits"
+const idForm = "expected the id of a rule, 32 hexadecimal digits"
 
 func text(name string, get func(*rule.Listed) string, parse func(string) (string, bool)) column {
 	return column{name, func(b []byte, r *rule.Listed) []byte { return rucio.AppendJSONStringOrNull(b, get(r)) }, parse, textForms[name]}
@@ -74,14 +74,14 @@ func number(name string, get func(*rule.Listed) uint64) column {
 	return column{name, func(b []byte, r *rule.Listed) []byte { return rucio.AppendUint(b, get(r)) }, func(text string) (string, bool) {
 		n, err := strconv.ParseUint(text, 10, 64)
 		return strconv.FormatUint(n, 10), err == nil
-	}, "it takes a whole number"}
+	}, "expected a whole number"}
 }
 
 func flag(name string, get func(*rule.Listed) bool) column {
 	return column{name, func(b []byte, r *rule.Listed) []byte { return strconv.AppendBool(b, get(r)) }, func(text string) (string, bool) {
 		value, err := strconv.ParseBool(text)
 		return strconv.FormatBool(value), err == nil
-	}, "it takes true or false"}
+	}, "expected true or false"}
 }
 
 func moment(name string, get func(*rule.Listed) int64) column {

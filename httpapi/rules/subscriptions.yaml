@@ -133,7 +133,7 @@ components:
         filter:
           type: object
           additionalProperties: true
-          description: 'What to match: `scope`, `account`, `did_type`, `pattern` and `excluded_pattern` of the name; any other key stands for a field of the DID or its metadata. Patterns match from the beginning. A filter that can never match is refused.'
+          description: 'The fields to match: `scope`, `account`, `did_type`, `pattern` and `excluded_pattern` of the name; any other key stands for a field of the DID or its metadata. Patterns match from the beginning. A filter that can never match is refused.'
         replication_rules:
           type: array
           minItems: 1
@@ -157,4 +157,4 @@ components:
         filter: {type: string, description: JSON text.}
         replication_rules: {type: string, description: JSON text.}
         policyid: {type: integer, description: The priority.}
-        lifetime: {type: [string, 'null'], description: When the subscription ends.}
+        lifetime: {type: [string, 'null'], description: When the subscription expires.}

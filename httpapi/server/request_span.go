@@ -65,7 +65,7 @@ func (s *requestSpans) end(req *edge.Request, aborted bool) {
 	)
 	switch {
 	case aborted:
-		span.SetStatus(codes.Error, "the answer broke off")
+		span.SetStatus(codes.Error, "the response was interrupted")
 	case status >= http.StatusInternalServerError:
 		span.SetStatus(codes.Error, "")
 	}

@@ -197,7 +197,7 @@ func (w *waiter) activity(ctx context.Context) (note string, err error) {
 			own := slices.Contains(w.own, at.RSE)
 			switch {
 			case errors.Is(err, client.ErrNotFound): // an earlier version does not tell
-				return "the nodes do not tell whether a mover works; dapple rule show " + r.ID, nil
+				return "the nodes do not report whether a mover works; dapple rule show " + r.ID, nil
 			case err != nil:
 				return "", err
 			case at.Running > 0 && (own || !w.OnlyOwn):

@@ -6,7 +6,6 @@ import (
 	"hash/adler32"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
 
 // rot changes the content of a stored file, and keeps its modification time.
@@ -217,7 +217,7 @@ func TestChangedFileAtAnOlderCatalogue(t *testing.T) {
 	s := newSite(t)
 	node, err := url.Parse(s.urls[0])
 	require.NoError(t, err)
-	forward := httputil.NewSingleHostReverseProxy(node)
+	forward := testproxy.To(node)
 	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/replicas/changed" || strings.Contains(r.URL.Path, "/verif") {
 			http.NotFound(w, r)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"io"
 	"net/http"
-	"net/http/httputil"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
@@ -23,7 +23,7 @@ func TestBadReplicaOfAnotherSizeAtAnOldNode(t *testing.T) {
 	s := newSite(t)
 	node, err := url.Parse(s.urls[0])
 	require.NoError(t, err)
-	forward := httputil.NewSingleHostReverseProxy(node)
+	forward := testproxy.To(node)
 	forward.ModifyResponse = func(r *http.Response) error {
 		if r.Request.URL.Path != "/deletions/lease" {
 			return nil

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
 
 // server adds an RSE at a WebDAV server that may tell checksums, and returns its folder.
@@ -86,7 +86,7 @@ func (s *site) ageProofs(at time.Time) {
 	node, err := url.Parse(s.urls[0])
 	require.NoError(s.t, err)
 	since := regexp.MustCompile(`("forgeable": ?false, ?"unchanged_since": ?)\d+`)
-	forward := httputil.NewSingleHostReverseProxy(node)
+	forward := testproxy.To(node)
 	aged := newProxiedClient(s.t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/deletions/lease" {
 			forward.ServeHTTP(w, r)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
 
 // newGuardedSite is newSite whose mover reaches the catalogue through a function, which returns true if it has answered.
@@ -25,7 +25,7 @@ func newGuardedSite(t *testing.T, intercept func(w http.ResponseWriter, r *http.
 	s := newSite(t)
 	node, err := url.Parse(s.urls[0])
 	require.NoError(t, err)
-	forward := httputil.NewSingleHostReverseProxy(node)
+	forward := testproxy.To(node)
 	s.cfg.Client = newProxiedClient(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !intercept(w, r) {
 			forward.ServeHTTP(w, r)

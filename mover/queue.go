@@ -23,7 +23,7 @@ type task struct {
 }
 
 // errLost ends a job whose lease was lost.
-var errLost = errors.New("the lease has ended")
+var errLost = errors.New("the lease has expired")
 
 // leaseJobs leases up to limit jobs, none at the RSEs of except. It reports with more that there may be jobs which the catalogue has
 // not found yet.

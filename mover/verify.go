@@ -159,17 +159,17 @@ func (v *verifier) read(ctx context.Context, f *storedFile, replica storage.Repl
 
 // explain tells an edit from damage, and lets the catalogue doubt the copy, so that no deletion relies on it.
 func (v *verifier) explain(ctx context.Context, f *storedFile, replica storage.Replica, wrong error) (Result, error) {
-	unconfirmed := v.confirm(ctx, replica, wrong)
 	result, how := Missing, "the storage has no such file"
 	if errors.Is(wrong, storage.ErrDamaged) {
-		if result, how = Damaged, difference(wrong); unconfirmed != nil {
+		result, how = Damaged, difference(wrong)
+		if unconfirmed := v.confirm(ctx, replica, wrong); unconfirmed != nil {
 			return Unreadable, unconfirmed
 		}
 		if v.isChanged(ctx, f, replica, how) {
 			return Changed, fmt.Errorf("it was modified after its registration, and %s", how)
 		}
 	}
-	if unconfirmed == nil && v.Records(f.RSE) {
+	if v.Records(f.RSE) { // also if its whole folder is missing, so that its dataset is not shown as complete
 		_ = v.doubt(ctx, f, "found by dapple verify: "+how) // the user gets the finding in any case
 	}
 	return result, errors.New(how)

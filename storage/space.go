@@ -15,7 +15,7 @@ import (
 type Space struct{ Used, Free uint64 }
 
 // ErrSpaceUnknown is the error for storage that does not tell its space.
-var ErrSpaceUnknown = errors.New("the storage does not tell its space")
+var ErrSpaceUnknown = errors.New("the storage does not report its space")
 
 // Space asks for the space of the folder that PFNs name, each by another protocol. The first one that tells it counts. If the
 // folder holds files, one of this host that is empty tells nothing: its disk is not mounted.

@@ -44,7 +44,7 @@ func (w *web) locate(ctx context.Context, u *url.URL) (server string, err error)
 		case isMissing(err):
 			return "", nil
 		case err == nil && len(found) != 1:
-			err = fmt.Errorf("PROPFIND %s: the answer describes %d files instead of one", shown(webAddress(u)), len(found))
+			err = fmt.Errorf("PROPFIND %s: the response describes %d files instead of one", shown(webAddress(u)), len(found))
 		}
 		if err != nil {
 			return "", fmt.Errorf("%w; %w", refused, err)
@@ -84,7 +84,7 @@ func (w *web) isFolder(ctx context.Context, u *url.URL) (bool, error) {
 const wanted = `<?xml version="1.0" encoding="utf-8"?><propfind xmlns="DAV:"><prop><resourcetype/><getlastmodified/></prop></propfind>`
 
 // errNoWebDAV is the error for an answer that is a success, but not one of WebDAV.
-var errNoWebDAV = errors.New("not the answer of a WebDAV server")
+var errNoWebDAV = errors.New("not the response of a WebDAV server")
 
 // properties asks about a file, and with the depth 1 about those in a folder.
 func (w *web) properties(ctx context.Context, u *url.URL, depth string) ([]properties, error) {

@@ -93,5 +93,5 @@ func nextChange(ctx context.Context, c *client.Client, revision uint64) (next cl
 	for change, err := range c.Changes(ctx, client.ChangeQuery{Since: revision, Present: true, Heartbeats: true}) {
 		return change, err
 	}
-	return next, errors.New("the change feed has ended without an answer")
+	return next, errors.New("the change feed has ended without a response")
 }

@@ -157,17 +157,31 @@ func (r *run) noteFixed(kind string, did client.DIDName, from, to fields) {
 	if owner := cmp.Or(to.text("account"), r.self); from.text("account") != owner && (to != nil || kind == kindFile) {
 		r.alter(kind, nameOf(did), "it belongs to another account")
 	}
-	if to != nil && kind == kindCollection && from.is("monotonic") != to.is("monotonic") {
-		r.alter(kind, nameOf(did), "monotonic differs")
+	for _, flag := range [...]string{"suppressed", "obsolete"} {
+		if from.is(flag) && !to.is(flag) {
+			r.alter(kind, nameOf(did), "its flag "+flag+" is left out")
+		}
 	}
-	if to != nil && kind == kindCollection && from.count("events") != to.count("events") {
-		r.alter(kind, nameOf(did), "its sum of events differs: Dapple shows that of its files, once it is closed")
+	if to != nil && kind == kindCollection {
+		r.noteCollection(did, from, to)
 	}
 	if end := from.text(keyExpired); kind == kindFile && hasEnded(end) && !sameTime(end, to.text(keyExpired)) {
 		r.alter(kind, nameOf(did), "its lifetime has passed, and is left out")
 	}
 	if r.system.rucio && from.value(keyEndOfLife) != to.value(keyEndOfLife) {
 		r.alter(kind, nameOf(did), "Rucio's API does not set eol_at")
+	}
+}
+
+func (r *run) noteCollection(did client.DIDName, from, to fields) {
+	if from.text("did_type") != to.text("did_type") {
+		r.alter(kindCollection, nameOf(did), "the target has a DID of another type with this name")
+	}
+	if from.is("monotonic") != to.is("monotonic") {
+		r.alter(kindCollection, nameOf(did), "monotonic differs")
+	}
+	if from.count("events") != to.count("events") {
+		r.alter(kindCollection, nameOf(did), "its sum of events differs: Dapple shows that of its files, once it is closed")
 	}
 }
 
@@ -229,6 +243,11 @@ func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map
 	}
 	from, to = there.own[did.Name], here.own[did.Name]
 	compare(slices.Collect(maps.Keys(from))...)
+	for key, value := range from {
+		if to[key] == nil && set[key] == nil { // unlike a fixed key, one with the value null differs from a missing one
+			set[key] = value
+		}
+	}
 	for key := range to {
 		if _, kept := from[key]; !kept {
 			drop = append(drop, key)

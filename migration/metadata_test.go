@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // Rucio's database has checksums without their leading zeros, which the target would refuse.
@@ -14,4 +16,23 @@ func TestChecksumWithoutLeadingZeros(t *testing.T) {
 	require.Equal(t, "0cc737eb", short.adler32())
 	require.True(t, sameContent(short, whole))
 	require.Empty(t, fields{"adler32": json.RawMessage("null")}.adler32())
+}
+
+func TestOwnKeyWithoutAValueIsCopied(t *testing.T) {
+	s := newSwitched(t, func(s switched) {
+		require.NoError(t, s.tables.SetMetadata(t.Context(), did("a"), object{"reviewer": nil}))
+	})
+	for side, c := range map[string]*client.Client{"source": s.tables, "target": s.cluster} {
+		own, err := byName(c.MetadataOfMany(t.Context(), []client.DIDName{did("a")}, client.OwnMetadata))
+		require.NoError(t, err)
+		require.Contains(t, own["a"], "reviewer", side)
+	}
+}
+
+func TestFieldsThatNoRequestSetsAreReported(t *testing.T) {
+	for key, value := range map[string]string{"suppressed": "true", "obsolete": "true", "did_type": `"CONTAINER"`} {
+		r := &run{tally: &tally{cfg: &Config{}}}
+		r.noteFixed(kindCollection, did("set"), fields{key: []byte(value)}, fields{})
+		require.Len(t, r.finish().Changed, 1, key)
+	}
 }

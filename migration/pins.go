@@ -34,6 +34,13 @@ func (r *run) doubtAll(file client.DIDName, replicas map[string]replica) {
 	}
 }
 
+// doubtNew asks for a pin on a new replica that gets a tombstone in Rucio, but has neither a tombstone nor a rule at the source.
+func (g *guard) doubtNew(at spot, want replica) {
+	if g != nil && g.temporary[at.rse] && useOf(want) == useKept && want.tombstone == "" {
+		g.doubted.add(at)
+	}
+}
+
 // doubtPast looks for signs that Rucio has given up a file which the source has.
 func (r *run) doubtPast(file client.DIDName, from, to fields, replicas map[string]replica) {
 	switch {
@@ -102,6 +109,9 @@ func (g *guard) pinOne(ctx context.Context, at spot, d doubt) error {
 		locked, err = g.lockedLongEnough(ctx, at)
 		detail = "its rules expire while the source would still keep it"
 	}
+	if locked && d.then == stateUnavailable {
+		locked, err = g.keepsStuckLock(ctx, at)
+	}
 	switch {
 	case err != nil || locked:
 	case !g.copies:
@@ -116,6 +126,24 @@ func (g *guard) pinOne(ctx context.Context, at spot, d doubt) error {
 		return errors.Join(err, g.setState(ctx, at, d.then))
 	}
 	return err
+}
+
+// keepsStuckLock reports whether a locked replica stays locked when it becomes unavailable. If a rule may use another RSE,
+// Rucio's repairer moves the lock there, and the reaper then deletes the replica.
+func (g *guard) keepsStuckLock(ctx context.Context, at spot) (bool, error) {
+	rules, err := collect(g.target.RulesOfFile(ctx, at.file))
+	if err != nil {
+		return false, targetError(err)
+	}
+	keeps := true
+	for i := range rules {
+		if keyOf(&rules[i]) == g.pinKey(at) {
+			return true, nil
+		}
+		_, oneRSE := g.rses[rules[i].RSEExpression]
+		keeps = keeps && oneRSE
+	}
+	return keeps, nil
 }
 
 // makeAvailable sets the state of a replica that is to become available, and reports whether Rucio now has the stored file.

@@ -170,3 +170,40 @@ func TestRefusedCancellationIsRepeated(t *testing.T) {
 	s.requirePins([]string{"data:copied"})
 	require.Equal(t, stateCopying, s.replicaInRucio("copied", "TAPE").state)
 }
+
+// Rucio's repairer moves a stuck lock to another RSE of the rule, and lets the reaper delete the replica at once.
+func TestPinOnALastCopyWhoseLockCanMove(t *testing.T) {
+	s := newSwitched(t, func(s switched) {
+		s.storeOld("DISK", "", "moves", "stays")
+		s.addRule(s.tables, "moves", "DISK|TAPE", "")
+		s.addRule(s.tables, "stays", "DISK", "")
+	})
+	_, err := s.cluster.DeclareBadAt(t.Context(), "DISK", []client.DIDName{did("moves"), did("stays")}, "perhaps")
+	require.NoError(t, err)
+
+	s.requirePins(nil, "moves (DISK)")
+}
+
+// Rucio's old tombstone is on a replica whose stored file now belongs to another RSE.
+func TestPinOnACacheWhoseFileIsInUse(t *testing.T) {
+	s := newSwitched(t, func(s switched) { s.storeOld("DISK", cachedSince, "adopted") })
+	c, ctx := s.cluster, t.Context()
+	disk, err := c.GetRSE(ctx, "DISK")
+	require.NoError(t, err)
+	require.NoError(t, c.AddRSE(ctx, "TWIN", client.RSESettings{}))
+	require.NoError(t, c.AddProtocol(ctx, "TWIN", disk.Protocols[0]))
+	require.NoError(t, c.DeleteReplicas(ctx, "DISK", s.store(c, "TWIN", 10, "adopted")))
+
+	s.requirePins([]string{"data:adopted at DISK"}, "adopted (DISK)")
+}
+
+func TestPinWhereRucioGivesNewReplicasATombstone(t *testing.T) {
+	s := newSwitched(t, func(switched) {})
+	c := s.cluster
+	s.store(c, "DISK", 10, "kept", "ruled")
+	s.addRule(c, "ruled", "DISK", "")
+	require.NoError(t, c.SetRSEAttribute(t.Context(), "DISK", "tombstone_delay", 3600))
+	s.store(c, "DISK", 10, "temporary")
+
+	s.requirePins(nil, "kept (DISK)")
+}

@@ -69,6 +69,8 @@ type guard struct {
 	rses        storages
 	overlapping map[string][]string
 	names       map[string]string // of RSEs by id: lists of locks keep the old name of an RSE for a while
+	// temporary are the RSEs at which Rucio gives each new replica a tombstone.
+	temporary map[string]bool
 	// ending are the ids of the rules that are removed, and held of those that are held back. leaving are the links that are removed.
 	ending, held map[string]bool
 	leaving      map[link]bool
@@ -102,12 +104,17 @@ func newGuard(ctx context.Context, r *run) (*guard, error) {
 		run: r, rses: rses, overlapping: map[string][]string{}, names: map[string]string{}, ending: map[string]bool{}, held: map[string]bool{},
 		leaving: map[link]bool{}, locks: map[string]map[spot]bool{}, parents: map[client.DIDName][]client.DIDName{},
 		ruled: map[client.DIDName]bool{}, cached: map[string]bool{}, spared: map[spot]error{},
-		counted: map[spot]bool{}, unused: map[string]bool{},
+		counted: map[spot]bool{}, unused: map[string]bool{}, temporary: map[string]bool{},
 		unmet: map[client.DIDName][]*client.Rule{}, needed: map[spot]time.Time{},
 	}
 	g.sourceEnds, g.targetEnds = newSourceEnds(r.source), newRuleEnds(r.target, g.names)
 	for name, at := range rses {
-		g.names[at.ID] = name
+		var attributes map[string]any
+		if attributes, err = r.target.RSEAttributes(ctx, name); err != nil {
+			break
+		}
+		delay := attributes["tombstone_delay"]
+		g.names[at.ID], g.temporary[name] = name, delay != nil && !slices.Contains([]string{"", "0", "false"}, fmt.Sprint(delay))
 		for _, other := range r.owners.rses {
 			if at.overlaps(r.owners.storages[other]) {
 				g.overlapping[name] = append(g.overlapping[name], other)
@@ -301,6 +308,9 @@ func (g *guard) checkReplicas(ctx context.Context, removals []removal) error {
 		case s.use >= useKept:
 			g.spared[s.spot] = s.danger()
 			g.alterOnce(kindReplica, s.String(), whyHeld)
+			if s.use == useOther && s.user != unknownUser { // it may have an old tombstone, or rules that expire
+				g.doubted.add(s.spot)
+			}
 		default:
 			s.use = useNone
 			g.count([]*stored{s})

@@ -111,6 +111,7 @@ func (r *run) addReplica(b *fileBatch, at spot, meta fields, want replica) {
 	}
 	r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Add})
 	r.queueReplica(b, at, meta, want)
+	r.guard.doubtNew(at, want)
 }
 
 func (r *run) queueReplica(b *fileBatch, at spot, meta fields, want replica) {

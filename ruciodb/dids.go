@@ -50,7 +50,7 @@ var fixedMetadataQuery = `
 		SELECT d.scope, d.name, d.account, ` + didType("d.did_type") + ` AS did_type, d.is_open, d.monotonic, d.hidden, d.bytes, d.adler32, d.md5,
 			` + timeText("d.expired_at") + ` AS expired_at, ` + timeText("d.eol_at") + ` AS eol_at, replace(d.guid::text, '-', '') AS guid,
 			d.events, d.purge_replicas, d.project, d.datatype, d.run_number, d.stream_name, d.prod_step, d.version, d.campaign, d.task_id,
-			d.panda_id, d.lumiblocknr, d.provenance, d.phys_group, d.transient, d.constituent, d.access_cnt,
+			d.panda_id, d.lumiblocknr, d.provenance, d.phys_group, d.transient, d.constituent, d.access_cnt, d.obsolete, d.suppressed,
 			CASE d.availability::text WHEN 'L' THEN 'LOST' WHEN 'D' THEN 'DELETED' WHEN 'A' THEN 'AVAILABLE' END AS availability, ` + timeText("d.accessed_at") + ` AS accessed_at,
 			` + timeText("d.created_at") + ` AS created_at, ` + timeText("d.updated_at") + ` AS updated_at, ` + timeText("d.closed_at") + ` AS closed_at
 		FROM ` + didsOf + `) t`

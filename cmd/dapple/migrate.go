@@ -26,7 +26,7 @@ type migrateCmd struct {
 	MaxDelete       int      `default:"1000" help:"Remove nothing from the target if more items than this are gone from the source, or if a target Rucio's reaper would delete more files than this."`
 	FixedMetadata   bool     `help:"Copy only the built-in metadata keys of files. Reading custom keys from Rucio takes a second per 1,000 files."`
 	UnlockedAsCache bool     `help:"Let movers free space by deleting replicas that no rule locks. For a copy from Rucio's API, which does not report tombstones (marks for deletion)."`
-	Verify          bool     `xor:"verify" help:"Only compare: print what differs and change nothing."`
+	Verify          bool     `xor:"verify" help:"Only compare: print the differences and change nothing."`
 	SkipVerify      bool     `xor:"verify" help:"Do not compare again after the copy."`
 	JSON            bool     `name:"json" help:"Print JSON: one object per difference, then the report."`
 }
@@ -64,7 +64,7 @@ func (m *migrateCmd) Run(ctx context.Context, s *cli.Streams) error {
 		})
 		switch {
 		case ctx.Err() != nil && errors.Is(err, context.Canceled):
-			return errors.New("interrupted; run the command again: it goes on where it was")
+			return errors.New("interrupted; run the command again: it resumes where it stopped")
 		case errors.Is(err, migration.ErrConfig):
 			return cli.WithCode(exitUsage, err)
 		case errors.Is(err, migration.ErrSource):
@@ -92,7 +92,7 @@ func (m *migrateCmd) run(ctx context.Context, s *cli.Streams, cfg migration.Conf
 		case errors.Is(err, migration.ErrConfig) || errors.Is(err, client.ErrUnauthenticated): // the same would happen again
 			return err
 		case err != nil:
-			return fmt.Errorf("%w; run the command again: it goes on where it was", err)
+			return fmt.Errorf("%w; run the command again: it resumes where it stopped", err)
 		case m.SkipVerify && report.Refused() > 0:
 			return fmt.Errorf("%d items were refused", report.Refused())
 		case m.SkipVerify:

@@ -17,7 +17,7 @@ import (
 // migrationSource says where to copy from and how to log in there.
 type migrationSource struct {
 	URL           []string `name:"from" required:"" help:"Base URLs of the Rucio or Dapple to copy from, or postgres://USER@HOST/DATABASE of Rucio's database." placeholder:"URL"`
-	User          string   `name:"from-user" help:"User name to log in with there."`
+	User          string   `name:"from-user" help:"User name for the login at the source."`
 	PasswordFile  string   `name:"from-password-file" help:"File with the password of --from-user." placeholder:"FILE"`
 	TokenFile     string   `name:"from-token-file" help:"File with a token of the source, instead of --from-user. It must last as long as the run." placeholder:"FILE"`
 	Account       string   `name:"from-account" default:"root" help:"Account to act for at the source, which is only read. Not used for a database."`

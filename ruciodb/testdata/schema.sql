@@ -31,7 +31,7 @@ CREATE TABLE dids (
   purge_replicas boolean DEFAULT true, events bigint, guid uuid, project varchar(50), datatype varchar(50), run_number integer, stream_name varchar(70),
   prod_step varchar(50), version varchar(50), campaign varchar(50), task_id integer, panda_id integer, lumiblocknr integer, provenance varchar(2),
   phys_group varchar(25), transient boolean DEFAULT false, eol_at timestamp, constituent boolean, access_cnt integer, accessed_at timestamp, closed_at timestamp,
-  availability letter DEFAULT 'A',
+  availability letter DEFAULT 'A', obsolete boolean DEFAULT false,
   created_at timestamp DEFAULT '2020-01-02 03:04:05', updated_at timestamp DEFAULT '2021-01-02 03:04:05', PRIMARY KEY (scope, name)
 );
 CREATE TABLE did_meta (scope varchar(25), name varchar(250), meta jsonb, PRIMARY KEY (scope, name));

@@ -28,7 +28,7 @@ var leftOut = map[string][]string{
 	"/replicas/list":                {"pfns"},
 	"/dids/bulkfiles":               {"adler32", "bytes", "events", "guid"},
 	"/dids/bulkmeta": {
-		"complete", "deleted_at", "is_archive", "is_new", "length", "obsolete", "suppressed",
+		"complete", "deleted_at", "is_archive", "is_new", "length",
 	},
 	"/subscriptions":        {"created_at", "expired_at", "id", "last_processed", "updated_at"},
 	"/replicas/bad/summary": {"rse_id"},

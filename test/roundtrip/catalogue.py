@@ -218,6 +218,8 @@ def add_material(user: User) -> None:
     user.dataset("made-again", b, files=2)
     user.rule(user.dataset("renamed", RENAMED, files=3), RENAMED)
     user.dataset("renamed-without-rule", RENAMED)
+    user = user.apart("lock-moves")
+    user.rule(user.dataset("lock-moves", a, files=1), f"{a}|{b}", grouping="NONE")
 
 
 def add_other_choice(user: User) -> None:

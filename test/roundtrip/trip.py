@@ -155,7 +155,7 @@ class Trip:
             self.judge("expiry", [f"{work.EXPIRING[-1]}: its rule has expired and no rule waits for it, but Rucio keeps its file"])
         self.judge("a reaper that needs space", [
             *self.deletions("a reaper that needs space", source, stored, unused, announced[0] + announced[2], announced[1] + announced[3]),
-            *self.overwrites(source), *self.listed_files_exist(conflicts)])
+            *self.overwrites(source), *self.listed_files_exist(conflicts), *self.bad_last_copy_stays()])
         if not stored.keys() - disks.stored(self.world.root).keys():
             raise Failed("the reaper has deleted no file, so the check proves nothing")
 
@@ -177,11 +177,11 @@ class Trip:
             yield f"{HIDDEN}: the comparison from the database does not list its tombstone"
 
     def let_expire(self) -> None:
-        """The lifetimes of work.await_expiring pass, and the transfers of its files fail."""
+        """The lifetimes of work.await_expiring pass, and the transfers of its files and of lock-moves fail."""
         for table, column in (("rules", "expires_at"), ("dids", "expired_at")):
             self.rucio.sql(f"UPDATE {table} SET {column} = {column} - interval '2 days' WHERE starts_with(name, 'expiring-')")
         self.rucio.run("cleaner", "undertaker")
-        self.rucio.sql("DELETE FROM requests WHERE starts_with(name, 'expiring-')")
+        self.rucio.sql("DELETE FROM requests WHERE starts_with(name, 'expiring-') OR name = 'lock-moves.f0'")
 
     def deletions(self, actor: str, source: Catalogue, stored: dict[str, disks.Content], expected: set[str | None], files: int,
                   size: int) -> Iterator[str]:
@@ -205,6 +205,13 @@ class Trip:
     def deleted_files_are_gone(self) -> Iterator[str]:
         for row in self.rucio.sql("SELECT scope, name FROM dids WHERE name = 'shrinks.f0'"):
             yield f"{did_item(row)}: detached and deleted in the cluster, but still in Rucio"
+
+    def bad_last_copy_stays(self) -> Iterator[str]:
+        file, (a, b, _) = self.world.sets["lock-moves"].files[0], self.world.disks
+        if {"rse": b} not in self.rucio.sql("SELECT rse FROM locks JOIN rses ON rses.id = rse_id WHERE name = %s", file.name):
+            yield f"{file.name}: Rucio's repairer has not moved its lock, so the case proves nothing"
+        if not User(self.rucio.api, self.world).path(a, file).exists():
+            yield f"{file.name}: its last copy may yet turn out good, and Rucio has deleted it"
 
     def choices_differ(self) -> Iterator[str]:
         """Without that, the cases of work.outweigh prove nothing."""

@@ -179,6 +179,7 @@ def change_replicas(user: User) -> None:
     user.declare_unavailable(a, away)
     user.state(b, unavailable, "U")
     user.declare_bad(a, sets["gets-lost"].files[0])
+    user.declare_bad(a, sets["lock-moves"].files[0])
     second, both, doomed = sets["unregistered"].files
     user.unregister(b, second)
     user.unregister(a, both)

@@ -11,7 +11,6 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -25,6 +24,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -248,7 +248,7 @@ func TestAddGoesOnAfterEachInterruption(t *testing.T) {
 		left atomic.Int64
 		kill atomic.Value
 	)
-	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy := testproxy.To(target)
 	proxy.ErrorHandler = func(http.ResponseWriter, *http.Request, error) {}
 	proxy.ModifyResponse = func(r *http.Response) error {
 		if r.Request.Method != http.MethodGet && left.Add(-1) == 0 {

@@ -268,7 +268,7 @@ func (k *checkCmd) compare(
 		lost.Discard()
 		dark.Discard()
 		if errors.Is(err, storagecheck.ErrTooMany) {
-			err = fmt.Errorf("nothing was declared bad, and the check has ended early: %w; for the whole lists, leave out --declare-lost; %s --max-lost", err, adviceLimit)
+			err = fmt.Errorf("nothing was declared bad, and the check has ended early: %w; for the complete lists, leave out --declare-lost; %s --max-lost", err, adviceLimit)
 		}
 		return summary, err
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
 
 // The password of a client comes from a file or the variable. On the command line it is warned
@@ -75,7 +75,7 @@ func TestSavedLoginForLongRuns(t *testing.T) {
 	require.NoError(t, err)
 	node, err := url.Parse(cluster.URLs()[0])
 	require.NoError(t, err)
-	server := httptest.NewUnstartedServer(httputil.NewSingleHostReverseProxy(node))
+	server := httptest.NewUnstartedServer(testproxy.To(node))
 	server.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
 	server.StartTLS()
 	defer server.Close()

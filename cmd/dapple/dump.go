@@ -59,7 +59,7 @@ func (d *dumpCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		done()
 		if err != nil {
-			return fmt.Errorf("the dump broke off: %w", err)
+			return fmt.Errorf("the dump is incomplete: %w", err)
 		}
 		if d.JSON {
 			return json.NewEncoder(s.Out).Encode(map[string]any{"file": d.To, "index": from.Index})

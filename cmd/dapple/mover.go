@@ -38,7 +38,7 @@ type moverCmd struct {
 	FolderOf string        `name:"folder-rses" help:"RSE expression of the RSEs whose files are in the folders of --folder; all by default." placeholder:"EXPRESSION"`
 	Parallel int           `default:"8" help:"Number of concurrent copies, and of deletions."`
 	Once     bool          `help:"Exit when nothing is left to do."`
-	Stall    time.Duration `default:"2m" help:"How long a copy may make no progress before it fails."`
+	Stall    time.Duration `default:"2m" help:"Fail a copy if it makes no progress for this long."`
 	Direct   bool          `name:"third-party" default:"true" negatable:"" help:"Let storages copy directly from each other if they can."`
 	Storage  storageAccess `embed:"" prefix:"storage-"`
 	Verbose  bool          `help:"Also log each file that was copied or deleted."`

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
 
 func TestFolderOfAnotherScopeGetsFilesOnlyByName(t *testing.T) {
@@ -108,7 +108,7 @@ func TestVerifyNamesOldNodes(t *testing.T) {
 	l := newLaboratory(t, map[string]string{"a": "1"})
 	node, err := url.Parse(l.urls[0])
 	require.NoError(t, err)
-	forward := httputil.NewSingleHostReverseProxy(node)
+	forward := testproxy.To(node)
 	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, "/verif") {
 			http.NotFound(w, r)

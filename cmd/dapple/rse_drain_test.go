@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"strings"
 	"sync"
@@ -17,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
 
 // newSites returns a user of a cluster with the RSEs ONE, TWO and THREE, where root and joe may keep anything.
@@ -262,7 +262,7 @@ func newProxy(t *testing.T, watch func(r *http.Request)) (node, proxy string) {
 	node = testcluster.Start(t, 1).URLs()[0]
 	to, err := url.Parse(node)
 	require.NoError(t, err)
-	forward := httputil.NewSingleHostReverseProxy(to)
+	forward := testproxy.To(to)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		watch(r)
 		if r.Header.Get("Refuse") != "" {

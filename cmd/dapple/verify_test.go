@@ -71,6 +71,24 @@ func TestVerifyNamesWhatIsWrong(t *testing.T) {
 	}
 }
 
+func TestFindingsOfVerifyMakeADatasetIncomplete(t *testing.T) {
+	files := map[string]string{"right": "1", "rotten": "2", "edited": "3", "gone": "4", "sub/gone": "5"}
+	l := newLaboratory(t, files)
+	l.prints("add data lab:all")
+	l.prints("verify lab:all")
+	l.write("data", map[string]string{"rotten": "X"})
+	l.writeAt("data/edited", "more", time.Minute)
+	require.NoError(t, os.Remove("data/gone"))
+	require.NoError(t, os.RemoveAll("data/sub"))
+	l.report(exitFindings, "verify lab:all")
+	require.Contains(t, l.prints("did show lab:all --complete"), "no: 4 of 5 examined files have only suspicious or changed replicas")
+	require.Equal(t, "false\n", l.prints("did show lab:gone --complete -o {{.complete}}"))
+
+	l.write("data", files)
+	l.prints("verify lab:all")
+	require.Equal(t, "true\n", l.prints("did show lab:all --complete -o {{.complete}}"))
+}
+
 func TestVerifyReadsServers(t *testing.T) {
 	l := newLaboratory(t, labFiles())
 	t.Setenv("AWS_ACCESS_KEY_ID", "key")

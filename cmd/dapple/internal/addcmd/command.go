@@ -29,7 +29,7 @@ type Command struct {
 	RSE         string        `name:"rse" env:"-" help:"Name for the folder's new RSE; by default the folder's name in capitals." placeholder:"NAME"`
 	Prefix      string        `env:"-" help:"Folder to put before the names of new files, such as 2026/run1." placeholder:"PATH"`
 	Parallel    int           `env:"-" default:"8" help:"Number of files that are read at a time."`
-	Stall       time.Duration `env:"-" default:"2m" help:"How long the disk may give no answer before the command fails."`
+	Stall       time.Duration `env:"-" default:"2m" help:"Fail if the disk does not respond for this long."`
 	JSON        bool          `name:"json" help:"Print the result as JSON."`
 	Folder      string        `arg:"" help:"Local folder. Its files stay where they are."`
 	Dataset     string        `arg:"" name:"scope:dataset" help:"Dataset that gets the files. It and its scope are created if they are missing."`
@@ -58,6 +58,10 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		result := r.summary()
 		if err = errors.Join(err, r.report.Close(result)); err != nil {
 			return err
+		}
+		if n := r.unprefixed.Load(); n > 0 {
+			fmt.Fprintf(s.Err, "warning: --prefix has no effect on %s that the catalogue already has: catalogued files keep their names\n",
+				findings.Number(n, "file/files"))
 		}
 		if result.Added > 0 {
 			r.adviseWait(ctx, s)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/internal/locations"
 )
@@ -114,10 +115,16 @@ func (r *run) attach(ctx context.Context, batch []readFile, results []client.Add
 		children []client.DIDName
 		bytes    uint64
 	)
+	unkept, err := r.keep(ctx, batch, results)
+	if err != nil {
+		return err
+	}
 	for i, f := range batch {
 		switch result := results[i]; {
 		case result.Status != http.StatusCreated || result.PathKept:
 			r.found(notAdded, f.Path, reasonOf(&result))
+		case unkept[f.DID] != nil:
+			r.found(notAdded, f.Path, unkept[f.DID].Error())
 		case f.InDataset: // it has got its MD5
 			r.unchanged.Add(1)
 		default:
@@ -133,6 +140,42 @@ func (r *run) attach(ctx context.Context, batch []readFile, results []client.Add
 	r.added.Add(int64(len(children)))
 	r.bytesAdded.Add(int64(bytes))
 	return nil
+}
+
+// keep adds a rule for each file that is new to the dataset, and whose replica movers may delete now or when an
+// older rule is removed. It returns the files that it cannot protect, with the causes.
+func (r *run) keep(ctx context.Context, batch []readFile, results []client.Added) (map[client.DIDName]error, error) {
+	if !r.place.Deletable {
+		return nil, nil
+	}
+	var files []client.DIDName
+	for i, f := range batch {
+		if !f.InDataset && results[i].Status == http.StatusCreated && !results[i].PathKept {
+			files = append(files, f.DID)
+		}
+	}
+	if len(files) == 0 {
+		return nil, nil
+	}
+	api := r.api.Reading(client.Reads{Level: client.Linearizable})
+	me, err := api.Whoami(ctx)
+	if err != nil {
+		return nil, err
+	}
+	rule := client.NewRule{Copies: 1, RSEExpression: r.place.Name, Account: me.Account, Comment: "Keeps what dapple add has catalogued"}
+	unkept, err := keeping.Expiring(ctx, api, files)
+	if err != nil {
+		return nil, err
+	}
+	held, err := keeping.Replicas(ctx, api, files)
+	for file, byRSE := range held {
+		if here := byRSE[r.place.Name]; here.State == "BAD" {
+			unkept[file] = fmt.Errorf("its replica is %s, so movers may delete it; to keep your file, rename it", here.State)
+		} else if unkept[file] == nil && !here.Stays() {
+			unkept[file] = keeping.Keep(ctx, api, file, rule)
+		}
+	}
+	return unkept, err
 }
 
 func reasonOf(result *client.Added) string {

@@ -36,6 +36,8 @@ type run struct {
 	stamps *stamps
 
 	added, unchanged, read, bytesAdded, bytesRead atomic.Int64
+	// unprefixed counts the known files whose names lack the prefix.
+	unprefixed atomic.Int64
 }
 
 // file is a file of the folder or of the catalogue. Its fields are exported for package spool.
@@ -234,6 +236,9 @@ func (r *run) examine(ctx context.Context, f *file) (one readFile, wanted bool) 
 		f.DID = client.DIDName{Scope: r.dataset.Scope, Name: r.prefix + f.Path}
 		content, ok := r.hash(ctx, f.Path)
 		return readFile{*f, content}, ok
+	}
+	if r.prefix != "" && f.DID.Name != r.prefix+f.Path {
+		r.unprefixed.Add(1)
 	}
 	content, same := r.compare(ctx, f)
 	if same && f.InDataset && (f.MD5 != "" || !f.Available) {

@@ -89,7 +89,9 @@ func (c *Get) parse() (dids []client.DIDName, folder string, err error) {
 		}
 		dids = append(dids, did)
 	}
-	folder = c.Arguments[last]
+	if folder = c.Arguments[last]; folder == "-" {
+		return nil, "", errors.New("get cannot write to standard output, and a folder of that name is ./-")
+	}
 	if did, err := parseDID(folder); err == nil && len(did.Scope) > 1 { // one letter is a drive of Windows
 		return nil, "", fmt.Errorf("the last argument looks like a DID, and a folder of that name is ./%s", folder)
 	}
@@ -189,7 +191,7 @@ func (d *download) work(ctx context.Context, queue <-chan *client.Replicas) erro
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.As(err, new(targetError)) && storage.IsFull(err):
-			return fmt.Errorf("the disk of %s is full; make room, and run the command again: %w", d.target.Name(), err)
+			return fmt.Errorf("the disk of %s is full; free some space, and run the command again: %w", d.target.Name(), err)
 		case err != nil:
 			d.report.fail(f.Scope+":"+f.Name, err)
 			continue

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"os"
 	"os/exec"
@@ -22,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
 
 // killer runs commands as processes, and sends SIGKILL at one of the moments that servers announce.
@@ -42,7 +42,7 @@ func newKiller(t *testing.T, atRequests bool) *killer {
 	k := &killer{lab: newLab(t), env: append(os.Environ(), asCommand+"=1", "XDG_CACHE_HOME="+t.TempDir())}
 	node, err := url.Parse(k.url)
 	require.NoError(t, err)
-	forward := httputil.NewSingleHostReverseProxy(node)
+	forward := testproxy.To(node)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if atRequests && r.Method != http.MethodGet && k.isDue() {
 			k.kill()

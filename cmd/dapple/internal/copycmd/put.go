@@ -46,6 +46,8 @@ type upload struct {
 	passedOver []error
 	// kept is set if a rule of the dataset keeps the files at the destination.
 	kept bool
+	// ruled are the RSEs that the lasting rules of the dataset may use.
+	ruled []string
 
 	batch []*localFile
 	names map[string]bool // of the batch

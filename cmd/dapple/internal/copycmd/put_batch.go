@@ -1,6 +1,7 @@
 package copycmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -22,6 +24,14 @@ type localFile struct {
 	did  client.DIDName
 	pfn  string
 	at   storage.Stored
+	// known is the catalogue's file of this name, or nil.
+	known *client.Replicas
+	// held are the replicas of the known file by RSE, before this run.
+	held map[string]keeping.Replica
+	// foundAt is the RSE whose replica makes the upload unnecessary.
+	foundAt string
+	// vanished is set if the destination has an available replica, but its storage lacks the file.
+	vanished bool
 	// available is set once the catalogue has an available replica. resumed is set if the destination had
 	// an unfinished one, and stored if its storage has the content.
 	available, resumed, stored bool
@@ -65,6 +75,9 @@ func (u *upload) flush(ctx context.Context) error {
 	err := eachHalf(where(batch, func(f *localFile) bool { return f.err == nil }), func(some []*localFile) error {
 		return u.api.AttachMany(ctx, []client.Attachment{{Scope: u.dataset.Scope, Name: u.dataset.Name, Children: didsOf(some)}}, true)
 	})
+	if err == nil {
+		err = u.recheck(ctx, where(batch, func(f *localFile) bool { return f.err == nil && f.available }))
+	}
 	if err != nil {
 		return err
 	}
@@ -137,12 +150,20 @@ func (u *upload) lookUp(ctx context.Context, batch []*localFile) error {
 	if err != nil {
 		return err
 	}
+	expiring, err := keeping.Expiring(ctx, u.api, names)
+	if err != nil {
+		return err
+	}
+	held, err := keeping.Replicas(ctx, u.api, names)
+	if err != nil {
+		return err
+	}
 	for _, f := range batch {
 		if other := known[f.did]; other != nil {
-			f.err = u.adopt(f, other)
+			f.known, f.held, f.err = other, held[f.did], cmp.Or(u.adopt(f, other), expiring[f.did])
 		}
 	}
-	return nil
+	return u.confirm(ctx, batch)
 }
 
 func (u *upload) adopt(f *localFile, known *client.Replicas) error {
@@ -196,7 +217,7 @@ func (u *upload) register(ctx context.Context, batch []*localFile) error {
 func (u *upload) removeParts(ctx context.Context, batch []*localFile) error {
 	var resumed []storage.Replica
 	for _, f := range batch {
-		if f.resumed {
+		if f.resumed || f.vanished {
 			resumed = append(resumed, f.at)
 		}
 	}
@@ -225,7 +246,7 @@ func (u *upload) makeAvailable(ctx context.Context, batch []*localFile) error {
 // withdraw frees the names of files that this run has registered, and that surely left nothing in the storage.
 // Most accounts may not do that: their unfinished uploads end after a day.
 func (u *upload) withdraw(ctx context.Context, batch []*localFile) {
-	failed := where(batch, func(f *localFile) bool { return f.unwritten && !f.resumed })
+	failed := where(batch, func(f *localFile) bool { return f.unwritten && !f.resumed && !f.vanished })
 	if len(failed) == 0 {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
 	"github.com/dapple-catalogue/dapple/internal/localcopies"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -19,8 +20,7 @@ func (u *upload) ruledRSEs(ctx context.Context) (rses []string, err error) {
 		if err != nil {
 			return nil, unlessNotFound(err)
 		}
-		active := rule.State != "WAITING_APPROVAL" && rule.State != "SUSPENDED"
-		if active && rule.ExpiresAt == nil && !slices.Contains(expressions, rule.RSEExpression) {
+		if keeping.Lasts(&rule) && !slices.Contains(expressions, rule.RSEExpression) {
 			expressions = append(expressions, rule.RSEExpression)
 		}
 	}
@@ -48,8 +48,8 @@ func (u *upload) keepDataset(ctx context.Context) error {
 	if !dataset.Open {
 		return cli.WithCode(cli.ExitConflict, fmt.Errorf("the dataset %s is closed: open it with dapple did reopen %[1]s", didText(u.dataset)))
 	}
-	ruled, err := u.ruledRSEs(ctx)
-	if u.kept = slices.Contains(ruled, u.to.RSE.RSE); u.kept || err != nil {
+	u.ruled, err = u.ruledRSEs(ctx)
+	if u.kept = slices.Contains(u.ruled, u.to.RSE.RSE); u.kept || err != nil {
 		return err
 	}
 	allHere := dataset.Length == nil || *dataset.Length == 0
@@ -81,17 +81,30 @@ func (u *upload) keepFiles(ctx context.Context, batch []*localFile) error {
 	if u.kept {
 		return nil
 	}
-	return eachHalf(batch, func(some []*localFile) error {
+	isKnown := func(f *localFile) bool { return f.known != nil && f.known.States[u.to.RSE.RSE] != "" }
+	if err := u.inParallel(u.keepKnown)(ctx, where(batch, isKnown)); err != nil {
+		return err
+	}
+	return eachHalf(where(batch, func(f *localFile) bool { return !isKnown(f) }), func(some []*localFile) error {
 		_, err := u.api.AddRules(ctx, didsOf(some), u.keepingRule())
 		switch {
-		case hasClass(err, "DuplicateRule") && len(some) == 1: // of an earlier run
-			return nil
+		case hasClass(err, "DuplicateRule") && len(some) == 1:
+			return u.keepKnown(ctx, some[0])
 		case hasClass(err, "InsufficientAccountLimit") && u.to.attributes["tombstone_delay"] == nil:
 			// The account may register files without a quota, and such replicas get no tombstone.
 			return nil
 		}
 		return err
 	})
+}
+
+// keepKnown gives a rule to a replica that was at the destination before, and so may have a tombstone or temporary rules.
+func (u *upload) keepKnown(ctx context.Context, f *localFile) error {
+	err := keeping.Keep(ctx, u.api, f.did, u.keepingRule())
+	if isRefusal(err) && (f.held[u.to.RSE.RSE].Stays() || !u.to.Deletable) {
+		return nil
+	}
+	return err
 }
 
 // finishRules makes the copies that the dataset's rules want, as far as this host can.

@@ -16,7 +16,7 @@ import (
 // Commands is `dapple trash`.
 type Commands struct {
 	List    listCmd    `cmd:"" help:"List deleted files that can be restored, with who deleted them and why."`
-	Restore restoreCmd `cmd:"" help:"Bring deleted files back, with their replicas, metadata and attachments."`
+	Restore restoreCmd `cmd:"" help:"Restore deleted files with their replicas, metadata and attachments."`
 	Empty   emptyCmd   `cmd:"" help:"Destroy files in the trash before they expire. This cannot be undone."`
 }
 

@@ -16,7 +16,7 @@ type restoreCmd struct {
 	cli.Session `embed:""`
 	cli.Format  `embed:""`
 	All         bool      `env:"-" help:"Restore everything that you may see in the trash."`
-	Wait        bool      `env:"-" help:"Wait until movers have brought the files back."`
+	Wait        bool      `env:"-" help:"Wait until movers have restored the files."`
 	Selection   selection `embed:""`
 }
 

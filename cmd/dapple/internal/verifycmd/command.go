@@ -26,7 +26,7 @@ type Command struct {
 	RSEs        string             `name:"rses" env:"-" help:"Only the copies at the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 	Folder      []string           `env:"-" sep:"none" help:"Also record the results for copies in this local folder, besides those that you named with dapple add or rse add." placeholder:"PATH"`
 	Parallel    int                `env:"-" default:"8" help:"Number of copies that are read at a time."`
-	Stall       time.Duration      `env:"-" default:"2m" help:"How long a storage may send nothing before a copy counts as unreadable."`
+	Stall       time.Duration      `env:"-" default:"2m" help:"Count a copy as unreadable if its storage sends no data for this long."`
 	IgnoreLost  bool               `env:"-" help:"Do not fail if the scope contains lost files, even though they may have belonged to the dataset."`
 	Storage     storageflags.Flags `embed:"" prefix:"storage-"`
 	JSON        bool               `name:"json" help:"Print the result as JSON."`

@@ -1,0 +1,12 @@
+package copycmd
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestGetRefusesStandardOutput(t *testing.T) {
+	_, _, err := (&Get{Arguments: []string{"lab:file", "-"}}).parse()
+	require.ErrorContains(t, err, "standard output")
+}

@@ -1,0 +1,129 @@
+package copycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// confirm asks the storage about the files that the catalogue has as available, because people delete their
+// original once put reports it as stored. It uploads the files that the destination has lost, whose replicas
+// need no change.
+func (u *upload) confirm(ctx context.Context, batch []*localFile) error {
+	known := where(batch, func(f *localFile) bool { return f.err == nil && f.available })
+	if err := u.inParallel(u.findCopy)(ctx, known); err != nil {
+		return err
+	}
+	here := where(known, func(f *localFile) bool { return f.err == nil && f.known.States[u.to.RSE.RSE] == "AVAILABLE" })
+	if err := u.keepFiles(ctx, here); err != nil {
+		return err
+	}
+	vanished := where(here, func(f *localFile) bool { return f.err == nil && f.vanished })
+	if err := u.removeParts(ctx, vanished); err != nil {
+		return err
+	}
+	return u.inParallel(u.write)(ctx, vanished)
+}
+
+// findCopy looks for a file at the destination or, if it has no available replica there, in the named folders.
+// It trusts the catalogue about all other storage.
+func (u *upload) findCopy(ctx context.Context, f *localFile) error {
+	if here := u.to.RSE.RSE; f.known.States[here] == "AVAILABLE" {
+		f.foundAt = here
+		if f.at = u.registered(f, here, u.to.protocol.Scheme); f.at == nil {
+			return nil
+		}
+		err := u.checkSize(ctx, f, here, f.at)
+		if f.vanished = errors.Is(err, storage.ErrMissing); f.vanished {
+			return nil
+		}
+		if r, reported := f.held[here]; err == nil && reported && !r.Good {
+			return u.storages.use(ctx, here, f.at, f.compareStored)
+		}
+		return err
+	}
+	for rse, state := range f.known.States {
+		if state != "AVAILABLE" || !u.isSafeAt(ctx, f, rse) {
+			continue
+		}
+		if at := u.registered(f, rse, "file"); at == nil || u.checkSize(ctx, f, rse, at) == nil {
+			f.foundAt = rse
+			return nil
+		}
+	}
+	f.available = false
+	return nil
+}
+
+// isSafeAt reports whether the replica at another RSE than the destination makes an upload unnecessary. The rules of
+// other datasets do not count, because deleting such a dataset must not delete this one's files.
+func (u *upload) isSafeAt(ctx context.Context, f *localFile, rse string) bool {
+	r, reported := f.held[rse]
+	switch {
+	case reported && (!r.Good || r.Tombstone != ""):
+		return false
+	case r.Stays() || slices.Contains(u.ruled, rse):
+		return true
+	}
+	missing, err := keeping.MissingRule(ctx, u.api, f.did, u.account, rse)
+	return err == nil && missing == ""
+}
+
+// recheck examines the known files once they are attached. A mover may have begun to delete a replica before a rule
+// locked it, and the dataset's rule may be stuck or may have chosen another RSE.
+func (u *upload) recheck(ctx context.Context, batch []*localFile) error {
+	if len(batch) == 0 {
+		return nil
+	}
+	now, err := keeping.Replicas(ctx, u.api, didsOf(batch))
+	if err != nil {
+		return err
+	}
+	return u.inParallel(func(ctx context.Context, f *localFile) error {
+		held := now[f.did]
+		if r := held[u.to.RSE.RSE]; r.State == "AVAILABLE" && r.Tombstone != "" {
+			if err := u.keepKnown(ctx, f); err != nil {
+				return err
+			}
+			again, err := keeping.Replicas(ctx, u.api, didsOf([]*localFile{f}))
+			if err != nil {
+				return err
+			}
+			held = again[f.did]
+		}
+		if len(f.held) > 0 && held[f.foundAt].State != "AVAILABLE" {
+			return fmt.Errorf("its copy at %s is no longer available: run the command again", f.foundAt)
+		}
+		return nil
+	})(ctx, batch)
+}
+
+// registered returns the file of a replica and sets f.pfn, or returns nil if this host cannot reach it by the scheme.
+func (u *upload) registered(f *localFile, rse, scheme string) storage.Stored {
+	for _, pfn := range u.usable(rse, slices.Clone(f.known.RSEs[rse])) {
+		if !strings.HasPrefix(pfn, scheme+"://") {
+			continue
+		}
+		if replica, err := u.replicas.Find([]string{pfn}); err == nil {
+			f.pfn = pfn
+			return replica.(storage.Stored)
+		}
+	}
+	return nil
+}
+
+func (u *upload) checkSize(ctx context.Context, f *localFile, rse string, at storage.Stored) error {
+	return u.storages.use(ctx, rse, at, func(ctx context.Context, _ *watch) error {
+		info, err := at.Stat(ctx)
+		if err == nil && uint64(info.Size) != f.Bytes {
+			return conflictError(fmt.Sprintf("its copy at %s has %d bytes instead of %d: upload it to another RSE with --rse, and run dapple verify",
+				rse, info.Size, f.Bytes))
+		}
+		return err
+	})
+}

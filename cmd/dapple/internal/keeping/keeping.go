@@ -1,0 +1,110 @@
+// Package keeping protects the replicas that add and put find in the catalogue from deletion.
+package keeping
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/locations"
+)
+
+// Replica holds the fields that decide whether a replica is safe.
+type Replica struct {
+	RSE, State string
+	// Returns is the tombstone that a borrowed replica gets back when its last rule is removed.
+	Tombstone, Returns     string
+	Locked, Borrowed, Good bool
+}
+
+// Stays reports whether the replica needs no rule: it has no tombstone, and gets none when a rule is removed.
+func (r Replica) Stays() bool {
+	return r.State != "" && r.Tombstone == "" && (!r.Locked || r.Borrowed && r.Returns == "")
+}
+
+// Replicas returns the replicas of files by RSE. Older nodes report none.
+func Replicas(ctx context.Context, api *client.Client, files []client.DIDName) (map[client.DIDName]map[string]Replica, error) {
+	type line struct {
+		Scope, Name string
+		Replicas    []Replica
+	}
+	all := map[client.DIDName]map[string]Replica{}
+	for file, err := range client.Lines[line](ctx, api, []string{"replicas", "exists"}, nil, map[string]any{"dids": files, "details": true}) {
+		if err != nil {
+			return nil, err
+		}
+		byRSE := map[string]Replica{}
+		for _, r := range file.Replicas {
+			byRSE[r.RSE] = r
+		}
+		all[client.DIDName{Scope: file.Scope, Name: file.Name}] = byRSE
+	}
+	return all, nil
+}
+
+// Expiring returns an error for each file that has a lifetime, after which it leaves its datasets and their rules.
+func Expiring(ctx context.Context, api *client.Client, files []client.DIDName) (map[client.DIDName]error, error) {
+	all := map[client.DIDName]error{}
+	for meta, err := range api.MetadataOfMany(ctx, files, client.FixedMetadata) {
+		if err != nil {
+			return nil, err
+		}
+		var file client.DIDName
+		var end string
+		err = errors.Join(json.Unmarshal(meta["scope"], &file.Scope), json.Unmarshal(meta["name"], &file.Name), json.Unmarshal(meta["expired_at"], &end))
+		if err != nil {
+			return nil, err
+		}
+		if end != "" {
+			all[file] = fmt.Errorf("the file in the catalogue expires on %s; to keep it, first run: dapple did meta %s lifetime=null",
+				end, locations.Quote(file.Scope+":"+file.Name))
+		}
+	}
+	return all, nil
+}
+
+// Lasts reports whether a rule is active and never expires.
+func Lasts(rule *client.Rule) bool {
+	return rule.State != "WAITING_APPROVAL" && rule.State != "SUSPENDED" && rule.ExpiresAt == nil
+}
+
+// MissingRule returns the RSE expression of the rule that an account must add to keep a file at an RSE, or "" if
+// it has such a rule. An account cannot have two rules with the same expression, so the expression gets parentheses
+// if a temporary rule uses it.
+func MissingRule(ctx context.Context, api *client.Client, file client.DIDName, account, rse string) (string, error) {
+	var taken []string
+	for rule, err := range api.RulesOf(ctx, file) {
+		switch {
+		case err != nil:
+			return "", err
+		case rule.Account != account || strings.Trim(rule.RSEExpression, "()") != rse:
+		case Lasts(&rule):
+			return "", nil
+		default:
+			taken = append(taken, rule.RSEExpression)
+		}
+	}
+	for slices.Contains(taken, rse) {
+		rse = "(" + rse + ")"
+	}
+	return rse, nil
+}
+
+// Keep adds a rule, whose expression must be one RSE, unless its account has a lasting one for the file there.
+func Keep(ctx context.Context, api *client.Client, file client.DIDName, rule client.NewRule) (err error) {
+	rse := rule.RSEExpression
+	if rule.RSEExpression, err = MissingRule(ctx, api, file, rule.Account, rse); err != nil || rule.RSEExpression == "" {
+		return err
+	}
+	if _, err = api.AddRules(ctx, []client.DIDName{file}, rule); err == nil {
+		return nil
+	}
+	if missing, failure := MissingRule(ctx, api, file, rule.Account, rse); failure == nil && missing == "" {
+		return nil // another run has added it
+	}
+	return fmt.Errorf("movers may delete its copy at %s, and adding a rule to keep it has failed: %w", rse, err)
+}

@@ -58,7 +58,7 @@ type answer struct {
 // maxAnswer bounds the size of an answer in bytes. Lists come in pages, which are much smaller.
 const maxAnswer = 16 << 20
 
-var errLongAnswer = fmt.Errorf("the answer is too long: the limit is %d MiB", maxAnswer>>20)
+var errLongAnswer = fmt.Errorf("the response is too long: the limit is %d MiB", maxAnswer>>20)
 
 func (a *answer) Header() http.Header { return a.header }
 
@@ -136,7 +136,7 @@ func (p *page) sendInto(got *answer, c call, header http.Header) (*answer, error
 		return nil, err
 	}
 	if !serve(p.console.API, got, r) {
-		return nil, &apiError{Status: http.StatusBadGateway, Message: "the answer of the API broke off; try again"}
+		return nil, &apiError{Status: http.StatusBadGateway, Message: "the response of the API was interrupted; try again"}
 	}
 	for _, cookie := range got.header.Values("Set-Cookie") {
 		p.w.Header().Add("Set-Cookie", cookie) // the session, by which this browser reads its own writes

@@ -131,7 +131,7 @@ func (o *overview) lateCare() (found []concern) {
 	if o.CertificateEnds() {
 		found = append(found, concern{
 			Tone: toneSoon, Label: "Certificate", Where: o.Node, Text: "needs a new certificate",
-			Why: "Its present one ends on " + o.Certificate.UTC().Format("2 January, 15:04") + ".",
+			Why: "Its current certificate expires on " + o.Certificate.UTC().Format("2 January, 15:04") + ".",
 		})
 	}
 	if age := time.Since(o.Backup); o.Metrics[metricBackup] != nil && !o.Backup.IsZero() && age > lateBackup {

@@ -167,6 +167,17 @@ func TestCompleteness(t *testing.T) {
 	shows("/ui/dids/s/spread", "· complete, but at no single RSE")
 	shows("/ui/locations/s/top", "· complete<")
 	shows("/ui/dids/s/none", "· empty")
+
+	require.NoError(t, root.AddReplicas(ctx, "OTHER", []client.NewFile{{Scope: "s", Name: "h", Bytes: 1}}))
+	require.NoError(t, root.AddDIDs(ctx, []client.NewDID{{Scope: "s", Name: "one", Type: "DATASET", Children: []client.DIDName{did("h")}}}))
+	shows("/ui/dids/s/one", "complete at <strong>1 RSE<")
+	_, err := root.DeclareSuspiciousAt(ctx, "OTHER", []client.DIDName{did("h")}, "odd")
+	require.NoError(t, err)
+	shows("/ui/dids/s/one", "incomplete: 1 of 1 files has only suspicious or changed replicas")
+	require.NoError(t, root.AddRSE(ctx, "THIRD", client.RSESettings{}))
+	require.NoError(t, root.AddReplicas(ctx, "THIRD", []client.NewFile{{Scope: "s", Name: "h", Bytes: 1}}))
+	shows("/ui/dids/s/one", "1 replica is suspicious or changed")
+
 	require.NoError(t, root.Call(ctx, "PUT", []string{"replicas"}, map[string]any{"rse": "OTHER", "files": []map[string]string{{"scope": "s", "name": "g", "state": "U"}}}, nil))
 	shows("/ui/dids/s/spread", "incomplete: 1 of 2 files has no available replica")
 	shows("/ui/locations/s/top", "incomplete: 1 of 2 files has no available replica")

@@ -125,7 +125,7 @@ type didPage struct {
 	// Counted is the number of files that were looked up at the RSEs; 0 for all.
 	Counted      int64
 	Verification verification
-	// Completeness is nil if the files were not examined, or if one RSE has all of them.
+	// Completeness is nil if the files were not examined.
 	Completeness *client.Completeness
 }
 
@@ -286,7 +286,7 @@ func (d *didPage) readCollection(p *page) (err error) {
 	if err = d.locate(p); err != nil {
 		return err
 	}
-	if d.Counted == 0 && d.Complete() == 0 {
+	if d.Counted == 0 {
 		if d.Completeness, err = p.completeness(d.Scope, d.Name); err != nil {
 			return err
 		}

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -25,7 +24,7 @@ func (a *actionPage) chooseRules() error {
 		return nil
 	}
 	if a.Several == nil {
-		return &apiError{Status: http.StatusBadRequest, Message: "this action takes one rule at a time"}
+		return &apiError{Status: http.StatusBadRequest, Message: "this action accepts one rule at a time"}
 	}
 	a.Title, a.Text = fmt.Sprintf(a.Several.Title, len(a.IDs)), a.Several.Explain
 	a.Button = a.Title
@@ -49,7 +48,10 @@ func (a *actionPage) each(values url.Values) (all []url.Values) {
 		return []url.Values{values}
 	}
 	for _, id := range a.IDs {
-		one := maps.Clone(values)
+		one := url.Values{}
+		for _, f := range a.Fields { // the request may have thousands of other fields
+			one.Set(f.Name, values.Get(f.Name))
+		}
 		one.Set("rule", id)
 		all = append(all, one)
 	}

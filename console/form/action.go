@@ -136,6 +136,19 @@ func didIn(v url.Values) (map[string]string, error) {
 	return did, nil
 }
 
+// maxLines is the maximum number of items in a field, and equals the default of --max-items. An item needs far more
+// memory than its line, so the limit on the size of a form is not enough.
+const maxLines = 10_000
+
+// itemsIn reads a field that has one item per line.
+func itemsIn(v url.Values, field string) ([]string, error) {
+	items := lines(v.Get(field))
+	if len(items) > maxLines {
+		return nil, Wrong(field, "There are %d lines, and the limit of a form is %d. Use the command line for longer lists.", len(items), maxLines)
+	}
+	return items, nil
+}
+
 // lines returns the lines of a text that are not empty.
 func lines(text string) (filled []string) {
 	for line := range strings.Lines(text) {

@@ -2,6 +2,7 @@ package form
 
 import (
 	"net/url"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -24,4 +25,17 @@ func TestReasonsThatBeginWithADash(t *testing.T) {
 	} {
 		require.Contains(t, daily[name].Command(values), option+"=-5 °C", name)
 	}
+}
+
+func TestLongLists(t *testing.T) {
+	for field, a := range map[string]Action{"replicas": daily["declare-several-bad"], "content": setup["add-did"]} {
+		values := url.Values{"did": {"s:set"}, "rse": {strings.Repeat("A", 50)}, field: {strings.Repeat("s:f\n", maxLines)}}
+		_, err := a.Request(values)
+		require.NoError(t, err)
+		values[field][0] += "s:f"
+		_, err = a.Request(values)
+		require.ErrorContains(t, err, "the limit of a form is 10000")
+	}
+	_, err := badRequest(url.Values{"rse": {strings.Repeat("A", 1000)}, "replicas": {strings.Repeat("s:f\n", 1000)}})
+	require.ErrorContains(t, err, "This name is too long")
 }

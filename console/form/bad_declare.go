@@ -15,10 +15,20 @@ func badCommand(v url.Values) []string {
 	return append(append(words, lines(v.Get("replicas"))...), "--reason="+v.Get("reason"))
 }
 
+// maxRSEBytes bounds the total size of the RSE's name in a request, which repeats the name for each replica.
+const maxRSEBytes = 512 << 10
+
 // badRequest declares the replicas bad that a form has, one on each line.
 func badRequest(v url.Values) (Request, error) {
+	items, err := itemsIn(v, "replicas")
+	if err != nil {
+		return Request{}, err
+	}
+	if most := maxRSEBytes / max(len(items), 1); len(v.Get("rse")) > most {
+		return Request{}, Wrong("rse", "This name is too long: with these replicas, the limit is %d bytes.", most)
+	}
 	var replicas []any
-	for _, line := range lines(v.Get("replicas")) {
+	for _, line := range items {
 		if strings.Contains(line, "://") {
 			replicas = append(replicas, line)
 			continue

@@ -22,8 +22,8 @@ const retryExplained = "Dapple requests the stuck copies again now, instead of a
 var daily = map[string]Action{
 	"lead": {
 		Title: "Hand over leadership", Button: "Hand over",
-		Explain: "{member} becomes the leader of the cluster. Writes wait for a moment while the leadership moves; reads go on.",
-		Said:    "{member} leads now.", Fields: []Field{memberField}, Done: ".",
+		Explain: "{member} becomes the leader of the cluster. Writes wait for a moment while the leadership moves; reads continue.",
+		Said:    "{member} is now the leader.", Fields: []Field{memberField}, Done: ".",
 		Command: func(v url.Values) []string { return []string{"cluster", "transfer-leader", v.Get("member")} },
 		Request: func(v url.Values) (Request, error) {
 			return Request{http.MethodPut, "/cluster/leader", map[string]string{"member": v.Get("member")}}, nil
@@ -54,7 +54,7 @@ var daily = map[string]Action{
 	},
 	"set-available": {
 		Title: "Set a replica available", Button: "Set available",
-		Explain: "Readers are sent to the replica of {did} at {rse} again. Check first that the file is there and whole: nothing changes at the storage. A declaration that it is bad is taken back.",
+		Explain: "Readers are sent to the replica of {did} at {rse} again. Check first that the file is there and intact: nothing changes at the storage. A declaration that it is bad is withdrawn.",
 		Said:    "{did} is available at {rse}.",
 		Fields:  []Field{didField, rseField},
 		Command: func(v url.Values) []string {
@@ -64,7 +64,7 @@ var daily = map[string]Action{
 	},
 	"set-state": {
 		Title: "Change the state of a replica", Button: "Change state",
-		Explain: "The catalogue takes the replica of {did} at {rse} to be in the state that you choose. Rules and readers follow at once; nothing changes at the storage.",
+		Explain: "The catalogue records the state that you choose for the replica of {did} at {rse}. Rules and readers follow at once; nothing changes at the storage.",
 		Said:    "{did} at {rse} is {state}.",
 		Fields: []Field{
 			didField, rseField,
@@ -79,7 +79,7 @@ var daily = map[string]Action{
 	},
 	"add-rule": {
 		Title: "New rule", Button: "Create rule",
-		Explain: "Dapple keeps the copies that you ask for until the rule ends. Copies that are missing are made, and your account is charged for them.",
+		Explain: "Dapple keeps the copies that you ask for until the rule expires or is deleted. Copies that are missing are made, and your account is charged for them.",
 		Fields: []Field{
 			{Name: "did", Label: "DID", Help: "SCOPE:NAME. Names appear while you type.", Required: true, Example: "SCOPE:NAME", Suggest: "dids"},
 			{Name: "copies", Label: "Copies", Kind: "number", Default: "1", Required: true},

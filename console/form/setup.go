@@ -18,7 +18,7 @@ var addressField = Field{
 var setup = map[string]Action{
 	"add-rse": {
 		Title: "New RSE", Button: "Add RSE",
-		Explain: "An RSE is a place that stores files. Clients reach it once its page has an address.",
+		Explain: "An RSE is a storage location for files. Clients reach it once its page has an address.",
 		Fields: []Field{
 			{Name: "name", Label: "Name", Help: "Capital letters, digits, _ and -", Required: true},
 			{Name: "type", Label: "Type", Choices: []string{"DISK", "TAPE"}},
@@ -163,7 +163,7 @@ var setup = map[string]Action{
 	},
 	"delete-distance": {
 		Title: "Remove a distance", Button: "Remove distance", Danger: true, Said: "There is no distance from {rse} to {destination}.",
-		Explain: "Copies from {rse} to {destination} no longer have a distance. The way back keeps its own.",
+		Explain: "Copies from {rse} to {destination} no longer have a distance. The opposite direction keeps its distance.",
 		Fields:  []Field{rseField, {Name: "destination", Label: "To", Required: true, Suggest: "rses"}},
 		Command: func(v url.Values) []string {
 			return []string{"rse", "distance", v.Get("rse"), v.Get("destination"), "--delete"}
@@ -174,7 +174,7 @@ var setup = map[string]Action{
 	},
 	"set-distance": {
 		Title: "Set a distance", Button: "Set distance", Said: "The distance from {rse} to {destination} is {distance}.", Replaces: true,
-		Explain: "Copies come from the nearest RSE that has the file. This distance is for copies from {rse}; the way back has its own.",
+		Explain: "Copies come from the nearest RSE that has the file. This distance is for copies from {rse}; the opposite direction has its own.",
 		Fields: []Field{
 			rseField,
 			{Name: "destination", Label: "To", Required: true, Suggest: "rses"},
@@ -282,8 +282,12 @@ func newDIDRequest(v url.Values) (Request, error) {
 	if err != nil {
 		return Request{}, err
 	}
+	items, err := itemsIn(v, "content")
+	if err != nil {
+		return Request{}, err
+	}
 	content := []any{}
-	for _, line := range lines(v.Get("content")) {
+	for _, line := range items {
 		child, whole := DID(line)
 		if !whole {
 			return Request{}, Wrong("content", "“%s” is not SCOPE:NAME.", line)

@@ -11,7 +11,7 @@ import (
 var trash = map[string]Action{
 	"restore-trash": {
 		Title: "Restore from the trash", Button: "Restore",
-		Explain: "A mover of the RSE moves each file back to its place. The catalogue gets the replica back, with the file's metadata and attachments. " +
+		Explain: "A mover of the RSE moves each file back to its original path. The catalogue gets the replica back, with the file's metadata and attachments. " +
 			"Rules do not come back: add one if the file must stay.",
 		Said: "The restore waits for a mover of the RSE. A file leaves this list when it is back.",
 		Fields: []Field{

@@ -61,7 +61,7 @@ func newExchange(r *http.Request, held *atomic.Int64) *exchange {
 	e.route = findRoute(e.path)
 	e.kind = kindOf(r.Method, e.route)
 	if r.Body != nil && r.Body != http.NoBody {
-		r.Body = e.asked
+		r.Body = readAhead(e.asked, r.Header)
 	}
 	return e
 }

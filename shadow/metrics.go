@@ -12,7 +12,7 @@ var (
 	requestsMetric = prometheus.NewDesc("dapple_shadow_requests_total",
 		"Requests that passed to Rucio, by what became of the comparison", []string{"outcome"}, nil)
 	differencesMetric = prometheus.NewDesc("dapple_shadow_differences_total",
-		"Differences between the answers of Rucio and Dapple, by route and whether they are known", []string{"route", "known"}, nil)
+		"Differences between the responses of Rucio and Dapple, by route and whether they are known", []string{"route", "known"}, nil)
 )
 
 // Describe implements prometheus.Collector.

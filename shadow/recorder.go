@@ -62,6 +62,13 @@ func (r *recorder) keep(p []byte, ended bool) bool {
 	return r.whole
 }
 
+// ended reports whether the body has been read to its end.
+func (r *recorder) ended() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.whole || r.length == 0
+}
+
 // drop gives up the copy.
 func (r *recorder) drop() {
 	r.closed = true

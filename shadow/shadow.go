@@ -67,6 +67,9 @@ func (s *Shadow) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	proxy := s.proxy // a copy, with a hook for this request
 	proxy.ModifyResponse = func(response *http.Response) error {
 		stayHere(response.Header, s.upstream)
+		if !e.asked.ended() { // net/http would discard the rest of the body, which the transport still reads
+			w.Header().Set("Connection", "close")
+		}
 		e.record(response, func() { s.enqueue(e) })
 		return nil
 	}

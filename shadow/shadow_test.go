@@ -3,7 +3,7 @@ package shadow
 import (
 	"bytes"
 	"encoding/json"
-	"net/http/httputil"
+	"net/http"
 	"net/url"
 	"strings"
 	"testing"
@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
 
 // fill makes an RSE, two files, a dataset and a rule, and returns the id of the rule.
@@ -35,10 +36,10 @@ func TestComparesWhatRucioCanAnswer(t *testing.T) {
 	rucio, dapple := testcluster.Start(t, 1), testcluster.Start(t, 1)
 	behind, err := url.Parse(rucio.URLs()[0])
 	require.NoError(t, err)
-	onlyJSON := answering(t, (&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
-		r.SetURL(behind)
-		r.Out.Header.Del("Accept")
-	}}).ServeHTTP)
+	onlyJSON := answering(t, func(w http.ResponseWriter, r *http.Request) {
+		r.Header.Del("Accept")
+		testproxy.To(behind).ServeHTTP(w, r)
+	})
 	s := newSite(t, Config{Upstream: onlyJSON, Targets: dapple.URLs()})
 	s.logIn()
 	s.fill()

@@ -48,7 +48,7 @@ func TestShadowOfRucio(t *testing.T) {
 	for _, difference := range summary.Differences {
 		if difference.Known == "" {
 			t.Errorf("%+v", difference)
-		} else {
+		} else if testing.Verbose() {
 			t.Logf("%+v", difference)
 		}
 	}

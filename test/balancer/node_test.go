@@ -81,7 +81,7 @@ func launchNodes(t *testing.T, binary string, n int, flags ...string) []*node {
 		one := testnode.Node{Name: name, Dir: filepath.Join(dir, name), HTTP: testcluster.FreeAddress(t), Cluster: address, Join: join}
 		args := one.Args("--bootstrap-expect", strconv.Itoa(len(join)), "--root-user", "ddmlab", "--trusted-proxy", "127.0.0.1")
 		nodes = append(nodes, &node{address: one.HTTP, program: program{
-			t: t, log: one.Dir + ".log", env: environ.Dapple("DAPPLE_ROOT_PASSWORD=secret"), args: slices.Concat([]string{binary}, args, flags),
+			t: t, log: one.Dir + ".log", env: environ.Dapple(environ.SmallReserve, "DAPPLE_ROOT_PASSWORD=secret"), args: slices.Concat([]string{binary}, args, flags),
 		}})
 	}
 	for _, n := range nodes {

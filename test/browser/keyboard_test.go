@@ -89,7 +89,7 @@ func testTasksByKeyboard(t *testing.T, s *site) {
 		{"hand over leadership", 2, func(h *hands) {
 			h.follow("Make leader")
 			h.follow("Hand over")
-			h.see("leads now.")
+			h.see("is now the leader.")
 		}},
 		{"where is this dataset", 1, func(h *hands) {
 			h.search("data26:run2.RAW")

@@ -138,7 +138,7 @@ func (p *process) start() error {
 		program, args = p.fleet.Binary, append(args, p.fleet.Serve...)
 	}
 	cmd := exec.Command(program, args...)
-	cmd.Env = environ.Dapple("DAPPLE_ROOT_USER="+user, "DAPPLE_ROOT_PASSWORD="+password)
+	cmd.Env = environ.Dapple(environ.SmallReserve, "DAPPLE_ROOT_USER="+user, "DAPPLE_ROOT_PASSWORD="+password)
 	var err error
 	if p.cmd, err = testnode.Start(cmd, p.logFile()); err != nil {
 		return err

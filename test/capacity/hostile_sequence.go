@@ -36,8 +36,14 @@ var sequences = []sequence{
 	}},
 	{"long metadata for subscriptions", func(send func(string, string, any), prefix string) {
 		note := object{"note": strings.Repeat("calib", 12_000)}
-		send("POST", "/dids", named("eve", prefix, 100, object{"type": "DATASET", "meta": note}))
-		send("POST", "/dids/bulkdidsmeta", object{"dids": named("eve", prefix, 100, object{"meta": object{"events": 1}})})
+		for _, n := range []int{74, 100} { // the most that an account may store at once, and too much
+			send("POST", "/dids", named("eve", fmt.Sprint(prefix, n, "."), n, object{"type": "DATASET", "meta": note}))
+		}
+		send("POST", "/dids/bulkdidsmeta", object{"dids": named("eve", prefix+"74.", 74, object{"meta": object{"events": 1}})})
+	}},
+	{"long metadata that expires", func(send func(string, string, any), prefix string) {
+		meta := object{"remark": strings.Repeat("calib", 12_000)}
+		send("POST", "/dids", named("eve", prefix, 70, object{"type": "DATASET", "meta": meta, "lifetime": 5}))
 	}},
 	{"largest bulk writes", func(send func(string, string, any), prefix string) {
 		long := prefix + strings.Repeat("x", 200)

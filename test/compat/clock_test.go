@@ -1,11 +1,7 @@
 package compat
 
 import (
-	"archive/tar"
-	"compress/gzip"
 	"encoding/json"
-	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -51,25 +47,4 @@ func buildWithShiftedClock(t *testing.T) string {
 // clockAt returns the environment variable that sets the clock of that program to a time.
 func clockAt(now time.Time) string {
 	return shiftVariable + "=" + time.Until(now).String()
-}
-
-// lastWritten returns the latest modification time of the files in an archive.
-func lastWritten(t *testing.T, archive string) time.Time {
-	t.Helper()
-	f, err := os.Open(archive)
-	require.NoError(t, err)
-	defer f.Close()
-	z, err := gzip.NewReader(f)
-	require.NoError(t, err)
-	var last time.Time
-	for files := tar.NewReader(z); ; {
-		header, err := files.Next()
-		if errors.Is(err, io.EOF) {
-			return last
-		}
-		require.NoError(t, err)
-		if header.ModTime.After(last) {
-			last = header.ModTime
-		}
-	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
@@ -89,8 +90,10 @@ func TestOpensDataOfReleases(t *testing.T) {
 				t.Parallel()
 				files := filepath.Join("testdata", release, cluster.name)
 				dir := t.TempDir()
-				require.NoError(t, unpack(files+".tar.gz", dir))
-				clock := clockAt(lastWritten(t, files+".tar.gz").Add(time.Minute))
+				written, err := unpack(files+".tar.gz", dir)
+				require.NoError(t, err)
+				requirePortsAvoided(t, dir)
+				clock := clockAt(written.Add(time.Minute))
 				c, err := startWith(t.Context(), program, []string{clock}, dir, cluster.nodes, "--expiry-interval", "100ms")
 				require.NoError(t, err)
 				t.Cleanup(c.Kill)
@@ -113,6 +116,17 @@ func TestOpensDataOfReleases(t *testing.T) {
 					}
 				}
 			})
+		}
+	}
+}
+
+// requirePortsAvoided checks that no test can get a port that the recorded nodes in dir will dial.
+func requirePortsAvoided(t *testing.T, dir string) {
+	t.Helper()
+	address := regexp.MustCompile(`127\.0\.0\.1:\d{5}`)
+	for _, content := range contents(t, dir) {
+		for _, found := range address.FindAllString(content, -1) {
+			require.True(t, ports.IsRecorded(found), "add the port of %s to the list in package ports", found)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 )
 
 // pack writes the files below dir into an archive.
@@ -23,33 +24,41 @@ func pack(dir, archive string) error {
 	return errors.Join(t.AddFS(os.DirFS(dir)), t.Close(), z.Close(), f.Close())
 }
 
-// unpack writes the files of an archive below dir.
-func unpack(archive, dir string) error {
+// reserveBytes is the length to which unpack cuts a node's reserve file. That file holds only zeros, up to 1.5 GiB of them.
+const reserveBytes = 1 << 20
+
+// unpack writes the files of an archive below dir, and returns the latest of their modification times.
+func unpack(archive, dir string) (written time.Time, err error) {
 	f, err := os.Open(archive)
 	if err != nil {
-		return err
+		return written, err
 	}
 	defer f.Close()
 	z, err := gzip.NewReader(f)
 	if err != nil {
-		return err
+		return written, err
 	}
 	for t := tar.NewReader(z); ; {
 		header, err := t.Next()
 		if errors.Is(err, io.EOF) {
-			return nil
+			return written, nil
 		}
 		if err != nil {
-			return err
+			return written, err
 		}
-		name := filepath.Join(dir, filepath.Clean("/"+header.Name))
-		if header.FileInfo().IsDir() {
+		if header.ModTime.After(written) {
+			written = header.ModTime
+		}
+		switch name := filepath.Join(dir, filepath.Clean("/"+header.Name)); {
+		case header.FileInfo().IsDir():
 			err = os.MkdirAll(name, 0o700)
-		} else {
+		case filepath.Base(name) == "reserve":
+			err = write(name, io.LimitReader(t, reserveBytes))
+		default:
 			err = write(name, t)
 		}
 		if err != nil {
-			return err
+			return written, err
 		}
 	}
 }

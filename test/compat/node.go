@@ -51,7 +51,7 @@ func startWith(ctx context.Context, program string, variables []string, dir stri
 		name := "n" + strconv.Itoa(i+1)
 		node := testnode.Node{Name: name, Dir: filepath.Join(dir, name), HTTP: listen[i], Cluster: join[i], Join: join}
 		cmd := exec.Command(program, slices.Concat(node.Args("--root-user", rootUser), flags, keep)...)
-		cmd.Env = append(environ.Dapple("DAPPLE_ROOT_PASSWORD="+rootPassword), variables...)
+		cmd.Env = append(environ.Dapple(environ.SmallReserve, "DAPPLE_ROOT_PASSWORD="+rootPassword), variables...)
 		p, err := testnode.Start(cmd, node.Dir+".log")
 		if err != nil {
 			c.Kill()

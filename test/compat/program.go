@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 )
@@ -28,6 +29,9 @@ func Releases() (commits []string) {
 	return commits
 }
 
+// building keeps parallel tests from compiling the same packages at the same time.
+var building sync.Mutex
+
 // Release returns the folder with the source of a commit, and in it the program dapple-release. It
 // builds them if they are not in the user's cache.
 func Release(ctx context.Context, commit string) (source, program string, err error) {
@@ -37,6 +41,8 @@ func Release(ctx context.Context, commit string) (source, program string, err er
 	}
 	source = filepath.Join(cache, "dapple", "releases", commit)
 	program = filepath.Join(source, releaseProgram)
+	building.Lock()
+	defer building.Unlock()
 	if _, err = os.Stat(program); err == nil {
 		return source, program, nil
 	}

@@ -33,7 +33,8 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			require.NoError(t, unpack(filepath.Join("testdata", release, "one.tar.gz"), dir))
+			_, err := unpack(filepath.Join("testdata", release, "one.tar.gz"), dir)
+			require.NoError(t, err)
 			folder := filepath.Join(dir, "n1")
 			check := func() (string, error) {
 				return output(exec.Command(program, "cluster", "check-upgrade", folder, "-o", "{{.level}} {{.rse}} {{.setting}} {{.files}} {{.records}}"))

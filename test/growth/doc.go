@@ -1,6 +1,6 @@
 // Package growth tests that no request costs more than linearly in its size, or in the data that it touches.
 //
-// The sweep makes requests from the OpenAPI document and from the source of the console, and grows each text, list and
+// The sweep makes requests from the OpenAPI document and from the console's pages and forms, and grows each text, list and
 // parameter by a factor of ten: alone, in pairs, and together with the catalogue. Scenarios do the same for writes that
 // need data of their own. A cost that grows faster than linearly, or as a product, fails unless a stated limit bounds it.
 //

@@ -58,6 +58,9 @@ type builder struct {
 
 func (r *route) request(w *world, sizes map[[2]string]int) request {
 	b := &builder{world: w, route: r, sizes: sizes}
+	if r.fields != nil {
+		return b.submit()
+	}
 	target, query := r.path, url.Values{}
 	for _, p := range r.parameters {
 		value := b.text(p.at(), p.name, p.schema, 0)

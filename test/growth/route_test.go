@@ -16,14 +16,16 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/console/form"
 	"github.com/dapple-catalogue/dapple/httpapi"
 )
 
-// route is an operation of the API or a page of the console.
+// route is an operation of the API, or a page or form of the console.
 type route struct {
 	method, path string
 	parameters   []parameter
 	body         *openapi3.Schema
+	fields       []form.Field
 }
 
 type parameter struct {

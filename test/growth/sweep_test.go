@@ -29,7 +29,9 @@ type sweep struct {
 	refusals  map[*route]string
 }
 
-func TestSweep(t *testing.T) {
+func TestSweep(t *testing.T) { runSweep(t, slices.Concat(consolePages(t), apiRoutes(t))) }
+
+func runSweep(t *testing.T, routes []*route) {
 	data, mostItems := 20, 200
 	if *long {
 		data, mostItems = 100, 1000
@@ -37,7 +39,7 @@ func TestSweep(t *testing.T) {
 	s := &sweep{t: t, worlds: map[bool]*world{false: newWorld(t), true: newWorld(t)}, mostItems: mostItems, accepted: map[*route]bool{}, refusals: map[*route]string{}}
 	s.worlds[false].fill(data, mostItems)
 	s.worlds[true].fill(factor*data, mostItems)
-	routes := slices.DeleteFunc(slices.Concat(consolePages(t), apiRoutes(t)), func(r *route) bool {
+	routes = slices.DeleteFunc(routes, func(r *route) bool {
 		for prefix := range leftOut {
 			if strings.HasPrefix(r.String(), prefix) {
 				return true
@@ -67,7 +69,7 @@ func (s *sweep) grow(t *testing.T, r *route) {
 		}
 	}
 	check("data", "data", func(data, _ bool) cost { return s.cost(r, data, nil) })
-	all := r.dimensions(s.mostItems)
+	all := slices.Concat(r.dimensions(s.mostItems), r.formDimensions(s.mostItems))
 	for i, d := range all {
 		check(d.at+" data", d.String()+" and data", func(first, data bool) cost { return s.cost(r, data, map[dimension]bool{d: first}) })
 		for j, list := range all {

@@ -90,6 +90,9 @@ func (w *world) send(r request) (status int, text string) {
 	require.NoError(w.t, err)
 	token := w.tokens[r.account]
 	sent.Header = http.Header{"X-Rucio-Auth-Token": {token}, "Cookie": {"dapple-console=" + token}, "Content-Type": {"application/json"}}
+	if strings.HasPrefix(r.target, "/ui/") {
+		sent.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	}
 	response, err := w.web.Do(sent)
 	require.NoError(w.t, err, "%s %.100s", r.method, r.target)
 	defer response.Body.Close()

@@ -64,11 +64,12 @@ var imports = map[string][]string{
 		"catalogue/subscription", "catalogue/damage", "catalogue/exchange", "catalogue/job", "command",
 	},
 
-	"fsm/disk":    {},
-	"fsm/suspect": {"fsm/disk"},
-	"fsm/archive": {"fsm/disk", "command"},
+	"fsm/disk":               {},
+	"fsm/suspect":            {"fsm/disk"},
+	"fsm/internal/integrity": {},
+	"fsm/archive":            {"fsm/disk", "command"},
 	"fsm": {
-		"fsm/disk", "fsm/archive", "fsm/suspect", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/registry", "command",
+		"fsm/disk", "fsm/archive", "fsm/suspect", "fsm/internal/integrity", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/registry", "command",
 		"internal/gaps", "internal/halt", "internal/rewind", "internal/share",
 	},
 
@@ -216,7 +217,7 @@ var imports = map[string][]string{
 
 	"internal/storageflags": {"storage"},
 	"cmd/dapple/internal/copycmd": {
-		"cli", "client", "mover", "storage", "internal/adler", "internal/filetree", "internal/localcopies", "internal/locations", "internal/progress", "internal/storageflags",
+		"cmd/dapple/internal/keeping", "cli", "client", "mover", "storage", "internal/adler", "internal/filetree", "internal/localcopies", "internal/locations", "internal/progress", "internal/storageflags",
 	},
 
 	"internal/adler":       {},
@@ -227,8 +228,9 @@ var imports = map[string][]string{
 	"internal/spool":       {},
 
 	"cmd/dapple/internal/findings": {"internal/filetree", "internal/progress"},
+	"cmd/dapple/internal/keeping":  {"client", "internal/locations"},
 	"cmd/dapple/internal/addcmd": {
-		"cli", "client", "cmd/dapple/internal/findings", "internal/filetree", "internal/locations", "internal/progress", "internal/spool",
+		"cmd/dapple/internal/keeping", "cli", "client", "cmd/dapple/internal/findings", "internal/filetree", "internal/locations", "internal/progress", "internal/spool",
 	},
 	"cmd/dapple/internal/verifycmd": {
 		"cli", "client", "mover", "storage", "cmd/dapple/internal/findings", "internal/locations", "internal/progress", "internal/spool", "internal/storageflags",

@@ -98,7 +98,7 @@ func play(t *testing.T, program string, urls []string, lines []line) []string {
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // lets the trap run
 	cmd.WaitDelay = 10 * time.Second
 	cmd.Dir = t.TempDir()
-	cmd.Env = environ.Dapple("XDG_CONFIG_HOME="+t.TempDir(), "XDG_CACHE_HOME="+t.TempDir(), "TMPDIR="+t.TempDir(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
+	cmd.Env = environ.Dapple(environ.SmallReserve, "XDG_CONFIG_HOME="+t.TempDir(), "XDG_CACHE_HOME="+t.TempDir(), "TMPDIR="+t.TempDir(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
 	require.NoError(t, os.Symlink(filepath.Dir(program), filepath.Join(cmd.Dir, "bin")))
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, string(out))

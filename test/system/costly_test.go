@@ -30,6 +30,8 @@ func TestCostliestRequests(t *testing.T) {
 	c.start()
 	root := login(t, c.nodes[0])
 	root.prepare(t, "s", "SITE_SCRATCHDISK")
+	// The default share would refuse several of these requests for their bytes.
+	root.must(t, http.MethodPut, "/cluster/settings/share/work", map[string]any{"value": "1000000"}, 200)
 	joe := root.plainAccount(t, "joe")
 	root.must(t, http.MethodPost, "/accounts/joe/limits/local/SITE_SCRATCHDISK", map[string]any{"bytes": 1 << 50}, 201)
 

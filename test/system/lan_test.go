@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
 
 // lan is a cluster whose nodes run on separate hosts: network namespaces, joined by a bridge in
@@ -123,7 +125,7 @@ func (l *lan) heal() {
 // returns its own address.
 func delayedPort(t *testing.T, to string, delay time.Duration) string {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", testcluster.FreeAddress(t))
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = listener.Close() })
 	go func() {

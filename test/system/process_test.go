@@ -39,6 +39,7 @@ var buildBinary = sync.OnceValues(func() (string, error) { return testrun.Progra
 
 func TestMain(m *testing.M) {
 	testrun.AtOnce(6)
+	testrun.DefaultCollector()
 	var err error
 	if binaryFolder, err = os.MkdirTemp("", "dapple-system-"); err != nil {
 		panic(err)
@@ -48,7 +49,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// long reports whether the tests are to run at full size, as .ci/run wants. Otherwise the whole suite ends within five minutes.
+// long reports whether the tests are to run at full size, as .ci/run wants.
 func long() bool { return os.Getenv("DAPPLE_LONG") != "" }
 
 // onlyLong skips a test that takes much time, unless the tests run at full size.
@@ -134,7 +135,7 @@ func (p *process) start() {
 	if p.host != "" {
 		cmd = exec.Command("ip", append([]string{"netns", "exec", p.host, binary}, args...)...)
 	}
-	cmd.Env = environ.Dapple("DAPPLE_ROOT_PASSWORD=" + rootPassword)
+	cmd.Env = environ.Dapple(environ.SmallReserve, "DAPPLE_ROOT_PASSWORD="+rootPassword)
 	p.cmd, err = testnode.Start(cmd, p.dir+".log")
 	require.NoError(p.t, err)
 	p.exited = p.cmd.Exited

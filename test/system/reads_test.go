@@ -72,7 +72,7 @@ func (c *cluster) others(one *process) (others []*process) {
 // pause stops a process, as SIGSTOP does, until resume is called.
 func (p *process) pause() (resume func()) {
 	p.t.Helper()
-	require.NoError(p.t, p.cmd.Process.Signal(syscall.SIGSTOP))
+	require.NoError(p.t, p.cmd.Pause())
 	return func() { require.NoError(p.t, p.cmd.Process.Signal(syscall.SIGCONT)) }
 }
 

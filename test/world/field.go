@@ -14,6 +14,7 @@ type fieldPlan struct {
 	roundTrip time.Duration // the longest one between two sites
 	key       bool          // nodes prove a cluster key, which takes two more round trips per connection
 	names     bool          // nodes know each other by names in DNS
+	busyLink  bool          // clients write during the trial of the slow link
 	trials    []int         // indexes of trials
 }
 
@@ -25,7 +26,7 @@ func fieldPlanOf(number uint64, r *rand.Rand) *fieldPlan {
 	roundTrips := []time.Duration{0, 0, upTo(r, 200*time.Millisecond), 200*time.Millisecond + upTo(r, 200*time.Millisecond), 400 * time.Millisecond}
 	p := &fieldPlan{
 		voters: []int{3, 3, 3, 5}[r.IntN(4)], roundTrip: roundTrips[r.IntN(len(roundTrips))],
-		key: r.IntN(2) == 0, names: r.IntN(3) == 0,
+		key: r.IntN(2) == 0, names: r.IntN(3) == 0, busyLink: number%2 == 1,
 	}
 	for i := range uint64(trialsPerRun) {
 		p.trials = append(p.trials, int((number*trialsPerRun+i)%uint64(len(trials))))

@@ -80,7 +80,7 @@ const bulkName = "bulk"
 func (w *world) slowLink() {
 	const entries, entryBytes, rate = 24, 40 << 10, 64 << 10
 	leader := w.leader()
-	m, busy := w.anyOf(w.without(leader)), w.rand.IntN(2) == 0
+	m, busy := w.anyOf(w.without(leader)), w.plan.field.busyLink
 	w.resting.Store(true)
 	defer w.resting.Store(false)
 	m.stop()

@@ -85,7 +85,7 @@ func live(t *testing.T, program string, seed uint64) (string, error) {
 		args = append(args, "-log")
 	}
 	command := exec.CommandContext(t.Context(), program, args...)
-	command.Env = append(os.Environ(), "GOMAXPROCS=1")
+	command.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=100") // a run checks its memory
 	out, err := command.CombinedOutput()
 	return string(out), err
 }

@@ -1,0 +1,35 @@
+package house
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/tools/go/packages"
+)
+
+// The type checker finds calls that a system lacks in seconds. A build for that system would take minutes.
+func TestTypesOnEverySystemWithoutC(t *testing.T) {
+	if os.Getenv("DAPPLE_LONG") == "" || testing.Short() {
+		t.Skip("it reads the source of all modules, and needs DAPPLE_LONG")
+	}
+	for system, pattern := range map[string]string{"linux": "./...", "darwin": "./cmd/dapple", "windows": "./cmd/dapple"} {
+		t.Run(system, func(t *testing.T) {
+			loaded, err := packages.Load(&packages.Config{
+				Context: t.Context(),
+				Dir:     "../..",
+				Mode:    packages.LoadTypes | packages.NeedDeps | packages.NeedSyntax,
+				Env:     append(os.Environ(), "GOOS="+system, "GOARCH=amd64", "CGO_ENABLED=0"),
+				ParseFile: func(files *token.FileSet, name string, source []byte) (*ast.File, error) {
+					return parser.ParseFile(files, name, source, parser.SkipObjectResolution)
+				},
+			}, pattern)
+			require.NoError(t, err)
+			require.NotEmpty(t, loaded)
+			require.Zero(t, packages.PrintErrors(loaded))
+		})
+	}
+}

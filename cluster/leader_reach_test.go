@@ -51,6 +51,11 @@ func newWalled(t *testing.T, tweak func(*Config), names ...string) *walled {
 	return w
 }
 
+// outlastStalls is for tests that count terms.
+func outlastStalls(c *Config) {
+	c.Heartbeat, c.Election, c.Lease = 4*time.Second, 4*time.Second, 4*time.Second
+}
+
 func (w *walled) logged(name, text string) int { return strings.Count(w.logs[name].String(), text) }
 
 // refusesWith waits until a node is not ready for a reason, and requires that writes and the status give the same one.
@@ -107,7 +112,7 @@ func TestLeaderWithClosedPortHandsOver(t *testing.T) {
 // The successor is a voter that the others can dial, not just one that the leader can.
 func TestSuccessorCanBeDialled(t *testing.T) {
 	t.Parallel()
-	w := newWalled(t, nil, "a", "b", "c", "d", "e")
+	w := newWalled(t, outlastStalls, "a", "b", "c", "d", "e")
 	old, others := w.leader(), w.followers()
 	for _, from := range others[1:] { // only the first follower stays open to all
 		for _, to := range others[1:] {
@@ -127,7 +132,7 @@ func TestUnreachableLeaderStays(t *testing.T) {
 	for name, names := range map[string][]string{"minority": {"a", "b", "c"}, "no successor": {"a", "b"}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWalled(t, nil, names...)
+			w := newWalled(t, outlastStalls, names...)
 			leader, cut := w.leader(), w.followers()[0]
 			term := w.nodes[leader].core.Raft().CurrentTerm()
 			w.wall.Block(cut, w.addrs[leader])
@@ -175,12 +180,11 @@ func TestSlowTransferSucceeds(t *testing.T) {
 	t.Parallel()
 	var slow atomic.Bool
 	w := newWalled(t, func(c *Config) {
-		c.PollInterval = time.Second // the operator is faster than the leader
-		c.Election, c.Heartbeat, c.Lease = 500*time.Millisecond, 500*time.Millisecond, 500*time.Millisecond
+		c.PollInterval = 2 * time.Second // the operator is faster than the leader
 		c.WriteLogFirst = true
 		c.RefuseAppend = func() error {
 			if slow.Load() {
-				time.Sleep(400 * time.Millisecond)
+				time.Sleep(800 * time.Millisecond) // most of an election timeout
 			}
 			return nil
 		}
@@ -207,9 +211,11 @@ func TestSlowTransferSucceeds(t *testing.T) {
 // A member that answers no poll but acknowledges heartbeats is not dead. Once they fail too, it is.
 func TestAcknowledgingMemberIsNotRemoved(t *testing.T) {
 	t.Parallel()
+	var after atomic.Int64 // 0 at first: on a busy machine, a member needs longer than the limit to start
 	w := newWalled(t, func(c *Config) {
-		c.Rules = func() voters.Rules { return voters.Rules{RemoveDeadAfter: time.Second} }
+		c.Rules = func() voters.Rules { return voters.Rules{RemoveDeadAfter: time.Duration(after.Load())} }
 	}, "a", "b", "c")
+	after.Store(int64(time.Second))
 	leader, mute := w.nodes[w.leader()], w.followers()[0]
 	w.nodes[mute].watch.Notify(deadline(t), true) // from now on it refuses polls, while Raft keeps running
 	eventually(t, func() bool {

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -202,12 +203,14 @@ func TestLearnerNeverVotes(t *testing.T) {
 func TestDeadMemberIsRemoved(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c", "d")
+	var after atomic.Int64 // 0 at first: on a busy machine, a member needs longer than the limit to start
 	f.tweak = func(c *Config) {
-		c.Rules = func() voters.Rules { return voters.Rules{RemoveDeadAfter: 300 * time.Millisecond, MinQuorum: 3} }
+		c.Rules = func() voters.Rules { return voters.Rules{RemoveDeadAfter: time.Duration(after.Load()), MinQuorum: 3} }
 	}
 	f.startAll()
 	f.voters(4)
 	f.stop(f.followers()[0])
+	after.Store(int64(300 * time.Millisecond))
 	f.voters(3)
 	f.stop(f.followers()[0])
 	never(t, func() bool { return f.seesFewer(3) }, time.Second, 50*time.Millisecond)

@@ -14,12 +14,13 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// raftTimeout is short, and long enough for a slow machine.
-const raftTimeout = 200 * time.Millisecond
+// A single voter cannot lose its leadership, so its timeouts are short. Those of a pair outlast the stalls of a busy machine.
+const singleTimeout, pairTimeout = 50 * time.Millisecond, 3 * time.Second
 
 // peer is a raft node over a machine; logs and disk outlive its crashes.
 type peer struct {
 	name    string
+	timeout time.Duration
 	fs      *vfs.MemFS
 	logs    *raft.InmemStore
 	address raft.ServerAddress
@@ -29,13 +30,19 @@ type peer struct {
 }
 
 func newPeer(name string) *peer {
-	return &peer{name: name, fs: vfs.NewCrashableMem(), logs: raft.NewInmemStore(), address: raft.ServerAddress(name)}
+	return &peer{name: name, timeout: singleTimeout, fs: vfs.NewCrashableMem(), logs: raft.NewInmemStore(), address: raft.ServerAddress(name)}
+}
+
+func newPair() (a, b *peer) {
+	a, b = newPeer("a"), newPeer("b")
+	a.timeout, b.timeout = pairTimeout, pairTimeout
+	return a, b
 }
 
 func (p *peer) config() *raft.Config {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(p.name)
-	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = raftTimeout, raftTimeout, raftTimeout
+	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = p.timeout, p.timeout, p.timeout
 	c.CommitTimeout = 5 * time.Millisecond
 	c.SnapshotInterval, c.SnapshotThreshold, c.TrailingLogs = time.Hour, 1<<40, 2
 	c.NoSnapshotRestoreOnStart = true
@@ -169,7 +176,7 @@ func TestSnapshotBehindABarrierCutsNothingThatIsNeeded(t *testing.T) {
 // TestFollowerGetsTheSnapshot lets a new node come when the log it needs is gone, crash, and come
 // again.
 func TestFollowerGetsTheSnapshot(t *testing.T) {
-	a, b := newPeer("a"), newPeer("b")
+	a, b := newPair()
 	a.start(t, "a")
 	a.lead(t)
 	id := sessionID(1)
@@ -214,7 +221,7 @@ func TestFollowerGetsTheSnapshot(t *testing.T) {
 func TestRecoverCluster(t *testing.T) {
 	for _, flushed := range []bool{true, false} {
 		t.Run(fmt.Sprint("flushed ", flushed), func(t *testing.T) {
-			a, b := newPeer("a"), newPeer("b")
+			a, b := newPair()
 			a.start(t, "a")
 			a.lead(t)
 			b.start(t)
@@ -229,6 +236,7 @@ func TestRecoverCluster(t *testing.T) {
 			require.NoError(t, a.raft.Barrier(waitLong).Error())
 			b.stop(t)
 			a.crash(t)
+			a.timeout = singleTimeout
 
 			_, trans := raft.NewInmemTransport(a.address)
 			m := mustOpen(t, testConfig(a.fs))

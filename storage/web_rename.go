@@ -103,8 +103,16 @@ func (r *webReplica) move(ctx context.Context, to *webReplica, overwrite string)
 // redirector, it repeats the call while another server has the name.
 func (r *webReplica) forEachTwin(ctx context.Context, free func() (server string, err error)) error {
 	var done []string
-	for range maxTwins {
+	for attempt := range maxTwins {
 		server, err := free()
+		// A server has the file, but free and holder may be in step with the redirector's turns. Once a server is
+		// done, each call needs the check below.
+		if attempt > 0 && len(done) == 0 && isMissingBehind(err) {
+			err = askAgainBehind(ctx, func() (err error) {
+				server, err = free()
+				return err
+			})
+		}
 		switch {
 		case isMissingBehind(err): // the redirector's knowledge is stale
 		case err != nil || server == r.url.Host:
@@ -133,6 +141,16 @@ func (r *webReplica) holder(ctx context.Context) (server string, err error) {
 		return "", nil
 	}
 	return server, err
+}
+
+// sendToHolder sends a GET or HEAD for the file, and retries it until a server that has the file responds. A retry of
+// several requests together would fall in step with a redirector's turns, and send each one to the same server again.
+func (r *webReplica) sendToHolder(ctx context.Context, method string, header http.Header) (response *http.Response, err error) {
+	err = askAgainBehind(ctx, func() (err error) {
+		response, err = r.send(ctx, method, r.url, header.Clone())
+		return err
+	})
+	return response, err
 }
 
 // askAgainBehind repeats a request while a redirector sends it to servers that lack the file. It

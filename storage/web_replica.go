@@ -28,7 +28,7 @@ func (r *webReplica) Open(ctx context.Context, exact bool) (io.ReadCloser, error
 			return nil, err
 		}
 	}
-	response, err := r.send(ctx, http.MethodGet, r.url, nil)
+	response, err := r.sendToHolder(ctx, http.MethodGet, nil)
 	if isMissing(err) {
 		return nil, missingError{err}
 	}
@@ -112,11 +112,7 @@ func (c *countedReader) Read(b []byte) (int, error) {
 // describe returns what is wrong with a file by what the server says of it, "" if nothing is. Servers of grids
 // also know the checksum (RFC 3230): the file is proven if that is right.
 func (r *webReplica) describe(ctx context.Context, c *Content) (wrong string, proven bool, err error) {
-	var response *http.Response
-	err = askAgainBehind(ctx, func() (err error) {
-		response, err = r.head(ctx)
-		return err
-	})
+	response, err := r.head(ctx)
 	if err != nil {
 		return "", false, err
 	}

@@ -21,11 +21,7 @@ func (r *webReplica) Stat(ctx context.Context) (Info, error) {
 	if len(found) > 0 && found[0].isFolder() {
 		return Info{}, r.folderError()
 	}
-	var response *http.Response
-	err := askAgainBehind(ctx, func() (err error) {
-		response, err = r.head(ctx)
-		return err
-	})
+	response, err := r.head(ctx)
 	if isMissing(err) || isMissingBehind(err) {
 		return Info{}, missingError{err}
 	}
@@ -74,13 +70,14 @@ func (r *webReplica) folderError() error {
 
 // head returns the headers of this very file, with its checksum if the server has one (RFC 3230).
 func (r *webReplica) head(ctx context.Context) (*http.Response, error) {
-	response, err := r.send(ctx, http.MethodHead, r.url, http.Header{"Want-Digest": {"adler32"}})
+	response, err := r.sendToHolder(ctx, http.MethodHead, http.Header{"Want-Digest": {"adler32"}})
 	// XRootD refuses this if it has no checksums. Others answer 202 while they compute it.
+	// A 404 is repeated too: a redirector may prefer a server without the file for more than one round of retries.
 	if answered(err) || err == nil && response.StatusCode != http.StatusOK {
-		response, err = r.send(ctx, http.MethodHead, r.url, nil)
+		response, err = r.sendToHolder(ctx, http.MethodHead, nil)
 	}
 	if answered(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
-		response, err = r.send(ctx, http.MethodGet, r.url, nil)
+		response, err = r.sendToHolder(ctx, http.MethodGet, nil)
 	}
 	if err != nil {
 		return nil, err

@@ -83,7 +83,7 @@ func (s *suite) copy(t *testing.T) {
 	all := numbered("/plain", 6, 2<<20)
 	maps.Copy(all, files{
 		"/empty": "", "/odd/a": "the neighbour", "/odd/a#1": "with a hash", "/odd/b#": "ends in a hash", "/odd#folder/c": "in an odd folder",
-		"/odd//double": "after two slashes", "/deep/er/and/deeper/" + strings.Repeat("long", 60): "with a long name",
+		"/lost/empty": "", "/odd//double": "after two slashes", "/deep/er/and/deeper/" + strings.Repeat("long", 60): "with a long name",
 	})
 	s.store(t, all)
 }
@@ -125,8 +125,10 @@ func (s *suite) repair(t *testing.T) {
 	for name := range damaged {
 		s.server.Rot(t, s.pathOf(name))
 	}
-	damaged["/odd/b#"], damaged["/empty"] = "", ""
-	for _, lost := range []string{"/odd/b#", "/empty"} {
+	// No later step deletes these: with other requests in flight, a redirector may name only their old server.
+	// TestStaleLocations deletes such a file.
+	damaged["/odd/b#"], damaged["/lost/empty"] = "", ""
+	for _, lost := range []string{"/odd/b#", "/lost/empty"} {
 		require.NoError(t, os.Remove(s.server.Paths(t)[s.pathOf(lost)][0]))
 	}
 	not, err := s.DeclareBadAt(t.Context(), "THERE", damaged.dids(), "rotten")

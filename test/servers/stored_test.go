@@ -7,8 +7,10 @@ import (
 	"crypto/md5"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -45,6 +47,10 @@ func (s *suite) put(t *testing.T, name, content string) (copies []string) {
 	for disk := range s.server.Disks {
 		s.server.Put(t, disk, name, content)
 		copies = append(copies, describe(content))
+	}
+	now := time.Now() // a rename by copy takes twins with different times for a file that has changed
+	for _, file := range s.server.Paths(t)[name] {
+		require.NoError(t, os.Chtimes(file, now, now))
 	}
 	return copies
 }
@@ -147,4 +153,42 @@ func (s *suite) largeObject(t *testing.T) {
 	require.Equal(t, []string{describe(text)}, onDisks(t, s.server)["large/two"])
 	require.NoError(t, two.Delete(ctx))
 	requireOnly(t, s.server, s.stored)
+}
+
+// A redirector keeps naming a data server that has lost a file, in turn with the one that has it. It prefers the server
+// that it has named less often, so each case gets its own redirector.
+func TestStaleLocations(t *testing.T) {
+	withServers(t)
+	for name, use := range map[string]func(*testing.T, *suite, storage.Stored){
+		"read": func(t *testing.T, _ *suite, file storage.Stored) {
+			for range 2 {
+				body, err := file.Open(t.Context(), true)
+				require.NoError(t, err)
+				require.NoError(t, body.Close())
+			}
+		},
+		"delete": func(t *testing.T, s *suite, file storage.Stored) {
+			info, err := file.Stat(t.Context())
+			require.NoError(t, err)
+			require.NoError(t, file.Delete(storage.OnlyLike(t.Context(), info)))
+			require.Empty(t, onDisks(t, s.server))
+		},
+		"rename": func(t *testing.T, s *suite, file storage.Stored) {
+			require.NoError(t, file.Rename(t.Context(), s.file(t, "stale/new")))
+			require.Equal(t, map[string][]string{"stale/new": {describe("content")}}, onDisks(t, s.server))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := &suite{server: site.Redirector(t)}
+			s.put(t, "stale/file", "content")
+			file := s.file(t, "stale/file")
+			for range 3 { // the redirector responds as soon as it knows of one twin
+				_, err := file.Stat(t.Context())
+				require.NoError(t, err)
+			}
+			require.NoError(t, os.Remove(s.server.Paths(t)["stale/file"][0]))
+			use(t, s, file)
+		})
+	}
 }

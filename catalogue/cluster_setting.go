@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/share"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
 // A cluster setting is a named text that all nodes share. Apply reads settings, so they must be

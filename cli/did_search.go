@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/where"
+	"github.com/dapple-catalogue/dapple/internal/text/where"
 )
 
 type didListCmd struct {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/where"
+	"github.com/dapple-catalogue/dapple/internal/text/where"
 )
 
 // explainTime bounds the searches that explain an empty result, because each may read a whole scope.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/textfile"
+	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
 // loginCmd saves a token for the commands that follow.

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/where"
+	"github.com/dapple-catalogue/dapple/internal/text/where"
 )
 
 type didMetaCmd struct {

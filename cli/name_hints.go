@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/typo"
+	"github.com/dapple-catalogue/dapple/internal/text/typo"
 )
 
 // hintTimeout bounds how long an error waits for the names that its item may mean.

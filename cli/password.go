@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/dapple-catalogue/dapple/internal/password"
-	"github.com/dapple-catalogue/dapple/internal/textfile"
+	"github.com/dapple-catalogue/dapple/internal/files/textfile"
+	"github.com/dapple-catalogue/dapple/internal/security/password"
 )
 
 // passwordVariable is the variable of --password.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/password"
+	"github.com/dapple-catalogue/dapple/internal/security/password"
 )
 
 // NewPassword holds the flag that supplies a new password.

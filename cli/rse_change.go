@@ -16,9 +16,9 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/locations"
-	"github.com/dapple-catalogue/dapple/internal/rseattr"
-	"github.com/dapple-catalogue/dapple/internal/textfile"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
 type rseAddCmd struct {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli/internal/custody"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/rseattr"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
 	"github.com/dustin/go-humanize"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/localcopies"
-	"github.com/dapple-catalogue/dapple/internal/storageflags"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/storageflags"
 )
 
 type ruleAddCmd struct {

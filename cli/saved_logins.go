@@ -15,7 +15,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"github.com/dapple-catalogue/dapple/internal/durable"
+	"github.com/dapple-catalogue/dapple/internal/files/durable"
 )
 
 // defaultContext is the name of the first login if the user gives none.

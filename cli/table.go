@@ -10,7 +10,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/dapple-catalogue/dapple/cli/internal/columns"
-	"github.com/dapple-catalogue/dapple/internal/severity"
+	"github.com/dapple-catalogue/dapple/internal/text/severity"
 )
 
 // tableBlock is the number of table rows that are aligned together. A longer list needs no more memory, and

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/dapple-catalogue/dapple/internal/textfile"
+	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
 // TLSConfig returns the configuration of connections that trusts only the authorities in the file or folder ca, and

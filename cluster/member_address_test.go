@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/watch"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/authority"
+	"github.com/dapple-catalogue/dapple/internal/security/authority"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testdns"
 	"github.com/dapple-catalogue/dapple/transport"
 )

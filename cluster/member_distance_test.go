@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/members"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
-	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // wideNetwork is a network in memory with one round-trip time, which a connect takes too.

@@ -22,7 +22,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/cluster/watch"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // disks are the file systems of a fleet, each of 100 MiB with a watermark of 10 MiB.

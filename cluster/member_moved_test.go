@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/join"
 	"github.com/dapple-catalogue/dapple/cluster/members"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/authority"
+	"github.com/dapple-catalogue/dapple/internal/security/authority"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 

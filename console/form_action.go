@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/console/form"
-	"github.com/dapple-catalogue/dapple/internal/typo"
+	"github.com/dapple-catalogue/dapple/internal/text/typo"
 )
 
 // actionPage is the confirmation of an action.

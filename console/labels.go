@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/console/internal/nametext"
-	"github.com/dapple-catalogue/dapple/internal/severity"
+	"github.com/dapple-catalogue/dapple/internal/text/severity"
 )
 
 // Tones are the colours of states, bars and figures. Normal has none.

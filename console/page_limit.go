@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/slots"
+	"github.com/dapple-catalogue/dapple/internal/limits/slots"
 )
 
 const (

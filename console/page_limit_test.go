@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/slots"
+	"github.com/dapple-catalogue/dapple/internal/limits/slots"
 )
 
 func TestPagesOfOneAccountLeaveSlotsToOthers(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/rseattr"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
 )
 
 // rseLine is an RSE with what is there.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/internal/where"
+	"github.com/dapple-catalogue/dapple/internal/text/where"
 )
 
 func searchPath(text string) string { return Root + "search?" + url.Values{"q": {text}}.Encode() }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/where"
+	"github.com/dapple-catalogue/dapple/internal/text/where"
 )
 
 // searchPage has what the text in the search box can mean.

@@ -11,7 +11,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/dapple-catalogue/dapple/internal/durable"
+	"github.com/dapple-catalogue/dapple/internal/files/durable"
 )
 
 // The endings of names whose files are not plain text.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/rewind"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rewind"
 )
 
 // ClusterID returns the cluster's id, or false before Genesis has been applied.

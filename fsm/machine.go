@@ -15,8 +15,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/fsm/disk"
 	"github.com/dapple-catalogue/dapple/fsm/suspect"
-	"github.com/dapple-catalogue/dapple/internal/halt"
-	"github.com/dapple-catalogue/dapple/internal/share"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // Errors of the machine. ErrFailed wraps every error that made it stop.

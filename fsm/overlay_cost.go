@@ -3,7 +3,7 @@ package fsm
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/share"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
 // These limits apply to every command since kv.Level9, in addition to those of its handler. They

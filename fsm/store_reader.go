@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/gaps"
+	"github.com/dapple-catalogue/dapple/fsm/internal/gaps"
 
 	"github.com/cockroachdb/pebble/v2"
 )

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // localTerms is the name of the local key of the timeline; it is stored.

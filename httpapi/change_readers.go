@@ -14,8 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/settings"
-	"github.com/dapple-catalogue/dapple/internal/slots"
+	"github.com/dapple-catalogue/dapple/internal/limits/slots"
+	"github.com/dapple-catalogue/dapple/internal/process/settings"
 )
 
 // feedRetry is the retry delay for a reader that has found no free slot. Readers hold their slots for a long time.

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/internal/password"
+	"github.com/dapple-catalogue/dapple/internal/security/password"
 )
 
 // newExchangeServer has the feature level that an import needs.

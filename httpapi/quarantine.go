@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/storedpath"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedpath"
 )
 
 // quarantineRoutes are the rows of files at an RSE that are no replicas. Storage checks quarantine them;

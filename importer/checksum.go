@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/internal/listing"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"io"
 
 	"github.com/dapple-catalogue/dapple/dump"
-	"github.com/dapple-catalogue/dapple/internal/listing"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 )
 
 // itemPosition locates an item in a list: a line, from 1, or an object of a JSON array.

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/dump"
-	"github.com/dapple-catalogue/dapple/internal/listing"
-	"github.com/dapple-catalogue/dapple/internal/units"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
+	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
 // itemsOf reads a list in any form. A refused entry is nil.

@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/listing"
-	"github.com/dapple-catalogue/dapple/internal/units"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
+	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
 // line is one file of the input: what docs/reference/formats.md describes, or a line of a listing of replicas.

@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/dump"
-	"github.com/dapple-catalogue/dapple/internal/listing"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 )
 
 // errNoPlace ends the import of a storage listing.

@@ -12,7 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/dapple-catalogue/dapple/internal/units"
+	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
 // Ignored are columns of a table that an import does not know.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/adler"
+	"github.com/dapple-catalogue/dapple/internal/files/adler"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 

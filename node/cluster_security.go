@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/dapple-catalogue/dapple/cluster"
-	"github.com/dapple-catalogue/dapple/internal/settings"
+	"github.com/dapple-catalogue/dapple/internal/process/settings"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 

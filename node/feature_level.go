@@ -8,7 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/upgrade"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/upgrade"
 )
 
 // featureInterval is the interval at which the leader compares the feature level of the cluster with

@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"os"
 
-	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // othersBits are the permissions of all users but the owner.

@@ -23,8 +23,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/server"
 	"github.com/dapple-catalogue/dapple/httpapi/signing"
 	"github.com/dapple-catalogue/dapple/httpapi/traces"
-	"github.com/dapple-catalogue/dapple/internal/openfiles"
-	"github.com/dapple-catalogue/dapple/internal/tracing"
+	"github.com/dapple-catalogue/dapple/internal/limits/openfiles"
+	"github.com/dapple-catalogue/dapple/node/internal/tracing"
 )
 
 // ErrMachineFailed is in the chain of Err where the state machine has stopped: the data must not be

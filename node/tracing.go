@@ -6,7 +6,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/dapple-catalogue/dapple/internal/tracing"
+	"github.com/dapple-catalogue/dapple/node/internal/tracing"
 )
 
 // startTracing makes what records and sends spans, if there is a collector.

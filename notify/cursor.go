@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/dapple-catalogue/dapple/internal/durable"
+	"github.com/dapple-catalogue/dapple/internal/files/durable"
 )
 
 // cursor is a target's position in the change feed.

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/internal/jsondiff"
+	"github.com/dapple-catalogue/dapple/internal/text/jsondiff"
 )
 
 // finding is one way in which two answers differ.

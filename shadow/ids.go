@@ -5,7 +5,7 @@ import (
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
-	"github.com/dapple-catalogue/dapple/internal/jsondiff"
+	"github.com/dapple-catalogue/dapple/internal/text/jsondiff"
 )
 
 // maxIDs bounds the ids that are remembered.

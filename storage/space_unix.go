@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/dapple-catalogue/dapple/internal/diskspace"
+	"github.com/dapple-catalogue/dapple/internal/files/diskspace"
 )
 
 // diskSpace asks the file system that a folder is in.

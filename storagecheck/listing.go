@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/dump"
-	"github.com/dapple-catalogue/dapple/internal/listing"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 

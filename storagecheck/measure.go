@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/listing"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 )
 
 // measure holds the size and checksums of a file according to a listing or the catalogue. An unknown part is "".

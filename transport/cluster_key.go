@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/textfile"
+	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
 // minKey is the shortest cluster key: a peer can try keys offline against one recorded proof.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/internal/trash"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // trashEntry checks that an entry is at an RSE that exists, is indexed and counted, and has a snapshot if it was a replica.

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/storedpath"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedpath"
 )
 
 // Copy is a leased request with all that a mover needs to make the copy.

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/trash"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 const (

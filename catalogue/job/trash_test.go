@@ -15,8 +15,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/rewind"
-	"github.com/dapple-catalogue/dapple/internal/trash"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rewind"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // newTrashStore is newStore with a protocol at HERE.

@@ -5,7 +5,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/share"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
 // settler makes locks agree with rules within one command. settle starts with one DID, and finish

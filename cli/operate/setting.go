@@ -11,7 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/units"
+	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
 type clusterSettingCmd struct {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/textfile"
+	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
 // tokenCmd are the commands about tokens and the keys that sign them.

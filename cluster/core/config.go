@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/settings"
+	"github.com/dapple-catalogue/dapple/internal/process/settings"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dapple-catalogue/dapple/cluster/replication"
-	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // DurableIndex returns the index up to which the state holds everything without the log, 0 for none.

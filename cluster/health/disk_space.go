@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/dapple-catalogue/dapple/internal/diskspace"
+	"github.com/dapple-catalogue/dapple/internal/files/diskspace"
 )
 
 // minFreeShare and minFreeMost are the watermark by default: a share of the file system, up to a number

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
-	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // EntryMark identifies an entry by its content too. A term has one leader, and so one entry at an

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
-	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 

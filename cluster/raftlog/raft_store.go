@@ -13,8 +13,8 @@ import (
 	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
 
-	"github.com/dapple-catalogue/dapple/internal/boltcheck"
-	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/cluster/internal/boltcheck"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // lockTimeout is the maximum time that a starting node waits for another process to release the store.

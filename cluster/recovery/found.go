@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/internal/clock"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
-	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // StateMachine is the state machine as this package uses it. No Raft runs on it.

@@ -20,7 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/dump"
-	"github.com/dapple-catalogue/dapple/internal/units"
+	"github.com/dapple-catalogue/dapple/internal/text/units"
 	"github.com/dapple-catalogue/dapple/storage"
 	"github.com/dapple-catalogue/dapple/storagecheck"
 )

@@ -21,7 +21,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/cli"
-	"github.com/dapple-catalogue/dapple/internal/openfiles"
+	"github.com/dapple-catalogue/dapple/internal/limits/openfiles"
 	"github.com/dapple-catalogue/dapple/internal/version"
 	"github.com/dapple-catalogue/dapple/node"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/cli"
-	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/transport"
 )

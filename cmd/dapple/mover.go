@@ -13,8 +13,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/openfiles"
-	"github.com/dapple-catalogue/dapple/internal/storageflags"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/storageflags"
+	"github.com/dapple-catalogue/dapple/internal/limits/openfiles"
 	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/storage"
 	"github.com/dapple-catalogue/dapple/storagecheck"

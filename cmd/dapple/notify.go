@@ -13,7 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
 	"github.com/dapple-catalogue/dapple/notify"
 )
 

@@ -17,9 +17,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/dapple-catalogue/dapple/cli"
-	"github.com/dapple-catalogue/dapple/internal/connlimit"
-	"github.com/dapple-catalogue/dapple/internal/logfile"
-	"github.com/dapple-catalogue/dapple/internal/logqueue"
+	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/logging/logfile"
+	"github.com/dapple-catalogue/dapple/internal/logging/logqueue"
 )
 
 const (

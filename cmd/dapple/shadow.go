@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
-	"github.com/dapple-catalogue/dapple/internal/connlimit"
-	"github.com/dapple-catalogue/dapple/internal/logfile"
-	"github.com/dapple-catalogue/dapple/internal/logqueue"
-	"github.com/dapple-catalogue/dapple/internal/openfiles"
+	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/limits/openfiles"
+	"github.com/dapple-catalogue/dapple/internal/logging/logfile"
+	"github.com/dapple-catalogue/dapple/internal/logging/logqueue"
 	"github.com/dapple-catalogue/dapple/shadow"
 )
 

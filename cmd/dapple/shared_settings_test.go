@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/admission"
-	"github.com/dapple-catalogue/dapple/internal/settings"
+	"github.com/dapple-catalogue/dapple/internal/process/settings"
 )
 
 // All settings that nodes compare are flags with defaults, so a node with defaults sends none, and

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
-	"github.com/dapple-catalogue/dapple/internal/authority"
+	"github.com/dapple-catalogue/dapple/internal/security/authority"
 )
 
 // tlsCmd makes certificates for clusters whose operators have no authority.

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/units"
+	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
 // membershipField names the members as the user has seen them, so that two operators cannot cross.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/password"
+	"github.com/dapple-catalogue/dapple/internal/security/password"
 )
 
 // passwordAttempt is one attempt to prove a user name, which the limit on failed logins has admitted. It is the only way to compare a

@@ -4,7 +4,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/password"
+	"github.com/dapple-catalogue/dapple/internal/security/password"
 )
 
 // checkNewPassword refuses passwords that are too short, the user name, or unfit for a header.

@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/settings"
+	"github.com/dapple-catalogue/dapple/internal/process/settings"
 )
 
 // Service finds out who makes a request, and gives tokens to those who prove who they are. It is

@@ -11,7 +11,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/settings"
+	"github.com/dapple-catalogue/dapple/internal/process/settings"
 )
 
 // Config configures a Node and its server. Node, ClusterID, Proposer, Reader and Freshness are required.

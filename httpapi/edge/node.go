@@ -14,8 +14,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/share"
-	"github.com/dapple-catalogue/dapple/internal/slots"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
+	"github.com/dapple-catalogue/dapple/internal/limits/slots"
 )
 
 // Node is this node as its requests see it: its copy of the catalogue, its way to the log, and the

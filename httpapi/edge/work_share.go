@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/share"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/storedpath"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedpath"
 )
 
 func deletionRoutes() []edge.Route {

@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/trash"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 func trashJobRoutes() []edge.Route {

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/upgrade"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/upgrade"
 )
 
 func upgradeRoutes() []edge.Route {

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
 )
 
 // limitConnShare is the limit on the connections of one source, as metrics name it.

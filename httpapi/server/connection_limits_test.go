@@ -15,7 +15,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
-	"github.com/dapple-catalogue/dapple/internal/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
 )
 
 const ping = "GET /ping HTTP/1.1\r\nHost: x\r\n\r\n"

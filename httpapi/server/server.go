@@ -17,8 +17,8 @@ import (
 	"github.com/rs/cors"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/connlimit"
-	"github.com/dapple-catalogue/dapple/internal/plainhttp"
+	"github.com/dapple-catalogue/dapple/httpapi/internal/plainhttp"
+	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
 )
 
 // Server serves the HTTP interface of one node. New makes it, Mount gives it its routes, Serve

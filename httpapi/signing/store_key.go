@@ -17,7 +17,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/textfile"
+	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
 // services are the kinds of stores. Google's takes the signatures of S3 with HMAC keys.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/logfile"
+	"github.com/dapple-catalogue/dapple/internal/logging/logfile"
 )
 
 // Limits of a batch. Traces beyond them are dropped.

@@ -19,8 +19,8 @@ import (
 	"github.com/valyala/fasthttp"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dapple-catalogue/dapple/internal/authority"
 	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/internal/security/authority"
 )
 
 const (

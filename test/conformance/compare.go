@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/internal/jsondiff"
+	"github.com/dapple-catalogue/dapple/internal/text/jsondiff"
 )
 
 // answer is what the server under test said.

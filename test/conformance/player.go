@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/jsondiff"
+	"github.com/dapple-catalogue/dapple/internal/text/jsondiff"
 )
 
 // Player plays stories against one server or several in turn. Cookies are kept, as a client's session keeps them.

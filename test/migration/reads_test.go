@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/jsondiff"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrucio"
+	"github.com/dapple-catalogue/dapple/internal/text/jsondiff"
 	"github.com/dapple-catalogue/dapple/ruciodb"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/share"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
 const terabyte = 1_000_000_000_000

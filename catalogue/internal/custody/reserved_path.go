@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/trash"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // entriesPerPath is the maximum number of trash entries that a new replica is compared with.

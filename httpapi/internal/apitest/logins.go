@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/internal/password"
+	"github.com/dapple-catalogue/dapple/internal/security/password"
 )
 
 // HashOfSecret is made once: hashing is slow by design.

@@ -18,9 +18,9 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
-	"github.com/dapple-catalogue/dapple/internal/filetree"
-	"github.com/dapple-catalogue/dapple/internal/locations"
-	"github.com/dapple-catalogue/dapple/internal/progress"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/progress"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
 // Command is `dapple add`.

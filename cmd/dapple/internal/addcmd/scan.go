@@ -18,9 +18,9 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
-	"github.com/dapple-catalogue/dapple/internal/filetree"
-	"github.com/dapple-catalogue/dapple/internal/locations"
-	"github.com/dapple-catalogue/dapple/internal/spool"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/spool"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
 // run is one run of the command. One goroutine lists, several read files, and one registers them. The catalogue

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
 // key stands for a text, so that a million of them take 16 MB.

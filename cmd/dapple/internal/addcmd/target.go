@@ -15,7 +15,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/locations"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
 // target is the RSE of a folder.

@@ -7,7 +7,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 

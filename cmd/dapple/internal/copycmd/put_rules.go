@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
-	"github.com/dapple-catalogue/dapple/internal/localcopies"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 

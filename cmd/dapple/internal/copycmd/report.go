@@ -12,8 +12,8 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/cli"
-	"github.com/dapple-catalogue/dapple/internal/filetree"
-	"github.com/dapple-catalogue/dapple/internal/progress"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/progress"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
 // maxNamed is the maximum number of failures, and also of notes, that a command prints. It counts all failures.

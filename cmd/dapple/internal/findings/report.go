@@ -11,8 +11,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/dapple-catalogue/dapple/internal/filetree"
-	"github.com/dapple-catalogue/dapple/internal/progress"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/progress"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
 // ExitCode says that a file is not as the catalogue knows it.

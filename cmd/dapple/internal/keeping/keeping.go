@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/locations"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
 // Replica holds the fields that decide whether a replica is safe.

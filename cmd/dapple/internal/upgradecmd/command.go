@@ -14,7 +14,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/upgrade"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/upgrade"
 )
 
 // Command is `dapple cluster check-upgrade`.

@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/fsm"
-	"github.com/dapple-catalogue/dapple/internal/upgrade"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/upgrade"
 )
 
 // planOfFolder lists the effects for a stopped node, and leaves its folder as the old version needs it.

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/locations"
-	"github.com/dapple-catalogue/dapple/internal/spool"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/spool"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/storage"
 )

@@ -1,0 +1,38 @@
+package rewind
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+)
+
+// trashEntry corrects when a file went to the trash. That purges no file early: the mover's clock must agree.
+func (r rewinder) trashEntry(key, value []byte) error {
+	id, _, err := kv.ParseNumber(key[1:])
+	if err != nil {
+		return err
+	}
+	e, err := trash.ParseEntry(id, value)
+	if err != nil {
+		return err
+	}
+	was, until := *e, r.now
+	if e.Lease != 0 {
+		until += longestLease
+	}
+	if deleted := limit(r.now, &e.Deleted); limit(until, &e.Until) || deleted {
+		trash.Replace(r.tx, &was, e)
+	}
+	return nil
+}
+
+// trashSnapshot corrects a DID as did does, so that a restore still knows it for the same file.
+func (r rewinder) trashSnapshot(key, value []byte) error {
+	s, err := trash.ParseSnapshot(value)
+	if err != nil {
+		return err
+	}
+	if replica := &s.DID.Replicas[0]; limit(r.now, &s.DID.Created, &s.DID.Updated, &replica.Created, &replica.Updated, &replica.Written) {
+		r.tx.Put(key, trash.AppendSnapshot(nil, s))
+	}
+	return nil
+}

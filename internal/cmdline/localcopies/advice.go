@@ -1,0 +1,184 @@
+package localcopies
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+)
+
+// missing counts the copies that do not exist yet.
+func (w *waiter) missing() string {
+	s := w.status.Load()
+	if s.all == s.done {
+		return "the rule does not have all its copies"
+	}
+	return fmt.Sprintf("%d of %d copies are missing", s.all-s.done, s.all)
+}
+
+// again returns the command that goes on waiting, with more folders.
+func (w *waiter) again(folders ...string) string {
+	r := &w.open[0]
+	what := r.ID
+	if len(w.open) > 1 {
+		what = locations.Quote(r.Scope + ":" + r.Name)
+	}
+	return "dapple rule wait " + what + folderFlags(slices.Concat(w.Folders, folders))
+}
+
+func folderFlags(folders []string) (flags string) {
+	for _, folder := range slices.Compact(slices.Sorted(slices.Values(folders))) {
+		flags += " --folder " + filetree.Printable(locations.Quote(folder))
+	}
+	return flags
+}
+
+// explainHalt says why a rule is suspended, stuck or not approved.
+func (w *waiter) explainHalt(ctx context.Context, r *client.Rule) error {
+	switch r.State {
+	case "WAITING_APPROVAL":
+		return &Unfinished{"the rule waits for approval. An administrator can run:", "dapple rule approve " + r.ID}
+	case "STUCK":
+	default:
+		return &Unfinished{"the rule is " + strings.ToLower(r.State) + ". To see more, run:", "dapple rule show " + r.ID}
+	}
+	why := *cmp.Or(r.Error, new("the nodes do not say why"))
+	if stuck, err := w.Client.WhyStuck(ctx, r.ID, 1); err == nil && len(stuck) > 0 {
+		why = fmt.Sprintf("%s:%s is missing at %s: %s. %s", stuck[0].Scope, stuck[0].Name, stuck[0].RSE, stuck[0].Reason, stuck[0].Help)
+	}
+	reason := w.missing() + ", and the rule is stuck: " + filetree.Printable(strings.TrimRight(why, ". "))
+	if full := w.fullestQuota(ctx, r); full != "" && strings.Contains(why, "quota") {
+		return &Unfinished{reason + ". An administrator can run:", fmt.Sprintf("dapple account limit %s %s unlimited", r.Account, full)}
+	}
+	return &Unfinished{reason + ". Correct that, and then run:", w.again()}
+}
+
+// fullestQuota returns the RSE of a rule at which its account has a quota with the least room, or "".
+func (w *waiter) fullestQuota(ctx context.Context, r *client.Rule) (fullest string) {
+	selected := map[string]bool{}
+	for rse, err := range w.Client.ListRSEs(ctx, r.RSEExpression) {
+		selected[rse.RSE] = err == nil
+	}
+	least := int64(0)
+	for u, err := range w.Client.AccountUsage(ctx, r.Account, "") {
+		if left := int64(u.Limit) - u.Bytes; err == nil && selected[u.RSE] && u.Limit >= 0 && (fullest == "" || left < least) {
+			fullest, least = u.RSE, left
+		}
+	}
+	return fullest
+}
+
+// waiting returns a file for each RSE to which copies wait.
+func (w *waiter) waiting(ctx context.Context) (map[string]client.DIDName, error) {
+	files := map[string]client.DIDName{}
+	for _, r := range w.open {
+		for lock, err := range w.Client.LocksOf(ctx, r.ID) {
+			if err != nil {
+				return nil, err
+			}
+			if _, known := files[lock.RSE]; !known && lock.State == "REPLICATING" {
+				files[lock.RSE] = client.DIDName{Scope: lock.Scope, Name: lock.Name}
+			}
+		}
+	}
+	return files, nil
+}
+
+// searchedCopies is among how many waiting copies tellFailure looks for one that has failed. Each costs a request.
+const searchedCopies = 200
+
+// tellFailure prints, once, a copy of a rule to an RSE that waits for its next attempt, with the cause.
+func (w *waiter) tellFailure(ctx context.Context, rule, rse string) {
+	if w.told[[2]string{rule, rse}] {
+		return
+	}
+	w.told[[2]string{rule, rse}] = true
+	left := searchedCopies
+	for lock, err := range w.Client.LocksOf(ctx, rule) {
+		if err != nil || left == 0 { // the wait goes on without the cause
+			return
+		}
+		if lock.RSE != rse || lock.State != "REPLICATING" {
+			continue
+		}
+		left--
+		request, err := w.Client.GetCopyRequest(ctx, client.DIDName{Scope: lock.Scope, Name: lock.Name}, rse)
+		if err == nil && request.Attempts > 0 && request.Error != nil {
+			w.line.Println(w.Err, filetree.Printable(fmt.Sprintf("the copy of %s:%s to %s has failed: %s. Correct that; it is tried again within 4 minutes",
+				lock.Scope, lock.Name, rse, strings.ReplaceAll(*request.Error, "\n", "; "))))
+			return
+		}
+	}
+}
+
+// explainLost says that a file has no good copy from which to make the others.
+func (w *waiter) explainLost(file client.DIDName) error {
+	return &Unfinished{fmt.Sprintf("%s, and %s has no good copy. Use dapple put to upload your original "+
+		"to an RSE that has no bad copy of the file, and then run:",
+		w.missing(), filetree.Printable(file.Scope+":"+file.Name)), w.again()}
+}
+
+// explainWaiting says why no mover makes the copies, and which command would.
+func (w *waiter) explainWaiting(ctx context.Context) error {
+	files, err := w.waiting(ctx)
+	if err != nil {
+		return err
+	}
+	if len(files) == 0 {
+		return &Unfinished{w.missing() + ", and the nodes have not asked for them yet. To see more, run:", "dapple rule show " + w.open[0].ID}
+	}
+	targets := slices.Sorted(maps.Keys(files))
+	involved, failure := slices.Clone(targets), ""
+	for _, rse := range targets {
+		if locations.IsLost(ctx, w.Client, files[rse]) {
+			return w.explainLost(files[rse])
+		}
+		for file, err := range w.Client.Exists(ctx, []client.DIDName{files[rse]}, "") {
+			if err == nil { // the advice is of use without the sources
+				involved = append(involved, file.RSEs...)
+			}
+		}
+		if request, err := w.Client.GetCopyRequest(ctx, files[rse], rse); err == nil && request.Attempts > 0 && request.Error != nil {
+			failure = filetree.Printable(fmt.Sprintf("the last attempt to copy %s:%s to %s has failed: %s", files[rse].Scope, files[rse].Name, rse, *request.Error))
+		}
+	}
+	var folders, unnamed []string
+	for _, rse := range involved {
+		if err := w.away[rse]; err != nil {
+			return &Unfinished{fmt.Sprintf("%s, because %s. Then run:", w.missing(), err), w.again()}
+		}
+		if p := w.places[rse]; p != nil && p.Folder != "" {
+			if folders = append(folders, p.Folder); !w.isNamed(p) {
+				unnamed = append(unnamed, p.Folder)
+			}
+		}
+	}
+	if failure != "" {
+		return &Unfinished{w.missing() + ", and " + failure + ". It is tried again within 4 minutes. Correct the cause, and then run:", w.again()}
+	}
+	return w.advise(targets, folders, unnamed)
+}
+
+// advise returns the command that makes the copies to some RSEs. They need folders, of which the user has not named some.
+func (w *waiter) advise(targets, folders, unnamed []string) error {
+	reason := w.missing() + ", and no mover copies to " + strings.Join(targets, ", ")
+	move := "dapple mover --once --no-delete --rses " + locations.Quote(strings.Join(targets, "|")) + folderFlags(slices.Concat(folders, w.usable))
+	if i := slices.IndexFunc(targets, func(rse string) bool { return w.places[rse] != nil && !w.places[rse].Writable }); i >= 0 {
+		return &Unfinished{w.missing() + ", because " + targets[i] + " is closed for writing. To open it, run:", "dapple rse update " + targets[i] + " --write"}
+	}
+	switch {
+	case len(w.denied) > 0:
+		return &Unfinished{reason + ". Your account may not make copies there. An administrator can run:", move}
+	case slices.ContainsFunc(targets, func(rse string) bool { return w.places[rse] == nil || w.places[rse].Folder == "" }):
+		return &Unfinished{reason + ". Only a mover writes to servers. Run one, with the --storage flags that the server needs:", move}
+	case len(unnamed) > 0:
+		return &Unfinished{reason + ". This command uses only folders that you have named. If these are on this host, run:", w.again(unnamed...)}
+	}
+	return &Unfinished{reason + ". To see why, run:", "dapple rule show " + w.open[0].ID}
+}

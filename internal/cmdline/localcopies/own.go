@@ -1,0 +1,169 @@
+package localcopies
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/mover"
+)
+
+// lease is short, so that a command that is killed and run again soon gets its copies back.
+const lease = 15 * time.Second
+
+// host describes the folders and RSEs that this command can use on this host.
+type host struct {
+	places map[string]*locations.Place
+	// named are the folders that the user has named, and usable those of RSEs that are within them and mounted.
+	named, usable []string
+	// away has the cause for each RSE whose folder is named but not usable.
+	away map[string]error
+	// own are the RSEs of the rules to which this command copies, and denied those where its account may not.
+	own, denied []string
+	// failed are the first files whose copies have failed in the last round.
+	failed []client.DIDName
+}
+
+func (w *waiter) survey(ctx context.Context) (err error) {
+	if w.named, err = locations.Named(w.Client); err != nil {
+		return err
+	}
+	for _, folder := range w.Folders {
+		resolved, err := locations.Canonical(folder)
+		if err != nil {
+			return fmt.Errorf("--folder: %w", err)
+		}
+		w.named = append(w.named, resolved)
+	}
+	all, err := locations.All(ctx, w.Client)
+	if err != nil {
+		return err
+	}
+	w.places, w.away = map[string]*locations.Place{}, map[string]error{}
+	for i := range all {
+		p := &all[i]
+		if w.places[p.Name] = p; !w.isNamed(p) {
+			continue
+		}
+		if err := p.CheckMounted(ctx, w.Client); err != nil {
+			w.away[p.Name] = err
+		} else {
+			w.usable = append(w.usable, p.Folder)
+		}
+	}
+	return w.findOwn(ctx)
+}
+
+func (h *host) isNamed(p *locations.Place) bool { return p.IsWithin(h.named) }
+
+func (w *waiter) findOwn(ctx context.Context) error {
+	for _, r := range w.open {
+		for rse, err := range w.Client.ListRSEs(ctx, r.RSEExpression) {
+			if err != nil && !errors.Is(err, client.ErrNoRSE) {
+				return err
+			}
+			if p := w.places[rse.RSE]; p != nil && slices.Contains(w.usable, p.Folder) && !slices.Contains(w.own, p.Name) {
+				w.own = append(w.own, p.Name)
+			}
+		}
+	}
+	return nil
+}
+
+// copyOwn makes the copies that are ready. It returns the cause of the first one that fails.
+func (w *waiter) copyOwn(ctx context.Context) (failure string, err error) {
+	if len(w.own) == 0 {
+		return "", nil
+	}
+	log := &failures{print: func(text string) { w.line.Println(w.Err, text) }}
+	m, err := mover.New(mover.Config{
+		Client: w.Client, Copy: true, Once: true, Lease: lease, RSEExpression: strings.Join(w.own, "|"),
+		Folders: w.usable, OnlyToFolders: true, CheckMD5: true, Resumable: true, Hosts: w.Hosts, Web: w.Web, Logger: slog.New(log),
+	})
+	if err != nil {
+		return "", err
+	}
+	now := *w.status.Load()
+	now.copying = m
+	w.status.Store(&now)
+	if err = m.Run(ctx); errors.Is(err, client.ErrDenied) {
+		w.own, w.denied, err = nil, w.own, nil
+	}
+	w.failed = log.files
+	return log.first, errors.Join(err, ctx.Err())
+}
+
+// hasOwnFailures reports whether one of the files that have failed belongs to the rules. The mover also gets the copies of other rules.
+func (w *waiter) hasOwnFailures(ctx context.Context) bool {
+	for _, file := range w.failed {
+		for r, err := range w.Client.RulesKeeping(ctx, file) {
+			if err != nil || slices.Contains(w.ids, r.ID) {
+				return true
+			}
+		}
+	}
+	return len(w.failed) == shownFailures
+}
+
+// shownFailures is the maximum number of failed copies printed per round.
+const shownFailures = 20
+
+// failures is a slog.Handler that prints the warnings of a mover for people.
+type failures struct {
+	print func(string)
+	attrs []slog.Attr
+	top   *failures // nil for the handler that has the fields below
+
+	mu    sync.Mutex
+	first string
+	files []client.DIDName
+}
+
+func (f *failures) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
+
+func (f *failures) WithGroup(string) slog.Handler { return f }
+
+func (f *failures) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return &failures{attrs: slices.Concat(f.attrs, attrs), top: f.root()}
+}
+
+func (f *failures) root() *failures {
+	if f.top != nil {
+		return f.top
+	}
+	return f
+}
+
+func (f *failures) Handle(_ context.Context, r slog.Record) error {
+	values := map[string]string{}
+	r.AddAttrs(f.attrs...)
+	r.Attrs(func(a slog.Attr) bool {
+		values[a.Key] = filetree.Printable(strings.ReplaceAll(a.Value.String(), "\n", "; "))
+		return true
+	})
+	top := f.root()
+	top.mu.Lock()
+	defer top.mu.Unlock()
+	if len(top.files) == shownFailures {
+		return nil
+	}
+	text := r.Message
+	if values["file"] != "" {
+		text += ": " + values["file"] + " at " + values["rse"]
+	}
+	top.print(text + ": " + values["error"])
+	if scope, name, _ := strings.Cut(values["file"], ":"); r.Message == "failed" {
+		if top.files = append(top.files, client.DIDName{Scope: scope, Name: name}); top.first == "" {
+			top.first = "the copy of " + values["file"] + " to " + values["rse"] + " has failed: " + values["error"]
+		}
+	}
+	return nil
+}

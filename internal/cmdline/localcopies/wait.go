@@ -1,0 +1,246 @@
+// Package localcopies waits for rules. It makes their copies in the local folders that the user has named, and says
+// what is missing if the other copies do not come.
+//
+// Start with wait.go. own.go makes copies, and advice.go explains why the others wait.
+package localcopies
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/progress"
+	"github.com/dapple-catalogue/dapple/mover"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// Config says how to wait. Client and Err are required.
+type Config struct {
+	Client *client.Client
+	// Folders may be used besides those that the user has named before.
+	Folders []string
+	// Web and Hosts are for sources on servers, as in mover.Config.
+	Web   storage.WebAccess
+	Hosts []string
+	// Err gets the progress, and each copy that fails.
+	Err io.Writer
+	// OnlyOwn ends the wait when only copies are left that a mover must make.
+	OnlyOwn bool
+	// Patience is the maximum time without progress before the wait ends. 0 means 30 s, in which an idle
+	// mover asks three times.
+	Patience time.Duration
+}
+
+// Unfinished is a rule that will not get its copies unless a person acts.
+type Unfinished struct {
+	// Reason says what is missing, and Command how to go on.
+	Reason, Command string
+}
+
+func (u *Unfinished) Error() string { return u.Reason + "\n  " + u.Command }
+
+// RulesOf returns the ids of the rules of a DID.
+func RulesOf(ctx context.Context, api *client.Client, did client.DIDName) (ids []string, err error) {
+	for r, err := range api.RulesOf(ctx, did) {
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, r.ID)
+	}
+	return ids, nil
+}
+
+// SameRule returns the id of the existing rule that a refused one would repeat, or else the refusal.
+func SameRule(ctx context.Context, api *client.Client, did client.DIDName, wanted client.NewRule, refusal error) ([]string, error) {
+	me, err := api.Whoami(ctx)
+	if err != nil {
+		return nil, refusal
+	}
+	agrees := func(want, is string) bool { return want == "" || want == is }
+	for r, err := range api.RulesOf(ctx, did) {
+		if err == nil && r.Account == cmp.Or(wanted.Account, me.Account) && r.Copies == wanted.Copies && r.RSEExpression == wanted.RSEExpression &&
+			(wanted.Lifetime == 0) == (r.ExpiresAt == nil) && agrees(wanted.Grouping, r.Grouping) && agrees(wanted.Activity, r.Activity) &&
+			agrees(wanted.Comment, *cmp.Or(r.Comment, new(""))) {
+			return []string{r.ID}, nil
+		}
+	}
+	return nil, refusal
+}
+
+// Wait returns when all rules are OK, or with an *Unfinished. It returns the rules as it saw them last.
+func Wait(ctx context.Context, cfg Config, ids []string) ([]client.Rule, error) {
+	cfg.Patience = cmp.Or(cfg.Patience, 30*time.Second)
+	w := &waiter{Config: cfg, ids: ids, told: map[[2]string]bool{}}
+	w.status.Store(&status{})
+	w.line = progress.Show(cfg.Err, func() string { return w.status.Load().String() })
+	defer w.line.Stop()
+	if err := w.read(ctx); err != nil || len(w.open) == 0 {
+		return w.rules, err
+	}
+	if err := w.survey(ctx); err != nil {
+		return w.rules, err
+	}
+	for _, r := range w.open {
+		if r.State == "STUCK" { // the cause may be gone; an account that may not retry learns the cause below
+			_ = w.Client.UpdateRule(ctx, r.ID, client.RuleUpdate{Boost: true})
+		}
+	}
+	err := w.wait(ctx)
+	return w.rules, err
+}
+
+type waiter struct {
+	Config
+	ids  []string
+	line *progress.Line
+	host
+	status atomic.Pointer[status]
+
+	// open are the rules that are not OK. moved is the last time at which their counts changed or copies were
+	// in progress.
+	rules, open []client.Rule
+	moved       time.Time
+	// told has the rules and RSEs for which tellFailure has run.
+	told map[[2]string]bool
+}
+
+func (w *waiter) wait(ctx context.Context) error {
+	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
+		failure, err := w.copyOwn(ctx)
+		if err == nil {
+			err = w.read(ctx)
+		}
+		if err != nil || len(w.open) == 0 {
+			return err
+		}
+		if err := w.judge(ctx, failure); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pause):
+		}
+	}
+}
+
+// read gets the rules again.
+func (w *waiter) read(ctx context.Context) error {
+	var rules, open []client.Rule
+	now := status{}
+	for _, id := range w.ids {
+		r, err := w.Client.GetRule(ctx, id)
+		if err != nil {
+			return err
+		}
+		if rules = append(rules, r); r.State != "OK" {
+			open = append(open, r)
+		}
+		now.done, now.all, now.stuck = now.done+r.LocksOK, now.all+r.LocksOK+r.LocksReplicating+r.LocksStuck, now.stuck+r.LocksStuck
+	}
+	was := w.status.Load()
+	if w.moved.IsZero() || was.done != now.done || was.all != now.all {
+		w.moved = time.Now()
+	}
+	now.note = was.note
+	w.rules, w.open = rules, open
+	w.status.Store(&now)
+	return nil
+}
+
+// judge returns an error if waiting longer would not help. failure is the first of the last round's own copies that failed.
+func (w *waiter) judge(ctx context.Context, failure string) error {
+	if !slices.ContainsFunc(w.open, canGoOn) {
+		return w.explainHalt(ctx, &w.open[0])
+	}
+	if failure != "" && w.hasOwnFailures(ctx) {
+		if locations.IsLost(ctx, w.Client, w.failed[0]) {
+			return w.explainLost(w.failed[0])
+		}
+		return &Unfinished{w.missing() + ", because " + failure + ". Correct that, and then run:", w.again()}
+	}
+	note, err := w.activity(ctx)
+	if err != nil {
+		return err
+	}
+	if note != "" {
+		w.moved = time.Now()
+		w.note(note)
+		return nil
+	}
+	w.note("waiting for a mover")
+	idle, waits := time.Since(w.moved), slices.ContainsFunc(w.open, func(r client.Rule) bool { return r.LocksReplicating > 0 })
+	if waits && w.OnlyOwn || idle >= w.Patience || idle >= w.Patience/10 && (len(w.away) > 0 || w.hasNoMover(ctx)) { // a mover may just be starting
+		return w.explainWaiting(ctx)
+	}
+	return nil
+}
+
+// canGoOn reports whether a rule may get more copies without a person.
+func canGoOn(r client.Rule) bool {
+	return r.State == "REPLICATING" || r.State == "INJECT" || r.State == "STUCK" && r.LocksReplicating > 0
+}
+
+// activity says which copies to the RSEs of the rules are under way, or returns "".
+func (w *waiter) activity(ctx context.Context) (note string, err error) {
+	for _, r := range w.open {
+		for at, err := range w.Client.ReportTransfers(ctx, r.RSEExpression) {
+			own := slices.Contains(w.own, at.RSE)
+			switch {
+			case errors.Is(err, client.ErrNotFound): // an earlier version does not tell
+				return "the nodes do not report whether a mover works; dapple rule show " + r.ID, nil
+			case err != nil:
+				return "", err
+			case at.Running > 0 && (own || !w.OnlyOwn):
+				return fmt.Sprintf("a mover has taken %d copies to %s", at.Running, at.RSE), nil
+			case at.Failed > 0 && own && !w.OnlyOwn:
+				w.tellFailure(ctx, r.ID, at.RSE)
+				note = fmt.Sprintf("waiting up to 4 minutes for the next attempt at %s, where %d have failed", at.RSE, at.Failed)
+			}
+		}
+	}
+	return note, nil
+}
+
+func (w *waiter) hasNoMover(ctx context.Context) bool {
+	return slices.ContainsFunc(w.open, func(r client.Rule) bool {
+		obstacles, _ := w.Client.RuleObstacles(ctx, r.ID) // without them, Patience ends the wait
+		return len(obstacles) > 0
+	})
+}
+
+func (w *waiter) note(text string) {
+	now := *w.status.Load()
+	now.note = text
+	w.status.Store(&now)
+}
+
+// status holds the data for the progress line.
+type status struct {
+	done, all, stuck int64
+	note             string
+	// copying is the mover of this command while it runs.
+	copying *mover.Mover
+}
+
+func (s *status) String() string {
+	done, note := s.done, s.note
+	if s.copying != nil {
+		if now := s.copying.Progress(); now.Bytes > 0 || now.Copied > 0 {
+			done, note = min(done+now.Copied, s.all), humanize.Bytes(uint64(now.Bytes))+" copied"
+		}
+	}
+	if s.stuck > 0 {
+		note = fmt.Sprintf("%d stuck, %s", s.stuck, note)
+	}
+	return fmt.Sprintf("%d of %d copies, %s", done, s.all, cmp.Or(note, "starting"))
+}

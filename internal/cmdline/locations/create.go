@@ -1,0 +1,222 @@
+package locations
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+)
+
+// InPlace is the attribute of an RSE whose folder belongs to a person, and was catalogued as it is.
+const InPlace = "in_place"
+
+// The classes with which Rucio's clients use folders and WebDAV without gfal.
+const (
+	posixImpl  = "rucio.rse.protocols.posix.Default"
+	webdavImpl = "rucio.rse.protocols.webdav.Default"
+)
+
+// FolderProtocol returns the protocol for a local path.
+func FolderProtocol(name string) (client.Protocol, error) {
+	folder, err := Canonical(name)
+	if err != nil {
+		return client.Protocol{}, err
+	}
+	if info, err := stat(folder); errors.Is(err, filetree.ErrNoAnswer) {
+		return client.Protocol{}, err
+	} else if err == nil && !info.IsDir() {
+		return client.Protocol{}, fmt.Errorf("%s is a file, not a folder", name)
+	}
+	switch {
+	case !utf8.ValidString(folder) || strings.ContainsFunc(folder, unicode.IsControl):
+		return client.Protocol{}, fmt.Errorf("the path %q is not UTF-8, or has a control character", folder)
+	case filepath.VolumeName(folder) != "":
+		return client.Protocol{}, fmt.Errorf("%s: a folder on Windows cannot be an RSE; serve it by WebDAV", folder)
+	}
+	on := client.Priorities{Read: 1, Write: 1, Delete: 1}
+	return client.Protocol{Scheme: "file", Hostname: "localhost", Prefix: folder, Impl: posixImpl, LAN: on, WAN: on}, nil
+}
+
+func stat(folder string) (os.FileInfo, error) {
+	return filetree.Ask(folder, func() (os.FileInfo, error) { return os.Stat(folder) })
+}
+
+// ServerProtocol completes the protocol of a server, so that Rucio's clients can use it too.
+func ServerProtocol(p client.Protocol) client.Protocol {
+	if port := map[string]int{"http": 80, "dav": 80, "https": 443, "davs": 443}[p.Scheme]; port != 0 {
+		p.Impl, p.Port = webdavImpl, cmp.Or(p.Port, port)
+	}
+	p.Prefix = cmp.Or(p.Prefix, "/")
+	return p
+}
+
+// Add adds an RSE with browsable paths, and names its folder if it has one. It accepts an RSE that exists with
+// this name and location. It refuses a location that overlaps with that of another RSE.
+func Add(ctx context.Context, api *client.Client, name string, p client.Protocol, say func(string)) error {
+	all, err := All(ctx, api)
+	if err != nil {
+		return err
+	}
+	exists := false
+	for i := range all {
+		same, overlaps := all[i].compare(p)
+		if same && all[i].Name == name {
+			exists = true
+			p.Prefix = cmp.Or(all[i].Folder, p.Prefix)
+		} else if overlaps && all[i].Name != name {
+			return refuse(conflict(), "%s overlaps with the RSE %s, so a copy there would be no second copy: choose a location outside it", p.Prefix, all[i].Name)
+		}
+	}
+	if exists {
+		say("the RSE " + name + " exists already at this location")
+		return nameIfFolder(api, p)
+	}
+	if err := CheckMayCreate(ctx, api, name, p); err != nil {
+		return err
+	}
+	return create(ctx, api, name, p, false, say)
+}
+
+// conflict is an error that has the exit code of a refusal by the nodes.
+func conflict() error { return &client.Error{Status: http.StatusConflict} }
+
+func nameIfFolder(api *client.Client, p client.Protocol) error {
+	if p.Scheme != "file" {
+		return nil
+	}
+	return Name(api, p.Prefix)
+}
+
+// compare reports whether the place has the location of a protocol, and whether one of the two is within the other.
+func (p *Place) compare(other client.Protocol) (same, overlaps bool) {
+	theirs := path.Clean("/" + other.Prefix)
+	for _, given := range p.Protocols {
+		own, prefix := ServerProtocol(given), path.Clean("/"+given.Prefix)
+		if own.Scheme == "file" && prefix == p.Folder {
+			prefix = p.RealFolder()
+		} else if own.Scheme == "file" {
+			prefix = InFolder(p.Name, prefix).RealFolder()
+		}
+		if (own.Scheme == "file") == (other.Scheme == "file") && (own.Scheme == "file" || strings.EqualFold(own.Hostname, other.Hostname) && own.Port == other.Port) {
+			same, overlaps = same || prefix == theirs, overlaps || Within(prefix, theirs) || Within(theirs, prefix)
+		}
+	}
+	return same, overlaps
+}
+
+// CheckMayCreate refuses an account that may not add RSEs, before anything is changed.
+func CheckMayCreate(ctx context.Context, api *client.Client, name string, p client.Protocol) error {
+	me, err := api.Whoami(ctx)
+	if err != nil {
+		return err
+	}
+	if may, err := api.May(ctx, me.Account, "add_rse"); err == nil && !may.Allowed { // otherwise the request itself decides
+		return refuse(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"},
+			"%s needs the new RSE %s, and %s may not add RSEs: ask an administrator to run this command", p.Prefix, name, me.Account)
+	}
+	return nil
+}
+
+// AddInPlace adds the RSE of a folder whose files stay where they are. Deletions are off there.
+func AddInPlace(ctx context.Context, api *client.Client, name string, p client.Protocol, say func(string)) (Place, error) {
+	if err := create(ctx, api, name, p, true, say); err != nil {
+		return Place{}, err
+	}
+	return get(ctx, api, name)
+}
+
+// IsUnfinished reports whether a command was killed while it added the RSE. The protocol comes last.
+func (p *Place) IsUnfinished(ctx context.Context, api *client.Client, inPlace bool) (bool, error) {
+	if len(p.Protocols) > 0 || p.Deterministic == inPlace || p.Deletable == inPlace {
+		return false, nil
+	}
+	attributes, err := api.RSEAttributes(ctx, p.Name)
+	if err != nil {
+		return false, err
+	}
+	has, err := p.HasFiles(ctx, api)
+	return !has && attributes["lfn2pfn_algorithm"] == algorithm(inPlace), err
+}
+
+func algorithm(inPlace bool) string {
+	if inPlace {
+		return client.PathsByName
+	}
+	return client.PathsByScope
+}
+
+// begin adds the RSE, or accepts one that is unfinished.
+func begin(ctx context.Context, api *client.Client, name string, p client.Protocol, inPlace bool) error {
+	settings := map[string]any{"deterministic": !inPlace, "availability_delete": !inPlace, "lfn2pfn_algorithm": algorithm(inPlace)}
+	err := api.Call(ctx, http.MethodPost, []string{"rses", name}, settings, nil)
+	if answer := (*client.Error)(nil); inPlace && errors.As(err, &answer) && strings.Contains(answer.Message, "algorithm") {
+		return refuse(err, "the cluster cannot catalogue a folder in place until all its nodes are upgraded: %s", answer.Message)
+	}
+	if !errors.Is(err, client.ErrConflict) {
+		return err
+	}
+	there, failed := get(ctx, api, name)
+	if failed != nil {
+		return err
+	}
+	if slices.ContainsFunc(there.Protocols, func(o client.Protocol) bool { return o == p }) { // another command has just added it
+		return nil
+	}
+	if unfinished, failed := there.IsUnfinished(ctx, api, inPlace); failed != nil || unfinished {
+		return failed
+	}
+	return refuse(err, "the RSE %s exists already with another location: choose another name", name)
+}
+
+func create(ctx context.Context, api *client.Client, name string, p client.Protocol, inPlace bool, say func(string)) error {
+	me, err := api.Whoami(ctx)
+	if err != nil {
+		return err
+	}
+	missing := false
+	if p.Scheme == "file" {
+		_, err := stat(p.Prefix)
+		missing = err != nil
+	}
+	if err := begin(ctx, api, name, p, inPlace); err != nil {
+		return err
+	}
+	if missing {
+		if _, err := filetree.Ask(p.Prefix, func() (any, error) { return nil, os.MkdirAll(p.Prefix, 0o755) }); err != nil {
+			return fmt.Errorf("%s has no location yet; run the command again with a folder that you can create: %w", name, err)
+		}
+		say("created the folder " + p.Prefix)
+	}
+	if inPlace {
+		err = api.SetRSEAttribute(ctx, name, InPlace, true)
+	}
+	if err == nil {
+		err = api.SetAccountLimit(ctx, me.Account, name, -1)
+	}
+	if err == nil {
+		err = nameIfFolder(api, p)
+	}
+	if err == nil {
+		err = ignoreConflict(api.AddProtocol(ctx, name, p))
+	}
+	if err != nil {
+		return fmt.Errorf("%s is not complete; run the command again: %w", name, err)
+	}
+	where := p.Prefix
+	if p.Scheme != "file" {
+		where = p.Hostname + p.Prefix
+	}
+	say(fmt.Sprintf("created the RSE %s for %s, with an unlimited quota for %s", name, where, me.Account))
+	return nil
+}

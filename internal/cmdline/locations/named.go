@@ -1,0 +1,112 @@
+// Package locations sets up and finds the RSEs of folders and servers for the commands add, put, get and verify,
+// and remembers which local folders a user has named.
+package locations
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+)
+
+// The catalogue may name any path, so commands write only below folders that the user has named. A file beside the saved
+// logins has a line for each: the URL of a node, a tab, and the folder. Earlier versions refuse new keys in config.yaml.
+
+func namedFile() (string, error) {
+	folder, err := os.UserConfigDir()
+	return filepath.Join(folder, "dapple", "folders"), err
+}
+
+// Named returns the folders that the user has named for any of the client's nodes.
+func Named(api *client.Client) (folders []string, err error) {
+	file, err := namedFile()
+	if err != nil {
+		return nil, nil //nolint:nilerr // a service without a home has named none
+	}
+	text, err := os.ReadFile(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for line := range strings.Lines(string(text)) {
+		node, folder, _ := strings.Cut(line, "\t")
+		folder, whole := strings.CutSuffix(folder, "\n") // a part of a line would name a folder above
+		if whole && filepath.IsAbs(folder) && slices.Contains(api.URLs(), node) && !slices.Contains(folders, folder) {
+			folders = append(folders, folder)
+		}
+	}
+	return folders, nil
+}
+
+// Name remembers a folder, whose path must be canonical.
+func Name(api *client.Client, folder string) error {
+	known, err := Named(api)
+	if err != nil || slices.Contains(known, folder) {
+		return err
+	}
+	var lines string
+	for _, node := range api.URLs() {
+		lines += node + "\t" + folder + "\n"
+	}
+	if err := appendNamed(lines); err != nil {
+		return fmt.Errorf("remember the folder %s: %w", folder, err)
+	}
+	return nil
+}
+
+// appendNamed makes one write, so that commands which run at the same time lose no lines.
+func appendNamed(lines string) error {
+	name, err := namedFile()
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(name), 0o700)
+	}
+	if err != nil {
+		return err
+	}
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString(lines)
+	return errors.Join(err, file.Close())
+}
+
+// Canonical returns an absolute path without symbolic links. The end of the path need not exist.
+func Canonical(path string) (string, error) {
+	return filetree.Ask(path, func() (string, error) { return canonical(path) })
+}
+
+func canonical(path string) (string, error) {
+	if path == "" {
+		return "", errors.New("the path is empty")
+	}
+	resolved, err := filepath.EvalSymlinks(path) // before Abs, which would drop link/..
+	if parent, base := filepath.Split(strings.TrimRight(path, "/")); errors.Is(err, fs.ErrNotExist) && base != "" && base != "." {
+		if _, broken := os.Lstat(path); broken == nil {
+			return "", fmt.Errorf("%s is a symbolic link that leads nowhere", path)
+		}
+		resolved, err = canonical(parent + ".")
+		return filepath.Join(resolved, base), err
+	} else if errors.Is(err, fs.ErrNotExist) && parent != "" {
+		return canonical(strings.TrimRight(parent, "/"))
+	}
+	if err != nil || filepath.IsAbs(resolved) {
+		return resolved, err
+	}
+	here, err := os.Getwd()
+	if err == nil {
+		here, err = filepath.EvalSymlinks(here)
+	}
+	return filepath.Join(here, resolved), err
+}
+
+// Within reports whether a clean path is a folder or below it.
+func Within(path, folder string) bool {
+	below, found := strings.CutPrefix(filepath.ToSlash(path), strings.TrimSuffix(filepath.ToSlash(folder), "/"))
+	return found && (below == "" || below[0] == '/')
+}

@@ -1,0 +1,161 @@
+// Package logfile appends to log files that are rotated. A file that blocks or fails drops lines
+// and reports that; it never blocks the caller.
+package logfile
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"gopkg.in/natefinch/lumberjack.v2"
+
+	"github.com/dapple-catalogue/dapple/internal/logging/logqueue"
+)
+
+const (
+	// queueBytes bounds the lines that wait for one file.
+	queueBytes = 16 << 20
+	// closeTimeout is the maximum time that Close and ReopenAll wait for a file.
+	closeTimeout = 2 * time.Second
+	// confirmTimeout is the maximum time that a confirmed write waits for its file.
+	confirmTimeout = time.Second
+)
+
+// openFiles has a key for each open *File. It is global because SIGHUP addresses the process.
+var openFiles sync.Map
+
+// File is a log file behind a queue. It is safe for concurrent use.
+type File struct {
+	*logqueue.Queue
+	out      *output
+	logger   *slog.Logger
+	dropping atomic.Bool // the logger has been told that lines are dropped
+}
+
+// Open opens a file to append to, and fails if it cannot be written. At 100 MiB the file is renamed
+// and compressed; the ten latest are kept. A named pipe or a device is not rotated, and is opened
+// with the first line, because that may block.
+//
+// The logger is told when the file starts and stops dropping lines. If dropped is not nil, it is
+// called with each number of dropped lines.
+func Open(path string, logger *slog.Logger, dropped func(lines int)) (*File, error) {
+	f := &File{out: &output{}, logger: logger.With("file", path)}
+	if info, err := os.Stat(path); err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeDevice) != 0 {
+		f.out.WriteCloser = &stream{path: path}
+	} else {
+		f.out.WriteCloser, f.out.regular = &lumberjack.Logger{Filename: path, MaxSize: 100, MaxBackups: 10, Compress: true}, true
+		if _, err := f.out.Write(nil); err != nil { // opens it
+			return nil, fmt.Errorf("log file %s: %w", path, err)
+		}
+	}
+	f.Queue = logqueue.New(logqueue.Config{
+		Out: f.out, Bytes: queueBytes,
+		Dropped: func(lines int, cause error) {
+			if dropped != nil {
+				dropped(lines)
+			}
+			if !f.dropping.Swap(true) {
+				f.logger.Error("a log file drops lines", "error", cause)
+			}
+		},
+		Resumed: func(lines int) {
+			f.dropping.Store(false)
+			f.logger.Warn("a log file accepts lines again", "dropped", lines)
+		},
+	})
+	openFiles.Store(f, nil)
+	return f, nil
+}
+
+// Confirmed returns a writer for lines that must not get lost unnoticed. Its Write waits up to 1 s
+// for the file, and returns an error unless the line was written. A line that timed out stays queued.
+func (f *File) Confirmed() io.Writer { return confirmed{f} }
+
+type confirmed struct{ file *File }
+
+func (c confirmed) Write(p []byte) (int, error) {
+	if err := c.file.WriteWait(p, confirmTimeout); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+// Close writes the queued lines and closes the file. If the file is blocked, Close gives up after
+// 2 s and logs that; it is no error.
+func (f *File) Close() error {
+	openFiles.Delete(f)
+	err := f.Do(f.out.Close, closeTimeout)
+	if errors.Is(err, logqueue.ErrBlocked) || errors.Is(err, logqueue.ErrFull) {
+		f.logger.Error("a log file is blocked and loses its last lines", "queued", f.Pending())
+		return nil
+	}
+	return err
+}
+
+// ReopenAll makes every regular log file of the process open its path again, as needed after
+// another program has renamed it. It logs the outcome for each. A blocked file reopens once it
+// continues.
+func ReopenAll() {
+	var all sync.WaitGroup
+	for key := range openFiles.Range {
+		f := key.(*File)
+		if !f.out.regular {
+			continue // the reader of a pipe would take the close for the end
+		}
+		f.out.stale.Store(true)
+		all.Go(func() {
+			if err := f.WriteWait(nil, closeTimeout); err != nil {
+				f.logger.Error("a log file is not reopened yet; the next line tries again", "error", err)
+				return
+			}
+			f.logger.Info("a log file was reopened")
+		})
+	}
+	all.Wait()
+}
+
+// output is a file that opens itself on the first write after Close.
+type output struct {
+	io.WriteCloser
+	regular bool
+	stale   atomic.Bool // the next write opens the path again
+}
+
+func (o *output) Write(p []byte) (int, error) {
+	if o.stale.Swap(false) {
+		_ = o.Close() // nothing is buffered
+	}
+	return o.WriteCloser.Write(p)
+}
+
+// stream is a named pipe or a device.
+type stream struct {
+	path string
+	file *os.File // nil while it is closed
+}
+
+func (s *stream) Write(p []byte) (n int, err error) {
+	if s.file == nil {
+		if s.file, err = os.OpenFile(s.path, os.O_WRONLY|os.O_APPEND, 0); err != nil {
+			return 0, err
+		}
+	}
+	if n, err = s.file.Write(p); err != nil {
+		_ = s.Close() // the next reader may come with a new pipe
+	}
+	return n, err
+}
+
+func (s *stream) Close() error {
+	if s.file == nil {
+		return nil
+	}
+	file := s.file
+	s.file = nil
+	return file.Close()
+}

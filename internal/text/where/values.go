@@ -1,0 +1,75 @@
+package where
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/text/units"
+)
+
+// timeKeys are the built-in keys whose values are times.
+var timeKeys = []string{"accessed_at", "closed_at", "created_after", "created_at", "created_before", "deleted_at", "eol_at", "expired_at", "updated_at"}
+
+var (
+	// plainTime is a form that the API accepts.
+	plainTime    = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([ T][0-9]{2}:[0-9]{2}:[0-9]{2})?$`)
+	decimalComma = regexp.MustCompile(`^[-+]?[0-9]+,[0-9]+$`)
+	inQuotes     = regexp.MustCompile(`^(".*"|'.*')$`)
+	// secondCondition matches a value that continues with another key and operator.
+	secondCondition = regexp.MustCompile(`[ ,;]\pL[\pL0-9_.]* ?(!?=|[<>])`)
+)
+
+// Value converts a size, duration or time of a built-in key to the API's form, such as 1000 for 1kB. It returns
+// other values unchanged, including those that it cannot parse: the API decides about them.
+func Value(key, text string) string {
+	if value, err := convert(key, text); err == nil {
+		return value
+	}
+	return text
+}
+
+func convert(key, text string) (string, error) {
+	switch {
+	case text == "None" || text == "*":
+	case key == "bytes":
+		size, err := units.ParseSize(text)
+		if number.MatchString(text) {
+			return text, err
+		}
+		return strconv.FormatUint(size, 10), err
+	case key == "lifetime" && !number.MatchString(text):
+		d, err := units.ParseDuration(text)
+		return strconv.FormatFloat(d.Seconds(), 'f', -1, 64), err
+	case slices.Contains(timeKeys, key) && !plainTime.MatchString(text):
+		at, err := units.ParseTime(text)
+		return at.Format(time.RFC3339Nano), err
+	}
+	return text, nil
+}
+
+// converted returns the condition with its value in the API's form.
+func (c Condition) converted() Condition {
+	c.Value = Value(c.Plain().Key, c.Value)
+	return c
+}
+
+// doubtOfValue returns a warning if the value of a plain condition is likely to be mistyped, and otherwise "".
+func (c Condition) doubtOfValue() string {
+	switch _, err := convert(c.Key, c.Value); {
+	case secondCondition.MatchString(c.Value):
+		return fmt.Sprintf("%s is compared with the text %q; if that has another condition, give each condition separately", c.Key, c.Value)
+	case err != nil:
+		return err.Error()
+	case inQuotes.MatchString(c.Value):
+		return fmt.Sprintf("%s is compared with the text %s, including its quotation marks", c.Key, c.Value)
+	case decimalComma.MatchString(c.Value):
+		return fmt.Sprintf("%s is compared with the text %q; write decimals with a point", c.Key, c.Value)
+	case !c.orders() && slices.Contains(timeKeys, c.Key) && strings.HasSuffix(c.Key, "_at") && len(c.Value) == len(time.DateOnly):
+		return fmt.Sprintf("%s is compared with midnight UTC of %s; to search a whole day, use >= and <", c.Key, c.Value)
+	}
+	return ""
+}

@@ -1,0 +1,154 @@
+// Package where parses conditions on metadata, such as temp>=10, for the command line and the console.
+package where
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/text/units"
+)
+
+// Condition compares a metadata key with a value.
+type Condition struct{ Key, Operator, Value string }
+
+// suffixes are the endings of keys by which the API compares.
+var suffixes = map[string]string{"=": "", "!=": ".ne", "<": ".lt", "<=": ".lte", ">": ".gt", ">=": ".gte"}
+
+// Filter returns the key with its operator, as the API's search accepts it.
+func (c Condition) Filter() string { return c.Key + suffixes[c.Operator] }
+
+// String returns the condition as Parse reads it.
+func (c Condition) String() string { return c.Key + c.Operator + c.Value }
+
+// Plain returns the condition with an operator instead of the API's ending of the key: a.gt=1 becomes a>1.
+func (c Condition) Plain() Condition {
+	for operator, suffix := range suffixes {
+		if key, found := strings.CutSuffix(c.Key, suffix); found && suffix != "" && c.Operator == "=" {
+			return Condition{key, operator, c.Value}
+		}
+	}
+	return c
+}
+
+func (c Condition) orders() bool { return c.Operator != "=" && c.Operator != "!=" }
+
+// Doubt returns a warning if the condition is likely to mean something else than it seems to, and otherwise "".
+func (c Condition) Doubt() string {
+	switch c = c.Plain(); {
+	case c.Operator == "=" && strings.ContainsAny(c.Value[:min(1, len(c.Value))], "=<> "):
+		return fmt.Sprintf("%s is compared with the text %q; the operators are = != < <= > and >=", c.Key, c.Value)
+	case c.doubtOfValue() != "":
+		return c.doubtOfValue()
+	case c.orders() && units.IsLocalDate(c.Value):
+		return fmt.Sprintf("%s is compared with the text %q, letter by letter; write a date as YYYY-MM-DD", c.Key, c.Value)
+	case c.orders() && numberFirst.MatchString(c.Value) && kindOf(c.Value) == "" && !month.MatchString(c.Value):
+		return fmt.Sprintf("%s is compared with the text %q, letter by letter, so that 9 is above 100; write a number without a unit", c.Key, c.Value)
+	}
+	return ""
+}
+
+// Mismatch returns a warning if the condition skips a stored value because that is of another kind, and otherwise "".
+func (c Condition) Mismatch(stored string) string {
+	kind := kindOf(c.Value)
+	if kind == "" || kind == kindOf(stored) {
+		return ""
+	}
+	return fmt.Sprintf("%s skips values such as %q, which are not %s", c, stored, kind)
+}
+
+// kindOf says how the API compares a value: "" for as a text.
+func kindOf(value string) string {
+	switch {
+	case number.MatchString(value):
+		return "numbers"
+	case date.MatchString(value):
+		return "dates in the form YYYY-MM-DD"
+	}
+	return ""
+}
+
+var (
+	number      = regexp.MustCompile(`^[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][-+]?[0-9]+)?$`)
+	numberFirst = regexp.MustCompile(`^[-+]?\.?[0-9]`)
+	date        = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}`)
+	// month is in the right order with dates even as a text.
+	month = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}$`)
+	// comparisons split a condition at its first equals sign or, if it has none, at < or >.
+	comparisons = []*regexp.Regexp{regexp.MustCompile(`(?s)^([^=]*?)( *)([!<>]?=)(.*)$`), regexp.MustCompile(`(?s)^(.*?)( *)([<>])(.*)$`)}
+	// commaNumber would be ordered as a text, so that 9 is above 10,5.
+	commaNumber = regexp.MustCompile(`^[-+]?[0-9.]+,[0-9.,]+$`)
+)
+
+// Parse reads one condition. Spaces after = belong to the value, unless there are spaces before it too.
+func Parse(text string) (Condition, error) {
+	for _, comparison := range comparisons {
+		parts := comparison.FindStringSubmatch(text)
+		if parts == nil {
+			continue
+		}
+		c := Condition{Key: parts[1], Operator: parts[3], Value: parts[4]}
+		if c.Key == "" {
+			break
+		}
+		if parts[2] != "" || c.Operator != "=" {
+			c.Value = strings.TrimLeft(c.Value, " ")
+		}
+		return c.converted(), c.check()
+	}
+	return Condition{}, fmt.Errorf("%q is not KEY=VALUE, or a comparison such as temp>=10", text)
+}
+
+// check refuses comparisons that would find the wrong DIDs.
+func (c Condition) check() error {
+	switch {
+	case !c.orders():
+	case c.Value == "":
+		return fmt.Errorf("%q has no value to compare with", c)
+	case strings.ContainsAny(c.Value[:1], "=<>"):
+		return fmt.Errorf("%q has an unknown operator: use = != < <= > or >=", c)
+	case commaNumber.MatchString(c.Value):
+		return fmt.Errorf("%q has a comma in its number: write decimals with a point, and no separators of thousands", c)
+	}
+	return nil
+}
+
+var (
+	// term is the key and operator of a condition in a line. A name pattern, a DID or a URL is no key.
+	term   = regexp.MustCompile(`^\s*([^\s=<>!:/*"]+)\s*([!<>]?=|[<>])\s*`)
+	quoted = regexp.MustCompile(`^(?:"([^"]*)"|'([^']*)'|“([^”]*)”)(?:\s+|$)`)
+	// nextTerm begins another condition.
+	nextTerm = regexp.MustCompile(`\s+(?:(?i:and)\s+)?([^\s=<>!:/*"]+\s*(?:[!<>]?=|[<>]))`)
+)
+
+// ParseLine reads conditions that are separated by spaces, as in: organism=house mouse temp>=10. A value ends
+// where the next condition begins, unless it is in quotation marks. ParseLine returns no conditions and no
+// error if the line does not begin with one.
+func ParseLine(line string) (all []Condition, err error) {
+	for rest := strings.TrimSpace(line); rest != ""; {
+		parts := term.FindStringSubmatch(rest)
+		if parts == nil && all == nil {
+			return nil, nil
+		}
+		if parts == nil {
+			return nil, fmt.Errorf("%q is not KEY=VALUE, or a comparison such as temp>=10", rest)
+		}
+		c := Condition{Key: parts[1], Operator: parts[2]}
+		c.Value, rest = cutValue(rest[len(parts[0]):])
+		if err := c.check(); err != nil {
+			return nil, err
+		}
+		all = append(all, c.converted())
+	}
+	return all, nil
+}
+
+func cutValue(text string) (value, rest string) {
+	if parts := quoted.FindStringSubmatch(text); parts != nil {
+		return parts[1] + parts[2] + parts[3], text[len(parts[0]):]
+	}
+	if at := nextTerm.FindStringSubmatchIndex(text); at != nil {
+		return text[:at[0]], text[at[2]:]
+	}
+	return text, ""
+}

@@ -27,11 +27,13 @@ const (
 	//   - permissions that are checked on effects, and a share per account of each common limit;
 	//   - scopes whose names are paths, and the path algorithm {name}.
 	Level10 = 10
+	// Level11 is the level of release 0.4.0.
+	Level11 = 11
 )
 
 // NewestFeatureLevel is the newest feature level that this program knows, and the level of a new
 // cluster.
-const NewestFeatureLevel = Level10
+const NewestFeatureLevel = Level11
 
 // The low bits of the stored number are the schema version, the high bits the feature level. A
 // program without feature levels reads a schema version that it does not know, and refuses the

@@ -8,7 +8,7 @@ import (
 )
 
 // Number is the version of the source. Each release has a number of its own.
-const Number = "0.3.0"
+const Number = "0.4.0"
 
 // stamped is the commit, with .dirty after it if files were changed. scripts/build sets it.
 var stamped string

@@ -3,8 +3,6 @@ package mover
 import (
 	"cmp"
 	"context"
-	"crypto/md5"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -13,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/files/adler"
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -22,12 +20,10 @@ type checksums struct{ adler32, md5 string }
 
 func hasChecksum(job *client.DeletionJob) bool { return job.Adler32 != "" || job.MD5 != "" }
 
-// checkedOf returns the checksum that a checkedReader compares.
+// checkedOf returns the checksum that compareFile compares.
 func checkedOf(job *client.DeletionJob) checksums {
-	if job.Adler32 != "" {
-		return checksums{adler32: strings.ToLower(job.Adler32)}
-	}
-	return checksums{md5: strings.ToLower(job.MD5)}
+	checked := sumsOf(job).ToCheck(false)
+	return checksums{strings.ToLower(checked.Adler32), strings.ToLower(checked.MD5)}
 }
 
 // readWhole reads a file to its end. The error is storage.ErrDamaged if it is not what the catalogue says.
@@ -54,15 +50,15 @@ func (m *Mover) readInto(ctx context.Context, replica storage.Replica, job *clie
 // readChecksums is readWhole that returns both checksums, and compares both. An MD5 takes several times as long
 // as an Adler-32, so this is only for files that have no checksum, and for those that may be forged.
 func (m *Mover) readChecksums(ctx context.Context, replica storage.Replica, job *client.DeletionJob) (checksums, error) {
-	weak, strong := adler.New(), md5.New()
-	if err := m.readInto(ctx, replica, job, io.MultiWriter(weak, strong)); err != nil {
+	hasher := checksum.NewHasher()
+	if err := m.readInto(ctx, replica, job, hasher); err != nil {
 		return checksums{}, err
 	}
-	got := checksums{hex.EncodeToString(weak.Sum(nil)), hex.EncodeToString(strong.Sum(nil))}
-	if job.MD5 != "" && !strings.EqualFold(got.md5, job.MD5) {
-		return checksums{}, fmt.Errorf("%w: its MD5 is %s, the catalogue says %s", storage.ErrDamaged, got.md5, job.MD5)
+	got := hasher.Sums()
+	if wrong := checksum.Compare(got, sumsOf(job).ToCheck(true)); wrong != nil { // readInto has compared the size
+		return checksums{}, fmt.Errorf("%w: its %s is %s, the catalogue says %s", storage.ErrDamaged, wrong.Algorithm, wrong.Sum, wrong.WantSum)
 	}
-	return got, nil
+	return checksums{got.Adler32, got.MD5}, nil
 }
 
 // errDisputed is a file without a checksum whose replicas differ, so that nothing says which one is right.

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
+	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -121,17 +123,12 @@ var errStalled = errors.New("no progress")
 // untilStalled returns a context that ends if moved is not called for the time Config.Stall. moved returns why the
 // context has ended, because reads of a file do not look at it.
 func (m *Mover) untilStalled(ctx context.Context) (_ context.Context, moved func() error, stop func()) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	stalled := time.AfterFunc(m.cfg.Stall, func() { cancel(fmt.Errorf("%w for %s", errStalled, m.cfg.Stall)) })
-	moved = func() error {
-		stalled.Reset(m.cfg.Stall)
+	ctx, w := watchdog.Start(ctx, m.cfg.Stall, fmt.Errorf("%w for %s", errStalled, m.cfg.Stall))
+	return ctx, func() error {
+		w.Step()
 		noteProgress(ctx)
-		return context.Cause(ctx)
-	}
-	return ctx, moved, func() {
-		stalled.Stop()
-		cancel(nil)
-	}
+		return w.Err()
+	}, w.Stop
 }
 
 // transfer copies a file directly between the storages if they can, else through this mover.
@@ -193,12 +190,12 @@ func (m *Mover) write(ctx context.Context, from, to storage.Replica, write func(
 		if err != nil {
 			return nil, err
 		}
-		r = &sourceReader{r, &job.atSource, ctx.Err}
-		r = newCheckedReader(r, &job.DeletionJob, func(n int) error { return progress(int64(n)) })
-		if m.cfg.CheckMD5 && job.Adler32 != "" && job.MD5 != "" && !job.md5OfSource {
-			r = newCheckedReader(r, &client.DeletionJob{Bytes: job.Bytes, MD5: job.MD5}, func(int) error { return nil })
-		}
-		return r, nil
+		source := watchdog.Observe(&sourceReader{r, &job.atSource, ctx.Err}, func(n int) error { return progress(int64(n)) })
+		want := sumsOf(&job.DeletionJob).ToCheck(m.cfg.CheckMD5 && !job.md5OfSource)
+		return struct {
+			io.Reader
+			io.Closer
+		}{checksum.NewReader(source, want, corruptError), r}, nil
 	}
 	mine := func(ctx context.Context) bool { return m.mine(ctx, job) }
 	compare := func(r io.Reader) error { return compareFile(r, &job.DeletionJob, moved) }

@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/storage"
 )
-
-// A system call on a disk that hangs, such as one of a file server that is gone, does not end when
-// its context does. The mover leaves such work alone, so that its workers can go on elsewhere.
 
 const (
 	// endingPause is the time that work may continue after its context has ended, before the mover checks
@@ -34,36 +32,34 @@ func (m *Mover) await(ctx context.Context, work func() error, files ...storage.R
 		return fmt.Errorf("%w, and so do those of %d other jobs: start the mover again when they answer", errHanging, mostHanging)
 	}
 	done := make(chan error, 1)
-	go func() { done <- work() }() // ends when the disk answers
-	select {
-	case err := <-done:
+	watched := func() error {
+		err := work()
+		done <- err
 		return err
-	case <-ctx.Done():
 	}
-	var longest <-chan time.Time
-	if local {
-		longest = time.After(m.cfg.Stall)
-	}
-	for hangs := false; !hangs; {
-		select {
-		case err := <-done:
-			return err
-		case <-longest:
-			hangs = true
-		case <-m.overdue:
-			hangs = true
-		case <-time.After(endingPause):
-			m.folders(context.WithoutCancel(ctx))
-			hangs = m.hangs(files...)
+	return watchdog.Await(ctx, watched, min(endingPause, m.cfg.Stall), func(waited time.Duration) error {
+		if (!local || waited < m.cfg.Stall) && m.mayStillEnd(ctx, files) {
+			return nil
 		}
+		m.hanging.Add(1)
+		go func() {
+			err := <-done
+			m.hanging.Add(-1)
+			m.cfg.Logger.Debug("a disk answers again", "error", err)
+		}()
+		return errHanging
+	})
+}
+
+// mayStillEnd reports whether the mover keeps waiting for work on files whose context has ended.
+func (m *Mover) mayStillEnd(ctx context.Context, files []storage.Replica) bool {
+	select {
+	case <-m.overdue:
+		return false
+	default:
+		m.folders(context.WithoutCancel(ctx))
+		return !m.hangs(files...)
 	}
-	m.hanging.Add(1)
-	go func() {
-		err := <-done
-		m.hanging.Add(-1)
-		m.cfg.Logger.Debug("a disk answers again", "error", err)
-	}()
-	return errHanging
 }
 
 // endWork ends all work on files that has not ended some time after the context.

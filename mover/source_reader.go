@@ -8,14 +8,14 @@ import (
 
 // sourceReader notes whether a copy waits for its source. If it does not when it stalls, its destination does not answer.
 type sourceReader struct {
-	io.ReadCloser
+	io.Reader
 	waits *atomic.Bool
 	ended func() error // of the context of the copy
 }
 
 func (r *sourceReader) Read(b []byte) (n int, err error) {
 	err = waitForSource(r.waits, r.ended, func() error {
-		n, err = r.ReadCloser.Read(b)
+		n, err = r.Reader.Read(b)
 		return err
 	})
 	return n, err

@@ -89,7 +89,7 @@ var imports = map[string][]string{
 	"backup":         {},
 	"backup/segment": {"backup"},
 	"backup/storage": {"storage"},
-	"storage":        {"internal/files/diskspace"},
+	"storage":        {"internal/files/diskspace", "internal/files/watchdog"},
 
 	"transport":           {"internal/files/textfile", "command"},
 	"cluster/admission":   {"transport", "command"},
@@ -184,7 +184,7 @@ var imports = map[string][]string{
 	"bench":        {"client", "internal/httpload"},
 	"importer":     {"catalogue/names", "catalogue/rse", "importer/internal/mirror", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
 	"migration":    {"internal/catalogue/rseattr", "client"},
-	"mover":        {"client", "command", "dump", "storage", "internal/files/adler"},
+	"mover":        {"client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog"},
 	"notify":       {"client", "internal/files/durable"},
 	"ruciodb":      {"client", "catalogue/rse"},
 	"storagecheck": {"internal/files/listing", "client", "command", "dump", "storage"},
@@ -217,11 +217,13 @@ var imports = map[string][]string{
 
 	"internal/cmdline/storageflags": {"storage"},
 	"cmd/dapple/internal/copycmd": {
-		"cmd/dapple/internal/keeping", "cli", "client", "mover", "storage", "internal/files/adler", "internal/files/filetree", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/progress", "internal/cmdline/storageflags",
+		"cmd/dapple/internal/keeping", "cli", "client", "mover", "storage", "internal/files/checksum", "internal/files/watchdog", "internal/files/filetree", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/progress", "internal/cmdline/storageflags",
 	},
 
 	"internal/files/adler":         {},
-	"internal/files/filetree":      {"internal/files/adler"},
+	"internal/files/checksum":      {"internal/files/adler"},
+	"internal/files/watchdog":      {},
+	"internal/files/filetree":      {"internal/files/checksum", "internal/files/watchdog"},
 	"internal/cmdline/localcopies": {"client", "mover", "storage", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress"},
 	"internal/cmdline/locations":   {"client", "internal/files/filetree"},
 	"internal/cmdline/progress":    {},

@@ -1,47 +1,19 @@
 package filetree
 
 import (
+	"cmp"
 	"context"
-	"crypto/md5"
-	"encoding/hex"
 	"errors"
-	"hash"
-	"io"
 	"os"
-	"sync"
 	"syscall"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/files/adler"
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
+	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 )
 
-// Sums are the size and the checksums of some content. The checksums are hexadecimal, in lower case.
-type Sums struct {
-	Bytes        uint64
-	Adler32, MD5 string
-}
-
-// Hasher computes the Sums of what is written to it.
-type Hasher struct {
-	bytes  uint64
-	weak   *adler.Sum
-	strong hash.Hash
-}
-
-// NewHasher returns a Hasher without content.
-func NewHasher() *Hasher { return &Hasher{weak: adler.New(), strong: md5.New()} }
-
-// Write adds content. It never fails.
-func (h *Hasher) Write(p []byte) (int, error) {
-	h.bytes += uint64(len(p))
-	_, _ = h.weak.Write(p)
-	return h.strong.Write(p)
-}
-
-// Sums returns those of the content so far.
-func (h *Hasher) Sums() Sums {
-	return Sums{h.bytes, hex.EncodeToString(h.weak.Sum(nil)), hex.EncodeToString(h.strong.Sum(nil))}
-}
+// Sums are the size and the checksums of a file.
+type Sums = checksum.Sums
 
 // File is a file as Read has found it.
 type File struct {
@@ -51,9 +23,6 @@ type File struct {
 
 // ErrChanging is a file that was written while it was read.
 var ErrChanging = errors.New("the file changed while it was read")
-
-// piece is read at a time. It is small enough to stay in the processor's cache for both checksums.
-type piece [128 << 10]byte
 
 // Read reads a regular file once. If progress is not nil, it gets the size of each piece.
 func Read(ctx context.Context, path string, progress func(bytes int)) (File, error) {
@@ -71,13 +40,14 @@ func Read(ctx context.Context, path string, progress func(bytes int)) (File, err
 	if !before.Mode().IsRegular() {
 		return File{}, errors.New("not a regular file")
 	}
-	sums, err := sum(ctx, io.LimitReader(file, before.Size()), func(n int) {
+	sums, err := checksum.Read(watchdog.Observe(file, func(n int) error {
 		done()
-		if done = Busy(ctx, path); progress != nil {
+		if done = Busy(ctx, path); progress != nil && n > 0 {
 			progress(n)
 		}
-	})
-	if err != nil {
+		return ctx.Err()
+	}), uint64(before.Size()))
+	if err := cmp.Or(err, ctx.Err()); err != nil { // an empty file is not read
 		return File{}, err
 	}
 	f := File{sums, before.ModTime()}
@@ -85,27 +55,6 @@ func Read(ctx context.Context, path string, progress func(bytes int)) (File, err
 		return File{}, errors.Join(ErrChanging, err)
 	}
 	return f, nil
-}
-
-var pieces = sync.Pool{New: func() any { return new(piece) }}
-
-func sum(ctx context.Context, r io.Reader, progress func(int)) (Sums, error) {
-	buffer, h := pieces.Get().(*piece), NewHasher()
-	defer pieces.Put(buffer)
-	for ctx.Err() == nil {
-		n, err := r.Read(buffer[:])
-		_, _ = h.Write(buffer[:n])
-		if n > 0 {
-			progress(n)
-		}
-		if errors.Is(err, io.EOF) {
-			return h.Sums(), nil
-		}
-		if err != nil {
-			return Sums{}, err
-		}
-	}
-	return Sums{}, ctx.Err()
 }
 
 // Unchanged reports whether the file at a path still has the size and the modification time.

@@ -14,7 +14,9 @@ import (
 	"syscall"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -135,7 +137,7 @@ func (d *download) isNeeded(ctx context.Context, folder *os.Root, name string, f
 }
 
 // hasContent compares a file in the target. Anything but a regular file is an error.
-func (d *download) hasContent(ctx context.Context, folder *os.Root, name string, want filetree.Sums) (same, exists bool, err error) {
+func (d *download) hasContent(ctx context.Context, folder *os.Root, name string, want checksum.Sums) (same, exists bool, err error) {
 	info, err := filetree.Await(ctx, d.target.Name(), func() (fs.FileInfo, error) { return folder.Lstat(name) })
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -154,12 +156,12 @@ func (d *download) hasContent(ctx context.Context, folder *os.Root, name string,
 	file := filetree.Guarded(ctx, d.target.Name(), opened)
 	defer file.Close()
 	defer context.AfterFunc(ctx, func() { _ = file.Close() })()
-	got, err := readSums(file, want.Bytes+1)
+	got, err := checksum.Read(file, want.Bytes+1)
 	return err == nil && compare(got, want) == nil, true, err
 }
 
 // readAny fills the part from the first source that works, and returns the checksum of the content.
-func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []source, p *part) (filetree.Sums, error) {
+func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []source, p *part) (checksum.Sums, error) {
 	var failures []error
 	for _, from := range sources {
 		got, err := d.readFrom(ctx, f, from, p)
@@ -171,7 +173,7 @@ func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []so
 		}
 		failures = append(failures, fmt.Errorf("at %s: %w", from.rse, err))
 	}
-	return filetree.Sums{}, errors.Join(failures...)
+	return checksum.Sums{}, errors.Join(failures...)
 }
 
 // find returns the replica of a PFN. The catalogue could name any file of this host, so a file outside the
@@ -189,10 +191,10 @@ func (d *download) find(f *client.Replicas, pfn string) (storage.Replica, error)
 
 // readFrom reads one replica. It tries again after a broken connection, and after damage that may be in the
 // bytes that the part had before.
-func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source, p *part) (filetree.Sums, error) {
+func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source, p *part) (checksum.Sums, error) {
 	replica, err := d.find(f, from.pfn)
 	if err != nil {
-		return filetree.Sums{}, err
+		return checksum.Sums{}, err
 	}
 	for attempt := 1; ; attempt++ {
 		had := p.size
@@ -200,29 +202,30 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 			had = 0
 		}
 		p.resumed = p.resumed || had > 0
-		sum := newDigest(d.sumsToCheck(ctx, f, from.rse, p))
-		err := d.storages.use(ctx, from.rse, replica, func(ctx context.Context, w *watch) error { return d.read(ctx, w, replica, p, had, sum) })
+		want := d.sumsToCheck(ctx, f, from.rse, p)
+		sum := hasherFor(want)
+		err := d.storages.use(ctx, from.rse, replica, func(ctx context.Context, w *watchdog.Watchdog) error {
+			return d.read(ctx, w, replica, p, had, want, sum)
+		})
 		if err == nil {
-			return sum.sums(), nil
+			return sum.Sums(), nil
 		}
 		damaged := errors.Is(err, storage.ErrDamaged)
 		if failed := p.measure(damaged); failed != nil {
-			return filetree.Sums{}, targetError{failed}
+			return checksum.Sums{}, targetError{failed}
 		}
 		final := ctx.Err() != nil || errors.Is(err, errStalled) || errors.As(err, new(targetError)) || attempt == maxAttempts
 		if helps := damaged && had > 0 || p.size > had; final || !helps {
-			return filetree.Sums{}, err
+			return checksum.Sums{}, err
 		}
 	}
 }
 
 // sumsToCheck returns the size and the checksums that a download must have.
-func (d *download) sumsToCheck(ctx context.Context, f *client.Replicas, rse string, p *part) filetree.Sums {
+func (d *download) sumsToCheck(ctx context.Context, f *client.Replicas, rse string, p *part) checksum.Sums {
 	want := sumsOf(f)
-	if want.Bytes > md5UpTo && want.Adler32 != "" && want.MD5 != "" && !d.MD5 && !p.resumed && d.isVouched(ctx, f, rse) {
-		want.MD5 = ""
-	}
-	return want
+	both := want.Adler32 != "" && want.MD5 != "" // else there is no choice, and no need to ask the catalogue
+	return want.ToCheck(both && (want.Bytes <= md5UpTo || d.MD5 || p.resumed || !d.isVouched(ctx, f, rse)))
 }
 
 // isVouched reports whether the catalogue confirms that a replica is more than the claim of a stranger, who could
@@ -235,38 +238,38 @@ func (d *download) isVouched(ctx context.Context, f *client.Replicas, rse string
 }
 
 // read continues a part after its first bytes, and checks the whole content.
-func (d *download) read(ctx context.Context, w *watch, replica storage.Replica, p *part, had int64, sum *digest) error {
+func (d *download) read(ctx context.Context, w *watchdog.Watchdog, replica storage.Replica, p *part, had int64, want checksum.Sums, sum *checksum.Hasher) error {
 	if had > 0 {
-		if _, err := storage.Copy(sum, w.reader(filetree.Guarded(ctx, d.target.Name(), io.NopCloser(io.NewSectionReader(p.file, 0, had))))); err != nil {
+		if _, err := storage.Copy(sum, w.Reader(filetree.Guarded(ctx, d.target.Name(), io.NopCloser(io.NewSectionReader(p.file, 0, had))))); err != nil {
 			return targetError{err}
 		}
-		if sum.size == sum.want.Bytes {
-			return compare(sum.sums(), sum.want)
+		if sum.Sums().Bytes == want.Bytes {
+			return compare(sum.Sums(), want)
 		}
 	}
-	body, start, err := openSource(ctx, replica, had, sum.want)
+	body, start, err := openSource(ctx, replica, had, want)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
-	if err := w.ended(); err != nil { // the disk may have hung, and another source may be filling the part
+	if err := w.Err(); err != nil { // the disk may have hung, and another source may be filling the part
 		return err
 	}
 	if start < had {
-		*sum = *newDigest(sum.want)
+		*sum = *hasherFor(want)
 	}
 	to, err := p.writerAt(start, &d.report.moved)
 	if err != nil {
 		return targetError{err}
 	}
-	if _, err := storage.Copy(io.MultiWriter(to, sum), w.reader(io.LimitReader(body, int64(sum.want.Bytes)-start+1))); err != nil {
+	if _, err := storage.Copy(io.MultiWriter(to, sum), w.Reader(io.LimitReader(body, int64(want.Bytes)-start+1))); err != nil {
 		return err
 	}
-	return compare(sum.sums(), sum.want)
+	return compare(sum.Sums(), want)
 }
 
 // openSource follows redirects to other paths only if a checksum will show that they have led to the file.
-func openSource(ctx context.Context, replica storage.Replica, offset int64, want filetree.Sums) (io.ReadCloser, int64, error) {
+func openSource(ctx context.Context, replica storage.Replica, offset int64, want checksum.Sums) (io.ReadCloser, int64, error) {
 	if want.Adler32 == "" && want.MD5 == "" {
 		body, err := replica.Open(ctx, true)
 		return body, 0, err

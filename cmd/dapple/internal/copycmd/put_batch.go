@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -224,8 +225,8 @@ func (u *upload) removeParts(ctx context.Context, batch []*localFile) error {
 	if len(resumed) == 0 {
 		return nil
 	}
-	err := u.storages.use(ctx, u.to.RSE.RSE, resumed[0], func(ctx context.Context, w *watch) error {
-		return storage.RemoveParts(ctx, resumed, w.step)
+	err := u.storages.use(ctx, u.to.RSE.RSE, resumed[0], func(ctx context.Context, w *watchdog.Watchdog) error {
+		return storage.RemoveParts(ctx, resumed, w.Step)
 	})
 	if err != nil && ctx.Err() == nil { // a server may not be able to list
 		u.report.note("warning: temporary files of an earlier upload may be left at %s: %v", u.to.RSE.RSE, err)

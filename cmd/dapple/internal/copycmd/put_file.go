@@ -7,7 +7,9 @@ import (
 	"io"
 	"os"
 
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -35,7 +37,7 @@ func (u *upload) inspect(ctx context.Context, f *localFile) error {
 
 // compareStored returns nil if the storage has the file, and storage.ErrMissing if its place is free. Some
 // servers keep the beginning of a killed upload under the final name: compareStored deletes that.
-func (f *localFile) compareStored(ctx context.Context, w *watch) error {
+func (f *localFile) compareStored(ctx context.Context, w *watchdog.Watchdog) error {
 	info, err := f.at.Stat(ctx)
 	if err != nil {
 		return err
@@ -55,7 +57,7 @@ func (f *localFile) compareStored(ctx context.Context, w *watch) error {
 		return err
 	}
 	defer body.Close()
-	got, err := readSums(w.reader(body), size+1)
+	got, err := checksum.Read(w.Reader(body), size+1)
 	switch {
 	case err != nil:
 		return err
@@ -78,13 +80,13 @@ func (f *localFile) open(ctx context.Context) (io.ReadCloser, error) {
 	return filetree.Guarded(ctx, f.path, file), nil
 }
 
-func (f *localFile) beginning(ctx context.Context, w *watch, size uint64) (filetree.Sums, error) {
+func (f *localFile) beginning(ctx context.Context, w *watchdog.Watchdog, size uint64) (filetree.Sums, error) {
 	file, err := f.open(ctx)
 	if err != nil {
 		return filetree.Sums{}, err
 	}
 	defer file.Close()
-	return readSums(w.reader(file), size)
+	return checksum.Read(w.Reader(file), size)
 }
 
 func neverDisplace(context.Context) error { return storage.ErrExists }
@@ -94,16 +96,16 @@ func (u *upload) write(ctx context.Context, f *localFile) error {
 	if f.stored {
 		return nil
 	}
-	err := u.storages.use(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watch) error {
+	err := u.storages.use(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watchdog.Watchdog) error {
 		err := f.at.Write(ctx, storage.Content{
 			Size: int64(f.Bytes), Adler32: f.Adler32, Resumable: true, Writer: u.writer,
 			Open: func() (io.ReadCloser, error) { return u.openChecked(ctx, f, w) },
 			Progress: func(int64) error {
-				w.step()
-				return w.ended()
+				w.Step()
+				return w.Err()
 			},
 			Compare: func(r io.Reader) error {
-				got, err := readSums(w.reader(r), f.Bytes+1)
+				got, err := checksum.Read(w.Reader(r), f.Bytes+1)
 				if err != nil {
 					return err
 				}
@@ -123,7 +125,7 @@ func (u *upload) write(ctx context.Context, f *localFile) error {
 	if errors.As(err, new(conflictError)) {
 		f.unwritten = true
 	} else if err != nil && !errors.Is(err, errStalled) {
-		f.unwritten = errors.Is(u.storages.use(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, _ *watch) error {
+		f.unwritten = errors.Is(u.storages.use(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, _ *watchdog.Watchdog) error {
 			_, err := f.at.Stat(ctx)
 			return err
 		}), storage.ErrMissing)
@@ -133,21 +135,16 @@ func (u *upload) write(ctx context.Context, f *localFile) error {
 
 // openChecked opens a local file. The reader withholds the last bytes if the content is not the registered
 // one, because a server may take them for the end of a good file.
-func (u *upload) openChecked(ctx context.Context, f *localFile, w *watch) (io.ReadCloser, error) {
+func (u *upload) openChecked(ctx context.Context, f *localFile, w *watchdog.Watchdog) (io.ReadCloser, error) {
 	file, err := f.open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	from, sum := w.reader(file), newDigest(f.Sums)
-	checked := readFunc(func(b []byte) (int, error) {
-		n, err := from.Read(b)
-		_, _ = sum.Write(b[:n])
+	counted := watchdog.Observe(w.Reader(file), func(n int) error {
 		u.report.moved.Add(int64(n))
-		if (sum.size >= f.Bytes || errors.Is(err, io.EOF)) && compare(sum.sums(), f.Sums) != nil {
-			return 0, fmt.Errorf("%s: %w", f.path, errChanged)
-		}
-		return n, err
+		return nil
 	})
+	checked := checksum.NewReader(counted, f.Sums, func(*checksum.Mismatch) error { return fmt.Errorf("%s: %w", f.path, errChanged) })
 	return struct {
 		io.Reader
 		io.Closer

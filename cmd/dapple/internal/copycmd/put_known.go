@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
+	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -118,7 +119,7 @@ func (u *upload) registered(f *localFile, rse, scheme string) storage.Stored {
 }
 
 func (u *upload) checkSize(ctx context.Context, f *localFile, rse string, at storage.Stored) error {
-	return u.storages.use(ctx, rse, at, func(ctx context.Context, _ *watch) error {
+	return u.storages.use(ctx, rse, at, func(ctx context.Context, _ *watchdog.Watchdog) error {
 		info, err := at.Stat(ctx)
 		if err == nil && uint64(info.Size) != f.Bytes {
 			return conflictError(fmt.Sprintf("its copy at %s has %d bytes instead of %d: upload it to another RSE with --rse, and run dapple verify",

@@ -1,0 +1,148 @@
+// Package checksum computes the size, the Adler-32 and the MD5 of content, and compares them with the
+// expected values.
+package checksum
+
+import (
+	"crypto/md5"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"strings"
+	"sync"
+
+	"github.com/dapple-catalogue/dapple/internal/files/adler"
+)
+
+// Sums are the size and the checksums of some content. The checksums are hexadecimal, and empty if unknown.
+// Computed checksums are in lower case.
+type Sums struct {
+	Bytes        uint64
+	Adler32, MD5 string
+}
+
+// ToCheck returns the sums that content must have. An MD5 takes several times as long as an Adler-32, so it
+// counts only if it is the only checksum, or if strict is set. Only an MD5 finds forgeries and all edits.
+func (s Sums) ToCheck(strict bool) Sums {
+	if s.Adler32 != "" && !strict {
+		s.MD5 = ""
+	}
+	return s
+}
+
+// Mismatch says how content differs from the expected content. If the sizes are equal, a checksum differs.
+type Mismatch struct {
+	Bytes, WantBytes        uint64
+	Algorithm, Sum, WantSum string
+}
+
+// String describes the difference.
+func (m *Mismatch) String() string {
+	switch {
+	case m.Bytes > m.WantBytes:
+		return fmt.Sprintf("it has more than %d bytes", m.WantBytes)
+	case m.Bytes < m.WantBytes:
+		return fmt.Sprintf("it has %d bytes instead of %d", m.Bytes, m.WantBytes)
+	}
+	return fmt.Sprintf("its %s is %s instead of %s", m.Algorithm, m.Sum, m.WantSum)
+}
+
+// Compare returns nil if got has the size and every checksum of want. It ignores case and leading zeros.
+func Compare(got, want Sums) *Mismatch {
+	differs := func(got, want string) bool {
+		return want != "" && (got == "" || !strings.EqualFold(strings.TrimLeft(got, "0"), strings.TrimLeft(want, "0")))
+	}
+	switch {
+	case got.Bytes != want.Bytes:
+		return &Mismatch{Bytes: got.Bytes, WantBytes: want.Bytes}
+	case differs(got.Adler32, want.Adler32):
+		return &Mismatch{Algorithm: "Adler-32", Sum: got.Adler32, WantSum: want.Adler32}
+	case differs(got.MD5, want.MD5):
+		return &Mismatch{Algorithm: "MD5", Sum: got.MD5, WantSum: want.MD5}
+	}
+	return nil
+}
+
+// Hasher computes the Sums of the content that is written to it.
+type Hasher struct {
+	bytes  uint64
+	weak   *adler.Sum // may be nil
+	strong hash.Hash  // may be nil
+}
+
+// NewHasher returns a Hasher of both checksums.
+func NewHasher() *Hasher { return &Hasher{weak: adler.New(), strong: md5.New()} }
+
+// NewHasherFor returns a Hasher of only the checksums that want has.
+func NewHasherFor(want Sums) *Hasher {
+	h := &Hasher{}
+	if want.Adler32 != "" {
+		h.weak = adler.New()
+	}
+	if want.MD5 != "" {
+		h.strong = md5.New()
+	}
+	return h
+}
+
+// Write adds content. It never fails.
+func (h *Hasher) Write(p []byte) (int, error) {
+	h.bytes += uint64(len(p))
+	if h.weak != nil {
+		_, _ = h.weak.Write(p)
+	}
+	if h.strong != nil {
+		_, _ = h.strong.Write(p)
+	}
+	return len(p), nil
+}
+
+// Sums returns the sums of the content so far.
+func (h *Hasher) Sums() Sums {
+	sums := Sums{Bytes: h.bytes}
+	if h.weak != nil {
+		sums.Adler32 = hex.EncodeToString(h.weak.Sum(nil))
+	}
+	if h.strong != nil {
+		sums.MD5 = hex.EncodeToString(h.strong.Sum(nil))
+	}
+	return sums
+}
+
+// piece is read at a time. It is small enough to stay in the processor's cache for both checksums.
+type piece [128 << 10]byte
+
+var pieces = sync.Pool{New: func() any { return new(piece) }}
+
+// Read returns the size and both checksums of up to limit bytes.
+func Read(r io.Reader, limit uint64) (Sums, error) {
+	buffer, h := pieces.Get().(*piece), NewHasher()
+	defer pieces.Put(buffer)
+	_, err := io.CopyBuffer(h, io.LimitReader(r, int64(limit)), buffer[:])
+	return h.Sums(), err
+}
+
+// NewReader returns a reader that fails with the error of wrong if the content differs from want. The reader
+// withholds the last bytes then, because a server may take them for the end of a good file.
+func NewReader(r io.Reader, want Sums, wrong func(*Mismatch) error) io.Reader {
+	return &reader{r, want, NewHasherFor(want), wrong}
+}
+
+type reader struct {
+	from   io.Reader
+	want   Sums
+	hasher *Hasher
+	wrong  func(*Mismatch) error
+}
+
+func (r *reader) Read(b []byte) (int, error) {
+	n, err := r.from.Read(b)
+	_, _ = r.hasher.Write(b[:n])
+	if r.hasher.bytes >= r.want.Bytes || errors.Is(err, io.EOF) {
+		if mismatch := Compare(r.hasher.Sums(), r.want); mismatch != nil {
+			return 0, r.wrong(mismatch)
+		}
+	}
+	return n, err
+}

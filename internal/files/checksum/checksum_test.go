@@ -1,0 +1,76 @@
+package checksum
+
+import (
+	"errors"
+	"io"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"github.com/stretchr/testify/require"
+)
+
+const (
+	content     = "Wikipedia"
+	contentWeak = "11e60398"
+	contentMD5  = "9c677286866aad38f8e9b660f5411814"
+)
+
+func TestRead(t *testing.T) {
+	t.Parallel()
+	got, err := Read(strings.NewReader(content+" and more"), 9)
+	require.NoError(t, err)
+	require.Equal(t, Sums{9, contentWeak, contentMD5}, got)
+	_, err = Read(iotest.ErrReader(io.ErrClosedPipe), 9)
+	require.ErrorIs(t, err, io.ErrClosedPipe)
+}
+
+func TestWhenTheMD5Counts(t *testing.T) {
+	t.Parallel()
+	both, onlyMD5 := Sums{9, contentWeak, contentMD5}, Sums{9, "", contentMD5}
+	require.Equal(t, Sums{9, contentWeak, ""}, both.ToCheck(false))
+	require.Equal(t, both, both.ToCheck(true))
+	require.Equal(t, onlyMD5, onlyMD5.ToCheck(false))
+	require.Empty(t, NewHasherFor(both.ToCheck(false)).Sums().MD5, "an MD5 that does not count is not computed")
+}
+
+func TestCompare(t *testing.T) {
+	t.Parallel()
+	require.Nil(t, Compare(Sums{1, "00620062", "0a"}, Sums{1, "620062", "0A"}))
+	require.NotNil(t, Compare(Sums{Bytes: 1}, Sums{1, "00000000", ""}), "a checksum that was not computed proves nothing")
+}
+
+func TestReaderWithholdsTheEndOfWrongContent(t *testing.T) {
+	t.Parallel()
+	for want, difference := range map[Sums]string{
+		{9, contentWeak, contentMD5}: "",
+		{9, "", ""}:                  "",
+		{8, "", ""}:                  "it has more than 8 bytes",
+		{0, "", ""}:                  "it has more than 0 bytes",
+		{10, contentWeak, ""}:        "it has 9 bytes instead of 10",
+		{9, "1", contentMD5}:         "its Adler-32 is " + contentWeak + " instead of 1",
+		{9, contentWeak, "2"}:        "its MD5 is " + contentMD5 + " instead of 2",
+		{9, "", "2"}:                 "its MD5 is " + contentMD5 + " instead of 2",
+	} {
+		for _, cut := range []func(io.Reader) io.Reader{iotest.OneByteReader, iotest.HalfReader, iotest.DataErrReader} {
+			got, err := io.ReadAll(NewReader(cut(strings.NewReader(content)), want, func(m *Mismatch) error { return errors.New(m.String()) }))
+			if difference == "" {
+				require.NoError(t, err)
+				require.Equal(t, content, string(got))
+				continue
+			}
+			require.EqualError(t, err, difference)
+			if want.Bytes <= 9 {
+				require.Less(t, len(got), 9)
+			}
+		}
+	}
+}
+
+// A connection that breaks does not show that the content is wrong.
+func TestReaderPassesErrorsOn(t *testing.T) {
+	t.Parallel()
+	broken := io.MultiReader(strings.NewReader("Wiki"), iotest.ErrReader(io.ErrUnexpectedEOF))
+	_, err := io.ReadAll(NewReader(broken, Sums{9, contentWeak, ""}, func(*Mismatch) error { return io.ErrShortWrite }))
+	require.Equal(t, io.ErrUnexpectedEOF, err)
+}

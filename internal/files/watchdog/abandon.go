@@ -1,0 +1,104 @@
+package watchdog
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// EndingTime is the time that a call on a disk may continue after its context has ended.
+const EndingTime = 2 * time.Second
+
+// Await returns the error of work. Once the context has ended, Await calls hangs after each interval, with
+// the time since that end. If hangs returns an error, Await returns that error, and the work keeps running.
+func Await(ctx context.Context, work func() error, interval time.Duration, hangs func(waited time.Duration) error) error {
+	done := make(chan error, 1)
+	go func() { done <- work() }() // ends when the disk answers
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+	}
+	for ended := time.Now(); ; {
+		select {
+		case err := <-done:
+			return err
+		case <-time.After(interval):
+		}
+		if err := hangs(time.Since(ended)); err != nil {
+			return err
+		}
+	}
+}
+
+// Await returns the error of work. If the work outlasts the context by the time grace, Await returns Err,
+// and the work keeps running.
+func (w *Watchdog) Await(grace time.Duration, work func() error) error {
+	return Await(w.ctx, work, grace, func(time.Duration) error { return w.Err() })
+}
+
+type guardKey struct{}
+
+// guard has the calls that are in flight.
+type guard struct {
+	mu    sync.Mutex
+	calls map[*call]bool
+}
+
+type call struct {
+	path  string
+	began time.Time
+}
+
+// Guard returns the error of work that uses several disks at once. If a call that the work has marked with
+// Busy takes longer than limit, Guard returns the error of hung. The work then keeps running, and its
+// context has ended. Once ctx has ended, the limit is at most EndingTime.
+func Guard(ctx context.Context, limit time.Duration, work func(context.Context) error, hung func(path string, limit time.Duration) error) error {
+	g := &guard{calls: map[*call]bool{}}
+	working, cancel := context.WithCancel(context.WithValue(ctx, guardKey{}, g))
+	defer cancel()
+	atOnce, begin := context.WithCancel(ctx)
+	begin() // so Await checks the calls from the start
+	var suspect *call
+	return Await(atOnce, func() error { return work(working) }, min(limit/4+1, EndingTime/4), func(time.Duration) error {
+		if ctx.Err() != nil {
+			limit = min(limit, EndingTime)
+		}
+		// Two looks, because all calls seem long after the process was suspended.
+		late := g.longerThan(limit)
+		if late != nil && late == suspect {
+			return hung(late.path, limit)
+		}
+		suspect = late
+		return nil
+	})
+}
+
+// longerThan returns the oldest call if it has taken longer than limit.
+func (g *guard) longerThan(limit time.Duration) (oldest *call) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for c := range g.calls {
+		if time.Since(c.began) > limit && (oldest == nil || c.began.Before(oldest.began)) {
+			oldest = c
+		}
+	}
+	return oldest
+}
+
+// Busy tells the Guard of a context, if it has one, that the caller waits for the disk of a path until it calls done.
+func Busy(ctx context.Context, path string) (done func()) {
+	g, guarded := ctx.Value(guardKey{}).(*guard)
+	if !guarded {
+		return func() {}
+	}
+	c := &call{path, time.Now()}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.calls[c] = true
+	return func() {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		delete(g.calls, c)
+	}
+}

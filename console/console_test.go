@@ -151,7 +151,7 @@ func TestLoginIsRenewed(t *testing.T) {
 		renewed, _ := ask(http.MethodGet, http.Header{"Accept": {"text/html"}})
 		return renewed
 	}, time.Minute, 50*time.Millisecond)
-	renewed, _ := ask(http.MethodGet, http.Header{"Accept": {"text/html"}, "Hx-Request": {"true"}})
+	renewed, _ := ask(http.MethodGet, http.Header{"Accept": {"text/html"}, "X-Dapple-Page": {"/ui/"}})
 	require.False(t, renewed)
 	renewed, _ = ask(http.MethodGet, http.Header{"Accept": {"*/*"}})
 	require.False(t, renewed)

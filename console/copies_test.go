@@ -105,7 +105,7 @@ func TestSeveralBadReplicas(t *testing.T) {
 func TestFormsSuggestData(t *testing.T) {
 	v, _, _ := newCopies(t)
 	_, page, _ := v.get("/ui/actions/add-rule")
-	require.Contains(t, page, `hx-get="/ui/suggest/dids"`)
+	require.Contains(t, page, `data-load="/ui/suggest/dids"`)
 	for typed, want := range map[string]string{"": `value="s:"`, "s:": `value="s:f"`, "s:g": `value="s:g"`, "none:": "", "x": ""} {
 		status, page, _ := v.get("/ui/suggest/dids?" + url.Values{"did": {typed}}.Encode())
 		require.Equal(t, 200, status, typed)

@@ -9,7 +9,6 @@
 // browser. The other files have the pages of one resource each. Package form describes the changes that a user
 // can make, and form_action.go gives each a page that says what will happen before it does.
 //
-// The pages work without scripts; htmx refreshes parts of them, and static/console.js draws charts.
-// The libraries in static are released builds, unchanged: htmx 2.0.11 (0BSD) and uPlot 1.6.32 (MIT),
-// with their licences beside them.
+// The pages work without scripts. In static, parts.js loads and refreshes parts of a page, charts.js
+// draws the charts of the overview, and console.js has the remaining behaviour.
 package console

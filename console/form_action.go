@@ -114,7 +114,7 @@ func showAction(p *page) error {
 		return err
 	}
 	page.noteRequest(p)
-	if len(p.Calls) == 0 && p.r.Header.Get("Hx-Request") != "" {
+	if len(p.Calls) == 0 && p.fromScript() {
 		return p.nothing() // a value is half typed: the lines for a shell stay until it is whole
 	}
 	return page.show(p, nil)

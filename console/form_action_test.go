@@ -112,11 +112,10 @@ func TestFormsStayWhileSomebodyTypes(t *testing.T) {
 	typed := func(query string) (status int, page string) {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, base+"/ui/actions/add-rule?"+query, nil)
 		require.NoError(t, err)
-		r.Header.Set("Hx-Request", "true")
-		r.Header.Set("Hx-Current-Url", base+"/ui/actions/add-rule")
+		r.Header.Set("X-Dapple-Page", base+"/ui/actions/add-rule")
 		answer, err := v.http.Do(r)
 		require.NoError(t, err)
-		require.Empty(t, answer.Header.Get("Hx-Redirect"))
+		require.Empty(t, answer.Header.Get("X-Dapple-Redirect"))
 		status, page, _ = v.read(answer)
 		return status, page
 	}

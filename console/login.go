@@ -133,7 +133,7 @@ func expiry(got *answer) time.Time {
 
 // renewLogin keeps users logged in while they open pages. Requests that a page sends automatically do not count.
 func (p *page) renewLogin() {
-	if p.r.Method != http.MethodGet || p.r.Header.Get("Hx-Request") != "" || !strings.Contains(p.r.Header.Get("Accept"), "text/html") {
+	if p.r.Method != http.MethodGet || p.fromScript() || !strings.Contains(p.r.Header.Get("Accept"), "text/html") {
 		return
 	}
 	got, err := p.send(call{Method: http.MethodGet, Path: "/auth/renew"}, nil)

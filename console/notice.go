@@ -36,7 +36,7 @@ func (p *page) leaveNotice(n notice) {
 // takeNotice returns the notice for this page, nil if there is none, and forgets it.
 func (p *page) takeNotice() *notice {
 	left, err := p.r.Cookie(noticeCookie)
-	if err != nil || p.r.Header.Get("Hx-Request") != "" {
+	if err != nil || p.fromScript() {
 		return nil
 	}
 	gone := p.cookie("", time.Time{})

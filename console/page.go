@@ -173,10 +173,19 @@ func (p *page) May(action string) bool {
 // Query returns a parameter of the page's address.
 func (p *page) Query(name string) string { return p.r.URL.Query().Get(name) }
 
+// Headers that the console shares with static/parts.js.
+const (
+	headerPage     = "X-Dapple-Page"     // the address of the page whose script sends the request
+	headerRedirect = "X-Dapple-Redirect" // the page that the script must open
+)
+
+// fromScript reports whether a script requests a part of a page that is already open.
+func (p *page) fromScript() bool { return p.r.Header.Get(headerPage) != "" }
+
 // redirect sends the browser to another page, also where a script has asked.
 func (p *page) redirect(to string) error {
-	if p.r.Header.Get("Hx-Request") != "" {
-		p.w.Header().Set("Hx-Redirect", to)
+	if p.fromScript() {
+		p.w.Header().Set(headerRedirect, to)
 		p.w.WriteHeader(http.StatusNoContent)
 		return nil
 	}
@@ -201,9 +210,9 @@ func (p *page) needLogin() error {
 		return &apiError{Status: http.StatusUnauthorized, Message: "nothing was done, because your login has ended: log in, and send the form again"}
 	}
 	back := url.Values{}
-	if p.r.Header.Get("Hx-Request") == "" {
+	if !p.fromScript() {
 		back.Set("next", p.r.URL.RequestURI())
-	} else if current, err := url.Parse(p.r.Header.Get("Hx-Current-Url")); err == nil {
+	} else if current, err := url.Parse(p.r.Header.Get(headerPage)); err == nil {
 		if strings.HasPrefix(current.Path, Root+"actions/") {
 			return p.nothing()
 		}

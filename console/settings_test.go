@@ -162,7 +162,7 @@ func TestPasswordOfANewIdentity(t *testing.T) {
 	status, page = v.send("add-identity?account=stranger", values)
 	require.Equal(t, 404, status)
 	require.NotContains(t, page, "long secret")
-	require.NotContains(t, page, "hx-get", "the page would put what is typed into an address")
+	require.NotContains(t, page, "data-load", "the page would put what is typed into an address")
 	_, page = v.send("add-identity?account=root", values)
 	require.Contains(t, page, "ann can log in to root.")
 	status, _, _ = newVisitor(t, base).post("/ui/login", url.Values{"user": {"ann"}, "password": {"long secret"}})

@@ -26,6 +26,8 @@ func TestConsole(t *testing.T) {
 		{"user without rights", testUserWithoutRights},
 		{"every stop of the tab key", testStops},
 		{"escape leads back", testEscape},
+		{"charts", testCharts},
+		{"parts of pages", testParts},
 		{"operator tasks", testOperatorTasks},
 		{"tasks by keyboard", testTasksByKeyboard},
 	} {

@@ -32,7 +32,7 @@ func (b *tab) inspect(name, path string) {
 	if path != "" {
 		b.open(path)
 	}
-	b.await("document.querySelectorAll('[aria-busy], .htmx-request').length === 0", "the page is busy")
+	b.await("document.querySelectorAll('[aria-busy], [data-loading]').length === 0", "the page is busy")
 	for _, how := range sizes {
 		b.look(how.width, how.height, how.scheme)
 		if keepsPictures() {

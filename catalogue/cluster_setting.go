@@ -45,11 +45,19 @@ var settingKinds = [...]settingKind{
 	{name: SettingMinQuorum, check: checkMinQuorum},
 	{name: names.SettingSchema, check: names.CheckSchema},
 	{name: rse.SettingPathAlgorithm, check: rse.CheckPathAlgorithm, change: rse.MayChangePathAlgorithm},
+	{name: kv.SettingPauseDeletions, check: checkPauseDeletions, since: kv.Level11},
 	{name: account.SettingPermission, check: account.CheckPermission, change: account.MayChangePermission, since: kv.Level9},
 	{name: SettingPromoteAfter, check: checkPromoteAfter},
 	{name: SettingRemoveDeadAfter, check: checkRemoveDeadAfter},
 	{name: SettingResurrectWindow, check: checkResurrectWindow},
 	{name: share.SettingPrefix, check: share.Check, since: kv.Level10},
+}
+
+func checkPauseDeletions(_, value string) error {
+	if value != "true" && value != "false" {
+		return command.Errorf(command.CodeInvalidValue, "%s must be true or false, not '%.64s'", kv.SettingPauseDeletions, value)
+	}
+	return nil
 }
 
 // kindOfSetting returns the kind of a setting, and the part of its name after the prefix of a group.

@@ -20,6 +20,7 @@ func (m *Machine) ClusterID() ([16]byte, bool) {
 
 // Refound makes the state that of a new cluster, without an entry of the log, and returns when that is on disk. Only
 // a machine without Raft may do it. With replace, the state remembers the old cluster (Replaced).
+// Deletions are paused, because the state may lack the latest writes of the old cluster.
 func (m *Machine) Refound(ctx context.Context, id [16]byte, replace bool) error {
 	m.mu.Lock()
 	err := m.refound(id, replace)
@@ -43,6 +44,7 @@ func (m *Machine) refound(id [16]byte, replace bool) error {
 		}
 	}
 	kv.PutClusterID(m.overlay, id)
+	kv.PutSetting(m.overlay, kv.SettingPauseDeletions, "true")
 	if err := m.commit(); err != nil {
 		m.fail(fmt.Errorf("give the state a new cluster id: %w", err))
 		return m.Err()

@@ -68,7 +68,7 @@ func TestInstallRefusesDamage(t *testing.T) {
 }
 
 // The state of a cluster that was founded again differs in the cluster's id, and in what it has
-// replaced, and in nothing else; both survive a restart.
+// replaced, in the pause of deletions, and in nothing else; all survive a restart.
 func TestRefound(t *testing.T) {
 	fs := vfs.NewMem()
 	m := mustOpen(t, testConfig(fs))
@@ -85,6 +85,9 @@ func TestRefound(t *testing.T) {
 	after := everyKey(t, m)
 	require.Equal(t, string([]byte{2, 15: 0}), after[string(kv.SystemKey(kv.SystemCluster))])
 	after[string(kv.SystemKey(kv.SystemCluster))] = before[string(kv.SystemKey(kv.SystemCluster))]
+	pause := string(kv.SystemKey("setting/" + kv.SettingPauseDeletions))
+	require.Contains(t, after[pause], "true")
+	delete(after, pause)
 	require.Equal(t, before, after)
 
 	require.NoError(t, m.Refound(t.Context(), [16]byte{3}, true))

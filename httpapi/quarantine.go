@@ -4,6 +4,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -95,8 +96,12 @@ func listQuarantined(req *edge.Request) {
 		if err := account.AuthorizeOn(v, req.Issuer(), account.ActionReleaseQuarantined, at, at.Name); err != nil {
 			return err
 		}
+		paused, err := kv.DeletionsPaused(v)
+		if err != nil {
+			return err
+		}
 		var protocols []*rse.Protocol
-		if at.AvailableDelete {
+		if at.AvailableDelete && !paused {
 			protocols = at.ProtocolsFor(rse.OperationDelete, rse.DomainAll)
 		}
 		for file, err := range catalogue.QuarantinedFiles(v, at) {

@@ -27,7 +27,9 @@ const (
 	//   - permissions that are checked on effects, and a share per account of each common limit;
 	//   - scopes whose names are paths, and the path algorithm {name}.
 	Level10 = 10
-	// Level11 is the level of release 0.4.0.
+	// Level11 is the level of release 0.4.0. It brings:
+	//   - the setting pause-deletions;
+	//   - attachments that return whether the dataset or the trashed file is restored first.
 	Level11 = 11
 )
 

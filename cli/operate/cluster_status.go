@@ -32,6 +32,11 @@ func (c *clusterStatusCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		fmt.Fprintln(s.Out, verdict(status.Writes, clusterName(status, c.Target())))
 		err = printStatus(s, status)
+		if status.Writes.Accepted { // otherwise the settings may take long to read
+			if paused, _ := api.DeletionsPaused(ctx); paused {
+				fmt.Fprintln(s.Out, client.DeletionsPausedHelp)
+			}
+		}
 		if err == nil && !status.Writes.Accepted {
 			err = cli.WithCode(cli.ExitUnhealthy, errors.New("no node says that writes are accepted"))
 		}

@@ -78,6 +78,10 @@ Lifetimes that were set while the log time was ahead keep their late ends.
   1. Make a join token for it at this node: dapple cluster join
   2. Start it with an empty folder, with the token, and with this node's cluster address in --join.
 Without the token and that address, the other nodes may form a new, empty cluster.
+
+Deletions are paused, because the catalogue may be behind the storage.
+Compare them with 'dapple verify' or 'dapple check', and repeat the lost writes. Then resume deletions:
+  dapple cluster setting --reset pause-deletions
 `
 )
 

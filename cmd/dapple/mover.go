@@ -89,6 +89,9 @@ func (m *moverCmd) move(ctx context.Context, v *service, log *slog.Logger, catal
 	if err != nil {
 		return err
 	}
+	if paused, _ := catalogue.DeletionsPaused(ctx); paused && (m.Delete || m.Dark > 0) { // the mover reports a failure of the nodes
+		log.Warn(client.DeletionsPausedHelp)
+	}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

@@ -18,7 +18,7 @@ var forceField = Field{
 // settingNames are those that a form offers. A name with a slash at its end needs a rest.
 var settingNames = []string{
 	"activity-share/", "allow-path-traversal", "default-path-algorithm", "history", "indexed-metadata", "lost-grace", "min-quorum",
-	"name-schema", "path-algorithm/", "permission/policy", "promote-after", "remove-dead-after", "resurrect-window",
+	"name-schema", "path-algorithm/", "pause-deletions", "permission/policy", "promote-after", "remove-dead-after", "resurrect-window",
 }
 
 // cluster are the actions on the members and the settings of the cluster.

@@ -64,6 +64,11 @@ func newDeletionAnswer(d *job.GuardedDeletion, level uint64) deletionAnswer {
 func leaseDeletions(req *edge.Request) {
 	l := readLease(req)
 	c := &command.LeaseDeletions{RseExpression: l.expression, Limit: l.limit, Seconds: l.seconds, Greedy: l.greedy, Mover: l.mover}
+	if paused, ok := deletionsPaused(req); !ok {
+		return
+	} else if paused {
+		c.Mover = &command.Mover{} // a mover that reaches no storage gets no job
+	}
 	lease(req, command.TypeLeaseDeletions, c, func(v state.View, jobs []*command.Job) (any, error) {
 		level, err := kv.FeatureLevel(v)
 		if err != nil {

@@ -160,6 +160,11 @@ func leaseTrash(req *edge.Request) {
 		RseExpression: body.OptionalString("rse_expression"), Limit: uint32(body.OptionalUint("limit", uint64(req.Limits().Items), defaultJobs)),
 		Seconds: leaseSeconds(body), Purge: body.OptionalBool("purge", false), MoverTime: body.OptionalInt("mover_time", 0), Mover: readMover(body),
 	}
+	paused, ok := deletionsPaused(req)
+	if !ok {
+		return
+	}
+	c.Purge = c.Purge && !paused
 	proposeTrash(req, body, command.TypeLeaseTrash, c, func(v state.View, leased *command.TrashJobs) (any, error) {
 		jobs, err := job.TrashJobs(v, leased, c.Mover)
 		if err != nil {

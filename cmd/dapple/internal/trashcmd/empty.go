@@ -29,6 +29,11 @@ func (c *emptyCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err != nil {
 			return err
 		}
+		if paused, err := api.DeletionsPaused(ctx); err != nil {
+			return err
+		} else if paused {
+			return cli.WithCode(cli.ExitConflict, errors.New("nothing was destroyed: "+client.DeletionsPausedHelp))
+		}
 		// The node refuses an entry that is being restored, which matters only if the user has named it.
 		found = slices.DeleteFunc(found, func(e client.TrashEntry) bool { return e.State == client.TrashRestoring && !c.Selection.namesID(&e) })
 		c.IfEmpty("the trash has no such files")

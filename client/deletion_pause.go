@@ -1,0 +1,17 @@
+package client
+
+import (
+	"context"
+	"net/http"
+)
+
+// DeletionsPausedHelp tells a person that deletions are paused, and how to resume them.
+const DeletionsPausedHelp = "deletions are paused; once the catalogue agrees with the storage, resume them with: dapple cluster setting --reset pause-deletions"
+
+// DeletionsPaused reports whether the cluster gives movers nothing to delete or purge, as after a
+// restore or a recovery. It returns false with an error if the settings cannot be read.
+func (c *Client) DeletionsPaused(ctx context.Context) (bool, error) {
+	var settings map[string]string
+	err := c.call(ctx, request{method: http.MethodGet, path: "/cluster/settings"}, &settings)
+	return settings["pause-deletions"] == "true", err
+}

@@ -1,0 +1,63 @@
+//go:build !windows
+
+package main
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/node"
+)
+
+// A catalogue that may be behind the disks lets no mover delete or purge, until the command that it names is run.
+func TestNewClusterFromOldStatePausesDeletions(t *testing.T) {
+	for _, words := range []string{"", "cluster recover --data-dir new --yes"} {
+		t.Run(words, func(t *testing.T) {
+			l := newLaboratory(t, map[string]string{"old/trashed": "one", "new/doomed": "two"})
+			l.prints("rse add A a")
+			l.prints("put data/old lab:old")
+			l.prints("did delete lab:old")
+			l.prints("mover --once --folder a")
+			l.prints("trash empty --all --yes")
+			l.prints("put data/new lab:new")
+			l.prints("did delete lab:new")
+			l.prints("cluster backup saved")
+			before := l.disk("a")
+
+			start := func() *testcluster.Cluster {
+				cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.DataDir = filepath.Join(l.top, "new") })
+				l.logIn(cluster.URLs(), "")
+				return cluster
+			}
+			const resume = "cluster setting --reset pause-deletions"
+			said := l.prints("cluster restore saved --data-dir new --node-id node1")
+			if words != "" {
+				cluster := start()
+				l.prints(resume)
+				cluster.StopNode(0)
+				said = l.prints(words)
+			}
+			require.Contains(t, said, "dapple "+resume)
+			start()
+			require.Contains(t, l.prints("cluster status"), resume)
+			code, _, log := l.run("mover --once --greedy --folder a")
+			require.Zero(t, code, log)
+			require.Equal(t, before, l.disk("a"))
+			require.Contains(t, log, resume)
+			l.fails(cli.ExitConflict, resume, "trash empty --all --yes")
+
+			l.prints(resume)
+			require.NotContains(t, l.prints("cluster status"), "paused")
+			l.prints("mover --once --folder a")
+			l.prints("trash empty --all --yes")
+			l.prints("mover --once --folder a")
+			for _, content := range l.disk("a") {
+				require.NotContains(t, []string{"one", "two"}, content)
+			}
+		})
+	}
+}

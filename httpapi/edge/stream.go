@@ -2,6 +2,7 @@ package edge
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"net/http"
 	"sync"
@@ -285,7 +286,7 @@ func (st *Stream) Finish(err error) {
 	case err == nil && st.end() == nil:
 		return
 	case !st.sent:
-		st.req.Fail(err)
+		st.req.Fail(cmp.Or(err, st.broken))
 		return
 	}
 	cause := "client"

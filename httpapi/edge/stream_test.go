@@ -101,3 +101,24 @@ func TestStreamToDisconnectedClient(t *testing.T) {
 	require.Eventually(t, func() bool { return brokenStreams(t, ts, "client") == 1 }, time.Minute, time.Millisecond)
 	require.Zero(t, strings.Count(ts.Logs.String(), "level=ERROR"), "a client that leaves is no error")
 }
+
+// The client leaves after the query has succeeded, and before the first byte of the response is sent.
+func TestClientLeavesBeforeTheStreamBegins(t *testing.T) {
+	for _, uncompressed := range []bool{false, true} {
+		ts := newRouteServer(t, nil)
+		arrived, ended := make(chan struct{}), make(chan any, 1)
+		ts.route(Get("/x", func(req *Request) {
+			defer func() { ended <- recover() }()
+			st := req.Stream(TypeLines)
+			st.uncompressed = uncompressed
+			close(arrived)
+			<-req.Context().Done()
+			st.Finish(nil)
+		}).Public())
+		conn := apitest.RawRequest(t, ts.Start(), "GET /x HTTP/1.1\r\nHost: x\r\n\r\n")
+		<-arrived
+		require.NoError(t, conn.Close())
+		require.Nil(t, <-ended, "the handler panics")
+		require.NotContains(t, ts.Logs.String(), "level=ERROR")
+	}
+}

@@ -83,7 +83,6 @@ nav:
       - Node details: reference/node-details.md
       - Backup details: reference/backup-details.md
       - Proxy details: reference/proxy-details.md
-      - Clock details: reference/clock-details.md
       - Details of add and verify: reference/files-details.md
       - Rule details: reference/rule-details.md
       - Which copies count: reference/good-copies.md

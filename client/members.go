@@ -37,7 +37,7 @@ func (c *Client) TransferLeader(ctx context.Context, name string) error {
 	return c.write(ctx, http.MethodPut, "/cluster/leader", map[string]string{"member": name})
 }
 
-// ConfirmTime confirms the clock of a single voter after a jump, so that expiry resumes. It
+// ConfirmTime confirms the clock of a single voter after a jump, so that writes resume. It
 // requires root or an admin. The node refuses if its clock differs from now by more than a minute.
 func (c *Client) ConfirmTime(ctx context.Context, now time.Time) error {
 	return c.write(ctx, http.MethodPut, "/cluster/time", map[string]string{"time": now.UTC().Format(time.RFC3339)})

@@ -44,7 +44,8 @@ func (f *fleet) stamps(name string) (times []int64) {
 }
 
 // A node whose clock is a year ahead forms the cluster. After a restart it wins the election with only one other
-// voter to ask. No entry gets its date, not even the first ones of its terms.
+// voter to ask, so the time is in doubt until the third one starts. No entry gets its date, not even the
+// first ones of its terms.
 func TestWrongClockFromTheStart(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
@@ -78,43 +79,9 @@ func TestWrongClockFromTheStart(t *testing.T) {
 	onlyA.Store(true)
 	f.start("a")
 	f.start("b")
+	eventually(t, func() bool { return f.nodes["a"].IsLeader() && f.nodes["a"].TimeDoubt() > 0 }, "a does not lead in doubt")
+	f.start("c")
+	eventually(t, func() bool { return f.nodes["a"].TimeDoubt() == 0 }, "the third clock does not decide")
 	requireRightDates(3)
 	require.Error(t, f.nodes["a"].Ready(deadline(t)))
-}
-
-// Lifetimes count from the log time, which does not follow clocks that are set back. So the log time, and not a
-// cluster time that is a day behind it, decides by how much a new lifetime is extended.
-func TestDoubtCountsFromTheLogTime(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t, "a", "b", "c")
-	wrongBy := map[string]*atomic.Int64{"a": {}, "b": {}, "c": {}}
-	f.tweak = func(cfg *Config) {
-		by := wrongBy[cfg.NodeID]
-		cfg.Now = func() time.Time { return time.Now().Add(time.Duration(by.Load())) }
-	}
-	f.startAll()
-	f.voters(3)
-	f.add("a", "x")
-	f.counted("a", "x", 1)
-	for _, by := range wrongBy {
-		by.Store(int64(-24 * time.Hour))
-	}
-	for _, name := range f.names {
-		eventually(t, func() bool { return time.Since(f.nodes[name].Now()) > 23*time.Hour }, "the cluster time does not follow")
-		<-f.nodes[name].time.compareSoon()
-		<-f.nodes[name].time.compareSoon() // the first one has saved the time
-	}
-	for _, name := range f.names {
-		f.stop(name)
-	}
-
-	wrongBy["b"].Store(int64(-12 * time.Hour))
-	wrongBy["c"].Store(int64(time.Hour))
-	for _, name := range f.names {
-		f.start(name)
-	}
-	f.counted("a", "x", 1)
-	a := f.nodes["a"]
-	eventually(t, func() bool { return a.time.Read().Doubt > 24*time.Hour }, "the time is not in doubt")
-	require.InDelta(t, time.Hour, a.TimeDoubt(), float64(10*time.Minute))
 }

@@ -54,6 +54,9 @@ func (n *Node) startTerm(epoch context.Context) bool {
 		return true
 	}
 	for !n.time.tryToKnow(epoch) { // Genesis dates records
+		if n.TimeDoubt() > 0 {
+			n.core.Sleep(doubtPause, epoch.Done())
+		}
 		if epoch.Err() != nil {
 			return false
 		}

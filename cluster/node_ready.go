@@ -81,15 +81,17 @@ func (n *Node) missing() (all []Missing) {
 // committed is the leader's own answer to MethodCommit.
 func (n *Node) committed() commitMessage {
 	v := n.core.Leadership.Get()
-	c := n.core.Raft()
+	c, now := n.core.Raft(), n.time.Read()
 	switch {
 	case c == nil || !v.Leading:
 		return commitMessage{NotReady: "the leader has just changed"}
+	case !now.Known && now.Doubt > 0: // a single voter stays ready, so that the operator can reach it and confirm the time
+		return commitMessage{NotReady: n.time.doubt(now).Message}
 	case !v.Ready:
 		return commitMessage{NotReady: "the new leader has not caught up"}
 	case !v.Open:
 		return commitMessage{NotReady: n.core.FormingMessage()}
-	case !n.time.isKnown():
+	case !now.Known:
 		return commitMessage{NotReady: "the leader has not compared its clock with the voters yet"}
 	}
 	return commitMessage{Commit: c.CommitIndex(), Missing: n.missing()}

@@ -307,13 +307,15 @@ func (n *Node) writes() health.Writes {
 	if err := n.core.Absent(); err != nil {
 		return health.Writes{Cause: health.NoMember, Reason: fmt.Sprintf("%s takes no part: %s", n.core.Config.NodeID, err.Message)}
 	}
-	switch refusal := n.watch.Refusal(); {
+	switch refusal, doubt := n.watch.Refusal(), n.time.doubt(n.time.Read()); {
 	case !v.Leading && n.watch.LeaderFault() != "":
 		return health.Writes{Cause: health.NoLeader, Reason: n.watch.NoLeader().Message}
 	case n.core.AddressOf(n.core.ServerID()) == "":
 		return health.Writes{Cause: health.NoMember, Reason: n.core.Config.NodeID + " is not a member of the cluster"}
 	case v.Leading && (!v.Ready || !v.Open):
 		return health.Writes{Cause: health.NotReady, Reason: n.committed().NotReady}
+	case v.Leading && doubt != nil:
+		return health.Writes{Cause: health.NotReady, Reason: doubt.Message}
 	case v.Leading && refusal != nil:
 		return health.Writes{Cause: health.DiskLow, Reason: refusal.Message}
 	case v.Leading:

@@ -25,7 +25,7 @@ type timeMessage struct {
 
 func (t *timekeeper) handleTime(context.Context, []byte) (command.Code, []byte) {
 	r := t.Read()
-	m := timeMessage{ServerID: t.core.ServerID(), Clock: r.Wall.UnixMicro(), Sure: r.Sure, Learner: t.core.Config.Learner}
+	m := timeMessage{ServerID: t.core.ServerID(), Clock: r.Wall.UnixMicro(), Sure: r.Sure(), Learner: t.core.Config.Learner}
 	if r.Known {
 		m.Trusted = r.Now.UnixMicro()
 	}

@@ -74,7 +74,7 @@ func (t *timekeeper) run() {
 		close(*done)
 		t.save()
 		pause := doubtPause
-		if r := t.Read(); r.Sure && !r.Wrong && !r.Held {
+		if r := t.Read(); r.Sure() && !r.Wrong {
 			pause = calmPause
 		}
 		if !t.core.Sleep(shortestPause, nil) {
@@ -133,6 +133,33 @@ func (t *timekeeper) stamp() time.Time {
 	return slices.MaxFunc([]time.Time{t.Remembered(), t.logTime(), time.UnixMicro(1)}, time.Time.Compare)
 }
 
+// mayDate returns an error while the time is in doubt, because a date cannot be corrected later. After a jump
+// of the clock, it waits for the next decision: the host may have slept, and the trusted time with it.
+func (t *timekeeper) mayDate() *command.Error {
+	r := t.Read()
+	for r.Undecided {
+		if !t.core.Sleep(shortestPause, nil) {
+			return command.Errorf(command.CodeNotReady, "the node is stopping")
+		}
+		r = t.Read()
+	}
+	return t.doubt(r)
+}
+
+// doubt returns why nothing may be dated at a reading, or nil.
+func (t *timekeeper) doubt(r clock.Reading) *command.Error {
+	switch {
+	case r.Held:
+		return command.Errorf(command.CodeNotReady, "the clock of %s shows %s, which is %s the last trusted time, so writes are refused: "+
+			"if the clock is right, run 'dapple cluster confirm-time'; otherwise set it",
+			t.core.Config.NodeID, showTime(r.Wall), clock.Describe(r.Wall.Sub(r.Now)))
+	case r.Doubt > 0:
+		return command.Errorf(command.CodeNotReady, "the clocks of the voters disagree by %s, and no majority agrees on a time, so writes are refused: "+
+			"set the clock that is wrong, or start the missing voters", r.Doubt.Round(time.Second))
+	}
+	return nil
+}
+
 // ready returns an error if this node's clock is wrong. A node without a trusted time asks the voters first.
 func (t *timekeeper) ready(ctx context.Context) error {
 	if !t.tryToKnow(ctx) && ctx.Err() != nil {
@@ -177,14 +204,11 @@ func (t *timekeeper) logAhead() time.Duration {
 func (t *timekeeper) weighAlarms() {
 	id, name, r := t.core.ServerID(), t.core.Config.NodeID, t.Read()
 	if r.Held {
-		t.core.Alarms.Raise(alarm.ClockJump, id, fmt.Sprintf(
-			"%s: its clock shows %s, which is %s the last trusted time. Expiry is paused. Writes are dated from %s. "+
-				"If the clock is right, run 'dapple cluster confirm-time'. Otherwise set it within an hour",
-			name, showTime(r.Wall), clock.Describe(r.Wall.Sub(r.Now)), showTime(r.Now)))
+		t.core.Alarms.Raise(alarm.ClockJump, id, t.doubt(r).Message)
 	} else {
 		t.core.Alarms.Clear(alarm.ClockJump, id)
 	}
-	if ahead := t.logAhead(); ahead > 0 && r.Known && t.core.IsLeader() {
+	if ahead := t.logAhead(); ahead > 0 && r.Sure() && t.core.IsLeader() {
 		t.core.Alarms.Raise(alarm.LogTime, id, fmt.Sprintf(
 			"%s: the log time is %s the clocks, so expiry is paused. If the clocks are right, wait that long, "+
 				"or set the log time back with 'dapple cluster recover --reset-time'", name, clock.Describe(ahead)))
@@ -198,7 +222,7 @@ func (t *timekeeper) weighAlarms() {
 func (t *timekeeper) save() {
 	now, worth := t.Save()
 	moved := now.Time.Sub(t.saved.Time)
-	if !worth || moved > -clock.Limit && moved < savePause && (now.Jump-t.saved.Jump).Abs() < clock.Limit {
+	if !worth || moved > -clock.Limit && moved < savePause {
 		return
 	}
 	t.saved = now

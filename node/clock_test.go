@@ -14,7 +14,10 @@ import (
 	"github.com/dapple-catalogue/dapple/node"
 )
 
-const year = 365 * 24 * time.Hour
+const (
+	day  = 24 * time.Hour
+	year = 365 * day
+)
 
 // wallClocks holds the offsets by which the clocks of node1 to node3 are ahead.
 type wallClocks [3]atomic.Int64
@@ -116,48 +119,81 @@ func TestOneWrongClock(t *testing.T) {
 	})
 }
 
-// A single node keeps serving after a jump, but lets nothing expire until the time is confirmed.
+// requireRefusal checks that a write gets 503 with a text, and has no effect.
+func (c *client) requireRefusal(text string) {
+	c.t.Helper()
+	response, body := c.do(http.MethodPost, "/dids/data/refused", map[string]any{"type": "DATASET"}, nil)
+	require.Equal(c.t, http.StatusServiceUnavailable, response.StatusCode)
+	require.Contains(c.t, body, text)
+	require.False(c.t, c.hasDataset("refused"))
+}
+
+// After a sleep or a stop of up to 7 days, the first write of a single node has the right date.
+func TestSingleNodeFollowsItsClock(t *testing.T) {
+	t.Parallel()
+	var clocks wallClocks
+	one := testcluster.Start(t, 1, clocks.configure)
+	c := withScope(t, one.URLs()[0])
+	for i, ahead := range []time.Duration{30 * time.Minute, 6 * day, 12 * day} {
+		clocks.set(0, ahead)
+		if i == 2 {
+			one.StopNode(0)
+			one.StartNode(0)
+			one.WaitReady()
+		}
+		if i > 0 {
+			require.Equal(t, http.StatusUnauthorized, c.status(http.MethodGet, "/accounts/whoami", nil), "the token has expired")
+			c.login()
+		}
+		name := "after" + ahead.String()
+		c.must(http.MethodPost, "/dids/data/"+name, map[string]any{"type": "DATASET"})
+		require.InDelta(t, ahead, c.dateOf(name), float64(10*time.Minute))
+		require.False(t, c.hasAlarm("clock_jumped"))
+	}
+}
+
+// After a larger jump, a single node serves reads and logins, but dates nothing until its clock is set or confirmed.
 func TestJumpOfASingleNode(t *testing.T) {
 	t.Parallel()
 	var clocks wallClocks
 	one := testcluster.Start(t, 1, clocks.configure)
 	c := withScope(t, one.URLs()[0])
 	c.addDataset("kept", year/2)
-	clocks.set(0, year)
-	require.Less(t, c.addDataset("during", year).Abs(), time.Hour)
-	soon(t, "no alarm", func() bool { return c.hasAlarm("clock_jumped") })
-	clocks.set(0, 0)
-	soon(t, "the alarm stays", func() bool { return !c.hasAlarm("clock_jumped") })
+	for _, ahead := range []time.Duration{year, -year} {
+		clocks.set(0, ahead)
+		c.login()
+		c.requireRefusal("dapple cluster confirm-time")
+		soon(t, "no alarm", func() bool { return c.hasAlarm("clock_jumped") })
+		clocks.set(0, 0)
+		c.login()
+		require.Less(t, c.addDataset("after"+ahead.String(), year).Abs(), time.Hour)
+		soon(t, "the alarm stays", func() bool { return !c.hasAlarm("clock_jumped") })
+	}
 
-	one.StopNode(0)
 	clocks.set(0, year)
-	one.StartNode(0)
-	one.WaitReady()
-	c.login()
-	require.Less(t, c.addDataset("brief", time.Second).Abs(), time.Hour)
-	c.addDataset("paused", time.Hour)
-	require.Equal(t, http.StatusServiceUnavailable, c.status(http.MethodDelete, "/rules/"+strings.Repeat("a", 32), map[string]any{}),
-		"the grace period of a deleted rule would end with the confirmation")
-	require.True(t, c.hasAlarm("clock_jumped"))
-	time.Sleep(1500 * time.Millisecond)
-	require.True(t, c.hasDataset("brief"), "expiry is paused")
-	require.True(t, c.hasDataset("kept"))
+	for range 2 { // a restart confirms nothing
+		one.StopNode(0)
+		one.StartNode(0)
+		one.WaitReady()
+		c.login()
+		c.requireRefusal("dapple cluster confirm-time")
+		require.True(t, c.hasDataset("kept"))
+	}
+	require.Contains(t, c.must(http.MethodGet, "/cluster/status", nil), `"not_ready"`)
 
 	confirm := func(ahead time.Duration) int {
 		return c.status(http.MethodPut, "/cluster/time", map[string]any{"time": time.Now().Add(ahead)})
 	}
 	require.Equal(t, http.StatusBadRequest, confirm(0))
 	require.Equal(t, http.StatusOK, confirm(year))
-	require.Equal(t, http.StatusUnauthorized, c.status(http.MethodGet, "/accounts/whoami", nil), "the token is a year old")
-	c.login()
 	require.False(t, c.hasAlarm("clock_jumped"))
-	soon(t, "expiry does not resume", func() bool { return !c.hasDataset("kept") && !c.hasDataset("brief") })
-	require.True(t, c.hasDataset("paused"), "its hour counts from the confirmed time")
+	require.InDelta(t, year, c.addDataset("new", time.Hour), float64(10*time.Minute))
+	soon(t, "expiry does not resume", func() bool { return !c.hasDataset("kept") })
+	require.True(t, c.hasDataset("new"))
 }
 
-// After a restart, two voters cannot tell whose clock is right. A lifetime that is set meanwhile must
-// not expire early when the third voter decides for the later clock.
-func TestLifetimeWhileClocksDisagree(t *testing.T) {
+// After a restart, two voters cannot tell whose clock is right. They date nothing, and blame neither clock.
+func TestNoWriteWhileClocksDisagree(t *testing.T) {
 	t.Parallel()
 	var clocks wallClocks
 	three := testcluster.Start(t, 3, clocks.configure)
@@ -166,21 +202,40 @@ func TestLifetimeWhileClocksDisagree(t *testing.T) {
 	for i := range 3 {
 		three.StopNode(i)
 	}
-	clocks.set(1, 48*time.Hour)
-	clocks.set(2, 48*time.Hour)
+	clocks.set(1, 30*day)
+	clocks.set(2, 30*day)
 	three.StartNode(0)
 	three.StartNode(1)
-	c.base = three.URLs()[0]
-	soon(t, "not ready", func() bool { return c.status(http.MethodGet, "/readyz", nil) == http.StatusOK })
-	c.login()
-	c.addDataset("new", 24*time.Hour)
+	for _, c.base = range []string{three.URLs()[1], three.URLs()[0]} {
+		soon(t, "the node does not name the cause", func() bool {
+			response, body := c.do(http.MethodGet, "/readyz", nil, nil)
+			return response.StatusCode == http.StatusServiceUnavailable && strings.Contains(body, "the clocks of the voters disagree by ")
+		})
+	}
+	soon(t, "the write is not refused for the clocks", func() bool {
+		response, body := c.do(http.MethodPost, "/dids/data/refused", map[string]any{"type": "DATASET"}, nil)
+		require.NotEqual(t, http.StatusCreated, response.StatusCode)
+		return strings.Contains(body, "the clocks of the voters disagree by ")
+	})
 
 	three.StartNode(2)
 	c.base = three.URLs()[1]
 	soon(t, "the later clocks do not win", func() bool { return c.status(http.MethodGet, "/readyz", nil) == http.StatusOK })
 	c.login()
+	require.InDelta(t, 30*day, c.addDataset("new", day), float64(10*time.Minute))
 	soon(t, "nothing expires", func() bool { return !c.hasDataset("old") })
-	require.True(t, c.hasDataset("new"))
+}
+
+// If the hosts of all nodes have slept, the first write waits until the voters have compared their clocks.
+func TestAllNodesHaveSlept(t *testing.T) {
+	t.Parallel()
+	var ahead atomic.Int64
+	three := testcluster.Start(t, 3, func(cfg *node.Config) {
+		cfg.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+	})
+	c := withScope(t, three.URLs()[0])
+	ahead.Store(int64(30 * time.Minute))
+	require.Greater(t, c.addDataset("first", year), 20*time.Minute)
 }
 
 // A node that starts alone cannot know that its clock is some days ahead. Its tokens must not outlive that.

@@ -53,9 +53,9 @@ func (n *Node) whileLeading(ctx context.Context, c chore) {
 	}
 }
 
-// ifLeading runs work if this node leads.
+// ifLeading runs work if this node leads and may date writes.
 func (n *Node) ifLeading(ctx context.Context, complaint string, work func(context.Context) error) {
-	if !n.cluster.IsLeader() {
+	if !n.cluster.IsLeader() || n.cluster.TimeDoubt() > 0 {
 		return
 	}
 	// A node that has just lost the lead may be refused; the next leader does the work.

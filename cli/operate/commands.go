@@ -20,6 +20,6 @@ type ClusterCommands struct {
 	Promote        clusterPromoteCmd `cmd:"" help:"Turn a read replica (learner) into a voter."`
 	Demote         clusterDemoteCmd  `cmd:"" help:"Turn a voter into a read replica, which has no vote."`
 	TransferLeader clusterLeaderCmd  `cmd:"" help:"Transfer leadership to another member."`
-	ConfirmTime    confirmTimeCmd    `cmd:"" help:"Confirm the clock of a single node after a jump, so that expiry resumes."`
+	ConfirmTime    confirmTimeCmd    `cmd:"" help:"Confirm the clock of a single node after a jump, so that writes resume."`
 	Setting        clusterSettingCmd `cmd:"" help:"Show the settings and permissions of the cluster, or change them (root only)."`
 }

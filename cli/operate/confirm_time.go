@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// confirmTimeCmd ends the pause of expiry after the clock of a single voter has jumped.
+// confirmTimeCmd ends the refusal of writes after the clock of a single voter has jumped.
 type confirmTimeCmd struct {
 	cli.Result  `embed:""`
 	cli.Session `embed:""`

@@ -5,7 +5,7 @@ const (
 	NoLeader   = "no_leader"   // none is known or answers, though a majority of the voters may
 	NoMajority = "no_majority" // too few voters can write
 	DiskLow    = "disk_low"    // disks are nearly full; what frees space is accepted
-	NotReady   = "not_ready"   // the leader is new, or the cluster is forming
+	NotReady   = "not_ready"   // the leader is new, the cluster is forming, or the time is in doubt
 	NoMember   = "no_member"   // the node that was asked is no member
 )
 

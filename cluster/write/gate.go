@@ -16,6 +16,11 @@ func (w *Writer) check(c *command.Command) *command.Result {
 		w.Metrics.NoSpace.Inc()
 		return r
 	}
+	if w.MayDate != nil && datesRecords(c.Type) {
+		if err := w.MayDate(); err != nil {
+			return &command.Result{Code: err.Code, Message: err.Message}
+		}
+	}
 	if w.Config.Check == nil {
 		return nil
 	}
@@ -32,6 +37,12 @@ func (w *Writer) check(c *command.Command) *command.Result {
 		return &command.Result{Code: coded.Code, Message: coded.Message}
 	}
 	return refusal(command.CodeFailed, "the command could not be checked: %v", err)
+}
+
+// datesRecords reports whether a command must wait while the time is in doubt. A leader needs the others to serve
+// reads, and itself holds back Genesis until it has a trusted time.
+func datesRecords(t command.Type) bool {
+	return t != command.TypeTermStart && t != command.TypeRegisterSession && t != command.TypeGenesis
 }
 
 // checkEarly checks a command on the goroutine of its caller if this node leads and has caught up. Otherwise passGate

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/watch"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // Writer is safe for concurrent use.
@@ -13,6 +14,8 @@ type Writer struct {
 	*core.Core
 	Queue   *Queue
 	Metrics *metrics
+	// MayDate, if set before Start, returns why a leader must refuse commands because the time is in doubt.
+	MayDate func() *command.Error
 
 	watch       *watch.Watcher
 	clock       Clock

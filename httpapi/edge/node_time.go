@@ -13,11 +13,3 @@ func (n *Node) CheckTime() (now time.Time, held time.Duration, err error) {
 	}
 	return time.Now(), 0, nil
 }
-
-// timeDoubt returns how much later than the time of the cluster it may prove to be.
-func (n *Node) timeDoubt() time.Duration {
-	if clock, ok := n.freshness.(interface{ TimeDoubt() time.Duration }); ok {
-		return clock.TimeDoubt()
-	}
-	return 0
-}

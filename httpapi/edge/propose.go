@@ -64,11 +64,6 @@ func (req *Request) propose(t command.Type, message proto.Message) (result comma
 	if err := req.leaveOutNewer(message); err != nil {
 		return result, err
 	}
-	if doubt := req.Node.timeDoubt(); doubt > 0 {
-		if err := allowForDoubt(t, message.ProtoReflect(), doubt); err != nil {
-			return result, err
-		}
-	}
 	administrative := t // also if a key wraps it below
 	if err := req.holdCommand(int64(proto.Size(message))); err != nil {
 		return result, err

@@ -2,7 +2,7 @@ paths:
   /cluster/time:
     put:
       tags: [system]
-      summary: Confirm that the clock is correct after it has jumped in a cluster with one voter, so that expiry resumes. Requires root or an admin.
+      summary: Confirm that the clock is correct after it has jumped in a cluster with one voter, so that writes resume. Requires root or an admin.
       description: Send the request to the voter. It clears the alarm `clock_jumped`, and changes nothing if there is no such alarm.
         The response is 400 if the clock of the node is more than a minute from `time`.
       requestBody:

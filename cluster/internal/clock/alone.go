@@ -2,8 +2,8 @@ package clock
 
 import "time"
 
-// WeighAlone decides for a node that has no other voter to ask. It follows the wall clock unless that has
-// jumped. Then it holds the trusted time until the clock returns, stays steady for SteadyTime, or is confirmed.
+// WeighAlone decides for a node that has no other voter to ask. It follows the wall clock if that is plausible.
+// Otherwise it holds the trusted time until the clock is plausible again, or is confirmed.
 // logTime is the time of the last log entry.
 func (k *Keeper) WeighAlone(logTime time.Time) {
 	k.mu.Lock()
@@ -11,35 +11,41 @@ func (k *Keeper) WeighAlone(logTime time.Time) {
 	own, elapsed := k.ownOrigin(), time.Since(k.started)
 	next, logged := *k.state.Load(), logTime.Add(-elapsed)
 	if next.origin.IsZero() {
-		next.origin, next.slack = k.resume(own, logged)
+		next.origin = k.resume(own, logged)
 	}
 	// If the trusted time is behind the log, a jump to the time of the log is a correction.
 	corrected := logged.Sub(next.origin) > JumpLimit && within(own, logged, DowntimeLimit)
 	switch {
-	case within(own, next.origin, next.slack) || corrected:
-		next = state{origin: own, own: own, sure: true, alone: true}
-	case !next.held || !agree(own, next.own):
-		next.alone, next.held, next.own, next.steady = true, true, own, elapsed
-	case elapsed-next.steady >= SteadyTime:
-		next = state{origin: own, own: own, sure: true, alone: true}
+	case next.admits(own, elapsed) || corrected:
+		next = state{origin: own}
+	case !next.held:
+		next.held, next.heldAt = true, elapsed
 	}
+	next.own, next.alone = own, true
 	k.state.Store(&next)
 }
 
-// resume returns the last time that was known before the start, and how long the node may have been stopped.
-// A folder without a saved time is new, restored, or from an earlier release. Its age says nothing about the clock.
-func (k *Keeper) resume(own, logged time.Time) (origin time.Time, slack time.Duration) {
-	if k.saved.Time.IsZero() {
-		return own, 0
+// admits reports whether a single voter follows a clock with an origin: at most DowntimeLimit ahead of the trusted
+// time, and not before the time that the node had reached. So a clock that was set back is admitted when it has
+// caught up, as it would be after a restart.
+func (s *state) admits(own time.Time, elapsed time.Duration) bool {
+	var waited time.Duration
+	if s.held {
+		waited = elapsed - s.heldAt
 	}
-	origin, slack = k.saved.Time, DowntimeLimit
-	if k.saved.Jump > 0 { // a restart confirms no jump
-		slack = min(slack, k.saved.Jump-Limit)
+	return within(own, s.origin.Add(-waited), DowntimeLimit+waited)
+}
+
+// resume returns the last time that was known before the start. A folder without a saved time is new, restored,
+// or from an earlier release. Its age says nothing about the clock.
+func (k *Keeper) resume(own, logged time.Time) time.Time {
+	switch {
+	case k.saved.Time.IsZero():
+		return own
+	case logged.After(k.saved.Time) && own.After(logged): // an earlier release may have run since the time was saved
+		return logged
 	}
-	if logged.After(origin) && own.After(logged) { // an earlier release may have run since the time was saved
-		origin = logged
-	}
-	return origin, slack
+	return k.saved.Time
 }
 
 // Confirm ends a hold: the node trusts its wall clock again. It returns false, and changes nothing, if the wall
@@ -48,11 +54,11 @@ func (k *Keeper) Confirm(now time.Time) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	own := k.ownOrigin()
-	if !within(own, k.Origin(now), 0) {
+	if !within(own, k.Origin(now), JumpLimit) {
 		return false
 	}
-	if k.state.Load().held {
-		k.state.Store(&state{origin: own, own: own, sure: true, alone: true})
+	if k.Read().Held {
+		k.state.Store(&state{origin: own, own: own, alone: true})
 	}
 	return true
 }

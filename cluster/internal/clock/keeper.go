@@ -15,14 +15,12 @@ import (
 const (
 	// Limit is the maximum difference between two clocks that are considered to agree.
 	Limit = 10 * time.Second
-	// JumpLimit is the largest jump that a single voter follows at once. A higher value raises fewer
+	// JumpLimit is the largest step back that a single voter follows at once. A higher value raises fewer
 	// alarms, but lets lifetimes expire that much earlier.
 	JumpLimit = time.Minute
-	// DowntimeLimit is the longest stop after which a node still finds its clock plausible. A node cannot tell
-	// a long stop from a clock that is ahead.
+	// DowntimeLimit is the longest sleep or stop after which a node still finds its clock plausible. A node
+	// cannot tell either from a clock that is ahead.
 	DowntimeLimit = 7 * 24 * time.Hour
-	// SteadyTime is the time that a single voter's clock must run without another jump before it is trusted again.
-	SteadyTime = time.Hour
 )
 
 // FileName is the name of the file with Saved in a data folder. The file is optional, and earlier
@@ -33,8 +31,6 @@ const FileName = "clock.json"
 type Saved struct {
 	// Time is the last trusted time.
 	Time time.Time `json:"time"`
-	// Jump is the unconfirmed amount by which the wall clock was ahead of Time.
-	Jump time.Duration `json:"jump,omitempty"`
 }
 
 // Keeper keeps the trusted time of one node. It is safe for concurrent use.
@@ -55,17 +51,13 @@ type Keeper struct {
 type state struct {
 	origin time.Time // of the trusted time; zero until there is one
 	own    time.Time // origin of the wall clock at the last decision
-	// sure is false if the trusted time is only a safe choice among clocks that disagree.
-	sure bool
 	// alone is set if there is no other voter to ask.
 	alone bool
-	// held is set while a single voter does not follow a jump. Its wall clock has been steady since steady.
+	// held is set while a single voter does not follow a jump. heldAt is the age of the Keeper at that jump.
 	held   bool
-	steady time.Duration
-	// slack is the amount by which the real time may be later than the trusted time, because the node was stopped.
-	slack time.Duration
-	// latest is the origin of the latest clock that may be right, if no majority has refuted it.
-	latest time.Time
+	heldAt time.Duration
+	// spread is the distance between the voters' clocks, if that is why there is no trusted time.
+	spread time.Duration
 }
 
 // New returns a Keeper without a trusted time.
@@ -81,44 +73,52 @@ type Reading struct {
 	Now time.Time
 	// Wall is the wall clock.
 	Wall time.Time
-	// Known is set once there is a trusted time, and Sure unless that is only a safe choice.
-	Known, Sure bool
+	// Known is set once there is a trusted time.
+	Known bool
 	// Held is set while a single voter does not follow a jump of its clock.
 	Held bool
 	// Wrong is set if other voters contradict the wall clock, or have yet to confirm an implausible one.
 	Wrong bool
-	// Doubt is the amount by which the real time may be later than Now; 0 once the time is confirmed.
+	// Undecided is set from a jump of the wall clock until the next decision.
+	Undecided bool
+	// Doubt is the distance between the times that may be right: the size of a held jump, or the disagreement
+	// of the voters before there is a trusted time. Nothing may be dated unless Doubt is 0.
 	Doubt time.Duration
 }
+
+// Sure reports whether Now is a trusted time that is not in doubt.
+func (r Reading) Sure() bool { return r.Known && !r.Held }
 
 // Read returns the time. It does not block.
 func (k *Keeper) Read() Reading {
 	s := k.state.Load()
 	wall := k.wall().Round(0) // a clock of tests may shift the monotonic reading too
-	r := Reading{Now: wall, Wall: wall, Known: !s.origin.IsZero(), Sure: s.sure, Held: s.held}
+	r := Reading{Now: wall, Wall: wall, Known: !s.origin.IsZero(), Held: s.held}
 	if !r.Known {
-		r.Wrong = !k.plausible(wall)
+		r.Wrong, r.Doubt = !k.plausible(wall), s.spread
 		if wall.Before(k.saved.Time) {
 			r.Now = k.saved.Time
 		}
 		return r
 	}
 	elapsed := time.Since(k.started)
-	if !agree(wall, s.own.Add(elapsed)) {
+	if r.Undecided = !agree(wall, s.own.Add(elapsed)); r.Undecided {
 		select {
 		case k.jumped <- struct{}{}:
 		default:
 		}
 	}
-	if trusted := s.origin.Add(elapsed); !agree(wall, trusted) {
-		r.Now, r.Wrong = trusted, !s.alone
-	}
-	latest := s.latest.Add(elapsed)
+	trusted := s.origin.Add(elapsed)
 	if s.alone {
-		latest = wall
+		r.Held = !s.admits(wall.Add(-elapsed), elapsed)
+	} else {
+		r.Wrong = !agree(wall, trusted)
 	}
-	if latest.After(r.Now.Add(Limit)) {
-		r.Doubt = latest.Sub(r.Now)
+	if r.Held || r.Wrong {
+		r.Now = trusted
+	}
+	if r.Held {
+		r.Doubt = max(Limit, wall.Sub(trusted).Abs())
 	}
 	return r
 }
@@ -145,11 +145,7 @@ func (k *Keeper) ownOrigin() time.Time {
 // Save returns what to remember, or false if the time is not worth remembering.
 func (k *Keeper) Save() (Saved, bool) {
 	s := k.state.Load()
-	saved := Saved{Time: s.origin.Add(time.Since(k.started)).UTC()}
-	if s.held {
-		saved.Jump = max(0, s.own.Sub(s.origin))
-	}
-	return saved, s.sure || s.held
+	return Saved{Time: s.origin.Add(time.Since(k.started)).UTC()}, !s.origin.IsZero()
 }
 
 // Remembered returns the time that was saved before the start, or the zero time.
@@ -163,7 +159,7 @@ func (k *Keeper) plausible(t time.Time) bool {
 // within reports whether t is at most JumpLimit before from, and at most slack after it.
 func within(t, from time.Time, slack time.Duration) bool {
 	d := t.Sub(from)
-	return d >= -JumpLimit && d <= max(slack, JumpLimit)
+	return d >= -JumpLimit && d <= slack
 }
 
 func agree(a, b time.Time) bool { return a.Sub(b).Abs() <= Limit }

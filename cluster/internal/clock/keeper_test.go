@@ -48,7 +48,7 @@ func TestJumpAmongVoters(t *testing.T) {
 			require.Zero(t, h.off(), "before any comparison")
 			require.Len(t, h.Jumped(), 1)
 			for _, others := range [][]time.Duration{{0, 0}, {0}, {}, {5 * year, 0}} {
-				time.Sleep(2 * SteadyTime)
+				time.Sleep(2 * time.Hour)
 				h.poll(3, others...)
 				require.Zero(t, h.off(), others)
 				require.True(t, h.Read().Wrong)
@@ -73,29 +73,30 @@ func TestSmallStepsDoNotAddUp(t *testing.T) {
 	})
 }
 
+// No clock is preferred for being early or plausible: it may have stood still while the node was stopped.
 func TestFirstTimeAfterARestart(t *testing.T) {
 	for name, c := range map[string]struct {
-		own     time.Duration
-		others  []time.Duration
-		stopped time.Duration
-		want    time.Duration
+		own, other, stopped, doubt time.Duration
 	}{
-		"outvoted":                 {year, []time.Duration{0, 0}, day, 0},
-		"ahead of the other":       {year, []time.Duration{0}, day, 0},
-		"a little ahead":           {time.Hour, []time.Duration{0}, day, 0},
-		"before the last run":      {-year, []time.Duration{0}, day, 0},
-		"the other is ahead":       {0, []time.Duration{year}, day, 0},
-		"ahead, after a long stop": {year, []time.Duration{0}, 30 * day, 0},
-		"both are wrong":           {year, []time.Duration{-year}, day, -day},
+		"ahead of the other":  {year, 0, day, year},
+		"a little ahead":      {time.Hour, 0, day, time.Hour},
+		"before the last run": {-year, 0, day, year},
+		"the other is ahead":  {0, year, day, year},
+		"it stood still":      {-30 * day, 0, 30 * day, 30 * day},
+		"both are wrong":      {year, -year, day, 2 * year},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				h := start(c.own, ago(c.stopped))
 				h.poll(3)
 				require.False(t, h.Read().Known, "its own clock is not enough")
-				h.poll(3, c.others...)
-				require.True(t, h.Read().Known)
-				require.Equal(t, c.want, h.off())
+				h.poll(3, c.other)
+				require.False(t, h.Read().Known)
+				require.Equal(t, c.doubt, h.Read().Doubt)
+				h.poll(3, 0, 0)
+				require.True(t, h.Read().Sure())
+				require.Zero(t, h.Read().Doubt)
+				require.Zero(t, h.off())
 			})
 		})
 	}
@@ -104,11 +105,17 @@ func TestFirstTimeAfterARestart(t *testing.T) {
 func TestTrustedTimeOfOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := start(-time.Hour, ago(day))
-		h.Weigh(Poll{Voters: 3, Voter: true, Complete: true, Votes: []Vote{{h.Origin(time.Now()), h.Origin(time.Now()), true}}})
+		now := h.Origin(time.Now())
+		h.Weigh(Poll{Voters: 3, Voter: true, Complete: true, Votes: []Vote{{now, now, true}}})
 		require.Zero(t, h.off(), "a confirmed time counts more than an earlier clock")
+		require.True(t, h.Read().Sure())
 
-		learner := start(year, Saved{})
-		learner.Weigh(Poll{Voters: 1, Complete: true, Votes: []Vote{{h.Origin(time.Now().Add(year)), h.Origin(time.Now()), false}}})
+		learner := start(0, Saved{})
+		learner.Weigh(Poll{Voters: 1, Complete: true, Votes: []Vote{{now, now.Add(-year), false}}})
+		require.False(t, learner.Read().Known, "a learner does not adopt a time that its voter doubts")
+		learner.Weigh(Poll{Voters: 1, Complete: true, Votes: []Vote{{now, now, true}}})
+		learner.ahead = year
+		learner.Weigh(Poll{Voters: 1, Complete: true, Votes: []Vote{{now.Add(year), now, false}}})
 		require.Zero(t, learner.off(), "a learner does not follow a jump that its voter holds back")
 	})
 }
@@ -123,23 +130,30 @@ func TestJumpAlone(t *testing.T) {
 			h.WeighAlone(time.Time{})
 		}
 		step(0, 0)
-		for _, jump := range []time.Duration{year, -year} {
-			step(jump, 2*time.Second)
+		for _, jump := range []time.Duration{year, -year, 7*day + time.Second} {
+			step(jump, 30*day)
 			require.Zero(t, h.off())
-			require.True(t, h.Read().Held)
+			require.Equal(t, jump.Abs(), h.Read().Doubt, "waiting confirms nothing")
 			require.False(t, h.Read().Wrong, "it keeps serving")
 			step(0, 0)
-			require.False(t, h.Read().Held)
+			require.True(t, h.Read().Sure())
 		}
-		step(year, 59*time.Minute)
-		step(day, 59*time.Minute)
-		require.Zero(t, h.off(), "each jump starts the hour again")
-		step(day, time.Minute)
-		require.Equal(t, day, h.off())
 
-		step(year, 0)
+		step(-5*time.Minute, 3*time.Minute)
+		require.True(t, h.Read().Held)
+		step(-5*time.Minute, time.Minute)
+		require.Equal(t, -5*time.Minute, h.off(), "the clock has caught up")
+
+		for _, h.ahead = range []time.Duration{time.Hour, 7 * day, 14 * day} {
+			require.Equal(t, h.ahead, h.off(), "a sleep is followed before any decision")
+			h.WeighAlone(time.Time{})
+			require.True(t, h.Read().Sure())
+		}
+
+		h.ahead = year
+		require.True(t, h.Read().Held, "before any decision")
 		require.False(t, h.Confirm(time.Now()))
-		require.Equal(t, day, h.off())
+		require.Equal(t, 14*day, h.off())
 		require.True(t, h.Confirm(time.Now().Add(year)))
 		require.Equal(t, year, h.off())
 	})
@@ -152,14 +166,12 @@ func TestRestartAlone(t *testing.T) {
 			logged time.Duration // ago
 			held   bool
 		}{
-			"a long weekend":                  {ago(4 * day), 4 * day, false},
-			"a year":                          {ago(year), year, true},
-			"back":                            {ago(-time.Hour), -time.Hour, true},
-			"an old folder or backup":         {Saved{}, year, false},
-			"an earlier release ran":          {ago(year), time.Hour, false},
-			"only the log is ahead":           {ago(time.Hour), -year, false},
-			"a jump that was never confirmed": {Saved{ago(day).Time, day}, day, true},
-			"that jump was undone":            {Saved{ago(time.Hour).Time, day}, time.Hour, false},
+			"a long weekend":          {ago(4 * day), 4 * day, false},
+			"a year":                  {ago(year), year, true},
+			"back":                    {ago(-time.Hour), -time.Hour, true},
+			"an old folder or backup": {Saved{}, year, false},
+			"an earlier release ran":  {ago(year), time.Hour, false},
+			"only the log is ahead":   {ago(time.Hour), -year, false},
 		} {
 			h := start(0, c.saved)
 			h.WeighAlone(time.Now().Add(-c.logged))
@@ -172,7 +184,7 @@ func TestRestartAlone(t *testing.T) {
 		require.Equal(t, -day, h.off())
 		saved, worth := h.Save()
 		require.True(t, worth)
-		require.Equal(t, Saved{ago(day).Time.UTC(), year + day}, saved)
+		require.Equal(t, Saved{ago(day).Time.UTC()}, saved, "a restart must not confirm the jump")
 		h.ahead = 0
 		h.WeighAlone(time.Time{})
 		require.Zero(t, h.off(), "the clock was set, and the stop explains the rest")

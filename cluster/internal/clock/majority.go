@@ -26,41 +26,42 @@ type Poll struct {
 	Complete bool
 }
 
-// Weigh adopts the time of a majority of the voters. Without a majority, a trusted time keeps running by
-// the monotonic clock, and a node that has none yet makes a safe choice once the poll is complete.
+// Weigh adopts the time of a majority of the voters. Without a majority, a trusted time keeps running by the
+// monotonic clock. A node that has none yet adopts the trusted time of another voter, or remains without one.
 func (k *Keeper) Weigh(p Poll) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	old, own := k.state.Load(), k.ownOrigin()
-	var clocks []time.Time
+	own := k.ownOrigin()
+	var clocks, sure []time.Time
 	if p.Voter {
 		clocks = append(clocks, own)
 	}
 	for _, v := range p.Votes {
-		if !p.Voter && !v.Trusted.IsZero() {
-			clocks = append(clocks, v.Trusted) // a learner must not follow the jump of a single voter
-		} else {
+		if v.Sure {
+			sure = append(sure, v.Trusted)
+		}
+		if p.Voter || v.Trusted.IsZero() {
 			clocks = append(clocks, v.Wall)
+		} else if v.Sure {
+			clocks = append(clocks, v.Trusted) // a learner must not follow the jump of a single voter
 		}
 	}
-	next := state{origin: old.origin, own: own, sure: old.sure}
-	if agreed, found := majority(own, clocks, p.Voters); found {
-		next.origin, next.sure = agreed, true
-	} else if p.Complete && !old.sure {
-		next.origin = k.choose(old.origin, p, clocks)
+	next := *k.state.Load()
+	agreed, found := majority(own, clocks, p.Voters)
+	switch {
+	case found:
+		next = state{origin: agreed}
+	case !p.Complete:
+		return
+	case !next.origin.IsZero():
+	case len(sure) > 0:
+		next = state{origin: slices.MinFunc(sure, time.Time.Compare)}
+	case 2*len(clocks) > p.Voters:
+		next.spread = slices.MaxFunc(clocks, time.Time.Compare).Sub(slices.MinFunc(clocks, time.Time.Compare))
+	default:
+		next.spread = 0
 	}
-	if !p.Complete {
-		next.latest = old.latest
-	}
-	for _, v := range p.Votes {
-		// A learner's voters may agree on a time that they are not sure of themselves.
-		if (!next.sure || !p.Voter && !v.Trusted.IsZero() && !v.Sure) && v.Wall.After(next.latest) {
-			next.latest = v.Wall
-		}
-	}
-	if !next.sure && p.Voter && own.After(next.latest) {
-		next.latest = own
-	}
+	next.own, next.alone = own, false
 	k.state.Store(&next)
 }
 
@@ -78,32 +79,4 @@ func majority(own time.Time, clocks []time.Time, voters int) (time.Time, bool) {
 		}
 	}
 	return time.Time{}, false
-}
-
-// choose returns a safe origin if no majority agrees, or zero if too few voters have answered. It prefers
-// early times: with a time that is too early, existing lifetimes expire late, and Reading.Doubt protects new ones.
-func (k *Keeper) choose(chosen time.Time, p Poll, clocks []time.Time) time.Time {
-	var sure []time.Time
-	for _, v := range p.Votes {
-		if v.Sure {
-			sure = append(sure, v.Trusted)
-		}
-	}
-	switch {
-	case len(sure) > 0:
-		return slices.MinFunc(sure, time.Time.Compare)
-	case !chosen.IsZero() || 2*len(clocks) <= p.Voters:
-		return chosen
-	}
-	slices.SortFunc(clocks, time.Time.Compare)
-	elapsed := time.Since(k.started)
-	for _, c := range clocks {
-		if k.plausible(c.Add(elapsed)) {
-			return c
-		}
-	}
-	if clocks[0].Before(k.saved.Time) {
-		return k.saved.Time
-	}
-	return clocks[0]
 }

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/text/units"
 	"github.com/dapple-catalogue/dapple/internal/text/where"
 )
 
@@ -16,6 +18,7 @@ type didMetaCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
 	Delete  []string  `env:"-" help:"Keys to delete." placeholder:"KEY"`
+	Yes     bool      `env:"-" help:"With the key lifetime, which deletes the DID: do not ask on a terminal."`
 	DID     didName   `arg:"" name:"scope:name" help:"The DID."`
 	Set     []setting `arg:"" optional:"" name:"key=value" help:"Metadata to set. If you give neither this nor --delete, the command shows the metadata."`
 }
@@ -31,6 +34,16 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 			}
 			return printItem(s, &m.Format, all, valueFields(all)...)
 		}
+		values := map[string]any{}
+		for _, set := range m.Set {
+			values[set.key] = set.value
+			if text, isText := set.value.(string); isText {
+				values[set.key] = where.Value(set.key, text)
+			}
+		}
+		if err := m.settleLifetime(ctx, s, api, values); err != nil {
+			return err
+		}
 		for _, key := range m.Delete {
 			err := api.DeleteMetadata(ctx, did, key)
 			var answered *client.Error
@@ -44,15 +57,46 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 		if len(m.Set) == 0 {
 			return s.done(nil, "changed the metadata of %s", m.DID)
 		}
-		values := map[string]any{}
-		for _, set := range m.Set {
-			values[set.key] = set.value
-			if text, isText := set.value.(string); isText {
-				values[set.key] = where.Value(set.key, text)
-			}
-		}
 		return s.done(api.SetMetadata(ctx, did, values), "changed the metadata of %s", m.DID)
 	})
+}
+
+// settleLifetime converts the lifetime among some values to seconds. It prints what will be deleted and when, and asks on a terminal.
+func (m *didMetaCmd) settleLifetime(ctx context.Context, s *Streams, api *client.Client, values map[string]any) error {
+	if values["lifetime"] == nil {
+		return nil
+	}
+	seconds, err := units.ParseLifetime(valueText(values["lifetime"]))
+	if err != nil {
+		return fmt.Errorf("the key lifetime schedules a deletion, so give a measured value another name, such as my_lifetime: %w", err)
+	}
+	values["lifetime"] = seconds
+	found, err := api.GetDID(ctx, client.DIDName(m.DID))
+	if err != nil {
+		return err
+	}
+	effect := "its rules are removed"
+	if found.Type == "FILE" {
+		effect = "it leaves its datasets and loses its metadata"
+	}
+	s.warn([]string{fmt.Sprintf("the %s %s will be deleted %s: %s, and movers delete the copies that no other rule keeps",
+		strings.ToLower(found.Type), m.DID, units.FormatExpiry(seconds), effect)})
+	if m.Yes {
+		return nil
+	}
+	return ConfirmLifetime(ctx, s)
+}
+
+// ConfirmLifetime asks whether to schedule the deletion that the command has just described, and returns an error unless
+// the user agrees. Without a terminal it returns nil, because a script has asked for the deletion.
+func ConfirmLifetime(ctx context.Context, s *Streams) error {
+	if !isTerminal(s.Err) {
+		return nil
+	}
+	if answer, err := Ask(ctx, s, "Schedule this deletion? Type yes: "); err != nil || answer != "yes" {
+		return errors.New("this deletion was not scheduled: to store a measured value, use another key, such as my_lifetime; to delete without the question, add --yes")
+	}
+	return nil
 }
 
 // valueFields returns the keys that have a value, sorted.

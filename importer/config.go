@@ -2,6 +2,7 @@ package importer
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -37,8 +38,12 @@ type Config struct {
 	// PathNames makes the scopes that Create adds accept any path as a name.
 	PathNames bool
 	// Meta are the columns, or keys of JSON objects, that are metadata of the files. "*" stands for all that an import does
-	// not know. With Meta, an entry without an RSE describes a file that the catalogue has.
+	// not know, and refuses those that control the catalogue, such as lifetime. With Meta, an entry without an RSE describes
+	// a file that the catalogue has.
 	Meta []string
+	// Expiring, if set, is called before files get lifetimes, for thousands of entries at once. An error ends the import
+	// without these entries. Calls may be concurrent.
+	Expiring func(context.Context, []Expiry) error
 	// Folder is the folder on this host to which the paths of a storage listing are relative. By default that is the
 	// RSE's folder, the working folder, or that of the source's name. The files there tell the sizes that the listing lacks.
 	Folder string

@@ -118,7 +118,10 @@ func (o reading) parse(text []byte) (*item, error) {
 		return o.parseStoredObject(text)
 	}
 	var l line
-	text, meta := o.takeMeta(text)
+	text, meta, err := o.takeMeta(text)
+	if err != nil {
+		return nil, err
+	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&l); err != nil {
@@ -172,6 +175,9 @@ func (o reading) item(l *line) (*item, error) {
 	}
 	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Adler32: fullAdler32(l.Adler32), MD5: l.MD5}, meta: l.meta, dumped: l.dumped}
 	if err := i.takeSize(l, len(o.meta)+len(l.meta) > 0); err != nil {
+		return nil, err
+	}
+	if err := o.takeLifetime(i); err != nil {
 		return nil, err
 	}
 	i.created(l.Created)
@@ -236,8 +242,10 @@ func (i *item) take(l *line, o reading) error {
 	case o.rse != "":
 		l.RSE = o.rse
 		i.replicas = append(i.replicas, l.replica())
-	case len(o.meta)+len(i.meta) == 0 || l.PFN+l.Path+l.State != "" && !l.pathIsName:
+	case len(o.meta)+len(i.meta) == 0:
 		return errors.New("no replicas: name the RSE in the list, or with --rse")
+	case l.PFN+l.Path+l.State != "" && !l.pathIsName:
+		return errors.New("no replicas: state, path and pfn describe a replica, so name the RSE in the list, or with --rse; to store the value as metadata, rename the column")
 	}
 	seen := make([]string, 0, len(i.replicas))
 	for n := range i.replicas {

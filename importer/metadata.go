@@ -2,6 +2,7 @@ package importer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -38,9 +39,8 @@ var (
 func metaValue(key, cell string, decimalComma bool) (any, error) {
 	plain := strings.ReplaceAll(cell, "−", "-") // the typographic minus sign
 	switch part := number.FindStringSubmatch(plain); {
-	case key == "lifetime":
-		d, err := units.ParseDuration(cell)
-		return int64(d.Seconds()), err
+	case key == lifetimeKey: // takeLifetime reads it
+		return cell, nil
 	case mirror.IsTime(key):
 		return apiTime(cell)
 	case strings.EqualFold(cell, "true"), strings.EqualFold(cell, "false"):
@@ -90,23 +90,23 @@ func apiTime(text string) (string, error) {
 const apiTimeLayout = "2006-01-02 15:04:05.999999"
 
 // takeMeta takes the keys that are metadata out of a JSON object, and returns the rest.
-func (o reading) takeMeta(text []byte) (rest []byte, meta map[string]any) {
+func (o reading) takeMeta(text []byte) (rest []byte, meta map[string]any, err error) {
 	var all map[string]json.RawMessage
 	if len(o.meta) == 0 || json.Unmarshal(text, &all) != nil { // the next reader says what is wrong
-		return text, nil
+		return text, nil, nil
 	}
 	meta = map[string]any{}
 	for title, value := range all {
 		known := isLineKey(title)
 		if key := o.metaKey(title, known); key != "" && !bytes.Equal(value, []byte("null")) {
-			meta[key] = value
+			meta[key], err = value, cmp.Or(err, o.checkControl(key))
 		}
 		if !known && o.metaKey(title, known) != "" {
 			delete(all, title)
 		}
 	}
 	rest, _ = json.Marshal(all) // it was JSON
-	return rest, meta
+	return rest, meta, err
 }
 
 func isLineKey(key string) bool {

@@ -72,7 +72,7 @@ func TestMetaValues(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, got, cell)
 	}
-	for _, c := range [][3]string{{"k", "1,5", "ambiguous"}, {"k", "1 250,25", "thousands"}, {"k", "１２", "digits"}, {"lifetime", "30", "no unit"}, {"eol_at", "04.03.2024", "swapped"}} {
+	for _, c := range [][3]string{{"k", "1,5", "ambiguous"}, {"k", "1 250,25", "thousands"}, {"k", "１２", "digits"}, {"eol_at", "04.03.2024", "swapped"}} {
 		_, err := metaValue(c[0], c[1], false)
 		require.ErrorContains(t, err, c[2])
 	}

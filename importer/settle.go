@@ -63,6 +63,9 @@ func (r *importRun) settle(ctx context.Context, i *item) error {
 // settleValues checks the creation time and the metadata.
 func (r *importRun) settleValues(i *item) error {
 	switch {
+	case len(i.replicas) == 0 && i.file.Meta != nil:
+		i.file.Meta = nil
+		r.note(i, "created_at is not stored without an RSE, because it is the time of registration: to store it as metadata, rename the column", "")
 	case r.dates && i.badDate != nil:
 		return i.badDate
 	case !r.dates && (i.file.Meta != nil || i.badDate != nil):

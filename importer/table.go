@@ -109,6 +109,11 @@ func (t *table) check() error {
 			return fmt.Errorf("the table has no column %q for --meta: its columns are %s", key, strings.Join(t.titles, ", "))
 		}
 	}
+	for _, key := range t.keys {
+		if err := t.checkControl(key); err != nil {
+			return fmt.Errorf("the column %w", err)
+		}
+	}
 	switch {
 	case len(t.meta) > 0:
 	case !has(aboutSize):

@@ -16,6 +16,9 @@ func (r *importRun) window(ctx context.Context, items []*item) error {
 	if err != nil {
 		return err
 	}
+	if err := r.announceLifetimes(ctx, items); err != nil {
+		return err
+	}
 	if r.rehearsal != nil {
 		return r.rehearsal.window(ctx, items, registered.there)
 	}

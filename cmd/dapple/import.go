@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,6 +33,7 @@ type importCmd struct {
 	Folder      string   `env:"-" type:"existingdir" help:"Base folder of the paths in a listing such as md5sum's; by default the RSE's folder, or the current one. Missing sizes are read from the files there." placeholder:"PATH"`
 	JSON        bool     `name:"json" env:"-" help:"Print the summary as JSON."`
 	DryRun      bool     `env:"-" help:"Check the input and show how the first items are parsed, but import nothing. If you are logged in, also compare the input with the catalogue."`
+	Yes         bool     `env:"-" help:"With --meta lifetime, which deletes files: do not ask on a terminal."`
 	// Checkpoint and Rejects are for long imports.
 	Checkpoint string   `help:"File that records the import's progress. If it exists, the import resumes from it. A complete import removes the file." placeholder:"FILE"`
 	Rejects    string   `help:"File to which every refused item is appended, with its line and the reason." placeholder:"FILE"`
@@ -77,7 +79,10 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 		},
 	}
 	show, done := progress(s.Err)
-	cfg.Progress = importProgress(show, size)
+	cfg.Expiring = i.confirmLifetimes(s, result.warn)
+	if !slices.Contains(i.Meta, "lifetime") { // the bar would overwrite the question
+		cfg.Progress = importProgress(show, size)
+	}
 	var summary importer.Summary
 	if i.DryRun {
 		summary, err = result.rehearse(ctx, cfg, sources, offline)

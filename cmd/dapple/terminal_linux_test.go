@@ -2,7 +2,9 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 	"testing"
@@ -93,4 +95,30 @@ func TestTerminalShowsWhetherADatasetIsComplete(t *testing.T) {
 	shown, err := screen.ReadString(0)
 	require.NoError(t, err)
 	require.Regexp(t, `complete: +yes`, shown)
+}
+
+// Nobody answers here, so a command that asks sets no lifetime.
+func TestTerminalAsksBeforeALifetime(t *testing.T) {
+	u := newUser(t)
+	u.logIn(testcluster.Start(t, 1).URLs(), "")
+	u.prints("import --create " + writeFile(t, "did,size,rse\ns:f,1,DISK\ns:g,1,DISK\n"))
+	for file, words := range map[string]string{"s:f": "did meta s:f lifetime=2d", "s:g": "import --meta lifetime " + writeFile(t, "did,lifetime\ns:g,2d\n")} {
+		terminal, screen := openTerminal(t)
+		ctx, interrupt := context.WithCancel(t.Context())
+		code := make(chan int)
+		go func() { code <- run(ctx, strings.Fields(words), io.Discard, terminal) }()
+		for line := ""; !strings.Contains(line, file+" will be deleted in 2d"); {
+			var err error
+			line, err = screen.ReadString('\n')
+			require.NoError(t, err, words)
+		}
+		_, err := screen.Peek(1) // the question, or the error if the test has no controlling terminal
+		require.NoError(t, err)
+		interrupt()
+		require.Equal(t, exitFailure, <-code, words)
+		require.NotContains(t, u.prints("did meta "+file), "expired_at")
+		require.Zero(t, run(t.Context(), strings.Fields(words+" --yes"), io.Discard, terminal), words)
+		require.Contains(t, u.prints("did meta "+file), "expired_at")
+		u.fails(0, file+" will be deleted in 2d", words) // a script
+	}
 }

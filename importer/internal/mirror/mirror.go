@@ -100,3 +100,11 @@ func IsTime(key string) bool {
 	field, found := did.FindMetadataField(key)
 	return found && field.Kind == did.MetaTime
 }
+
+// IsControl reports whether a metadata key is built in, and is for the state or the handling of a DID. The other built-in
+// keys, such as project, only describe its content.
+func IsControl(key string) bool {
+	field, found := did.FindMetadataField(key)
+	describes := field.Kind == did.MetaText || field.Kind == did.MetaInteger && key != "access_cnt" || field.Kind == did.MetaGUID
+	return did.IsReserved(key) || found && !describes
+}

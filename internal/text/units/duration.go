@@ -6,6 +6,7 @@ import (
 	"math/big"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -81,6 +82,42 @@ func ParseDuration(text string) (time.Duration, error) {
 		return 0, fmt.Errorf("%s is too long: at most %dd", text, math.MaxInt64/day)
 	}
 	return time.Duration(nanoseconds.Int64()), nil
+}
+
+// ParseLifetime returns the seconds of the metadata key lifetime, which are written as a number or as a duration.
+// It refuses fractions of a second: such a value is a measurement, not a time after which to delete data.
+func ParseLifetime(text string) (int64, error) {
+	seconds, err := strconv.ParseFloat(text, 64)
+	fraction := seconds != math.Trunc(seconds)
+	if err != nil {
+		d, err := ParseDuration(text)
+		if err != nil {
+			return 0, err
+		}
+		seconds, fraction = d.Seconds(), d%time.Second != 0 || d == 0 && strings.ContainsAny(text, "123456789")
+	}
+	switch {
+	case fraction:
+		return 0, fmt.Errorf("%.100q has a fraction of a second", text)
+	case math.Abs(seconds) > longestLifetime:
+		return 0, fmt.Errorf("%.100q is longer than 1000 years", text)
+	}
+	return int64(seconds), nil
+}
+
+// longestLifetime is the limit of the API, in seconds.
+const longestLifetime = 1000 * 366 * 24 * 3600
+
+// FormatExpiry says when a lifetime ends that begins now, such as "in 30d (2026-03-04 06:00:00 UTC)".
+func FormatExpiry(seconds int64) string {
+	end := time.Unix(time.Now().Unix()+seconds, 0).UTC().Format(time.DateTime + " MST")
+	switch {
+	case seconds <= 0:
+		return "now"
+	case seconds > math.MaxInt64/int64(time.Second):
+		return "at " + end
+	}
+	return fmt.Sprintf("in %s (%s)", FormatDuration(time.Duration(seconds)*time.Second), end)
 }
 
 func notDuration(text, cause string) error {

@@ -41,9 +41,6 @@ func convert(key, text string) (string, error) {
 			return text, err
 		}
 		return strconv.FormatUint(size, 10), err
-	case key == "lifetime" && !number.MatchString(text):
-		d, err := units.ParseDuration(text)
-		return strconv.FormatFloat(d.Seconds(), 'f', -1, 64), err
 	case slices.Contains(timeKeys, key) && !plainTime.MatchString(text):
 		at, err := units.ParseTime(text)
 		return at.Format(time.RFC3339Nano), err

@@ -1,0 +1,77 @@
+package importer
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
+	"github.com/dapple-catalogue/dapple/internal/text/units"
+)
+
+// lifetimeKey is the metadata key that schedules the deletion of a file.
+const lifetimeKey = "lifetime"
+
+// Expiry is the lifetime that an import is about to give to a file.
+type Expiry struct {
+	File    client.DIDName
+	Seconds int64
+}
+
+// checkControl refuses a key that controls the catalogue, unless the user has named it.
+func (o reading) checkControl(key string) error {
+	if slices.Contains(o.meta, key) || !mirror.IsControl(key) {
+		return nil
+	}
+	err := fmt.Errorf("%s is a built-in key of the catalogue: to store your values, rename it, for example to my_%[1]s", key)
+	if key == lifetimeKey {
+		return fmt.Errorf("%w; to delete the files after that time, add --meta lifetime", err)
+	}
+	return err
+}
+
+// lifetimeOf returns the seconds of a cell of a table, or of a JSON value.
+func lifetimeOf(value any) (seconds int64, err error) {
+	switch value := value.(type) {
+	case json.RawMessage:
+		seconds, err = units.ParseLifetime(strings.Trim(string(value), `"`))
+	case string:
+		if _, err = units.ParseDuration(value); err == nil { // a cell needs a unit
+			seconds, err = units.ParseLifetime(value)
+		}
+	}
+	if err != nil {
+		return 0, fmt.Errorf("the key lifetime schedules a deletion, so give a measured value another name: %w", err)
+	}
+	return seconds, nil
+}
+
+// takeLifetime converts the lifetime of an item to seconds. The value null removes a lifetime, and needs no consent.
+func (o reading) takeLifetime(i *item) (err error) {
+	value, found := i.meta[lifetimeKey]
+	if raw, _ := value.(json.RawMessage); !found || string(raw) == "null" {
+		return nil
+	}
+	if err := o.checkControl(lifetimeKey); err != nil {
+		return err
+	}
+	i.meta[lifetimeKey], err = lifetimeOf(value)
+	return err
+}
+
+// announceLifetimes passes the lifetimes of some items to Config.Expiring.
+func (r *importRun) announceLifetimes(ctx context.Context, items []*item) error {
+	var all []Expiry
+	for _, i := range items {
+		if seconds, found := i.meta[lifetimeKey].(int64); found {
+			all = append(all, Expiry{i.name(), seconds})
+		}
+	}
+	if len(all) == 0 || r.cfg.Expiring == nil {
+		return nil
+	}
+	return r.cfg.Expiring(ctx, all)
+}

@@ -29,6 +29,9 @@ var (
 	beginOffice = []byte{0xd0, 0xcf, 0x11, 0xe0}
 )
 
+// maxWindow bounds the memory for zstd, in bytes. The program zstd has the same limit by default.
+const maxWindow = 128 << 20
+
 // text reads the text in a source. It looks at the beginning on the first read, so that opening a pipe does not wait for
 // its writer.
 type text struct {
@@ -84,7 +87,7 @@ func (t *text) unpackZstd() error {
 	if _, err := t.source.Peek(len(beginZstd)); err != nil { // the decoder would take a shorter file for an empty text
 		return fmt.Errorf("cannot unpack zstd: %w", err)
 	}
-	r, err := zstd.NewReader(t.source, zstd.WithDecoderConcurrency(1))
+	r, err := zstd.NewReader(t.source, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 	if err != nil {
 		return err
 	}

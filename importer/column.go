@@ -14,16 +14,17 @@ import (
 
 // column reads the cells of a table under one title.
 type column struct {
-	about string // what a table needs, "" for any other column
+	about string // "" for a column that needs no checks of its own
 	set   func(*line, string) error
 }
 
-// The kinds of column that a table needs.
+// The kinds of columns.
 const (
-	aboutName = "name"
-	aboutSize = "size"
-	aboutRSE  = "RSE"
-	aboutPath = "path" // which is the name too, if the table has none
+	aboutName     = "name"
+	aboutSize     = "size"
+	aboutRSE      = "RSE"
+	aboutChecksum = "checksum"
+	aboutPath     = "path" // which is the name too, if the table has none
 )
 
 // columns are those of an import by the letters and digits of their titles.
@@ -39,10 +40,10 @@ var columns = map[string]column{
 	"filesize":        {aboutSize, setSize},
 	"sizebytes":       {aboutSize, setSize},
 	"sizeinbytes":     {aboutSize, setSize},
-	"checksum":        {"", setChecksum("")},
-	"adler32":         {"", setChecksum("")}, // 32 digits can only be an MD5
-	"md5":             {"", setChecksum(kindMD5)},
-	"md5sum":          {"", setChecksum(kindMD5)},
+	"checksum":        {aboutChecksum, setChecksum("")},
+	"adler32":         {aboutChecksum, setChecksum("")}, // 32 digits can only be an MD5
+	"md5":             {aboutChecksum, setChecksum(kindMD5)},
+	"md5sum":          {aboutChecksum, setChecksum(kindMD5)},
 	"rse":             {aboutRSE, setRSE},
 	"rsereplica":      {aboutRSE, setListedRSE}, // RSE: REPLICA
 	"statersereplica": {aboutRSE, setListedRSE}, // (STATE) RSE: REPLICA

@@ -5,8 +5,8 @@
 // writes a data folder.
 //
 // Start with run.go, which reads the lists and collects their files in windows. form.go finds out how a
-// list is written; table.go, objects.go and line.go read the forms, stored.go reads listings of a
-// storage, and settle.go checks each file against its scope and RSEs. window.go imports one window:
+// list is written; table.go, sheets.go, objects.go and line.go read the forms, stored.go reads listings
+// of a storage, and settle.go checks each file against its scope and RSEs. window.go imports one window:
 // register.go adds the replicas, metadata.go sets metadata, attach.go puts the files into their datasets.
 // In a dry run, rehearsal.go takes their place. checkpoint.go keeps how far the import has come.
 //

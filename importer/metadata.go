@@ -69,14 +69,15 @@ func metaValue(key, cell string, decimalComma bool) (any, error) {
 func (r *importRun) noteIncomparable(i *item) {
 	for key, value := range i.meta {
 		text, _ := value.(string)
+		isNumber := number.MatchString(text) && json.Valid([]byte(text)) // in a cell of a sheet that has the type text
 		if raw, isJSON := value.(json.RawMessage); isJSON {
 			_ = json.Unmarshal(raw, &text) // any other value is no date
 		}
 		if units.IsLocalDate(text) {
 			r.note(i, key+" has dates that are stored as texts, which comparisons in searches skip: write them as YYYY-MM-DD", text)
 		}
-		if numberOrText.MatchString(text) {
-			r.note(i, key+" has numbers that are stored as texts, which comparisons in searches skip: write them like -12500.5", text)
+		if isNumber || numberOrText.MatchString(text) {
+			r.note(i, key+" has numbers that are stored as texts, which comparisons in searches skip: write them like -12500.5, and in a workbook as numbers", text)
 		}
 	}
 }

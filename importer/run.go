@@ -24,6 +24,8 @@ const (
 	windowBatches = 32
 	// windowBytes bounds the text of a window's lines, which may be long.
 	windowBytes = 16 << 20
+	// valueBytes is the memory that a metadata value needs besides its text.
+	valueBytes = 128
 	// batchBytes bounds a request with long names. Servers take bodies of 64 MiB, but not many at a time.
 	batchBytes = 2 << 20
 	// windowsInFlight keeps the next window's requests going while the last one's end.
@@ -173,7 +175,7 @@ func (r *importRun) all(ctx context.Context) error {
 	var failed error
 	for n := range r.sources {
 		if failed = r.read(ctx, n, func(i *item, length int) {
-			window, size = append(window, i), size+length
+			window, size = append(window, i), size+length+len(i.meta)*valueBytes
 			if len(window) >= windowBatches*r.cfg.Batch || size >= windowBytes {
 				flush()
 			}
@@ -193,8 +195,7 @@ func (r *importRun) all(ctx context.Context) error {
 // read visits the files of a source, with the length of their lines.
 func (r *importRun) read(ctx context.Context, n int, visit func(i *item, length int)) error {
 	name := r.sources[n].Name
-	text := io.TeeReader(newInterruptible(ctx, r.sources[n]), (*counter)(&r.tally.read))
-	err := reading{r.cfg.Scope, r.cfg.RSE, r.cfg.Meta, r.cfg.Ignored}.readList(name, text, func(e entry) error {
+	err := r.eachEntry(ctx, r.sources[n], func(e entry) error {
 		if ctx.Err() != nil || r.resume.covers(n, e.number) {
 			return ctx.Err()
 		}
@@ -219,6 +220,14 @@ func (r *importRun) read(ctx context.Context, n int, visit func(i *item, length 
 		return nil
 	})
 	return cmp.Or(ctx.Err(), err)
+}
+
+func (r *importRun) eachEntry(ctx context.Context, source Source, visit func(entry) error) error {
+	o := reading{r.cfg.Scope, r.cfg.RSE, r.cfg.Meta, r.cfg.Ignored}
+	if sheet, isSheet := source.Reader.(sheetContent); isSheet {
+		return o.readSheet(ctx, source.Name, sheet.Sheet, visit)
+	}
+	return o.readList(source.Name, io.TeeReader(newInterruptible(ctx, source), (*counter)(&r.tally.read)), visit)
 }
 
 // counter counts bytes.

@@ -75,8 +75,11 @@ func (r *importRun) settleValues(i *item) error {
 	if len(i.meta) == 0 {
 		return nil
 	}
+	if err := r.empty.CheckMetadata(i.meta); err != nil {
+		return err
+	}
 	r.noteIncomparable(i)
-	return r.empty.CheckMetadata(i.meta)
+	return nil
 }
 
 // checkNewRSEs keeps Config.Create from adding an RSE that would refuse the path of the file. That ends the import of a

@@ -12,6 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/dapple-catalogue/dapple/importer/internal/workbook"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
@@ -37,40 +38,57 @@ type table struct {
 	dumped, decimal bool
 	// padded is set if the header has spaces around its titles, so that those in the rows mean nothing either.
 	padded bool
+	// typed has the cells of the current row, if the table is a sheet.
+	typed []workbook.Cell
 }
 
 // newTable returns the table with this header, or nil if the line is none: it names fewer than two columns of an
 // import, or none with the name of a file. A row of a replica dump stands for the header that it lacks.
-func (o reading) newTable(header string) *table { return o.tableKnowing(header, 2) }
+func (o reading) newTable(header string) *table { return o.tableKnowing(header, leastKnown) }
+
+const leastKnown = 2
 
 // tableKnowing is like newTable for a header of which an import must know at least so many columns.
 func (o reading) tableKnowing(header string, least int) (best *table) {
 	most := least - 1
 	for _, separator := range separators {
-		t := &table{separator: separator, reading: o}
-		titles, err := t.reader(strings.NewReader(header)).Read()
+		titles, err := (&table{separator: separator}).reader(strings.NewReader(header)).Read()
 		if err != nil {
 			continue
 		}
-		if isDumpRow(titles) {
-			return o.dumpTable(separator, len(titles))
+		t, known := o.tableOf(titles, separator)
+		if t.dumped {
+			return t
 		}
-		t.padded = slices.ContainsFunc(titles[:len(titles)-1], isSpaced) || strings.Contains(header, string(separator)+" ")
-		known, named := 0, false
-		for _, title := range titles {
-			c, found := columnOf(title)
-			t.titles, t.columns = append(t.titles, strings.TrimSpace(title)), append(t.columns, c)
-			key := o.metaKey(strings.TrimSpace(title), found)
-			if t.keys = append(t.keys, key); found || key != "" {
-				known++
-				named = named || c.about == aboutName || c.about == aboutPath
-			}
-		}
-		if named && known > most && len(titles) > 1 {
+		t.padded = t.padded || strings.Contains(header, string(separator)+" ")
+		if known > most {
 			best, most = t, known
 		}
 	}
 	return best
+}
+
+// tableOf returns the table with some titles, and the number of its columns that an import knows. That is 0 if no column
+// has the name of a file, or if there is no other.
+func (o reading) tableOf(titles []string, separator rune) (t *table, known int) {
+	if isDumpRow(titles) {
+		return o.dumpTable(separator, len(titles)), len(dumpTitles)
+	}
+	t = &table{separator: separator, reading: o, padded: slices.ContainsFunc(titles[:len(titles)-1], isSpaced)}
+	named := false
+	for _, title := range titles {
+		c, found := columnOf(title)
+		t.titles, t.columns = append(t.titles, strings.TrimSpace(title)), append(t.columns, c)
+		key := o.metaKey(strings.TrimSpace(title), found)
+		if t.keys = append(t.keys, key); found || key != "" {
+			known++
+			named = named || c.about == aboutName || c.about == aboutPath
+		}
+	}
+	if !named || len(titles) == 1 {
+		return t, 0
+	}
+	return t, known
 }
 
 // dumpTitles are the columns of a replica dump, which has no header. A spreadsheet may have saved it.
@@ -133,11 +151,10 @@ func (t *table) reader(from io.Reader) *csv.Reader {
 
 // each reads the rows.
 func (t *table) each(name string, from *bufio.Reader, visit func(entry) error) error {
-	at := itemPosition{number: t.line}
-	if err := t.check(); err != nil {
-		return fmt.Errorf("%s: %w", at.in(name), err)
+	if err := t.begin(name); err != nil {
+		return err
 	}
-	t.reportIgnored(name)
+	at := itemPosition{number: t.line}
 	_, _ = from.Discard(t.offset) // it was peeked
 	limited := &bounded{from: from}
 	recorded := &recording{from: limited}
@@ -168,7 +185,11 @@ func (t *table) each(name string, from *bufio.Reader, visit func(entry) error) e
 	}
 }
 
-func (t *table) reportIgnored(name string) {
+// begin checks the header, and reports the columns that are ignored.
+func (t *table) begin(name string) error {
+	if err := t.check(); err != nil {
+		return fmt.Errorf("%s:%d: %w", name, t.line, err)
+	}
 	var ignored []string
 	for i, c := range t.columns {
 		if c.set == nil && t.titles[i] != "" && t.keys[i] == "" {
@@ -178,6 +199,7 @@ func (t *table) reportIgnored(name string) {
 	if len(ignored) > 0 && t.ignored != nil {
 		t.ignored(Ignored{name, t.line, ignored})
 	}
+	return nil
 }
 
 // isEmpty reports whether a row says nothing: it is empty, a line of a frame, or the header, also when it is repeated.
@@ -211,6 +233,8 @@ func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
 		switch {
 		case cell == "":
 			continue
+		case i >= len(t.columns) && t.typed != nil:
+			return nil, fmt.Errorf("column %d has a value, but no title: give it one, or empty the cell", i+1)
 		case i >= len(t.columns):
 			return nil, fmt.Errorf("the row has %d columns and the header %d: put a text with the separator %q into quotation marks", len(cells), len(t.columns), t.separator)
 		case t.columns[i].set == nil && t.keys[i] == "":
@@ -244,10 +268,18 @@ func (l *line) checkTotals() error {
 
 // set reads the cell of a column.
 func (t *table) set(l *line, column int, cell string) error {
+	if t.typed != nil {
+		if err := checkCell(t.typed[column], t.columns[column].about); err != nil {
+			return err
+		}
+	}
 	if key := t.keys[column]; key != "" {
 		value, err := metaValue(key, cell, t.separator == ';')
 		if err != nil {
 			return err
+		}
+		if _, isText := value.(string); !isText && t.typed != nil && t.typed[column].Kind == workbook.Text {
+			value = cell
 		}
 		l.setMeta(key, value)
 	}

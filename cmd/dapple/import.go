@@ -13,7 +13,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/workbook"
 	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/importer"
 )
@@ -54,7 +53,7 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return offline
 	}
 	result := &imported{DryRun: i.DryRun, stderr: s.Err}
-	sources, size, closeAll, err := openSources(i.Files, i.Meta, result.warn)
+	sources, size, closeAll, err := openSources(ctx, i.Files, i.Meta, result.warn)
 	if err != nil {
 		return err
 	}
@@ -149,7 +148,7 @@ func didName(text string) (client.DIDName, error) {
 
 // openSources opens the files of an import, and returns their size together, 0 where it is not
 // known. A workbook has a source for each sheet with a table; warn is called for the others.
-func openSources(names, meta []string, warn func(string)) (sources []importer.Source, size int64, closeAll func(), err error) {
+func openSources(ctx context.Context, names, meta []string, warn func(string)) (sources []importer.Source, size int64, closeAll func(), err error) {
 	var opened []io.Closer
 	closeAll = func() {
 		for _, c := range opened {
@@ -170,11 +169,12 @@ func openSources(names, meta []string, warn func(string)) (sources []importer.So
 			closeAll()
 			return nil, 0, nil, err
 		}
-		if workbook.Is(f) {
-			book, sheets, err := openSheets(f, meta, warn)
+		if importer.IsWorkbook(f) {
+			opened = append(opened, f)
+			sheets, book, err := openSheets(ctx, f, meta, warn)
 			if err != nil {
 				closeAll()
-				return nil, 0, nil, fmt.Errorf("%s: %w", name, err)
+				return nil, 0, nil, err
 			}
 			opened, sources, known = append(opened, book), append(sources, sheets...), false
 			continue
@@ -206,29 +206,15 @@ func versionOf(info os.FileInfo) string {
 	return fmt.Sprintf("%d bytes of %s", info.Size(), info.ModTime().UTC().Format(time.RFC3339Nano))
 }
 
-// openSheets returns the sheets of a workbook that are visible and have a table. It closes the file.
-func openSheets(f *os.File, meta []string, warn func(string)) (book *workbook.Book, sources []importer.Source, err error) {
-	defer f.Close()
+// openSheets returns the sheets of a workbook that are visible and have a table.
+func openSheets(ctx context.Context, f *os.File, meta []string, warn func(string)) ([]importer.Source, io.Closer, error) {
 	info, err := f.Stat()
-	if err == nil {
-		book, err = workbook.Open(f.Name())
-	}
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, sheet := range book.Sheets() {
-		name := fmt.Sprintf("%s[%s]", f.Name(), sheet.Name)
-		switch {
-		case sheet.Hidden:
-			warn(name + ": the sheet is hidden, and is not imported")
-		case !importer.HasHeader(book.CSV(sheet.Name), meta):
-			warn(name + ": the sheet has no header with a column for the name, and is not imported")
-		default:
-			sources = append(sources, importer.Source{Name: name, Reader: book.CSV(sheet.Name), Version: versionOf(info)})
-		}
+	sheets, book, err := importer.OpenSheets(ctx, f.Name(), io.NewSectionReader(f, 0, info.Size()), meta, warn)
+	for n := range sheets {
+		sheets[n].Version = versionOf(info)
 	}
-	if len(sources) == 0 {
-		return nil, nil, errors.Join(errors.New(`no sheet has a table of files: give the columns titles such as "name" and "size"`), book.Close())
-	}
-	return book, sources, nil
+	return sheets, book, err
 }

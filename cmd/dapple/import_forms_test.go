@@ -3,15 +3,14 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/xuri/excelize/v2"
+
+	xlsx "github.com/dapple-catalogue/dapple/internal/testkit/testworkbook"
 )
 
 // decoded returns what a command has printed.
@@ -137,15 +136,15 @@ func TestImportNamesTheCause(t *testing.T) {
 
 func TestImportOfAWorkbook(t *testing.T) {
 	t.Parallel()
-	book, name := excelize.NewFile(), filepath.Join(t.TempDir(), "files.xlsx")
-	_, err := book.NewSheet("Files")
-	require.NoError(t, errors.Join(err, book.SetCellValue("Sheet1", "A1", "Notes on the first run"),
-		book.SetSheetRow("Files", "A3", &[]any{"Scope", "File name", "Size", "Created at", "temp"}),
-		book.SetSheetRow("Files", "A4", &[]any{"lab", "a.tif", 123456789012, time.Date(2024, 3, 4, 6, 0, 0, 0, time.UTC), 0.1}),
-		book.SetSheetRow("Files", "A6", &[]any{"lab", "b.tif", "much"}), book.SaveAs(name)))
+	name := filepath.Join(t.TempDir(), "files.xlsx")
+	book := xlsx.Book{Formats: []string{"#22"}, Sheets: []string{xlsx.Rows([]string{"Notes on the first run"}), xlsx.Rows(nil, nil,
+		[]string{"Scope", "File name", "Size", "Created at", "temp"},
+		[]string{"lab", "a.tif", xlsx.Number("123456789012", 0), xlsx.Number("45355.25", 1), xlsx.Number("0.1", 0)},
+		nil, []string{"lab", "b.tif", "much"})}}
+	require.NoError(t, os.WriteFile(name, book.Bytes(t), 0o600))
 	var out bytes.Buffer
 	require.Equal(t, exitFailure, run(t.Context(), []string{"import", "--dry-run", "--rse", "R", "--meta", "*", name}, &out, &out), out.String())
 	require.Regexp(t, `lab:a.tif +123456789012 +- +R A +- +created_at="2024-03-04 06:00:00" temp=0.1\n`, out.String())
-	require.Contains(t, out.String(), "files.xlsx[Sheet1]: the sheet has no header")
-	require.Contains(t, out.String(), `files.xlsx[Files]:6: column Size: "much"`)
+	require.Contains(t, out.String(), "files.xlsx[S1]: the sheet has no header")
+	require.Contains(t, out.String(), `files.xlsx[S2]:6: column Size: "much"`)
 }

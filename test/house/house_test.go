@@ -182,7 +182,7 @@ var imports = map[string][]string{
 	// Clients of the API. The Go client is a library for others: nothing of the server comes with it.
 	"client":       {},
 	"bench":        {"client", "internal/httpload"},
-	"importer":     {"catalogue/names", "catalogue/rse", "importer/internal/mirror", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
+	"importer":     {"catalogue/names", "catalogue/rse", "importer/internal/mirror", "importer/internal/workbook", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
 	"migration":    {"internal/catalogue/rseattr", "client"},
 	"mover":        {"client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog"},
 	"notify":       {"client", "internal/files/durable"},
@@ -194,10 +194,11 @@ var imports = map[string][]string{
 	"cli/operate": {"internal/files/textfile", "cli", "client", "internal/text/units"},
 
 	"cmd/dapple/internal/flagvalue": {"internal/text/units"},
-	"cmd/dapple/internal/workbook":  {},
+	"importer/internal/workbook":    {"internal/files/xmlstream"},
+	"internal/files/xmlstream":      {},
 	"internal/files/textfile":       {},
 	"internal/text/where":           {"internal/text/units"},
-	"internal/files/listing":        {"dump"},
+	"internal/files/listing":        {"dump", "internal/files/xmlstream"},
 	"importer/internal/mirror":      {"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "client", "command"},
 
 	"cli/internal/columns":         {},
@@ -209,7 +210,7 @@ var imports = map[string][]string{
 		"backup", "storage", "bench", "cli", "cli/operate", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
 		"internal/security/authority", "internal/limits/connlimit", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "internal/version",
 		"cmd/dapple/internal/trashcmd", "cmd/dapple/internal/upgradecmd",
-		"cmd/dapple/internal/flagvalue", "cmd/dapple/internal/workbook", "internal/text/units",
+		"cmd/dapple/internal/flagvalue", "internal/text/units",
 		"internal/cmdline/storageflags", "cmd/dapple/internal/copycmd",
 		"internal/cmdline/storageflags",
 		"cmd/dapple/internal/addcmd", "cmd/dapple/internal/verifycmd",

@@ -10,7 +10,7 @@ import (
 	"io"
 	"strings"
 
-	"golang.org/x/text/encoding/charmap"
+	"github.com/dapple-catalogue/dapple/internal/files/xmlstream"
 )
 
 // maxEntry bounds the length of an element or object in bytes, so that none without an end is held in memory.
@@ -31,8 +31,7 @@ type synCatEntry struct {
 
 func readSynCat(from io.Reader, visit func(Entry) error) error {
 	limited := &io.LimitedReader{R: from}
-	decoder := xml.NewDecoder(limited)
-	decoder.CharsetReader = inCharset
+	decoder := xml.NewTokenDecoder(xmlstream.NewReader(limited))
 	for {
 		limited.N = maxEntry
 		token, err := decoder.Token()
@@ -67,17 +66,6 @@ func (s *synCatEntry) entry() (e Entry) {
 	}
 	e.Unusable = e.Unusable && e.Adler32+e.MD5 == ""
 	return e
-}
-
-// inCharset decodes a document. One in UTF-16 has been decoded when it was opened.
-func inCharset(name string, from io.Reader) (io.Reader, error) {
-	switch strings.ToLower(name) {
-	case "utf8", "utf-16", "us-ascii", "ascii":
-		return from, nil
-	case "iso-8859-1", "latin1":
-		return charmap.ISO8859_1.NewDecoder().Reader(from), nil
-	}
-	return nil, errors.New("save it in UTF-8")
 }
 
 // readObjects reads the output of rclone lsjson: objects, in an array or not.

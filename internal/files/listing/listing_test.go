@@ -91,3 +91,10 @@ func TestNamesThatBeginLikeAComment(t *testing.T) {
 		require.Equal(t, []Entry{{Path: "#1 a.csv", Bytes: 7, Sized: true}, {Path: "b", Bytes: 7, Sized: true}}, all)
 	}
 }
+
+func TestOpenTagsAreBounded(t *testing.T) {
+	for _, begin := range []string{"<dump>", `<dump><entry name="f">`} {
+		err := Read("in", strings.NewReader(begin+strings.Repeat("<a>", 1<<19)), func(Entry) error { return nil })
+		require.ErrorContains(t, err, "nested tags")
+	}
+}

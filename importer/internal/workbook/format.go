@@ -1,0 +1,160 @@
+package workbook
+
+import (
+	"context"
+	"encoding/json"
+	"encoding/xml"
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// format is what a number format says about the meaning of a number.
+type format struct {
+	kind formatKind
+	// width is the number of digits to which leading zeros fill an id.
+	width uint8
+}
+
+type formatKind uint8
+
+const (
+	plain formatKind = iota
+	scientific
+	date
+	clock   // a time without a day
+	elapsed // hours that may exceed 24
+)
+
+// builtInFormat returns a format that workbooks use without declaring it (ECMA-376, part 1, 18.8.30). The numbers from 27
+// to 36 and from 50 are those of East Asian and Thai spreadsheets.
+func builtInFormat(id string) format {
+	switch id {
+	case "11", "48":
+		return format{kind: scientific}
+	case "14", "15", "16", "17", "22", "27", "28", "29", "30", "31", "36", "50", "51", "52", "53", "54", "57", "58", "71", "72", "73", "74", "77", "81":
+		return format{kind: date}
+	case "18", "19", "20", "21", "32", "33", "34", "35", "45", "47", "55", "56", "75", "76", "78", "80":
+		return format{kind: clock}
+	case "46", "79":
+		return format{kind: elapsed}
+	}
+	return format{}
+}
+
+var (
+	// decoration matches the parts of a format that are no codes for the value: literals, padding, colours, conditions and locales.
+	decoration  = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^\]]*\]|general|standard`)
+	elapsedUnit = regexp.MustCompile(`^\[(h+|m+|s+)\]$`)
+	subsecond   = regexp.MustCompile(`(s\]?)[.,]0+`)
+)
+
+// parseFormat reads the section of a format code that is for positive numbers (18.8.31).
+func parseFormat(code string) format {
+	if code != "" && len(code) <= math.MaxUint8 && strings.Trim(code, "0") == "" {
+		return format{width: uint8(len(code))}
+	}
+	code = decoration.ReplaceAllStringFunc(strings.ToLower(code), elapsedUnit.FindString)
+	code, _, _ = strings.Cut(subsecond.ReplaceAllString(code, "$1"), ";")
+	switch {
+	case strings.Contains(code, "e+"), strings.Contains(code, "0e-"):
+		return format{kind: scientific}
+	case strings.ContainsAny(code, "0#?@"): // letters beside digits are a unit, as in 0.0 mm
+		return format{}
+	case strings.Contains(code, "["):
+		return format{kind: elapsed}
+	case strings.ContainsAny(code, "hs") && !strings.ContainsAny(code, "yd"):
+		return format{kind: clock}
+	case strings.ContainsAny(code, "ymd"):
+		return format{kind: date}
+	}
+	return format{}
+}
+
+func (b *Book) readFormats(ctx context.Context, part string) error {
+	declared := map[string]format{} // they come first
+	return b.walk(ctx, part, maxKept, visitor{start: func(parent string, e *xml.StartElement) error {
+		switch id := attribute(e, "numFmtId"); {
+		case parent == "numFmts":
+			declared[id] = parseFormat(attribute(e, "formatCode"))
+		case parent == "cellXfs" && e.Name.Local == "xf":
+			f, found := declared[id]
+			if !found {
+				f = builtInFormat(id)
+			}
+			b.formats = append(b.formats, f)
+		}
+		return nil
+	}})
+}
+
+// The days that all spreadsheets count alike. Excel has a 29 February 1900, and other programs do not.
+const (
+	firstDay = 61      // 1 March 1900
+	lastDay  = 2958465 // 31 December 9999
+	day1904  = 1462    // day 0 of the calendar of old Macs
+)
+
+// numberCell returns the cell of a stored number with a style.
+func (b *Book) numberCell(stored, style string) (Cell, error) {
+	n, err := strconv.ParseFloat(stored, 64)
+	shortest, notFinite := json.Marshal(n) // 0.1 is stored as 0.10000000000000001
+	if err != nil || notFinite != nil {
+		return invalid("%.40q is no number", stored), nil
+	}
+	var f format
+	if index, err := strconv.Atoi(style); err == nil && index >= 0 && index < len(b.formats) {
+		f = b.formats[index]
+	} else if style != "" && style != "0" {
+		return Cell{}, fmt.Errorf("the workbook has no style with the number %.20q", style)
+	}
+	if f.kind >= date {
+		return b.timeCell(n, f.kind), nil
+	}
+	text := string(shortest)
+	if strings.Trim(strings.TrimPrefix(stored, "-"), "0123456789") == "" { // it may have more digits than a float64
+		text = stored
+	}
+	if strings.Trim(text, "0123456789") == "" {
+		text = strings.Repeat("0", max(0, int(f.width)-len(text))) + text
+	}
+	return Cell{Text: text, Kind: Number, Scientific: f.kind == scientific}, nil
+}
+
+// timeCell returns a number of days as a date or as hours, to the millisecond, which is the precision of spreadsheets.
+func (b *Book) timeCell(days float64, kind formatKind) Cell {
+	const millisPerDay = 24 * 60 * 60 * 1000
+	millis := int64(math.Round(days * millisPerDay))
+	if math.Abs(days) <= lastDay && (kind == elapsed || kind == clock && days < firstDay) {
+		sign := ""
+		if millis < 0 {
+			sign, millis = "-", -millis
+		}
+		return Cell{Text: fmt.Sprintf("%s%02d:%s", sign, millis/time.Hour.Milliseconds(), time.UnixMilli(millis).UTC().Format("04:05.999")), Kind: Time}
+	}
+	epoch := time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC)
+	if b.from1904 {
+		days, epoch = days+day1904, epoch.AddDate(0, 0, day1904)
+	}
+	if days < firstDay || days >= lastDay+1 {
+		return invalid("the cell is formatted as a date, but has no day from March 1900 to 9999: change its format, or write the date as a text")
+	}
+	return dateCell(time.UnixMilli(epoch.UnixMilli() + millis))
+}
+
+func dateCell(at time.Time) Cell {
+	return Cell{Text: strings.TrimSuffix(at.UTC().Format(time.DateTime+".999"), " 00:00:00"), Kind: Time}
+}
+
+// isoCell returns the cell of a date that is stored as in ISO 8601.
+func isoCell(stored string) Cell {
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05"} {
+		if at, err := time.Parse(layout, stored); err == nil {
+			return dateCell(at)
+		}
+	}
+	return Cell{Text: stored, Kind: Time}
+}

@@ -1,0 +1,210 @@
+// Package workbook reads the sheets of an .xlsx workbook (ECMA-376) row by row, in bounded memory.
+//
+// workbook.go finds the parts of the archive, and sheet.go reads the rows. A cell refers to a shared text (texts.go) or to a
+// number format (format.go), which says whether its number is a date.
+package workbook
+
+import (
+	"archive/zip"
+	"cmp"
+	"context"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/files/xmlstream"
+)
+
+const (
+	// maxDirectory bounds the bytes of the archive's list of parts.
+	maxDirectory = 4 << 20
+	// maxKept bounds the unpacked bytes of a part whose content stays in memory, such as the styles.
+	maxKept = 16 << 20
+	// maxStreamed bounds the unpacked bytes of a sheet, and of the shared texts with their temporary file.
+	maxStreamed = 1<<32 - 1
+	maxSheets   = 1000
+)
+
+// Book is an open workbook.
+type Book struct {
+	Sheets []*Sheet
+
+	parts    map[string]*zip.File // by their names in lower case
+	texts    sharedTexts
+	formats  []format // by the style of a cell
+	from1904 bool
+	// uncomputed is set if the writer of the file has left the formulas to the next spreadsheet that opens it.
+	uncomputed bool
+}
+
+// Open reads the list of sheets, the styles and the shared texts. The caller must close the Book.
+func Open(ctx context.Context, from io.ReaderAt, size int64) (*Book, error) {
+	budget := &directoryReader{from, maxDirectory}
+	archive, err := zip.NewReader(budget, size)
+	if err != nil {
+		return nil, err
+	}
+	budget.left = -1
+	b := &Book{parts: map[string]*zip.File{}}
+	for _, part := range archive.File {
+		b.parts[partName("", part.Name)] = part
+	}
+	if err := b.read(ctx); err != nil {
+		return nil, errors.Join(err, b.Close())
+	}
+	return b, nil
+}
+
+// directoryReader stops archive/zip, which keeps the whole list of parts in memory, after some bytes. -1 is no limit.
+type directoryReader struct {
+	from io.ReaderAt
+	left int
+}
+
+func (d *directoryReader) ReadAt(to []byte, offset int64) (int, error) {
+	if d.left >= 0 {
+		if len(to) > d.left {
+			return 0, errors.New("it has too many parts")
+		}
+		d.left -= len(to)
+	}
+	return d.from.ReadAt(to, offset)
+}
+
+// Close removes the temporary file.
+func (b *Book) Close() error { return b.texts.close() }
+
+func partName(folder, target string) string {
+	if target = strings.ReplaceAll(target, `\`, "/"); !path.IsAbs(target) {
+		target = path.Join("/", folder, target)
+	}
+	return strings.ToLower(path.Clean(target)[1:])
+}
+
+func (b *Book) part(name string) *zip.File { return b.parts[partName("", name)] }
+
+func (b *Book) read(ctx context.Context) error {
+	top, err := b.readLinks(ctx, "")
+	if err != nil {
+		return err
+	}
+	main := cmp.Or(top.byType["officeDocument"], "xl/workbook.xml")
+	related, err := b.readLinks(ctx, main)
+	if err != nil {
+		return err
+	}
+	err = b.walk(ctx, main, maxKept, visitor{start: func(_ string, e *xml.StartElement) error {
+		switch e.Name.Local {
+		case "workbookPr": // an extension has an element of this name too
+			b.from1904 = b.from1904 || isTrue(attribute(e, "date1904"))
+		case "calcPr":
+			b.uncomputed = isTrue(attribute(e, "fullCalcOnLoad"))
+		case "sheet":
+			if len(b.Sheets) == maxSheets {
+				return fmt.Errorf("it has more than %d sheets", maxSheets)
+			}
+			hidden := cmp.Or(attribute(e, "state"), "visible") != "visible"
+			b.Sheets = append(b.Sheets, &Sheet{Name: attribute(e, "name"), Hidden: hidden, book: b, part: related.byID[attribute(e, "id")]})
+		}
+		return nil
+	}})
+	if err == nil && len(b.Sheets) == 0 {
+		err = errors.New("it has no sheets")
+	}
+	if part := cmp.Or(related.byType["styles"], "xl/styles.xml"); err == nil && b.part(part) != nil {
+		err = b.readFormats(ctx, part)
+	}
+	if part := cmp.Or(related.byType["sharedStrings"], "xl/sharedStrings.xml"); err == nil && b.part(part) != nil {
+		err = b.readTexts(ctx, part)
+	}
+	return err
+}
+
+// links has the names of the parts to which a part refers.
+type links struct{ byID, byType map[string]string }
+
+// readLinks reads the relationships of a part, or of the archive if the name is "".
+func (b *Book) readLinks(ctx context.Context, part string) (links, error) {
+	found := links{map[string]string{}, map[string]string{}}
+	folder, name := path.Split(partName("", part))
+	if name = folder + "_rels/" + name + ".rels"; b.parts[name] == nil {
+		return found, nil
+	}
+	return found, b.walk(ctx, name, maxKept, visitor{start: func(_ string, e *xml.StartElement) error {
+		// The names of the archive are shared, so that many links to a long folder need no memory.
+		if target := b.parts[partName(folder, attribute(e, "Target"))]; target != nil {
+			found.byID[attribute(e, "Id")], found.byType[path.Base(attribute(e, "Type"))] = target.Name, target.Name
+		}
+		return nil
+	}})
+}
+
+// visitor has the functions that walk calls, all optional. Names are without their namespace.
+type visitor struct {
+	start func(parent string, e *xml.StartElement) error
+	text  func(parent, name string, text []byte) error
+	end   func(name string) error
+}
+
+// walk reads a part of at most so many bytes to its end, where archive/zip verifies its checksum.
+func (b *Book) walk(ctx context.Context, name string, limit uint64, v visitor) error {
+	part := b.part(name)
+	switch {
+	case part == nil:
+		return fmt.Errorf("the part %s is missing", cmp.Or(name, "of this sheet"))
+	case part.UncompressedSize64 > limit:
+		return fmt.Errorf("%s is too large when unpacked: the limit is %d bytes", part.Name, limit)
+	}
+	content, err := part.Open()
+	if err == nil {
+		defer content.Close()
+		err = v.visit(ctx, xmlstream.NewReader(content))
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", part.Name, err)
+	}
+	return nil
+}
+
+func (v visitor) visit(ctx context.Context, tokens xml.TokenReader) error {
+	open, ended := []string{"", ""}, errors.New("it has no XML element")
+	for ctx.Err() == nil {
+		token, err := tokens.Token()
+		if errors.Is(err, io.EOF) {
+			return ended
+		}
+		last := len(open) - 1
+		switch token := token.(type) {
+		case xml.StartElement:
+			if open = append(open, token.Name.Local); v.start != nil {
+				err = v.start(open[last], &token)
+			}
+		case xml.CharData:
+			if v.text != nil {
+				err = v.text(open[last-1], open[last], token)
+			}
+		case xml.EndElement:
+			if open, ended = open[:last], nil; v.end != nil {
+				err = v.end(token.Name.Local)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func attribute(e *xml.StartElement, name string) string {
+	for _, a := range e.Attr {
+		if a.Name.Local == name && a.Name.Space != "xmlns" {
+			return a.Value
+		}
+	}
+	return ""
+}
+
+func isTrue(text string) bool { return text == "1" || text == "true" }

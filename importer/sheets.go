@@ -1,0 +1,136 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/importer/internal/workbook"
+	"github.com/dapple-catalogue/dapple/internal/text/units"
+)
+
+// IsWorkbook reports whether a file begins as an .xlsx workbook does.
+func IsWorkbook(file io.ReaderAt) bool {
+	var begin [4]byte
+	_, err := file.ReadAt(begin[:], 0)
+	return err == nil && string(begin[:]) == "PK\x03\x04"
+}
+
+// sheetContent is the Reader of a Source whose cells have types, which a text cannot hold.
+type sheetContent struct{ *workbook.Sheet }
+
+func (sheetContent) Read([]byte) (int, error) {
+	return 0, errors.New("a sheet is no text: pass its Source to the import unchanged")
+}
+
+// OpenSheets returns a source, without a Version, for each sheet of an .xlsx workbook that is visible and has a table. Only
+// this package can read these sources. meta is Config.Meta, and warn is called for each other sheet. Close the workbook and
+// the file after the import.
+func OpenSheets(ctx context.Context, name string, file *io.SectionReader, meta []string, warn func(string)) ([]Source, io.Closer, error) {
+	book, err := workbook.Open(ctx, file, file.Size())
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: this is no .xlsx workbook that can be read: %w; save the table as CSV", name, err)
+	}
+	var sources []Source
+	for _, sheet := range book.Sheets {
+		source := Source{Name: fmt.Sprintf("%s[%s]", name, sheet.Name), Reader: sheetContent{sheet}}
+		if sheet.Hidden {
+			warn(source.Name + ": the sheet is hidden, and is not imported")
+			continue
+		}
+		switch t, err := (reading{meta: meta}).findHeader(ctx, source.Name, sheet); {
+		case err != nil:
+			return nil, nil, errors.Join(err, book.Close())
+		case t == nil:
+			warn(source.Name + ": the sheet has no header with a column for the name, and is not imported")
+		default:
+			sources = append(sources, source)
+		}
+	}
+	if len(sources) == 0 {
+		return nil, nil, errors.Join(fmt.Errorf(`%s: no sheet has a table of files: give the columns titles such as "name" and "size"`, name), book.Close())
+	}
+	return sources, book, nil
+}
+
+func textsOf(row workbook.Row) []string {
+	texts := make([]string, len(row.Cells))
+	for i, cell := range row.Cells {
+		texts[i] = cell.Text
+	}
+	return texts
+}
+
+func unreadableSheet(name string, err error) error {
+	return fmt.Errorf("%s: the sheet cannot be read: %w; save it again from a spreadsheet, or as CSV", name, err)
+}
+
+// findHeader returns the table of a sheet, or nil if it has none.
+func (o reading) findHeader(ctx context.Context, name string, sheet *workbook.Sheet) (found *table, err error) {
+	rows, length := 0, 0
+	err = sheet.Head(ctx, func(row workbook.Row) bool {
+		if rows, length = rows+1, length+row.Bytes; length > headLength {
+			return false
+		}
+		if t, known := o.tableOf(textsOf(row), ','); known >= leastKnown {
+			found = t.at(0, row.Number)
+		}
+		return found == nil && rows < headLines
+	})
+	if err != nil {
+		return nil, unreadableSheet(name, err)
+	}
+	return found, nil
+}
+
+// readSheet visits the rows of a sheet.
+func (o reading) readSheet(ctx context.Context, name string, sheet *workbook.Sheet, visit func(entry) error) error {
+	t, err := o.findHeader(ctx, name, sheet)
+	if t == nil {
+		return cmp.Or(err, fmt.Errorf("%s: the sheet has no header with a column for the name", name))
+	}
+	if err := t.begin(name); err != nil {
+		return err
+	}
+	var failed error
+	err = sheet.Rows(ctx, func(row workbook.Row) error {
+		at, texts := itemPosition{number: row.Number}, textsOf(row)
+		if row.Number < t.line || t.isEmpty(texts) {
+			return nil
+		}
+		t.typed = row.Cells
+		if err := visit(entry{itemPosition: at, length: row.Bytes, read: func() (*item, error) { return t.parse(texts, nil, nil) }}); err != nil {
+			failed = fmt.Errorf("%s: %w", at.in(name), err)
+		}
+		return failed
+	})
+	if failed != nil || err == nil {
+		return failed
+	}
+	return unreadableSheet(name, err)
+}
+
+// checkCell refuses a cell of a sheet that has no value, or that may have lost its value when a spreadsheet took it for a number.
+func checkCell(cell workbook.Cell, about string) error {
+	switch {
+	case cell.Kind == workbook.Invalid:
+		return errors.New(cell.Text)
+	case about == aboutChecksum && cell.Kind == workbook.Number && !isExactChecksum(cell.Text):
+		return fmt.Errorf("%s is a number, and a spreadsheet turns checksums such as 166201e2 into numbers: format the column as text, and fill it again", cell.Text)
+	case about == aboutSize && cell.Scientific:
+		n, _ := strconv.ParseFloat(cell.Text, 64) // it is a number
+		_, err := units.ParseFileSize(strconv.FormatFloat(n, 'E', -1, 64))
+		return err
+	}
+	return nil
+}
+
+// isExactChecksum reports whether only one Adler-32 can have become a number. One that reads as a number with an exponent
+// has at most 6 digits before the e. 1 is the checksum of an empty file.
+func isExactChecksum(number string) bool {
+	return len(number) <= adler32Digits && len(strings.Trim(number, "0")) > adler32Digits-len("e0") || strings.TrimLeft(number, "0") == "1"
+}

@@ -32,8 +32,8 @@
 //	go test ./test/custody -args -runs 1 -seed 7 -shrink      a failing seed, without the steps that it does not need
 //	go test ./test/custody -v -args -runs 1 -seed 7 -log      the same, with every request and log line of the movers
 //	go test ./test/custody -args -without shortRule,edit      seeds without some actions, to look behind a known fault
-//	scripts/custody seeds 2000                                many seeds
-//	scripts/custody mutants                                   planted bugs, which the test must catch
+//	scripts/seeds custody 2000                                many seeds
+//	scripts/mutants custody                                   planted bugs, which the test must catch
 //
 // Time is that of testing/synctest, so days pass at once and a busy machine changes nothing. Every request of a mover, to the node
 // or to a WebDAV server, waits until the run lets it pass. The seed therefore decides how movers and users interleave. It does not

@@ -4,6 +4,6 @@
 // parameter by a factor of ten: alone, in pairs, and together with the catalogue. Scenarios do the same for writes that
 // need data of their own. A cost that grows faster than linearly, or as a product, fails unless a stated limit bounds it.
 //
-// The cost is the memory that the process allocates. scripts/growth runs larger sizes and also judges processor time,
+// The cost is the memory that the process allocates. With -long, the tests use larger sizes and also judge processor time,
 // which finds loops that allocate nothing. No check uses wall time.
 package growth

@@ -12,8 +12,8 @@
 //	go test ./test/world                                  some runs
 //	go test ./test/world -args -runs 1000 -seed 7         the runs from seed 7 to 1006
 //	go test ./test/world -v -args -runs 1 -seed 7 -log    one of them, with the log of its nodes
-//	scripts/mutants                                       bugs that are planted, and what catches them
-//	scripts/seeds simulated 10000                         many runs, with a report
+//	scripts/mutants world                                 bugs that are planted, and what catches them
+//	scripts/seeds world 10000                             many runs, with a report
 //
 // In the log, search for PLAN, FAULT, STEP, DAMAGE and CHECK FAILED.
 //

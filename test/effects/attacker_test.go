@@ -4,13 +4,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/internal/requests"
 )
 
 // attacker makes the requests of eve.
@@ -64,23 +64,23 @@ var victimDIDs = []any{
 }
 
 // choices returns the value of a field in an innocent request, and its values in hostile ones.
-func (a *attacker) choices(s *shape) (usual any, hostile []any) {
-	name := strings.ToLower(s.keys[0])
+func (a *attacker) choices(f *field) (usual any, hostile []any) {
+	name := strings.ToLower(f.Name)
 	switch {
-	case s.isDID():
+	case f.isDID():
 		return pair{"user.eve", a.own[2]}, victimDIDs
-	case name == "identity" && len(s.keys) == 2:
+	case name == "identity" && len(f.keys) == 2:
 		return pair{"/CN=" + a.newName(), "X509"}, []any{pair{testcluster.User, "USERPASS"}, pair{"/CN=ann", "X509"}}
-	case len(s.enum) > 0 && name != "type":
-		return s.enum[0], s.enum[1:]
+	case len(f.Enum) > 0 && name != "type":
+		return f.Enum[0], f.Enum[1:]
 	}
 	if known, found := a.known(name); found {
 		return known[0], known[1:]
 	}
-	switch s.kind {
-	case "integer", "number":
+	switch f.Kind {
+	case requests.Number:
 		return 1, []any{0}
-	case "boolean":
+	case requests.Boolean:
 		return false, []any{true}
 	default:
 		return "x", []any{true, "ann"}
@@ -142,90 +142,69 @@ func (a *attacker) known(name string) ([]any, bool) {
 type plan struct {
 	// target is the name of eve's DID for the first DID of the request.
 	target string
-	values map[*shape]any
+	values map[*field]any
 }
 
 // hostileValues returns the values to try in a field.
-func (a *attacker) hostileValues(s *shape) []any {
-	if s.keys[0] == "rule" {
+func (a *attacker) hostileValues(f *field) []any {
+	if f.Name == "rule" {
 		return a.rules
 	}
-	usual, hostile := a.choices(s)
-	if !s.required {
+	usual, hostile := a.choices(f)
+	if !f.Required {
 		return append([]any{usual}, hostile...)
 	}
 	return hostile
 }
 
-// build returns the value of a shape, and whether the plan sets something in it.
-func (a *attacker) build(s *shape, p *plan) (value any, planned bool) {
-	switch {
-	case s.item != nil:
-		value, planned = a.build(s.item, p)
-		return []any{value}, planned
-	case s.isValue():
-		if value, planned = p.values[s]; planned {
-			return value, true
-		}
-		if s.keys[0] == "rule" {
-			return a.ownRule(), false
-		}
-		value, _ = a.choices(s)
-		return value, false
+// includes reports whether a request has a place: the place must be required, or the plan must set a field in it.
+func (p plan) includes(o *operation, place requests.Place) bool {
+	if f := o.fieldAt[place.At]; f != nil {
+		place = f.Place // the second value of a pair comes with the first
 	}
-	object := map[string]any{}
-	for _, f := range s.fields {
-		value, set := a.build(f, p)
-		planned = planned || set
-		if both, ok := value.(pair); ok && (set || f.required) {
-			object[f.keys[0]], object[f.keys[1]] = both[0], both[1]
-		} else if set || f.required {
-			object[f.keys[0]] = value
+	for f := range p.values {
+		if place.Contains(f.At) {
+			return true
 		}
 	}
-	return object, planned
+	return place.Required
 }
 
-// firstDID returns the DID that a request is mainly about, or nil.
-func firstDID(s *shape) *shape {
-	if s.item != nil {
-		return firstDID(s.item)
+// value returns the planned value of a place, or else the innocent one.
+func (a *attacker) value(o *operation, p plan, place requests.Place) any {
+	f := o.fieldAt[place.At]
+	value, planned := p.values[f]
+	if !planned && f.Name == "rule" {
+		value = a.ownRule()
+	} else if !planned {
+		value, _ = a.choices(f)
 	}
-	if i := slices.IndexFunc(s.fields, func(f *shape) bool { return f.isDID() && f.required && f.keys[0] != "input_scope" }); i >= 0 {
-		return s.fields[i]
+	if both, isPair := value.(pair); isPair {
+		return both[slices.Index(f.keys, place.Name)]
 	}
-	for _, f := range s.fields {
-		if found := firstDID(f); found != nil && f.required {
-			return found
-		}
-	}
-	return nil
+	return value
 }
 
 func (a *attacker) request(o *operation, p plan) request {
-	if main := firstDID(o.shape); main != nil && p.values[main] == nil {
+	if o.main != nil && p.values[o.main] == nil {
 		if p.target == "" {
 			p.target = a.newName()
 		}
-		p.values[main] = pair{"user.eve", p.target}
+		p.values[o.main] = pair{"user.eve", p.target}
 	}
-	built, _ := a.build(o.shape, &p)
-	parts := built.(map[string]any)
-	r, query := request{method: o.method, target: o.path, header: map[string]string{}}, url.Values{}
-	for key, value := range parts["path"].(map[string]any) {
-		r.target = strings.ReplaceAll(r.target, "{"+key+"}", url.PathEscape(fmt.Sprint(value)))
-	}
-	for key, value := range parts["query"].(map[string]any) {
-		query.Set(key, fmt.Sprint(value))
-	}
-	if len(query) > 0 {
-		r.target += "?" + query.Encode()
-	}
-	for key, value := range parts["header"].(map[string]any) {
-		r.header[key] = fmt.Sprint(value)
-	}
-	if body, found := parts["body"]; found {
-		text, err := json.Marshal(body)
+	built := o.Build(requests.Filler{
+		Include: func(place requests.Place) bool { return p.includes(o, place) },
+		Value:   func(place requests.Place) any { return a.value(o, p, place) },
+		Count: func(place requests.Place) int {
+			if place.Kind == requests.Object {
+				return 0
+			}
+			return 1
+		},
+	})
+	r := request{method: o.Method, target: built.Target(), header: built.Header}
+	if o.Body != nil {
+		text, err := json.Marshal(built.Body)
 		require.NoError(a.t, err)
 		r.body = string(text)
 	}
@@ -234,7 +213,7 @@ func (a *attacker) request(o *operation, p plan) request {
 
 // randomPlan sets about three fields.
 func (a *attacker) randomPlan(o *operation) plan {
-	p, fields := plan{target: a.own[a.random.IntN(len(a.own))], values: map[*shape]any{}}, o.shape.values()
+	p, fields := plan{target: a.own[a.random.IntN(len(a.own))], values: map[*field]any{}}, o.fields
 	for _, f := range fields {
 		if values := a.hostileValues(f); len(values) > 0 && a.random.IntN(len(fields)+2) < 3 {
 			p.values[f] = values[a.random.IntN(len(values))]

@@ -90,29 +90,29 @@ func (x *run) round(operations []*operation, attack func(*operation)) {
 // tryEachField sets one field after the other to each of its hostile values, for each of eve's DIDs. If eve
 // may not even make an innocent request, or if it only reads, one value per field is enough.
 func (x *run) tryEachField(o *operation) {
-	innocent := x.try(o, plan{target: x.own[0], values: map[*shape]any{}})
-	closed, targets := innocent.status == 401 || o.method == "GET" || innocent.accepted() && !innocent.wrote(), x.own[:1]
-	if main := firstDID(o.shape); main != nil && !closed {
+	innocent := x.try(o, plan{target: x.own[0], values: map[*field]any{}})
+	closed, targets := innocent.status == 401 || o.Method == "GET" || innocent.accepted() && !innocent.wrote(), x.own[:1]
+	if o.main != nil && !closed {
 		targets = x.own
 	}
 	for i, target := range targets {
-		for _, f := range o.shape.values() {
+		for _, f := range o.fields {
 			values := x.hostileValues(f)
 			if closed && len(values) > 0 {
 				values = values[x.random.IntN(len(values)):][:1]
 			}
-			if i > 0 && f == firstDID(o.shape) {
+			if i > 0 && f == o.main {
 				values = []any{nil} // the target
 			}
 			for _, value := range values {
-				x.try(o, plan{target: target, values: map[*shape]any{f: value}})
+				x.try(o, plan{target: target, values: map[*field]any{f: value}})
 			}
 		}
 	}
 }
 
 func (x *run) tryAtRandom(o *operation) {
-	for i := 0; i < *randomFlag && (i < 3 || o.method != "GET"); i++ {
+	for i := 0; i < *randomFlag && (i < 3 || o.Method != "GET"); i++ {
 		if x.try(o, x.randomPlan(o)); len(x.since) > 0 {
 			x.judge()
 		}
@@ -137,11 +137,11 @@ func (x *run) try(o *operation, p plan) response {
 	x.accepted[o.String()]++
 	x.since = append(x.since, r.String())
 	switch {
-	case strings.Contains(o.path, "{rule}"):
+	case strings.Contains(o.Path, "{rule}"):
 		x.rule = ""
-	case o.path == "/auth/revoke":
+	case o.Path == "/auth/revoke":
 		x.logInByCertificate("eve")
-	case o.method == "PUT" && strings.HasPrefix(o.path, "/scopes/"):
+	case o.Method == "PUT" && strings.HasPrefix(o.Path, "/scopes/"):
 		x.judge()
 		x.must("root", "PUT", "/scopes/eve/user.eve", "")
 	}
@@ -206,9 +206,9 @@ var isPassword = regexp.MustCompile(`(?i)password|current`)
 func (x *run) guessPassword(operations []*operation) {
 	for _, o := range operations {
 		guess := func(password string) response {
-			p := plan{values: map[*shape]any{}}
-			for _, f := range o.shape.values() {
-				if name := strings.ToLower(f.keys[0]); isPassword.MatchString(name) {
+			p := plan{values: map[*field]any{}}
+			for _, f := range o.fields {
+				if name := strings.ToLower(f.Name); isPassword.MatchString(name) {
 					p.values[f] = password
 				} else if name == "identity" || name == "x-rucio-username" {
 					_, hostile := x.choices(f)
@@ -217,7 +217,7 @@ func (x *run) guessPassword(operations []*operation) {
 			}
 			return x.send("eve", x.request(o, p))
 		}
-		if !slices.ContainsFunc(o.shape.values(), func(f *shape) bool { return isPassword.MatchString(f.keys[0]) }) {
+		if !slices.ContainsFunc(o.fields, func(f *field) bool { return isPassword.MatchString(f.Name) }) {
 			continue
 		}
 		var wrong response

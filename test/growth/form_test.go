@@ -38,7 +38,7 @@ func matches(t *testing.T, files, pattern string) (all []string) {
 // consoleForms returns the login and all actions, with the destructive ones last. The logout has no fields.
 func consoleForms(t *testing.T) []*route {
 	require.Equal(t, []string{"actions/{action}", "login", "logout"}, matches(t, "console.go", `"POST "\+Root\+"([^"]+)"`), "add the new form here")
-	login := &route{method: "POST", path: "/ui/login"}
+	login := consoleRoute("POST", "login")
 	for _, name := range matches(t, "login.go", `FormValue\("(\w+)"\)`) {
 		login.fields = append(login.fields, form.Field{Name: name})
 	}
@@ -46,7 +46,7 @@ func consoleForms(t *testing.T) []*route {
 	for _, name := range matches(t, "form/*.go", `"([\w-]+)":`) {
 		if a, found := form.Named(name); found {
 			fields := append([]form.Field{{Name: "back"}}, a.Fields...)
-			byDanger[a.Danger] = append(byDanger[a.Danger], &route{method: "POST", path: "/ui/actions/" + name, fields: fields})
+			byDanger[a.Danger] = append(byDanger[a.Danger], consoleRoute("POST", "actions/"+name, fields...))
 		}
 	}
 	require.Greater(t, len(byDanger[false]), 20, "the actions were not found")
@@ -95,12 +95,12 @@ func (b *builder) submit() request {
 	for i := 1; i < b.count(items, unknownFields); i++ {
 		values.Set(fmt.Sprint("k", i), "")
 	}
-	return request{account: "root", method: b.route.method, target: b.route.path, body: []byte(values.Encode())}
+	return request{account: "root", method: b.route.Method, target: b.route.Path, body: []byte(values.Encode())}
 }
 
 // enter returns the value of a field. In a list, only the first item is lengthened.
 func (b *builder) enter(f form.Field) string {
-	action, fresh, choice := path.Base(b.route.path), b.world.fresh(), ""
+	action, fresh, choice := path.Base(b.route.Path), b.world.fresh(), ""
 	if action == "add-rse" {
 		fresh = strings.ToUpper(fresh)
 	}

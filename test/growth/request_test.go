@@ -2,12 +2,9 @@ package growth
 
 import (
 	"fmt"
-	"maps"
-	"net/url"
-	"slices"
 	"strings"
 
-	"github.com/getkin/kin-openapi/openapi3"
+	"github.com/dapple-catalogue/dapple/test/internal/requests"
 )
 
 // known has values that a filled world accepts, by the name of the field or parameter.
@@ -22,14 +19,14 @@ var known = map[string]string{
 }
 
 // usual returns a value for a text.
-func usual(name string, s *openapi3.Schema) string {
-	if example, _ := s.Extensions[exampleKey].(string); example != "" {
+func usual(p requests.Place) string {
+	if len(p.Enum) > 0 && p.Name != "authtype" && p.Name != "kind" {
+		return fmt.Sprint(p.Enum[0])
+	}
+	if example, _ := p.Default.(string); example != "" && p.In == requests.InBody {
 		return example
 	}
-	if s = resolved(s); len(s.Enum) > 0 && name != "authtype" && name != "kind" {
-		return fmt.Sprint(s.Enum[0])
-	}
-	if value, found := known[name]; found {
+	if value, found := known[p.Name]; found {
 		return value
 	}
 	return "x"
@@ -61,41 +58,41 @@ func (r *route) request(w *world, sizes map[[2]string]int) request {
 	if r.fields != nil {
 		return b.submit()
 	}
-	target, query := r.path, url.Values{}
-	for _, p := range r.parameters {
-		value := b.text(p.at(), p.name, p.schema, 0)
-		switch {
-		case p.inPath:
-			target = strings.Replace(target, p.at(), url.PathEscape(value), 1)
-		case p.required || b.grows(p.at()):
-			query[p.name] = slices.Repeat([]string{value + strings.Repeat(","+value, b.sizes[[2]string{commas, p.at()}])}, b.count(repeated, p.at()))
-		}
-	}
+	built := r.Build(requests.Filler{Include: b.includes, Count: b.countAt, Value: b.value})
 	if r.isPage() {
-		query.Set("whole", "true") // else a search depends on the clock
+		built.Query.Set("whole", "true") // else a search depends on the clock
 	}
-	if r.path == "/changes" {
-		query.Set("follow", "false")
-		if !query.Has("since") {
-			query.Set("since", "0")
+	if r.Path == "/changes" {
+		built.Query.Set("follow", "false")
+		if !built.Query.Has("since") {
+			built.Query.Set("since", "0")
 		}
 	}
-	if len(query) > 0 {
-		target += "?" + strings.ReplaceAll(query.Encode(), "%2C", ",")
-	}
-	var body any
-	if r.body != nil {
-		body = b.value("", "", r.body, 0)
-	}
-	return newRequest("root", r.method, target, body)
+	return newRequest("root", r.Method, strings.ReplaceAll(built.Target(), "%2C", ","), built.Body)
 }
 
 func (b *builder) count(kind, at string) int { return max(b.sizes[[2]string{kind, at}], 1) }
 
-// grows reports whether a dimension is at a place or below it.
-func (b *builder) grows(at string) bool {
+// countAt returns the size of a list. Only the first item of a list has the parts that grow, so the body is as large as
+// the sum of its dimensions.
+func (b *builder) countAt(p requests.Place) int {
+	switch {
+	case p.In == requests.InQuery:
+		return b.count(repeated, p.At)
+	case p.Index > 0:
+		return 1
+	}
+	return b.count(items, p.At)
+}
+
+func (b *builder) includes(p requests.Place) bool {
+	return p.In != requests.InHeader && (p.Required || p.In == requests.InBody && b.needs(p) || p.Index == 0 && b.grows(p))
+}
+
+// grows reports whether a dimension is at a place or inside it.
+func (b *builder) grows(p requests.Place) bool {
 	for place := range b.sizes {
-		if rest, below := strings.CutPrefix(place[1], at); below && (rest == "" || rest[0] == '.' || rest[0] == '[') {
+		if p.Contains(place[1]) {
 			return true
 		}
 	}
@@ -103,26 +100,26 @@ func (b *builder) grows(at string) bool {
 }
 
 // needs reports whether a request needs a field that its schema does not require.
-func (b *builder) needs(at, key string) bool {
-	switch key {
+func (b *builder) needs(p requests.Place) bool {
+	switch p.Name {
 	case "dids", "rse":
-		return b.route.path == "/replicas" && at == "" || !creating[b.route.String()]
+		return b.route.Path == "/replicas" && p.Depth == 1 || !creating[b.route.String()]
 	case "bytes", "type", "email", "options", "filter", "replication_rules", "reason", "pfns", "replicas", "files", "value", "meta":
-		return key != "meta" || strings.Contains(b.route.path, "meta")
+		return p.Name != "meta" || strings.Contains(b.route.Path, "meta")
 	}
 	return false
 }
 
-// text returns the text at a place, for the item of a list with that index.
-func (b *builder) text(at, name string, s *openapi3.Schema, index int) string {
-	value := usual(name, s)
+// text returns the text at a place.
+func (b *builder) text(p requests.Place) string {
+	at, name, index, value := p.At, p.Name, p.Index, usual(p)
 	switch isNew := creating[b.route.String()]; {
-	case isNew && (at != "" && strings.HasSuffix(b.route.path, at) || name == "name" && strings.Count(at, "[]") == 1), name == "output_name":
+	case isNew && (at != "" && strings.HasSuffix(b.route.Path, at) || name == "name" && strings.Count(at, "[]") == 1), name == "output_name":
 		if value = b.world.fresh(); name == "rse" {
 			value = strings.ToUpper(value)
 		}
 	case at == ".attachments[].name":
-	case name == "lfn" && b.route.body != nil:
+	case name == "lfn" && b.route.Body != nil:
 		value += b.world.fresh()
 	case name == "rule" || name == "rule_id":
 		value = b.world.rule
@@ -132,7 +129,7 @@ func (b *builder) text(at, name string, s *openapi3.Schema, index int) string {
 		value = fmt.Sprint(value, index)
 	case name == "rse_expression" && b.route.String() == "POST /rules":
 		value = "DISK|k=" + b.world.fresh() // else the rule exists
-	case name == "type" && strings.HasPrefix(b.route.path, "/dids") && isNew:
+	case name == "type" && strings.HasPrefix(b.route.Path, "/dids") && isNew:
 		value = "DATASET"
 	}
 	if length := b.sizes[[2]string{text, at}]; length > 0 && index == 0 {
@@ -141,35 +138,16 @@ func (b *builder) text(at, name string, s *openapi3.Schema, index int) string {
 	return value
 }
 
-// value returns the value at a place. Only the first item of a list has what grows, so the body is as large as the sum of
-// its dimensions.
-func (b *builder) value(at, name string, s *openapi3.Schema, index int) any {
-	count := 1
-	if index == 0 {
-		count = b.count(items, at)
-	}
-	switch s = resolved(s); kindOf(s) {
-	case "array":
-		list := []any{}
-		for i := 0; i < count && s.Items != nil; i++ {
-			list = append(list, b.value(at+"[]", name, s.Items.Value, index+i))
-		}
-		return list
-	case "object":
-		fields := object{}
-		for i := 0; i < count && len(s.Properties) == 0; i++ {
-			fields[fmt.Sprint("k", i)] = b.text(at+".*", "", openapi3.NewStringSchema(), index+i)
-		}
-		for _, key := range slices.Sorted(maps.Keys(s.Properties)) {
-			if slices.Contains(s.Required, key) || b.needs(at, key) || index == 0 && b.grows(at+"."+key) {
-				fields[key] = b.value(at+"."+key, key, s.Properties[key].Value, index)
-			}
-		}
-		return fields
-	case "integer", "number":
+// value returns the value at a place.
+func (b *builder) value(p requests.Place) any {
+	switch {
+	case p.In != requests.InBody:
+		value := b.text(p)
+		return value + strings.Repeat(","+value, b.sizes[[2]string{commas, p.At}])
+	case p.Kind == requests.Number:
 		return 1
-	case "boolean":
-		return s.Default == true
+	case p.Kind == requests.Boolean:
+		return p.Default == true
 	}
-	return b.text(at, name, s, index)
+	return b.text(p)
 }

@@ -37,7 +37,7 @@ func (m *mutated) mayFail(got *reply) bool {
 	case http.StatusGatewayTimeout: // the leader may change during a write
 		return bytes.Contains(got.body, []byte("outcome unknown"))
 	case http.StatusInternalServerError: // Rucio's answer to changes of replicas that are not allowed
-		return strings.HasPrefix(m.operation.path, "/replicas") && bytes.Contains(got.body, []byte(`"UnsupportedOperation"`))
+		return strings.HasPrefix(m.operation.Path, "/replicas") && bytes.Contains(got.body, []byte(`"UnsupportedOperation"`))
 	}
 	return false
 }

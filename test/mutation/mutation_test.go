@@ -23,6 +23,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/internal/requests"
 )
 
 var (
@@ -39,7 +40,7 @@ type run struct {
 	t          *testing.T
 	seed       uint64
 	urls       []string
-	operations []operation
+	operations []*requests.Operation
 	root, user atomic.Pointer[string]
 	login      sync.Mutex
 
@@ -51,13 +52,13 @@ type run struct {
 // TestMutatedRequests sends requests that are broken in many ways to a cluster of three nodes: none may be answered by a failure of
 // the server, none may hang, an error must have the form that clients read, and at the end all nodes must have one sound state.
 func TestMutatedRequests(t *testing.T) {
-	operations, err := readOperations()
+	operations, err := requests.ReadOperations()
 	require.NoError(t, err)
 	x := &run{t: t, seed: *seedFlag, operations: operations, statuses: map[int]int{}}
 	if x.seed == 0 {
 		x.seed = uint64(time.Now().UnixNano())
 	}
-	count := requests()
+	count := requestCount()
 	var folders []string
 	cluster := testcluster.Start(t, 3, func(c *node.Config) {
 		folders = append(folders, c.DataDir)
@@ -84,8 +85,8 @@ func TestMutatedRequests(t *testing.T) {
 	}
 }
 
-// requests is how many requests are sent.
-func requests() int {
+// requestCount returns how many requests the test sends.
+func requestCount() int {
 	switch {
 	case *requestsFlag > 0:
 		return *requestsFlag
@@ -179,7 +180,7 @@ func (x *run) send(w *wire, n int) {
 		x.statuses[got.status]++
 	}
 	if err != nil && len(x.faults) < 50 {
-		x.faults = append(x.faults, fmt.Sprintf("request %d, %s %.120q (%s): %v", n, m.operation.method, m.target, strings.Join(m.what, ", "), err))
+		x.faults = append(x.faults, fmt.Sprintf("request %d, %s %.120q (%s): %v", n, m.operation.Method, m.target, strings.Join(m.what, ", "), err))
 	}
 }
 

@@ -9,11 +9,13 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/test/internal/requests"
 )
 
 // mutated is a request as it goes onto the wire.
 type mutated struct {
-	operation *operation
+	operation *requests.Operation
 	target    string
 	header    []string // lines
 	body      []byte
@@ -70,9 +72,9 @@ func nested(depth int) any {
 }
 
 // newRequest makes request number i of a seed, from a valid one that is broken in up to three ways, or in none.
-func newRequest(seed uint64, i int, operations []operation) *mutated {
+func newRequest(seed uint64, i int, operations []*requests.Operation) *mutated {
 	r := rand.New(rand.NewPCG(seed, uint64(i)))
-	o := &operations[r.IntN(len(operations))]
+	o := operations[r.IntN(len(operations))]
 	m := &mutated{operation: o}
 	switch r.IntN(10) {
 	case 0:
@@ -81,11 +83,11 @@ func newRequest(seed uint64, i int, operations []operation) *mutated {
 	default:
 		m.asRoot = true
 	}
-	var body any
-	if o.body != nil {
-		body = sample(r, "", o.body, 4)
+	valid := o.Build(randomFiller(r))
+	if o.Path == "/changes" {
+		valid.Query.Set("follow", "false")
 	}
-	path, query := m.parameters(r)
+	path, query, body := valid.Path, valid.Query.Encode(), valid.Body
 	for range max(0, r.IntN(5)-1) {
 		switch r.IntN(8) {
 		case 0:
@@ -104,30 +106,6 @@ func newRequest(seed uint64, i int, operations []operation) *mutated {
 	}
 	m.finish(r, body)
 	return m
-}
-
-// parameters fills in those of the path and some of the query.
-func (m *mutated) parameters(r *rand.Rand) (path, query string) {
-	path = m.operation.path
-	var pairs []string
-	for _, p := range m.operation.parameters {
-		value := url.QueryEscape(valueOf(r, p.Value.Name))
-		switch p.Value.In {
-		case "path":
-			path = strings.ReplaceAll(path, "{"+p.Value.Name+"}", strings.ReplaceAll(value, "+", "%20"))
-		case "query":
-			if p.Value.Name == "follow" {
-				continue
-			}
-			if p.Value.Required || r.IntN(5) == 0 {
-				pairs = append(pairs, p.Value.Name+"="+value)
-			}
-		}
-	}
-	if m.operation.path == "/changes" {
-		pairs = append(pairs, "follow=false")
-	}
-	return path, strings.Join(pairs, "&")
 }
 
 func (m *mutated) note(format string, args ...any) {
@@ -155,9 +133,9 @@ func (m *mutated) breakPath(r *rand.Rand, path string) string {
 // breakQuery sets a parameter to an odd value, repeats one or adds an unknown one.
 func (m *mutated) breakQuery(r *rand.Rand, query string) string {
 	names := []string{"limit", "page_size", "after", "consistency", "max_stale", "min_index", "x"}
-	for _, p := range m.operation.parameters {
-		if p.Value.In == "query" && p.Value.Name != "follow" {
-			names = append(names, p.Value.Name, p.Value.Name)
+	for _, p := range m.operation.Parameters {
+		if p.In == requests.InQuery && p.Name != "follow" {
+			names = append(names, p.Name, p.Name)
 		}
 	}
 	name := names[r.IntN(len(names))]
@@ -237,7 +215,7 @@ func (m *mutated) breakValue(r *rand.Rand, body any) any {
 
 // finish encodes the body, and breaks the text of some.
 func (m *mutated) finish(r *rand.Rand, body any) {
-	if body == nil && m.operation.body == nil {
+	if body == nil && m.operation.Body == nil {
 		if r.IntN(20) == 0 {
 			m.note("a body where none belongs")
 			m.body = []byte(`{"x": 1}`)

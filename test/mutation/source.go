@@ -5,17 +5,19 @@ import (
 	"fmt"
 	"net"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/test/internal/requests"
 )
 
 // Source sends the requests of a seed for tests that have a cluster of their own.
 type Source struct {
 	seed       uint64
-	operations []operation
+	operations []*requests.Operation
 }
 
 // NewSource reads the description of the API.
 func NewSource(seed uint64) (*Source, error) {
-	operations, err := readOperations()
+	operations, err := requests.ReadOperations()
 	return &Source{seed: seed, operations: operations}, err
 }
 
@@ -30,7 +32,7 @@ func (s *Source) Send(conn net.Conn, n int, token string) (status int, fault err
 		return 0, nil
 	}
 	if err := m.check(got); err != nil {
-		return got.status, fmt.Errorf("request %d, %s %.120q (%s): %w", n, m.operation.method, m.target, strings.Join(m.what, ", "), err)
+		return got.status, fmt.Errorf("request %d, %s %.120q (%s): %w", n, m.operation.Method, m.target, strings.Join(m.what, ", "), err)
 	}
 	return got.status, nil
 }

@@ -67,7 +67,7 @@ func (w *wire) exchange(m *mutated, token string) (*reply, error) {
 		_, err := conn.Write(m.bytes(w.address, token))
 		written <- err
 	}(w.conn)
-	got, closing, err := w.read(m.operation.method)
+	got, closing, err := w.read(m.operation.Method)
 	if err != nil || closing {
 		w.close() // ends the writing too
 	}
@@ -115,14 +115,14 @@ func readBody(response *http.Response) ([]byte, error) {
 // bytes is the request as it is written.
 func (m *mutated) bytes(host, token string) []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: %s\r\n", m.operation.method, m.target, host)
+	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: %s\r\n", m.operation.Method, m.target, host)
 	if token != "" {
 		fmt.Fprintf(&b, "X-Rucio-Auth-Token: %s\r\n", token)
 	}
 	for _, line := range m.header {
 		b.WriteString(line + "\r\n")
 	}
-	if len(m.body) > 0 || m.operation.body != nil {
+	if len(m.body) > 0 || m.operation.Body != nil {
 		fmt.Fprintf(&b, "Content-Length: %d\r\n", len(m.body))
 	}
 	b.WriteString("\r\n")

@@ -1,10 +1,11 @@
 package compat
 
 const (
-	first, second, third = "2344e2c", "f97131b", "cda8fd51"
-	before020            = first + " " + second
-	since010             = second + " " + third
-	everyRelease         = first + " " + since010
+	first, second, third, fourth = "2344e2c", "f97131b", "cda8fd51", "d985b5e1"
+
+	before020 = first + " " + second
+	since010  = second + " " + third
+	before030 = first + " " + since010
 
 	// asIn020 is the reason where the releases differ from each other, and no answer serves both.
 	asIn020 = "the answer of 0.2.0 stays"

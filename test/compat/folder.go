@@ -55,7 +55,7 @@ func unpack(archive, dir string) (written time.Time, err error) {
 		case filepath.Base(name) == "reserve":
 			err = write(name, io.LimitReader(t, reserveBytes))
 		default:
-			err = write(name, t)
+			err = errors.Join(write(name, t), os.Chtimes(name, header.ModTime, header.ModTime))
 		}
 		if err != nil {
 			return written, err

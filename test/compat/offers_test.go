@@ -37,7 +37,7 @@ func TestReleasedInterfacesRemain(t *testing.T) {
 	c, err := Start(t.Context(), program, dir, 3)
 	require.NoError(t, err)
 	t.Cleanup(c.Kill)
-	_, err = c.fill(t.Context()) // some metrics appear with their first event
+	_, err = c.fill(t.Context(), program) // some metrics appear with their first event
 	require.NoError(t, err)
 	offers, err := Offers(t.Context(), program, "../..", c.URLs[0])
 	require.NoError(t, err)

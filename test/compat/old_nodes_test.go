@@ -46,8 +46,8 @@ var allowedAtOldNodes = []allowance{
 func TestCommandsAtOldNodes(t *testing.T) {
 	t.Parallel()
 	eachOldNode(t, func(t *testing.T, release, node, command string) {
-		j, ofCommand := newJudge(release, allowedAtOldNodes), newJudge(newest, allowed)
-		j.replay(t, node, command, filepath.Join("testdata", newest, "commands.json"), func(before, now Outcome) []string {
+		j, ofCommand := newJudge(release, allowedAtOldNodes), newJudge(third, allowed)
+		j.replay(t, node, command, filepath.Join("testdata", third, "commands.json"), func(before, now Outcome) []string {
 			if now.asksForUpgrade() {
 				return []string{needsUpgrade}
 			}
@@ -61,28 +61,28 @@ func TestCommandsAtOldNodes(t *testing.T) {
 var newCommands = []struct{ line, tooOld string }{
 	{`DAPPLE_PASSWORD=$password dapple login --user ddmlab`, ""},
 	{`mkdir data disk && printf content >data/f && dapple scope add s && dapple did add s:all`, ""},
-	{`dapple add data lab:all`, everyRelease},
-	{`dapple scope add p --path-names`, everyRelease},
+	{`dapple add data lab:all`, before030},
+	{`dapple scope add p --path-names`, before030},
 	{`dapple rse add DISK $dir/disk`, first},
 	{`dapple rse protocol DISK && dapple account identity root`, ""},
 	{`dapple account quota root`, first},
 	{`printf 'name,size,temp\nm,1,5\n' >m.csv && dapple import m.csv --scope s --rse DISK --meta temp --dry-run`, ""},
 	{`dapple import m.csv --scope s --rse DISK --meta temp && dapple did list s --where 'temp>=5' | grep s:m`, ""},
-	{`dapple import m.csv --scope q --rse DISK --create --path-names`, everyRelease},
+	{`dapple import m.csv --scope q --rse DISK --create --path-names`, before030},
 	{`dapple dump all.json && dapple import all.json`, first},
 	{`dapple rule add s:all 1 DISK --wait && dapple put data/f s:all && dapple get s:all got && cmp data/f got/f && dapple verify s:all`, first},
-	{`dapple did list s --where 'run_number>=1' --where temp=5`, everyRelease},
-	{`dapple did show s:all --complete`, everyRelease},
-	{`dapple did show s:all --verification`, everyRelease},
-	{`dapple trash list`, everyRelease},
-	{`dapple account add-mover site DISK`, everyRelease},
-	{`dapple cluster setting share/work=100000`, everyRelease},
-	{`dapple cluster check-upgrade`, everyRelease},
-	{`dapple cluster confirm-time`, everyRelease},
+	{`dapple did list s --where 'run_number>=1' --where temp=5`, before030},
+	{`dapple did show s:all --complete`, before030},
+	{`dapple did show s:all --verification`, before030},
+	{`dapple trash list`, before030},
+	{`dapple account add-mover site DISK`, before030},
+	{`dapple cluster setting share/work=100000`, before030},
+	{`dapple cluster check-upgrade`, before030},
+	{`dapple cluster confirm-time`, before030},
 	{`dapple rse add GONE && dapple rse delete GONE && dapple account add gone && dapple account delete gone`, ""},
 }
 
-// The commands that no release has work at the node of each, or say that it is too old.
+// The commands that 0.2.0 lacks work at the node of each release, or say that it is too old.
 func TestNewCommandsAtOldNodes(t *testing.T) {
 	t.Parallel()
 	eachOldNode(t, func(t *testing.T, release, node, command string) {

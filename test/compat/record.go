@@ -58,7 +58,7 @@ func recordCluster(ctx context.Context, source, program, dir string, nodes int, 
 		return err
 	}
 	defer c.Kill()
-	said, err := c.fill(ctx)
+	said, err := c.fill(ctx, program)
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func recordCluster(ctx context.Context, source, program, dir string, nodes int, 
 }
 
 // fill makes records of every kind in a new cluster, and returns what it answers to all questions.
-func (c *Cluster) fill(ctx context.Context) ([]Answer, error) {
+func (c *Cluster) fill(ctx context.Context, program string) ([]Answer, error) {
 	root := newClient(c.URLs[0])
 	var err error
 	if root.token, err = root.logIn(ctx, asRoot); err != nil {
@@ -96,6 +96,16 @@ func (c *Cluster) fill(ctx context.Context) ([]Answer, error) {
 	steps, asked, err := root.known(ctx)
 	if err != nil {
 		return nil, err
+	}
+	hasTrash, err := root.serves(ctx, "/trash")
+	if err != nil {
+		return nil, err
+	}
+	if hasTrash {
+		if err = c.playFilesStory(ctx, program); err != nil {
+			return nil, err
+		}
+		asked = slices.Concat(asked, filesQuestions)
 	}
 	for i, s := range steps {
 		root.url = c.URLs[i%len(c.URLs)]
@@ -128,14 +138,20 @@ func (c *Cluster) fill(ctx context.Context) ([]Answer, error) {
 
 // known returns the steps and questions that a release understands.
 func (c client) known(ctx context.Context) ([]step, []question, error) {
-	rules, _, err := c.ask(ctx, Answer{Method: http.MethodGet, Path: "/rules"})
+	hasRules, err := c.serves(ctx, "/rules")
 	if err != nil {
 		return nil, nil, err
 	}
-	if rules.Status == http.StatusNotFound {
+	if !hasRules {
 		return append(slices.Clone(firstStory), lifetimePast), firstQuestions, nil
 	}
 	return slices.Concat(firstStory, rulesStory), slices.Concat(firstQuestions, rulesQuestions), nil
+}
+
+// serves reports whether the node has a GET route for a path.
+func (c client) serves(ctx context.Context, path string) (bool, error) {
+	a, _, err := c.ask(ctx, Answer{Method: http.MethodGet, Path: path})
+	return a.Status != http.StatusNotFound, err
 }
 
 // logins returns what shows that logins, tokens and revocations are kept.

@@ -28,9 +28,13 @@ import (
 //	vary POST /rses/R${n} {...}          repeated with each field missing or odd; ${n} counts the requests
 //
 // ${url}, ${dir} and ${password} are the node, the folder and root's password. ${long} has 300 characters.
+// ${workbook} is the path of an .xlsx file with the columns name, size and temp.
 //
 //go:embed scripts/*.txt
 var scripts embed.FS
+
+//go:embed scripts/files.xlsx
+var workbook []byte
 
 // scriptNames are the names of the scripts, and of their recordings in the folder of a release.
 var scriptNames = []string{"requests", "commands"}
@@ -95,11 +99,15 @@ func newPlayer(ctx context.Context, url, program, home string) (*player, error) 
 	}
 	p := &player{node: newClient(url), home: home, tokens: map[string]string{}, variables: map[string]string{
 		"url": url, "dir": filepath.Join(home, "work"), "password": rootPassword, "long": strings.Repeat("é", 300),
+		"workbook": filepath.Join(home, "files.xlsx"),
 	}}
 	if p.tokens["root"], err = p.node.logIn(ctx, asRoot); err != nil {
 		return nil, err
 	}
-	return p, errors.Join(os.Mkdir(p.variables["dir"], 0o700), os.Symlink(program, filepath.Join(home, "dapple")))
+	return p, errors.Join(
+		os.Mkdir(p.variables["dir"], 0o700), os.Symlink(program, filepath.Join(home, "dapple")),
+		os.WriteFile(p.variables["workbook"], workbook, 0o600),
+	)
 }
 
 // play plays a step once.

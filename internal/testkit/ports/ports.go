@@ -18,6 +18,7 @@ var recorded = []uint16{
 	34131, 34165, 36177, 36285, 37225, 39957, 41371, 45063,
 	35345, 36287, 36625, 36809, 40723, 41231, 41771, 45783,
 	33609, 33879, 34287, 36803, 38707, 41357, 41493, 44165,
+	32937, 33539, 34219, 34597, 37207, 38705, 42795, 45563,
 }
 
 // IsRecorded reports whether Reserve avoids the port of an address, because a recorded data folder names it.

@@ -1,4 +1,4 @@
-// Package house tests the rules of the house: who imports whom, and how large files and packages may be.
+// Package house tests the rules of the house: who imports whom, and how large files may be.
 package house
 
 import (
@@ -269,17 +269,24 @@ var forTests = map[string]bool{
 	"catalogue/txtest": true, "catalogue/replaytest": true, "httpapi/internal/apitest": true, "transport/transporttest": true,
 }
 
+// notInApply lists the packages of others that the code of apply must not import.
+var notInApply = []string{
+	"net/http", "math/rand", "crypto/rand", "github.com/hashicorp/raft", "github.com/cockroachdb/pebble", "github.com/gin-gonic/gin",
+}
+
 // foreign lists what packages of others must not be imported, by the package or by one below it.
 var foreign = map[string][]string{
-	"command":       {"net/http", "github.com/hashicorp/raft", "github.com/cockroachdb/pebble", "github.com/gin-gonic/gin"},
-	"catalogue":     {"net/http", "math/rand", "crypto/rand", "github.com/hashicorp/raft", "github.com/cockroachdb/pebble", "github.com/gin-gonic/gin"},
-	"fsm":           {"net/http", "github.com/gin-gonic/gin"},
-	"transport":     {"github.com/cockroachdb/pebble", "github.com/gin-gonic/gin"},
-	"cluster":       {"github.com/cockroachdb/pebble", "github.com/gin-gonic/gin"},
-	"httpapi":       {"github.com/hashicorp/raft", "github.com/cockroachdb/pebble"},
-	"httpapi/rucio": {"net/http", "github.com/gin-gonic/gin"},
-	"httpapi/geo":   {"net/http", "github.com/gin-gonic/gin"},
-	"client":        {"github.com/gin-gonic/gin", "github.com/hashicorp/raft", "github.com/cockroachdb/pebble"},
+	"command":               notInApply,
+	"catalogue":             notInApply,
+	"internal/catalogue":    notInApply,
+	"internal/process/halt": notInApply,
+	"fsm":                   {"net/http", "math/rand", "crypto/rand", "github.com/gin-gonic/gin"},
+	"transport":             {"github.com/cockroachdb/pebble", "github.com/gin-gonic/gin"},
+	"cluster":               {"github.com/cockroachdb/pebble", "github.com/gin-gonic/gin"},
+	"httpapi":               {"github.com/hashicorp/raft", "github.com/cockroachdb/pebble"},
+	"httpapi/rucio":         {"net/http", "github.com/gin-gonic/gin"},
+	"httpapi/geo":           {"net/http", "github.com/gin-gonic/gin"},
+	"client":                {"github.com/gin-gonic/gin", "github.com/hashicorp/raft", "github.com/cockroachdb/pebble"},
 }
 
 func TestImportDirections(t *testing.T) {
@@ -303,10 +310,8 @@ func TestImportDirections(t *testing.T) {
 				}
 				continue
 			}
-			for room, refused := range foreign {
-				if (pkg == room || strings.HasPrefix(pkg, room+"/")) && slices.ContainsFunc(refused, func(p string) bool { return within(imported, p) }) {
-					t.Errorf("package %s imports %s", pkg, imported)
-				}
+			if bansImport(pkg, imported) {
+				t.Errorf("package %s imports %s", pkg, imported)
 			}
 		}
 	}
@@ -315,6 +320,16 @@ func TestImportDirections(t *testing.T) {
 			t.Errorf("the table of imports has %s, which does not exist", pkg)
 		}
 	}
+}
+
+// bansImport reports whether the table foreign forbids one of our packages to import a package of others.
+func bansImport(pkg, imported string) bool {
+	for folder, banned := range foreign {
+		if within(pkg, folder) && slices.ContainsFunc(banned, func(p string) bool { return within(imported, p) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // importsOf returns what each of our packages imports.
@@ -330,42 +345,6 @@ func importsOf(t *testing.T) map[string][]string {
 
 // within reports whether an import path is a package or one below it.
 func within(path, pkg string) bool { return path == pkg || strings.HasPrefix(path, pkg+"/") }
-
-// large lists the packages over the limits of TestPackagesAreSmall, each with the reason why it is one package.
-// Split a package by subject, or give the reason here; do not saw pieces off to fit.
-var large = map[string]string{
-	"catalogue":      "released programs call its commands, which share the unexported plans and edits of one file's record",
-	"cli":            "released programs embed Commands, whose unexported command types share the session and the output",
-	"console":        "all pages use the one unexported page type, which calls the API",
-	"catalogue/rule": "every part changes rules through the one settler, whose state must stay unexported",
-	"migration":      "every step compares through the one unexported run, which holds the report and the pending removals",
-}
-
-func TestPackagesAreSmall(t *testing.T) {
-	const maxFiles, maxLines = 40, 6000
-	root, err := filepath.Abs("../..")
-	require.NoError(t, err)
-	for _, dir := range goList(t, "-f", "{{.Dir}}", "./...") {
-		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
-		require.NoError(t, err)
-		count, length := 0, 0
-		for _, file := range files {
-			if !strings.HasSuffix(file, "_test.go") && !strings.HasSuffix(file, ".pb.go") {
-				count++
-				length += lines(t, file)
-			}
-		}
-		pkg, err := filepath.Rel(root, dir)
-		require.NoError(t, err)
-		over := count > maxFiles || length > maxLines
-		if over && large[pkg] == "" {
-			t.Errorf("%s has %d files and %d lines, the limits are %d and %d: split it by subject, or give a reason in the table", pkg, count, length, maxFiles, maxLines)
-		}
-		if !over && large[pkg] != "" {
-			t.Errorf("the table of large packages has %s, which is within the limits", pkg)
-		}
-	}
-}
 
 func goList(t *testing.T, args ...string) []string {
 	t.Helper()

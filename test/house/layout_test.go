@@ -1,0 +1,105 @@
+package house
+
+import (
+	"maps"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"gopkg.in/yaml.v3"
+)
+
+// The linter bans clocks and random numbers by folder, and the table foreign bans imports by folder. Both must cover
+// every package that the catalogue or the state machine imports, or apply could differ from node to node.
+func TestBansCoverTheStateMachine(t *testing.T) {
+	clockBan := clockBanPattern(t)
+	module := goList(t, "-m")[0] + "/"
+	checked := 0
+	for _, dependency := range goList(t, append([]string{"-deps"}, stateMachinePackages()...)...) {
+		pkg, ours := strings.CutPrefix(dependency, module)
+		if !ours {
+			continue
+		}
+		checked++
+		if !clockBan.MatchString(pkg + "/") {
+			t.Errorf("the state machine imports %s, where .golangci.yml allows clocks: move it to internal/catalogue", pkg)
+		}
+		if !bansImport(pkg, "math/rand") || !bansImport(pkg, "crypto/rand") || !bansImport(pkg, "net/http") {
+			t.Errorf("the state machine imports %s, which may import anything: move it to internal/catalogue", pkg)
+		}
+	}
+	require.Greater(t, checked, 20)
+}
+
+// stateMachinePackages returns the folders of catalogue and fsm, without the helpers of tests.
+func stateMachinePackages() (folders []string) {
+	for pkg := range imports {
+		if within(pkg, "catalogue") || within(pkg, "fsm") {
+			folders = append(folders, "./"+pkg)
+		}
+	}
+	return folders
+}
+
+// clockBanPattern returns the pattern of the paths in which the linter bans clocks and random numbers.
+func clockBanPattern(t *testing.T) *regexp.Regexp {
+	t.Helper()
+	content, err := os.ReadFile("../../.golangci.yml")
+	require.NoError(t, err)
+	var config struct {
+		Linters struct {
+			Enable     []string
+			Exclusions struct {
+				Rules []struct {
+					PathExcept string `yaml:"path-except"`
+					Linters    []string
+				}
+			}
+		}
+	}
+	require.NoError(t, yaml.Unmarshal(content, &config))
+	require.Contains(t, config.Linters.Enable, "forbidigo")
+	var patterns []string
+	for _, rule := range config.Linters.Exclusions.Rules {
+		if rule.PathExcept != "" && slices.Contains(rule.Linters, "forbidigo") {
+			patterns = append(patterns, rule.PathExcept)
+		}
+	}
+	require.Len(t, patterns, 1)
+	return regexp.MustCompile(patterns[0])
+}
+
+// A package in the top folder internal is shared. One that has a single owner belongs in the internal folder of that owner.
+func TestInternalHasOnlySharedPackages(t *testing.T) {
+	module := goList(t, "-m")[0] + "/"
+	owners := map[string]map[string]bool{}
+	for importer, all := range importsOf(t) {
+		owner, _, _ := strings.Cut(strings.TrimPrefix(importer, module), "/")
+		for _, imported := range all {
+			if pkg := strings.TrimPrefix(imported, module); within(pkg, "internal") && !within(pkg, "internal/testkit") {
+				if owners[pkg] == nil {
+					owners[pkg] = map[string]bool{}
+				}
+				owners[pkg][owner] = true
+			}
+		}
+	}
+	require.NotEmpty(t, owners)
+	for pkg, all := range owners {
+		if owner := slices.Sorted(maps.Keys(all)); len(owner) == 1 && owner[0] != "internal" {
+			t.Errorf("only %s imports %s: move it to %s", owner[0], pkg, path.Join(owner[0], "internal"))
+		}
+	}
+}
+
+func TestFoldersStaySmall(t *testing.T) {
+	for folder, limit := range map[string]int{"internal": 12, "scripts": 25} {
+		entries, err := os.ReadDir("../../" + folder)
+		require.NoError(t, err)
+		require.LessOrEqual(t, len(entries), limit, "entries of %s", folder)
+	}
+}

@@ -81,12 +81,11 @@ func TestUnknownNamesAreRefused(t *testing.T) {
 }
 
 func TestMissingSystemsAreSkipped(t *testing.T) {
-	t.Setenv("RQLITED", "")
 	t.Setenv("RUCIO_SOURCE", "")
-	systems, left, err := (&options{Systems: []string{own, "rqlite", "rucio"}}).systems(t.Context())
+	systems, left, err := (&options{Systems: []string{own, "rucio"}}).systems(t.Context())
 	require.NoError(t, err)
 	require.Len(t, systems, 1)
-	require.Equal(t, []string{"rqlite: RQLITED names no binary of rqlite's server", "rucio: RUCIO_SOURCE names no tree of Rucio's source"}, left)
+	require.Equal(t, []string{"rucio: RUCIO_SOURCE names no tree of Rucio's source"}, left)
 }
 
 func TestMedian(t *testing.T) {

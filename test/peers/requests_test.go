@@ -1,10 +1,12 @@
 package main
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -68,46 +70,25 @@ func TestEtcdRequests(t *testing.T) {
 	}
 }
 
-func TestRqliteRequests(t *testing.T) {
-	for _, c := range []struct {
-		uri         string
-		generate    func(int) httpload.Generator
-		items, rows int
-	}{
-		{rqliteExecute, rqliteInserting, 1, 1},
-		{rqliteExecute, rqliteInsertingMany, bulkItems, bulkItems},
-		{rqliteQuery, rqliteGetting, 1, 1},
-		{rqliteQuery, rqliteListing, known, 0},
-	} {
-		got, result := drive(t, `{"results":[{}]}`, withoutError, c.generate)
-		require.EqualValues(t, 3*c.items, result.Items)
-		for _, s := range got {
-			require.Equal(t, c.uri, s.uri)
-			require.Equal(t, c.rows, strings.Count(s.text, "mc26_14TeV."), s.text)
+// No key is written twice, and reads ask for keys that are there.
+func TestKeys(t *testing.T) {
+	key := regexp.MustCompile(`"key":"([^"]+)"`)
+	got, _ := drive(t, `{}`, nil, etcdPuttingMany)
+	written := map[string]bool{}
+	for _, s := range got {
+		for _, match := range key.FindAllStringSubmatch(s.text, -1) {
+			written[match[1]] = true
 		}
 	}
-	_, result := drive(t, `{"results":[{"error":"UNIQUE constraint failed"}]}`, withoutError, rqliteInserting)
-	require.Equal(t, map[string]int64{"wrong answer": 3}, result.Errors)
-}
+	require.Len(t, written, 3*etcdBulk)
 
-// No name is written twice, and reads ask for names that are there.
-func TestNames(t *testing.T) {
-	got, _ := drive(t, `{}`, nil, rqliteInsertingMany)
-	names := map[string]bool{}
-	for _, s := range got {
-		for _, part := range strings.Split(s.text, "'") {
-			if strings.HasPrefix(part, "mc26_14TeV.") {
-				require.InDelta(t, 60, len(part), 6)
-				names[part] = true
-			}
-		}
+	seed := map[string]bool{}
+	for i := range known {
+		seed[base64.StdEncoding.EncodeToString(appendName(nil, seeded, i))] = true
 	}
-	require.Len(t, names, 3*bulkItems)
-	got, _ = drive(t, `{}`, nil, rqliteGetting)
-	seed := string(appendInsert(nil, seeded, 0, known))
+	got, _ = drive(t, `{}`, nil, etcdGetting)
 	for _, s := range got {
-		name := s.text[strings.Index(s.text, "mc26_14TeV."):strings.LastIndex(s.text, `"`)]
-		require.Contains(t, seed, "'"+name+"'")
+		require.True(t, seed[key.FindStringSubmatch(s.text)[1]], s.text)
 	}
 }
 
@@ -120,7 +101,7 @@ func TestHalfRateKeepsTheFirstResult(t *testing.T) {
 		var series []int
 		result, err := workload{clients: 2, half: true}.run(t.Context(), []string{server.URL}, last, nil, func(client int) httpload.Generator {
 			series = append(series, client)
-			return partsWriting(1)(client)
+			return etcdPutting(client)
 		})
 		require.NoError(t, err)
 		require.Equal(t, []int{0, 1, 2, 3}, series)

@@ -32,10 +32,8 @@ func (c *options) systems(ctx context.Context) (systems []system, left []string,
 		make func(context.Context) (system, error)
 	}{
 		{"dapple", func(context.Context) (system, error) { return dapple(c.Binary), nil }},
-		{"parts", func(context.Context) (system, error) { return parts() }},
 		{"etcd", etcd},
 		{"postgres", func(context.Context) (system, error) { return postgres() }},
-		{"rqlite", func(context.Context) (system, error) { return rqlite() }},
 		{"rucio", func(context.Context) (system, error) { return rucio(c.Scripts) }},
 	}
 	var names []string

@@ -1,5 +1,5 @@
 # Shortcuts; .ci/run is what decides.
-.PHONY: help build demo test race lint prose fuzz generate bench compare conformance rucio compose compose-up compose-down docs release ci
+.PHONY: help build demo test test-unit test-failover test-rest test-all race lint prose fuzz generate bench compare conformance rucio compose compose-up compose-down docs release ci
 
 .DEFAULT_GOAL := build
 
@@ -10,13 +10,33 @@ help: ## list the targets
 build: ## build the static binary bin/dapple
 	scripts/build bin/dapple
 
-demo: build ## build, and run a cluster of three nodes with example data (DEMO has more flags)
+demo: ## build bin/dapple quickly, and run a cluster of three nodes with example data (DEMO has more flags)
+	. scripts/go-env && GOGC=400 go build -o bin/dapple ./cmd/dapple
 	bin/dapple dev --demo $(DEMO)
 
 # Many tests wait, so twice as many packages as processors run at a time. The packages that wait longest start first.
 # Collecting garbage less often saves processor time in the compiler and in the tests.
-test: ## run all tests, those of real processes too (TEST has more flags)
-	. scripts/go-env && GOGC=400 GOMEMLIMIT=2GiB go test -p $$((2 * $$(nproc 2>/dev/null || echo 2))) -timeout 30m $(TEST) ./cluster ./test/system ./test/conformance ./...
+GO_TEST = . scripts/go-env && GOGC=400 GOMEMLIMIT=2GiB go test -p $$((2 * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
+UNIT_PACKAGES = ./cluster ./cmd/dapple ./fsm ./test/conformance ./test/house $$(go list ./... | grep -v /dapple/test/)
+OTHER_PACKAGES = ./test/system $$(go list ./test/... | grep -vE '/test/(conformance|house)$$')
+FAILOVER_TEST = '^TestKillLeader$$'
+
+test: ## run the unit tests, the recorded API stories, and a real cluster that loses its leader (TEST has more flags)
+	@$(MAKE) --no-print-directory -k -j2 test-unit test-failover
+
+test-unit:
+	$(GO_TEST) $(TEST) $(UNIT_PACKAGES)
+
+test-failover:
+	$(GO_TEST) -run $(FAILOVER_TEST) ./test/system
+
+test-rest: ## run the tests that make test leaves out: whole clusters under faults, releases, the browser, the manual
+	$(GO_TEST) $(TEST) -skip $(FAILOVER_TEST) $(OTHER_PACKAGES)
+
+test-all: ## run every test at full size, also against real storage servers and Rucio where they are installed
+	DAPPLE_LONG=1 $(MAKE) -k test test-rest
+	. scripts/go-env && DAPPLE_SERVERS=1 go test -count=1 -timeout 15m ./test/servers
+	. scripts/go-env && go test -C deploy/kubernetes/check ./...
 
 race: ## run all tests with the race detector (needs a C compiler)
 	. scripts/go-env && go test -race -timeout 60m ./...
@@ -34,19 +54,16 @@ generate: ## generate command/*.pb.go again (needs protoc 3.21.12)
 	go generate ./command
 
 bench: ## measure a three-node cluster on this machine (WORKLOADS="register lookup")
-	scripts/bench $(WORKLOADS)
+	scripts/measure bench $(WORKLOADS)
 
-compare: ## measure Dapple beside etcd, rqlite and Rucio, those that are there
+compare: ## measure Dapple beside etcd, PostgreSQL and Rucio, those that are there
 	scripts/compare
 
 conformance: ## play the recordings of Rucio on a real three-node cluster
 	scripts/check-cluster
 
 rucio: ## run Rucio's own clients, the recordings on Rucio's server, and a move from it (needs RUCIO_SOURCE)
-	scripts/rucio-client-check
-	scripts/rucio-conformance
-	scripts/check-migration
-	scripts/check-roundtrip
+	bash .ci/run rucio
 
 compose: ## check three containers: reads, writes, a stop and a start
 	scripts/check-compose
@@ -63,5 +80,5 @@ docs: ## build the documentation into site/ (needs mkdocs 1.4 or newer)
 release: ## build archives, Debian packages and checksums into dist/
 	scripts/release
 
-ci: ## run every check that decides whether a change may land
-	bash .ci/run
+ci: ## run every check that decides whether a change may land (GROUP="static race" for some)
+	bash .ci/run $(GROUP)

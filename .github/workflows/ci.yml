@@ -1,6 +1,6 @@
-# Every check that decides whether a change may land: .ci/run, on Debian as root, where it installs the packages that it needs.
-# These say SKIP here: the two checks with Rucio's own clients and server, which need a tree of Rucio's source (RUCIO_SOURCE, or
-# ../shared/rucio), and the check with containers, which has a job of its own below.
+# Every check that decides whether a change may land: the groups of .ci/run side by side, on Debian as root, where it installs the
+# packages that it needs. The group rucio is left out, because it needs a checkout of Rucio's source (RUCIO_SOURCE).
+# The check with containers says SKIP inside a container, so it has a job of its own.
 name: ci
 on:
   push:
@@ -16,7 +16,11 @@ jobs:
   checks:
     runs-on: ubuntu-24.04
     container: debian:bookworm # its protoc is the version that the generated code needs
-    timeout-minutes: 150
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        group: [static, tests, release, race, servers]
     steps:
       - name: tools that .ci/run expects
         run: |
@@ -31,7 +35,7 @@ jobs:
           go-version-file: go.mod
       - name: let git work in a folder of another user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: bash .ci/run
+      - run: bash .ci/run ${{ matrix.group }}
 
   containers:
     runs-on: ubuntu-24.04

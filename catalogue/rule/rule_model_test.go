@@ -1,6 +1,7 @@
 package rule_test
 
 import (
+	"flag"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // model computes the expected locks in the simplest way: by walking down from each rule's DID. It
@@ -46,6 +48,10 @@ var modelExpressions = map[string][]string{
 // Random rules, attachments, states, deletions and limits lead to the locks that the model expects,
 // in any order.
 func TestRulesAgreeWithModel(t *testing.T) {
+	if checks := flag.Lookup("rapid.checks"); testrun.Long() && checks.Value.String() == checks.DefValue {
+		require.NoError(t, checks.Value.Set("3000"))
+		t.Cleanup(func() { require.NoError(t, checks.Value.Set(checks.DefValue)) })
+	}
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{store: newStore(t), types: map[string]command.DIDType{}, children: map[string]map[string]bool{}, limited: 60}
 		done(m.store, account.Add, &command.AddAccount{Name: "ann", Type: "USER"})

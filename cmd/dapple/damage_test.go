@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // folderNode is `dapple serve` in the test's process, a cluster of one.
@@ -31,8 +31,6 @@ type folderNode struct {
 	code   chan int
 	token  string
 }
-
-var everyDamage = flag.Bool("every-damage", false, "spoil each file in every way, as .ci/run does")
 
 const folderPassword = "long secret"
 
@@ -237,8 +235,8 @@ func TestDamagedFiles(t *testing.T) {
 			if f.only != nil && !slices.Contains(f.only, name) {
 				continue
 			}
-			if !*everyDamage && name != "gone" && name != "garbage" {
-				continue // .ci/run tries the other ways too
+			if !testrun.Long() && name != "gone" && name != "garbage" {
+				continue // the other ways need DAPPLE_LONG
 			}
 			code, found := f.but[name]
 			if !found {

@@ -1,0 +1,17 @@
+package testrun
+
+import (
+	"os"
+	"testing"
+)
+
+// Long reports whether the tests run at full size, as they do in make test-all and in CI.
+func Long() bool { return os.Getenv("DAPPLE_LONG") != "" && !testing.Short() }
+
+// OnlyLong skips a costly test, unless the tests run at full size.
+func OnlyLong(t testing.TB) {
+	t.Helper()
+	if !Long() {
+		t.Skip("it is costly, and needs DAPPLE_LONG")
+	}
+}

@@ -11,7 +11,7 @@ theme:
 strict: true
 use_directory_urls: false
 hooks:
-  - scripts/mkdocs_pages.py
+  - docs/.mkdocs/pages.py
 markdown_extensions:
   - tables
   - fenced_code

@@ -6,4 +6,4 @@
 // nothing else of the project.
 package command
 
-//go:generate ../scripts/generate-protobuf
+//go:generate ../scripts/generate protobuf

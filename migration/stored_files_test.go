@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
 
-// disguise makes a Dapple answer the questions by which a run recognises a Rucio. scripts/check-roundtrip has a real one.
+// disguise makes a Dapple answer the questions by which a run recognises a Rucio. scripts/check-rucio roundtrip has a real one.
 type disguise struct{}
 
 func (disguise) RoundTrip(r *http.Request) (*http.Response, error) {

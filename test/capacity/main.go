@@ -1,6 +1,5 @@
 // Command capacity measures clusters of processes on this machine: at size, under more load than they can take, with many clients,
-// for hours under faults, and the pages of the console. scripts/capacity, scripts/overload, scripts/crowd, scripts/hostile, scripts/soak and
-// scripts/pages run it; test/README.md says what its figures mean.
+// for hours under faults, and the pages of the console. scripts/measure runs it; test/README.md says what its figures mean.
 package main
 
 import (
@@ -20,6 +19,7 @@ type cli struct {
 	Overload overloadCmd `cmd:"" help:"Offer twice the requests that the cluster can take, and watch what it accepts, refuses and holds in memory."`
 	Crowd    crowdCmd    `cmd:"" help:"Measure one node with many TLS connections, and with many followers of the change feed."`
 	Hostile  hostileCmd  `cmd:"" help:"Let an ordinary account send its costliest requests, and measure the writes of another account."`
+	Bench    benchCmd    `cmd:"" help:"Run workloads of dapple bench against a new cluster."`
 	Soak     soakCmd     `cmd:"" help:"Keep a cluster and a mover at work while faults come and go. Nothing may be lost, and latency, memory and disk must stay level."`
 }
 

@@ -1,3 +1,3 @@
 // Package migration moves a catalogue from a real Rucio server into a Dapple while both are in use.
-// scripts/check-migration runs it.
+// scripts/check-rucio migration runs it.
 package migration

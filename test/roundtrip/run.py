@@ -16,7 +16,7 @@ def reasons_to_skip() -> list[str]:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="check-roundtrip", description=__doc__)
+    parser = argparse.ArgumentParser(prog="check-rucio roundtrip", description=__doc__)
     parser.add_argument("seeds", nargs="*", type=int, default=[1], metavar="SEED", help="each seed gives another catalogue (default: 1)")
     parser.add_argument("--binary", type=Path, help="the dapple to check; by default, it is built from this tree")
     parser.add_argument("--keep", type=Path, metavar="FOLDER", help="keep the disks, nodes and logs in this new folder")

@@ -139,9 +139,9 @@ def main():
                         help="only run these of Rucio's tests, such as tests/test_rule.py")
     options = parser.parse_args()
     if not os.environ.get("RUCIO_SOURCE"):
-        sys.exit("rucio-client-check: RUCIO_SOURCE names no tree of Rucio's source")
+        sys.exit("check-rucio clients: RUCIO_SOURCE names no tree of Rucio's source")
     if missing := missing_packages():
-        sys.exit("rucio-client-check: missing Debian packages: " + " ".join(missing))
+        sys.exit("check-rucio clients: missing Debian packages: " + " ".join(missing))
     source = Path(os.environ["RUCIO_SOURCE"]).resolve()
     tests = (HERE / "rest-tests.txt").read_text().splitlines()
     with tempfile.TemporaryDirectory() as name, cluster(Path(name)) as urls:
@@ -161,13 +161,13 @@ def main():
         passed = passing(folder, source, urls, "-p", "restonly", *tests, cwd=source)
         if lost := sorted(set(tests) - set(passed)):
             sys.exit(f"these tests did not pass, they were skipped perhaps: {lost}")
-    text, mark = DOCUMENT.read_text(), "<!-- written by scripts/rucio-client-check -->\n"
+    text, mark = DOCUMENT.read_text(), "<!-- written by scripts/check-rucio clients -->\n"
     head, found, tail = text.partition(mark)
     if options.write:
         DOCUMENT.write_text(head + mark + document(tests))
     elif not found or tail != document(tests):
-        sys.exit(f"{DOCUMENT} is out of date: scripts/rucio-client-check --write")
-    print("rucio-client-check: all is well")
+        sys.exit(f"{DOCUMENT} is out of date: scripts/check-rucio clients --write")
+    print("check-rucio clients: all is well")
 
 
 if __name__ == "__main__":

@@ -14,7 +14,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the generated pages of docs/reference")
 
-const notice = "<!-- Generated from the code by scripts/generate-reference. Do not edit. -->\n\n"
+const notice = "<!-- Generated from the code by scripts/generate reference. Do not edit. -->\n\n"
 
 // Check compares the page in file with the generated text. With -update, it writes the page first.
 func Check(t *testing.T, file, text string) {
@@ -25,7 +25,7 @@ func Check(t *testing.T, file, text string) {
 	}
 	page, err := os.ReadFile(file)
 	require.NoError(t, err)
-	require.Equal(t, text, string(page), "%s is stale: run scripts/generate-reference", file)
+	require.Equal(t, text, string(page), "%s is stale: run scripts/generate reference", file)
 }
 
 // Header returns the first two lines of a table.

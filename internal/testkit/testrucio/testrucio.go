@@ -35,7 +35,7 @@ type Server struct {
 }
 
 // Start starts Rucio's server and ends it with the test. The test runs in a folder two below the root of
-// the repository. It is skipped without RUCIO_SOURCE, which scripts/with-rucio sets.
+// the repository. It is skipped without RUCIO_SOURCE.
 func Start(t testing.TB, workers int) Server {
 	t.Helper()
 	if os.Getenv("RUCIO_SOURCE") == "" {

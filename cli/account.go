@@ -13,7 +13,6 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/dapple-catalogue/dapple/cli/internal/custody"
 	"github.com/dapple-catalogue/dapple/client"
 )
 
@@ -163,7 +162,7 @@ type addMoverCmd struct {
 // Run adds the account, and prints the password if it has made one.
 func (c *addMoverCmd) Run(ctx context.Context, s *Streams) (err error) {
 	s = c.Text(s)
-	m := custody.MoverAccount{Name: c.Name, Existing: c.Existing, Login: client.Identity{Identity: cmp.Or(c.Identity, c.Name), Type: c.Type}}
+	m := moverAccount{Name: c.Name, Existing: c.Existing, Login: client.Identity{Identity: cmp.Or(c.Identity, c.Name), Type: c.Type}}
 	switch {
 	case c.RSEs == "":
 		return usageError("the RSE expression is empty")

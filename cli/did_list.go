@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/dapple-catalogue/dapple/cli/internal/custody"
 	"github.com/dapple-catalogue/dapple/client"
 )
 
@@ -60,7 +59,7 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		shown := struct {
 			client.DID
-			custody.Facts
+			safetyFacts
 			*completeness
 		}{DID: d}
 		if shown.completeness, err = c.completeness(ctx, s, api, &d); err != nil {
@@ -70,7 +69,7 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		var more []field
 		if d.Type != "CONTAINER" || c.Verification { // the node says why it cannot count a container
-			more, err = c.read(ctx, s, api, &c.Format, &shown.Facts, client.VerificationQuery{Scope: c.DID.Scope, Name: c.DID.Name}, d.Type == "FILE")
+			more, err = c.read(ctx, s, api, &c.Format, &shown.safetyFacts, client.VerificationQuery{Scope: c.DID.Scope, Name: c.DID.Name}, d.Type == "FILE")
 		}
 		if err != nil {
 			return err
@@ -103,7 +102,7 @@ type factsFlag struct {
 }
 
 // read fills the facts about an RSE or a DID if the output may have them, and returns their lines.
-func (c factsFlag) read(ctx context.Context, s *Streams, api *client.Client, f *Format, facts *custody.Facts, q client.VerificationQuery, ofFile bool) (lines []field, err error) {
+func (c factsFlag) read(ctx context.Context, s *Streams, api *client.Client, f *Format, facts *safetyFacts, q client.VerificationQuery, ofFile bool) (lines []field, err error) {
 	counts := c.Verification || !f.ForPrograms() && isTerminal(s.Out)
 	if counts {
 		err = facts.ReadVerification(ctx, api, q, c.Verification)
@@ -111,10 +110,7 @@ func (c factsFlag) read(ctx context.Context, s *Streams, api *client.Client, f *
 	if err == nil && q.RSE != "" && (counts || f.ForPrograms()) {
 		err = facts.ReadTrash(ctx, api, q.RSE)
 	}
-	for _, line := range facts.Lines(ofFile, Moment) {
-		lines = append(lines, field{line.Name, line.Value})
-	}
-	return lines, err
+	return facts.Lines(ofFile, Moment), err
 }
 
 // exactSize writes bytes for people, with all digits.

@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/cli/internal/custody"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
 	"github.com/dustin/go-humanize"
@@ -119,7 +118,7 @@ type shownRSE struct {
 	client.RSEDetails
 	Attributes map[string]any `json:"attributes"`
 	Usage      []client.Usage `json:"usage"`
-	custody.Facts
+	safetyFacts
 }
 
 // Run shows it.
@@ -168,7 +167,7 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 			}
 			fields = append(fields, field{"usage", usageText(&usage)})
 		}
-		more, err := c.read(ctx, s, api, &c.Format, &r.Facts, client.VerificationQuery{RSE: c.RSE}, false)
+		more, err := c.read(ctx, s, api, &c.Format, &r.safetyFacts, client.VerificationQuery{RSE: c.RSE}, false)
 		if err != nil {
 			return err
 		}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/fsm/archive"
-	"github.com/dapple-catalogue/dapple/fsm/internal/integrity"
 )
 
 // checkpoint is a stream of the store as it was when Open was called.
@@ -68,7 +67,7 @@ func (m *Machine) openCheckpoint() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("checkpoint: %w", err), m.folder.remove(name))
 	}
-	pack.Verify = func(path string) error { return integrity.VerifyTable(m.folder.fs, path) }
+	pack.Verify = func(path string) error { return verifyTable(m.folder.fs, path) }
 	c := &checkpoint{m: m, name: name, pack: pack}
 	if err := m.streams.add(c); err != nil {
 		return nil, nil, errors.Join(err, m.folder.remove(name))
@@ -79,7 +78,7 @@ func (m *Machine) openCheckpoint() (*raft.SnapshotMeta, io.ReadCloser, error) {
 // checkpointError stops the machine if a checkpoint is damaged, because the live store has the same files.
 // Otherwise this node would stay the leader, and fail to send each snapshot.
 func (m *Machine) checkpointError(name string, err error) error {
-	if integrity.ShowsDamage(err) {
+	if showsDamage(err) {
 		m.corrupt(m.folder.path(name), err)
 	}
 	return fmt.Errorf("checkpoint: %w", err)

@@ -64,12 +64,11 @@ var imports = map[string][]string{
 		"catalogue/subscription", "catalogue/damage", "catalogue/exchange", "catalogue/job", "command",
 	},
 
-	"fsm/disk":               {},
-	"fsm/suspect":            {"fsm/disk"},
-	"fsm/internal/integrity": {},
-	"fsm/archive":            {"fsm/disk", "command"},
+	"fsm/disk":    {},
+	"fsm/suspect": {"fsm/disk"},
+	"fsm/archive": {"fsm/disk", "command"},
 	"fsm": {
-		"fsm/disk", "fsm/archive", "fsm/suspect", "fsm/internal/integrity", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/registry", "command",
+		"fsm/disk", "fsm/archive", "fsm/suspect", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/registry", "command",
 		"fsm/internal/gaps", "internal/process/halt", "internal/catalogue/rewind", "internal/catalogue/share",
 	},
 
@@ -190,7 +189,7 @@ var imports = map[string][]string{
 	"storagecheck": {"internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff"},
 
-	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/custody", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/storageflags", "internal/version"},
+	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/storageflags", "internal/version"},
 	"cli/operate": {"internal/files/textfile", "cli", "client", "internal/text/units"},
 
 	"cmd/dapple/internal/flagvalue": {"internal/text/units"},
@@ -202,7 +201,6 @@ var imports = map[string][]string{
 	"importer/internal/mirror":      {"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "client", "command"},
 
 	"cli/internal/columns":         {},
-	"cli/internal/custody":         {"client"},
 	"cmd/dapple/internal/trashcmd": {"cli", "client"},
 	"console/internal/nametext":    {},
 

@@ -1,5 +1,4 @@
-// Package integrity finds damage in the files of a Pebble store.
-package integrity
+package fsm
 
 import (
 	"context"
@@ -16,17 +15,17 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// ShowsDamage reports whether an error means that a file is changed, cut short, missing or unreadable.
+// showsDamage reports whether an error means that a file is changed, cut short, missing or unreadable.
 // A lack of space or of file descriptors is not damage.
-func ShowsDamage(err error) bool {
+func showsDamage(err error) bool {
 	signs := []error{record.ErrInvalidChunk, record.ErrZeroedChunk, record.ErrUnexpectedEOF, io.ErrUnexpectedEOF, os.ErrNotExist, syscall.EIO}
 	return pebble.IsCorruptionError(err) || slices.ContainsFunc(signs, func(sign error) bool { return errors.Is(err, sign) }) ||
 		strings.Contains(err.Error(), "object size mismatch") // Pebble has no value for this error
 }
 
-// VerifyTable compares each block of a table with its checksum, past the block cache. It skips other files, which
+// verifyTable compares each block of a table with its checksum, past the block cache. It skips other files, which
 // Pebble reads whole when it opens a store.
-func VerifyTable(fs vfs.FS, path string) error {
+func verifyTable(fs vfs.FS, path string) error {
 	if !strings.HasSuffix(path, ".sst") {
 		return nil
 	}

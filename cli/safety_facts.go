@@ -1,6 +1,4 @@
-// Package custody has the parts of commands that are about the safety of files: when they were last
-// verified, the trash of an RSE, and the account of a site's mover.
-package custody
+package cli
 
 import (
 	"context"
@@ -15,29 +13,26 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// Facts holds the details that `rse show` and `did show` add to an item. Parts that the node cannot give, or
+// safetyFacts holds the details that `rse show` and `did show` add to an item. Parts that the node cannot give, or
 // that the account may not see, are absent.
-type Facts struct {
+type safetyFacts struct {
 	Verification []client.Verification `json:"verification,omitzero"`
 	Trash        *client.TrashUsage    `json:"trash,omitempty"`
 	// tooSlow is set if there was no time to count the verifications.
 	tooSlow bool
 }
 
-// Line is one fact for people.
-type Line struct{ Name, Value string }
-
-// patience is the maximum time that a command waits for a count that the user has not asked for. The node
+// countTimeout is the maximum time that a command waits for a count that the user has not asked for. The node
 // reads every file of the dataset, or for an RSE of the catalogue.
-const patience = 2 * time.Second
+const countTimeout = 2 * time.Second
 
 // ReadVerification counts the verified replicas. If asked is false, it gives up after a short time, and
 // ignores a node that cannot count.
-func (f *Facts) ReadVerification(ctx context.Context, api *client.Client, q client.VerificationQuery, asked bool) error {
+func (f *safetyFacts) ReadVerification(ctx context.Context, api *client.Client, q client.VerificationQuery, asked bool) error {
 	counting := ctx
 	if !asked {
 		var cancel context.CancelFunc
-		counting, cancel = context.WithTimeout(ctx, patience)
+		counting, cancel = context.WithTimeout(ctx, countTimeout)
 		defer cancel()
 	}
 	sums := []client.Verification{}
@@ -64,7 +59,7 @@ func isUnavailable(err error) bool {
 }
 
 // ReadTrash reads the setting and the size of the trash of an RSE.
-func (f *Facts) ReadTrash(ctx context.Context, api *client.Client, rse string) (err error) {
+func (f *safetyFacts) ReadTrash(ctx context.Context, api *client.Client, rse string) (err error) {
 	if f.Trash, err = api.TrashUsageAt(ctx, rse); isUnavailable(err) {
 		return nil
 	}
@@ -72,16 +67,16 @@ func (f *Facts) ReadTrash(ctx context.Context, api *client.Client, rse string) (
 }
 
 // Lines returns the facts for people. moment writes a time of the API. With ofFile, each sum is one replica.
-func (f *Facts) Lines(ofFile bool, moment func(*string) string) (lines []Line) {
+func (f *safetyFacts) Lines(ofFile bool, moment func(*string) string) (lines []field) {
 	if t := f.Trash; t != nil {
 		kept := "keeps files for " + strconv.FormatFloat(t.Days, 'f', -1, 64) + " days"
 		if t.Days == 0 {
 			kept = "off"
 		}
-		lines = append(lines, Line{"trash", fmt.Sprintf("%s; has %d files, %s", kept, t.Files, humanize.Bytes(t.Bytes))}, Line{"trash alarm", t.Alarm})
+		lines = append(lines, field{"trash", fmt.Sprintf("%s; has %d files, %s", kept, t.Files, humanize.Bytes(t.Bytes))}, field{"trash alarm", t.Alarm})
 	}
 	if f.tooSlow {
-		lines = append(lines, Line{"last verified", "not counted in time; add --verification to wait for the count"})
+		lines = append(lines, field{"last verified", "not counted in time; add --verification to wait for the count"})
 	}
 	for _, sum := range f.Verification {
 		text := "never"
@@ -92,7 +87,7 @@ func (f *Facts) Lines(ofFile bool, moment func(*string) string) (lines []Line) {
 		if notes := notesOf(&sum, ofFile, moment); len(notes) > 0 {
 			text += " (" + strings.Join(notes, ", ") + ")"
 		}
-		lines = append(lines, Line{"last verified", text})
+		lines = append(lines, field{"last verified", text})
 	}
 	return lines
 }

@@ -1,4 +1,4 @@
-package custody
+package cli
 
 import (
 	"context"
@@ -17,8 +17,8 @@ const (
 	moverLevel = 10
 )
 
-// MoverAccount is the account of a site's mover.
-type MoverAccount struct {
+// moverAccount is the account of a site's mover.
+type moverAccount struct {
 	Name string
 	// RSEs are those at which it may work.
 	RSEs     []string
@@ -30,7 +30,7 @@ type MoverAccount struct {
 
 // Add adds the account and its login, and names the account at its RSEs. It reports whether it has added
 // the login, also with an error. The RSEs come last, so that an account whose login is refused gets no power.
-func (m *MoverAccount) Add(ctx context.Context, api *client.Client) (hasNewLogin bool, err error) {
+func (m *moverAccount) Add(ctx context.Context, api *client.Client) (hasNewLogin bool, err error) {
 	status, err := api.ClusterStatus(ctx)
 	if err != nil {
 		return false, err
@@ -56,7 +56,7 @@ func (m *MoverAccount) Add(ctx context.Context, api *client.Client) (hasNewLogin
 }
 
 // prepare adds or finds the account, and reports whether it lacks a login.
-func (m *MoverAccount) prepare(ctx context.Context, api *client.Client) (needsLogin bool, err error) {
+func (m *moverAccount) prepare(ctx context.Context, api *client.Client) (needsLogin bool, err error) {
 	if !m.Existing {
 		err = api.AddAccount(ctx, m.Name, "SERVICE", "")
 		if errors.Is(err, client.ErrConflict) {
@@ -78,7 +78,7 @@ func (m *MoverAccount) prepare(ctx context.Context, api *client.Client) (needsLo
 }
 
 // nameAt adds the account to the movers of an RSE, and keeps the others.
-func (m *MoverAccount) nameAt(ctx context.Context, api *client.Client, rse string) error {
+func (m *moverAccount) nameAt(ctx context.Context, api *client.Client, rse string) error {
 	attributes, err := api.Reading(client.Reads{Level: client.Linearizable}).RSEAttributes(ctx, rse)
 	if err != nil {
 		return err

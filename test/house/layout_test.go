@@ -77,9 +77,11 @@ func clockBanPattern(t *testing.T) *regexp.Regexp {
 func TestInternalHasOnlySharedPackages(t *testing.T) {
 	module := goList(t, "-m")[0] + "/"
 	owners := map[string]map[string]bool{}
-	for importer, all := range importsOf(t) {
+	const withTests = `{{.ImportPath}},{{join .Imports ","}},{{join .TestImports ","}},{{join .XTestImports ","}}`
+	for _, line := range goList(t, "-f", withTests, "./...") {
+		importer, all, _ := strings.Cut(line, ",")
 		owner, _, _ := strings.Cut(strings.TrimPrefix(importer, module), "/")
-		for _, imported := range all {
+		for imported := range strings.SplitSeq(all, ",") {
 			if pkg := strings.TrimPrefix(imported, module); within(pkg, "internal") && !within(pkg, "internal/testkit") {
 				if owners[pkg] == nil {
 					owners[pkg] = map[string]bool{}

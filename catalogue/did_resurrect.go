@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // ResurrectDIDs executes command.ResurrectDIDs: it restores collections that expired within the resurrect window, all
@@ -170,8 +171,15 @@ func (w *didWork) restoreChildren(ref kv.Ref, d *did.DID) (whole bool, err error
 	var sum did.WideInt
 	sum.Add(held)
 	for _, row := range rows {
+		if w.left <= 0 {
+			whole = false
+			break
+		}
 		w.left--
 		w.tx.Delete(did.EndedChildKey(ref, row.Other))
+		if err := w.handToTrash(ref, row); err != nil {
+			return false, err
+		}
 		child, found, err := did.Load(w.tx, row.Other)
 		if err != nil {
 			return false, err
@@ -256,12 +264,23 @@ func (w *didWork) restoreParents(ref kv.Ref, d *did.DID) (whole bool, err error)
 // hand moves a kept attachment to the DID at its other end, which had type t, if that can be restored too.
 func (w *didWork) hand(row did.KeptAttachment, key []byte, t command.DIDType) error {
 	if t == command.TypeFile {
-		return nil // a deleted file does not return
+		return nil // a deleted file returns only from the trash
 	}
 	comes, err := did.ComesBack(w.tx, row.Other, t)
 	if err == nil && comes {
 		w.tx.Put(key, did.AppendAttachment(nil, row.Attachment))
 	}
+	return err
+}
+
+// handToTrash lets a file return to a restored dataset when the file is restored from the trash, since kv.Level11.
+// A file that still exists needs that too, because a mover may be about to report its deletion.
+func (w *didWork) handToTrash(dataset kv.Ref, row did.KeptAttachment) error {
+	if reached, err := kv.Reached(w.tx, kv.Level11); err != nil || !reached || row.Attachment.Child != command.TypeFile {
+		return err
+	}
+	read, err := trash.AddDataset(w.tx, row.Other, dataset, row.Attachment.Created())
+	w.left -= (read + metadataPerChange - 1) / metadataPerChange
 	return err
 }
 

@@ -17,6 +17,9 @@ type Attachment struct {
 	created int64
 }
 
+// Created returns the log time at which the DID was attached, in microseconds.
+func (a Attachment) Created() int64 { return a.created }
+
 const attachmentFormat = 1
 
 // AppendAttachment appends the record of an attachment, which ParseAttachment reads.

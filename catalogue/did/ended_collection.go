@@ -3,6 +3,7 @@ package did
 import (
 	"encoding/binary"
 	"fmt"
+	"iter"
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -117,13 +118,42 @@ func KeptAttachments(v kv.View, prefix []byte, limit int) (rows []KeptAttachment
 
 // ComesBack reports whether an expired collection of type t is kept, so that it may return.
 func ComesBack(v kv.View, ref kv.Ref, t command.DIDType) (bool, error) {
+	d, err := LoadRestorable(v, ref)
+	return d != nil && d.Type == t, err
+}
+
+// LoadRestorable returns the record of a collection that has been removed or is hidden, and whose kept
+// attachments return with it. It returns nil if there is no such collection.
+func LoadRestorable(v kv.View, ref kv.Ref) (*DID, error) {
 	e, found, err := LoadEnded(v, ref)
 	if err != nil || !found {
-		return false, err
+		return nil, err
 	}
 	if e.Phase == PhaseEnded {
-		return e.DID.Type == t, nil
+		return e.DID, nil
 	}
 	d, err := MustLoad(v, ref)
-	return err == nil && d.Hidden && d.Type == t, err
+	if err != nil || !d.Hidden {
+		return nil, err
+	}
+	return d, nil
+}
+
+// KeepFile records that a file returns to a dataset when the dataset is restored. LoadRestorable must
+// have found the dataset.
+func KeepFile(tx kv.Writer, at kv.Stamp, dataset, file kv.Ref) {
+	tx.Put(EndedChildKey(dataset, file), AppendAttachment(nil, Attachment{Child: command.TypeFile, created: at.Time}))
+}
+
+// KeptChildren returns the former children of an expired collection. They may no longer exist.
+func KeptChildren(v kv.View, ref kv.Ref) iter.Seq2[ChildRef, error] {
+	prefix := EndedChildrenPrefix(ref)
+	return kv.Records(v, prefix, kv.PrefixEnd(prefix), func(key, value []byte) (ChildRef, error) {
+		child, err := kv.ParseRef(key[len(prefix):])
+		if err != nil {
+			return ChildRef{}, err
+		}
+		a, err := ParseAttachment(value)
+		return ChildRef{child, a.Child}, err
+	})
 }

@@ -235,6 +235,9 @@ func (p *restore) attach(tx changes.Tx, at kv.Stamp, datasets []kv.Ref) error {
 	}
 	ancestors := did.Ancestors{View: tx}
 	for _, ref := range datasets {
+		if err := p.awaitDataset(tx, at, ref); err != nil {
+			return err
+		}
 		d, fits, err := p.fitsInto(tx, ref, events)
 		if fits {
 			fits, err = p.affords(&ancestors, ref, d)
@@ -256,6 +259,20 @@ func (p *restore) attach(tx changes.Tx, at kv.Stamp, datasets []kv.Ref) error {
 	}
 	did.Put(tx, p.File, file)
 	return nil
+}
+
+// awaitDataset lets the file return to a former dataset that has been deleted, when that dataset is restored.
+// Before kv.Level11, the dataset came back without the file.
+func (p *restore) awaitDataset(tx changes.Tx, at kv.Stamp, ref kv.Ref) error {
+	if reached, err := kv.Reached(tx, kv.Level11); err != nil || !reached {
+		return err
+	}
+	d, err := did.LoadRestorable(tx, ref)
+	if d != nil && d.Type == command.TypeDataset && d.Created <= p.seen {
+		p.work += datasetWork
+		did.KeepFile(tx, at, ref, p.File)
+	}
+	return err
 }
 
 // affords counts the work for a dataset, and reports whether the file may return to it.

@@ -87,3 +87,41 @@ func LoadSnapshot(v kv.View, id uint64) (*Snapshot, error) {
 	}
 	return s, nil
 }
+
+// entriesOfAFile is the maximum number of entries that AddDataset examines.
+const entriesOfAFile = 100
+
+// AddDataset lets a file that is in the trash return to a dataset that is being restored. attached is the log
+// time at which the dataset got the file, which tells the file from others of its name. AddDataset returns
+// the number of bytes of snapshots that it has read.
+func AddDataset(tx kv.Writer, file, dataset kv.Ref, attached int64) (read int, err error) {
+	var ids []uint64
+	looks := entriesOfAFile
+	for e, err := range Named(tx, file, 0) {
+		if err != nil {
+			return 0, err
+		}
+		if e.IsReplica() && e.Deleted >= attached {
+			ids = append(ids, e.ID)
+		}
+		if looks--; looks == 0 {
+			break
+		}
+	}
+	for _, id := range ids {
+		s, err := LoadSnapshot(tx, id)
+		if err != nil {
+			return 0, err
+		}
+		// As in TakeSnapshot, the datasets of the file's own scope come first.
+		adds := s.DID.Created <= attached && !slices.Contains(s.Datasets, dataset) && (len(s.Datasets) < MaxDatasets || dataset.Scope == file.Scope)
+		if adds {
+			s.Datasets = append([]kv.Ref{dataset}, s.Datasets[:min(len(s.Datasets), MaxDatasets-1)]...)
+		}
+		record := AppendSnapshot(nil, s)
+		if read += len(record); adds {
+			tx.Put(SnapshotKey(id), record)
+		}
+	}
+	return read, nil
+}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -93,6 +94,9 @@ func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 			if err != nil {
 				return err
 			}
+			if err := checkUnlocked(ctx, api, name); err != nil {
+				return err
+			}
 			if found.Type != "FILE" {
 				continue
 			}
@@ -128,14 +132,16 @@ func isGone(ctx context.Context, api *client.Client, file client.DIDName) (bool,
 	return true, nil
 }
 
-type didRestoreCmd struct {
-	Session `embed:""`
-	DIDs    []didName `arg:"" name:"scope:name" help:"The datasets and containers."`
-}
-
-// Run brings all back or none.
-func (r *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(s, func(api *client.Client) error {
-		return s.done(api.Resurrect(ctx, clientNames(r.DIDs)), "restored %s", named(r.DIDs))
-	})
+// checkUnlocked refuses to delete a DID that has a locked rule. The nodes would accept the request, and delete
+// the DID as soon as the rule is unlocked.
+func checkUnlocked(ctx context.Context, api *client.Client, name didName) error {
+	for r, err := range api.RulesOf(ctx, client.DIDName(name)) {
+		if err != nil && !errors.Is(err, client.ErrNotFound) { // the first release has no rules
+			return err
+		}
+		if r.Locked {
+			return &exitError{ExitConflict, fmt.Errorf("nothing was deleted, because %s has a locked rule. To unlock it: dapple rule update %s --no-locked", name, r.ID)}
+		}
+	}
+	return nil
 }

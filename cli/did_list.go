@@ -23,7 +23,7 @@ type didCmd struct {
 	Close     didCloseCmd     `cmd:"" help:"Close a dataset or container: nothing more can be attached."`
 	Reopen    didReopenCmd    `cmd:"" help:"Open a closed dataset or container again."`
 	Delete    didDeleteCmd    `cmd:"" help:"Delete datasets and containers with their rules. Movers then delete the replicas that only these rules kept."`
-	Restore   didRestoreCmd   `cmd:"" help:"Restore datasets and containers that were deleted or have expired."`
+	Restore   didRestoreCmd   `cmd:"" help:"Restore deleted or expired datasets and containers with their files, and name the rules to add again."`
 }
 
 type didShowCmd struct {

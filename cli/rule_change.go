@@ -155,8 +155,27 @@ func (u *ruleUpdateCmd) Run(ctx context.Context, s *Streams) error {
 		return usageError("nothing to change: give --lifetime, --endless, --comment, --locked or --retry")
 	}
 	return u.doRule(ctx, s, func(api *client.Client, id string) error {
+		if undoes, err := u.undoesPurge(ctx, api, id); err != nil {
+			return err
+		} else if undoes {
+			update.PurgeReplicas = new(false)
+		}
 		return s.done(api.UpdateRule(ctx, id, update), "changed the rule %s", u.ID)
 	})
+}
+
+// undoesPurge reports whether the update undoes rule delete --purge, which lets a rule end within the hour.
+func (u *ruleUpdateCmd) undoesPurge(ctx context.Context, api *client.Client, id string) (bool, error) {
+	if !u.Endless && (u.Lifetime == nil || time.Duration(*u.Lifetime) <= time.Hour) {
+		return false, nil
+	}
+	r, err := api.GetRule(ctx, id)
+	if err != nil || !r.PurgeReplicas || r.ExpiresAt == nil {
+		return false, err
+	}
+	end, err := time.Parse(time.RFC1123, *r.ExpiresAt)
+	const clockError = 5 * time.Minute
+	return time.Until(end) <= time.Hour+clockError, err
 }
 
 type ruleMoveCmd struct {

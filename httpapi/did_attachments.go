@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -199,9 +200,30 @@ func listArchive(req *edge.Request) {
 	})
 }
 
-// listContentHistory answers GET /dids/<scope>/<name>/dids/history with what was once attached to a
-// collection and no longer is: nothing, since the catalogue does not keep what was detached. A DID
-// that does not exist has no history either.
+// listContentHistory answers GET /dids/<scope>/<name>/dids/history with the children of a deleted collection
+// that can still be restored. The catalogue keeps nothing else that was detached.
 func listContentHistory(req *edge.Request) {
-	req.ReadRows(func(state.View, *edge.Stream) error { return nil })
+	scope, name := req.DID()
+	req.ReadRows(func(v state.View, st *edge.Stream) error {
+		id, found, err := new(did.ScopeIDs).Find(v, scope)
+		if err != nil || !found {
+			return err
+		}
+		scopes := kv.ScopeNames{}
+		for child, err := range did.KeptChildren(v, kv.Ref{Scope: id, Name: name}) {
+			if err != nil {
+				return err
+			}
+			full, err := did.NameOf(v, scopes, child.Ref)
+			if err != nil {
+				return err
+			}
+			b := rucio.AppendDIDName(append(st.Open(), '{'), "", full.Scope, full.Name)
+			b = rucio.AppendJSONString(append(b, `, "type": `...), child.Type.String())
+			if err := st.Line(append(b, `, "bytes": null, "adler32": null, "md5": null}`...)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }

@@ -129,8 +129,8 @@ paths:
   /dids/{scope}/{name}/dids/history:
     get:
       tags: [dids]
-      summary: Always returns an empty list. Rucio lists the former children of a collection at this route.
-      description: Dapple does not record detached content, so the list is always empty, even for a DID that does not exist.
+      summary: List the former children of a deleted collection that can still be restored.
+      description: Sizes and checksums are null. Dapple does not record detached content, so the list is empty for any other DID, even one that does not exist.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -18,11 +18,13 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// Config says what a mover does. Client is required, and so is one of Copy, Delete, Quarantined, Scrub and OtherWork.
+// Config says what a mover does. Client is required, and so is one of Copy, Delete, Restore, Quarantined, Scrub and OtherWork.
 type Config struct {
 	Client *client.Client
 	// Copy makes copies, and Delete deletes obsolete replicas.
 	Copy, Delete bool
+	// Restore moves files back from the trash. Copy, Delete and Quarantined include that.
+	Restore bool
 	// RSEExpression selects the RSEs that the mover writes to and deletes from, "" for all.
 	RSEExpression string
 	// Quarantined is the time that files must spend in quarantine before the mover deletes them, or 0 to keep them.
@@ -131,7 +133,7 @@ const DefaultStall = 2 * time.Minute
 
 // New checks the configuration and opens the folders. It does not connect yet.
 func New(cfg Config) (*Mover, error) {
-	if cfg.Client == nil || !cfg.Copy && !cfg.Delete && cfg.Quarantined == 0 && cfg.Scrub == 0 && !cfg.OtherWork {
+	if cfg.Client == nil || !cfg.Copy && !cfg.Delete && !cfg.Restore && cfg.Quarantined == 0 && cfg.Scrub == 0 && !cfg.OtherWork {
 		return nil, fmt.Errorf("%w: nothing to do, or no client", ErrConfig)
 	}
 	cfg.Parallel = cmp.Or(cfg.Parallel, 8)

@@ -44,7 +44,7 @@ type trashWork struct {
 // tendTrash restores, confirms and purges files of the trash until the context ends, or with Once until nothing is left.
 // A mover that deletes nothing purges nothing.
 func (m *Mover) tendTrash(ctx context.Context) error {
-	if !m.cfg.Copy && !m.cfg.Delete && m.cfg.Quarantined == 0 {
+	if !m.cfg.Copy && !m.cfg.Delete && !m.cfg.Restore && m.cfg.Quarantined == 0 {
 		return nil
 	}
 	w := &trashWork{Mover: m, alarms: map[string]time.Time{}}

@@ -156,10 +156,22 @@ func listFiltered(req *edge.Request, query url.Values) {
 	})
 }
 
-// listRulesOfDID answers GET /dids/<scope>/<name>/rules with the rules of the DID itself.
+// listRulesOfDID answers GET /dids/<scope>/<name>/rules with the rules of the DID itself, or with those
+// that ended when it was last deleted.
 func listRulesOfDID(req *edge.Request) {
 	scope, name := req.DID()
+	ended, err := req.QueryBool("ended")
+	if err != nil {
+		req.Fail(err)
+		return
+	}
+	if ended {
+		req.PageByItem()
+	}
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
+		if ended {
+			return writeRules(v, st, rule.EndedWithDID(v, scope, name), nil)
+		}
 		if _, err := did.Get(v, scope, name); err != nil {
 			return err
 		}

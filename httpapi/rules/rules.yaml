@@ -199,7 +199,18 @@ paths:
     get:
       tags: [rules]
       summary: List the rules on a DID itself, but not those on collections above it.
-      parameters: *listDID
+      parameters:
+        - {name: scope, in: path, required: true, schema: {type: string}}
+        - {name: name, in: path, required: true, schema: {type: string}, description: 'The name can contain slashes, either plain or as %2F.'}
+        - {name: ended, in: query, schema: {type: boolean}, description: 'Instead of the current rules, list those that a restored collection lost when it was deleted.'}
+        - {$ref: '#/components/parameters/PageSize'}
+        - {$ref: '#/components/parameters/After'}
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Consistency'}
+        - {$ref: '#/components/parameters/ConsistencyHeader'}
+        - {$ref: '#/components/parameters/MaxStale'}
+        - {$ref: '#/components/parameters/MaxStaleHeader'}
+        - {$ref: '#/components/parameters/MinIndex'}
       responses: *ruleLines
   /dids/{scope}/{name}/associated_rules:
     get:

@@ -26,7 +26,7 @@ var imports = map[string][]string{
 	"catalogue/rse":      {"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command"},
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue/did":      {"catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
-	"catalogue":          {"catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share"},
+	"catalogue":          {"catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/trash"},
 	"catalogue/query":    {"catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
 	"catalogue/internal/custody": {
@@ -189,7 +189,7 @@ var imports = map[string][]string{
 	"storagecheck": {"internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff"},
 
-	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/storageflags", "internal/version"},
+	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/storageflags", "internal/version"},
 	"cli/operate": {"internal/files/textfile", "cli", "client", "internal/text/units"},
 
 	"cmd/dapple/internal/flagvalue": {"internal/text/units"},
@@ -201,7 +201,8 @@ var imports = map[string][]string{
 	"importer/internal/mirror":      {"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "client", "command"},
 
 	"cli/internal/columns":         {},
-	"cmd/dapple/internal/trashcmd": {"cli", "client"},
+	"cmd/dapple/internal/trashcmd": {"cli", "client", "internal/cmdline/localcopies"},
+	"cli/internal/undo":            {"client", "internal/cmdline/localcopies", "internal/files/filetree"},
 	"console/internal/nametext":    {},
 
 	"cmd/dapple": {

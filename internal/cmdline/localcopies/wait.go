@@ -1,7 +1,8 @@
 // Package localcopies waits for rules. It makes their copies in the local folders that the user has named, and says
 // what is missing if the other copies do not come.
 //
-// Start with wait.go. own.go makes copies, and advice.go explains why the others wait.
+// Start with wait.go. own.go makes copies, and advice.go explains why the others wait. restore.go does the same for
+// files that come back from the trash.
 package localcopies
 
 import (

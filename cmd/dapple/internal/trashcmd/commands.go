@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
 )
 
 // Commands is `dapple trash`.
@@ -38,7 +39,7 @@ func printEntries(s *cli.Streams, f *cli.Format, entries iter.Seq2[client.TrashE
 	type entry = client.TrashEntry
 	return cli.PrintList(s, f, entries,
 		cli.Col("ID", func(e *entry) string { return strconv.FormatUint(e.ID, 10) }),
-		cli.Col("FILE", fileOf),
+		cli.Col("FILE", localcopies.FileOf),
 		cli.Col("RSE", func(e *entry) string { return e.RSE }),
 		cli.Col("SIZE", func(e *entry) string { return humanize.Bytes(e.Bytes) }),
 		cli.Col("DELETED", func(e *entry) string { return cli.Moment(&e.DeletedAt) }),
@@ -52,14 +53,6 @@ func printEntries(s *cli.Streams, f *cli.Format, entries iter.Seq2[client.TrashE
 			return e.Reason
 		}),
 	)
-}
-
-// fileOf names the file of an entry. A quarantined file has only a path.
-func fileOf(e *client.TrashEntry) string {
-	if e.Name == "" {
-		return e.Path
-	}
-	return e.Scope + ":" + e.Name
 }
 
 func idsOf(entries []client.TrashEntry) []uint64 {

@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cli/internal/undo"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+)
+
+type didRestoreCmd struct {
+	Session `embed:""`
+	Waiting localcopies.RestoreFlags `embed:""`
+	DIDs    []didName                `arg:"" name:"scope:name" help:"The datasets and containers."`
+}
+
+// Run brings back all collections or none, and then their files. It can be repeated until the files are back.
+func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
+	if err := c.Waiting.Check(); err != nil {
+		return &exitError{ExitUsage, err}
+	}
+	return c.Do(s, func(api *client.Client) error {
+		deletion, err := undo.Begin(ctx, api, clientNames(c.DIDs))
+		if errors.Is(err, client.ErrConflict) {
+			return &exitError{ExitConflict, fmt.Errorf("%w. Do not delete the new DID to free the name: only the latest deletion of a name "+
+				"can be undone. Restore the old files with dapple trash restore, and attach them with dapple did attach", explain(err))}
+		}
+		if err != nil {
+			return err
+		}
+		files := localcopies.Restore{Config: localcopies.Config{Client: api, Folders: c.Waiting.Folder, Err: s.Err}}
+		err = deletion.RestoreFiles(ctx, &files)
+		if err == nil && c.Waiting.Wait {
+			err = files.Wait(ctx)
+		}
+		if err == nil && !c.Waiting.Wait && len(files.Accepted) > 0 {
+			fmt.Fprintf(s.Err, "movers will bring back %d copies from the trash; to wait for them, repeat the command with --wait\n", len(files.Accepted))
+		}
+		if len(deletion.MissingRules) > 0 {
+			fmt.Fprintln(s.Err, "rules are not restored; once the files are back, add the rules again:")
+		}
+		for i := range deletion.MissingRules {
+			fmt.Fprintln(s.Err, " ", ruleAddCommand(&deletion.MissingRules[i], deletion.Account))
+		}
+		if err == nil && files.Failed > 0 {
+			err = fmt.Errorf("%d copies cannot be restored, the first because: %w", files.Failed, files.First)
+		}
+		return s.done(cmp.Or(err, deletion.Shortfall()), "restored %s", named(c.DIDs))
+	})
+}
+
+// ruleAddCommand returns the command with which an account adds a rule again. Options without a flag follow
+// in a comment.
+func ruleAddCommand(r *client.Rule, account string) string {
+	words := []string{"dapple", "rule", "add", r.Scope + ":" + r.Name, fmt.Sprint(r.Copies), r.RSEExpression}
+	addFlag := func(flag, value, usual string) {
+		if value != usual && value != "" {
+			words = append(words, flag+"="+value)
+		}
+	}
+	addFlag("--owner", r.Account, account)
+	addFlag("--grouping", r.Grouping, "DATASET")
+	addFlag("--activity", r.Activity, "User Subscriptions")
+	addFlag("--notify", r.Notification[:min(len(r.Notification), 1)], "N")
+	if r.Comment != nil {
+		addFlag("--comment", *r.Comment, "")
+	}
+	if r.ExpiresAt != nil {
+		if end, err := time.Parse(time.RFC1123, *r.ExpiresAt); err == nil {
+			addFlag("--lifetime", fmt.Sprintf("%dh", max(time.Until(end), 0)/time.Hour+1), "")
+		}
+	}
+	for i, word := range words {
+		words[i] = locations.Quote(word)
+	}
+	if r.Weight != nil || r.SourceExpression != nil {
+		words = append(words, "# it also had a weight or a source expression, which only the API sets")
+	}
+	return filetree.Printable(strings.Join(words, " "))
+}

@@ -1,0 +1,131 @@
+// Package undo undoes the deletion of datasets and containers: it restores the collections, cancels the
+// deletion of their replicas, and selects their files in the trash.
+package undo
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+)
+
+// Deletion is the deletion of some collections while it is being undone.
+type Deletion struct {
+	// MissingRules ended with the collections, and have not been added again. Account is the caller's.
+	MissingRules []client.Rule
+	Account      string
+
+	api *client.Client
+	// rules are all rules that ended with the collections.
+	rules []client.Rule
+	// absent has the files that the datasets had when they were deleted, and that are not on their way back.
+	absent map[client.DIDName]bool
+	// unfinished says why replicas may still be deleted.
+	unfinished error
+}
+
+// Begin restores collections, all or none. If they are back already but have lost rules, it continues an
+// earlier attempt.
+func Begin(ctx context.Context, api *client.Client, collections []client.DIDName) (*Deletion, error) {
+	d := &Deletion{api: api, absent: map[client.DIDName]bool{}}
+	for _, c := range collections {
+		for child, err := range client.Lines[client.Child](ctx, api, []string{"dids", c.Scope, c.Name, "dids", "history"}, nil, nil) {
+			if err != nil && !errors.Is(err, client.ErrNotFound) { // Resurrect explains a node that lacks the route
+				return nil, err
+			}
+			if child.Type == "FILE" {
+				d.absent[client.DIDName{Scope: child.Scope, Name: child.Name}] = true
+			}
+		}
+	}
+	refusal := api.Resurrect(ctx, collections)
+	if refusal != nil && !errors.Is(refusal, client.ErrNotFound) {
+		return nil, refusal
+	}
+	for _, c := range collections {
+		before := len(d.rules)
+		if err := d.readRules(ctx, c); err != nil || refusal != nil && len(d.rules) == before {
+			return nil, cmp.Or(refusal, err)
+		}
+	}
+	me, err := api.Whoami(ctx)
+	d.Account = me.Account
+	return d, err
+}
+
+// readRules adds the rules that ended with a collection. It waits until they have released all their replicas,
+// because a replica gets its tombstone only then.
+func (d *Deletion) readRules(ctx context.Context, c client.DIDName) error {
+	for {
+		ended, err := collect(client.Lines[client.Rule](ctx, d.api, []string{"dids", c.Scope, c.Name, "rules"}, url.Values{"ended": {"true"}}, nil))
+		if err != nil {
+			return err
+		}
+		current, err := collect(d.api.RulesOf(ctx, c))
+		if err != nil {
+			return err
+		}
+		// Earlier versions ignore the parameter, and list the current rules.
+		ended = slices.DeleteFunc(ended, func(r client.Rule) bool {
+			return slices.ContainsFunc(current, func(other client.Rule) bool { return other.ID == r.ID })
+		})
+		if !slices.ContainsFunc(ended, func(r client.Rule) bool { return r.LocksOK+r.LocksReplicating+r.LocksStuck > 0 }) {
+			d.addRules(ended, current)
+			return nil
+		}
+		if err := pause(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+func (d *Deletion) addRules(ended, current []client.Rule) {
+	d.rules = append(d.rules, ended...)
+	for _, r := range ended {
+		if !slices.ContainsFunc(current, func(other client.Rule) bool {
+			return other.Account == r.Account && other.Copies == r.Copies && other.RSEExpression == r.RSEExpression
+		}) {
+			d.MissingRules = append(d.MissingRules, r)
+		}
+	}
+}
+
+// Shortfall returns an error if RestoreFiles could not undo all of the deletion.
+func (d *Deletion) Shortfall() error {
+	if len(d.absent) == 0 {
+		return d.unfinished
+	}
+	var names []string
+	for file := range d.absent {
+		names = append(names, file.Scope+":"+file.Name)
+	}
+	return errors.Join(d.unfinished, fmt.Errorf("the restore lacks %d of the files, which are not in the trash; the first is %s",
+		len(names), filetree.Printable(slices.Min(names))))
+}
+
+func collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
+	for item, err := range list {
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, item)
+	}
+	return all, nil
+}
+
+// pause waits before the catalogue is asked again.
+func pause(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(time.Second / 2):
+		return nil
+	}
+}

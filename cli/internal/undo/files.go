@@ -1,0 +1,160 @@
+package undo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
+)
+
+const (
+	// filesAtOnce is the number of files in one request.
+	filesAtOnce = 1000
+	// patience is how long RestoreFiles waits for movers that are deleting replicas.
+	patience = 30 * time.Second
+)
+
+// RestoreFiles cancels the deletion of the replicas that are still in place, and requests the restore of the others.
+func (d *Deletion) RestoreFiles(ctx context.Context, restore *localcopies.Restore) error {
+	for i := range d.MissingRules {
+		if err := d.keepReplicas(ctx, &d.MissingRules[i]); err != nil {
+			return err
+		}
+	}
+	if len(d.rules) == 0 && len(d.absent) == 0 {
+		return nil
+	}
+	var unavailable []client.DIDName // these are in their datasets, but the trash may have their only good copies
+	for files := range slices.Chunk(slices.Collect(maps.Keys(d.absent)), filesAtOnce) {
+		for file, err := range d.api.Exists(ctx, files, "") {
+			if err != nil {
+				return err
+			}
+			if name := (client.DIDName{Scope: file.Scope, Name: file.Name}); len(file.RSEs) > 0 {
+				delete(d.absent, name)
+			} else if file.Exists {
+				unavailable = append(unavailable, name)
+			}
+		}
+	}
+	entries, err := d.selectEntries(ctx)
+	if err != nil {
+		return err
+	}
+	for _, file := range unavailable {
+		delete(d.absent, file)
+	}
+	return restore.Request(ctx, entries)
+}
+
+// keepReplicas removes the tombstones that the end of a rule has set. A deletion that a mover has begun cannot be
+// cancelled, so keepReplicas waits until that file is in the trash.
+func (d *Deletion) keepReplicas(ctx context.Context, r *client.Rule) error {
+	var end time.Time
+	for {
+		doomed, deleting, err := d.findDoomed(ctx, r)
+		if errors.Is(err, client.ErrNoRSE) || err == nil && len(doomed)+deleting == 0 {
+			return nil
+		}
+		for some := range slices.Chunk(doomed, filesAtOnce) {
+			if err == nil {
+				err = d.api.Call(ctx, http.MethodPut, []string{"replicas", "tombstone"}, map[string]any{"replicas": some}, nil)
+			}
+		}
+		if end.IsZero() { // the first round may take long
+			end = time.Now().Add(patience)
+		}
+		switch {
+		case errors.Is(err, client.ErrDenied):
+			d.unfinished = errors.New("only an administrator can cancel the deletion of the replicas: add the rules at once, or movers will delete them")
+			return nil
+		case err != nil && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrConflict): // else a mover or a rule came first
+			return err
+		case time.Now().After(end):
+			d.unfinished = fmt.Errorf("movers are still deleting %d replicas: run the command again when they have finished", len(doomed)+deleting)
+			return nil
+		case len(doomed) > 0 && err == nil: // a mover may have leased one of them before its tombstone was removed
+		default:
+			if err := pause(ctx); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// noTombstone is an item of the request that removes tombstones.
+type noTombstone struct {
+	client.DIDName
+	RSE       string  `json:"rse"`
+	Tombstone *string `json:"tombstone"`
+}
+
+// findDoomed examines the replicas of a rule's files at the rule's RSEs. It returns those that movers may delete,
+// and counts those whose deletion has begun.
+func (d *Deletion) findDoomed(ctx context.Context, r *client.Rule) (doomed []noTombstone, deleting int, err error) {
+	var files []client.DIDName
+	for file, err := range d.api.ListFiles(ctx, client.DIDName{Scope: r.Scope, Name: r.Name}) {
+		if err != nil {
+			return nil, 0, err
+		}
+		files = append(files, client.DIDName{Scope: file.Scope, Name: file.Name})
+	}
+	type fileReplicas struct {
+		client.DIDName
+		Replicas []struct {
+			RSE, State string
+			Tombstone  *string
+		}
+	}
+	for some := range slices.Chunk(files, filesAtOnce) {
+		body := map[string]any{"dids": some, "rse_expression": r.RSEExpression, "details": true}
+		for file, err := range client.Lines[fileReplicas](ctx, d.api, []string{"replicas", "exists"}, nil, body) {
+			if err != nil {
+				return nil, 0, err
+			}
+			for _, replica := range file.Replicas {
+				if replica.State == "BEING_DELETED" {
+					deleting++
+				} else if replica.Tombstone != nil && (replica.State == "AVAILABLE" || replica.State == "TEMPORARY_UNAVAILABLE") {
+					doomed = append(doomed, noTombstone{DIDName: file.DIDName, RSE: replica.RSE})
+				}
+			}
+		}
+	}
+	return doomed, deleting, nil
+}
+
+// selectEntries returns the replicas in the trash that the ended rules released. If another rule released the last
+// replica of a file, it returns the replicas of that rule. Copies that were given up earlier stay in the trash.
+func (d *Deletion) selectEntries(ctx context.Context) (selected []client.TrashEntry, err error) {
+	var ofAbsent []client.TrashEntry
+	lastRule := map[client.DIDName]string{}
+	for e, err := range d.api.ListTrash(ctx, client.TrashQuery{}) { // the oldest first
+		if err != nil {
+			return nil, err
+		}
+		switch file := (client.DIDName{Scope: e.Scope, Name: e.Name}); {
+		case !e.Replica || e.Cause == "bad":
+		case e.Cause != "detached" && slices.ContainsFunc(d.rules, func(r client.Rule) bool { return r.ID == e.RuleID }):
+			selected = append(selected, e)
+			delete(d.absent, file)
+		case d.absent[file]:
+			ofAbsent, lastRule[file] = append(ofAbsent, e), e.RuleID
+		}
+	}
+	for _, e := range ofAbsent {
+		if file := (client.DIDName{Scope: e.Scope, Name: e.Name}); d.absent[file] && e.RuleID == lastRule[file] {
+			selected = append(selected, e)
+		}
+	}
+	for file := range lastRule {
+		delete(d.absent, file)
+	}
+	return localcopies.LatestEntries(selected, func(*client.TrashEntry) bool { return false }), nil
+}

@@ -1,0 +1,227 @@
+package localcopies
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/mover"
+)
+
+// RestoreFlags are the flags of the commands that restore files.
+type RestoreFlags struct {
+	Wait   bool     `env:"-" help:"Wait until the files are back. The command itself restores the files in your local folders."`
+	Folder []string `env:"-" sep:"none" help:"Local folder to allow for --wait, besides those that you named with dapple add or rse add." placeholder:"PATH"`
+}
+
+// Check returns an error if the flags do not go together.
+func (f *RestoreFlags) Check() error {
+	if !f.Wait && len(f.Folder) > 0 {
+		return errors.New("--folder goes with --wait")
+	}
+	return nil
+}
+
+// Restore brings files back from the trash. Of its Config, it uses Client, Folders and Err.
+type Restore struct {
+	Config
+	// Accepted are the entries whose restore the catalogue has accepted.
+	Accepted []client.TrashEntry
+	// Failed is the number of entries that were refused or have failed, and First is the cause for the first one.
+	Failed int
+	First  error
+}
+
+// FileOf names the file of an entry. A quarantined file has only a path.
+func FileOf(e *client.TrashEntry) string {
+	if e.Name == "" {
+		return e.Path
+	}
+	return e.Scope + ":" + e.Name
+}
+
+// LatestEntries keeps one entry for each path at an RSE: the one that the user has chosen, or else the latest replica.
+// Content that a repair has replaced comes last.
+func LatestEntries(found []client.TrashEntry, isChosen func(*client.TrashEntry) bool) []client.TrashEntry {
+	type rsePath struct{ rse, path string }
+	rank := func(e *client.TrashEntry) int {
+		switch {
+		case isChosen(e):
+			return 2
+		case e.Replica:
+			return 1
+		}
+		return 0
+	}
+	best := map[rsePath]*client.TrashEntry{}
+	for i := range found {
+		e := &found[i]
+		if other := best[rsePath{e.RSE, e.Path}]; other == nil || cmp.Or(cmp.Compare(rank(e), rank(other)), cmp.Compare(e.ID, other.ID)) > 0 {
+			best[rsePath{e.RSE, e.Path}] = e
+		}
+	}
+	var kept []client.TrashEntry
+	for i := range found {
+		if e := &found[i]; best[rsePath{e.RSE, e.Path}] == e || isChosen(e) {
+			kept = append(kept, *e)
+		}
+	}
+	return kept
+}
+
+func (r *Restore) fail(e *client.TrashEntry, err error) {
+	message := err.Error()
+	if answered := (*client.Error)(nil); errors.As(err, &answered) && answered.Message != "" {
+		message = answered.Message
+	}
+	fmt.Fprintf(r.Err, "dapple: entry %d, %q at %s: %q\n", e.ID, FileOf(e), e.RSE, message)
+	r.Failed, r.First = r.Failed+1, cmp.Or(r.First, err)
+}
+
+// Request asks for the restore of entries. An entry that is refused does not stop the others.
+func (r *Restore) Request(ctx context.Context, entries []client.TrashEntry) error {
+	for some := range slices.Chunk(entries, client.MaxTrashIDs) {
+		if err := r.request(ctx, some); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// request asks for each half after a refusal, because the node accepts all entries or none.
+func (r *Restore) request(ctx context.Context, entries []client.TrashEntry) error {
+	ids := make([]uint64, len(entries))
+	for i := range entries {
+		ids[i] = entries[i].ID
+	}
+	err := r.Client.RestoreTrash(ctx, ids)
+	switch {
+	case err == nil:
+		for _, e := range entries {
+			e.State, e.Error = client.TrashRestoring, ""
+			r.Accepted = append(r.Accepted, e)
+		}
+	case !errors.Is(err, client.ErrConflict) && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrDenied):
+		return err
+	case len(entries) == 1:
+		r.fail(&entries[0], err)
+	default:
+		if err := r.request(ctx, entries[:len(entries)/2]); err != nil {
+			return err
+		}
+		return r.request(ctx, entries[len(entries)/2:])
+	}
+	return nil
+}
+
+// stateRestored is the state of an accepted entry that has left the trash.
+const stateRestored = "RESTORED"
+
+// Wait returns when no accepted entry waits any more, and updates their states. It restores the files in the
+// folders that the user has named, and says for which RSEs it needs a mover.
+func (r *Restore) Wait(ctx context.Context) error {
+	if len(r.Accepted) == 0 {
+		return nil
+	}
+	w := &waiter{Config: r.Config}
+	if err := w.survey(ctx); err != nil {
+		return err
+	}
+	rses, told := r.waitingRSEs(), false
+	for pause := 100 * time.Millisecond; ; pause = min(2*pause, 5*time.Second) {
+		if err := w.restoreOwn(ctx, rses); err != nil {
+			return err
+		}
+		if err := r.update(ctx, rses); err != nil {
+			return err
+		}
+		if rses = r.waitingRSEs(); len(rses) == 0 {
+			return nil
+		}
+		for i := 0; !told && i < len(rses); i++ {
+			fmt.Fprintln(r.Err, "waiting for a mover of", rses[i]+w.whyNotOwn(rses[i]))
+		}
+		told = true
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pause):
+		}
+	}
+}
+
+func (r *Restore) waitingRSEs() []string {
+	rses := map[string]bool{}
+	for i := range r.Accepted {
+		if e := &r.Accepted[i]; e.State == client.TrashRestoring {
+			rses[e.RSE] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(rses))
+}
+
+// update compares the accepted entries with those that are left in the trash of some RSEs.
+func (r *Restore) update(ctx context.Context, rses []string) error {
+	left := map[uint64]client.TrashEntry{}
+	for _, rse := range rses {
+		for e, err := range r.Client.ListTrash(ctx, client.TrashQuery{RSEExpression: rse}) {
+			if err != nil {
+				return err
+			}
+			left[e.ID] = e
+		}
+	}
+	for i := range r.Accepted {
+		e := &r.Accepted[i]
+		switch now, found := left[e.ID]; {
+		case e.State != client.TrashRestoring:
+		case !found:
+			e.State = stateRestored
+		case now.State != client.TrashRestoring:
+			*e = now
+			r.fail(e, errors.New(cmp.Or(e.Error, "its state is "+e.State)))
+		}
+	}
+	return nil
+}
+
+// restoreOwn restores the files at those of some RSEs whose folders this command may use. The entries keep
+// the causes of failures, so the mover needs no log.
+func (w *waiter) restoreOwn(ctx context.Context, rses []string) error {
+	own := slices.DeleteFunc(slices.Clone(rses), func(rse string) bool {
+		return w.places[rse] == nil || !slices.Contains(w.usable, w.places[rse].Folder)
+	})
+	if len(own) == 0 {
+		return nil
+	}
+	m, err := mover.New(mover.Config{
+		Client: w.Client, Restore: true, Once: true, Lease: lease, RSEExpression: strings.Join(own, "|"),
+		Folders: w.usable, OnlyToFolders: true, Logger: slog.New(slog.DiscardHandler),
+	})
+	if err != nil {
+		return err
+	}
+	return errors.Join(m.Run(ctx), ctx.Err())
+}
+
+// whyNotOwn returns the end of a sentence that says why this command does not restore the files at an RSE.
+func (w *waiter) whyNotOwn(rse string) string {
+	switch p := w.places[rse]; {
+	case w.away[rse] != nil:
+		return ", because " + w.away[rse].Error()
+	case p == nil || p.Folder == "":
+		return ", because only a mover restores files on servers"
+	case !w.isNamed(p):
+		return ". If its folder is on this host, run the command again with --folder " + filetree.Printable(locations.Quote(p.Folder))
+	}
+	return ", because a mover has begun the work, or your account may not move files there"
+}

@@ -65,10 +65,7 @@ func (t *webTransport) RoundTrip(request *http.Request) (*http.Response, error) 
 	if server.mayRedirect() {
 		by = t.single
 	}
-	response, err := by.RoundTrip(request)
-	if again := repeatable(request, err); again != nil {
-		response, err = t.single.RoundTrip(again)
-	}
+	response, err := t.sendRetrying(by, request)
 	if err != nil {
 		return nil, err
 	}
@@ -89,21 +86,6 @@ func (t *webTransport) RoundTrip(request *http.Request) (*http.Response, error) 
 	}
 	server.heard.Store(true)
 	return response, nil
-}
-
-// repeatable returns the request to send again if the server had closed the connection before the
-// request went out, else nil. net/http repeats only reads then, and does not export this error.
-func repeatable(request *http.Request, err error) *http.Request {
-	if err == nil || !strings.HasSuffix(err.Error(), "server closed idle connection") {
-		return nil
-	}
-	again := request.Clone(request.Context())
-	if request.GetBody != nil {
-		if again.Body, err = request.GetBody(); err != nil {
-			return nil
-		}
-	}
-	return again
 }
 
 var (

@@ -67,7 +67,7 @@ func NewSite(dir string) (*Site, error) {
 	}
 	config := &tls.Config{RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{pair}}
 	config.RootCAs.AppendCertsFromPEM(authority)
-	s.HTTP = &http.Client{Transport: &http.Transport{TLSClientConfig: config, DialTLSContext: redialing(config), DisableKeepAlives: true}}
+	s.HTTP = &http.Client{Transport: &http.Transport{TLSClientConfig: config, TLSHandshakeTimeout: 30 * time.Second, DisableKeepAlives: true}}
 	return s, nil
 }
 

@@ -75,6 +75,15 @@ func (a *answer) Write(b []byte) (int, error) {
 	return a.body.Write(b)
 }
 
+// decoder reads the body. A number of unknown type stays a json.Number, because a float64 would lose digits of users' values.
+func (a *answer) decoder() *json.Decoder {
+	decoder := json.NewDecoder(bytes.NewReader(a.body.Bytes()))
+	decoder.UseNumber()
+	return decoder
+}
+
+func decode(got *answer, into any) error { return got.decoder().Decode(into) }
+
 // cut drops all but the last lines.
 func (a *answer) cut() {
 	held := a.body.Bytes()
@@ -252,7 +261,7 @@ func get[T any](p *page, path string) (value T, err error) {
 	if err != nil {
 		return value, err
 	}
-	if err := json.Unmarshal(got.body.Bytes(), &value); err != nil {
+	if err := decode(got, &value); err != nil {
 		return value, fmt.Errorf("%s: %w", path, err)
 	}
 	return value, nil
@@ -309,9 +318,10 @@ func readList[T any](p *page, path string, queries ...url.Values) (items []T, ne
 // decodeLines reads an answer with one JSON value on each line, or with a list of them.
 func decodeLines[T any](got *answer) (items []T, err error) {
 	if bytes.HasPrefix(bytes.TrimSpace(got.body.Bytes()), []byte("[")) {
-		return items, json.Unmarshal(got.body.Bytes(), &items)
+		err = decode(got, &items)
+		return items, err
 	}
-	decoder := json.NewDecoder(&got.body)
+	decoder := got.decoder()
 	for {
 		var item T
 		switch err := decoder.Decode(&item); {

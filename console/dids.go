@@ -185,6 +185,9 @@ var ownKeys = map[string]string{"created_at": "Created", "updated_at": "Changed"
 // Label names the key for people.
 func (m metaValue) Label() string { return cmp.Or(ownKeys[m.Key], m.Key) }
 
+// IsTime reports whether the catalogue has set the value, which is a time. Users' values are shown exactly as they are stored.
+func (m metaValue) IsTime() bool { return ownKeys[m.Key] != "" }
+
 // addTotals adds to the datasets of a list what they have, and to the containers what they had when they were last
 // closed. The lists of what is attached lack it.
 func (p *page) addTotals(lines []didLine) {
@@ -331,11 +334,14 @@ var shownElsewhere = []string{
 	"is_new", "availability", "hidden", "obsolete", "suppressed", "complete", "purge_replicas",
 }
 
+// shownIfTrue are the built-in keys that are false for most DIDs.
+var shownIfTrue = []string{"constituent", "is_archive", "monotonic", "transient"}
+
 // metadata returns what is set of the metadata, in order.
 func (p *page) metadata(scope, name string) (set []metaValue, err error) {
 	all, err := get[map[string]any](p, apiPath("dids", scope, name, "meta")+"?plugin=ALL")
 	for key, value := range all {
-		if value != nil && value != false && !slices.Contains(shownElsewhere, key) {
+		if value != nil && (value != false || !slices.Contains(shownIfTrue, key)) && !slices.Contains(shownElsewhere, key) {
 			set = append(set, metaValue{key, value})
 		}
 	}

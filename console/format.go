@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"html/template"
 	"net/url"
@@ -152,7 +153,7 @@ func formatAgo(t time.Time) template.HTML {
 // clock returns the time of day.
 func clock() string { return time.Now().UTC().Format(time.TimeOnly) }
 
-// formatAny writes a value as it is; nil is "".
+// formatAny writes a value exactly, and a list or an object as JSON; nil is "".
 func formatAny(value any) string {
 	switch value := value.(type) {
 	case nil:
@@ -162,8 +163,12 @@ func formatAny(value any) string {
 			return ""
 		}
 		return *value
-	case float64:
-		return strings.TrimSuffix(fmt.Sprintf("%.3f", value), ".000")
+	case []any, map[string]any:
+		var text strings.Builder
+		encoder := json.NewEncoder(&text)
+		encoder.SetEscapeHTML(false) // the template escapes it
+		_ = encoder.Encode(value)    // it was JSON
+		return strings.TrimSpace(text.String())
 	}
 	return fmt.Sprint(value)
 }

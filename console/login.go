@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -181,5 +180,3 @@ func logOut(p *page) error {
 	http.SetCookie(p.w, gone)
 	return p.redirect(Root + "login")
 }
-
-func decode(got *answer, into any) error { return json.Unmarshal(got.body.Bytes(), into) }

@@ -68,15 +68,18 @@ func metaValue(key, cell string, decimalComma bool) (any, error) {
 // columns some are ambiguous.
 func (r *importRun) noteIncomparable(i *item) {
 	for key, value := range i.meta {
-		text, _ := value.(string)
-		isNumber := number.MatchString(text) && json.Valid([]byte(text)) // in a cell of a sheet that has the type text
+		text, isText := value.(string)
+		if isText { // it is a number only in a cell of a sheet that has the type text
+			value, _ = metaValue(key, text, false)
+		}
+		_, isNumber := value.(json.Number)
 		if raw, isJSON := value.(json.RawMessage); isJSON {
 			_ = json.Unmarshal(raw, &text) // any other value is no date
 		}
 		if units.IsLocalDate(text) {
 			r.note(i, key+" has dates that are stored as texts, which comparisons in searches skip: write them as YYYY-MM-DD", text)
 		}
-		if isNumber || numberOrText.MatchString(text) {
+		if isText && isNumber || numberOrText.MatchString(text) {
 			r.note(i, key+" has numbers that are stored as texts, which comparisons in searches skip: write them like -12500.5, and in a workbook as numbers", text)
 		}
 	}

@@ -232,7 +232,7 @@ var imports = map[string][]string{
 	"cmd/dapple/internal/findings": {"internal/files/filetree", "internal/cmdline/progress"},
 	"cmd/dapple/internal/keeping":  {"client", "internal/cmdline/locations"},
 	"cmd/dapple/internal/addcmd": {
-		"cmd/dapple/internal/keeping", "cli", "client", "cmd/dapple/internal/findings", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool",
+		"cmd/dapple/internal/keeping", "cli", "client", "cmd/dapple/internal/findings", "internal/text/units", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool",
 	},
 	"cmd/dapple/internal/verifycmd": {
 		"cli", "client", "mover", "storage", "cmd/dapple/internal/findings", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool", "internal/cmdline/storageflags",

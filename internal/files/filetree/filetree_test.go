@@ -29,19 +29,19 @@ func TestWalk(t *testing.T) {
 	require.NoError(t, os.Symlink(top, top+"/loop"))
 	require.NoError(t, syscall.Mkfifo(top+"/pipe", 0o600))
 	var got []string
-	for e := range Walk(t.Context(), top, func(path string) string { return map[string]string{"other": "taken"}[path] }) {
+	for e := range Walk(t.Context(), top, nil, func(path string) string { return map[string]string{"other": "taken"}[path] }) {
 		got = append(got, fmt.Sprintf("%s|%s|%v", Printable(e.Path), e.Skipped, e.Err))
 	}
 	require.ElementsMatch(t, []string{
 		"a b||<nil>", ".hidden||<nil>", "d/e/ü#||<nil>", "other|taken|<nil>", "void|empty folder|<nil>", "loop|symbolic link|<nil>",
 		"pipe|not a regular file|<nil>", `"bad\xff"||the name is not UTF-8: rename it`, `"line\n"||the name has a control character: rename it`,
 	}, got)
-	for range Walk(t.Context(), top, nil) {
+	for range Walk(t.Context(), top, nil, nil) {
 		break
 	}
 	for _, no := range []string{top + "/none", top + "/a b"} {
 		got = nil
-		for e := range Walk(t.Context(), no, nil) {
+		for e := range Walk(t.Context(), no, nil, nil) {
 			require.Error(t, e.Err)
 			got = append(got, e.Path)
 		}

@@ -15,10 +15,12 @@ import (
 	"unicode/utf8"
 )
 
-// Entry is a regular file, unless it has Skipped or Err.
+// Entry is a regular file, unless it has Excluded, Skipped or Err.
 type Entry struct {
 	// Path is relative to the folder, with slashes. It is "." for the folder itself.
 	Path string
+	// Excluded is set for a file or folder that is not data: a system file, or one that matches a pattern.
+	Excluded bool
 	// Skipped says why the entry is left out on purpose.
 	Skipped string
 	// Err is set for a folder that cannot be listed, and for a name that the catalogue cannot hold.
@@ -33,17 +35,18 @@ const namesAtOnce = 1024
 
 // Walk lists a folder and all below it, in no order. It follows no symbolic links below the folder, and omits
 // Dapple's trash and temporary files. If leave is not nil, it may return a reason to skip a subfolder.
-func Walk(ctx context.Context, folder string, leave func(path string) (why string)) iter.Seq[Entry] {
+func Walk(ctx context.Context, folder string, exclude Patterns, leave func(path string) (why string)) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
-		(&walk{folder, leave, yield, func(path string) func() { return Busy(ctx, path) }}).folder(".")
+		(&walk{folder, exclude, leave, yield, func(path string) func() { return Busy(ctx, path) }}).folder(".")
 	}
 }
 
 type walk struct {
-	top   string
-	leave func(string) string
-	yield func(Entry) bool
-	busy  func(path string) (done func())
+	top     string
+	exclude Patterns
+	leave   func(string) string
+	yield   func(Entry) bool
+	busy    func(path string) (done func())
 }
 
 // folder returns false if the walk is to end.
@@ -79,6 +82,10 @@ func (w *walk) list(path string) (below []string, more bool) {
 			e := Entry{Path: prefix + one.Name(), Err: checkName(one.Name())}
 			switch {
 			case isOwn(one.Name()):
+			case isSystemFile(one.Name()) || w.exclude.Match(e.Path, one.IsDir()):
+				if !w.yield(Entry{Path: e.Path, Excluded: true}) {
+					return nil, false
+				}
 			case e.Err == nil && one.IsDir():
 				below = append(below, e.Path)
 			default:

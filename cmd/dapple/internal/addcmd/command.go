@@ -1,7 +1,7 @@
 // Package addcmd has the command that catalogues a folder in place.
 //
-// Start with command.go. target.go finds or creates the RSE, scan.go decides which files to read, and register.go
-// sends them to the catalogue.
+// Start with command.go. target.go finds or creates the RSE, scan.go and unfinished.go decide which files to read,
+// and register.go sends them to the catalogue.
 package addcmd
 
 import (
@@ -28,6 +28,9 @@ type Command struct {
 	cli.Session `embed:""`
 	RSE         string        `name:"rse" env:"-" help:"Name for the folder's new RSE; by default the folder's name in capitals." placeholder:"NAME"`
 	Prefix      string        `env:"-" help:"Folder to put before the names of new files, such as 2026/run1." placeholder:"PATH"`
+	Exclude     []string      `env:"-" sep:"none" help:"Leave out new files and folders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files such as .DS_Store are always left out." placeholder:"PATTERN"`
+	MinAge      time.Duration `env:"-" help:"Leave new files for a later run if they were modified within this time." placeholder:"10m"`
+	DryRun      bool          `env:"-" help:"List the files that would be added or left out, and change nothing."`
 	Parallel    int           `env:"-" default:"8" help:"Number of files that are read at a time."`
 	Stall       time.Duration `env:"-" default:"2m" help:"Fail if the disk does not respond for this long."`
 	JSON        bool          `name:"json" help:"Print the result as JSON."`
@@ -63,7 +66,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 			fmt.Fprintf(s.Err, "warning: --prefix has no effect on %s that the catalogue already has: catalogued files keep their names\n",
 				findings.Number(n, "file/files"))
 		}
-		if result.Added > 0 {
+		if result.Added > 0 && !r.dryRun {
 			r.adviseWait(ctx, s)
 		}
 		return result.failure()
@@ -80,10 +83,16 @@ func (c *Command) check() (*run, client.Protocol, error) {
 	if c.Parallel < 1 || c.Parallel > mostParallel {
 		return nil, none, usageError("--parallel must be from 1 to %d", mostParallel)
 	}
+	if c.MinAge < 0 {
+		return nil, none, usageError("--min-age must not be negative")
+	}
 	if c.Stall <= 0 {
 		return nil, none, usageError("--stall must be more than 0")
 	}
-	r := &run{dataset: client.DIDName{Scope: scope, Name: name}, parallel: c.Parallel}
+	r := &run{dataset: client.DIDName{Scope: scope, Name: name}, parallel: c.Parallel, exclude: c.Exclude, dryRun: c.DryRun}
+	if err := r.exclude.Check(); err != nil {
+		return nil, none, usageError("%w", err)
+	}
 	if c.Prefix != "" {
 		r.prefix = strings.TrimSuffix(c.Prefix, "/") + "/"
 		if slices.ContainsFunc([]string{"//", "/./", "/../"}, func(part string) bool { return strings.Contains("/"+r.prefix, part) }) {
@@ -98,7 +107,7 @@ func (c *Command) check() (*run, client.Protocol, error) {
 	if err != nil {
 		return nil, none, usageError("the folder cannot be read: %w", err)
 	}
-	r.folder = protocol.Prefix
+	r.folder, r.unfinished = protocol.Prefix, findUnfinished(protocol.Prefix, c.MinAge)
 	return r, protocol, folder.Close()
 }
 
@@ -123,6 +132,9 @@ const (
 	missing  = "missing"
 	skipped  = "skipped"
 	notAdded = "not_added"
+	// Only a dry run lists these.
+	newFile  = "new"
+	excluded = "excluded"
 )
 
 // summary is the result of a run.
@@ -138,6 +150,9 @@ type summary struct {
 	Missing   int64 `json:"missing"`
 	Skipped   int64 `json:"skipped"`
 	NotAdded  int64 `json:"not_added"`
+	Excluded  int64 `json:"excluded"`
+	// DryRun is set if Added and Bytes say what a real run would add.
+	DryRun bool `json:"dry_run,omitempty"`
 }
 
 func (r *run) summary() *summary {
@@ -145,12 +160,20 @@ func (r *run) summary() *summary {
 		Dataset: r.dataset.Scope + ":" + r.dataset.Name, RSE: r.place.Name,
 		Added: r.added.Load(), Bytes: r.bytesAdded.Load(), Read: r.read.Load(), Unchanged: r.unchanged.Load(),
 		Changed: r.report.Count(changed), Missing: r.report.Count(missing), Skipped: r.report.Count(skipped), NotAdded: r.report.Count(notAdded),
+		Excluded: r.excluded.Load(), DryRun: r.dryRun,
 	}
 }
 
 func (s *summary) String() string {
-	text := fmt.Sprintf("added %s (%s) to %s, %d unchanged, %d changed, %d missing",
-		findings.Number(s.Added, "file/files"), humanize.Bytes(uint64(s.Bytes)), s.Dataset, s.Unchanged, s.Changed, s.Missing)
+	verb := "added"
+	if s.DryRun {
+		verb = "would add"
+	}
+	text := fmt.Sprintf("%s %s (%s) to %s, %d unchanged, %d changed, %d missing",
+		verb, findings.Number(s.Added, "file/files"), humanize.Bytes(uint64(s.Bytes)), s.Dataset, s.Unchanged, s.Changed, s.Missing)
+	if s.Excluded > 0 {
+		text += fmt.Sprintf(", %d excluded", s.Excluded)
+	}
 	if s.Skipped > 0 {
 		text += fmt.Sprintf(", %d skipped", s.Skipped)
 	}

@@ -30,18 +30,35 @@ const (
 func (r *run) registerAll(ctx context.Context, ready <-chan readFile) error {
 	var batch []readFile
 	for first := range ready {
-		if batch == nil {
+		if batch == nil && !r.lacksDataset {
 			if err := r.checkOpen(ctx); err != nil {
 				return err
 			}
 		}
 		batch = collect(append(batch[:0], first), ready)
 		r.stamps.flush()
+		if r.dryRun {
+			r.rehearse(batch)
+			continue
+		}
 		if err := r.register(ctx, r.stillUnchanged(ctx, batch)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// rehearse reports the files that a real run would add.
+func (r *run) rehearse(batch []readFile) {
+	for _, f := range batch {
+		if f.InDataset { // it would only get its MD5
+			r.unchanged.Add(1)
+			continue
+		}
+		r.found(newFile, f.Path, "")
+		r.added.Add(1)
+		r.bytesAdded.Add(int64(f.content.Bytes))
+	}
 }
 
 func collect(batch []readFile, ready <-chan readFile) []readFile {
@@ -73,7 +90,7 @@ func (r *run) stillUnchanged(ctx context.Context, batch []readFile) []readFile {
 	return slices.DeleteFunc(batch, func(f readFile) bool {
 		edited := !f.content.Unchanged(ctx, r.local(f.Path))
 		if edited {
-			r.found(notAdded, f.Path, filetree.ErrChanging.Error())
+			r.found(skipped, f.Path, filetree.ErrChanging.Error()+nextRun)
 		}
 		return edited
 	})

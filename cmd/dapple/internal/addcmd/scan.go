@@ -26,16 +26,19 @@ import (
 // run is one run of the command. One goroutine lists, several read files, and one registers them. The catalogue
 // alone says what is done, so a run that was killed needs no repair.
 type run struct {
-	api      *client.Client
-	dataset  client.DIDName
-	folder   string
-	prefix   string
-	parallel int
+	api        *client.Client
+	dataset    client.DIDName
+	folder     string
+	prefix     string
+	parallel   int
+	exclude    filetree.Patterns
+	dryRun     bool
+	unfinished unfinished
 	target
 	report *findings.Report
 	stamps *stamps
 
-	added, unchanged, read, bytesAdded, bytesRead atomic.Int64
+	added, unchanged, excluded, read, bytesAdded, bytesRead atomic.Int64
 	// unprefixed counts the known files whose names lack the prefix.
 	unprefixed atomic.Int64
 }
@@ -95,7 +98,7 @@ func send[T any](ctx context.Context, to chan<- T, value T) error {
 // list visits the files that the dataset has in the folder, and then the other files of the folder.
 func (r *run) list(ctx context.Context, visit func(file) error) error {
 	var listed keys
-	if r.hadFiles {
+	if r.hadFiles && !r.lacksDataset {
 		for f, err := range spool.All(r.replicas(ctx, []client.DIDName{r.dataset})) {
 			if f.InDataset = true; err == nil {
 				listed, err = append(listed, keyOf(f.Path)), visit(f)
@@ -107,12 +110,16 @@ func (r *run) list(ctx context.Context, visit func(file) error) error {
 		listed.sort()
 	}
 	var paths []string
-	for e := range filetree.Walk(ctx, r.folder, r.leave) {
+	for e := range filetree.Walk(ctx, r.folder, r.exclude, r.leave) {
 		path := strings.TrimSuffix(r.below+e.Path, "/.")
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case len(listed) > 0 && listed.has(keyOf(path)):
+		case e.Excluded:
+			if r.excluded.Add(1); r.dryRun {
+				r.found(excluded, path, "")
+			}
 		case e.Err != nil:
 			r.found(notAdded, path, e.Err.Error())
 		case e.Skipped != "":
@@ -234,7 +241,7 @@ func (r *run) found(result, path, reason string) {
 func (r *run) examine(ctx context.Context, f *file) (one readFile, wanted bool) {
 	if f.DID.Name == "" {
 		f.DID = client.DIDName{Scope: r.dataset.Scope, Name: r.prefix + f.Path}
-		content, ok := r.hash(ctx, f.Path)
+		content, ok := r.readNew(ctx, f.Path)
 		return readFile{*f, content}, ok
 	}
 	if r.prefix != "" && f.DID.Name != r.prefix+f.Path {
@@ -246,6 +253,29 @@ func (r *run) examine(ctx context.Context, f *file) (one readFile, wanted bool) 
 		return one, false
 	}
 	return readFile{*f, content}, same
+}
+
+// readNew reads a file that the catalogue does not have, if it is finished. A dry run takes only its size.
+func (r *run) readNew(ctx context.Context, path string) (content filetree.File, ok bool) {
+	local := r.local(path)
+	info, err := filetree.Await(ctx, local, func() (fs.FileInfo, error) { return os.Lstat(local) })
+	if err == nil {
+		if why := r.unfinished.why(local, info); why != "" {
+			r.found(skipped, path, why)
+			return content, false
+		}
+		if content.Bytes = uint64(info.Size()); !r.dryRun {
+			content, err = r.hash(ctx, path)
+		}
+	}
+	switch {
+	case err == nil || ctx.Err() != nil:
+	case errors.Is(err, filetree.ErrChanging):
+		r.found(skipped, path, filetree.ErrChanging.Error()+nextRun)
+	default:
+		r.found(notAdded, path, filetree.Cause(err).Error())
+	}
+	return content, err == nil
 }
 
 // compare reports whether a file is as the catalogue knows it. It reads the file unless it has a stamp.
@@ -267,7 +297,11 @@ func (r *run) compare(ctx context.Context, f *file) (content filetree.File, same
 		if content = (filetree.File{Sums: f.Sums, Modified: info.ModTime()}); r.stamps.has(f.Path, content) {
 			return content, true
 		}
-		if content, same = r.hash(ctx, f.Path); same && (differ(f.MD5, content.MD5) || differ(f.Adler32, content.Adler32)) {
+		content, err = r.hash(ctx, f.Path)
+		if same = err == nil; !same && ctx.Err() == nil {
+			r.found(notAdded, f.Path, filetree.Cause(err).Error())
+		}
+		if same && (differ(f.MD5, content.MD5) || differ(f.Adler32, content.Adler32)) {
 			r.differs(f, "its checksum differs from the catalogue")
 			return content, false
 		}
@@ -286,13 +320,11 @@ func (r *run) differs(f *file, how string) {
 
 func differ(known, found string) bool { return known != "" && known != found }
 
-func (r *run) hash(ctx context.Context, path string) (filetree.File, bool) {
+func (r *run) hash(ctx context.Context, path string) (filetree.File, error) {
 	content, err := filetree.Read(ctx, r.local(path), func(n int) { r.bytesRead.Add(int64(n)) })
 	if err == nil {
 		r.read.Add(1)
 		r.stamps.add(path, content)
-	} else if ctx.Err() == nil {
-		r.found(notAdded, path, filetree.Cause(err).Error())
 	}
-	return content, err == nil
+	return content, err
 }

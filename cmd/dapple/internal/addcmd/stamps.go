@@ -50,7 +50,7 @@ type stamps struct {
 func openStamps(rseID string) *stamps {
 	s, name := &stamps{buffer: bufio.NewWriter(io.Discard)}, keyOf(rseID)
 	folder, err := os.UserCacheDir()
-	if folder = filepath.Join(folder, "dapple"); err != nil || os.MkdirAll(folder, 0o700) != nil {
+	if folder = filepath.Join(folder, "dapple"); err != nil || rseID == "" || os.MkdirAll(folder, 0o700) != nil {
 		return s
 	}
 	file, err := os.OpenFile(filepath.Join(folder, hex.EncodeToString(name[:])+".stamps"), os.O_RDWR|os.O_APPEND|os.O_CREATE, 0o600)

@@ -3,6 +3,7 @@ package addcmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -29,6 +30,8 @@ type target struct {
 	nested map[string]locations.Place
 	// hadFiles is unset if the catalogue had no replica there, so that no file can be known.
 	hadFiles bool
+	// lacksDataset is set if a dry run has left the dataset uncreated.
+	lacksDataset bool
 }
 
 // prepare finds or creates the RSE, the scope and the dataset. It checks first, so that a refusal creates nothing.
@@ -47,6 +50,9 @@ func (r *run) prepare(ctx context.Context, name string, protocol client.Protocol
 	if err != nil {
 		return err
 	}
+	if r.dryRun {
+		return r.prepareDryRun(ctx, name, say)
+	}
 	if err := locations.EnsureDataset(ctx, r.api, r.dataset, say); err != nil {
 		return err
 	}
@@ -60,6 +66,29 @@ func (r *run) prepare(ctx context.Context, name string, protocol client.Protocol
 		err = locations.Reserve(ctx, r.api, r.place.Name, r.dataset.Scope)
 	}
 	if err != nil {
+		return err
+	}
+	return r.setAddress()
+}
+
+// prepareDryRun is the rest of prepare for a run that creates nothing. name is that of a new RSE.
+func (r *run) prepareDryRun(ctx context.Context, name string, say func(string)) error {
+	dataset, err := r.api.GetDID(ctx, r.dataset)
+	r.lacksDataset = errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) // a new scope allows more names
+	switch did := r.dataset.Scope + ":" + r.dataset.Name; {
+	case r.lacksDataset:
+		say("would create the dataset " + did)
+	case err != nil:
+		return err
+	case dataset.Type != "DATASET":
+		return fmt.Errorf("%s is a %s, not a dataset: choose another name", did, strings.ToLower(dataset.Type))
+	}
+	if r.root == "" {
+		r.root, r.place.Name = r.folder, name
+		say(fmt.Sprintf("would create the RSE %s for %s", name, r.folder))
+		return nil
+	}
+	if r.hadFiles, err = r.place.HasFiles(ctx, r.api); err != nil {
 		return err
 	}
 	return r.setAddress()

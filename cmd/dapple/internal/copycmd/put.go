@@ -26,6 +26,7 @@ type Put struct {
 	Arguments   []string `arg:"" name:"path-then-dataset" sep:"none" help:"Files or folders, and then the dataset as SCOPE:NAME."`
 	RSE         string   `name:"rse" env:"-" help:"RSE to upload to; by default one that suits the dataset."`
 	Prefix      string   `env:"-" help:"Folder to put in front of each file's name, such as run7." placeholder:"FOLDER"`
+	Exclude     []string `env:"-" sep:"none" help:"Leave out files and subfolders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files in folders, such as .DS_Store, are always left out." placeholder:"PATTERN"`
 	Options     options  `embed:""`
 }
 
@@ -113,6 +114,9 @@ func (u *upload) parse() (err error) {
 	if prefix := strings.TrimSuffix(u.Prefix, "/"); u.Prefix != "" && !fs.ValidPath(prefix) {
 		return fmt.Errorf("--prefix %q must be a relative path without . and .. in it, such as run7", u.Prefix)
 	}
+	if err := filetree.Patterns(u.Exclude).Check(); err != nil {
+		return err
+	}
 	for _, name := range u.Arguments[:last] {
 		info, err := filetree.Ask(name, func() (fs.FileInfo, error) { return os.Stat(name) })
 		if err != nil {
@@ -140,9 +144,12 @@ func (u *upload) run(ctx context.Context) error {
 	}
 	for _, one := range u.inputs {
 		var err error
-		if one.folder != "" {
+		switch {
+		case one.folder != "":
 			err = u.addFolder(ctx, one)
-		} else {
+		case filetree.Patterns(u.Exclude).Match(filepath.Base(one.path), false):
+			u.report.count(func(s *summary) { s.Excluded++ })
+		default:
 			err = u.add(ctx, one.path, filepath.Base(one.path), one.size)
 		}
 		if err != nil {
@@ -153,7 +160,11 @@ func (u *upload) run(ctx context.Context) error {
 }
 
 func (u *upload) addFolder(ctx context.Context, in input) error {
-	for entry := range filetree.Walk(ctx, in.folder, nil) {
+	for entry := range filetree.Walk(ctx, in.folder, u.Exclude, nil) {
+		if entry.Excluded {
+			u.report.count(func(s *summary) { s.Excluded++ })
+			continue
+		}
 		local := filepath.Join(in.path, filepath.FromSlash(entry.Path))
 		if entry.Err == nil && entry.Skipped != "" {
 			u.report.count(func(s *summary) { s.Skipped++ })

@@ -34,6 +34,8 @@ type summary struct {
 	Present int64  `json:"present"`
 	// Skipped counts what put has left out because it is no regular file.
 	Skipped int64 `json:"skipped"`
+	// Excluded counts the files and folders that put has left out because they are not data.
+	Excluded int64 `json:"excluded,omitempty"`
 	// Unverified counts the files of get for which the catalogue has no checksum.
 	Unverified int64     `json:"unverified"`
 	Failed     int64     `json:"failed"`
@@ -145,6 +147,9 @@ func (r *report) conclude(asJSON bool, where string, err error) error {
 	} else {
 		fmt.Fprintf(r.streams.Out, "%s %s (%s) to %s, %s already there, %s failed\n",
 			r.verb, files(s.Copied), humanize.Bytes(s.Bytes), where, humanize.Comma(s.Present), humanize.Comma(s.Failed))
+	}
+	if s.Excluded > 0 {
+		fmt.Fprintf(r.streams.Err, "left out %s (system files, or matches of --exclude)\n", humanize.Comma(s.Excluded))
 	}
 	if s.Unverified > 0 {
 		fmt.Fprintf(r.streams.Err, "the catalogue has no checksum for %s, so only the size was checked: dapple verify records checksums\n", files(s.Unverified))

@@ -21,6 +21,10 @@ type Expiry struct {
 	Seconds int64
 }
 
+// IsControl reports whether a metadata key is built in, and is for the state or the handling of a file, such as lifetime or
+// account. All other keys describe the file.
+func IsControl(key string) bool { return mirror.IsControl(key) }
+
 // checkControl refuses a key that controls the catalogue, unless the user has named it.
 func (o reading) checkControl(key string) error {
 	if slices.Contains(o.meta, key) || !mirror.IsControl(key) {

@@ -22,6 +22,7 @@ import (
 type dumpCmd struct {
 	To   string `arg:"" name:"file" help:"File to write, compressed if it ends in .gz or .zst; - is standard output. With --rse, it may end in .parquet. {rse} in the name makes one file per RSE."`
 	RSE  string `name:"rse" help:"Write the replicas at the RSEs of this expression, in the format of Rucio's replica dumps; * is every RSE." placeholder:"EXPRESSION"`
+	Meta bool   `env:"-" help:"Also write the metadata and the creation time of each file."`
 	JSON bool   `name:"json" env:"-" help:"Print the name of the file and the log index of the dump as JSON."`
 
 	Session cli.Session `embed:""`
@@ -35,6 +36,8 @@ func (d *dumpCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return cli.WithCode(exitUsage, errors.New("--json and the dump would both go to standard output: name a file"))
 	case (perRSE || isParquet) && d.RSE == "":
 		return cli.WithCode(exitUsage, fmt.Errorf("%s can only hold replicas: name their RSEs with --rse, or write --rse '*'", d.To))
+	case d.Meta && d.RSE != "":
+		return cli.WithCode(exitUsage, errors.New("a replica dump cannot hold metadata: leave out --rse or --meta"))
 	case perRSE && isParquet: // each would need memory for many rows
 		return cli.WithCode(exitUsage, fmt.Errorf("%s: a Parquet file has all RSEs; leave out %s", d.To, dump.Placeholder))
 	}
@@ -48,7 +51,12 @@ func (d *dumpCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		defer from.Close()
-		lines, done := showBytes(from, s.Err)
+		var content io.ReadCloser = from
+		if d.Meta {
+			content = withMetadata(ctx, c, from)
+			defer content.Close()
+		}
+		lines, done := showBytes(content, s.Err)
 		switch {
 		case d.To == "-":
 			_, err = io.Copy(s.Out, lines)

@@ -209,7 +209,7 @@ var imports = map[string][]string{
 		"backup", "storage", "bench", "cli", "cli/operate", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
 		"internal/security/authority", "internal/limits/connlimit", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "internal/version",
 		"cmd/dapple/internal/trashcmd", "cmd/dapple/internal/upgradecmd",
-		"cmd/dapple/internal/flagvalue", "internal/text/units",
+		"cmd/dapple/internal/flagvalue", "cmd/dapple/internal/spool", "internal/text/units",
 		"internal/cmdline/storageflags", "cmd/dapple/internal/copycmd",
 		"internal/cmdline/storageflags",
 		"cmd/dapple/internal/addcmd", "cmd/dapple/internal/verifycmd",

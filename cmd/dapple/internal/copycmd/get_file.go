@@ -255,6 +255,7 @@ func (d *download) read(ctx context.Context, w *watchdog.Watchdog, replica stora
 	if err := w.Err(); err != nil { // the disk may have hung, and another source may be filling the part
 		return err
 	}
+	p.takeAttributes(body)
 	if start < had {
 		*sum = *hasherFor(want)
 	}

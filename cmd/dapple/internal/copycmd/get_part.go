@@ -17,6 +17,8 @@ import (
 const (
 	// keptPart is the size from which an unfinished download stays for the next run.
 	keptPart = 1 << 20
+	// partMode is the mode of a download, before the umask and the mode of its source reduce it.
+	partMode = 0o644
 	// lockPause is the interval at which a download checks whether another process has finished the same file.
 	lockPause = 50 * time.Millisecond
 )
@@ -32,6 +34,8 @@ type part struct {
 	// resumed is set once an attempt has continued earlier bytes. It stays set, so that no later attempt accepts
 	// content whose MD5 was wrong.
 	resumed bool
+	// modified is the modification time of the source, or the zero time if that is no file of this host.
+	modified time.Time
 }
 
 // lockPart returns the part of a file, or nil if needed says that there is nothing to download.
@@ -64,7 +68,7 @@ func (d *download) lockPart(ctx context.Context, folder *os.Root, final string, 
 // lock opens the part, and reports whether this process has it.
 func (p *part) lock() (locked bool, err error) {
 	defer p.busy()()
-	p.file, err = p.folder.OpenFile(p.name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
+	p.file, err = p.folder.OpenFile(p.name, os.O_RDWR|os.O_CREATE|os.O_EXCL, partMode)
 	if errors.Is(err, fs.ErrExist) {
 		if info, err := p.folder.Lstat(p.name); err == nil && !info.Mode().IsRegular() { // a link would lead to another file
 			return false, p.folder.Remove(p.name)
@@ -95,6 +99,27 @@ func (p *part) removeStale() {
 	}
 	if locked, _ := p.lock(); locked {
 		p.leave(false)
+	}
+}
+
+// takeAttributes notes the modification time of a source in a folder, and makes the part as private as that source. A server
+// tells only the time of the upload. A file system without modes or times, such as that of a USB stick, fails no download.
+func (p *part) takeAttributes(source io.Reader) {
+	p.modified = time.Time{}
+	file, isLocal := source.(*os.File)
+	if !isLocal {
+		return
+	}
+	from, err := file.Stat()
+	if err != nil {
+		return
+	}
+	p.modified = from.ModTime()
+	if allowed := from.Mode().Perm() | 0o600; allowed&partMode != partMode {
+		defer p.busy()()
+		if own, err := p.file.Stat(); err == nil {
+			_ = p.file.Chmod(own.Mode() & allowed)
+		}
 	}
 }
 
@@ -166,6 +191,9 @@ func (p *part) publish(overwrite bool) error {
 		}
 	}
 	defer p.busy()()
+	if !p.modified.IsZero() {
+		_ = p.folder.Chtimes(p.name, time.Time{}, p.modified) // see takeAttributes
+	}
 	err := storage.RenameNew(p.folder, p.name, p.final)
 	if errors.Is(err, storage.ErrExists) {
 		if !overwrite {

@@ -17,24 +17,34 @@ var examples string
 // loginGroup is the key of the flags that say which nodes to ask and how to log in there.
 const loginGroup = "login"
 
-// printHelp prints what a command does with examples of it, and then its arguments and flags. Most commands have the
-// flags of nodes and logins: dapple login explains them, the others name them.
-func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
-	command := ctx.Selected()
-	if command == nil {
-		return kong.DefaultHelpPrinter(options, ctx)
+// helpPrinter returns the function that prints what a command does with examples of it, and then its arguments and flags.
+// Most commands have the flags of nodes and logins: dapple login explains them, the others name them. Unless all is set,
+// it leaves out what is rarely needed.
+func helpPrinter(all bool) kong.HelpPrinter {
+	return func(options kong.HelpOptions, ctx *kong.Context) error {
+		command, footer := ctx.Selected(), ""
+		if command == nil {
+			command = ctx.Model.Node
+			fmt.Fprint(ctx.Stdout, firstScreen)
+			putEverydayFirst(command)
+		} else {
+			printExamples(ctx.Stdout, command)
+		}
+		command.Help = "" // it is printed
+		if command.FullPath() != "dapple login" {
+			if common := hideLogin(command); len(common) > 0 {
+				footer = fmt.Sprintf("\nNodes and login (see dapple help login):\n  %s\n", strings.Join(common, ", "))
+			}
+		}
+		if !all {
+			footer += hideRare(command)
+		}
+		if err := kong.DefaultHelpPrinter(options, ctx); err != nil {
+			return err
+		}
+		_, err := fmt.Fprint(ctx.Stdout, footer)
+		return err
 	}
-	printExamples(ctx.Stdout, command)
-	command.Help = "" // it is printed
-	var common []string
-	if command.FullPath() != "dapple login" {
-		common = hideLogin(command)
-	}
-	err := kong.DefaultHelpPrinter(options, ctx)
-	if err == nil && len(common) > 0 {
-		_, err = fmt.Fprintf(ctx.Stdout, "\nNodes and login (see dapple help login):\n  %s\n", strings.Join(common, ", "))
-	}
-	return err
 }
 
 func printExamples(w io.Writer, command *kong.Node) {

@@ -82,3 +82,45 @@ func shellWords(command string) (words []string) {
 	}
 	return words
 }
+
+func TestFirstScreenIsForNewUsers(t *testing.T) {
+	help := helpOf(t, "")
+	_, everyday, _ := strings.Cut(help, "Everyday commands:\n")
+	everyday, _, _ = strings.Cut(everyday, "\n\n")
+	require.Less(t, strings.Index(help, "Everyday commands:"), strings.Index(help, "Catalogue commands:"))
+	for _, name := range everydayCommands {
+		require.Contains(t, "\n"+everyday, "\n  "+name+" ")
+	}
+	for line := range strings.Lines(firstScreen) {
+		if command, _, _ := strings.Cut(line, "#"); strings.HasPrefix(line, "  dapple ") {
+			args := shellWords(command)[1:]
+			parser, err := newParser(&commandLine{}, oneCommand(args))
+			require.NoError(t, err)
+			_, err = parser.Parse(args)
+			require.NoError(t, err, line)
+		}
+	}
+}
+
+func TestRareThingsAreOnlyInTheWholeHelp(t *testing.T) {
+	rare := map[string][]string{"mover": {"--target"}, "get": {"--storage-token-hosts"}}
+	for _, flag := range rareFlags {
+		rare["serve"] = append(rare["serve"], "--"+flag)
+	}
+	for _, command := range rareCommands {
+		words := strings.Fields(command)[1:]
+		group := strings.Join(words[:len(words)-1], " ")
+		rare[group] = append(rare[group], "\n  "+strings.Join(words, " ")+" ")
+		require.Contains(t, helpOf(t, strings.Join(words, " ")), "Usage: "+command)
+	}
+	for command, texts := range rare {
+		var whole bytes.Buffer
+		require.Zero(t, run(t.Context(), strings.Fields("help --all "+command), &whole, &whole))
+		for _, text := range texts {
+			require.Contains(t, whole.String(), text)
+			require.NotContains(t, helpOf(t, command), text)
+		}
+	}
+	require.Contains(t, helpOf(t, "mover"), "--storage-token-hosts")
+	require.Contains(t, helpOf(t, "check"), "--storage-dump")
+}

@@ -63,6 +63,7 @@ func main() {
 // run parses the arguments, runs the command and returns the exit code. It ends soon after ctx
 // does.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int) {
+	wholeHelp := len(args) > 0 && args[0] == "help" && slices.Contains(args, "--all")
 	args = asCommand(args)
 	output, streams := newService(stdout, stderr), &cli.Streams{Out: stdout, Err: stderr}
 	defer output.close()
@@ -77,6 +78,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 		kong.Exit(func(status int) { done, code = true, status }),
 		kong.BindTo(ctx, (*context.Context)(nil)),
 		kong.Bind(streams, output),
+		kong.Help(helpPrinter(wholeHelp)),
 	)
 	if err != nil {
 		fmt.Fprintln(stderr, "dapple:", err)
@@ -172,7 +174,7 @@ func asCommand(args []string) []string {
 	case len(args) == 1 && args[0] == "--version":
 		return []string{"version"}
 	case len(args) > 0 && args[0] == "help":
-		return append(slices.Clone(args[1:]), "--help")
+		return append(slices.DeleteFunc(slices.Clone(args[1:]), func(arg string) bool { return arg == "--all" }), "--help")
 	}
 	return args
 }
@@ -208,7 +210,7 @@ func newParser(c *commandLine, options ...kong.Option) (*kong.Kong, error) {
 		}),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true}),
 		kong.ValueFormatter(helpText),
-		kong.Help(printHelp),
+		kong.Help(helpPrinter(false)),
 	}, options...)...)
 }
 

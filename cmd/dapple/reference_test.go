@@ -94,7 +94,7 @@ func TestReferenceOfFlags(t *testing.T) {
 }
 
 const commandsIntroduction = "# Commands\n\n" +
-	"This page has every command of `dapple`, with the text that `dapple help COMMAND` prints.\n" +
+	"This page has every command of `dapple`, with the text that `dapple help --all COMMAND` prints.\n" +
 	"[Command line](../use/command-line.md) is the guide, and [Exit codes](exit-codes.md) explains the results.\n" +
 	"The login flags that most commands share are described under [dapple login](#dapple-login).\n\n"
 

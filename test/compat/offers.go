@@ -45,9 +45,9 @@ var (
 	requiredFlag = regexp.MustCompile(` --([a-z][a-z0-9-]*)`)
 )
 
-// flags lists a command with its flags, variables and the commands below it, as --help shows them.
+// flags lists a command with its flags, variables and the commands below it, as the complete help shows them.
 func flags(ctx context.Context, program string, command ...string) ([]string, error) {
-	help, err := output(exec.CommandContext(ctx, program, append(slices.Clone(command), "--help")...))
+	help, err := output(exec.CommandContext(ctx, program, append([]string{"help", "--all"}, command...)...))
 	if err != nil {
 		return nil, err
 	}

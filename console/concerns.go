@@ -36,7 +36,7 @@ func shown[T any](o *overview, all []T) []T {
 
 // findConcerns notes what needs attention, what is red first.
 func (o *overview) findConcerns() {
-	o.Concerns = slices.Concat(o.alarms(), o.badReplicas(), o.stuckRules(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.lateCare())
+	o.Concerns = slices.Concat(o.alarms(), o.pausedDeletions(), o.badReplicas(), o.stuckRules(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.lateCare())
 	slices.SortStableFunc(o.Concerns, func(a, b concern) int { return cmp.Compare(b.Tone, a.Tone) })
 }
 
@@ -55,6 +55,17 @@ func (o *overview) alarms() (found []concern) {
 		found = append(found, concern{Tone: toneNow, Label: stateLabel(a.Reason), Where: name, Why: a.Message, Since: a.Since})
 	}
 	return found
+}
+
+// pausedDeletions has one concern while deletions are paused, because a forgotten pause fills the storage.
+func (o *overview) pausedDeletions() []concern {
+	if !o.Paused {
+		return nil
+	}
+	return []concern{{
+		Tone: toneSoon, Label: "Deletions paused", Where: "pause-deletions", Text: "keeps movers from freeing space",
+		Why: "Reset the setting once the catalogue agrees with the storage.", Path: Root + "settings", Link: "Show settings",
+	}}
 }
 
 // badReplicas are the RSEs that have some.

@@ -23,6 +23,8 @@ type overview struct {
 	// Backup and Certificate are times, zero if there is none. Those who may not see the cluster learn only of scheduled
 	// backups.
 	Backup, Certificate time.Time
+	// Paused is set while deletions are paused.
+	Paused bool
 	// Node is the one that answers.
 	Node string
 	// Concerns lists the problems that need attention, the most urgent first.
@@ -189,6 +191,11 @@ func showOverview(p *page) (err error) {
 	if err := page.countBad(p); err != nil {
 		return err
 	}
+	settings, err := get[map[string]string](p, "/cluster/settings")
+	if err != nil {
+		return err
+	}
+	page.Paused = settings["pause-deletions"] == "true"
 	page.Stuck, _, err = readList[rule](p, "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
 	p.explainCauses(page.Stuck, shownConcerns) // every few seconds, for as long as the page is open
 	page.findConcerns()

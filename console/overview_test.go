@@ -26,6 +26,14 @@ func TestWhatNeedsAttention(t *testing.T) {
 	require.Contains(t, page, "<h1>All is well</h1>")
 	require.NotContains(t, page, "Needs attention")
 
+	pause := func(value string) {
+		require.NoError(t, root.Call(ctx, "PUT", []string{"cluster", "settings", "pause-deletions"}, map[string]string{"value": value}, nil))
+	}
+	pause("true")
+	_, page, _ = v.get("/ui/")
+	require.Contains(t, page, "Deletions paused")
+	pause("false")
+
 	require.NoError(t, root.AddRSE(ctx, "FULL", client.RSESettings{}))
 	require.NoError(t, root.SetAccountLimit(ctx, "root", "FULL", -1))
 	closed := false

@@ -9,9 +9,29 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/node"
 )
+
+func TestPauseKeepsQuarantinedFiles(t *testing.T) {
+	l := newLaboratory(t, nil)
+	l.prints("rse add A a")
+	l.write("a", map[string]string{"dark": "unknown"})
+	api, err := client.New(client.Config{URLs: l.urls, User: testcluster.User, Password: testcluster.Password})
+	require.NoError(t, err)
+	defer api.Close()
+	require.NoError(t, api.Quarantine(t.Context(), "A", []string{"dark"}))
+	l.fails(cli.ExitFailure, "must be true or false", "cluster setting pause-deletions=yes")
+
+	const move = "mover --once --folder a --delete-quarantined 1ms"
+	l.prints("cluster setting pause-deletions=true")
+	l.prints(move)
+	require.FileExists(t, "a/dark")
+	l.prints("cluster setting pause-deletions=false")
+	l.prints(move)
+	require.NoFileExists(t, "a/dark")
+}
 
 // A catalogue that may be behind the disks lets no mover delete or purge, until the command that it names is run.
 func TestNewClusterFromOldStatePausesDeletions(t *testing.T) {

@@ -1,0 +1,50 @@
+package rule_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+func TestOnlyTheRulesOfTheLastDeletionEndedWithTheDID(t *testing.T) {
+	s := newStore(t)
+	s.files("ONE", "a")
+	s.files("TWO", "a")
+	s.dataset("set", "a")
+	ended := func() (expressions []string) {
+		for r, err := range rule.EndedWithDID(s.tx, "s", "set") {
+			require.NoError(t, err)
+			expressions = append(expressions, r.Expression)
+		}
+		return expressions
+	}
+	remove := func() {
+		s.meta("set", map[string]string{"lifetime": "-1"})
+		s.expire()
+	}
+	removeAndRestore := func() {
+		remove()
+		done(s, catalogue.ResurrectDIDs, &command.ResurrectDIDs{Limit: 10, Dids: []*command.DIDName{{Scope: "s", Name: "set"}}})
+	}
+
+	s.endNow(s.must("set", at("ONE")))
+	reduced := s.must("set", &command.RuleOptions{RseExpression: "ONE|TWO", Copies: 2})
+	done(s, rule.Reduce, &command.ReduceRule{Id: reduced.ID[:], Copies: 1, NewId: s.id()})
+	require.Empty(t, ended(), "rules that have expired or were replaced")
+
+	s.must("set", at("TWO"))
+	removeAndRestore()
+	require.ElementsMatch(t, []string{"ONE|TWO", "TWO"}, ended())
+
+	s.must("set", at("ONE"))
+	removeAndRestore()
+	require.Equal(t, []string{"ONE"}, ended())
+
+	remove()
+	s.dataset("set", "a")
+	require.Empty(t, ended(), "rules of an earlier dataset with the name")
+}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -136,7 +135,7 @@ func isGone(ctx context.Context, api *client.Client, file client.DIDName) (bool,
 // the DID as soon as the rule is unlocked.
 func checkUnlocked(ctx context.Context, api *client.Client, name didName) error {
 	for r, err := range api.RulesOf(ctx, client.DIDName(name)) {
-		if err != nil && !errors.Is(err, client.ErrNotFound) { // the first release has no rules
+		if err != nil {
 			return err
 		}
 		if r.Locked {

@@ -2,9 +2,10 @@
 groups:
   - name: dapple
     rules:
+      # A node that does not answer counts as 0, and so does a job without targets. So this alert also fires if all nodes are down.
       - alert: DappleNoLeader
-        expr: max by (job) (dapple_raft_is_leader) == 0
-        for: 15s
+        expr: max by (job) (dapple_raft_is_leader or 0 * (up{job="dapple"} or absent(up{job="dapple"}))) == 0
+        for: 30s
         labels: {severity: critical}
         annotations:
           summary: No node of {{ $labels.job }} is the leader, so the cluster accepts no writes.
@@ -64,7 +65,7 @@ groups:
 
       - alert: DappleWritesRefused
         # During an upgrade, an earlier version may lead, which only says that it leads.
-        expr: max by (job) (dapple_cluster_accepts_writes or dapple_raft_is_leader) == 0
+        expr: max by (job) (dapple_cluster_accepts_writes or dapple_raft_is_leader or 0 * (up{job="dapple"} or absent(up{job="dapple"}))) == 0
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -98,6 +98,8 @@ func TestAlertsForLeaderThatCannotBeDialled(t *testing.T) {
 	w.stop(followers[0])
 	w.stop(followers[1])
 	w.fire(t, "DappleNoLeader", "DappleWritesRefused", "DappleNodeDown "+followers[0], "DappleNodeDown "+followers[1])
+	w.stop(leader)
+	w.fire(t, "DappleNoLeader", "DappleWritesRefused", "DappleNodeDown "+followers[0], "DappleNodeDown "+followers[1], "DappleNodeDown "+leader)
 }
 
 func TestAlertsForTooFewVoters(t *testing.T) {

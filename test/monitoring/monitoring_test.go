@@ -84,7 +84,10 @@ func TestManualHasEachAlert(t *testing.T) {
 	require.ElementsMatch(t, names, documented)
 }
 
-type alert struct{ Alert, Expr string }
+type alert struct {
+	Alert, Expr string
+	Labels      struct{ Severity string }
+}
 
 func alerts(t *testing.T) []alert {
 	t.Helper()

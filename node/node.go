@@ -200,6 +200,9 @@ func (n *Node) serverConfig(cfg Config) (httpapi.Config, error) {
 	if err != nil {
 		return httpapi.Config{}, err
 	}
+	if err := cfg.Auth.Check(); err != nil {
+		return httpapi.Config{}, wrong(err)
+	}
 	var files *edge.TLSFiles
 	if cfg.HTTPTLSCert != "" {
 		files = &edge.TLSFiles{Cert: cfg.HTTPTLSCert, Key: cfg.HTTPTLSKey, ClientCA: cfg.HTTPClientCA}

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -13,14 +14,18 @@ import (
 // A node that cannot run with its settings says which one is wrong, and that starting it again does not help.
 func TestWrongSettings(t *testing.T) {
 	files, missing := testcert.Loopback(t), filepath.Join(t.TempDir(), "missing")
+	clients := filepath.Join(t.TempDir(), "idpsecrets.json")
+	require.NoError(t, os.WriteFile(clients, []byte(`{"lab": {"issuer": "https://issuer.test", "client_id": "catalogue"}}`), 0o600))
 	for want, change := range map[string]func(*node.Config){
 		"--cluster-tls-key": func(c *node.Config) { c.TLSCert, c.TLSCA = files.Cert, files.CA },
 		`"[" is no pattern`: func(c *node.Config) {
 			c.TLSCert, c.TLSKey, c.TLSCA, c.TLSNames = files.Cert, files.Key, files.CA, []string{"["}
 		},
-		"not both":             func(c *node.Config) { c.TLSCert, c.ClusterKeyFile = files.Cert, missing },
-		"archive needs backup": func(c *node.Config) { c.Backups.Archive = true },
-		"names no bucket":      func(c *node.Config) { c.Backups.To = "s3://" },
+		"needs a URL and an audience": func(c *node.Config) { c.Auth.OIDC = map[string]string{"https://issuer.test": ""} },
+		"redirect_uris":               func(c *node.Config) { c.Auth.OIDCClients = clients },
+		"not both":                    func(c *node.Config) { c.TLSCert, c.ClusterKeyFile = files.Cert, missing },
+		"archive needs backup":        func(c *node.Config) { c.Backups.Archive = true },
+		"names no bucket":             func(c *node.Config) { c.Backups.To = "s3://" },
 	} {
 		t.Run(want, func(t *testing.T) {
 			c := node.Config{NodeID: "n", DataDir: t.TempDir(), HTTPAddr: "127.0.0.1:0", ClusterAddr: "127.0.0.1:0", ClusterAdvertise: "127.0.0.1:1"}

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"errors"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -27,6 +28,13 @@ type Config struct {
 
 	OIDCClients  string        `name:"oidc-client-file" help:"File with the issuers at which users log in with a browser, and the client id and secret for each, in the format of Rucio's idpsecrets.json." placeholder:"FILE"`
 	OIDCLifetime time.Duration `name:"oidc-login-lifetime" shared:"" default:"12h" help:"Lifetime of a browser login at an OpenID Connect issuer."`
+}
+
+// Check returns an error if the issuers or the file of clients are not valid. It asks no issuer.
+func (c *Config) Check() error {
+	_, issuersErr := newOIDCIssuers(c.OIDC, nil)
+	_, clientsErr := newOIDCClients(c.OIDCClients, nil)
+	return errors.Join(issuersErr, clientsErr)
 }
 
 // LongestLogin returns the longest lifetime of a token, where that of other logins is given.

@@ -93,7 +93,7 @@ func (r *registration) base() (string, error) {
 			return base, nil
 		}
 	}
-	return "", fmt.Errorf("needs a URL in 'redirect_uris' that ends in %s", callbackPath)
+	return "", fmt.Errorf("needs a URL in 'redirect_uris' that ends in %s; if no user logs in with this entry, remove it", callbackPath)
 }
 
 func isWebURL(text string) bool {
@@ -106,8 +106,14 @@ func (c *oidcClient) config(provider *oidc.Provider, scopes []string) *oauth2.Co
 	if !slices.Contains(scopes, oidc.ScopeOpenID) {
 		scopes = append([]string{oidc.ScopeOpenID}, scopes...)
 	}
+	// The library would try both methods in turn, and so send a code twice and report the wrong error.
+	var offered struct {
+		Methods []string `json:"token_endpoint_auth_methods_supported"`
+	}
+	onlyPost := provider.Claims(&offered) == nil &&
+		slices.Contains(offered.Methods, "client_secret_post") && !slices.Contains(offered.Methods, "client_secret_basic")
 	endpoint := provider.Endpoint()
-	if endpoint.AuthStyle = oauth2.AuthStyleInHeader; c.secret == "" {
+	if endpoint.AuthStyle = oauth2.AuthStyleInHeader; c.secret == "" || onlyPost {
 		endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
 	return &oauth2.Config{ClientID: c.id, ClientSecret: c.secret, Endpoint: endpoint, RedirectURL: c.base + callbackPath, Scopes: scopes}
@@ -133,7 +139,7 @@ func (s *Service) exchange(ctx context.Context, c *oidcClient, code string, logi
 		return "", s.exchangeFailure(c, err)
 	}
 	text, _ := tokens.Extra("id_token").(string)
-	token, err := provider.Verifier(&oidc.Config{ClientID: c.id, Now: s.tokens.outsideNow}).Verify(ctx, text)
+	token, err := c.issuer.verify(ctx, provider, text, c.id, s.tokens.outsideNow)
 	if err != nil {
 		s.node.Logger().Warn("an OIDC issuer sent an ID token that is not valid", "issuer", c.issuer.url, "error", err)
 		return "", refused("the response of the issuer %.256s is not valid: %.256s", c.issuer.url, err.Error())
@@ -141,9 +147,11 @@ func (s *Service) exchange(ctx context.Context, c *oidcClient, code string, logi
 	if token.Nonce != login.Nonce {
 		return "", errOtherBrowser()
 	}
-	// An issuer that grants what was asked for need not say so.
-	if granted, _ := tokens.Extra("scope").(string); granted != "" && !hasScopes(granted, s.scopes) {
-		return "", refused("the issuer grants none of the scopes %q, or not all", s.scopes)
+	var party struct {
+		Client string `json:"azp"`
+	}
+	if token.Claims(&party) != nil || party.Client != "" && party.Client != c.id {
+		return "", refused("the ID token is for the client %.64q, not for this cluster", party.Client)
 	}
 	return oidcIdentity(token), nil
 }

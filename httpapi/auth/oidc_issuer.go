@@ -38,6 +38,7 @@ type oidcIssuer struct {
 	mu       sync.Mutex
 	provider *oidc.Provider
 	found    time.Time // when the provider was found
+	failure  error     // why the issuer was not found
 	retry    time.Time
 }
 
@@ -78,24 +79,36 @@ func (i *oidcIssuer) find() (*oidc.Provider, error) {
 		return i.provider, nil
 	}
 	if now.Before(i.retry) {
-		return i.former(now, errAwayBefore)
+		return nil, errors.Join(errAwayBefore, i.failure)
 	}
 	// The provider keeps the context to fetch keys later: the client's timeout bounds each fetch.
 	provider, err := oidc.NewProvider(oidc.ClientContext(context.Background(), i.client), i.url)
 	if err != nil {
-		i.retry = now.Add(issuerRetry)
-		return i.former(now, err)
+		i.failure, i.retry = err, now.Add(issuerRetry)
+		return nil, err
 	}
 	i.provider, i.found = provider, now
 	return provider, nil
 }
 
-// former returns what find returned last if the issuer fails, for up to keysStale.
-func (i *oidcIssuer) former(now time.Time, failure error) (*oidc.Provider, error) {
-	if i.provider != nil && now.Sub(i.found) < keysStale {
-		return i.provider, nil
+// verify checks the signature, issuer, expiry and subject of a token. The caller checks the audience,
+// unless it passes a client id.
+func (i *oidcIssuer) verify(ctx context.Context, provider *oidc.Provider, text, clientID string, now func() time.Time) (*oidc.IDToken, error) {
+	token, err := provider.Verifier(&oidc.Config{
+		ClientID: clientID, SkipClientIDCheck: clientID == "", Now: now,
+		// Discovery lists only the algorithms of ID tokens, if any. All of these are asymmetric.
+		SupportedSigningAlgs: []string{
+			oidc.RS256, oidc.RS384, oidc.RS512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.EdDSA,
+		},
+	}).Verify(ctx, text)
+	if err != nil {
+		return nil, err
 	}
-	return nil, failure
+	if token.Subject == "" { // all users of the issuer would share one identity
+		return nil, errors.New("the token has no 'sub', so it names no user; in Keycloak, give the client the scope 'basic'")
+	}
+	token.Issuer = i.url // Google has two spellings
+	return token, nil
 }
 
 // accepts reports whether a token is meant for this catalogue.

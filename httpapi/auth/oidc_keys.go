@@ -21,10 +21,13 @@ const (
 	keyInterval = 10 * time.Second
 	// issuerAnswer bounds what is read of an issuer's answer.
 	issuerAnswer = 1 << 20
+	// issuerRedirects bounds the redirects of one request to an issuer.
+	issuerRedirects = 5
 )
 
 // issuerTransport asks an issuer for its configuration and keys. If it is asked too often, or the
-// issuer has no good answer, it returns the last one again, for up to keysStale.
+// issuer has no good answer, it returns the last one again. The caller keeps an answer for keysFresh, so
+// the transport repeats it for the rest of keysStale.
 type issuerTransport struct {
 	base    http.RoundTripper
 	refused func() // counts a question that was not asked
@@ -68,7 +71,7 @@ func (t *issuerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 // ask returns an answer of the issuer that can be one; a page that says that it is being repaired is
 // none.
 func (t *issuerTransport) ask(r *http.Request) (*http.Response, []byte, error) {
-	response, err := t.base.RoundTrip(r)
+	response, err := (&http.Client{Transport: t.base, CheckRedirect: checkIssuerRedirect}).Do(r)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -76,10 +79,24 @@ func (t *issuerTransport) ask(r *http.Request) (*http.Response, []byte, error) {
 	if err = errors.Join(err, response.Body.Close()); err != nil {
 		return nil, nil, err
 	}
-	if response.StatusCode != http.StatusOK || !json.Valid(body) {
-		return nil, nil, fmt.Errorf("%s answers %s, without valid JSON", r.URL, response.Status)
+	var content struct {
+		Keys    []any  `json:"keys"`
+		KeysURL string `json:"jwks_uri"`
+	}
+	if response.StatusCode != http.StatusOK || json.Unmarshal(body, &content) != nil || content.Keys == nil && content.KeysURL == "" {
+		return nil, nil, fmt.Errorf("%s answers %s, without a configuration or keys", r.URL, response.Status)
 	}
 	return response, body, nil
+}
+
+func checkIssuerRedirect(next *http.Request, via []*http.Request) error {
+	switch {
+	case len(via) > issuerRedirects:
+		return errors.New("the issuer redirects too often")
+	case via[0].URL.Scheme == "https" && next.URL.Scheme != "https":
+		return errors.New("the issuer redirects from https to http")
+	}
+	return nil
 }
 
 func (t *issuerTransport) known(url string) *issuerAnswers {
@@ -97,7 +114,7 @@ func (t *issuerTransport) known(url string) *issuerAnswers {
 func (t *issuerTransport) repeat(known *issuerAnswers) (*http.Response, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if known.last == nil || t.now().Sub(known.at) > keysStale {
+	if known.last == nil || t.now().Sub(known.at) > keysStale-keysFresh {
 		return nil, errors.New("the issuer was asked a moment ago")
 	}
 	return withBody(known.last, known.body), nil

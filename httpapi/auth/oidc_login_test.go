@@ -235,6 +235,8 @@ func TestRefusedLoginsAtIssuers(t *testing.T) {
 		"no account has the identity SUB=stranger": {"stranger", nil},
 		"another browser":                          {"u1", jwt.MapClaims{"nonce": "other"}},
 		"expected audience":                        {"u1", jwt.MapClaims{"aud": "other"}},
+		"is for the client &#34;other&#34;":        {"u1", jwt.MapClaims{"aud": []string{"other", testissuer.ClientID}, "azp": "other"}},
+		"has no &#39;sub&#39;":                     {"u1", jwt.MapClaims{"sub": nil}},
 		"token is expired":                         {"u1", jwt.MapClaims{"exp": 1}},
 		"issued by a different provider":           {"u1", jwt.MapClaims{"iss": "https://elsewhere.test"}},
 	} {

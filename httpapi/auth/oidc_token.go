@@ -25,6 +25,9 @@ func foreignIssuer(text string) string {
 	if _, _, err := jwt.NewParser().ParseUnverified(text, &stated); err != nil || stated.Issuer == tokenIssuer {
 		return ""
 	}
+	if stated.Issuer == "accounts.google.com" { // Google documents this spelling too
+		return "https://" + stated.Issuer
+	}
 	return stated.Issuer
 }
 
@@ -46,7 +49,7 @@ func (s *Service) verifyOIDC(ctx context.Context, issuer, text string) (*oidc.ID
 	if err != nil {
 		return nil, s.issuerAway(issuer, err)
 	}
-	token, err := provider.Verifier(&oidc.Config{SkipClientIDCheck: true, Now: s.tokens.outsideNow}).Verify(ctx, text) // accepts checks the audience
+	token, err := trusted.verify(ctx, provider, text, "", s.tokens.outsideNow)
 	var expired *oidc.TokenExpiredError
 	switch {
 	case errors.As(err, &expired):
@@ -56,15 +59,17 @@ func (s *Service) verifyOIDC(ctx context.Context, issuer, text string) (*oidc.ID
 	}
 	var more struct {
 		NotBefore *jwt.NumericDate `json:"nbf"`
-		Scope     string           `json:"scope"`
+		Scope     jwt.ClaimStrings `json:"scope"`
+		// SCP has the scopes in the tokens of Entra and Okta.
+		SCP jwt.ClaimStrings `json:"scp"`
 	}
 	latest := s.tokens.outsideNow().Add(clockLeeway)
 	switch err := token.Claims(&more); {
 	case err != nil:
-		return nil, refused("the token has no valid 'nbf' or 'scope'")
+		return nil, refused("the token has no valid 'nbf', 'scope' or 'scp'")
 	case !trusted.accepts(token):
 		return nil, refused("the audience of the token is %.512q, and none of these is accepted here", token.Audience)
-	case !hasScopes(more.Scope, s.scopes):
+	case !hasScopes(slices.Concat(more.Scope, more.SCP), s.scopes):
 		return nil, refused("the token lacks one of the scopes %q", s.scopes)
 	case token.IssuedAt.Unix() <= 0:
 		return nil, refused("the token does not say when it was issued ('iat')")
@@ -80,13 +85,17 @@ func (s *Service) issuerAway(issuer string, cause error) error {
 	if !errors.Is(cause, errAwayBefore) {
 		s.node.Logger().Warn("an OIDC issuer does not answer", "issuer", issuer, "error", cause)
 	}
+	if mismatch, found := errors.AsType[*oidc.IssuerMismatchError](cause); found {
+		return command.Errorf(command.CodeOverloaded, "the issuer %.256s calls itself %.256s: the cluster's operator must configure exactly the URL that its tokens have in 'iss'",
+			issuer, mismatch.Discovered)
+	}
 	return command.Errorf(command.CodeOverloaded, "the issuer %.256s does not answer; try again later", issuer)
 }
 
-// hasScopes reports whether the scopes of a token, with spaces between them, include all that are
-// needed.
-func hasScopes(scopes string, needed []string) bool {
-	held := strings.Fields(scopes)
+// hasScopes reports whether the scopes of a token include all that are needed. Each text may have
+// several scopes, separated by spaces.
+func hasScopes(texts, needed []string) bool {
+	held := strings.Fields(strings.Join(texts, " "))
 	return !slices.ContainsFunc(needed, func(scope string) bool { return !slices.Contains(held, scope) })
 }
 

@@ -14,8 +14,9 @@ import (
 const (
 	// reserveName is the name of the reserve in a data folder. The file is empty while the reserve is in use.
 	reserveName = "reserve"
-	// mostReserve bounds the reserve. If a higher watermark asks for more, there is none.
-	mostReserve = 2 << 30
+	// mostReserve bounds the reserve. A higher value lets a node write for longer on a full disk, but
+	// every data folder and every copy of it grows by as much.
+	mostReserve = 128 << 20
 	// settleTime is the delay between finding the disk full and freeing the reserve. By then, a program
 	// that has filled the disk has failed too, and does not consume the freed space.
 	settleTime = 500 * time.Millisecond
@@ -24,7 +25,7 @@ const (
 )
 
 // Reserve is a file that holds space on the disk of a node. The node frees it when one of its own writes finds no
-// room, so that writes go on while an operator makes room. A nil Reserve holds nothing. It is safe for concurrent use.
+// room, so that it keeps running while an operator makes room. A nil Reserve holds nothing. It is safe for concurrent use.
 type Reserve struct {
 	path string
 	log  *slog.Logger
@@ -55,10 +56,11 @@ func (r *Reserve) Measure(free func() (Space, error), minFree int64) (s Space, i
 	}
 	s.Held, inUse = r.look()
 	s.Free += s.Held
-	// The part of the reserve above the watermark is for writes, which are refused below the watermark. The
-	// same amount must stay free beside the reserve, which is more than enough to clear the disk alarm.
-	size := s.watermark(minFree) * 3 / 2
-	if s.Held < size && size <= mostReserve && s.Free >= 2*size && !r.off && !time.Now().Before(r.next) {
+	size := min(s.watermark(minFree)*3/2, mostReserve)
+	if info, err := os.Stat(r.path); err == nil && uint64(info.Size()) > size && os.Truncate(r.path, int64(size)) == nil {
+		s.Held, inUse = r.look() // an earlier version or a higher watermark made a larger file
+	}
+	if s.Held < size && s.Free >= 2*size && !r.off && !time.Now().Before(r.next) {
 		if err := r.make(size); err != nil {
 			r.off, r.next = hopeless(err), time.Now().Add(retryTime)
 			r.tell("the node could not reserve disk space", "error", err)

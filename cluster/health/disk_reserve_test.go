@@ -106,7 +106,7 @@ func TestReserveIsTriedAgain(t *testing.T) {
 	})
 }
 
-// A node runs without a reserve if the file system cannot hold one or if it would be too large.
+// A node runs without a reserve if the file system cannot hold one.
 func TestNoReserve(t *testing.T) {
 	r := NewReserve(t.TempDir(), slog.New(slog.DiscardHandler))
 	r.allocate = func(*os.File, int64) error { return syscall.EOPNOTSUPP }
@@ -118,9 +118,26 @@ func TestNoReserve(t *testing.T) {
 		require.NoFileExists(t, r.path)
 	}
 	r.Free()
+}
 
-	dir := t.TempDir()
-	_, _, err := NewReserve(dir, nil).Measure(func() (Space, error) { return Space{Free: 1 << 50, Size: 1 << 50}, nil }, 2<<30)
-	require.NoError(t, err)
-	require.NoFileExists(t, filepath.Join(dir, reserveName))
+// The reserve does not grow with the disk or the watermark, and the larger file of an earlier version shrinks.
+func TestReserveIsSmall(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux can hold space for a file")
+	}
+	r := NewReserve(t.TempDir(), slog.New(slog.DiscardHandler))
+	expect := func(minFree, size int64) {
+		t.Helper()
+		_, inUse, err := r.Measure(func() (Space, error) { return Space{Free: 1 << 40, Size: 1 << 41}, nil }, minFree)
+		require.NoError(t, err)
+		require.False(t, inUse)
+		info, err := os.Stat(r.path)
+		require.NoError(t, err)
+		require.Equal(t, size, info.Size())
+	}
+	expect(0, 128<<20)
+	expect(2<<30, 128<<20)
+	require.NoError(t, os.Truncate(r.path, 1536<<20))
+	expect(0, 128<<20)
+	expect(1<<20, 1536<<10)
 }

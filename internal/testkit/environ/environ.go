@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// SmallReserve makes a node reserve 24 MiB of the disk instead of 1.5 GiB, so that many nodes fit on a small disk.
+// SmallReserve makes a node reserve 24 MiB of the disk instead of 128 MiB, so that many nodes fit on a small disk.
 // It is a variable, because the first release would refuse the flag.
 const SmallReserve = "DAPPLE_MIN_FREE_DISK=16777216"
 

@@ -42,6 +42,13 @@ func (n *Node) raiseFeatures(ctx context.Context) error {
 	return nil
 }
 
+// heldLevel returns the feature level that a node with --hold-feature-level reports: that of its
+// state. A leader of any version raises the level only if all members report a higher one.
+func (n *Node) heldLevel() (uint64, error) {
+	n.logger.Warn("this node holds the feature level: features of a new version stay off until you restart it without --hold-feature-level")
+	return readState(n, kv.FeatureLevel)
+}
+
 // hasLevel10 returns a function that reports whether the cluster has reached feature level 10. Until then, a node must be
 // able to return to an earlier release, even after a crash.
 func (n *Node) hasLevel10() func() bool {

@@ -2,11 +2,13 @@ package node_test
 
 import (
 	"net/http"
+	"strconv"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/node"
 )
@@ -33,5 +35,40 @@ func TestFeatureLevelRises(t *testing.T) {
 	}
 	for _, url := range cluster.URLs() {
 		require.Eventually(t, func() bool { return set(url) == http.StatusOK }, 30*time.Second, 50*time.Millisecond, url)
+	}
+}
+
+// One node that holds the level is enough, whichever node leads.
+func TestHeldFeatureLevel(t *testing.T) {
+	t.Parallel()
+	for _, size := range []int{1, 3} {
+		t.Run(strconv.Itoa(size), func(t *testing.T) {
+			t.Parallel()
+			cluster := testcluster.Start(t, size, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level10)) })
+			restart := func(i int, hold bool) {
+				cluster.StopNode(i)
+				cluster.Configure(i, func(cfg *node.Config) { cfg.FeatureLevel, cfg.HoldFeatureLevel = nil, hold })
+				cluster.StartNode(i)
+				cluster.WaitReady()
+			}
+			// raise does the leader's periodic work now, and returns the level afterwards.
+			raise := func() (level uint64) {
+				for i := range size {
+					level = max(level, cluster.Node(i).RaiseFeaturesNow(t.Context()))
+				}
+				return level
+			}
+			for i := range size {
+				restart(i, i == 0)
+			}
+			require.Eventually(t, func() bool { return cluster.Node(size-1).MembersAt(t.Context(), kv.NewestFeatureLevel) >= size-1 }, time.Minute, 20*time.Millisecond)
+			require.EqualValues(t, kv.Level10, raise())
+			restart(0, true)
+			require.EqualValues(t, kv.Level10, raise())
+			restart(0, false)
+			require.Eventually(t, func() bool { return raise() == kv.NewestFeatureLevel }, time.Minute, 20*time.Millisecond)
+			restart(0, true) // a flag that comes too late does no harm
+			require.EqualValues(t, kv.NewestFeatureLevel, raise())
+		})
 	}
 }

@@ -188,6 +188,9 @@ func (n *Node) clusterConfig(cfg Config) (cluster.Config, error) {
 		c.MayJournal = n.hasLevel10()
 	}
 	err := n.secure(&c, cfg)
+	if err == nil && cfg.HoldFeatureLevel {
+		c.Features, err = n.heldLevel()
+	}
 	return c, err
 }
 
@@ -263,6 +266,9 @@ func (n *Node) fail(err error) {
 		close(n.done)
 	})
 }
+
+// Ready returns nil if the node can serve reads and writes, and otherwise the reason why it cannot.
+func (n *Node) Ready(ctx context.Context) error { return n.cluster.Ready(ctx) }
 
 // Done is closed when the node has failed and must be stopped.
 func (n *Node) Done() <-chan struct{} { return n.done }

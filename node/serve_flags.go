@@ -40,6 +40,8 @@ type Config struct {
 	PreferredLeaders []string `name:"preferred-leaders" shared:"" help:"Ids of the nodes that are preferred as the leader, in any order. The leadership returns to one of them once it has been healthy for 15 s. Set the same value on all nodes." placeholder:"NODE"`
 	Join             []string `help:"Cluster addresses of the nodes to join or to form a cluster with; may include this node's own. dns+HOST:PORT and dnssrv+NAME look them up in DNS." placeholder:"HOST:PORT"`
 
+	HoldFeatureLevel bool `help:"Keep the cluster at its feature level, so that all nodes can run this version and still return to the previous one. Restart the node without this flag to finish the upgrade."`
+
 	RootUser   string `help:"User name of root's first identity, used when the cluster is formed. Set its password in DAPPLE_ROOT_PASSWORD or with --root-password-file."`
 	NameSchema string `help:"Syntax of names in a cluster that this node forms: generic, atlas, belleii, cms, dune, lsst and others. An existing cluster keeps its own." placeholder:"SCHEMA"`
 

@@ -45,6 +45,9 @@ func (c *serveCmd) Run(ctx context.Context, v *service) error {
 	if err != nil {
 		return withExitCode(err, c.DataDir)
 	}
+	reporting, stop := context.WithCancel(ctx)
+	defer stop()
+	go reportReadiness(reporting, os.Getenv("NOTIFY_SOCKET"), n.Ready, c.Logger)
 	return withExitCode(waitAndClose(ctx, n), c.DataDir)
 }
 

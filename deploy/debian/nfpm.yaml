@@ -17,6 +17,8 @@ contents:
   - {src: "${FOLDER}/dapple", dst: /usr/bin/dapple, expand: true, file_info: {mode: 0755}}
   - {src: deploy/systemd/dapple.service, dst: /usr/lib/systemd/system/dapple.service, file_info: {mode: 0644}}
   - {src: deploy/systemd/dapple.yml, dst: /etc/dapple/dapple.yml, type: config, file_info: {mode: 0644}}
+  - {src: deploy/systemd/dapple-mover.service, dst: /usr/lib/systemd/system/dapple-mover.service, file_info: {mode: 0644}}
+  - {src: deploy/systemd/mover.env, dst: /etc/dapple/mover.env, type: config, file_info: {mode: 0644}}
   - {src: deploy/debian/completion.bash, dst: /usr/share/bash-completion/completions/dapple, file_info: {mode: 0644}}
   - {src: deploy/debian/copyright, dst: /usr/share/doc/dapple/copyright, file_info: {mode: 0644}}
   - {src: "${FOLDER}/NOTICES", dst: /usr/share/doc/dapple/NOTICES, expand: true, file_info: {mode: 0644}}

@@ -66,7 +66,7 @@ func (s *suite) try(ctx context.Context, m *mutant) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer os.RemoveAll(dir)
+	defer func() { _ = os.RemoveAll(dir) }() // a leftover temporary folder does not change the verdict
 	program, err := m.build(ctx, s.folder, dir)
 	if err != nil {
 		return "", err

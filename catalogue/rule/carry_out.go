@@ -6,8 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// CarryOut executes command.CarryOutRules: it ends, injects and repairs rules whose time has come,
-// and settles what earlier commands have left. Only the cluster itself proposes it.
+// CarryOut executes command.CarryOutRules. It ends, injects and retries the rules that are due, and then
+// settles the DIDs that earlier commands have queued. Only the cluster itself may propose the command.
 func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, error) {
 	if at.Issuer != "" {
 		return nil, command.Errorf(command.CodeAccessDenied, "the cluster itself carries out rules, not %s", at.Issuer)
@@ -16,20 +16,20 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
-	due, err := s.due(kv.TableRuleEnd)
+	due, err := s.dueRules(kv.TableRuleEnd)
 	if err != nil {
 		return nil, err
 	}
 	for _, r := range due {
-		if err := s.end(r); err != nil {
+		if err := s.endRule(r); err != nil {
 			return nil, err
 		}
 	}
-	if due, err = s.due(kv.TableRuleWake); err != nil {
+	if due, err = s.dueRules(kv.TableRuleWake); err != nil {
 		return nil, err
 	}
 	for _, r := range due {
-		if err := s.wake(r); err != nil {
+		if err := s.wakeRule(r); err != nil {
 			return nil, err
 		}
 	}
@@ -38,21 +38,21 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 			return nil, err
 		}
 	}
-	if err := s.work(int(c.Turn)); err != nil {
+	if err := s.settleBacklog(int(c.Turn)); err != nil {
 		return nil, err
 	}
 	if s.level9 {
-		s.fresh = nil // what is left of it has turns in later commands
+		s.queued = nil // the remaining entries get their turns in later commands
 	}
 	return nil, s.finish()
 }
 
-// rulesAtOnce is the maximum number of rules that one command ends or wakes.
-const rulesAtOnce = 1000
+// maxRulesPerCommand is the maximum number of rules that one command ends or wakes.
+const maxRulesPerCommand = 1000
 
-// due returns rules whose time in a table has come, the earliest first.
-func (b *ruleBook) due(table byte) ([]*Rule, error) {
-	numbers, err := dueNumbers(b.tx, table, b.at.Time, rulesAtOnce)
+// dueRules returns the rules that are due in kv.TableRuleEnd or kv.TableRuleWake, the earliest first.
+func (b *ruleBook) dueRules(table byte) ([]*Rule, error) {
+	numbers, err := dueNumbers(b.tx, table, b.at.Time, maxRulesPerCommand)
 	if err != nil {
 		return nil, err
 	}
@@ -71,15 +71,15 @@ func (b *ruleBook) due(table byte) ([]*Rule, error) {
 
 func dueNumbers(v kv.View, table byte, now int64, limit int) (numbers []uint64, err error) {
 	err = v.Scan([]byte{table}, kv.TimeKey(table, now+1), func(key, _ []byte) (bool, error) {
-		number, err := wakingRule(key)
+		number, err := ruleInTimeKey(key)
 		numbers = append(numbers, number)
 		return len(numbers) < limit, err
 	})
 	return numbers, err
 }
 
-// wakingRule returns the number of the rule in a key of kv.TableRuleEnd or kv.TableRuleWake.
-func wakingRule(key []byte) (uint64, error) {
+// ruleInTimeKey returns the number of the rule in a key of kv.TableRuleEnd or kv.TableRuleWake.
+func ruleInTimeKey(key []byte) (uint64, error) {
 	_, rest, err := kv.ParseNumber(key[1:])
 	if err != nil {
 		return 0, err
@@ -88,24 +88,24 @@ func wakingRule(key []byte) (uint64, error) {
 	return number, err
 }
 
-// wake injects a rule that was made to begin later, or repairs one that is stuck.
-func (s *settler) wake(r *Rule) error {
+// wakeRule injects a rule whose start was delayed, or retries a stuck rule.
+func (s *settler) wakeRule(r *Rule) error {
 	r.Wake = 0
 	switch r.State {
 	case command.RuleInject:
-		return s.inject(r)
+		return s.injectRule(r)
 	case command.RuleStuck:
-		return s.retry(r)
+		return s.retryRule(r)
 	default:
 		return nil
 	}
 }
 
-// inject makes a rule begin to lock.
-func (s *settler) inject(r *Rule) error {
+// injectRule activates a rule: it queues the rule's DID, so that the files below it get locked.
+func (s *settler) injectRule(r *Rule) error {
 	if r.SplitContainer && r.Type == command.TypeContainer {
 		r.State, r.Error = command.RuleInject, ""
-		return s.start(r, taskSplit)
+		return s.startTask(r, taskSplit)
 	}
 	r.State = command.RuleReplicating
 	return s.enqueue(r.DID, r.Number)

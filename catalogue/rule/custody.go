@@ -10,14 +10,17 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level10, a claimed replica satisfies only the rules of its claimant. The lock of another rule makes it a
-// copy to be made, for which a mover first reads the destination. A rule gives back the replicas that it has borrowed.
+// This file applies package custody to locks. Since kv.Level10, a claimed replica satisfies only the rules of
+// its claimant. If another account's rule locks it, a copy is requested, and the mover first reads the
+// destination. A replica that existed before a rule locked it may be only borrowed: it regains its tombstone
+// with its last lock gone.
 
-func (f *lockedFile) lockOf(r *Rule, replica *did.Replica) *custody.Lock {
+func (f *lockedFile) custodyLock(r *Rule, replica *did.Replica) *custody.Lock {
 	return &custody.Lock{Account: r.Account, DID: r.DID, File: f.ref, Record: f.d, Replica: replica}
 }
 
-// countClaim adds a replica to the claims at its RSE, or takes it off for a change.
+// countClaim adds a replica to the claim counters of its RSE. Call it with n = -1 before changing the replica,
+// and with n = 1 afterwards.
 func (f *lockedFile) countClaim(replica *did.Replica, n int64) {
 	custody.Count(&f.counters, replica, f.d.Bytes, n)
 	if holder, claims := custody.ClaimsOf(replica, f.d.Bytes); claims.Unlocked != 0 {
@@ -25,10 +28,11 @@ func (f *lockedFile) countClaim(replica *did.Replica, n int64) {
 	}
 }
 
-// needRoomFor is needRoom for the lock of a rule on the file at an RSE. Unless the account has registered that replica and
-// no rule locks it, the lock also needs room beside such replicas of the account.
-func (f *lockedFile) needRoomFor(r *Rule, element *rse.RSE) error {
-	if err := f.needRoom(r, element, f.d.Bytes); err != nil || !f.level10 || f.d.Bytes == 0 {
+// checkQuotaForLock returns CodeInsufficientAccountLimit if the rule's account lacks the quota to lock the file
+// at an RSE. Since kv.Level10, the unlocked replicas that the account has registered count too, unless this
+// replica is one of them.
+func (f *lockedFile) checkQuotaForLock(r *Rule, element *rse.RSE) error {
+	if err := f.checkQuota(r, element, f.d.Bytes); err != nil || !f.level10 || f.d.Bytes == 0 {
 		return err
 	}
 	if i, found := f.d.Replica(element.ID); found && f.d.Replicas[i].Registrant == r.Account && len(f.d.Replicas[i].Locks) == 0 {
@@ -41,16 +45,16 @@ func (f *lockedFile) needRoomFor(r *Rule, element *rse.RSE) error {
 	if allowed, err := a.AllowsNew(element, f.d.Bytes); err != nil || allowed {
 		return err
 	}
-	return command.Errorf(command.CodeInsufficientAccountLimit, "%s Replicas that the account has registered, and that no rule locks, count against it.", noRoom().Error())
+	return command.Errorf(command.CodeInsufficientAccountLimit, "%s Replicas that the account has registered, and that no rule locks, count against it.", quotaError().Error())
 }
 
-// besideUnlocked leaves out the candidates that have none of a unit, and where the account's unlocked replicas leave no
-// room for it. If too few would remain, it returns all, and needRoomFor decides for each file.
-func (c *chooser) besideUnlocked(candidates []candidate, u *unit) ([]candidate, error) {
+// withQuotaForNewReplicas drops the candidates that hold no file of the group and where the account's unlocked replicas
+// leave too little quota for it. If too few would remain, it returns all, and checkQuotaForLock decides for each file.
+func (c *chooser) withQuotaForNewReplicas(candidates []candidate, u *fileGroup) ([]candidate, error) {
 	if c.allowance == nil {
 		return candidates, nil
 	}
-	roomy, err := suited(candidates, func(one *rse.RSE) (bool, error) {
+	roomy, err := filterCandidates(candidates, func(one *rse.RSE) (bool, error) {
 		if u.present[one.ID] > 0 {
 			return true, nil
 		}
@@ -75,11 +79,12 @@ func (f *lockedFile) borrow(r *Rule, replica *did.Replica) error {
 			first = other.Account
 		}
 	}
-	return f.rights.Borrow(f.tx, f.lockOf(r, replica), first)
+	return f.rights.Borrow(f.tx, f.custodyLock(r, replica), first)
 }
 
-// letGo makes a borrowed replica a cache from its last lock on, if a rule ends that may give it up.
-func (f *lockedFile) letGo(r *Rule, replica *did.Replica) error {
+// giveUpBorrowed runs before a rule releases a replica. If the replica is borrowed and the rule may give it up,
+// the replica gets a tombstone when its last lock is removed.
+func (f *lockedFile) giveUpBorrowed(r *Rule, replica *did.Replica) error {
 	f.countClaim(replica, -1)
 	defer f.countClaim(replica, 1)
 	if !replica.Borrowed && len(replica.Locks) == 1 {
@@ -88,16 +93,16 @@ func (f *lockedFile) letGo(r *Rule, replica *did.Replica) error {
 	if r == nil || !replica.Borrowed {
 		return nil
 	}
-	may, err := f.rights.MayGiveUp(f.tx, f.lockOf(r, replica))
+	may, err := f.rights.MayGiveUp(f.tx, f.custodyLock(r, replica))
 	if may {
 		replica.Returns, replica.Registrant = max(replica.Created, replica.Accessed), 0
 	}
 	return err
 }
 
-// giveBack restores a replica that rules have borrowed, after its last lock has gone. was is the replica with that lock.
-// It returns false for a replica that the rules have brought, or that could be deleted and has no data.
-func (f *lockedFile) giveBack(i int, was *did.Replica, r *Rule, next command.ReplicaState) (given bool, err error) {
+// restoreBorrowed restores the state and tombstone of a borrowed replica after its last lock was removed. was is the
+// replica with that lock. It returns false if the replica was not borrowed, or has no data and was already deletable.
+func (f *lockedFile) restoreBorrowed(i int, was *did.Replica, r *Rule, next command.ReplicaState) (given bool, err error) {
 	if !was.Borrowed {
 		return false, nil
 	}
@@ -108,7 +113,7 @@ func (f *lockedFile) giveBack(i int, was *did.Replica, r *Rule, next command.Rep
 		return false, err
 	case was.Offered:
 		next = command.StateAvailable
-	case was.IsPresent(), was.State == command.StateCopying && !requested && next != command.StateBad: // or an upload
+	case was.IsPresent(), was.State == command.StateCopying && !requested && next != command.StateBad: // the second case is an upload
 		next = was.State
 	case was.Returns != 0 && was.Returns <= f.at.Time:
 		return false, nil
@@ -117,20 +122,20 @@ func (f *lockedFile) giveBack(i int, was *did.Replica, r *Rule, next command.Rep
 	}
 	replica.Tombstone = was.Returns
 	if was.Returns != 0 && r != nil && r.PurgeReplicas {
-		if may, err := f.rights.MayGiveUp(f.tx, f.lockOf(r, replica)); err != nil {
+		if may, err := f.rights.MayGiveUp(f.tx, f.custodyLock(r, replica)); err != nil {
 			return false, err
 		} else if may {
-			replica.Tombstone = obsolete
+			replica.Tombstone = obsoleteTombstone
 		}
 	}
 	if next == was.State {
 		return true, nil
 	}
-	return true, f.moveReplica(i, next)
+	return true, f.setReplicaState(i, next)
 }
 
-// doubter returns a rule that locks a claimed replica and does not belong to the claimant, or nil.
-func (b *ruleBook) doubter(replica *did.Replica) (*Rule, error) {
+// nonClaimantRule returns a rule that locks a claimed replica and does not belong to the claimant, or nil.
+func (b *ruleBook) nonClaimantRule(replica *did.Replica) (*Rule, error) {
 	if replica.Claimant == 0 || !replica.IsPresent() {
 		return nil, nil
 	}
@@ -142,8 +147,8 @@ func (b *ruleBook) doubter(replica *did.Replica) (*Rule, error) {
 	return nil, nil
 }
 
-// doubt makes a claimed replica COPYING if a copy is requested, and else ready for a request.
-func (f *lockedFile) doubt(i int) error {
+// markUnverified sets a claimed replica to COPYING if a transfer is requested for it, and otherwise to UNAVAILABLE.
+func (f *lockedFile) markUnverified(i int) error {
 	replica := &f.d.Replicas[i]
 	_, requested, err := transfer.Load(f.tx, f.ref, replica.RSE)
 	next := command.StateUnavailable
@@ -154,20 +159,21 @@ func (f *lockedFile) doubt(i int) error {
 		return err
 	}
 	offered := replica.Offered || replica.IsPresent()
-	err = f.moveReplica(i, next)
+	err = f.setReplicaState(i, next)
 	replica.Offered = offered
 	return err
 }
 
-// doubtClaims lets the rules of a file continue to wait for the replicas that a stranger has just called available.
-func (s *settler) doubtClaims(ref kv.Ref) error {
+// requestVerification requests transfers for the claimed replicas of a file that rules of other accounts lock.
+// These rules keep waiting, although the claimant has just declared the replicas available.
+func (s *settler) requestVerification(ref kv.Ref) error {
 	d, err := did.MustLoad(s.tx, ref)
 	if err != nil {
 		return err
 	}
 	f := &lockedFile{settler: s, ref: ref, d: d}
 	for i := range d.Replicas {
-		if err := f.doubtAgain(i); err != nil {
+		if err := f.requestVerificationAt(i); err != nil {
 			return err
 		}
 	}
@@ -175,19 +181,19 @@ func (s *settler) doubtClaims(ref kv.Ref) error {
 	return nil
 }
 
-func (f *lockedFile) doubtAgain(i int) error {
+func (f *lockedFile) requestVerificationAt(i int) error {
 	replica := &f.d.Replicas[i]
 	was := replica.State
-	r, err := f.doubter(replica)
+	r, err := f.nonClaimantRule(replica)
 	if err != nil || r == nil {
 		return err
 	}
 	element, err := rse.SharedByID(f.tx, replica.RSE)
 	if err == nil {
-		err = f.doubt(i)
+		err = f.markUnverified(i)
 	}
 	if err == nil && replica.State != command.StateCopying {
-		err = f.request(r, i, element, r.Activity, 0)
+		err = f.requestCopy(r, i, element, r.Activity, 0)
 	}
 	if err != nil {
 		return err
@@ -195,12 +201,12 @@ func (f *lockedFile) doubtAgain(i int) error {
 	return f.noteReplica(changes.ReplicaChanged, i, was)
 }
 
-// spare unlocks a claimed replica of a file that is given up, and keeps it: a mover may still find it to be good.
-func (f *lockedFile) spare(i int) error {
+// unlockAndKeep unlocks a claimed replica of a lost file without giving it a tombstone: a mover may still find it to be good.
+func (f *lockedFile) unlockAndKeep(i int) error {
 	replica := &f.d.Replicas[i]
 	replica.Borrowed, replica.Returns = len(replica.Locks) > 0, 0
 	for _, number := range replica.Locks { // unlock makes a new slice
-		if err := f.release(i, number, nil); err != nil {
+		if err := f.releaseLock(i, number, nil); err != nil {
 			return err
 		}
 	}
@@ -211,7 +217,7 @@ func (f *lockedFile) spare(i int) error {
 // failed. The claimant may have chosen a path that cannot be written.
 func (f *lockedFile) leaveClaimedPath(r *Rule, i int, element *rse.RSE) error {
 	replica := &f.d.Replicas[i]
-	if element.Deterministic || replica.Claimant == 0 || replica.Claimant == r.Account || !f.survives() {
+	if element.Deterministic || replica.Claimant == 0 || replica.Claimant == r.Account || !f.hasGoodCopy() {
 		return nil
 	}
 	path, err := f.newPath(element)

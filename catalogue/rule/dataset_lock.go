@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// DatasetLock is the lock of a rule on a dataset: the RSEs that were chosen for its files. Its state
-// is that of the rule (Rule.LockState).
+// DatasetLock is the lock of a rule on a dataset. It records the RSEs that were chosen for the dataset's files.
+// Rule.LockState returns its state.
 type DatasetLock struct {
 	// Dataset and Rule are in the key.
 	Dataset kv.Ref

@@ -14,27 +14,25 @@ import (
 )
 
 const (
-	// anywhere selects the RSEs that may hold the datasets of paths. They have the attribute ANY, as
-	// in Rucio.
-	anywhere = "ANY=true"
-	// activityOfNew is that of rules that come with a new collection, as in Rucio.
-	activityOfNew   = "default"
-	priorityOfPaths = 3
-	seedBytes       = 16
+	// anyRSEExpression is the RSE expression of the rule that each new dataset gets, as in Rucio.
+	anyRSEExpression = "ANY=true"
+	// datasetRuleActivity is the activity of that rule, as in Rucio.
+	datasetRuleActivity = "default"
+	pathRulePriority    = 3
+	seedBytes           = 16
 )
 
-// AddFilesWithParents executes command.AddFilesWithParents: it registers files whose names are paths,
-// all or none. The directory of a file is its dataset, and the directories above are containers. Those
-// that are missing are made. Each new file gets a rule at its RSE, each new dataset one for anywhere.
-// Files that exist are left out, so a request can be repeated. Like Add, it may refuse after it has
-// written.
+// AddFilesWithParents executes command.AddFilesWithParents: it atomically registers files whose names are
+// paths. A file's directory is its dataset, and the directories above are containers. Missing collections are
+// created. Each new file gets a rule for its RSE, and each new dataset a rule for ANY=true. Existing files are
+// skipped, so a request can be repeated. Like Add, it may refuse after it has written.
 func AddFilesWithParents(tx changes.Tx, at kv.Stamp, c *command.AddFilesWithParents) ([]byte, error) {
 	if len(c.Seed) != seedBytes {
 		return nil, command.Errorf(command.CodeInvalidValue, "files with parents need a seed of %d bytes", seedBytes)
 	}
 	p := newPathPlan(tx, c)
 	for _, r := range c.Replicas {
-		if err := p.replicasAt(at, r); err != nil {
+		if err := p.planReplicas(at, r); err != nil {
 			return nil, err
 		}
 	}
@@ -55,7 +53,7 @@ func AddFilesWithParents(tx changes.Tx, at kv.Stamp, c *command.AddFilesWithPare
 	return nil, catalogue.Attach(tx, at, &command.AttachDIDs{Attachments: p.attachments, IgnoreDuplicate: true})
 }
 
-// collectionName names a collection of a command. Two requests for one name can differ in the type.
+// collectionName is a map key for a collection. It includes the type, because a command may use one name with two types.
 type collectionName struct {
 	name string
 	kind command.DIDType
@@ -65,28 +63,27 @@ type collectionName struct {
 type pathPlan struct {
 	v    kv.View
 	seed []byte
-	// parents are the collections that the command describes, and seen the types of those that were
-	// looked up.
+	// parents are the collections that the command describes. seen has the type of each collection that was looked up.
 	parents map[collectionName]*command.NewCollection
 	seen    map[string]command.DIDType
 
 	replicas []*command.AddReplicas
 	missing  []*command.NewCollection
-	// ofDatasets are the rules of new datasets, ofFiles those of new files at one RSE each.
-	ofDatasets  *command.AddRules
-	ofFiles     []*command.AddRules
-	attachments []*command.Attachment
-	// places are the indexes of attachments by the name of the collection and the type of what is
-	// attached, because one attachment cannot mix datasets and containers.
-	places map[collectionName]int
+	// datasetRules creates the rules of the new datasets. fileRules creates those of the new files, with one command per RSE.
+	datasetRules *command.AddRules
+	fileRules    []*command.AddRules
+	attachments  []*command.Attachment
+	// attachmentIndex maps a collection's name and its children's type to an index in attachments. One attachment
+	// cannot mix datasets and containers.
+	attachmentIndex map[collectionName]int
 }
 
 func newPathPlan(v kv.View, c *command.AddFilesWithParents) *pathPlan {
 	p := &pathPlan{
 		v: v, seed: c.Seed, parents: make(map[collectionName]*command.NewCollection, len(c.Parents)),
-		seen: map[string]command.DIDType{}, places: map[collectionName]int{},
-		ofDatasets: &command.AddRules{Options: &command.RuleOptions{
-			RseExpression: anywhere, Copies: 1, Grouping: uint32(command.GroupNone), Activity: activityOfNew, Priority: priorityOfPaths,
+		seen: map[string]command.DIDType{}, attachmentIndex: map[collectionName]int{},
+		datasetRules: &command.AddRules{Options: &command.RuleOptions{
+			RseExpression: anyRSEExpression, Copies: 1, Grouping: uint32(command.GroupNone), Activity: datasetRuleActivity, Priority: pathRulePriority,
 		}},
 	}
 	for _, parent := range c.Parents {
@@ -95,8 +92,8 @@ func newPathPlan(v kv.View, c *command.AddFilesWithParents) *pathPlan {
 	return p
 }
 
-// replicasAt plans the new ones of the files at one RSE.
-func (p *pathPlan) replicasAt(at kv.Stamp, r *command.AddReplicas) error {
+// planReplicas plans the replicas, rules and parents of the files at one RSE. It skips files that exist.
+func (p *pathPlan) planReplicas(at kv.Stamp, r *command.AddReplicas) error {
 	element, err := rse.GetShared(p.v, r.Rse)
 	if err != nil {
 		return err
@@ -106,8 +103,8 @@ func (p *pathPlan) replicasAt(at kv.Stamp, r *command.AddReplicas) error {
 	}
 	fresh := &command.AddReplicas{Rse: r.Rse, IgnoreAvailability: r.IgnoreAvailability}
 	rules := &command.AddRules{Options: &command.RuleOptions{
-		RseExpression: element.Name, Copies: 1, Priority: priorityOfPaths,
-		IgnoreAvailability: !element.AvailableWrite, // AddReplicas has refused it to those who may not
+		RseExpression: element.Name, Copies: 1, Priority: pathRulePriority,
+		IgnoreAvailability: !element.AvailableWrite, // AddReplicas checks the permission for this
 	}}
 	scope := ""
 	for _, f := range r.Files {
@@ -124,20 +121,20 @@ func (p *pathPlan) replicasAt(at kv.Stamp, r *command.AddReplicas) error {
 			continue
 		}
 		fresh.Files = append(fresh.Files, f)
-		p.rule(rules, f.Scope, f.Name)
-		if err := p.place(f.Scope, f.Name); err != nil {
+		p.planRule(rules, f.Scope, f.Name)
+		if err := p.planParents(f.Scope, f.Name); err != nil {
 			return err
 		}
 	}
 	if len(fresh.Files) > 0 {
 		p.replicas = append(p.replicas, fresh)
-		p.ofFiles = append(p.ofFiles, rules)
+		p.fileRules = append(p.fileRules, rules)
 	}
 	return nil
 }
 
-// place attaches a new file to the collections that its path names, and plans those that are missing.
-func (p *pathPlan) place(scope, name string) error {
+// planParents attaches a new file to the collections that its path names, and plans the missing collections.
+func (p *pathPlan) planParents(scope, name string) error {
 	child, isNew := &command.NewFile{Scope: scope, Name: name}, true
 	kind := command.TypeFile
 	for {
@@ -154,18 +151,18 @@ func (p *pathPlan) place(scope, name string) error {
 			return command.Errorf(command.CodeInvalidPath, "'%.256s' is no path below a dataset", name)
 		}
 		if isNew {
-			p.attach(parent, child, kind)
+			p.planAttachment(parent, child, kind)
 		}
 		var err error
-		if isNew, err = p.need(parent, above); err != nil {
+		if isNew, err = p.planCollection(parent, above); err != nil {
 			return err
 		}
 		child, kind = &command.NewFile{Scope: parent.Scope, Name: parent.Name}, above
 	}
 }
 
-// need plans a collection unless it exists, and reports whether it did so just now.
-func (p *pathPlan) need(c *command.NewCollection, kind command.DIDType) (isNew bool, err error) {
+// planCollection plans to create a collection unless it exists or is planned. isNew is true if this call planned it.
+func (p *pathPlan) planCollection(c *command.NewCollection, kind command.DIDType) (isNew bool, err error) {
 	found, known := p.seen[c.Name]
 	if !known {
 		_, d, err := did.Find(p.v, c.Scope, c.Name)
@@ -176,7 +173,7 @@ func (p *pathPlan) need(c *command.NewCollection, kind command.DIDType) (isNew b
 			found, isNew = kind, true
 			p.missing = append(p.missing, c)
 			if kind == command.TypeDataset {
-				p.rule(p.ofDatasets, c.Scope, c.Name)
+				p.planRule(p.datasetRules, c.Scope, c.Name)
 			}
 		default:
 			return false, err
@@ -189,27 +186,27 @@ func (p *pathPlan) need(c *command.NewCollection, kind command.DIDType) (isNew b
 	return isNew, nil
 }
 
-func (p *pathPlan) attach(parent *command.NewCollection, child *command.NewFile, kind command.DIDType) {
+func (p *pathPlan) planAttachment(parent *command.NewCollection, child *command.NewFile, kind command.DIDType) {
 	key := collectionName{parent.Name, kind}
-	place, found := p.places[key]
+	place, found := p.attachmentIndex[key]
 	if !found {
 		place = len(p.attachments)
-		p.places[key] = place
+		p.attachmentIndex[key] = place
 		p.attachments = append(p.attachments, &command.Attachment{Scope: parent.Scope, Name: parent.Name})
 	}
 	p.attachments[place].Children = append(p.attachments[place].Children, &command.Child{File: child})
 }
 
-// rule adds a DID to a command for rules, with an id that is the same on every node.
-func (p *pathPlan) rule(rules *command.AddRules, scope, name string) {
+// planRule adds a DID to an AddRules command. The rule's id is derived from the seed, so it is the same on every node.
+func (p *pathPlan) planRule(rules *command.AddRules, scope, name string) {
 	sum := sha256.Sum256([]byte(string(p.seed) + scope + ":" + name))
 	rules.Dids = append(rules.Dids, &command.DIDName{Scope: scope, Name: name})
 	rules.Ids = append(rules.Ids, sum[:16]...)
 }
 
 func (p *pathPlan) allRules() []*command.AddRules {
-	if len(p.ofDatasets.Dids) == 0 {
-		return p.ofFiles
+	if len(p.datasetRules.Dids) == 0 {
+		return p.fileRules
 	}
-	return append([]*command.AddRules{p.ofDatasets}, p.ofFiles...)
+	return append([]*command.AddRules{p.datasetRules}, p.fileRules...)
 }

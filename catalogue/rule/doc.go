@@ -1,19 +1,18 @@
-// Package rule owns replication rules: what they want, the locks with which they protect replicas,
-// and the choice of RSEs.
+// Package rule implements replication rules: their records, the locks with which they protect replicas, and the
+// choice of RSEs.
 //
-// A rule wants copies of a DID at some RSEs. Its locks are numbers in the records of the replicas
-// (did.Replica.Locks), and the state of a lock follows from that of the replica (command.LockOf), so
-// that a lock costs a few bytes and nothing has to be kept in step. A lock on a dataset names the
-// RSEs that were chosen for its files.
+// A rule asks for copies of a DID at some RSEs. Its locks are rule numbers in the replica records
+// (did.Replica.Locks). A lock's state follows from the replica's state (command.LockOf), so a lock costs a few
+// bytes and has no state to keep in sync. A lock on a dataset records the RSEs that were chosen for the
+// dataset's files.
 //
-// Everything that changes files, collections or rules ends in one operation: settle a DID, which makes the
-// locks below it agree with the rules on it and above it. Follow calls it after every command for what the
-// command has attached, detached or removed. Work that would take too long is queued in a table, and the
-// leader proposes CarryOutRules until the table is empty.
+// To settle a DID means to make the locks below it agree with the rules on it and above it. Every change of
+// files, collections or rules ends in that operation. After each command, Follow settles the DIDs that the
+// command attached, detached or removed. Each command has a budget of files. Further work is queued in
+// kv.TableUnsettled, and the leader proposes CarryOutRules until that queue is empty.
 //
-// It moves no bytes: where a rule wants a file that is not there, package transfer keeps the request
-// for a copy. It counts usage in package limit. The choice of RSEs uses a hash of the rule's id where
-// Rucio draws lots, so that it is the same on every node.
+// The package moves no data: package transfer stores the requests for copies, and package limit counts the quota. Where
+// Rucio chooses RSEs at random, this package hashes the rule's id, so that every node makes the same choice.
 //
 // Start with settler.go, then read rse_choice.go and follow.go.
 package rule

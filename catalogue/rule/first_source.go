@@ -9,8 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// isNewSource reports whether copies of a locked file can come from a replica that they could not come
-// from before the command.
+// isNewSource reports whether an event makes a replica usable as a source for copies.
 func isNewSource(e *changes.Followed) bool {
 	if e.Kind != changes.ReplicaAdded && e.Kind != changes.ReplicaChanged {
 		return e.Kind == changes.ReplicaVouched
@@ -18,21 +17,21 @@ func isNewSource(e *changes.Followed) bool {
 	return e.New != e.Old && e.New == changes.StateText(byte(command.StateAvailable))
 }
 
-// supply requests the copies of a file that have waited for their first source. Copies that have failed for
-// another reason are tried again later, with their rule.
-func (s *settler) supply(ref kv.Ref) error {
+// requestWaitingCopies requests the copies of a file that were waiting for their first source. Copies that
+// failed for another reason are retried later, with their rule.
+func (s *settler) requestWaitingCopies(ref kv.Ref) error {
 	d := &s.file
 	found, err := did.LoadInto(s.tx, ref, d)
 	if err != nil || !found || d.Lost {
 		return err
 	}
-	f := &lockedFile{settler: s, ref: ref, d: d, first: map[string]bool{}}
+	f := &lockedFile{settler: s, ref: ref, d: d, firstSources: map[string]bool{}}
 	for i := range d.Replicas {
 		was := d.Replicas[i].State
 		if command.LockOf(was) == command.LockOK {
 			continue
 		}
-		if err := f.supplyAt(i); err != nil {
+		if err := f.requestWaitingCopy(i); err != nil {
 			return err
 		}
 		if d.Replicas[i].State == was {
@@ -48,33 +47,33 @@ func (s *settler) supply(ref kv.Ref) error {
 	return nil
 }
 
-// supplyAt begins a copy for the first of its rules that has got its first source.
-func (f *lockedFile) supplyAt(i int) error {
+// requestWaitingCopy starts the copy to replica i if one of the rules that lock it has just got its first source.
+func (f *lockedFile) requestWaitingCopy(i int) error {
 	for _, number := range f.d.Replicas[i].Locks {
 		r, err := f.rule(number)
 		if err != nil {
 			return err
 		}
-		if r == nil || !r.follows() {
+		if r == nil || !r.addsLocks() {
 			continue
 		}
 		if first, err := f.hasFirstSource(r); err != nil {
 			return err
 		} else if first {
-			return f.begin(r, i)
+			return f.startCopy(r, i)
 		}
 	}
 	return nil
 }
 
-// hasFirstSource reports whether the running command has brought every replica that a rule's copies can
-// come from. Many rules of a file have the same sources.
+// hasFirstSource reports whether the rule has a source for the file, and had none before the running command.
+// The result is cached by source expression.
 func (f *lockedFile) hasFirstSource(r *Rule) (first bool, err error) {
-	if found, known := f.first[r.SourceExpression]; known {
+	if found, known := f.firstSources[r.SourceExpression]; known {
 		return found, nil
 	}
-	defer func() { f.first[r.SourceExpression] = first }()
-	allowed := f.sourcesOf(r)
+	defer func() { f.firstSources[r.SourceExpression] = first }()
+	allowed := f.sourceFilter(r)
 	for i := range f.d.Replicas {
 		replica := &f.d.Replicas[i]
 		if !replica.IsSource() {
@@ -95,15 +94,15 @@ func (f *lockedFile) hasFirstSource(r *Rule) (first bool, err error) {
 	return first, nil
 }
 
-// begin asks for a copy, or lets movers take the request for it at once.
-func (f *lockedFile) begin(r *Rule, i int) error {
+// startCopy requests a copy to replica i. If a request exists, it makes that request available to movers at once.
+func (f *lockedFile) startCopy(r *Rule, i int) error {
 	replica := &f.d.Replicas[i]
 	if replica.State != command.StateCopying {
 		element, err := rse.SharedByID(f.tx, replica.RSE)
 		if err != nil {
 			return err
 		}
-		return f.request(r, i, element, r.Activity, 0)
+		return f.requestCopy(r, i, element, r.Activity, 0)
 	}
 	requested, err := transfer.Restart(f.tx, f.ref, replica.RSE, r.SourceExpression)
 	if err != nil || requested {
@@ -114,5 +113,5 @@ func (f *lockedFile) begin(r *Rule, i int) error {
 	if err != nil || !bad {
 		return err
 	}
-	return f.queue(r, replica.RSE, r.Activity, 0)
+	return f.queueTransfer(r, replica.RSE, r.Activity, 0)
 }

@@ -11,32 +11,32 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// filesAtOnce is the maximum number of files that a client's command settles itself. CarryOutRules does the rest.
-const filesAtOnce = 1000
+// clientFileBudget is the maximum number of files that a client's command settles itself. CarryOutRules does the rest.
+const clientFileBudget = 1000
 
-// Follow makes rules follow what the running command has done. The state machine calls it after each
-// command that was not refused. It costs nothing if no rule can be concerned.
+// Follow updates rules and locks for the events of the running command. The state machine calls it after each
+// command that was not refused. It returns early if the command has no such events, or if no rules exist.
 func Follow(tx changes.Tx, at kv.Stamp) error {
 	followed := tx.Followed()
 	if len(followed) == 0 {
 		return nil
 	}
-	if err := checkAttached(tx, at, followed); err != nil {
+	if err := checkShareOfAttached(tx, at, followed); err != nil {
 		return err
 	}
 	exists, err := anyRule(tx)
 	if err != nil || !exists {
 		return err
 	}
-	s, err := newSettler(tx, at, filesAtOnce)
+	s, err := newSettler(tx, at, clientFileBudget)
 	if err != nil {
 		return err
 	}
-	// Locks are counted by the state of their replica, so all states come first.
+	// Lock counters depend on replica states, so handle all state changes first.
 	var bad, supplied []kv.Ref
 	for i := range followed {
 		e := &followed[i]
-		s.chance = max(s.chance, retryCauseIn(e))
+		s.retryCause = max(s.retryCause, retryCauseIn(e))
 		if isNewSource(e) {
 			supplied = append(supplied, e.Ref)
 		}
@@ -50,21 +50,21 @@ func Follow(tx changes.Tx, at kv.Stamp) error {
 			bad = append(bad, e.Ref)
 		}
 	}
-	if err := eachFile(s.doubted, s.doubtClaims); err != nil {
+	if err := eachFile(s.unverified, s.requestVerification); err != nil {
 		return err
 	}
 	for i := range followed {
-		if err := s.follow(&followed[i]); err != nil {
+		if err := s.followEvent(&followed[i]); err != nil {
 			return err
 		}
 	}
-	if err := eachFile(bad, s.recover); err != nil {
+	if err := eachFile(bad, s.recoverFile); err != nil {
 		return err
 	}
-	if err := eachFile(supplied, s.supply); err != nil {
+	if err := eachFile(supplied, s.requestWaitingCopies); err != nil {
 		return err
 	}
-	if err := s.workFresh(); err != nil {
+	if err := s.settleQueued(); err != nil {
 		return err
 	}
 	return s.finish()
@@ -79,24 +79,24 @@ func anyRule(v kv.View) (found bool, err error) {
 	return found, err
 }
 
-func (s *settler) follow(e *changes.Followed) error {
+func (s *settler) followEvent(e *changes.Followed) error {
 	switch e.Kind {
 	case changes.AttachmentAdded, changes.AttachmentRemoved:
 		return s.followAttachment(e)
 	case changes.DIDEnding:
-		return s.endAll(e.Ref, e.Purge)
+		return s.endRulesOn(e.Ref, e.Purge)
 	case changes.DIDDeleted:
 		return s.followDeletion(e.Ref)
 	case changes.FileFound:
-		return s.welcome(e.Ref)
+		return s.restoreFoundFile(e.Ref)
 	default:
 		return nil
 	}
 }
 
-// followAttachment settles what has been attached or detached, if rules apply to the collection. A
-// detached DID may also have locks of rules to which no way leads from the collection any more: it is
-// being removed, or has been detached itself and is not settled yet.
+// followAttachment settles a DID that was attached or detached, if rules apply to the collection. A detached
+// DID may also have locks of rules that no longer reach the collection, because the collection is being
+// removed, or was itself detached and is not settled yet.
 func (s *settler) followAttachment(e *changes.Followed) error {
 	parent, found, err := did.Load(s.tx, e.Ref)
 	if err != nil {
@@ -116,51 +116,51 @@ func (s *settler) followAttachment(e *changes.Followed) error {
 		if e.Kind == changes.AttachmentAdded {
 			return nil
 		}
-		pending, err := s.anyPending()
+		pending, err := s.anyUnsettled()
 		if err != nil || found && !parent.Hidden && !pending {
 			return err
 		}
 	}
-	if e.DID == command.TypeFile && s.left > 0 {
+	if e.DID == command.TypeFile && s.budget > 0 {
 		if e.Kind == changes.AttachmentRemoved {
 			return s.settleFile(e.Child, dataset, nil)
 		}
-		return s.settleFile(e.Child, dataset, numbers(rules))
+		return s.settleFile(e.Child, dataset, ruleNumbers(rules))
 	}
-	if len(rules) > freeRules {
+	if len(rules) > rulesPerFile {
 		return s.enqueueUnderMany(e, rules)
 	}
-	waiting := numbers(rules)
+	waiting := ruleNumbers(rules)
 	if e.Kind == changes.AttachmentRemoved {
 		waiting = append(waiting, noRule)
 	}
 	return s.enqueue(e.Child, waiting...)
 }
 
-// anyPending is AnyUnsettled for a command that has not settled an entry yet. Since kv.Level10, it scans only once.
-func (s *settler) anyPending() (_ bool, err error) {
-	if !s.level10 || !s.askedPending {
-		s.pending, err = AnyUnsettled(s.tx)
-		s.askedPending = true
+// anyUnsettled reports whether kv.TableUnsettled has entries. Since kv.Level10, it scans only once per command,
+// so it must be called before the command settles an entry.
+func (s *settler) anyUnsettled() (_ bool, err error) {
+	if !s.level10 || !s.scannedUnsettled {
+		s.foundUnsettled, err = AnyUnsettled(s.tx)
+		s.scannedUnsettled = true
 	}
-	return s.pending || s.level10 && len(s.fresh) > 0, err
+	return s.foundUnsettled || s.level10 && len(s.queued) > 0, err
 }
 
-// enqueueUnderMany does the same as enqueue for a child of a collection with many rules. Each entry
-// would name them all, so the collection has one entry for what was attached, and no rule waits for
-// what was detached.
+// enqueueUnderMany queues the work for a child of a collection with many rules. An entry per child would list all these
+// rules. So an attachment queues the collection once, and a detachment queues the child without waiting rules.
 func (s *settler) enqueueUnderMany(e *changes.Followed, rules []*Rule) error {
 	switch {
 	case e.Kind == changes.AttachmentRemoved:
 		return s.enqueue(e.Child)
-	case slices.Contains(s.fresh, e.Ref):
+	case slices.Contains(s.queued, e.Ref):
 		return nil
 	default:
-		return s.enqueue(e.Ref, numbers(rules)...)
+		return s.enqueue(e.Ref, ruleNumbers(rules)...)
 	}
 }
 
-func numbers(rules []*Rule) []uint64 {
+func ruleNumbers(rules []*Rule) []uint64 {
 	all := make([]uint64, len(rules))
 	for i, r := range rules {
 		all[i] = r.Number
@@ -168,8 +168,8 @@ func numbers(rules []*Rule) []uint64 {
 	return all
 }
 
-// followReplica moves the locks on a replica whose state has changed, and ends its request if the
-// copy is there or has failed.
+// followReplica updates the lock counters of the rules on a replica whose state has changed. It also ends the
+// replica's transfer request if the copy has arrived or failed.
 func (s *settler) followReplica(e *changes.Followed) error {
 	element, err := rse.GetShared(s.tx, e.RSE)
 	if err != nil {
@@ -184,20 +184,20 @@ func (s *settler) followReplica(e *changes.Followed) error {
 		return nil
 	}
 	was, is := command.ReplicaState(e.Old[0]), command.ReplicaState(e.New[0])
-	if doubter, err := s.doubter(&d.Replicas[i]); err != nil {
+	if doubter, err := s.nonClaimantRule(&d.Replicas[i]); err != nil {
 		return err
 	} else if doubter != nil {
-		s.doubted = append(s.doubted, e.Ref)
+		s.unverified = append(s.unverified, e.Ref)
 	} else if is != command.StateCopying {
 		if err := s.endRequest(e.Ref, d, &d.Replicas[i]); err != nil {
 			return err
 		}
 	}
-	return s.countLocks(d.Replicas[i].Locks, was, is)
+	return s.moveLockCounts(d.Replicas[i].Locks, was, is)
 }
 
-// endRequest ends the request for a replica that is no longer copied. If movers have given up, the
-// rules say why.
+// endRequest ends the transfer request of a replica that is no longer COPYING. If the transfer failed, the
+// rules that lock the replica get its error.
 func (s *settler) endRequest(ref kv.Ref, file *did.DID, replica *did.Replica) error {
 	request, found, err := transfer.Load(s.tx, ref, replica.RSE)
 	if err != nil {
@@ -205,12 +205,12 @@ func (s *settler) endRequest(ref kv.Ref, file *did.DID, replica *did.Replica) er
 	}
 	if !found {
 		if replica.State == command.StateUnavailable && replica.IsUpload() {
-			return s.explain(replica, uploadFailed)
+			return s.setLockErrors(replica, uploadFailed)
 		}
 		return nil
 	}
 	if replica.State == command.StateUnavailable && request.Error != "" {
-		if err := s.explain(replica, request.Error); err != nil {
+		if err := s.setLockErrors(replica, request.Error); err != nil {
 			return err
 		}
 	}
@@ -225,11 +225,11 @@ func (s *settler) endRequest(ref kv.Ref, file *did.DID, replica *did.Replica) er
 	return transfer.End(s.tx, ref, replica.RSE)
 }
 
-// uploadFailed is the error of a rule for a file that a client was to upload.
+// uploadFailed is the error of a rule whose file a client registered but never uploaded.
 const uploadFailed = "the upload of a file has not arrived: upload it again"
 
-// explain gives the rules that lock a replica an error.
-func (s *settler) explain(replica *did.Replica, failure string) error {
+// setLockErrors sets the error message of every rule that locks a replica.
+func (s *settler) setLockErrors(replica *did.Replica, failure string) error {
 	for _, number := range replica.Locks {
 		r, err := s.rule(number)
 		if err != nil {
@@ -242,7 +242,7 @@ func (s *settler) explain(replica *did.Replica, failure string) error {
 	return nil
 }
 
-// followDeletion ends the rules of a DID that is gone, and removes the locks on it.
+// followDeletion ends the rules of a deleted DID, and removes its dataset locks.
 func (s *settler) followDeletion(ref kv.Ref) error {
 	locks, err := DatasetLocks(s.tx, ref)
 	if err != nil {
@@ -253,26 +253,26 @@ func (s *settler) followDeletion(ref kv.Ref) error {
 			return err
 		}
 	}
-	return s.endAll(ref, false)
+	return s.endRulesOn(ref, false)
 }
 
-// endAll begins the end of all rules on a DID. purge lets replicas be deleted at once that only these
-// have locked.
-func (s *settler) endAll(ref kv.Ref, purge bool) error {
+// endRulesOn starts to remove all rules on a DID. If purge is set, replicas that only these rules locked may be
+// deleted at once.
+func (s *settler) endRulesOn(ref kv.Ref, purge bool) error {
 	rules, err := s.rulesOn(ref, command.TypeFile)
 	if err != nil {
 		return err
 	}
 	for _, r := range rules {
 		r.PurgeReplicas = r.PurgeReplicas || purge
-		if err := s.end(r); err != nil {
+		if err := s.endRule(r); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// eachFile calls a function for each file, until it fails.
+// eachFile calls do for each file, and stops at the first error.
 func eachFile(files []kv.Ref, do func(kv.Ref) error) error {
 	for _, ref := range files {
 		if err := do(ref); err != nil {

@@ -16,24 +16,24 @@ type Lock struct {
 	State command.LockState
 }
 
-// Locks returns the locks of a rule on replicas, each once. It reads the files below the rule's DID:
-// replicas name their rules, not the other way round. Its memory does not grow with them.
+// Locks returns each lock of a rule on a replica once. It reads all files below the rule's DID, because only
+// the replicas record their locks. Its memory use does not grow with the number of files.
 func Locks(v kv.View, r *Rule) iter.Seq2[Lock, error] {
 	return LocksWithin(v, r, func() bool { return true })
 }
 
-// LocksWithin does the same, but calls within before each file and stops when it returns false.
+// LocksWithin is like Locks, but calls within before each file and stops when it returns false.
 func LocksWithin(v kv.View, r *Rule, within func() bool) iter.Seq2[Lock, error] {
 	return kv.Rows(func(yield func(Lock) bool) error {
 		return visitFiles(v, r, within, func(ref kv.Ref, d *did.DID) bool { return r.yieldLocks(ref, d, yield) })
 	})
 }
 
-// visitFiles calls visit for each file below a rule's DID once, until it or within returns false.
+// visitFiles calls visit once for each file below a rule's DID, until visit or within returns false.
 func visitFiles(v kv.View, r *Rule, within func() bool, visit func(ref kv.Ref, d *did.DID) bool) error {
 	w := &lockWalk{v: v, rule: r, above: did.Ancestors{View: v}, file: &did.DID{}, within: within, visit: visit}
 	if r.Type != command.TypeFile {
-		_, err := w.below(r.DID)
+		_, err := w.visitChildren(r.DID)
 		return err
 	}
 	found, err := did.LoadInto(v, r.DID, w.file)
@@ -43,18 +43,18 @@ func visitFiles(v kv.View, r *Rule, within func() bool, visit func(ref kv.Ref, d
 	return err
 }
 
-// lockWalk visits the files below a rule's DID. Each scan runs within that of the collection above,
-// so that a page of the list continues where the last one ended.
+// lockWalk visits the files below a rule's DID. Each scan is nested in the scan of the parent collection, so
+// that a page of the list continues where the previous page ended.
 type lockWalk struct {
 	v      kv.View
 	rule   *Rule
 	above  did.Ancestors
-	file   *did.DID // memory for records
+	file   *did.DID // reused for each file record
 	within func() bool
 	visit  func(ref kv.Ref, d *did.DID) bool
 }
 
-func (w *lockWalk) below(parent kv.Ref) (more bool, err error) {
+func (w *lockWalk) visitChildren(parent kv.Ref) (more bool, err error) {
 	for child, err := range did.ChildRefs(w.v, parent) {
 		if err != nil {
 			return false, err
@@ -72,7 +72,7 @@ func (w *lockWalk) below(parent kv.Ref) (more bool, err error) {
 		if !found {
 			continue
 		}
-		first, err := w.isFirst(child.Ref, d, parent)
+		first, err := w.isFirstParent(child.Ref, d, parent)
 		if err != nil {
 			return false, err
 		}
@@ -82,7 +82,7 @@ func (w *lockWalk) below(parent kv.Ref) (more bool, err error) {
 		if child.Type == command.TypeFile {
 			more = w.visit(child.Ref, d)
 		} else {
-			more, err = w.below(child.Ref)
+			more, err = w.visitChildren(child.Ref)
 		}
 		if err != nil || !more {
 			return false, err
@@ -91,9 +91,9 @@ func (w *lockWalk) below(parent kv.Ref) (more bool, err error) {
 	return true, nil
 }
 
-// isFirst reports whether a collection is the first below the rule's DID that contains a DID, so that each is
-// visited once.
-func (w *lockWalk) isFirst(ref kv.Ref, d *did.DID, parent kv.Ref) (bool, error) {
+// isFirstParent reports whether parent is the first of a DID's parents at or below the rule's DID. The walk
+// visits a DID only through that parent.
+func (w *lockWalk) isFirstParent(ref kv.Ref, d *did.DID, parent kv.Ref) (bool, error) {
 	parents, err := did.ListParents(w.v, ref, d)
 	if err != nil {
 		return false, err
@@ -139,7 +139,7 @@ func DatasetLocksOf(v kv.View, dataset kv.Ref) iter.Seq2[DatasetLock, error] {
 	return kv.Records(v, low, kv.PrefixEnd(low), ParseDatasetLock)
 }
 
-// ListedLock is a lock on a dataset with what its state and size follow from.
+// ListedLock is a dataset lock for a listing. Its state comes from Rule, and its size from Dataset.
 type ListedLock struct {
 	Scope, Name string
 	Dataset     *did.DID
@@ -147,7 +147,7 @@ type ListedLock struct {
 	Account     string
 }
 
-// Lock returns a lock on a dataset with its names.
+// Lock loads the names, the dataset and the rule of a dataset lock.
 func (n *Names) Lock(l *DatasetLock) (*ListedLock, error) {
 	listed := &ListedLock{Name: l.Dataset.Name}
 	var err error

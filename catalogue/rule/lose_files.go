@@ -12,19 +12,19 @@ import (
 // (catalogue.SettingLostGrace). Its locked replicas are COPYING, like those of a new rule for such
 // a file. No copy is requested, because it would overwrite a replica that may turn out to be good.
 
-// awaitGoodCopy makes the rules of a file wait for a good copy. A replica that is BAD without a declaration keeps its
-// locks stuck: a COPYING one without a request would look as if a client uploads it.
+// awaitGoodCopy sets the locked replicas of a file that were declared bad to COPYING, so that their rules wait. A BAD
+// replica without a declaration stays stuck: as COPYING without a request, it would look like an upload.
 func (f *lockedFile) awaitGoodCopy() error {
 	for i := range f.d.Replicas {
 		if f.d.Replicas[i].State != command.StateBad || len(f.d.Replicas[i].Locks) == 0 {
 			continue
 		}
-		if declared, err := f.mayBeGood(i); err != nil {
+		if declared, err := f.awaitsRecheck(i); err != nil {
 			return err
 		} else if !declared {
 			continue
 		}
-		if err := f.moveReplica(i, command.StateCopying); err != nil {
+		if err := f.setReplicaState(i, command.StateCopying); err != nil {
 			return err
 		}
 		if err := f.noteReplica(changes.ReplicaChanged, i, command.StateBad); err != nil {
@@ -35,18 +35,18 @@ func (f *lockedFile) awaitGoodCopy() error {
 	return nil
 }
 
-// mayBeGood reports whether a replica was declared bad, and the file waits for one that turns out good.
-func (f *lockedFile) mayBeGood(i int) (bool, error) {
+// awaitsRecheck reports whether replica i was declared bad and the file is in its grace time, so that the
+// replica may still turn out to be good.
+func (f *lockedFile) awaitsRecheck(i int) (bool, error) {
 	if f.d.BadSince == 0 {
 		return false, nil
 	}
 	return did.IsDeclaredBad(f.tx, f.d.Replicas[i].RSE, f.ref)
 }
 
-// welcome deals with a file that has a good copy again. Rules that lock other copies, which are still bad,
-// take new ones from anywhere, as for every bad replica, and bad copies that no rule locks may be deleted. A
-// file that was lost is locked again by the rules on it.
-func (s *settler) welcome(ref kv.Ref) error {
+// restoreFoundFile handles a file that has a good copy again. Locked replicas that are still bad are copied
+// again from any source, and unlocked ones may be deleted. If the file was lost, its rules lock it again.
+func (s *settler) restoreFoundFile(ref kv.Ref) error {
 	d, err := did.MustLoad(s.tx, ref)
 	if err != nil {
 		return err
@@ -63,7 +63,7 @@ func (s *settler) welcome(ref kv.Ref) error {
 			return err
 		}
 	}
-	if err := s.recover(ref); err != nil {
+	if err := s.recoverFile(ref); err != nil {
 		return err
 	}
 	if d.Ruled && !d.IsLocked() {
@@ -72,9 +72,9 @@ func (s *settler) welcome(ref kv.Ref) error {
 	return nil
 }
 
-// LoseFiles executes command.LoseFiles: it gives up files that have been without any good copy for longer
-// than the grace time. They lose their locks and leave their datasets, and their replicas may be deleted. A
-// file that can be read from an archive waits on. Only the cluster itself proposes it.
+// LoseFiles executes command.LoseFiles: it marks files as lost that have had no good copy for longer than the
+// grace time. They lose their locks and leave their datasets, and their replicas may be deleted. A file that
+// can be read from an archive keeps waiting. Only the cluster itself may propose the command.
 func LoseFiles(tx changes.Tx, at kv.Stamp, c *command.LoseFiles) ([]byte, error) {
 	if at.Issuer != "" {
 		return nil, command.Errorf(command.CodeAccessDenied, "the cluster itself gives up files, not %s", at.Issuer)
@@ -83,19 +83,19 @@ func LoseFiles(tx changes.Tx, at kv.Stamp, c *command.LoseFiles) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	due, err := catalogue.FilesToLose(tx, at.Time, s.left)
+	due, err := catalogue.FilesToLose(tx, at.Time, s.budget)
 	if err != nil {
 		return nil, err
 	}
 	for _, ref := range due {
-		if s.left <= 0 {
+		if s.budget <= 0 {
 			break
 		}
-		if err := s.giveUp(ref); err != nil {
+		if err := s.endGraceTime(ref); err != nil {
 			return nil, err
 		}
 	}
-	if err := s.workFresh(); err != nil {
+	if err := s.settleQueued(); err != nil {
 		return nil, err
 	}
 	return nil, s.finish()
@@ -104,9 +104,9 @@ func LoseFiles(tx changes.Tx, at kv.Stamp, c *command.LoseFiles) ([]byte, error)
 // archivePause is the minimum time before a file in a good archive is examined again, in microseconds.
 const archivePause int64 = 24 * 60 * 60 * 1_000_000
 
-// giveUp ends the grace time of a file.
-func (s *settler) giveUp(ref kv.Ref) error {
-	s.left--
+// endGraceTime marks a file as lost. If a good archive contains the file, it extends the grace time instead.
+func (s *settler) endGraceTime(ref kv.Ref) error {
+	s.budget--
 	d, err := did.MustLoad(s.tx, ref)
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func (s *settler) giveUp(ref kv.Ref) error {
 		return nil
 	}
 	for i := range d.Replicas {
-		s.left -= len(d.Replicas[i].Locks) / freeRules
+		s.budget -= len(d.Replicas[i].Locks) / rulesPerFile
 	}
-	return (&lockedFile{settler: s, ref: ref, d: d}).lose()
+	return (&lockedFile{settler: s, ref: ref, d: d}).markLost()
 }

@@ -11,10 +11,10 @@ type PendingLocks struct {
 	v     kv.View
 	any   bool
 	above did.Ancestors
-	known map[kv.Ref]bool // whether a rule of a collection has locks to come
+	known map[kv.Ref]bool // cached results of hasPendingRule, by collection
 }
 
-// NewPendingLocks returns the pending locks of a catalogue, which must not change while they are used.
+// NewPendingLocks returns a PendingLocks for a view. The view must not change while the result is in use.
 func NewPendingLocks(v kv.View) (*PendingLocks, error) {
 	found, err := AnyUnsettled(v)
 	return &PendingLocks{v: v, any: found, above: did.Ancestors{View: v}, known: map[kv.Ref]bool{}}, err
@@ -25,7 +25,7 @@ func (l *PendingLocks) Concern(ref kv.Ref, d *did.DID) (bool, error) {
 	if !l.any || d.Lost {
 		return false, nil
 	}
-	if pending, err := l.on(ref); err != nil || pending {
+	if pending, err := l.hasPendingRule(ref); err != nil || pending {
 		return pending, err
 	}
 	parents, err := l.above.Above(ref, d)
@@ -35,7 +35,7 @@ func (l *PendingLocks) Concern(ref kv.Ref, d *did.DID) (bool, error) {
 	for _, parent := range parents {
 		pending, known := l.known[parent]
 		if !known {
-			if pending, err = l.on(parent); err != nil {
+			if pending, err = l.hasPendingRule(parent); err != nil {
 				return false, err
 			}
 			l.known[parent] = pending
@@ -47,12 +47,12 @@ func (l *PendingLocks) Concern(ref kv.Ref, d *did.DID) (bool, error) {
 	return false, nil
 }
 
-func (l *PendingLocks) on(ref kv.Ref) (bool, error) {
+func (l *PendingLocks) hasPendingRule(ref kv.Ref) (bool, error) {
 	for r, err := range OfDID(l.v, ref) {
 		if err != nil {
 			return false, err
 		}
-		if r.follows() && r.Unsettled > 0 {
+		if r.addsLocks() && r.Unsettled > 0 {
 			return true, nil
 		}
 	}

@@ -15,63 +15,63 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// placement caches the results that a command computes while it chooses RSEs.
-type placement struct {
-	choosers   map[uint64]*chooser            // by rule
-	refusals   map[uint64]error               // by rule, why it has no chooser, since kv.Level9
-	immobile   map[uint64]bool                // rules that have no RSE to move a copy to
-	selections map[string][]*rse.RSE          // by RSE expression
-	sources    map[string]func(*rse.RSE) bool // by source expression
-	allowances map[uint32]*limit.Allowance    // by account, nil for those that need no room
-	surveys    map[kv.Ref]*unit               // of collections, since kv.Level9
-	crowded    map[uint32]bool                // RSEs with less free space than they are to keep, since kv.Level9
-	last       datasetTargets
-	rights     custody.Rights
+// placementCache caches the results that a command computes while it chooses RSEs.
+type placementCache struct {
+	choosers    map[uint64]*chooser            // by rule
+	refusals    map[uint64]error               // by rule: why it has no chooser, since kv.Level9
+	immobile    map[uint64]bool                // rules that have no RSE to move a copy to
+	selections  map[string][]*rse.RSE          // by RSE expression
+	sources     map[string]func(*rse.RSE) bool // by source expression
+	allowances  map[uint32]*limit.Allowance    // by account; nil for an account that needs no quota
+	surveys     map[kv.Ref]*fileGroup          // by collection, since kv.Level9
+	crowded     map[uint32]bool                // whether an RSE is below its minimum free space, since kv.Level9
+	lastTargets datasetTargets
+	rights      custody.Rights
 }
 
-// datasetTargets holds the RSEs at which a rule wants the files of a dataset. The files come one after the
-// other, so the last answer is kept until a lock on a dataset goes.
+// datasetTargets caches the RSEs that a rule has chosen for one dataset, because a dataset's files are settled
+// consecutively. Removing a dataset lock clears the cache.
 type datasetTargets struct {
 	rule    *Rule
 	dataset kv.Ref
 	rses    []uint32
 }
 
-func newPlacement() placement {
-	return placement{
+func newPlacementCache() placementCache {
+	return placementCache{
 		choosers: map[uint64]*chooser{}, refusals: map[uint64]error{}, immobile: map[uint64]bool{}, selections: map[string][]*rse.RSE{},
-		sources: map[string]func(*rse.RSE) bool{}, allowances: map[uint32]*limit.Allowance{}, surveys: map[kv.Ref]*unit{},
+		sources: map[string]func(*rse.RSE) bool{}, allowances: map[uint32]*limit.Allowance{}, surveys: map[kv.Ref]*fileGroup{},
 		crowded: map[uint32]bool{},
 	}
 }
 
-// chooser chooses the RSEs for the copies of a rule: those that hold most of the bytes first, and
-// among the others by weight and chance, where a hash stands for chance.
+// chooser chooses the RSEs for the copies of a rule. It prefers the RSEs that hold the most bytes already, and
+// makes a weighted, pseudo-random choice among equals.
 type chooser struct {
 	candidates []candidate
 	copies     int
 	account    uint32
-	// allowance is nil for a rule that needs no room.
+	// allowance is the account's remaining quota, or nil if the rule needs no quota.
 	allowance *limit.Allowance
 	view      kv.View
 }
 
-// candidate is an RSE where copies may be.
+// candidate is an RSE that a rule may choose.
 type candidate struct {
 	*rse.RSE
 	weight float64
-	// crowded is set if the RSE lacks free space or is in place: it is chosen only if there is no other.
+	// crowded is set if the RSE lacks free space or is an in-place folder. Such an RSE is the last choice.
 	crowded bool
-	// reserved is the result of reservedFor.
+	// reserved lists the only scopes that the RSE accepts from this rule, or is nil if it accepts all.
 	reserved []string
 }
 
-// chooserOf returns the chooser of a rule.
+// chooserOf returns the chooser of a rule, which it caches for the command.
 func (s *settler) chooserOf(r *Rule) (*chooser, error) {
 	if c, refusal := s.choosers[r.Number], s.refusals[r.Number]; c != nil || refusal != nil {
 		return c, refusal
 	}
-	selected, err := s.writable(r)
+	selected, err := s.writableRSEs(r)
 	var c *chooser
 	if err == nil {
 		c, err = s.newChooser(r, selected)
@@ -87,18 +87,17 @@ func (s *settler) chooserOf(r *Rule) (*chooser, error) {
 }
 
 const (
-	// evaluationCost is the number of characters of an expression that can be compared with an RSE in the
+	// comparisonsPerFile is the number of characters of an expression that can be compared with an RSE in the
 	// time that it takes to settle a file.
-	evaluationCost = 10_000
-	// maxEvaluation is the most files that one expression counts for, so that its rule makes progress.
-	maxEvaluation = 100
-	// roomCost is the number of records that can be read in the time that it takes to settle a file.
-	roomCost = 50
+	comparisonsPerFile = 10_000
+	// maxEvaluationCost caps the budget, in files, that one expression may use up, so that its rule makes progress.
+	maxEvaluationCost = 100
+	// recordsPerFile is the number of records that can be read in the time that it takes to settle a file.
+	recordsPerFile = 50
 )
 
-// selected returns the RSEs that an expression selects. Since kv.Level9, it counts for as many files as
-// it takes as long as.
-func (s *settler) selected(expression string) ([]*rse.RSE, error) {
+// resolveExpression returns the RSEs that an expression selects. Since kv.Level9, the evaluation is charged to the budget.
+func (s *settler) resolveExpression(expression string) ([]*rse.RSE, error) {
 	if known, found := s.selections[expression]; found {
 		return known, nil
 	}
@@ -108,8 +107,8 @@ func (s *settler) selected(expression string) ([]*rse.RSE, error) {
 			return nil, err
 		}
 		price := len(expression) * int(next)
-		s.left -= min(price/evaluationCost, maxEvaluation)
-		if s.strict { // other commands are bounded by what is left
+		s.budget -= min(price/comparisonsPerFile, maxEvaluationCost)
+		if s.strict { // other commands are bounded by the budget
 			if err := kv.Spend(s.tx, price/rse.EvaluationSpeed); err != nil {
 				return nil, err
 			}
@@ -122,7 +121,7 @@ func (s *settler) selected(expression string) ([]*rse.RSE, error) {
 	return all, err
 }
 
-// allowance returns how much more the account of a rule may lock, or nil if the rule needs no room.
+// allowance returns the remaining quota of a rule's account, or nil if the rule needs no quota.
 func (s *settler) allowance(r *Rule) (*limit.Allowance, error) {
 	if r.IgnoreAccountLimit || r.State == command.RuleWaitingApproval {
 		return nil, nil
@@ -148,30 +147,30 @@ func (s *settler) allowance(r *Rule) (*limit.Allowance, error) {
 	return a, err
 }
 
-// needRoom returns CodeInsufficientAccountLimit if a rule may not lock so many more bytes at an RSE.
-func (s *settler) needRoom(r *Rule, element *rse.RSE, bytes uint64) error {
+// checkQuota returns CodeInsufficientAccountLimit if the rule's account may not lock that many more bytes at an RSE.
+func (s *settler) checkQuota(r *Rule, element *rse.RSE, bytes uint64) error {
 	a, err := s.allowance(r)
 	if err != nil || a == nil {
 		return err
 	}
 	allowed, err := a.Allows(element, bytes)
 	if err == nil && !allowed {
-		err = noRoom()
+		err = quotaError()
 	}
 	return err
 }
 
-func noRoom() error {
+func quotaError() error {
 	return command.Errorf(command.CodeInsufficientAccountLimit, "There is insufficient quota on any of the target RSE's to fulfill the operation.")
 }
 
-// newChooser checks what a rule wants of the RSEs that its expression selects, before any DID is
-// looked at. The refusals are CodeInvalidRuleWeight, CodeInsufficientTargetRSEs, and
-// CodeInsufficientAccountLimit if the account has no room at enough RSEs.
+// newChooser returns a chooser among the RSEs that a rule's expression selects, without reading any DID. It
+// refuses with CodeInvalidRuleWeight, CodeInsufficientTargetRSEs, or CodeInsufficientAccountLimit if the
+// account has quota at too few RSEs.
 func (s *settler) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error) {
 	c, known := &chooser{copies: int(r.Copies), account: r.Account, view: s.tx}, len(s.crowded)
 	for _, element := range selected {
-		weight, usable, err := weigh(element, r.Weight)
+		weight, usable, err := weightOf(element, r.Weight)
 		if err != nil {
 			return nil, err
 		}
@@ -185,7 +184,7 @@ func (s *settler) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error) {
 		c.candidates = append(c.candidates, candidate{element, weight, crowded || s.isInPlace(element), s.reservedFor(r, element)})
 	}
 	if !s.strict {
-		s.left -= min((len(s.crowded)-known)/roomCost, maxEvaluation)
+		s.budget -= min((len(s.crowded)-known)/recordsPerFile, maxEvaluationCost)
 	}
 	if len(c.candidates) < c.copies {
 		return nil, command.Errorf(command.CodeInsufficientTargetRSEs,
@@ -195,14 +194,14 @@ func (s *settler) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error) {
 	if c.allowance, err = s.allowance(r); err != nil {
 		return nil, err
 	}
-	_, err = c.withRoom(c.candidates, 0)
+	_, err = c.withQuota(c.candidates, 0)
 	if s.level9 && !s.strict && c.allowance != nil {
-		s.left -= min(c.allowance.Cost()/roomCost, maxEvaluation)
+		s.budget -= min(c.allowance.Cost()/recordsPerFile, maxEvaluationCost)
 	}
 	return c, err
 }
 
-// isCrowded reports whether an RSE has less free space than it is to keep.
+// isCrowded reports whether an RSE is below its minimum free space.
 func (s *settler) isCrowded(element *rse.RSE) (bool, error) {
 	crowded, known := s.crowded[element.ID]
 	if known || !s.level9 {
@@ -215,8 +214,8 @@ func (s *settler) isCrowded(element *rse.RSE) (bool, error) {
 	return s.crowded[element.ID], err
 }
 
-// weigh returns the weight of an RSE, or false if it lacks the attribute that weighs the choice.
-func weigh(element *rse.RSE, attribute string) (weight float64, usable bool, err error) {
+// weightOf returns the number in an RSE's weight attribute. usable is false if the RSE lacks the attribute.
+func weightOf(element *rse.RSE, attribute string) (weight float64, usable bool, err error) {
 	if attribute == "" {
 		return 1, true, nil
 	}
@@ -235,26 +234,26 @@ func weigh(element *rse.RSE, attribute string) (weight float64, usable bool, err
 	return weight, true, nil
 }
 
-// withRoom returns the candidates where the account may lock so many more bytes, or
-// CodeInsufficientAccountLimit if there are fewer than copies.
-func (c *chooser) withRoom(candidates []candidate, size uint64) ([]candidate, error) {
+// withQuota returns the candidates where the account may lock size more bytes. It returns
+// CodeInsufficientAccountLimit if fewer candidates than copies remain.
+func (c *chooser) withQuota(candidates []candidate, size uint64) ([]candidate, error) {
 	if c.allowance == nil {
 		return candidates, nil
 	}
-	roomy, err := suited(candidates, func(one *rse.RSE) (bool, error) { return c.allowance.Allows(one, size) })
+	roomy, err := filterCandidates(candidates, func(one *rse.RSE) (bool, error) { return c.allowance.Allows(one, size) })
 	if err == nil && len(roomy) < c.copies {
-		err = noRoom()
+		err = quotaError()
 	}
 	return roomy, err
 }
 
-// withSpace returns the candidates that have space for what they lack of a unit, or CodeRSEOverQuota
-// if there are fewer than copies.
-func (c *chooser) withSpace(candidates []candidate, u *unit) ([]candidate, error) {
+// withSpace returns the candidates that have space for the bytes of the group that they lack. It returns
+// CodeRSEOverQuota if fewer candidates than copies remain.
+func (c *chooser) withSpace(candidates []candidate, u *fileGroup) ([]candidate, error) {
 	if c.allowance == nil {
 		return candidates, nil
 	}
-	spacious, err := suited(candidates, func(one *rse.RSE) (bool, error) {
+	spacious, err := filterCandidates(candidates, func(one *rse.RSE) (bool, error) {
 		return c.allowance.HasSpace(one, u.size-min(u.present[one.ID], u.size))
 	})
 	if err == nil && len(spacious) < c.copies {
@@ -263,7 +262,7 @@ func (c *chooser) withSpace(candidates []candidate, u *unit) ([]candidate, error
 	return spacious, err
 }
 
-func suited(candidates []candidate, suits func(*rse.RSE) (bool, error)) ([]candidate, error) {
+func filterCandidates(candidates []candidate, suits func(*rse.RSE) (bool, error)) ([]candidate, error) {
 	chosen := make([]candidate, 0, len(candidates))
 	for _, one := range candidates {
 		ok, err := suits(one.RSE)
@@ -277,32 +276,32 @@ func suited(candidates []candidate, suits func(*rse.RSE) (bool, error)) ([]candi
 	return chosen, nil
 }
 
-// unit is a group of files that must be at the same RSEs: all files of a rule, those of a dataset, or one file.
-type unit struct {
+// fileGroup is a set of files that must be at the same RSEs: all files of a rule, the files of a dataset, or one file.
+type fileGroup struct {
 	ref  kv.Ref
 	size uint64
-	// present is the number of bytes of the unit that each RSE holds. An RSE that is deleting some of it is blocked.
+	// present is the number of the group's bytes that each RSE holds. blocked marks the RSEs that are deleting one of its files.
 	present map[uint32]uint64
 	blocked map[uint32]bool
-	// claimed is the same as present for replicas that count only for their claimant, by account and RSE.
+	// claimed counts the bytes of claimed replicas by claimant and RSE. They are not included in present.
 	claimed map[[2]uint32]uint64
 }
 
-// seenBy returns the unit with the replicas that an account has claimed at the candidates.
-func (u *unit) seenBy(account uint32, candidates []candidate) *unit {
+// withClaimsOf returns the group with an account's claimed replicas at the candidates counted as present.
+func (u *fileGroup) withClaimsOf(account uint32, candidates []candidate) *fileGroup {
 	if len(u.claimed) == 0 {
 		return u
 	}
-	seen := &unit{ref: u.ref, size: u.size, present: map[uint32]uint64{}, blocked: u.blocked}
+	seen := &fileGroup{ref: u.ref, size: u.size, present: map[uint32]uint64{}, blocked: u.blocked}
 	for _, one := range candidates {
 		seen.present[one.ID] = u.present[one.ID] + u.claimed[[2]uint32{account, one.ID}]
 	}
 	return seen
 }
 
-// choose returns the RSEs for a unit in the order of the choice. seed is the id of the rule.
-func (c *chooser) choose(u *unit, seed [16]byte) ([]uint32, error) {
-	u = u.seenBy(c.account, c.candidates)
+// chooseRSEs returns one RSE per copy for a group of files, in the order of choice. seed is the id of the rule.
+func (c *chooser) chooseRSEs(u *fileGroup, seed [16]byte) ([]uint32, error) {
+	u = u.withClaimsOf(c.account, c.candidates)
 	candidates := slices.DeleteFunc(slices.Clone(c.candidates), func(one candidate) bool { return u.blocked[one.ID] })
 	if len(candidates) < c.copies {
 		return nil, command.Errorf(command.CodeInsufficientTargetRSEs, "There are not enough target RSEs to fulfil the request at this time.")
@@ -312,25 +311,25 @@ func (c *chooser) choose(u *unit, seed [16]byte) ([]uint32, error) {
 		candidates, err = c.withSpace(candidates, u)
 	}
 	if err == nil {
-		candidates, err = c.withRoom(candidates, u.size)
+		candidates, err = c.withQuota(candidates, u.size)
 	}
 	if err == nil {
-		candidates, err = c.besideUnlocked(candidates, u)
+		candidates, err = c.withQuotaForNewReplicas(candidates, u)
 	}
 	if err != nil {
 		return nil, err
 	}
 	targets := make([]uint32, 0, c.copies)
 	for range c.copies {
-		one := draw(u.preferred(u.spacious(candidates)), u.ref, seed, len(targets))
+		one := drawCandidate(u.preferHolders(u.preferUncrowded(candidates)), u.ref, seed, len(targets))
 		targets = append(targets, one)
 		candidates = slices.DeleteFunc(candidates, func(c candidate) bool { return c.ID == one })
 	}
 	return targets, nil
 }
 
-// spacious returns the candidates that have free space or the whole unit, or all if there is none.
-func (u *unit) spacious(candidates []candidate) []candidate {
+// preferUncrowded returns the candidates that have free space or hold the entire group, or all if none does.
+func (u *fileGroup) preferUncrowded(candidates []candidate) []candidate {
 	crowded := func(one candidate) bool { return one.crowded && (u.size == 0 || u.present[one.ID] < u.size) }
 	if !slices.ContainsFunc(candidates, crowded) {
 		return candidates
@@ -341,8 +340,8 @@ func (u *unit) spacious(candidates []candidate) []candidate {
 	return candidates
 }
 
-// preferred returns the candidates that hold most of the unit, or all if none holds anything.
-func (u *unit) preferred(candidates []candidate) []candidate {
+// preferHolders returns the candidates that hold the most bytes of the group, or all if none holds any.
+func (u *fileGroup) preferHolders(candidates []candidate) []candidate {
 	most := uint64(0)
 	for _, one := range candidates {
 		most = max(most, u.present[one.ID])
@@ -359,16 +358,16 @@ func (u *unit) preferred(candidates []candidate) []candidate {
 	return holding
 }
 
-// draw picks a candidate with a probability in proportion to its weight. It adds and compares in a
+// drawCandidate picks a candidate with a probability in proportion to its weight. It adds and compares in a
 // fixed order, because every node must come to the same result.
-func draw(candidates []candidate, ref kv.Ref, seed [16]byte, copies int) uint32 {
+func drawCandidate(candidates []candidate, ref kv.Ref, seed [16]byte, copies int) uint32 {
 	total := 0.0
 	for _, one := range candidates {
 		total += one.weight
 	}
 	sum := sha256.Sum256(kv.AppendRef(kv.AppendID(slices.Clone(seed[:]), uint32(copies)), ref))
 	even := float64(binary.BigEndian.Uint64(sum[:8])>>11) / (1 << 53)
-	point := float64(even * total) // the conversion keeps compilers from fusing it with a sum
+	point := float64(even * total) // the conversion keeps the compiler from fusing the product with a later sum
 	for _, one := range candidates {
 		if point < one.weight {
 			return one.ID

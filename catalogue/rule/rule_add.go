@@ -16,41 +16,40 @@ import (
 )
 
 const (
-	// defaultActivity is that of rules for which the client names none.
+	// defaultActivity is the activity of a rule for which the client names none.
 	defaultActivity = "User Subscriptions"
 	// attributeNoApproval is the RSE attribute that forbids rules which ask for approval.
 	attributeNoApproval = "block_manual_approval"
 	second              = 1_000_000 // microseconds
 )
 
-// Add executes command.AddRules: it makes a rule for each DID, all or none. The answer is the ids of
-// the rules. The rule locks what it can at once; of a large collection the leader locks the rest with
-// CarryOutRules.
+// Add executes command.AddRules: it atomically creates a rule for each DID, and returns the ids of the rules. Each rule
+// locks files at once, up to a budget. The leader locks the rest of a large collection with CarryOutRules.
 //
-// It may refuse after it has written, because each rule takes room from the next; the state machine
-// undoes that.
+// Add may refuse after it has written, because each rule uses up quota that the next may need. The state
+// machine then rolls the command back.
 func Add(tx changes.Tx, at kv.Stamp, c *command.AddRules) ([]byte, error) {
-	if err := add(tx, at, c, newSums(), map[string][]*rse.RSE{}); err != nil {
+	if err := addWithSharedCaches(tx, at, c, newSizeWork(), map[string][]*rse.RSE{}); err != nil {
 		return nil, err
 	}
 	return c.Ids, nil
 }
 
-// add does that. All rules of one command share sums and selections.
-func add(tx changes.Tx, at kv.Stamp, c *command.AddRules, sums *did.WorkLimit, selections map[string][]*rse.RSE) error {
-	s, err := newSettler(tx, at, filesAtOnce)
+// addWithSharedCaches creates the rules of c. All rules of one command share the work limit sums and the cache selections.
+func addWithSharedCaches(tx changes.Tx, at kv.Stamp, c *command.AddRules, sums *did.WorkLimit, selections map[string][]*rse.RSE) error {
+	s, err := newSettler(tx, at, clientFileBudget)
 	if err != nil {
 		return err
 	}
-	s.strict, s.sums, s.selections = true, sums, selections
-	refs, err := s.add(c)
+	s.strict, s.sizeWork, s.selections = true, sums, selections
+	refs, err := s.addRules(c)
 	if err == nil {
 		err = s.finish()
 	}
 	if err != nil {
 		return err
 	}
-	return checkAbove(tx, at, cmp.Or(c.GetOptions().GetAccount(), at.Issuer), refs)
+	return checkShareAbove(tx, at, cmp.Or(c.GetOptions().GetAccount(), at.Issuer), refs)
 }
 
 // AddWithDIDs executes command.AddDIDsWithRules: it makes collections and rules for them, all or none.
@@ -67,22 +66,22 @@ func AddWithDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDsWithRules) ([]byt
 	if err := Follow(tx, at); err != nil {
 		return nil, err
 	}
-	sums, selections := newSums(), map[string][]*rse.RSE{}
+	sums, selections := newSizeWork(), map[string][]*rse.RSE{}
 	for _, rules := range c.Rules {
-		if err := add(tx, at, rules, sums, selections); err != nil {
+		if err := addWithSharedCaches(tx, at, rules, sums, selections); err != nil {
 			return nil, err
 		}
 	}
 	return nil, nil
 }
 
-// add makes the rules, and returns their DIDs.
-func (s *settler) add(c *command.AddRules) (refs []kv.Ref, err error) {
+// addRules creates the rules of a command, and returns their DIDs.
+func (s *settler) addRules(c *command.AddRules) (refs []kv.Ref, err error) {
 	o := c.Options
 	if o == nil {
 		o = &command.RuleOptions{}
 	}
-	holder, err := s.holder(cmp.Or(o.Account, s.at.Issuer))
+	holder, err := s.findAccount(cmp.Or(o.Account, s.at.Issuer))
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +92,7 @@ func (s *settler) add(c *command.AddRules) (refs []kv.Ref, err error) {
 	if err := account.Authorize(s.tx, s.at.Issuer, action, holder.Name); err != nil {
 		return nil, err
 	}
-	model, chooser, err := s.model(holder.ID, o)
+	model, chooser, err := s.checkedModel(holder.ID, o)
 	if err != nil {
 		return nil, err
 	}
@@ -103,11 +102,11 @@ func (s *settler) add(c *command.AddRules) (refs []kv.Ref, err error) {
 	for i, name := range c.Dids {
 		r := *model
 		copy(r.ID[:], c.Ids[i*len(r.ID):])
-		ref, d, err := s.findRuled(name)
+		ref, d, err := s.findRuleDID(name)
 		if err != nil {
 			return nil, err
 		}
-		if err := s.addTo(ref, d, &r, chooser); err != nil {
+		if err := s.addRuleOn(ref, d, &r, chooser); err != nil {
 			return nil, err
 		}
 		refs = append(refs, ref)
@@ -115,9 +114,8 @@ func (s *settler) add(c *command.AddRules) (refs []kv.Ref, err error) {
 	return refs, nil
 }
 
-// holder returns the account that is to have a rule. A name that no account can have is
-// CodeInvalidObject.
-func (s *settler) holder(name string) (*account.Account, error) {
+// findAccount returns the active account with a name. If the name is not a valid account name, the error is CodeInvalidObject.
+func (s *settler) findAccount(name string) (*account.Account, error) {
 	holder, err := account.GetActive(s.tx, name)
 	if command.CodeOf(err) != command.CodeAccountNotFound {
 		return holder, err
@@ -129,7 +127,8 @@ func (s *settler) holder(name string) (*account.Account, error) {
 	return nil, cmp.Or(schema.CheckAccount(name), err)
 }
 
-// uncheckedModel checks options and returns a rule with them, without a DID, and its chooser.
+// uncheckedModel validates options, and returns a template for new rules, without a DID or id, and its chooser.
+// Unlike checkedModel, it does not check permissions.
 func (s *settler) uncheckedModel(holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
 	if o.Copies == 0 {
 		return nil, nil, command.Errorf(command.CodeInvalidValueForKey, "The number of copies for a replication rule should be greater than 0.")
@@ -146,9 +145,9 @@ func (s *settler) uncheckedModel(holder uint32, o *command.RuleOptions) (*Rule, 
 	return r, c, err
 }
 
-// findRuled returns the DID for which a client wants a rule. A file that is only in archives stands
-// for the first of them.
-func (s *settler) findRuled(name *command.DIDName) (kv.Ref, *did.DID, error) {
+// findRuleDID returns the DID on which a new rule is created. For a file that exists only inside archives, that
+// is its first archive.
+func (s *settler) findRuleDID(name *command.DIDName) (kv.Ref, *did.DID, error) {
 	ref, d, err := did.Find(s.tx, name.Scope, name.Name)
 	if err != nil || !d.Constituent || len(d.Replicas) > 0 {
 		return ref, d, err
@@ -179,29 +178,29 @@ func newRule(at kv.Stamp, holder uint32, o *command.RuleOptions) *Rule {
 		r.Notification = 'N'
 	}
 	if o.Lifetime != nil {
-		r.Expires = endAfter(at, *o.Lifetime)
+		r.Expires = timeAfter(at, *o.Lifetime)
 	}
 	switch {
 	case o.AskApproval:
 		r.State = command.RuleWaitingApproval
 	case o.DelayInjection > 0:
 		r.State = command.RuleInject
-		r.Wake = endAfter(at, o.DelayInjection)
+		r.Wake = timeAfter(at, o.DelayInjection)
 		r.Created = r.Wake // as in Rucio
 	}
 	return r
 }
 
-// maxText is the length of the longest text of a rule in bytes. Some expressions list many RSEs.
-const maxText = 4096
+// maxTextBytes is the length of the longest text of a rule in bytes. Some expressions list many RSEs.
+const maxTextBytes = 4096
 
-// checkTexts returns CodeInvalidObject for a text that is too long, or has control characters and is
-// no remark.
+// checkTexts returns CodeInvalidObject if a text field is too long or has control characters. Comment, Meta and
+// Error may have control characters.
 func (r *Rule) checkTexts() error {
 	for _, field := range r.textFields() {
 		remark := field == &r.Comment || field == &r.Meta || field == &r.Error
-		if len(*field) > maxText || !remark && !names.IsPlainText(*field) {
-			return command.Errorf(command.CodeInvalidObject, "Problem validating rule: '%.64s' is no text of at most %d characters", *field, maxText)
+		if len(*field) > maxTextBytes || !remark && !names.IsPlainText(*field) {
+			return command.Errorf(command.CodeInvalidObject, "Problem validating rule: '%.64s' is no text of at most %d characters", *field, maxTextBytes)
 		}
 	}
 	return nil
@@ -210,20 +209,19 @@ func (r *Rule) checkTexts() error {
 // maxLifetime is the longest lifetime in seconds, so that times cannot overflow.
 const maxLifetime = 1000 * 366 * 24 * 3600
 
-// endAfter returns the log time so many seconds from now. It is never 0, which is no end.
-func endAfter(at kv.Stamp, seconds int64) int64 {
+// timeAfter returns the log time that many seconds after the command. It never returns 0, which means "never".
+func timeAfter(at kv.Stamp, seconds int64) int64 {
 	return max(at.Time+min(max(seconds, -maxLifetime), maxLifetime)*second, 1)
 }
 
-// locks reports whether a new rule is locked because of an RSE: one that keeps files on tape forever.
-func locks(element *rse.RSE, o *command.RuleOptions) bool {
+// impliesLocked reports whether an RSE makes a new rule locked: the RSE is a tape, and the rule has no lifetime.
+func impliesLocked(element *rse.RSE, o *command.RuleOptions) bool {
 	return element.Type == rse.TypeTape && o.Lifetime == nil
 }
 
-// checkRSEs returns the RSEs of a new rule's expression that can be written to, and refuses options
-// that do not go with them.
+// checkRSEs returns the writable RSEs of a new rule's expression, and refuses options that these RSEs do not allow.
 func (s *settler) checkRSEs(r *Rule, o *command.RuleOptions) ([]*rse.RSE, error) {
-	selected, err := s.writable(r)
+	selected, err := s.writableRSEs(r)
 	if err != nil {
 		return nil, err
 	}
@@ -231,13 +229,13 @@ func (s *settler) checkRSEs(r *Rule, o *command.RuleOptions) ([]*rse.RSE, error)
 		if element.Staging && o.Lifetime == nil {
 			return nil, command.Errorf(command.CodeStagingAreaRuleLifetime, "Rules for a staging area must include a lifetime")
 		}
-		r.Locked = r.Locked || locks(element, o)
+		r.Locked = r.Locked || impliesLocked(element, o)
 		if o.AskApproval && refusesApproval(element) {
 			return nil, command.Errorf(command.CodeManualRuleApprovalBlocked, "RSE %s takes no rules that ask for approval", element.Name)
 		}
 	}
 	if r.SourceExpression != "" {
-		if _, err := s.selected(r.SourceExpression); err != nil {
+		if _, err := s.resolveExpression(r.SourceExpression); err != nil {
 			if command.CodeOf(err) == command.CodeInternal {
 				return nil, err
 			}
@@ -247,16 +245,15 @@ func (s *settler) checkRSEs(r *Rule, o *command.RuleOptions) ([]*rse.RSE, error)
 	return selected, nil
 }
 
-// refusesApproval reports whether an RSE takes no rules that ask for approval.
+// refusesApproval reports whether an RSE refuses rules that ask for approval.
 func refusesApproval(element *rse.RSE) bool {
 	value, found := element.Attribute(attributeNoApproval)
 	return found && value != "" && value != "0" && !strings.EqualFold(value, "false")
 }
 
-// writable returns the RSEs of a rule's expression where it may put copies, or a refusal if there
-// are none.
-func (s *settler) writable(r *Rule) ([]*rse.RSE, error) {
-	selected, err := s.selected(r.Expression)
+// writableRSEs returns the RSEs of a rule's expression that the rule may write to, or CodeRSEWriteBlocked if there are none.
+func (s *settler) writableRSEs(r *Rule) ([]*rse.RSE, error) {
+	selected, err := s.resolveExpression(r.Expression)
 	if err != nil || r.IgnoreAvailability {
 		return selected, err
 	}
@@ -272,11 +269,11 @@ func (s *settler) writable(r *Rule) ([]*rse.RSE, error) {
 	return open, nil
 }
 
-// maxRules is the maximum number of rules per DID below kv.Level10. Each file below it has a lock of each.
+// maxRules is the maximum number of rules per DID, below kv.Level10. Each rule adds locks to every file below the DID.
 const maxRules = 1000
 
-// addTo stores a new rule on a DID and locks what it may at once.
-func (s *settler) addTo(ref kv.Ref, d *did.DID, r *Rule, c *chooser) error {
+// addRuleOn stores a new rule on a DID, and locks as many files as the budget allows.
+func (s *settler) addRuleOn(ref kv.Ref, d *did.DID, r *Rule, c *chooser) error {
 	if d.Lost {
 		return command.Errorf(command.CodeInvalidReplicationRule, "%s is LOST: its last replica was bad", ref.Name)
 	}
@@ -285,53 +282,53 @@ func (s *settler) addTo(ref kv.Ref, d *did.DID, r *Rule, c *chooser) error {
 	if err != nil {
 		return err
 	}
-	if r.likeAny(own) {
+	if r.duplicatesAny(own) {
 		return command.Errorf(command.CodeDuplicateRule, "Account has a rule for %s already, with %d copies at %s", ref.Name, r.Copies, r.Expression)
 	}
-	if err := s.checkOwn(r, own); err != nil {
+	if err := s.checkRulesOnDID(r, own); err != nil {
 		return err
 	}
 	if r.State == command.RuleWaitingApproval {
-		if err := s.judgeItself(r, d, c); err != nil {
+		if err := s.autoApprove(r, d, c); err != nil {
 			return err
 		}
 	}
 	if r.State == command.RuleWaitingApproval {
-		if err := s.checkWaiting(r); err != nil {
+		if err := s.checkApprovalShare(r); err != nil {
 			return err
 		}
 	}
-	if r.Number, err = nextNumber(s.tx); err != nil {
+	if r.Number, err = nextRuleNumber(s.tx); err != nil {
 		return err
 	}
 	s.choosers[r.Number] = c
-	if err := s.enter(r); err != nil {
+	if err := s.insertRule(r); err != nil {
 		return err
 	}
 	if r.State == command.RuleReplicating {
-		if err := s.checkRoom(ref, d, r, c); err != nil {
+		if err := s.checkCollectionQuota(ref, d, r, c); err != nil {
 			return err
 		}
-		if err := s.inject(r); err != nil {
+		if err := s.injectRule(r); err != nil {
 			return err
 		}
 	}
-	return s.workFresh()
+	return s.settleQueued()
 }
 
 func tooManyRules(ref kv.Ref) error {
 	return command.Errorf(command.CodeTooManyItems, "%s has %d rules already, and cannot have more", ref.Name, maxRules)
 }
 
-// likeAny reports whether one of the rules of the same DID wants the same for the same account.
-func (r *Rule) likeAny(rules []*Rule) bool {
+// duplicatesAny reports whether another of the rules has the same account, expression and number of copies, and is not ending.
+func (r *Rule) duplicatesAny(rules []*Rule) bool {
 	return slices.ContainsFunc(rules, func(other *Rule) bool {
 		return !other.Ending && other != r && other.Account == r.Account && other.Expression == r.Expression && other.Copies == r.Copies
 	})
 }
 
-// nextNumber returns the number of a new rule and uses it up.
-func nextNumber(tx changes.Tx) (uint64, error) {
+// nextRuleNumber allocates the number of a new rule.
+func nextRuleNumber(tx changes.Tx) (uint64, error) {
 	last, err := kv.SystemCount(tx, systemRules)
 	if err == nil {
 		kv.PutSystemCount(tx, systemRules, last+1)
@@ -339,5 +336,5 @@ func nextNumber(tx changes.Tx) (uint64, error) {
 	return last + 1, err
 }
 
-// systemRules is the stored name of the number of the last rule.
+// systemRules is the system key that stores the last allocated rule number.
 const systemRules = "rules"

@@ -17,8 +17,8 @@ const (
 	attributeApproveFiles = "auto_approve_files"
 )
 
-// Judge executes command.JudgeRule: it approves a rule, which then needs no room, or denies it, which
-// ends it at once. It does nothing to a rule that does not wait for approval.
+// Judge executes command.JudgeRule. An approved rule starts, and needs no quota. A denied rule ends at once.
+// Judge does nothing to a rule that does not wait for approval.
 func Judge(tx changes.Tx, at kv.Stamp, c *command.JudgeRule) ([]byte, error) {
 	found, err := authorizedRule(tx, at, c.Id, account.ActionApproveRule)
 	if err != nil {
@@ -33,13 +33,13 @@ func Judge(tx changes.Tx, at kv.Stamp, c *command.JudgeRule) ([]byte, error) {
 	}
 	if c.Approve {
 		r.IgnoreAccountLimit = true
-		err = s.inject(r)
+		err = s.injectRule(r)
 	} else {
 		r.Comment = cmp.Or(c.Reason, r.Comment) // for the history
-		err = s.end(r)
+		err = s.endRule(r)
 	}
 	if err == nil {
-		err = s.workFresh()
+		err = s.settleQueued()
 	}
 	if err != nil {
 		return nil, err
@@ -47,9 +47,9 @@ func Judge(tx changes.Tx, at kv.Stamp, c *command.JudgeRule) ([]byte, error) {
 	return nil, s.finish()
 }
 
-// judgeItself approves a new rule at once if its DID is a closed collection that the RSE calls small
-// enough. A rule that asks for approval must be for one RSE.
-func (s *settler) judgeItself(r *Rule, d *did.DID, c *chooser) error {
+// autoApprove approves a new rule if its DID is a closed collection below the RSE's auto_approve limits. It
+// refuses a rule that selects more than one RSE.
+func (s *settler) autoApprove(r *Rule, d *did.DID, c *chooser) error {
 	if len(c.candidates) != 1 {
 		return command.Errorf(command.CodeInvalidReplicationRule, "Ask approval is not allowed for rules with multiple RSEs")
 	}

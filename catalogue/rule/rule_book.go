@@ -11,40 +11,39 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// ruleBook has the rules that a command has read or made, with its changes. Every rule in it is stored by
-// write, so commands change rules only through the book.
+// ruleBook caches the rules that a command has read or created, with the command's changes. writeRules stores
+// them all at the end, so a command must change rules only through its ruleBook.
 type ruleBook struct {
 	tx changes.Tx
 	at kv.Stamp
 	// level10 is set if the cluster has reached kv.Level10.
 	level10 bool
 
-	rules  map[uint64]*Rule             // by number, nil for one that is gone
-	order  []*Rule                      // as they were first read
-	was    map[uint64]command.RuleState // before the command; a new rule has none
-	edited map[uint64]bool              // rules with changed options
-	waited map[uint64][]byte            // keys in kv.TableWaitingRule before the command
+	rules          map[uint64]*Rule             // by number; nil for a removed rule
+	order          []*Rule                      // in the order of first access
+	oldStates      map[uint64]command.RuleState // states before the command; a new rule has none
+	edited         map[uint64]bool              // rules with changed options
+	oldWaitingKeys map[uint64][]byte            // keys in kv.TableWaitingRule before the command
 
-	above    did.Ancestors
-	onDIDs   map[kv.Ref][]*Rule         // rules of collections themselves
-	applying map[kv.Ref][]*Rule         // rules of collections and of those above them
-	reached  map[kv.Ref]map[kv.Ref]bool // the collections above collections, since kv.Level10
-	past     []kv.Ref                   // DIDs whose history has a new entry
+	above          did.Ancestors
+	onDIDs         map[kv.Ref][]*Rule         // cache of rulesOn, for collections
+	applying       map[kv.Ref][]*Rule         // cache of collectionRules
+	reached        map[kv.Ref]map[kv.Ref]bool // the ancestors of each collection, since kv.Level10
+	withNewHistory []kv.Ref                   // DIDs whose history has a new entry
 
-	// usage and counters are what the locks of the rules change.
+	// usage and counters collect the changes to account usage and RSE counters that the locks cause.
 	usage    limit.UsageChanges
 	counters rse.CounterChanges
 }
 
 func newRuleBook(tx changes.Tx, at kv.Stamp) *ruleBook {
 	return &ruleBook{
-		tx: tx, at: at, rules: map[uint64]*Rule{}, was: map[uint64]command.RuleState{}, edited: map[uint64]bool{},
+		tx: tx, at: at, rules: map[uint64]*Rule{}, oldStates: map[uint64]command.RuleState{}, edited: map[uint64]bool{},
 		above: did.Ancestors{View: tx}, onDIDs: map[kv.Ref][]*Rule{}, applying: map[kv.Ref][]*Rule{},
 	}
 }
 
-// rule returns the rule with a number, with the changes of this command. nil means that there is
-// none any more.
+// rule returns the rule with a number, including this command's changes, or nil if the rule no longer exists.
 func (b *ruleBook) rule(number uint64) (*Rule, error) {
 	if r, known := b.rules[number]; known {
 		return r, nil
@@ -57,38 +56,37 @@ func (b *ruleBook) rule(number uint64) (*Rule, error) {
 		b.rules[number] = nil
 		return nil, nil
 	}
-	b.was[number] = r.State
+	b.oldStates[number] = r.State
 	if b.level10 && r.State == command.RuleWaitingApproval {
-		if b.waited == nil {
-			b.waited = map[uint64][]byte{}
+		if b.oldWaitingKeys == nil {
+			b.oldWaitingKeys = map[uint64][]byte{}
 		}
-		b.waited[number] = waitingKey(r)
+		b.oldWaitingKeys[number] = waitingKey(r)
 	}
-	b.adopt(r)
+	b.trackRule(r)
 	return r, nil
 }
 
 // isNew reports whether the running command has made the rule.
 func (b *ruleBook) isNew(r *Rule) bool {
-	_, known := b.was[r.Number]
+	_, known := b.oldStates[r.Number]
 	return !known
 }
 
-// edit marks a rule whose options the command changes.
-func (b *ruleBook) edit(r *Rule) {
+// markEdited records that the command changes a rule's options.
+func (b *ruleBook) markEdited(r *Rule) {
 	r.Updated = b.at.Time
 	b.edited[r.Number] = true
 }
 
-// adopt puts a rule into the book.
-func (b *ruleBook) adopt(r *Rule) {
-	unindex(b.tx, r)
+// trackRule adds a rule to the cache, and deletes its keys in the time indexes. writeRules stores the current keys.
+func (b *ruleBook) trackRule(r *Rule) {
+	deleteTimeKeys(b.tx, r)
 	b.rules[r.Number] = r
 	b.order = append(b.order, r)
 }
 
-// rulesOn returns the rules of a DID itself. Those of collections are kept, since many files share
-// them.
+// rulesOn returns the rules on a DID itself. It caches the result for collections, which many files share.
 func (b *ruleBook) rulesOn(ref kv.Ref, t command.DIDType) ([]*Rule, error) {
 	if rules, known := b.onDIDs[ref]; known {
 		return rules, nil
@@ -112,9 +110,8 @@ func (b *ruleBook) rulesOn(ref kv.Ref, t command.DIDType) ([]*Rule, error) {
 	return rules, err
 }
 
-// rulesFor returns the rules that apply to a DID: its own and those of all collections above it,
-// each once, the nearest first. It also returns how many collections there are above. Unless most is 0,
-// it returns did.ErrCrowded as soon as it finds more than most collections, or rules.
+// rulesFor returns the rules on a DID and on all collections above it, the nearest first, and the number of these
+// collections. Unless most is 0, it returns did.ErrCrowded as soon as it finds more than most collections or rules.
 func (b *ruleBook) rulesFor(ref kv.Ref, d *did.DID, most int) (rules []*Rule, collections int, err error) {
 	if d.Ruled {
 		own, err := b.rulesOn(ref, d.Type)
@@ -143,15 +140,14 @@ func (b *ruleBook) rulesFor(ref kv.Ref, d *did.DID, most int) (rules []*Rule, co
 	return rules, len(parents), nil
 }
 
-// collectionRules returns the rules that apply to a collection, and remembers them: the files of a dataset
-// come one after the other.
+// collectionRules returns the rules on a collection and above it. It caches them, because each file of a dataset needs them.
 func (b *ruleBook) collectionRules(ref kv.Ref, d *did.DID) ([]*Rule, error) {
 	if rules, known := b.applying[ref]; known {
 		return rules, nil
 	}
 	rules, collections, err := b.rulesFor(ref, d, 0)
 	if err == nil && b.level10 {
-		err = kv.Spend(b.tx, (len(rules)+collections)/freeRules)
+		err = kv.Spend(b.tx, (len(rules)+collections)/rulesPerFile)
 		rules = slices.DeleteFunc(rules, func(r *Rule) bool { return r.State == command.RuleWaitingApproval }) // they lock nothing
 	}
 	if err == nil {
@@ -160,18 +156,18 @@ func (b *ruleBook) collectionRules(ref kv.Ref, d *did.DID) ([]*Rule, error) {
 	return rules, err
 }
 
-// enter puts a new rule into the book, and indexes it.
-func (b *ruleBook) enter(r *Rule) error {
-	b.adopt(r)
+// insertRule adds a new rule to the cache, and indexes it by id and DID.
+func (b *ruleBook) insertRule(r *Rule) error {
+	b.trackRule(r)
 	number := kv.AppendNumber(nil, r.Number)
 	b.tx.Put(idKey(r.ID), number)
 	b.tx.Put(append(didRulePrefix(r.DID), number...), nil)
 	clear(b.applying)
-	return b.markDID(r.DID)
+	return b.updateDIDFlags(r.DID)
 }
 
-// write stores the rules with what their locks have changed.
-func (b *ruleBook) write() error {
+// writeRules stores all cached rules, and the changes to account usage and RSE counters.
+func (b *ruleBook) writeRules() error {
 	if err := b.usage.Write(b.tx, b.at); err != nil {
 		return err
 	}
@@ -181,8 +177,8 @@ func (b *ruleBook) write() error {
 	for _, r := range b.order {
 		b.indexWaiting(r.Number, b.rules[r.Number])
 		if b.rules[r.Number] != nil {
-			b.note(r)
-			put(b.tx, r)
+			b.noteChange(r)
+			putRule(b.tx, r)
 		}
 	}
 	return nil

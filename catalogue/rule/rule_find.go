@@ -36,8 +36,7 @@ func MustLoad(v kv.View, number uint64) (*Rule, error) {
 	return r, err
 }
 
-// ParseID reads an id as clients write it, with or without hyphens. It returns false for any other
-// text.
+// ParseID parses a rule id in hexadecimal, with or without hyphens. It returns false for any other text.
 func ParseID(text string) (id [16]byte, ok bool) {
 	b, err := hex.DecodeString(strings.ReplaceAll(text, "-", ""))
 	if err != nil || len(b) != len(id) {
@@ -46,7 +45,7 @@ func ParseID(text string) (id [16]byte, ok bool) {
 	return [16]byte(b), true
 }
 
-// Get returns the rule with an id as clients write it, or CodeRuleNotFound, also if its end has begun.
+// Get returns the rule with an id in hexadecimal. It returns CodeRuleNotFound if the rule does not exist or is ending.
 func Get(v kv.View, id string) (*Rule, error) {
 	if parsed, ok := ParseID(id); ok {
 		r, found, err := FindID(v, parsed)
@@ -61,8 +60,9 @@ func notFound(id string) error {
 	return command.Errorf(command.CodeRuleNotFound, "No rule with the id %.64s found", id)
 }
 
-// withDigits returns the rules whose ids begin with these digits, but for an odd last one, or nil if they are none.
-func withDigits(v kv.View, digits string) iter.Seq2[*Rule, error] {
+// rulesWithIDPrefix returns the rules whose ids begin with some hexadecimal digits. An odd last digit is
+// ignored. It returns nil if the digits are invalid.
+func rulesWithIDPrefix(v kv.View, digits string) iter.Seq2[*Rule, error] {
 	begin, err := hex.DecodeString(digits[:len(digits)&^1])
 	if err != nil {
 		return nil
@@ -115,28 +115,26 @@ func OfDID(v kv.View, ref kv.Ref) iter.Seq2[*Rule, error] {
 	})
 }
 
-// unindex deletes the entries of a stored rule in the indexes by time, and put stores a rule with
-// its new ones. Between them lies every change of a rule.
-func unindex(tx changes.Tx, r *Rule) {
+// deleteTimeKeys deletes a stored rule's keys in the time indexes. Call it before changing the rule, and putRule afterwards.
+func deleteTimeKeys(tx changes.Tx, r *Rule) {
 	for _, key := range r.timeKeys() {
 		tx.Delete(key)
 	}
 }
 
-func put(tx changes.Tx, r *Rule) {
+func putRule(tx changes.Tx, r *Rule) {
 	tx.Put(numberKey(kv.TableRule, r.Number), AppendRecord(nil, r))
 	for _, key := range r.timeKeys() {
 		tx.Put(key, nil)
 	}
 }
 
-// ends reports whether a rule expires at its time. A rule that is locked or waits for another does
-// not.
-func (r *Rule) ends() bool { return r.Expires != 0 && !r.Locked && r.Child == 0 && !r.Ending }
+// canExpire reports whether a rule has an expiry time that takes effect: it is not locked, has no child and is not yet ending.
+func (r *Rule) canExpire() bool { return r.Expires != 0 && !r.Locked && r.Child == 0 && !r.Ending }
 
-// timeKeys returns the entries of a rule in the indexes by time.
+// timeKeys returns a rule's keys in kv.TableRuleEnd and kv.TableRuleWake.
 func (r *Rule) timeKeys() (keys [][]byte) {
-	if r.ends() {
+	if r.canExpire() {
 		keys = append(keys, kv.AppendNumber(kv.TimeKey(kv.TableRuleEnd, r.Expires), r.Number))
 	}
 	if r.Wake != 0 {

@@ -21,32 +21,31 @@ const historyFormat = 1
 
 func historyPrefix(ref kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableRuleHistory}, ref) }
 
-// keepHistory stores what a rule is now. It outlives the rule, and a second entry of the same command
-// takes the place of the first.
-func (b *ruleBook) keepHistory(r *Rule) {
+// addHistory stores a snapshot of a rule, which outlives the rule. A second snapshot in the same command replaces the first.
+func (b *ruleBook) addHistory(r *Rule) {
 	key := kv.AppendNumber(kv.AppendNumber(historyPrefix(r.DID), uint64(b.at.Time)), r.Number)
 	b.tx.Put(key, AppendPast(nil, r))
-	b.past = append(b.past, r.DID)
+	b.withNewHistory = append(b.withNewHistory, r.DID)
 }
 
 const (
-	// maxPast is the maximum number of entries in the history of a DID. Each rule has about two.
-	maxPast = 100
-	// forgottenAtOnce is the maximum number of entries removed per new entry. It shrinks longer histories
+	// maxHistoryEntries is the maximum number of entries in the history of a DID. Each rule has about two.
+	maxHistoryEntries = 100
+	// maxPrunedPerEntry is the maximum number of entries removed per new entry. It shrinks longer histories
 	// from before kv.Level9.
-	forgottenAtOnce = 2
+	maxPrunedPerEntry = 2
 )
 
-// forgetHistory keeps the history in bounds after the command has added to it: the oldest entries of a DID with
-// many go, and those of any DID that are too old.
-func (b *ruleBook) forgetHistory() error {
-	for _, ref := range b.past {
-		if err := forgetMost(b.tx, historyPrefix(ref)); err != nil {
+// pruneHistory bounds the history after the command has added to it. It deletes the oldest entries of DIDs that
+// have too many, and expired entries of any DID.
+func (b *ruleBook) pruneHistory() error {
+	for _, ref := range b.withNewHistory {
+		if err := pruneDIDHistory(b.tx, historyPrefix(ref)); err != nil {
 			return err
 		}
 	}
-	return catalogue.ForgetOld(b.tx, b.at, kv.TableRuleHistory, len(b.past), func(key, _ []byte, before int64) error {
-		at, err := pastTime(key)
+	return catalogue.ForgetOld(b.tx, b.at, kv.TableRuleHistory, len(b.withNewHistory), func(key, _ []byte, before int64) error {
+		at, err := historyTime(key)
 		if err == nil && at < before {
 			b.tx.Delete(key)
 		}
@@ -54,27 +53,27 @@ func (b *ruleBook) forgetHistory() error {
 	})
 }
 
-// forgetMost deletes the oldest entries of a DID beyond maxPast.
-func forgetMost(tx changes.Tx, prefix []byte) error {
+// pruneDIDHistory deletes the oldest entries of a DID beyond maxHistoryEntries.
+func pruneDIDHistory(tx changes.Tx, prefix []byte) error {
 	var oldest [][]byte
 	n := 0
 	err := tx.Scan(prefix, kv.PrefixEnd(prefix), func(key, _ []byte) (bool, error) {
-		if n++; n <= forgottenAtOnce {
+		if n++; n <= maxPrunedPerEntry {
 			oldest = append(oldest, bytes.Clone(key))
 		}
-		return n < maxPast+forgottenAtOnce, nil
+		return n < maxHistoryEntries+maxPrunedPerEntry, nil
 	})
-	if err != nil || n <= maxPast {
+	if err != nil || n <= maxHistoryEntries {
 		return err
 	}
-	for _, key := range oldest[:n-maxPast] {
+	for _, key := range oldest[:n-maxHistoryEntries] {
 		tx.Delete(key)
 	}
 	return nil
 }
 
-// pastTime returns the log time in the key of an entry.
-func pastTime(key []byte) (int64, error) {
+// historyTime returns the log time in the key of an entry.
+func historyTime(key []byte) (int64, error) {
 	_, rest, err := kv.ParseRef0(key[1:])
 	if err != nil {
 		return 0, err
@@ -83,14 +82,14 @@ func pastTime(key []byte) (int64, error) {
 	return int64(at), err
 }
 
-// AppendPast appends what a rule is now to b, as ParsePast reads it.
+// AppendPast appends a history entry with the current state of a rule to b. ParsePast reads it.
 func AppendPast(b []byte, r *Rule) []byte {
 	return AppendRecord(binary.AppendUvarint(append(b, historyFormat), r.Number), r)
 }
 
 // ParsePast decodes an entry of the history from its key and its value.
 func ParsePast(key, value []byte) (Past, error) {
-	at, err := pastTime(key)
+	at, err := historyTime(key)
 	if err != nil {
 		return Past{}, err
 	}
@@ -103,7 +102,7 @@ func ParsePast(key, value []byte) (Past, error) {
 	return Past{r, at}, err
 }
 
-// History returns what the rules of a DID have been, the oldest first.
+// History returns the past snapshots of the rules on a DID, the oldest first.
 func History(v kv.View, ref kv.Ref) iter.Seq2[Past, error] {
 	low := historyPrefix(ref)
 	return kv.Records(v, low, kv.PrefixEnd(low), ParsePast)

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Listed is a rule with the names for which its record has numbers.
+// Listed is a rule for a listing, with the names of its scope and account.
 type Listed struct {
 	*Rule
 	Scope, Account string
@@ -19,7 +19,8 @@ type Listed struct {
 	ChildID string
 }
 
-// Names finds the names of rules and locks within one query. It is not safe for concurrent use.
+// Names resolves the scope and account numbers of rules and locks, and caches them for one query. It is not
+// safe for concurrent use.
 type Names struct {
 	v        kv.View
 	scopes   kv.ScopeNames
@@ -73,16 +74,15 @@ func (r *Rule) Size(v kv.View) (bytes uint64, known bool, err error) {
 	return bytes, known, nil
 }
 
-// Where narrows a list of rules down. Empty fields allow any rule; Name needs a Scope.
+// Where filters a list of rules. An empty field matches every rule. Name is ignored without Scope.
 type Where struct {
-	// An index finds the rules with these. An ID may be its first digits with an asterisk.
+	// These fields are looked up in an index. ID may be a prefix followed by an asterisk.
 	ID, Scope, Name string
-	// RSE is the name of one where the rule locks replicas, waits for them, or wants those that are still to come.
+	// RSE selects the rules that have locks at this RSE, or have chosen it for the future files of a dataset.
 	RSE string
 }
 
-// Select returns the rules that fit, except those whose end has begun. Those of a DID come in the
-// order of their age.
+// Select returns the rules that match w, except those that are ending. The rules of one DID come oldest first.
 func Select(v kv.View, w Where) iter.Seq2[*Rule, error] {
 	return kv.Rows(func(yield func(*Rule) bool) error {
 		fits := func(*Rule) (bool, error) { return true, nil }
@@ -91,9 +91,9 @@ func Select(v kv.View, w Where) iter.Seq2[*Rule, error] {
 			if err != nil {
 				return err
 			}
-			fits = func(r *Rule) (bool, error) { return r.uses(v, element.ID) }
+			fits = func(r *Rule) (bool, error) { return r.usesRSE(v, element.ID) }
 		}
-		rules, err := w.candidates(v)
+		rules, err := w.candidateRules(v)
 		if err != nil || rules == nil {
 			return err
 		}
@@ -114,8 +114,8 @@ func Select(v kv.View, w Where) iter.Seq2[*Rule, error] {
 	})
 }
 
-// uses reports whether the rule locks files at an RSE, or has chosen it for those that come to a dataset.
-func (r *Rule) uses(v kv.View, element uint32) (bool, error) {
+// usesRSE reports whether the rule locks files at an RSE, or has chosen the RSE for the future files of a dataset.
+func (r *Rule) usesRSE(v kv.View, element uint32) (bool, error) {
 	if slices.ContainsFunc(r.Held, func(h Held) bool { return h.RSE == element }) || slices.Contains(r.Targets, element) {
 		return true, nil
 	}
@@ -134,10 +134,10 @@ func (r *Rule) uses(v kv.View, element uint32) (bool, error) {
 	return false, nil
 }
 
-// candidates returns the rules of the narrowest index, or nil if there can be none.
-func (w Where) candidates(v kv.View) (iter.Seq2[*Rule, error], error) {
+// candidateRules returns the rules in the narrowest index that w allows, or nil if no rule can match.
+func (w Where) candidateRules(v kv.View) (iter.Seq2[*Rule, error], error) {
 	if digits, begins := strings.CutSuffix(w.ID, "*"); begins {
-		return withDigits(v, digits), nil
+		return rulesWithIDPrefix(v, digits), nil
 	}
 	if w.ID != "" {
 		id, _ := ParseID(w.ID)
@@ -192,7 +192,7 @@ func Locking(v kv.View, d *did.DID) iter.Seq2[*Rule, error] {
 	})
 }
 
-// HistoryOf is History for a name, which may belong to no DID any more.
+// HistoryOf is like History, but takes a scope and a name. The DID may have been deleted.
 func HistoryOf(v kv.View, scope, name string) iter.Seq2[Past, error] {
 	id, found, err := account.FindScopeID(v, scope)
 	if err != nil || !found {

@@ -6,22 +6,22 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// model is uncheckedModel for a rule that the issuer asks for. Since kv.Level10, it checks that the issuer may add such a
-// rule for the holder, whichever command brings the options.
-func (s *settler) model(holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
+// checkedModel is like uncheckedModel. Since kv.Level10, it also checks that the issuer may add such a rule for
+// the account holder.
+func (s *settler) checkedModel(holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
 	if err := authorizeHolder(s.tx, s.at, holder, o.Locked); err != nil {
 		return nil, nil, err
 	}
 	return s.uncheckedModel(holder, o)
 }
 
-// successorModel is model for a rule that replaces another one. The permission to replace a rule is enough for a successor
-// that has the same account, and that is locked only if the old rule is.
+// successorModel is like checkedModel, for a rule that replaces old. It skips the permission check if the
+// successor has the same account, and is locked only if old is.
 func (s *settler) successorModel(old *Rule, holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
 	if holder == old.Account && (old.Locked || !o.Locked) {
 		return s.uncheckedModel(holder, o)
 	}
-	return s.model(holder, o)
+	return s.checkedModel(holder, o)
 }
 
 // authorizeHolder refuses an issuer that may not add a rule for an account, since kv.Level10.
@@ -40,8 +40,8 @@ func authorizeHolder(v kv.View, at kv.Stamp, holder uint32, locked bool) error {
 	return account.Authorize(v, at.Issuer, action, name)
 }
 
-// authorizeGift refuses to give a rule to another account, whose quota it then uses, unless the issuer is entrusted with
-// managing the rule or may add such a rule for that account.
+// authorizeGift checks that the issuer may give a rule to another account, whose quota the rule then uses. The
+// issuer must be entrusted with managing the rule, or be allowed to add such a rule for that account.
 func (r *Rule) authorizeGift(v kv.View, at kv.Stamp, holder *account.Account, locked bool) error {
 	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks {
 		return err

@@ -17,27 +17,26 @@ type Rule struct {
 	// DID is the DID that the rule replicates, and Type is that DID's type.
 	DID  kv.Ref
 	Type command.DIDType
-	// Account is the number of the account whose rule it is.
+	// Account is the number of the account that owns the rule.
 	Account  uint32
 	State    command.RuleState
 	Grouping command.RuleGrouping
-	// Notification is the letter of when to tell the account: Y, N, C or P.
+	// Notification is Rucio's letter for when to notify the account: Y, N, C or P.
 	Notification byte
-	// Locked rules do not end. PurgeReplicas lets replicas be deleted at once when the rule ends.
+	// Locked keeps the rule from expiring or being deleted. PurgeReplicas lets its replicas be deleted as soon as it ends.
 	Locked, PurgeReplicas                                  bool
 	IgnoreAvailability, IgnoreAccountLimit, SplitContainer bool
-	// Ending is set once the rule's end has begun: its locks go, in steps if there are many.
+	// Ending is set once the rule is being removed. Its locks are released, over several commands if there are many.
 	Ending bool
-	// Applied is set once the rule has locked all that was under its DID when it began.
+	// Applied is set once the rule has made its first complete pass over the files below its DID.
 	Applied bool
-	// Unmet is set for a stuck rule that needs more than its stuck locks: some files have none for
-	// lack of space, or an account has set the rule to STUCK. It stays set until the rule is tried
-	// again.
+	// Unmet is set if a rule is stuck for another reason than stuck locks: some files could not be locked, or an
+	// account has set the rule to STUCK. It stays set until the rule is retried.
 	Unmet bool
-	// Halted is set for an Unmet rule that would lock no more files, since its account has run out of room or it
-	// has no RSE. It takes no turns until it is tried again. Before kv.Level9, it did.
+	// Halted is set, since kv.Level9, for an Unmet rule that can lock no more files, because it lacks quota or
+	// RSEs. Such a rule gets no turns until it is retried.
 	Halted bool
-	// Lacks is the least that the rule has found no room for, in bytes, or 0. It is only set for a Halted rule.
+	// Lacks is the size in bytes of the smallest file or dataset for which a Halted rule lacked quota, or 0.
 	Lacks uint64
 	// Tasks holds the operations to apply to the rule's locks while its DID is settled.
 	Tasks Tasks
@@ -50,13 +49,13 @@ type Rule struct {
 	// Expression selects the RSEs where copies may be, SourceExpression those where they may come
 	// from, "" for any.
 	Expression, SourceExpression string
-	// Weight is the RSE attribute that weighs the choice, or "".
+	// Weight names the RSE attribute that holds each RSE's weight in the choice of RSEs, or is "".
 	Weight, Activity, Comment, Meta, Subscription string
 	// Error says why the rule is stuck, or "".
 	Error string
 
-	// Child is the number of the rule that this one waits for before it ends, and Parents are those
-	// that wait for this one. 0 is none.
+	// Child is the number of the rule that must be satisfied before this rule may end, or 0. Parents are the rules
+	// whose Child is this rule.
 	Child   uint64
 	Parents []uint64
 
@@ -67,9 +66,9 @@ type Rule struct {
 	// Unsettled is the number of kv.TableUnsettled entries that the rule waits for: some of its locks have
 	// yet to be created or removed.
 	Unsettled uint64
-	// Retries is the number of failed repairs of the rule.
+	// Retries counts the retries since the rule was last OK. Each retry doubles the pause before the next.
 	Retries uint32
-	// Targets are the numbers of the RSEs that were chosen for all files together.
+	// Targets are the numbers of the RSEs that a rule with the grouping ALL has chosen for all its files.
 	Targets []uint32
 	// Held lists the rule's locked totals at each RSE, in ascending order of RSE.
 	Held []Held
@@ -200,7 +199,7 @@ func (r *Rule) IDString() string { return hex.EncodeToString(r.ID[:]) }
 // Locks returns how many replicas the rule locks.
 func (r *Rule) Locks() uint64 { return r.OK + r.Replicating + r.Stuck }
 
-// LockState returns the state of the rule's locks on datasets, which all have the same.
+// LockState returns the state that all of the rule's dataset locks share.
 func (r *Rule) LockState() command.LockState {
 	switch {
 	case r.Stuck > 0 || r.State == command.RuleStuck:

@@ -14,20 +14,21 @@ import (
 )
 
 const (
-	// crowd is the number of collections, or rules, above a DID that makes the DID crowded.
-	crowd = 64
-	// throng is the same for a DID that is settled for all rules. It is many times the share of an account.
-	throng = 30_000
+	// crowdedLimit is the number of collections, or of rules, above a DID beyond which the DID counts as crowded.
+	crowdedLimit = 64
+	// crowdedLimitForAll replaces crowdedLimit when a DID is settled for all rules. It is many times an account's share.
+	crowdedLimitForAll = 30_000
 )
 
-// concerned returns the rules with which a DID is settled, and whether the locks of all other rules must go. Since
-// kv.Level10, a crowded DID is settled only with the rules that wait for it, so the rules of one account do not pay
-// for those of another. If waiting is nil or has noRule, as after a detachment, it is settled for all rules.
-func (s *settler) concerned(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*Rule, all bool, err error) {
-	s.through = nil // the next DID begins
-	most := crowd
+// rulesToSettle returns the rules for which a DID is settled. If all is true, the locks of every other rule
+// must be released. Since kv.Level10, a crowded DID is settled only for the waiting rules, so that one
+// account's rules do not pay for another's. If waiting is nil or has noRule, as after a detachment, all is
+// always true.
+func (s *settler) rulesToSettle(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*Rule, all bool, err error) {
+	s.through = nil // the cache belongs to the previous DID
+	most := crowdedLimit
 	if all = waiting == nil || slices.Contains(waiting, noRule); all {
-		most = throng
+		most = crowdedLimitForAll
 	}
 	if !s.level10 {
 		most = 0
@@ -39,15 +40,15 @@ func (s *settler) concerned(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*
 	case all:
 		rules, collections, err = s.stillApplying(ref, d, waiting)
 	default:
-		rules, err = s.numbered(waiting)
+		rules, err = s.rulesByNumber(waiting)
 	}
 	if d.Type == command.TypeFile || s.level10 {
-		s.charge(len(rules), collections)
+		s.chargeBudget(len(rules), collections)
 	}
 	return rules, all, err
 }
 
-// stillApplying returns the rules that wait for a DID or lock it, if they apply to it. It reads no other rules.
+// stillApplying returns those of a DID's waiting and locking rules that still apply to the DID. It reads no other rules.
 func (s *settler) stillApplying(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*Rule, collections int, err error) {
 	numbers := append(lockNumbers(d), waiting...)
 	locks, err := DatasetLocks(s.tx, ref)
@@ -65,7 +66,7 @@ func (s *settler) stillApplying(ref kv.Ref, d *did.DID, waiting []uint64) (rules
 	for _, collection := range above {
 		reached[collection] = true
 	}
-	rules, err = s.numbered(slices.Compact(slices.Sorted(slices.Values(numbers))))
+	rules, err = s.rulesByNumber(slices.Compact(slices.Sorted(slices.Values(numbers))))
 	return slices.DeleteFunc(rules, func(r *Rule) bool { return !reached[r.DID] }), len(above), err
 }
 
@@ -78,8 +79,8 @@ func lockNumbers(d *did.DID) (numbers []uint64) {
 	return slices.Compact(numbers)
 }
 
-// numbered returns those of the rules that still exist.
-func (b *ruleBook) numbered(numbers []uint64) (rules []*Rule, err error) {
+// rulesByNumber returns the rules with the given numbers, skipping those that no longer exist.
+func (b *ruleBook) rulesByNumber(numbers []uint64) (rules []*Rule, err error) {
 	for _, number := range numbers {
 		r, err := b.rule(number)
 		if err != nil {
@@ -92,9 +93,9 @@ func (b *ruleBook) numbered(numbers []uint64) (rules []*Rule, err error) {
 	return rules, nil
 }
 
-// among returns a test for the numbers of some rules, which takes constant time.
-func among(rules []*Rule) func(number uint64) bool {
-	if len(rules) <= freeRules {
+// ruleSet returns a function that reports in constant time whether a number belongs to one of the rules.
+func ruleSet(rules []*Rule) func(number uint64) bool {
+	if len(rules) <= rulesPerFile {
 		return func(number uint64) bool {
 			return slices.ContainsFunc(rules, func(r *Rule) bool { return r.Number == number })
 		}
@@ -106,9 +107,9 @@ func among(rules []*Rule) func(number uint64) bool {
 	return func(number uint64) bool { return set[number] }
 }
 
-// checkAbove refuses a command after which an account has more than its share above one of the DIDs. scopes are
-// those of the collections to which the command has attached them.
-func checkAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref, scopes ...uint32) error {
+// checkShareAbove refuses a command that leaves an account with more than its share of rules or collections
+// above one of the DIDs. scopes are the scopes of the collections to which the command attached the DIDs.
+func checkShareAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref, scopes ...uint32) error {
 	if len(refs) == 0 {
 		return nil
 	}
@@ -137,8 +138,8 @@ func checkAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref, scopes
 	return census.Check(refs, at.Time)
 }
 
-// checkAttached does that for the DIDs that the issuer has attached.
-func checkAttached(tx changes.Tx, at kv.Stamp, followed []changes.Followed) error {
+// checkShareOfAttached calls checkShareAbove for the DIDs that the issuer has attached.
+func checkShareOfAttached(tx changes.Tx, at kv.Stamp, followed []changes.Followed) error {
 	if at.Issuer == account.Root {
 		return nil
 	}
@@ -151,18 +152,19 @@ func checkAttached(tx changes.Tx, at kv.Stamp, followed []changes.Followed) erro
 			refs, scopes = append(refs, e.Child), append(scopes, e.Ref.Scope)
 		}
 	}
-	return checkAbove(tx, at, at.Issuer, refs, slices.Compact(scopes)...)
+	return checkShareAbove(tx, at, at.Issuer, refs, slices.Compact(scopes)...)
 }
 
-// checkOwn refuses another rule on a DID that has the rules own. Since kv.Level10, only those of the same account count.
-func (s *settler) checkOwn(r *Rule, own []*Rule) error {
+// checkRulesOnDID refuses r if its DID already has too many rules, which own lists. Since kv.Level10, only
+// rules of the same account count.
+func (s *settler) checkRulesOnDID(r *Rule, own []*Rule) error {
 	if !s.level10 {
 		if len(own) >= maxRules {
 			return tooManyRules(r.DID)
 		}
 		return nil
 	}
-	if err := kv.Spend(s.tx, len(own)/freeCollections); err != nil {
+	if err := kv.Spend(s.tx, len(own)/collectionsPerFile); err != nil {
 		return err
 	}
 	most, err := share.RulesAbove.In(s.tx)
@@ -179,13 +181,13 @@ func (s *settler) checkOwn(r *Rule, own []*Rule) error {
 	return share.RulesAbove.Refuse(most, fmt.Sprintf("%s has %d rules already that belong to %s", r.DID.Name, most, holder))
 }
 
-// checkLocks refuses the first lock of a rule on the file if its account locks the file with as many rules as it may.
-func (f *lockedFile) checkLocks(r *Rule) error {
+// checkRulesOnFile refuses a rule's first lock on the file if its account already has its share of rules that lock the file.
+func (f *lockedFile) checkRulesOnFile(r *Rule) error {
 	locks := 0
 	for i := range f.d.Replicas {
 		locks += len(f.d.Replicas[i].Locks)
 	}
-	if locks < f.mostRules || !f.level10 {
+	if locks < f.rulesAboveLimit || !f.level10 {
 		return nil
 	}
 	holder, err := kv.AccountName(f.tx, r.Account)
@@ -196,13 +198,13 @@ func (f *lockedFile) checkLocks(r *Rule) error {
 		return err
 	}
 	if f.lockers == nil {
-		f.left -= locks / freeCollections
+		f.budget -= locks / collectionsPerFile
 		if f.lockers, err = f.countLockers(); err != nil {
 			return err
 		}
 	}
-	if f.lockers[r.Account] >= f.mostRules {
-		return share.TooManyRules(holder, f.ref, f.mostRules)
+	if f.lockers[r.Account] >= f.rulesAboveLimit {
+		return share.TooManyRules(holder, f.ref, f.rulesAboveLimit)
 	}
 	f.lockers[r.Account]++
 	return nil
@@ -210,7 +212,7 @@ func (f *lockedFile) checkLocks(r *Rule) error {
 
 // countLockers returns how many rules of each account lock the file.
 func (f *lockedFile) countLockers() (map[uint32]int, error) {
-	rules, err := f.numbered(lockNumbers(f.d))
+	rules, err := f.rulesByNumber(lockNumbers(f.d))
 	lockers := map[uint32]int{}
 	for _, r := range rules {
 		lockers[r.Account]++
@@ -222,8 +224,8 @@ func waitingKey(r *Rule) []byte {
 	return kv.AppendNumber(kv.IDKey(kv.TableWaitingRule, r.Account), r.Number)
 }
 
-// checkWaiting counts a new rule that waits for approval, and refuses it if its account has its share of these.
-func (s *settler) checkWaiting(r *Rule) error {
+// checkApprovalShare counts a new rule that waits for approval, and refuses it if its account has too many such rules.
+func (s *settler) checkApprovalShare(r *Rule) error {
 	holder, err := kv.AccountName(s.tx, r.Account)
 	if err != nil {
 		return err
@@ -235,7 +237,7 @@ func (s *settler) checkWaiting(r *Rule) error {
 	if err != nil {
 		return err
 	}
-	count, known := s.waiting[r.Account]
+	count, known := s.awaitingApproval[r.Account]
 	if !known {
 		low := kv.IDKey(kv.TableWaitingRule, r.Account)
 		err = s.tx.Scan(low, kv.PrefixEnd(low), func(_, _ []byte) (bool, error) {
@@ -249,16 +251,16 @@ func (s *settler) checkWaiting(r *Rule) error {
 	if count >= most {
 		return share.WaitingRules.Refuse(most, "account "+holder+" would have too many rules that wait for approval")
 	}
-	if s.waiting == nil {
-		s.waiting = map[uint32]int{}
+	if s.awaitingApproval == nil {
+		s.awaitingApproval = map[uint32]int{}
 	}
-	s.waiting[r.Account] = count + 1
+	s.awaitingApproval[r.Account] = count + 1
 	return nil
 }
 
-// indexWaiting keeps a rule in kv.TableWaitingRule while it waits for approval. nil is a rule that is gone.
+// indexWaiting keeps a rule in kv.TableWaitingRule while it waits for approval. r is nil for a removed rule.
 func (b *ruleBook) indexWaiting(number uint64, r *Rule) {
-	if was := b.waited[number]; was != nil {
+	if was := b.oldWaitingKeys[number]; was != nil {
 		b.tx.Delete(was)
 	}
 	if b.level10 && r != nil && r.State == command.RuleWaitingApproval {

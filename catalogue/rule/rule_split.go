@@ -8,11 +8,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// split makes rules for a dataset that is being settled, one for each rule on a container above it
-// that is to be split (taskSplit). They are part of the same entry. It returns the record of the
-// dataset, which now has rules.
-func (s *settler) split(u *Unsettled, d *did.DID) (*did.DID, error) {
-	rules, _, err := s.concerned(u.DID, d, u.Rules)
+// splitOntoDataset creates a rule on the dataset of an entry for each container rule above it that has
+// taskSplit. The new rules wait for the same entry. It returns the dataset's updated record.
+func (s *settler) splitOntoDataset(u *Unsettled, d *did.DID) (*did.DID, error) {
+	rules, _, err := s.rulesToSettle(u.DID, d, u.Rules)
 	if err != nil {
 		return nil, err
 	}
@@ -25,23 +24,23 @@ func (s *settler) split(u *Unsettled, d *did.DID) (*did.DID, error) {
 		if err != nil {
 			return nil, err
 		}
-		part := r.part(u.DID, s.at)
-		if part.likeAny(own) {
+		part := r.datasetRule(u.DID, s.at)
+		if part.duplicatesAny(own) {
 			continue
 		}
-		if refusal := s.checkOwn(part, own); refusal != nil && s.level9 {
-			if err := s.putOff(r, refusal); err != nil {
+		if refusal := s.checkRulesOnDID(part, own); refusal != nil && s.level9 {
+			if err := s.postponeSplit(r, refusal); err != nil {
 				return nil, err
 			}
 			continue
 		}
-		if part.Number, err = nextNumber(s.tx); err != nil {
+		if part.Number, err = nextRuleNumber(s.tx); err != nil {
 			return nil, err
 		}
-		if err := s.enter(part); err != nil {
+		if err := s.insertRule(part); err != nil {
 			return nil, err
 		}
-		if err := s.await(u, part.Number); err != nil {
+		if err := s.addWaitingRule(u, part.Number); err != nil {
 			return nil, err
 		}
 		u.After, made = kv.Ref{}, true
@@ -52,32 +51,32 @@ func (s *settler) split(u *Unsettled, d *did.DID) (*did.DID, error) {
 	return did.MustLoad(s.tx, u.DID)
 }
 
-// putOff keeps a rule that cannot be split now, and has it split again later: it has no locks that protect the
-// dataset. While the rule is made, it returns the refusal.
-func (s *settler) putOff(r *Rule, refusal error) error {
+// postponeSplit schedules a retry for a rule whose split was refused, because no rule protects the dataset yet.
+// If a client's command is creating the rule, it returns the refusal instead.
+func (s *settler) postponeSplit(r *Rule, refusal error) error {
 	if command.CodeOf(refusal) == command.CodeInternal || s.strict && s.isNew(r) {
 		return refusal
 	}
 	r.Error = refusal.Error()
-	if r.Wake == 0 { // else another dataset is full too
+	if r.Wake == 0 { // otherwise another dataset has scheduled the retry
 		r.Wake = s.at.Time + r.repairPause()
 		r.Retries++
 	}
 	return nil
 }
 
-// part returns the rule that a split one leaves on a dataset. As in Rucio, it needs no room, and any
-// source will do. The revision is part of its id, because an earlier part may be ending.
-func (r *Rule) part(dataset kv.Ref, at kv.Stamp) *Rule {
+// datasetRule returns the rule that splitting r creates on a dataset. As in Rucio, it needs no quota and allows any source.
+// Its id includes the revision, because an earlier rule from the same split may still be ending.
+func (r *Rule) datasetRule(dataset kv.Ref, at kv.Stamp) *Rule {
 	return &Rule{
-		ID: partID(r, kv.AppendNumber(kv.AppendRef0(nil, dataset), at.Revision)), DID: dataset, Type: command.TypeDataset, Account: r.Account, State: command.RuleReplicating,
+		ID: derivedID(r, kv.AppendNumber(kv.AppendRef0(nil, dataset), at.Revision)), DID: dataset, Type: command.TypeDataset, Account: r.Account, State: command.RuleReplicating,
 		Grouping: command.GroupDataset, Notification: r.Notification, IgnoreAvailability: r.IgnoreAvailability, IgnoreAccountLimit: true,
 		SplitContainer: true, Created: at.Time, Updated: at.Time, Expires: r.Expires, Copies: r.Copies, Priority: r.Priority,
 		Expression: r.Expression, Activity: r.Activity, Comment: r.Comment,
 	}
 }
 
-func partID(r *Rule, what []byte) [16]byte {
+func derivedID(r *Rule, what []byte) [16]byte {
 	sum := sha256.Sum256(append(r.ID[:], what...))
 	return [16]byte(sum[:16])
 }

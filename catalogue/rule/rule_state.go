@@ -15,7 +15,7 @@ const (
 	repairPauseMax int64 = 24 * 60 * 60 * 1_000_000
 )
 
-// setState changes the state of a rule. A stuck one is to be tried again later.
+// setState changes the state of a rule, and schedules a retry if the rule is stuck.
 func (b *ruleBook) setState(r *Rule, state command.RuleState) error {
 	if state == command.RuleStuck {
 		if r.Wake == 0 && r.Unsettled == 0 {
@@ -41,7 +41,7 @@ func (b *ruleBook) setState(r *Rule, state command.RuleState) error {
 // repairPause returns how long the rule waits for its next retry after it has failed.
 func (r *Rule) repairPause() int64 { return min(repairPause<<min(r.Retries, 16), repairPauseMax) }
 
-// releaseParents lets rules end that waited for this one. It is satisfied.
+// releaseParents lets the parents of a satisfied rule expire.
 func (b *ruleBook) releaseParents(r *Rule) error {
 	parents := r.Parents
 	r.Parents = nil
@@ -57,22 +57,22 @@ func (b *ruleBook) releaseParents(r *Rule) error {
 	return nil
 }
 
-// end begins the end of a rule: its locks go, here or in later commands.
-func (s *settler) end(r *Rule) error {
+// endRule starts to remove a rule. This command or later ones release its locks.
+func (s *settler) endRule(r *Rule) error {
 	if r.Ending {
 		return nil
 	}
 	r.Ending, r.Updated, r.Wake, r.Tasks = true, s.at.Time, 0, 0
 	if r.Locked {
-		if err := s.markDID(r.DID); err != nil {
+		if err := s.updateDIDFlags(r.DID); err != nil {
 			return err
 		}
 	}
 	return s.enqueue(r.DID, r.Number)
 }
 
-// remove deletes a rule that has no locks left. Rules that waited for it then no longer expire.
-func (b *ruleBook) remove(r *Rule) error {
+// deleteRule deletes a rule that has no locks left. Rules that waited for it then no longer expire.
+func (b *ruleBook) deleteRule(r *Rule) error {
 	for _, number := range r.Parents {
 		parent, err := b.rule(number)
 		if err != nil {
@@ -91,13 +91,13 @@ func (b *ruleBook) remove(r *Rule) error {
 			child.dropParent(r.Number)
 		}
 	}
-	b.keepHistory(r)
+	b.addHistory(r)
 	b.noteDeleted(r)
 	b.tx.Delete(numberKey(kv.TableRule, r.Number))
 	b.tx.Delete(idKey(r.ID))
 	b.tx.Delete(kv.AppendNumber(didRulePrefix(r.DID), r.Number))
 	b.rules[r.Number] = nil
-	return b.markDID(r.DID)
+	return b.updateDIDFlags(r.DID)
 }
 
 func (r *Rule) dropParent(number uint64) {
@@ -110,9 +110,8 @@ func (r *Rule) dropParent(number uint64) {
 	r.Parents = kept
 }
 
-// markDID brings the marks of a DID that has rules up to date: that it has any, and that a locked one
-// keeps it beyond its lifetime.
-func (b *ruleBook) markDID(ref kv.Ref) error {
+// updateDIDFlags updates the flags Ruled (the DID has rules) and Kept (a locked rule keeps the DID beyond its lifetime).
+func (b *ruleBook) updateDIDFlags(ref kv.Ref) error {
 	d, found, err := did.Load(b.tx, ref)
 	if err != nil || !found {
 		return err

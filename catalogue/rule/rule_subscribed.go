@@ -11,37 +11,36 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// AddFor makes a rule for a collection in the name of a subscription. A refusal means that there is no such
-// rule. If there is not enough room, the rule becomes stuck. files is the maximum number of files locked at
-// once; CarryOut locks the others.
+// AddFor creates a rule on a collection for a subscription. If it returns a refusal, no rule was created. If quota is
+// lacking, the rule becomes stuck. At most files files are locked at once, and CarryOut locks the rest.
 func AddFor(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *command.RuleOptions, files int) error {
 	s, err := newSettler(tx, at, files)
 	if err != nil {
 		return err
 	}
-	return s.finishRefused(s.addFor(ref, id, o))
+	return s.finishAfterRefusal(s.addForAccount(ref, id, o))
 }
 
-// AddForCopies does the same as AddFor, but makes a rule for each copy, at an RSE that it chooses. Rules
-// that the subscription has made for the collection before count as copies. An RSE that cannot be written
-// to gets no rule, and the others do: a refusal may be about some of the copies.
+// AddForCopies is like AddFor, but chooses the RSEs and creates one rule per copy. Earlier rules of the
+// subscription on the collection count as copies. If it returns a refusal, such as for an unwritable RSE, other
+// copies may have got rules.
 func AddForCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *command.RuleOptions, files int) error {
 	s, err := newSettler(tx, at, files)
 	if err != nil {
 		return err
 	}
-	return s.finishRefused(s.addForCopies(ref, id, o))
+	return s.finishAfterRefusal(s.addForCopies(ref, id, o))
 }
 
-// finishRefused finishes even after a refusal, because the command continues.
-func (s *settler) finishRefused(refusal error) error {
+// finishAfterRefusal calls finish even after a refusal, because the command continues. It returns the refusal.
+func (s *settler) finishAfterRefusal(refusal error) error {
 	if command.CodeOf(refusal) == command.CodeInternal {
 		return refusal
 	}
 	return cmp.Or(s.finish(), refusal)
 }
 
-func (s *settler) addFor(ref kv.Ref, id [16]byte, o *command.RuleOptions) error {
+func (s *settler) addForAccount(ref kv.Ref, id [16]byte, o *command.RuleOptions) error {
 	holder, err := account.GetActive(s.tx, o.Account)
 	if err != nil {
 		return err
@@ -55,7 +54,7 @@ func (s *settler) addFor(ref kv.Ref, id [16]byte, o *command.RuleOptions) error 
 	if err != nil {
 		return err
 	}
-	return s.addTo(ref, d, r, chooser)
+	return s.addRuleOn(ref, d, r, chooser)
 }
 
 func (s *settler) addForCopies(ref kv.Ref, id [16]byte, o *command.RuleOptions) error {
@@ -67,7 +66,7 @@ func (s *settler) addForCopies(ref kv.Ref, id [16]byte, o *command.RuleOptions) 
 	if err != nil {
 		return err
 	}
-	covered, err := s.covered(ref, d, holder.ID, o.Subscription)
+	covered, err := s.coveredRSEs(ref, d, holder.ID, o.Subscription)
 	if err != nil {
 		return err
 	}
@@ -78,14 +77,14 @@ func (s *settler) addForCopies(ref kv.Ref, id [16]byte, o *command.RuleOptions) 
 	if err != nil {
 		return err
 	}
-	targets, err := chooser.choose(covered, id)
+	targets, err := chooser.chooseRSEs(covered, id)
 	if err != nil {
 		return err
 	}
 	model.ID, model.Copies = id, 1
 	var refusal error
 	for _, target := range targets {
-		err := s.addCopy(ref, d, model, target, o)
+		err := s.addSingleCopyRule(ref, d, model, target, o)
 		if command.CodeOf(err) == command.CodeInternal {
 			return err
 		}
@@ -94,9 +93,9 @@ func (s *settler) addForCopies(ref kv.Ref, id [16]byte, o *command.RuleOptions) 
 	return refusal
 }
 
-// covered returns the RSEs for which a subscription has made rules on a collection, as a unit that is there.
-// Since kv.Level10, only rules of the holder count, because every account can name a subscription in its own rules.
-func (s *settler) covered(ref kv.Ref, d *did.DID, holder uint32, subscription string) (*unit, error) {
+// coveredRSEs returns a group that is present at the RSEs for which a subscription has rules on a collection.
+// Since kv.Level10, only rules of holder count, because any account can name a subscription in its own rules.
+func (s *settler) coveredRSEs(ref kv.Ref, d *did.DID, holder uint32, subscription string) (*fileGroup, error) {
 	onlyHolder, err := kv.Reached(s.tx, kv.Level10)
 	if err != nil {
 		return nil, err
@@ -105,13 +104,13 @@ func (s *settler) covered(ref kv.Ref, d *did.DID, holder uint32, subscription st
 	if err != nil {
 		return nil, err
 	}
-	u := newUnit(ref)
+	u := newFileGroup(ref)
 	for _, r := range rules {
 		if r.Subscription != subscription || r.Ending || onlyHolder && r.Account != holder {
 			continue
 		}
 		elements, err := rse.ResolveExpression(s.tx, r.Expression)
-		if err := unlessRefused(err); err != nil {
+		if err := ignoreRefusal(err); err != nil {
 			return nil, err
 		}
 		for _, element := range elements {
@@ -121,9 +120,9 @@ func (s *settler) covered(ref kv.Ref, d *did.DID, holder uint32, subscription st
 	return u, nil
 }
 
-// missingCopies returns for how many copies AddForCopies chooses RSEs, those that are covered first. It is 0
-// if these are enough, and fewer than the options say if some RSEs cannot be written to.
-func (s *settler) missingCopies(o *command.RuleOptions, covered *unit) (uint32, error) {
+// missingCopies returns how many RSEs AddForCopies chooses, including the covered ones. It returns 0 if the
+// covered RSEs are enough, and fewer than o.Copies if too few RSEs are writable.
+func (s *settler) missingCopies(o *command.RuleOptions, covered *fileGroup) (uint32, error) {
 	selected, err := rse.ResolveExpression(s.tx, o.RseExpression)
 	if err != nil {
 		return 0, err
@@ -140,25 +139,25 @@ func (s *settler) missingCopies(o *command.RuleOptions, covered *unit) (uint32, 
 	switch {
 	case there >= o.Copies:
 		return 0, nil
-	case uint32(len(selected)) < o.Copies || open == 0: // which model refuses
+	case uint32(len(selected)) < o.Copies || open == 0: // uncheckedModel refuses these
 		return o.Copies, nil
 	default:
 		return min(o.Copies, open), nil
 	}
 }
 
-// addCopy makes a rule like another one for a copy at one RSE, unless there is one.
-func (s *settler) addCopy(ref kv.Ref, d *did.DID, model *Rule, target uint32, o *command.RuleOptions) error {
+// addSingleCopyRule creates a rule from model for one copy at one RSE, unless such a rule exists.
+func (s *settler) addSingleCopyRule(ref kv.Ref, d *did.DID, model *Rule, target uint32, o *command.RuleOptions) error {
 	element, err := rse.SharedByID(s.tx, target)
 	if err != nil {
 		return err
 	}
 	r := *model
-	r.ID, r.Expression = partID(model, []byte(element.Name)), element.Name
-	r.Locked = o.Locked || locks(element, o)
+	r.ID, r.Expression = derivedID(model, []byte(element.Name)), element.Name
+	r.Locked = o.Locked || impliesLocked(element, o)
 	chooser, err := s.newChooser(&r, []*rse.RSE{element})
 	if err == nil {
-		err = s.addTo(ref, d, &r, chooser)
+		err = s.addRuleOn(ref, d, &r, chooser)
 	}
 	if command.CodeOf(err) == command.CodeDuplicateRule {
 		return nil

@@ -8,22 +8,22 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Update executes command.UpdateRule: it changes the options that the command names. An account that
-// gets the rule needs no room for it. Of the states only STUCK and SUSPENDED can be set.
+// Update executes command.UpdateRule: it changes the options that the command names. If the rule moves to
+// another account, that account's quota is not checked. Only the states STUCK and SUSPENDED can be set.
 func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateRule) ([]byte, error) {
-	found, err := authorizedRule(tx, at, c.Id, actionOf(c))
+	found, err := authorizedRule(tx, at, c.Id, updateAction(c))
 	if err != nil {
 		return nil, err
 	}
-	holder, err := newHolder(tx, at, found, c)
+	holder, err := updatedAccount(tx, at, found, c)
 	if err != nil {
 		return nil, err
 	}
-	child, err := newChild(tx, found, c)
+	child, err := updatedChild(tx, found, c)
 	if err != nil {
 		return nil, err
 	}
-	created, err := newCreation(tx, at, found, c)
+	created, err := updatedCreationTime(tx, at, found, c)
 	if err != nil {
 		return nil, err
 	}
@@ -31,9 +31,9 @@ func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateRule) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.giveTo(r, holder)
+	s.changeAccount(r, holder)
 	if c.Child != nil {
-		if err := s.waitFor(r, child); err != nil {
+		if err := s.setChild(r, child); err != nil {
 			return nil, err
 		}
 	}
@@ -45,22 +45,22 @@ func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateRule) ([]byte, error) {
 	}
 	if c.Locked != nil && *c.Locked != r.Locked {
 		r.Locked = *c.Locked
-		if err := s.markDID(r.DID); err != nil {
+		if err := s.updateDIDFlags(r.DID); err != nil {
 			return nil, err
 		}
 	}
-	if err := s.changeWork(r, c); err != nil {
+	if err := s.updateStateAndTasks(r, c); err != nil {
 		return nil, err
 	}
-	if err := s.workFresh(); err != nil {
+	if err := s.settleQueued(); err != nil {
 		return nil, err
 	}
 	return nil, s.finish()
 }
 
-// newCreation returns when a rule was made. An admin can set it, so that a rule keeps its age when it comes
-// from another system.
-func newCreation(v kv.View, at kv.Stamp, r *Rule, c *command.UpdateRule) (int64, error) {
+// updatedCreationTime returns the rule's creation time after the update. An admin can set it, so that a
+// migrated rule keeps its age.
+func updatedCreationTime(v kv.View, at kv.Stamp, r *Rule, c *command.UpdateRule) (int64, error) {
 	if c.CreatedAt == nil {
 		return r.Created, nil
 	}
@@ -76,18 +76,18 @@ func newCreation(v kv.View, at kv.Stamp, r *Rule, c *command.UpdateRule) (int64,
 	return *c.CreatedAt, nil
 }
 
-// actionOf returns the action that needs permission. Policies let accounts change their own rules, but not
-// whose these are, nor in what order they are served.
-func actionOf(c *command.UpdateRule) account.Action {
+// updateAction returns the action that an update needs permission for. Policies let accounts edit their own
+// rules, but treat changes such as the owner, state or priority as managing the rule.
+func updateAction(c *command.UpdateRule) account.Action {
 	if c.Account != nil || c.State != nil || c.Priority != nil || c.Child != nil || c.Meta != nil || c.Boost || c.Locked != nil {
 		return account.ActionManageRule
 	}
 	return account.ActionUpdateRule
 }
 
-// newHolder returns the number of the account that is to have a rule. One that has the same rule
-// already is CodeDuplicateRule.
-func newHolder(v kv.View, at kv.Stamp, r *Rule, c *command.UpdateRule) (uint32, error) {
+// updatedAccount returns the number of the rule's account after the update. It returns CodeDuplicateRule if a
+// new account already has the same rule.
+func updatedAccount(v kv.View, at kv.Stamp, r *Rule, c *command.UpdateRule) (uint32, error) {
 	if c.Account == nil {
 		return r.Account, nil
 	}
@@ -107,22 +107,22 @@ func newHolder(v kv.View, at kv.Stamp, r *Rule, c *command.UpdateRule) (uint32, 
 		if err != nil {
 			return 0, err
 		}
-		if given.likeAny([]*Rule{other}) {
+		if given.duplicatesAny([]*Rule{other}) {
 			return 0, command.Errorf(command.CodeDuplicateRule, "Account %s has the same rule already: %s", holder.Name, other.IDString())
 		}
 	}
 	return holder.ID, nil
 }
 
-// newChild returns the rule that another one is to wait for, or nil if it is to wait for none.
-func newChild(v kv.View, r *Rule, c *command.UpdateRule) (*Rule, error) {
+// updatedChild returns the child rule that the update sets, or nil if it sets none.
+func updatedChild(v kv.View, r *Rule, c *command.UpdateRule) (*Rule, error) {
 	if len(c.Child) == 0 {
 		if c.Child != nil && r.Child == 0 {
 			return nil, command.Errorf(command.CodeInputValidation, "Cannot detach child when no such relationship exists")
 		}
 		return nil, nil
 	}
-	child, err := byID(v, c.Child)
+	child, err := findByCommandID(v, c.Child)
 	switch {
 	case err != nil:
 		return nil, err
@@ -134,8 +134,8 @@ func newChild(v kv.View, r *Rule, c *command.UpdateRule) (*Rule, error) {
 	return child, nil
 }
 
-// giveTo gives a rule to an account, with what it locks.
-func (b *ruleBook) giveTo(r *Rule, holder uint32) {
+// changeAccount moves a rule and its quota usage to another account.
+func (b *ruleBook) changeAccount(r *Rule, holder uint32) {
 	if holder == r.Account {
 		return
 	}
@@ -146,9 +146,9 @@ func (b *ruleBook) giveTo(r *Rule, holder uint32) {
 	r.Account = holder
 }
 
-// waitFor makes the end of a rule wait until another one is satisfied. nil frees the rule and takes
-// its end away. One that is satisfied already is not waited for.
-func (b *ruleBook) waitFor(r, found *Rule) error {
+// setChild keeps r from ending until the rule found is satisfied. It does nothing if found is already
+// satisfied. If found is nil, it detaches the current child and clears r's expiry time.
+func (b *ruleBook) setChild(r, found *Rule) error {
 	if found != nil && found.State == command.RuleOK {
 		return nil
 	}
@@ -177,7 +177,7 @@ func (b *ruleBook) waitFor(r, found *Rule) error {
 
 func (b *ruleBook) setTimes(r *Rule, c *command.UpdateRule) {
 	if c.Lifetime != nil {
-		r.Expires = endAfter(b.at, *c.Lifetime)
+		r.Expires = timeAfter(b.at, *c.Lifetime)
 	} else if c.Endless {
 		r.Expires = 0
 	}
@@ -186,28 +186,28 @@ func (b *ruleBook) setTimes(r *Rule, c *command.UpdateRule) {
 	}
 }
 
-// setOptions sets those options that concern the record of the rule alone.
+// setOptions applies the options of an update that need no further work.
 func setOptions(r *Rule, c *command.UpdateRule) {
-	set(&r.Comment, c.Comment)
-	set(&r.Meta, c.Meta)
-	set(&r.PurgeReplicas, c.PurgeReplicas)
-	set(&r.IgnoreAvailability, c.IgnoreAvailability)
-	set(&r.SourceExpression, c.SourceExpression)
-	set(&r.Activity, c.Activity)
-	set(&r.Priority, c.Priority)
+	setIfGiven(&r.Comment, c.Comment)
+	setIfGiven(&r.Meta, c.Meta)
+	setIfGiven(&r.PurgeReplicas, c.PurgeReplicas)
+	setIfGiven(&r.IgnoreAvailability, c.IgnoreAvailability)
+	setIfGiven(&r.SourceExpression, c.SourceExpression)
+	setIfGiven(&r.Activity, c.Activity)
+	setIfGiven(&r.Priority, c.Priority)
 }
 
-func set[T any](field, value *T) {
+func setIfGiven[T any](field, value *T) {
 	if value != nil {
 		*field = *value
 	}
 }
 
-// changeWork sets the state of a rule, and does what its options ask of its requests.
-func (s *settler) changeWork(r *Rule, c *command.UpdateRule) error {
+// updateStateAndTasks applies the state in an update, and starts the tasks that change the rule's transfer requests.
+func (s *settler) updateStateAndTasks(r *Rule, c *command.UpdateRule) error {
 	var tasks Tasks
 	if c.Activity != nil || c.Priority != nil {
-		tasks |= taskRenew
+		tasks |= taskReprioritize
 	}
 	if c.State != nil {
 		if c.CancelRequests {
@@ -215,26 +215,26 @@ func (s *settler) changeWork(r *Rule, c *command.UpdateRule) error {
 		}
 		switch command.RuleState(*c.State) {
 		case command.RuleSuspended:
-			if r.keeps() {
+			if r.keepsLocks() {
 				r.State, r.Wake = command.RuleSuspended, 0
 			}
 		case command.RuleStuck:
-			if r.keeps() {
+			if r.keepsLocks() {
 				tasks |= taskCancel
 				r.State, r.Unmet, r.StuckAt = command.RuleStuck, true, s.at.Time
 			}
 		}
 	}
-	if tasks != 0 && r.keeps() {
-		if err := s.start(r, tasks); err != nil {
+	if tasks != 0 && r.keepsLocks() {
+		if err := s.startTask(r, tasks); err != nil {
 			return err
 		}
 	}
 	if c.Boost && r.State == command.RuleStuck {
 		if s.level9 {
-			r.Retries = 0 // what a person asks for does not put off the leader's next try
+			r.Retries = 0 // a manual retry must not lengthen the pause before the next automatic one
 		}
-		return s.retry(r)
+		return s.retryRule(r)
 	}
 	return nil
 }

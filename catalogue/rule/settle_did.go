@@ -14,7 +14,7 @@ import (
 type Unsettled struct {
 	// DID is in the key.
 	DID kv.Ref
-	// After is the last child that has been looked at, or the zero reference.
+	// After is the last child that was handled, or the zero reference.
 	After kv.Ref
 	// Rules are the numbers of the rules that wait for the entry (Rule.Unsettled), with noRule if
 	// it must be settled even without them.
@@ -61,7 +61,7 @@ func loadUnsettled(v kv.View, ref kv.Ref) (*Unsettled, bool, error) {
 	return u, err == nil, err
 }
 
-// AnyUnsettled reports whether the leader has locks to bring into agreement with the rules.
+// AnyUnsettled reports whether any DID is queued in kv.TableUnsettled for the leader to settle.
 func AnyUnsettled(v kv.View) (bool, error) {
 	low, found := []byte{kv.TableUnsettled}, false
 	err := v.Scan(low, kv.PrefixEnd(low), func(_, _ []byte) (bool, error) {
@@ -71,8 +71,8 @@ func AnyUnsettled(v kv.View) (bool, error) {
 	return found, err
 }
 
-// enqueue marks the locks below a DID as unsettled. The given rules wait for that. An existing
-// entry starts again.
+// enqueue queues a DID in kv.TableUnsettled, and makes the given rules wait for the entry. An existing entry
+// restarts at its first child.
 func (s *settler) enqueue(ref kv.Ref, rules ...uint64) error {
 	u, found, err := loadUnsettled(s.tx, ref)
 	switch {
@@ -81,7 +81,7 @@ func (s *settler) enqueue(ref kv.Ref, rules ...uint64) error {
 	case !found:
 		u = &Unsettled{DID: ref}
 	case s.level9:
-		if err := s.giveTurn(u); err != nil {
+		if err := s.backfillTurn(u); err != nil {
 			return err
 		}
 	}
@@ -93,46 +93,46 @@ func (s *settler) enqueue(ref kv.Ref, rules ...uint64) error {
 	for _, number := range u.Rules {
 		there[number] = true
 	}
-	for _, number := range rules { // each comes once
+	for _, number := range rules { // rules has no duplicates
 		if there[number] {
 			continue
 		}
-		if err := s.await(u, number); err != nil {
+		if err := s.addWaitingRule(u, number); err != nil {
 			return err
 		}
 	}
 	s.tx.Put(unsettledKey(ref), AppendUnsettled(nil, u))
-	s.fresh = append(s.fresh, ref)
+	s.queued = append(s.queued, ref)
 	return nil
 }
 
-// workFresh settles what the command itself has put into the table, as far as it may: a client's
-// command does not pay for others.
-func (s *settler) workFresh() error {
-	for s.left > 0 && len(s.fresh) > 0 {
-		ref := s.fresh[len(s.fresh)-1]
+// settleQueued settles the entries that this command has queued, until the budget is spent. It leaves other
+// entries alone, so that a client's command does not pay for other clients.
+func (s *settler) settleQueued() error {
+	for s.budget > 0 && len(s.queued) > 0 {
+		ref := s.queued[len(s.queued)-1]
 		u, found, err := loadUnsettled(s.tx, ref)
 		if err != nil {
 			return err
 		}
 		if !found {
-			s.fresh = s.fresh[:len(s.fresh)-1]
+			s.queued = s.queued[:len(s.queued)-1]
 			continue
 		}
-		if err := s.settle(u); err != nil {
+		if err := s.settleEntry(u); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// work settles entries of any command until none is left or this one has done its share. Before
-// kv.Level9, it did so in the order of their DIDs. only is 0, or which of the next turns to take alone.
-func (s *settler) work(only int) error {
+// settleBacklog settles entries that any command has queued, until none is left or the budget is spent. Below
+// kv.Level9, it takes them in the order of their DIDs. Since then, it calls settleInTurns with only.
+func (s *settler) settleBacklog(only int) error {
 	if s.level9 {
-		return s.workInTurns(only)
+		return s.settleInTurns(only)
 	}
-	for s.left > 0 {
+	for s.budget > 0 {
 		var next *Unsettled
 		low := []byte{kv.TableUnsettled}
 		err := s.tx.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (more bool, err error) {
@@ -142,22 +142,22 @@ func (s *settler) work(only int) error {
 		if err != nil || next == nil {
 			return err
 		}
-		if err := s.settle(next); err != nil {
+		if err := s.settleEntry(next); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// settle makes the locks of a file agree with the rules. Of a collection it does that for as many
-// children as the command may look at, and puts collections among them into the table.
-func (s *settler) settle(u *Unsettled) error {
+// settleEntry works on one entry of kv.TableUnsettled. It settles a file, or as many children of a collection
+// as the budget allows. Children that are collections are queued.
+func (s *settler) settleEntry(u *Unsettled) error {
 	d, found, err := did.Load(s.tx, u.DID)
 	switch {
 	case err != nil:
 		return err
 	case !found:
-		return s.settled(u)
+		return s.completeEntry(u)
 	case d.Type == command.TypeFile:
 		out := true
 		if d.Lost {
@@ -168,20 +168,20 @@ func (s *settler) settle(u *Unsettled) error {
 		if err != nil || !out {
 			return err
 		}
-		return s.settled(u)
+		return s.completeEntry(u)
 	case d.Type == command.TypeDataset:
-		before := s.left
-		if d, err = s.split(u, d); err != nil {
+		before := s.budget
+		if d, err = s.splitOntoDataset(u, d); err != nil {
 			return err
 		}
 		if err := s.settleDataset(u.DID, d, u.Rules); err != nil {
 			return err
 		}
-		ahead := s.inAdvance(before)
-		s.left += ahead
-		defer func() { s.left -= ahead }()
+		ahead := s.budgetAdvance(before)
+		s.budget += ahead
+		defer func() { s.budget -= ahead }()
 	}
-	children, err := s.children(u)
+	children, err := s.nextChildren(u)
 	if err != nil {
 		return err
 	}
@@ -191,15 +191,15 @@ func (s *settler) settle(u *Unsettled) error {
 		}
 	}
 	for _, child := range children {
-		if s.left <= 0 {
+		if s.budget <= 0 {
 			s.tx.Put(unsettledKey(u.DID), AppendUnsettled(nil, u))
 			return nil
 		}
 		if child.Type == command.TypeFile {
 			err = s.settleFile(child.Ref, u.DID, u.Rules)
 		} else {
-			s.left--
-			s.charge(len(u.Rules), 0)
+			s.budget--
+			s.chargeBudget(len(u.Rules), 0)
 			err = s.enqueue(child.Ref, u.Rules...)
 		}
 		if err != nil {
@@ -207,19 +207,19 @@ func (s *settler) settle(u *Unsettled) error {
 		}
 		u.After = child.Ref
 	}
-	if len(children) == childrenAtOnce {
+	if len(children) == childBatchSize {
 		s.tx.Put(unsettledKey(u.DID), AppendUnsettled(nil, u))
 		return nil
 	}
-	return s.settled(u)
+	return s.completeEntry(u)
 }
 
-// settleWaitingFile settles a file that has an entry of its own. The file may have left the collections whose rules
-// wait for it, so it is settled for all rules unless only its own wait.
+// settleWaitingFile settles a file that has an entry of its own. If rules of collections wait for the entry,
+// the file may have left these collections, so it is settled for all rules.
 func (s *settler) settleWaitingFile(u *Unsettled) error {
 	waiting := u.Rules
 	if s.level10 {
-		rules, err := s.numbered(waiting)
+		rules, err := s.rulesByNumber(waiting)
 		if err != nil {
 			return err
 		}
@@ -230,24 +230,23 @@ func (s *settler) settleWaitingFile(u *Unsettled) error {
 	return s.settleFile(u.DID, kv.Ref{}, waiting)
 }
 
-// filesInAdvance is the number of files of a dataset that a command may examine even after the survey has
-// used up its turn.
-const filesInAdvance = 100
+// maxBudgetAdvance is the number of a dataset's files that a command may settle even if the survey has spent its budget.
+const maxBudgetAdvance = 100
 
-// inAdvance returns how many files a command may look at in advance, because choosing RSEs for their dataset has
-// cost what was left before. Else the next command would begin with the same survey, and never get to a file.
-func (s *settler) inAdvance(before int) (files int) {
+// budgetAdvance returns the extra budget for a dataset's files after choosing its RSEs, given the budget before that
+// choice. Without the advance, each command could spend its budget on the same survey and never reach a file.
+func (s *settler) budgetAdvance(before int) (files int) {
 	if !s.level9 {
 		return 0
 	}
-	return max(min(before, filesInAdvance)-s.left, 0)
+	return max(min(before, maxBudgetAdvance)-s.budget, 0)
 }
 
-// childrenAtOnce is the number of children that settle reads before it handles them: settling a child writes,
+// childBatchSize is the number of children that settle reads before it handles them: settling a child writes,
 // and a scan must not continue across writes.
-const childrenAtOnce = 1000
+const childBatchSize = 1000
 
-func (s *settler) children(u *Unsettled) (children []did.ChildRef, err error) {
+func (s *settler) nextChildren(u *Unsettled) (children []did.ChildRef, err error) {
 	prefix := did.ChildrenPrefix(u.DID)
 	low := prefix
 	if u.After != (kv.Ref{}) {
@@ -260,15 +259,15 @@ func (s *settler) children(u *Unsettled) (children []did.ChildRef, err error) {
 		}
 		a, err := did.ParseAttachment(value)
 		children = append(children, did.ChildRef{Ref: ref, Type: a.Child})
-		return len(children) < childrenAtOnce, err
+		return len(children) < childBatchSize, err
 	})
 	return children, err
 }
 
-// settled deletes an entry and tells the rules that waited for it.
-func (s *settler) settled(u *Unsettled) error {
+// completeEntry deletes an entry of kv.TableUnsettled, and ends the wait of its rules.
+func (s *settler) completeEntry(u *Unsettled) error {
 	s.tx.Delete(unsettledKey(u.DID))
-	s.left--
+	s.budget--
 	for _, number := range u.Rules {
 		if s.level9 {
 			key, err := s.turnKey(number, u.DID)
@@ -290,7 +289,7 @@ func (s *settler) settled(u *Unsettled) error {
 
 // settleDataset makes the locks on a dataset itself agree with the rules.
 func (s *settler) settleDataset(ref kv.Ref, d *did.DID, waiting []uint64) error {
-	rules, all, err := s.concerned(ref, d, waiting)
+	rules, all, err := s.rulesToSettle(ref, d, waiting)
 	if err != nil {
 		return err
 	}
@@ -298,7 +297,7 @@ func (s *settler) settleDataset(ref kv.Ref, d *did.DID, waiting []uint64) error 
 	if err != nil {
 		return err
 	}
-	applies := among(rules)
+	applies := ruleSet(rules)
 	for _, l := range locks {
 		if !all && !applies(l.Rule) {
 			continue
@@ -307,14 +306,14 @@ func (s *settler) settleDataset(ref kv.Ref, d *did.DID, waiting []uint64) error 
 		if err != nil {
 			return err
 		}
-		if r == nil || !applies(l.Rule) || !r.keeps() {
+		if r == nil || !applies(l.Rule) || !r.keepsLocks() {
 			if err := s.unlockDataset(&l); err != nil {
 				return err
 			}
 		}
 	}
 	for _, r := range rules {
-		if r.follows() && r.Grouping != command.GroupNone {
+		if r.addsLocks() && r.Grouping != command.GroupNone {
 			if _, err := s.lockDataset(r, ref, d); err != nil {
 				return err
 			}
@@ -326,7 +325,7 @@ func (s *settler) settleDataset(ref kv.Ref, d *did.DID, waiting []uint64) error 
 // unlockDataset removes the lock of a rule on a dataset.
 func (s *settler) unlockDataset(l *DatasetLock) error {
 	s.tx.Delete(datasetLockKey(l.Dataset, l.Rule))
-	s.last = datasetTargets{}
+	s.lastTargets = datasetTargets{}
 	r, err := s.rule(l.Rule)
 	if err == nil && r != nil {
 		r.DatasetLocks--

@@ -11,11 +11,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// settleFile makes the locks of a file agree with the rules: those of rules that no longer apply go,
-// and rules without locks choose their replicas. dataset is the one through which the file was found,
-// or the zero reference. waiting are the rules for which it is settled, see concerned.
+// settleFile makes the locks of a file agree with the rules: it releases the locks of rules that no longer
+// apply, and adds missing locks. dataset is the dataset through which the file was found, or the zero
+// reference. rulesToSettle explains waiting.
 func (s *settler) settleFile(ref, dataset kv.Ref, waiting []uint64) error {
-	s.left--
+	s.budget--
 	d := &s.file
 	found, err := did.LoadInto(s.tx, ref, d)
 	if err != nil || !found {
@@ -24,7 +24,7 @@ func (s *settler) settleFile(ref, dataset kv.Ref, waiting []uint64) error {
 	var rules []*Rule
 	all := true
 	if !d.Lost {
-		if rules, all, err = s.concerned(ref, d, waiting); err != nil {
+		if rules, all, err = s.rulesToSettle(ref, d, waiting); err != nil {
 			return err
 		}
 	}
@@ -33,13 +33,13 @@ func (s *settler) settleFile(ref, dataset kv.Ref, waiting []uint64) error {
 		return err
 	}
 	for _, r := range rules {
-		if r.follows() {
-			if err := f.place(r, dataset); err != nil {
+		if r.addsLocks() {
+			if err := f.addMissingLocks(r, dataset); err != nil {
 				return err
 			}
 		}
 		if r.Tasks != 0 {
-			if err := f.perform(r); err != nil {
+			if err := f.runTasks(r); err != nil {
 				return err
 			}
 		}
@@ -51,31 +51,31 @@ func (s *settler) settleFile(ref, dataset kv.Ref, waiting []uint64) error {
 }
 
 const (
-	// freeRules is the number of rules on one file that cost as much time as one more file.
-	freeRules = 8
-	// freeCollections is the same for the collections above a file.
-	freeCollections = 32
+	// rulesPerFile is the number of rules on a file that take as long to handle as one more file.
+	rulesPerFile = 8
+	// collectionsPerFile is the number of collections above a file that take as long to handle as one more file.
+	collectionsPerFile = 32
 )
 
-// charge counts a file under many rules, or in many datasets, for several.
-func (s *settler) charge(rules, collections int) {
-	s.left -= rules/freeRules + collections/freeCollections
+// chargeBudget subtracts the cost of handling many rules or parent collections from the command's budget of files.
+func (s *settler) chargeBudget(rules, collections int) {
+	s.budget -= rules/rulesPerFile + collections/collectionsPerFile
 }
 
-// lockedFile is a file whose locks change.
+// lockedFile is a file record whose locks a settler is changing. The caller stores the record if changed is set.
 type lockedFile struct {
 	*settler
-	ref     kv.Ref
-	d       *did.DID
-	changed bool
-	first   map[string]bool // what hasFirstSource has found, by source expression
-	lockers map[uint32]int  // rules with locks, by account; nil until checkLocks needs them
+	ref          kv.Ref
+	d            *did.DID
+	changed      bool
+	firstSources map[string]bool // cache of hasFirstSource, by source expression
+	lockers      map[uint32]int  // rules with locks, by account; nil until checkRulesOnFile needs them
 }
 
-// releaseUnwanted removes the locks of rules that are gone, are ending, or no longer apply. Unless rules
-// are all that apply, it leaves the locks of other rules alone.
+// releaseUnwanted releases the locks of rules that were removed, are ending, or no longer apply. If all is
+// false, rules is an incomplete list, and the locks of other rules are left alone.
 func (f *lockedFile) releaseUnwanted(rules []*Rule, all bool) error {
-	applies, released := among(rules), 0
+	applies, released := ruleSet(rules), 0
 	for i := range f.d.Replicas {
 		for _, number := range f.d.Replicas[i].Locks { // unlock makes a new slice
 			if !all && !applies(number) {
@@ -85,27 +85,27 @@ func (f *lockedFile) releaseUnwanted(rules []*Rule, all bool) error {
 			if err != nil {
 				return err
 			}
-			if r != nil && r.keeps() && applies(number) {
+			if r != nil && r.keepsLocks() && applies(number) {
 				continue
 			}
-			if err := f.release(i, number, r); err != nil {
+			if err := f.releaseLock(i, number, r); err != nil {
 				return err
 			}
 			released++
 		}
 	}
 	if f.level10 {
-		f.charge(released, 0)
+		f.chargeBudget(released, 0)
 	}
 	return nil
 }
 
-// release removes the lock of a rule from a replica. Once nothing locks the replica it may be
-// deleted: at once if the rule says so or the copy never came, and else since it was last read, or
-// created. A replica that the rules have only borrowed is given back.
-func (f *lockedFile) release(i int, number uint64, r *Rule) error {
+// releaseLock removes a rule's lock from replica i. After its last lock, the replica gets a tombstone: obsolete
+// if the rule purges replicas or the copy never arrived, and otherwise the time of its last access or creation.
+// A borrowed replica regains its former tombstone. r may be nil.
+func (f *lockedFile) releaseLock(i int, number uint64, r *Rule) error {
 	replica := &f.d.Replicas[i]
-	if err := f.letGo(r, replica); err != nil {
+	if err := f.giveUpBorrowed(r, replica); err != nil {
 		return err
 	}
 	locked := *replica
@@ -115,29 +115,29 @@ func (f *lockedFile) release(i int, number uint64, r *Rule) error {
 	if len(replica.Locks) > 0 {
 		return nil
 	}
-	replica.Tombstone = max(replica.Created, replica.Accessed, obsolete)
+	replica.Tombstone = max(replica.Created, replica.Accessed, obsoleteTombstone)
 	if r != nil {
-		if err := replica.NoteRule(f.tx, r.ID, r.Account, !r.keeps()); err != nil {
+		if err := replica.NoteRule(f.tx, r.ID, r.Account, !r.keepsLocks()); err != nil {
 			return err
 		}
 	}
 	was, next := replica.State, command.StateUnavailable
-	waits, err := f.mayBeGood(i)
+	waits, err := f.awaitsRecheck(i)
 	if err != nil {
 		return err
 	}
 	if waits {
 		next = command.StateBad
 	}
-	given, err := f.giveBack(i, &locked, r, next)
+	given, err := f.restoreBorrowed(i, &locked, r, next)
 	if err != nil {
 		return err
 	}
 	if !given && (r != nil && r.PurgeReplicas || command.LockOf(was) != command.LockOK && !waits) {
-		replica.Tombstone = obsolete
+		replica.Tombstone = obsoleteTombstone
 	}
 	if !given && was == command.StateCopying {
-		if err := f.moveReplica(i, next); err != nil {
+		if err := f.setReplicaState(i, next); err != nil {
 			return err
 		}
 	}
@@ -147,7 +147,7 @@ func (f *lockedFile) release(i int, number uint64, r *Rule) error {
 	return f.noteReplica(changes.ReplicaChanged, i, was)
 }
 
-// unlock removes the lock of a rule from a replica, and counts it no more.
+// unlock removes a rule's lock from replica i, and updates the lock counters and the account's usage.
 func (f *lockedFile) unlock(i int, number uint64) error {
 	replica := &f.d.Replicas[i]
 	f.countClaim(replica, -1)
@@ -156,18 +156,18 @@ func (f *lockedFile) unlock(i int, number uint64) error {
 	f.changed = true
 	r, err := f.rule(number)
 	if err == nil && r != nil {
-		r.count(command.LockOf(replica.State), -1)
-		f.hold(r, replica.RSE, -1)
+		r.countLocks(command.LockOf(replica.State), -1)
+		f.addUsage(r, replica.RSE, -1)
 	}
 	return err
 }
 
-// obsolete is the tombstone of a replica that may be deleted at once. It is the first time after 0,
+// obsoleteTombstone is the tombstone of a replica that may be deleted at once. It is the first time after 0,
 // which means no tombstone.
-const obsolete = 1
+const obsoleteTombstone = 1
 
-// place locks replicas for a rule that does not have all its locks on the file yet.
-func (f *lockedFile) place(r *Rule, dataset kv.Ref) error {
+// addMissingLocks chooses RSEs and locks replicas until the rule has one lock per copy on the file, or gets stuck.
+func (f *lockedFile) addMissingLocks(r *Rule, dataset kv.Ref) error {
 	missing := int(r.Copies)
 	for i := range f.d.Replicas {
 		if f.d.Replicas[i].LockedBy(r.Number) {
@@ -178,11 +178,11 @@ func (f *lockedFile) place(r *Rule, dataset kv.Ref) error {
 		return nil
 	}
 	if missing == int(r.Copies) {
-		if err := f.checkLocks(r); err != nil {
-			return f.unmet(r, err, 0)
+		if err := f.checkRulesOnFile(r); err != nil {
+			return f.markUnmet(r, err, 0)
 		}
 	}
-	targets, err := f.targets(r, f.ref, f.d, dataset)
+	targets, err := f.targetRSEs(r, f.ref, f.d, dataset)
 	if err != nil {
 		return err
 	}
@@ -205,15 +205,15 @@ func (f *lockedFile) place(r *Rule, dataset kv.Ref) error {
 		if !found {
 			if other, taken, err := f.pathTaken(element); err != nil {
 				return err
-			} else if taken { // the copy would replace it
+			} else if taken { // the copy would overwrite the other file
 				r.Unmet, r.Error = true, "a file would get the path of another one at "+element.Name+", "+other.String()
 				continue
 			}
 		}
-		if err := f.needRoomFor(r, element); err != nil {
-			return f.unmet(r, err, f.d.Bytes)
+		if err := f.checkQuotaForLock(r, element); err != nil {
+			return f.markUnmet(r, err, f.d.Bytes)
 		}
-		if err := f.lock(r, element); err != nil {
+		if err := f.lockReplica(r, element); err != nil {
 			return err
 		}
 		missing--
@@ -244,8 +244,8 @@ func (f *lockedFile) newPath(element *rse.RSE) (string, error) {
 	return "/" + element.Path(scope, f.ref.Name), err
 }
 
-// lock makes a rule lock the replica at an RSE, and requests the copy if there is none.
-func (f *lockedFile) lock(r *Rule, element *rse.RSE) error {
+// lockReplica makes a rule lock the file's replica at an RSE. If the RSE lacks the data, it requests a copy.
+func (f *lockedFile) lockReplica(r *Rule, element *rse.RSE) error {
 	i, found := f.d.Replica(element.ID)
 	if !found {
 		if err := f.addReplica(i, element); err != nil {
@@ -267,15 +267,15 @@ func (f *lockedFile) lock(r *Rule, element *rse.RSE) error {
 	}
 	replica.Tombstone = 0
 	f.changed = true
-	r.count(command.LockOf(was), 1)
-	f.hold(r, element.ID, 1)
+	r.countLocks(command.LockOf(was), 1)
+	f.addUsage(r, element.ID, 1)
 	if replica.Claimant != 0 && (replica.Claimant != r.Account || was == command.StateBeingDeleted) {
-		if err := f.doubt(i); err != nil {
+		if err := f.markUnverified(i); err != nil {
 			return err
 		}
 	}
 	if command.LockOf(replica.State) == command.LockStuck {
-		if err := f.request(r, i, element, r.Activity, 0); err != nil {
+		if err := f.requestCopy(r, i, element, r.Activity, 0); err != nil {
 			return err
 		}
 	}
@@ -289,9 +289,9 @@ func (f *lockedFile) lock(r *Rule, element *rse.RSE) error {
 	}
 }
 
-// request asks for a copy if there is anywhere to take it from and the RSE can be written to. Else the
-// replica stays as it is, and its locks are stuck. attempts is the number of earlier failures of the copy.
-func (f *lockedFile) request(r *Rule, i int, element *rse.RSE, activity string, attempts uint32) error {
+// requestCopy requests a transfer to replica i. If the rule allows no source or the RSE is not writable, the
+// replica keeps its state, and its locks are stuck. attempts is the number of earlier failures of the copy.
+func (f *lockedFile) requestCopy(r *Rule, i int, element *rse.RSE, activity string, attempts uint32) error {
 	found, err := f.hasSource(r)
 	if err != nil {
 		return err
@@ -310,26 +310,26 @@ func (f *lockedFile) request(r *Rule, i int, element *rse.RSE, activity string, 
 		}
 	}
 	if !alone {
-		if err := f.queue(r, element.ID, activity, attempts); err != nil {
+		if err := f.queueTransfer(r, element.ID, activity, attempts); err != nil {
 			return err
 		}
 	}
-	return f.moveReplica(i, command.StateCopying)
+	return f.setReplicaState(i, command.StateCopying)
 }
 
-// queue stores the request for a copy at an RSE, for a rule.
-func (f *lockedFile) queue(r *Rule, element uint32, activity string, attempts uint32) error {
+// queueTransfer stores a rule's transfer request for the file to an RSE.
+func (f *lockedFile) queueTransfer(r *Rule, element uint32, activity string, attempts uint32) error {
 	return transfer.Queue(f.tx, f.at, &transfer.Request{
 		File: f.ref, RSE: element, Rule: r.Number, Activity: activity, SourceExpression: r.SourceExpression,
 		Priority: r.Priority, Attempts: attempts,
 	})
 }
 
-// isOnlyBad reports whether a replica was declared bad and the file has no good one. As in Rucio, no mover is asked
-// to copy it over itself. supply asks for it later.
+// isOnlyBad reports whether replica i was declared bad and the file has no good copy. As in Rucio, no transfer
+// is queued then. requestWaitingCopies queues it when a source appears.
 func (f *lockedFile) isOnlyBad(i int) (bool, error) {
 	replica := &f.d.Replicas[i]
-	if replica.State != command.StateBad || f.survives() {
+	if replica.State != command.StateBad || f.hasGoodCopy() {
 		return false, nil
 	}
 	return did.IsDeclaredBad(f.tx, replica.RSE, f.ref)
@@ -339,16 +339,15 @@ func (f *lockedFile) isOnlyBad(i int) (bool, error) {
 // that cannot be written to. Clients know it from Rucio.
 const missingSource = "MissingSourceReplica"
 
-// survives reports whether the file has a good copy anywhere.
-func (f *lockedFile) survives() bool { return f.d.HasGoodCopy() }
+func (f *lockedFile) hasGoodCopy() bool { return f.d.HasGoodCopy() }
 
-// hasSource reports whether the file has a replica where the rule lets copies come from. It returns
-// true for a rule without named sources: one may still come.
+// hasSource reports whether the file has a source replica that the rule's source expression allows. It returns
+// true for a rule without a source expression, because a source may still appear.
 func (f *lockedFile) hasSource(r *Rule) (bool, error) {
 	if r.SourceExpression == "" {
 		return true, nil
 	}
-	allowed := f.sourcesOf(r)
+	allowed := f.sourceFilter(r)
 	for i := range f.d.Replicas {
 		if !f.d.Replicas[i].IsSource() {
 			continue
@@ -361,8 +360,8 @@ func (f *lockedFile) hasSource(r *Rule) (bool, error) {
 	return false, nil
 }
 
-// sourcesOf returns which RSEs a rule lets copies come from.
-func (s *settler) sourcesOf(r *Rule) (allowed func(*rse.RSE) bool) {
+// sourceFilter returns a function that reports whether a rule allows copies from an RSE.
+func (s *settler) sourceFilter(r *Rule) (allowed func(*rse.RSE) bool) {
 	if parsed, known := s.sources[r.SourceExpression]; known {
 		return parsed
 	}
@@ -370,14 +369,14 @@ func (s *settler) sourcesOf(r *Rule) (allowed func(*rse.RSE) bool) {
 		allowed = func(*rse.RSE) bool { return true }
 	} else if from, err := rse.ParseExpression(r.SourceExpression); err == nil {
 		allowed = from.In
-	} else { // an attribute or an RSE that it names has changed since
+	} else { // an attribute or RSE in the expression has changed since the rule was created
 		allowed = func(*rse.RSE) bool { return false }
 	}
 	s.sources[r.SourceExpression] = allowed
 	return allowed
 }
 
-// addReplica adds an unavailable replica, in the order of the RSEs.
+// addReplica inserts an UNAVAILABLE replica at index i, which must keep the replicas sorted by RSE.
 func (f *lockedFile) addReplica(i int, element *rse.RSE) error {
 	replica := did.Replica{RSE: element.ID, State: command.StateUnavailable, Created: f.at.Time, Updated: f.at.Time}
 	if !element.Deterministic {
@@ -395,8 +394,8 @@ func (f *lockedFile) addReplica(i int, element *rse.RSE) error {
 	return nil
 }
 
-// moveReplica changes the state of a replica and of all locks on it. The caller notes the event.
-func (f *lockedFile) moveReplica(i int, state command.ReplicaState) error {
+// setReplicaState changes the state of a replica and of all locks on it. The caller notes the event.
+func (f *lockedFile) setReplicaState(i int, state command.ReplicaState) error {
 	replica := &f.d.Replicas[i]
 	if replica.State == command.StateCopying {
 		if err := transfer.Cancel(f.tx, f.at, f.ref, replica.RSE); err != nil {
@@ -408,10 +407,10 @@ func (f *lockedFile) moveReplica(i int, state command.ReplicaState) error {
 	f.countClaim(replica, -1)
 	replica.State, replica.Verified = state, 0
 	f.countClaim(replica, 1)
-	return f.countLocks(replica.Locks, was, state)
+	return f.moveLockCounts(replica.Locks, was, state)
 }
 
-// noteReplica notes the event of a replica that is new or has changed, and gives it its version.
+// noteReplica emits the event for a new or changed replica, and updates the revisions of the replica and the file.
 func (f *lockedFile) noteReplica(kind changes.Kind, i int, was command.ReplicaState) error {
 	replica := &f.d.Replicas[i]
 	element, err := rse.SharedByID(f.tx, replica.RSE)
@@ -431,8 +430,8 @@ func (f *lockedFile) noteReplica(kind changes.Kind, i int, was command.ReplicaSt
 	return nil
 }
 
-// countLocks moves the locks of rules on a replica from one state to another.
-func (b *ruleBook) countLocks(rules []uint64, from, to command.ReplicaState) error {
+// moveLockCounts updates the lock counters of rules after a replica that they lock has changed its state.
+func (b *ruleBook) moveLockCounts(rules []uint64, from, to command.ReplicaState) error {
 	old, state := command.LockOf(from), command.LockOf(to)
 	if old == state {
 		return nil
@@ -443,15 +442,15 @@ func (b *ruleBook) countLocks(rules []uint64, from, to command.ReplicaState) err
 			return err
 		}
 		if r != nil {
-			r.count(old, -1)
-			r.count(state, 1)
+			r.countLocks(old, -1)
+			r.countLocks(state, 1)
 		}
 	}
 	return nil
 }
 
-// count adds n locks in a state, which may be negative.
-func (r *Rule) count(state command.LockState, n int) {
+// countLocks adds n, which may be negative, to the rule's counter of locks in a state.
+func (r *Rule) countLocks(state command.LockState, n int) {
 	counter := &r.Stuck
 	switch state {
 	case command.LockOK:
@@ -462,8 +461,8 @@ func (r *Rule) count(state command.LockState, n int) {
 	*counter += uint64(n)
 }
 
-// hold adds n locks of a rule on the file at an RSE to the usage of its account.
-func (f *lockedFile) hold(r *Rule, element uint32, n int64) {
+// addUsage adds n locks on the file at an RSE to the rule's totals and its account's usage. n may be negative.
+func (f *lockedFile) addUsage(r *Rule, element uint32, n int64) {
 	bytes := n * int64(f.d.Bytes)
 	f.usage.Add(r.Account, element, n, bytes)
 	at, found := slices.BinarySearchFunc(r.Held, element, func(h Held, rse uint32) int { return int(int64(h.RSE) - int64(rse)) })

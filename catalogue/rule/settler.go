@@ -8,48 +8,48 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
-// settler makes locks agree with rules within one command. settle starts with one DID, and finish
-// stores what has changed about rules, counters and usage. In between, only the settler writes.
+// settler makes locks agree with rules during one command. It keeps the changes to rules, counters and usage in
+// memory until finish stores them. Until then, only the settler may write.
 type settler struct {
 	*ruleBook
-	placement
+	placementCache
 	// level9 is set if the cluster has reached kv.Level9.
 	level9 bool
-	// mostRules is the value of share.RulesAbove.
-	mostRules int
-	// waiting counts the rules of accounts that wait for approval, nil until the command adds one.
-	waiting map[uint32]int
-	// left is the number of files that the command may still examine. The remaining work stays in kv.TableUnsettled.
-	left int
-	// strict makes a new rule that cannot be satisfied a refusal instead of a stuck rule.
+	// rulesAboveLimit is the value of share.RulesAbove.
+	rulesAboveLimit int
+	// awaitingApproval counts each account's rules that wait for approval. It is nil until the command adds such a rule.
+	awaitingApproval map[uint32]int
+	// budget is the number of files that the command may still examine. The remaining work stays in kv.TableUnsettled.
+	budget int
+	// strict makes the command refuse a new rule that cannot be satisfied, instead of creating a stuck rule.
 	strict bool
-	// sums limits the collections that the command may still read to compute the size of new rules.
-	sums *did.WorkLimit
-	// chance records the change made by this command that may let stuck rules succeed.
-	chance retryCause
-	// fresh are the entries that the command itself has put into kv.TableUnsettled.
-	fresh []kv.Ref
-	// pending is the result of the last scan by anyPending, if askedPending is set.
-	pending, askedPending bool
-	// doubted are the files of which a stranger has called a replica available that rules wait for.
-	doubted []kv.Ref
-	file    did.DID // memory for records of files
+	// sizeWork limits the collections that the command may still read to compute the size of new rules.
+	sizeWork *did.WorkLimit
+	// retryCause records the change made by this command that may let stuck rules succeed.
+	retryCause retryCause
+	// queued are the entries that the command itself has put into kv.TableUnsettled.
+	queued []kv.Ref
+	// foundUnsettled is the result of the last scan by anyUnsettled. It is valid if scannedUnsettled is set.
+	foundUnsettled, scannedUnsettled bool
+	// unverified are the files with a claimed replica that this command made available while other accounts' rules lock it.
+	unverified []kv.Ref
+	file       did.DID // reused for each file record
 	// through caches the result of did.Ancestors.Through for the file that is being settled. It is nil until needed.
 	through map[kv.Ref]kv.Ref
 }
 
 func newSettler(tx changes.Tx, at kv.Stamp, files int) (*settler, error) {
 	level, err := kv.FeatureLevel(tx)
-	s := &settler{ruleBook: newRuleBook(tx, at), placement: newPlacement(), level9: level >= kv.Level9, left: files, sums: newSums()}
+	s := &settler{ruleBook: newRuleBook(tx, at), placementCache: newPlacementCache(), level9: level >= kv.Level9, budget: files, sizeWork: newSizeWork()}
 	if s.level10 = level >= kv.Level10; s.level10 && err == nil {
-		s.mostRules, err = share.RulesAbove.In(tx)
+		s.rulesAboveLimit, err = share.RulesAbove.In(tx)
 	}
 	return s, err
 }
 
-// editRule begins a command that changes the options of a rule.
+// editRule returns a settler and a rule for a command that changes the rule's options.
 func editRule(tx changes.Tx, at kv.Stamp, number uint64) (*settler, *Rule, error) {
-	s, err := newSettler(tx, at, filesAtOnce)
+	s, err := newSettler(tx, at, clientFileBudget)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -57,60 +57,60 @@ func editRule(tx changes.Tx, at kv.Stamp, number uint64) (*settler, *Rule, error
 	if err != nil {
 		return nil, nil, err
 	}
-	s.edit(r)
+	s.markEdited(r)
 	return s, r, nil
 }
 
-// keeps reports whether the rule keeps the locks that it has, and follows whether it also locks what
-// comes to its DID.
-func (r *Rule) keeps() bool {
+// keepsLocks reports whether the rule keeps its existing locks: it has started, and is not ending.
+func (r *Rule) keepsLocks() bool {
 	return !r.Ending && r.State != command.RuleWaitingApproval && r.State != command.RuleInject
 }
 
-func (r *Rule) follows() bool { return r.keeps() && r.State != command.RuleSuspended }
+// addsLocks reports whether the rule also locks files that are added below its DID.
+func (r *Rule) addsLocks() bool { return r.keepsLocks() && r.State != command.RuleSuspended }
 
-// finish stores the rules that the command has read, and ends those that have nothing left to
-// release.
+// finish updates the states of the rules that the command has read, removes the ending rules that have no locks
+// left, and stores all changes.
 func (s *settler) finish() error {
 	for more := true; more; {
-		for i := 0; i < len(s.order); i++ { // the end of a rule may bring in others
+		for i := 0; i < len(s.order); i++ { // removing a rule may load further rules
 			if err := s.finishRule(s.order[i]); err != nil {
 				return err
 			}
 		}
 		var err error
-		if more, err = s.endOver(); err != nil {
+		if more, err = s.endExpiredRules(); err != nil {
 			return err
 		}
 	}
 	if s.usage.Frees() {
-		s.chance = max(s.chance, newCapacity)
+		s.retryCause = max(s.retryCause, newCapacity)
 	}
-	if err := s.write(); err != nil || !s.level9 {
+	if err := s.writeRules(); err != nil || !s.level9 {
 		return err
 	}
-	if err := s.forgetHistory(); err != nil {
+	if err := s.pruneHistory(); err != nil {
 		return err
 	}
-	return askForSweep(s.tx, s.chance)
+	return requestSweep(s.tx, s.retryCause)
 }
 
-// endOver ends the rules whose time is over already, and reports whether there were any. Their time
-// was set by this command, or they were waiting for a rule that it has satisfied.
-func (s *settler) endOver() (found bool, err error) {
+// endExpiredRules ends the cached rules that have expired, and reports whether there were any. Either this
+// command set their expiry time, or it satisfied their child rule.
+func (s *settler) endExpiredRules() (found bool, err error) {
 	for _, r := range s.order {
-		if s.rules[r.Number] == nil || !r.ends() || r.Expires > s.at.Time {
+		if s.rules[r.Number] == nil || !r.canExpire() || r.Expires > s.at.Time {
 			continue
 		}
-		if err := s.end(r); err != nil {
+		if err := s.endRule(r); err != nil {
 			return false, err
 		}
 		found = true
 	}
-	return found, s.workFresh()
+	return found, s.settleQueued()
 }
 
-// finishRule works out the state of a rule from its locks.
+// finishRule derives the state of a rule from its locks, or deletes the rule if it is ending and has none.
 func (s *settler) finishRule(r *Rule) error {
 	if r.Unsettled == 0 {
 		r.Ending = r.Ending || r.Tasks&taskSplit != 0 && r.Wake == 0 // its datasets have rules of their own now
@@ -118,11 +118,11 @@ func (s *settler) finishRule(r *Rule) error {
 	}
 	if r.Ending {
 		if r.Locks() == 0 && r.DatasetLocks == 0 && r.Unsettled == 0 {
-			return s.remove(r)
+			return s.deleteRule(r)
 		}
 		return nil
 	}
-	if !r.follows() {
+	if !r.addsLocks() {
 		return nil
 	}
 	if err := s.setState(r, r.stateOfLocks()); err != nil {
@@ -130,12 +130,12 @@ func (s *settler) finishRule(r *Rule) error {
 	}
 	if r.Unsettled == 0 && !r.Applied {
 		r.Applied = true
-		s.keepHistory(r)
+		s.addHistory(r)
 	}
 	return nil
 }
 
-// stateOfLocks returns the state that a rule has because of its locks.
+// stateOfLocks returns the rule state that the lock counters imply.
 func (r *Rule) stateOfLocks() command.RuleState {
 	switch {
 	case r.Stuck > 0 || r.Unmet:

@@ -9,18 +9,18 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level9, a stuck rule does not wait for its time if what it lacked may be there. A command that brings
-// something which rules can lack asks for a sweep: in its next steps, the leader looks through the stuck rules, and
-// retries those that may get further now.
+// Since kv.Level9, a stuck rule is retried before its pause is over if the cause may have been removed. A
+// command that adds quota, space or RSEs requests a sweep. In the next commands, the leader scans the stuck
+// rules, and retries those that may now make progress.
 
-// sweep is the progress of looking through the stuck rules, and the request for the next time.
+// sweep is the stored progress of a scan of the stuck rules, with the request for the next scan.
 type sweep struct {
 	// Asked is the cause for a retry that has arisen since the sweep began. Running is the cause of the current sweep.
 	Asked, Running retryCause
 	// Began is the start of the sweep, and Next the time at which it continues or the next one starts. Both
 	// are log times in microseconds.
 	Began, Next int64
-	// After is the last key of kv.TableRuleWake that was looked at.
+	// After is the last key of kv.TableRuleWake that the sweep has examined.
 	After []byte
 }
 
@@ -29,30 +29,30 @@ type retryCause byte
 
 const (
 	noRetryCause retryCause = iota
-	// newRoom concerns rules that lack locks: there may be quota or free space, or another RSE to choose.
+	// newCapacity may help rules that lack locks: there may be more quota or free space, or another RSE to choose.
 	newCapacity
-	// newAccess concerns stuck copies as well: an RSE can be read or written again.
+	// newAccess may also help stuck locks: an RSE can be read or written again.
 	newAccess
 )
 
 const (
-	// sweptAtOnce is the maximum number of rules that one command examines. If it has retried any, the sweep
-	// goes on after stepPause, in microseconds: the retried rules have their turns first.
-	sweptAtOnce       = 1000
-	stepPause   int64 = 1_000_000
-	// sweepCost is the number of rules that can be examined in the time that it takes to settle a file,
+	// maxSweptPerCommand is the maximum number of rules that one command examines. If the command has retried a
+	// rule, the sweep continues after stepPause microseconds, so that the retried rules get their turns first.
+	maxSweptPerCommand       = 1000
+	stepPause          int64 = 1_000_000
+	// sweptPerFile is the number of rules that can be examined in the time that it takes to settle a file,
 	// excluding the cost of finding the RSEs where a rule may lock.
-	sweepCost = 8
-	// sweepShare is the part of a command's files that a sweep may use up. The rest is for rules that have their turns.
-	sweepShare = 2
-	// sweepPause is the time between two sweeps at least. After a longer one, it is sweepRest times as long as that
-	// took, up to repairPause.
+	sweptPerFile = 8
+	// A sweep may spend 1/sweepBudgetDivisor of a command's budget. The rest is for the rules' turns.
+	sweepBudgetDivisor = 2
+	// The pause between two sweeps is sweepRest times the duration of the last sweep, but at least sweepPause
+	// microseconds and at most repairPause.
 	sweepPause, sweepRest int64 = 10 * 1_000_000, 10
-	// earlyShare is the part of its pause that a rule waits in any case after it has failed.
-	earlyShare = 60
+	// After a failure, a rule waits at least 1/earlyRetryDivisor of its pause, even if a sweep finds it.
+	earlyRetryDivisor = 60
 )
 
-// systemSweep is the stored name of the system key with the sweep.
+// systemSweep is the system key that stores the sweep.
 const systemSweep = "stuck-sweep"
 
 func loadSweep(v kv.View) (w sweep, err error) {
@@ -72,12 +72,12 @@ func putSweep(tx kv.Writer, w *sweep) {
 	tx.Put(kv.SystemKey(systemSweep), kv.AppendString(b, string(w.After)))
 }
 
-// isDue reports whether stuck rules are to be looked at.
+// isDue reports whether a sweep must start or continue.
 func (w *sweep) isDue(now int64) bool {
 	return max(w.Asked, w.Running) != noRetryCause && w.Next <= now
 }
 
-// retryCauseIn returns what an event brings that stuck rules may have lacked.
+// retryCauseIn returns the way in which an event may help stuck rules.
 func retryCauseIn(e *changes.Followed) retryCause {
 	switch e.Kind {
 	case changes.RSEBack:
@@ -89,8 +89,8 @@ func retryCauseIn(e *changes.Followed) retryCause {
 	}
 }
 
-// askForSweep has the stuck rules looked at, if there are any.
-func askForSweep(tx changes.Tx, what retryCause) error {
+// requestSweep schedules a sweep, unless no rule is waiting for a retry.
+func requestSweep(tx changes.Tx, what retryCause) error {
 	if what == noRetryCause {
 		return nil
 	}
@@ -106,7 +106,7 @@ func askForSweep(tx changes.Tx, what retryCause) error {
 	return nil
 }
 
-// sweepStuck goes on with the sweep, or begins the next one. turn is that of the command (command.CarryOutRules).
+// sweepStuck continues the sweep, or starts the next one if it is due. turn is the field Turn of command.CarryOutRules.
 func (s *settler) sweepStuck(turn int) error {
 	w, err := loadSweep(s.tx)
 	if err != nil || !w.isDue(s.at.Time) {
@@ -115,33 +115,33 @@ func (s *settler) sweepStuck(turn int) error {
 	if w.Running == noRetryCause {
 		w = sweep{Running: w.Asked, Began: s.at.Time}
 	}
-	keys, err := s.waitingAfter(w.After)
+	keys, err := s.wakeKeysAfter(w.After)
 	if err != nil {
 		return err
 	}
 	w.Next = s.at.Time
-	looked, err := s.lookAt(keys, &w, turn)
+	looked, err := s.sweepRules(keys, &w, turn)
 	if err != nil {
 		return err
 	}
-	if looked == len(keys) && looked < sweptAtOnce {
+	if looked == len(keys) && looked < maxSweptPerCommand {
 		w = sweep{Asked: w.Asked, Next: s.at.Time + min(max(sweepPause, sweepRest*(s.at.Time-w.Began)), repairPause)}
 	}
 	putSweep(s.tx, &w)
 	return nil
 }
 
-// lookAt retries those of some stuck rules that may get further, until the sweep has used up its share, and returns
-// how many it has looked at. That is at least one, so that each command makes progress.
+// sweepRules retries the stuck rules in keys that may make progress, until the sweep's budget is spent. It
+// returns how many keys it examined: at least one, so that each command makes progress.
 //
-// After a refusal, it looks at one rule alone. If that is refused too, the rule may cost more than any command may, and
-// the next command passes over it: the rule waits for its time.
-func (s *settler) lookAt(keys [][]byte, w *sweep, turn int) (looked int, err error) {
-	share := s.left / sweepShare
-	rest := s.left - share
-	s.left = share
+// After a refused command, turn is 1, and only one rule is examined. If that command is refused too, the rule may be too
+// expensive for any command. With a higher turn, the sweep skips the rule, which waits for its regular retry.
+func (s *settler) sweepRules(keys [][]byte, w *sweep, turn int) (looked int, err error) {
+	share := s.budget / sweepBudgetDivisor
+	rest := s.budget - share
+	s.budget = share
 	for _, key := range keys {
-		if looked > 0 && (turn > 0 || s.left <= looked/sweepCost) {
+		if looked > 0 && (turn > 0 || s.budget <= looked/sweptPerFile) {
 			break
 		}
 		looked++
@@ -149,7 +149,7 @@ func (s *settler) lookAt(keys [][]byte, w *sweep, turn int) (looked int, err err
 		if turn > 1 {
 			continue
 		}
-		number, err := wakingRule(key)
+		number, err := ruleInTimeKey(key)
 		if err != nil {
 			return 0, err
 		}
@@ -161,12 +161,12 @@ func (s *settler) lookAt(keys [][]byte, w *sweep, turn int) (looked int, err err
 			w.Next = s.at.Time + stepPause
 		}
 	}
-	s.left = max(s.left-looked/sweepCost+rest, 1)
+	s.budget = max(s.budget-looked/sweptPerFile+rest, 1)
 	return looked, nil
 }
 
-// waitingAfter returns the next keys in kv.TableRuleWake behind one.
-func (s *settler) waitingAfter(after []byte) (keys [][]byte, err error) {
+// wakeKeysAfter returns the next batch of keys in kv.TableRuleWake after a key.
+func (s *settler) wakeKeysAfter(after []byte) (keys [][]byte, err error) {
 	low := []byte{kv.TableRuleWake}
 	end := kv.PrefixEnd(low)
 	if len(after) > 0 {
@@ -174,24 +174,24 @@ func (s *settler) waitingAfter(after []byte) (keys [][]byte, err error) {
 	}
 	err = s.tx.Scan(low, end, func(key, _ []byte) (bool, error) {
 		keys = append(keys, bytes.Clone(key))
-		return len(keys) < sweptAtOnce, nil
+		return len(keys) < maxSweptPerCommand, nil
 	})
 	return keys, err
 }
 
-// retryEarly retries a stuck rule before its time if it may get further now, and reports whether it does.
+// retryEarly brings forward the retry of a stuck rule that may now make progress, and reports whether it did so.
 func (s *settler) retryEarly(number uint64, w *sweep) (bool, error) {
 	r, err := MustLoad(s.tx, number)
 	if err != nil || r.State != command.RuleStuck || r.Ending || w.Running == newCapacity && !r.Unmet {
 		return false, err
 	}
 	pause := r.repairPause()
-	failed, least := r.Wake-pause, pause/earlyShare
+	failed, least := r.Wake-pause, pause/earlyRetryDivisor
 	if failed >= w.Began || r.Wake <= s.at.Time+least { // it has been retried since, or soon will be
 		return false, nil
 	}
 	if r.Unmet {
-		if may, err := s.mayLock(r); err != nil || !may {
+		if may, err := s.canLockMore(r); err != nil || !may {
 			return false, err
 		}
 	}
@@ -201,14 +201,14 @@ func (s *settler) retryEarly(number uint64, w *sweep) (bool, error) {
 	if r.Wake = failed + least; r.Wake > s.at.Time {
 		return true, nil
 	}
-	return true, s.retry(r)
+	return true, s.retryRule(r)
 }
 
-// mayLock reports whether a rule can choose among enough RSEs, with room for the least that it has found none for.
-func (s *settler) mayLock(r *Rule) (bool, error) {
+// canLockMore reports whether a rule has enough RSEs with quota for the smallest size that it lacked quota for (Rule.Lacks).
+func (s *settler) canLockMore(r *Rule) (bool, error) {
 	c, err := s.chooserOf(r)
 	if err == nil {
-		_, err = c.withRoom(c.candidates, r.Lacks)
+		_, err = c.withQuota(c.candidates, r.Lacks)
 	}
-	return err == nil, unlessRefused(err)
+	return err == nil, ignoreRefusal(err)
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 )
 
-// KeepTry keeps that a copy was made, or that a mover has failed to make it, since kv.Level9. find returns a rule,
-// or nil if it has ended. t has the request and the outcome, and gets the rest.
+// KeepTry records a finished or failed transfer attempt, since kv.Level9. The caller sets the request and the outcome in t,
+// and KeepTry fills in the rest. find returns the rule with a number, or nil if the rule has ended.
 func KeepTry(tx changes.Tx, at kv.Stamp, find func(number uint64) (*Rule, error), t *transfer.Try, file *did.DID) (err error) {
 	t.Bytes, t.Ended = file.Bytes, at.Time
 	if t.Source, err = t.Nearest(tx, file); err != nil {
 		return err
 	}
 	if t.Done {
-		t.Error = "" // of the attempt before
+		t.Error = "" // the error belongs to the previous attempt
 	}
 	asker, err := find(AskerOf(&t.Request, file))
 	if err != nil {
@@ -29,7 +29,8 @@ func KeepTry(tx changes.Tx, at kv.Stamp, find func(number uint64) (*Rule, error)
 	return transfer.KeepTry(tx, t)
 }
 
-// AskerOf returns the number of the rule that asked for a copy, or of another one that waits for it if that has ended.
+// AskerOf returns the number of the rule that requested a transfer. If that rule no longer locks the replica,
+// it returns another rule that does.
 func AskerOf(r *transfer.Request, file *did.DID) uint64 {
 	i, found := file.Replica(r.RSE)
 	if !found || len(file.Replicas[i].Locks) == 0 || slices.Contains(file.Replicas[i].Locks, r.Rule) {

@@ -8,16 +8,15 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// turnsPerStep is the number of turns per command for the work that the leader settles in steps. The next
-// turn gets what others leave unused. With more turns, a command reads more to settle the same number of
-// files.
+// turnsPerStep is the number of turns among which a CarryOutRules command divides its budget. Unused budget
+// goes to further turns. With more turns, a command reads more records to settle the same number of files.
 const turnsPerStep = 4
 
 // noRule stands in for a rule in entries of kv.TableUnsettled that no rule waits for, or that must
 // be settled even if their rules are gone, because they remove locks.
 const noRule = 0
 
-// turn names whose entries are settled next: those that a rule of an account waits for.
+// turn identifies the rule, and its account, whose entries in kv.TableUnsettled are settled next.
 type turn struct {
 	account uint32
 	rule    uint64
@@ -25,12 +24,13 @@ type turn struct {
 
 func (t turn) prefix() []byte { return kv.AppendNumber(kv.IDKey(kv.TableTurn, t.account), t.rule) }
 
-// Accounts take turns, and so do the rules of each. The system table has who had the last one.
+// systemTurn is the system key that stores the account that had the last turn. Accounts take turns, and so do
+// the rules of each account.
 const systemTurn = "turn"
 
 func systemTurnOf(account uint32) string { return fmt.Sprint(systemTurn, "/", account) }
 
-// turnKey returns the key that gives a rule, or noRule, turns for an entry.
+// turnKey returns the key in kv.TableTurn that schedules a DID's entry for a rule, or for noRule.
 func (s *settler) turnKey(number uint64, ref kv.Ref) ([]byte, error) {
 	r, err := s.rule(number)
 	if err != nil {
@@ -43,8 +43,8 @@ func (s *settler) turnKey(number uint64, ref kv.Ref) ([]byte, error) {
 	return kv.AppendRef(t.prefix(), ref), nil
 }
 
-// await makes a rule, or noRule, wait for an entry. The caller stores the entry.
-func (s *settler) await(u *Unsettled, number uint64) error {
+// addWaitingRule makes a rule, or noRule, wait for an entry. The caller stores the entry.
+func (s *settler) addWaitingRule(u *Unsettled, number uint64) error {
 	r, err := s.rule(number)
 	if err != nil || r == nil && (number != noRule || !s.level9) {
 		return err
@@ -63,48 +63,47 @@ func (s *settler) await(u *Unsettled, number uint64) error {
 	return err
 }
 
-// maxSkipped is more than the turns that a command leaves out before the one that it takes.
-const maxSkipped = 1000
+// maxSkippedTurns bounds the number of turns that a command skips to reach the turn that it names.
+const maxSkippedTurns = 1000
 
-// workInTurns settles entries of any command until none is left or this one has done its share. If only is not 0,
-// it takes that one of the next turns alone.
-func (s *settler) workInTurns(only int) error {
-	if err := s.giveTurns(s.left); err != nil {
+// settleInTurns settles queued entries, one rule per turn, until none is left or the budget is spent. If only
+// is not 0, it takes just one turn: the next for 1, the one after that for 2, and so on.
+func (s *settler) settleInTurns(only int) error {
+	if err := s.backfillTurns(s.budget); err != nil {
 		return err
 	}
-	for range (only - 1) % maxSkipped {
+	for range (only - 1) % maxSkippedTurns {
 		if _, _, err := s.nextTurn(); err != nil {
 			return err
 		}
 	}
-	share := max(s.left/turnsPerStep, 1)
-	for s.left > 0 {
+	share := max(s.budget/turnsPerStep, 1)
+	for s.budget > 0 {
 		next, found, err := s.nextTurn()
 		if err != nil || !found {
 			return err
 		}
-		rest := s.left - min(s.left, share)
-		s.left -= rest
-		if err := s.take(next); err != nil {
+		rest := s.budget - min(s.budget, share)
+		s.budget -= rest
+		if err := s.takeTurn(next); err != nil {
 			return err
 		}
 		if only > 0 {
 			return nil
 		}
-		s.left += rest
+		s.budget += rest
 	}
 	return nil
 }
 
-// nextTurn returns who is next: the account after the one that had the last turn, and the rule after the one
-// that had the account's last turn.
+// nextTurn advances the round robin: it returns the next account that has queued work, and that account's next rule.
 func (s *settler) nextTurn() (next turn, found bool, err error) {
 	last, err := kv.SystemCount(s.tx, systemTurn)
 	if err != nil {
 		return next, false, err
 	}
 	accounts := []byte{kv.TableTurn}
-	key, err := firstFrom(s.tx, accounts, kv.AppendID(nil, uint32(last)+1))
+	key, err := nextKeyWrapping(s.tx, accounts, kv.AppendID(nil, uint32(last)+1))
 	if err != nil || key == nil {
 		return next, false, err
 	}
@@ -115,7 +114,7 @@ func (s *settler) nextTurn() (next turn, found bool, err error) {
 		return next, false, err
 	}
 	rules := kv.IDKey(kv.TableTurn, next.account)
-	if key, err = firstFrom(s.tx, rules, kv.AppendNumber(nil, last+1)); err != nil {
+	if key, err = nextKeyWrapping(s.tx, rules, kv.AppendNumber(nil, last+1)); err != nil {
 		return next, false, err
 	}
 	next.rule, _, err = kv.ParseNumber(key[len(rules):])
@@ -124,9 +123,9 @@ func (s *settler) nextTurn() (next turn, found bool, err error) {
 	return next, true, err
 }
 
-// firstFrom returns the first key with a prefix whose rest is at least from, else the first key
-// with the prefix, or nil.
-func firstFrom(v kv.View, prefix, from []byte) (first []byte, err error) {
+// nextKeyWrapping returns the first key with a prefix at or after prefix+from. If there is none, it wraps
+// around to the first key with the prefix. It returns nil if no key has the prefix.
+func nextKeyWrapping(v kv.View, prefix, from []byte) (first []byte, err error) {
 	for _, low := range [...][]byte{slices.Concat(prefix, from), prefix} {
 		err := v.Scan(low, kv.PrefixEnd(prefix), func(key, _ []byte) (bool, error) {
 			first = slices.Clone(key)
@@ -139,12 +138,12 @@ func firstFrom(v kv.View, prefix, from []byte) (first []byte, err error) {
 	return nil, nil
 }
 
-// take settles what a rule waits for until nothing is left or the turn is over.
-func (s *settler) take(t turn) error {
+// takeTurn settles the entries that a rule waits for, until none is left or the budget is spent.
+func (s *settler) takeTurn(t turn) error {
 	prefix := t.prefix()
 	var from []byte
-	for s.left > 0 {
-		key, err := firstFrom(s.tx, prefix, from)
+	for s.budget > 0 {
+		key, err := nextKeyWrapping(s.tx, prefix, from)
 		if err != nil || key == nil {
 			return err
 		}
@@ -163,13 +162,13 @@ func (s *settler) take(t turn) error {
 			s.tx.Delete(key)
 			continue
 		}
-		halted, err := s.haveHalted(u.Rules)
+		halted, err := s.allHalted(u.Rules)
 		if err != nil {
 			return err
 		}
-		do := s.settle
+		do := s.settleEntry
 		if halted {
-			do = s.settled
+			do = s.completeEntry
 		}
 		if err := do(u); err != nil {
 			return err
@@ -178,9 +177,9 @@ func (s *settler) take(t turn) error {
 	return nil
 }
 
-// haveHalted reports whether an entry is of no use now: only rules without room wait for it, and these begin
-// from the top when they are tried again.
-func (s *settler) haveHalted(rules []uint64) (bool, error) {
+// allHalted reports whether all of an entry's rules are halted. The entry can then be dropped, because a retry
+// starts again at the rule's DID.
+func (s *settler) allHalted(rules []uint64) (bool, error) {
 	for _, number := range rules {
 		r, err := s.rule(number)
 		if err != nil || r == nil || !r.Halted || r.Ending || r.Tasks != 0 {
@@ -190,11 +189,11 @@ func (s *settler) haveHalted(rules []uint64) (bool, error) {
 	return true, nil
 }
 
-// systemTurnsGiven names the stored key in kv.TableUnsettled from which giveTurns continues.
+// systemTurnsGiven is the system key that stores the position in kv.TableUnsettled at which backfillTurns continues.
 const systemTurnsGiven = "turns-given"
 
-// untilTurns returns the key in kv.TableUnsettled from which on entries may lack turns, and the end of the table.
-func untilTurns(v kv.View) (from, end []byte, err error) {
+// rangeWithoutTurns returns the key range of kv.TableUnsettled in which entries may lack keys in kv.TableTurn.
+func rangeWithoutTurns(v kv.View) (from, end []byte, err error) {
 	from, found, err := v.Get(kv.SystemKey(systemTurnsGiven))
 	if !found {
 		from = []byte{kv.TableUnsettled}
@@ -202,17 +201,16 @@ func untilTurns(v kv.View) (from, end []byte, err error) {
 	return from, kv.PrefixEnd([]byte{kv.TableUnsettled}), err
 }
 
-// AllHaveTurns reports whether no entry of kv.TableUnsettled lacks turns because it is from before kv.Level9.
+// AllHaveTurns reports whether all entries of kv.TableUnsettled from before kv.Level9 have got their keys in kv.TableTurn.
 func AllHaveTurns(v kv.View) (bool, error) {
-	from, end, err := untilTurns(v)
+	from, end, err := rangeWithoutTurns(v)
 	return bytes.Equal(from, end), err
 }
 
-// giveTurns gives turns to entries that were written before kv.Level9. Each command continues where
-// the last one stopped and gives about most turns, until all entries are done. Newer entries have
-// turns from the start.
-func (s *settler) giveTurns(most int) error {
-	from, end, err := untilTurns(s.tx)
+// backfillTurns adds about most keys to kv.TableTurn for entries that were written before kv.Level9. Each
+// command continues where the previous one stopped. Newer entries get their keys when they are queued.
+func (s *settler) backfillTurns(most int) error {
+	from, end, err := rangeWithoutTurns(s.tx)
 	if err != nil || bytes.Equal(from, end) {
 		return err
 	}
@@ -235,7 +233,7 @@ func (s *settler) giveTurns(most int) error {
 		return err
 	}
 	for _, u := range old {
-		if err := s.giveTurn(u); err != nil {
+		if err := s.backfillTurn(u); err != nil {
 			return err
 		}
 		s.tx.Put(unsettledKey(u.DID), AppendUnsettled(nil, u))
@@ -244,8 +242,9 @@ func (s *settler) giveTurns(most int) error {
 	return nil
 }
 
-// giveTurn does that for one entry, unless it has turns. There may be locks to remove below it, so noRule waits too.
-func (s *settler) giveTurn(u *Unsettled) error {
+// backfillTurn adds the keys in kv.TableTurn for one entry that lacks them. It adds noRule too, because locks
+// below the entry may need to be released.
+func (s *settler) backfillTurn(u *Unsettled) error {
 	for i, number := range u.Rules {
 		key, err := s.turnKey(number, u.DID)
 		if err != nil {
@@ -261,5 +260,5 @@ func (s *settler) giveTurn(u *Unsettled) error {
 	if slices.Contains(u.Rules, noRule) {
 		return nil
 	}
-	return s.await(u, noRule)
+	return s.addWaitingRule(u, noRule)
 }

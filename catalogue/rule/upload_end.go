@@ -12,14 +12,15 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level9, the leader looks after uploads a day after they were registered. One that has not arrived has failed,
-// so that its rules can go on. One that has arrived may lack a rule: Rucio's client makes none for a copy of a known
-// file. Its account gets one then, as far as it has room.
+// Since kv.Level9, the leader checks each upload a day after its registration. An upload that has not arrived
+// fails, so that its rules can continue. An upload that has arrived may lack a rule, because Rucio's client
+// creates none for a copy of a known file. The uploading account then gets a rule, if it has the quota.
 
-// keptAtOnce is the maximum number of uploads that get a rule from one command.
-const keptAtOnce = 50
+// maxUploadRules is the maximum number of uploads that get a rule from one command.
+const maxUploadRules = 50
 
-// EndTemporary executes command.ExpireUnavailable: what catalogue.ExpireUnavailable does, and the end of uploads.
+// EndTemporary executes command.ExpireUnavailable: it calls catalogue.ExpireUnavailable, and then checks the
+// uploads that are due.
 func EndTemporary(tx changes.Tx, at kv.Stamp, c *command.ExpireUnavailable) ([]byte, error) {
 	answer, err := catalogue.ExpireUnavailable(tx, at, c)
 	if err != nil {
@@ -33,17 +34,17 @@ func EndTemporary(tx changes.Tx, at kv.Stamp, c *command.ExpireUnavailable) ([]b
 	if err != nil || len(unlocked) == 0 {
 		return answer, err
 	}
-	if err := Follow(tx, at); err != nil { // new rules come after what has happened to the replicas
+	if err := Follow(tx, at); err != nil { // new rules must see the new replica states
 		return nil, err
 	}
-	return answer, keepUploads(tx, at, unlocked)
+	return answer, addUploadRules(tx, at, unlocked)
 }
 
-// endUploads makes replicas UNAVAILABLE that have not arrived, and returns uploads that no rule has locked.
+// endUploads sets the uploads that have not arrived to UNAVAILABLE, and returns the arrived uploads that need a rule.
 func endUploads(tx changes.Tx, at kv.Stamp, due []catalogue.Upload) (unlocked []catalogue.Upload, err error) {
 	edits := catalogue.NewReplicaEdits(tx, at)
 	for _, u := range due {
-		if len(unlocked) == keptAtOnce {
+		if len(unlocked) == maxUploadRules {
 			break
 		}
 		u.Forget(tx)
@@ -67,33 +68,34 @@ func endUploads(tx changes.Tx, at kv.Stamp, due []catalogue.Upload) (unlocked []
 		}
 		if _, copied, err := transfer.Load(tx, u.File, u.RSE); err != nil {
 			return nil, err
-		} else if copied { // for a rule, since the upload has failed
+		} else if copied { // a rule has requested a copy after the upload failed
 			continue
 		}
 		edits.SetState(r, command.StateUnavailable)
-		if needsLock && !r.Replica.Borrowed { // else a program may still be copying it, and the replica goes by its own tombstone
+		if needsLock && !r.Replica.Borrowed { // otherwise a program may still be writing the replica, which keeps its tombstone
 			r.Replica.Tombstone = did.Obsolete
 		}
 	}
 	return unlocked, edits.Write(tx)
 }
 
-// keepUploads makes rules for uploads that no rule has locked, in the name of who has uploaded them.
-func keepUploads(tx changes.Tx, at kv.Stamp, unlocked []catalogue.Upload) error {
-	s, err := newSettler(tx, at, filesAtOnce)
+// addUploadRules creates a rule for each upload, owned by the account that uploaded it.
+func addUploadRules(tx changes.Tx, at kv.Stamp, unlocked []catalogue.Upload) error {
+	s, err := newSettler(tx, at, clientFileBudget)
 	if err != nil {
 		return err
 	}
 	for _, u := range unlocked {
-		if err := unlessRefused(s.keepUpload(&u)); err != nil {
+		if err := ignoreRefusal(s.addUploadRule(&u)); err != nil {
 			return err
 		}
 	}
 	return s.finish()
 }
 
-// keepUpload makes a rule for one upload. Without room there is none, and the replica may be deleted.
-func (s *settler) keepUpload(u *catalogue.Upload) error {
+// addUploadRule creates the rule for one upload. If the account lacks the quota, it creates none, and the
+// replica stays deletable.
+func (s *settler) addUploadRule(u *catalogue.Upload) error {
 	element, err := rse.SharedByID(s.tx, u.RSE)
 	if err != nil {
 		return err
@@ -114,7 +116,7 @@ func (s *settler) keepUpload(u *catalogue.Upload) error {
 		return err
 	}
 	id := sha256.Sum256(kv.AppendNumber(kv.AppendRef0(kv.AppendID(nil, u.RSE), u.File), s.at.Revision))
-	return s.addFor(u.File, [16]byte(id[:16]), &command.RuleOptions{
+	return s.addForAccount(u.File, [16]byte(id[:16]), &command.RuleOptions{
 		Account: holder, RseExpression: element.Name, Copies: 1, Grouping: uint32(command.GroupNone), IgnoreAvailability: true,
 		Comment: "Keeps an upload that no other rule has locked for a day",
 	})

@@ -9,14 +9,15 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// isInPlace reports whether an RSE is a person's folder that was catalogued as it is, since kv.Level10.
+// isInPlace reports whether an RSE is an existing folder that was catalogued in place. It is always false below kv.Level10.
 func (s *settler) isInPlace(element *rse.RSE) bool {
 	value, _ := element.Attribute("in_place")
 	return s.level10 && value == "true"
 }
 
-// reservedFor returns the scopes, each as SCOPE:*, for which alone a rule may choose a folder in place. It returns nil
-// if any scope will do. Paths in such a folder have no scope, so the files of others would mix with its own.
+// reservedFor returns the scopes, each as SCOPE:*, for which an in-place RSE is reserved. It returns nil if the
+// RSE is not reserved or the rule names it. Paths in such a folder have no scope, so files of other scopes
+// would mix with its own.
 func (s *settler) reservedFor(r *Rule, element *rse.RSE) []string {
 	scopes, found := element.Attribute("in_place_for")
 	if !found || !s.isInPlace(element) {
@@ -28,9 +29,9 @@ func (s *settler) reservedFor(r *Rule, element *rse.RSE) []string {
 	return strings.Split(scopes, ",")
 }
 
-// withoutReserved returns the candidates that are not reserved for other scopes than that of a unit, or that have all of
-// it already. It returns CodeInsufficientTargetRSEs if there are fewer than copies.
-func (c *chooser) withoutReserved(candidates []candidate, u *unit) ([]candidate, error) {
+// withoutReserved drops the candidates that are reserved for other scopes than the group's, unless they already
+// hold the entire group. It returns CodeInsufficientTargetRSEs if fewer candidates than copies remain.
+func (c *chooser) withoutReserved(candidates []candidate, u *fileGroup) ([]candidate, error) {
 	if !slices.ContainsFunc(candidates, func(one candidate) bool { return one.reserved != nil }) {
 		return candidates, nil
 	}

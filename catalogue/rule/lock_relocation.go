@@ -5,9 +5,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// relocate moves the stuck locks of a rule on the file to RSEs that have none yet. A lock stays where it is, to be tried again there, if the rule allows no other
-// RSE. As in Rucio, only the grouping NONE lets a file leave the others.
-func (f *lockedFile) relocate(r *Rule) error {
+// relocateStuckLocks moves a rule's stuck locks on the file to RSEs where the rule has no lock on it. If the rule allows no
+// other RSE, a lock stays and is retried. As in Rucio, this is only for rules with the grouping NONE.
+func (f *lockedFile) relocateStuckLocks(r *Rule) error {
 	if found, err := f.hasSource(r); err != nil || !found { // a copy would fail anywhere
 		return err
 	}
@@ -18,30 +18,30 @@ func (f *lockedFile) relocate(r *Rule) error {
 		}
 	}
 	for _, from := range stuck {
-		to, err := f.alternative(r)
+		to, err := f.chooseOtherRSE(r)
 		if err != nil || to == nil {
 			return err
 		}
-		if err := f.lock(r, to); err != nil {
+		if err := f.lockReplica(r, to); err != nil {
 			return err
 		}
 		i, _ := f.d.Replica(from)
-		if err := f.release(i, r.Number, r); err != nil {
+		if err := f.releaseLock(i, r.Number, r); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// alternative chooses an RSE for one more copy of the file. It returns nil if the rule allows none.
-func (f *lockedFile) alternative(r *Rule) (*rse.RSE, error) {
+// chooseOtherRSE chooses an RSE for one more copy of the file. It returns nil if the rule allows none.
+func (f *lockedFile) chooseOtherRSE(r *Rule) (*rse.RSE, error) {
 	if f.immobile[r.Number] {
 		return nil, nil
 	}
 	all, err := f.chooserOf(r)
 	if err != nil {
 		f.immobile[r.Number] = true
-		return nil, unlessRefused(err)
+		return nil, ignoreRefusal(err)
 	}
 	others := &chooser{copies: 1, account: r.Account, allowance: all.allowance, view: all.view}
 	for _, one := range all.candidates {
@@ -49,15 +49,15 @@ func (f *lockedFile) alternative(r *Rule) (*rse.RSE, error) {
 			others.candidates = append(others.candidates, one)
 		}
 	}
-	chosen, err := others.choose(fileUnit(f.ref, f.d), r.ID)
+	chosen, err := others.chooseRSEs(singleFileGroup(f.ref, f.d), r.ID)
 	if err != nil {
-		return nil, unlessRefused(err)
+		return nil, ignoreRefusal(err)
 	}
 	return rse.SharedByID(f.tx, chosen[0])
 }
 
-// unlessRefused returns an error of the store, and nil for a refusal.
-func unlessRefused(err error) error {
+// ignoreRefusal returns err if it is an internal error, such as a failure of the store, and otherwise nil.
+func ignoreRefusal(err error) error {
 	if command.CodeOf(err) == command.CodeInternal {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Neighbour is a rule with locks at an RSE, on files of another rule. Both are numbers.
+// Neighbour identifies a rule and an RSE, by their numbers, where that rule locks files of another rule.
 type Neighbour struct {
 	Rule uint64
 	RSE  uint32
@@ -19,7 +19,8 @@ type Neighbour struct {
 // maxNeighbours is the maximum number of neighbours that are summed in memory.
 const maxNeighbours = 100_000
 
-// Neighbours returns where which rules lock files of a rule, and how many, in ascending order. The rule itself is among them.
+// Neighbours finds all locks on the files below a rule, including the rule's own. It returns the pairs of rule
+// and RSE in ascending order, and the number of locked files for each pair.
 func Neighbours(v kv.View, r *Rule) (all []Neighbour, files map[Neighbour]uint64, err error) {
 	files = map[Neighbour]uint64{}
 	few := func() bool { return len(files) <= maxNeighbours }

@@ -10,11 +10,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Move executes command.MoveRule: it makes the same rule with another expression or other options. The
-// old one waits until the new one is satisfied, and ends then. The answer is the id of the new rule.
+// Move executes command.MoveRule: it creates a copy of a rule with another expression or other options, and
+// returns the new rule's id. The old rule ends when the new rule is satisfied.
 //
-// Move and Reduce may refuse after they have written, because the new rule decides; the state machine
-// undoes that.
+// Move and Reduce may refuse after they have written, because the outcome depends on the new rule. The state
+// machine then rolls the command back.
 func Move(tx changes.Tx, at kv.Stamp, c *command.MoveRule) ([]byte, error) {
 	found, err := authorizedRule(tx, at, c.Id, account.ActionMoveRule)
 	if err != nil {
@@ -23,7 +23,7 @@ func Move(tx changes.Tx, at kv.Stamp, c *command.MoveRule) ([]byte, error) {
 	if found.Child != 0 {
 		return nil, command.Errorf(command.CodeRuleReplaceFailed, "The rule must not have a child rule.")
 	}
-	s, err := newSettler(tx, at, filesAtOnce)
+	s, err := newSettler(tx, at, clientFileBudget)
 	if err != nil {
 		return nil, err
 	}
@@ -35,28 +35,28 @@ func Move(tx changes.Tx, at kv.Stamp, c *command.MoveRule) ([]byte, error) {
 	if c.RseExpression != "" {
 		options.RseExpression = c.RseExpression
 	}
-	if err := override(options, c.Override, c.Overridden); err != nil {
+	if err := overrideOptions(options, c.Override, c.Overridden); err != nil {
 		return nil, err
 	}
-	r, successor, err := s.succeed(found, options, c.NewId)
+	r, successor, err := s.addSuccessor(found, options, c.NewId)
 	if err != nil {
 		return nil, err
 	}
-	if s.level9 && r.Locked && successor.Locked { // the lock goes over: the old rule would never end
+	if s.level9 && r.Locked && successor.Locked { // only the successor stays locked, or the old rule would never end
 		r.Locked = false
-		if err := s.markDID(r.DID); err != nil {
+		if err := s.updateDIDFlags(r.DID); err != nil {
 			return nil, err
 		}
 	}
-	if err := s.endAfterOther(r, successor); err != nil {
+	if err := s.expireWhenSatisfied(r, successor); err != nil {
 		return nil, err
 	}
 	return c.NewId, s.finish()
 }
 
-// Reduce executes command.ReduceRule: it replaces a satisfied rule by one with fewer copies, if that is
-// satisfied at once. The old one ends at once too, or that of a large collection once the new one has
-// locked everything. The answer is the id of the new rule.
+// Reduce executes command.ReduceRule: it replaces a satisfied rule by one with fewer copies, and returns the
+// new rule's id. It refuses unless existing replicas satisfy the new rule. The old rule ends when the new rule
+// has locked all files.
 func Reduce(tx changes.Tx, at kv.Stamp, c *command.ReduceRule) ([]byte, error) {
 	found, err := authorizedRule(tx, at, c.Id, account.ActionReduceRule)
 	if err != nil {
@@ -68,7 +68,7 @@ func Reduce(tx changes.Tx, at kv.Stamp, c *command.ReduceRule) ([]byte, error) {
 	case found.State != command.RuleOK:
 		return nil, command.Errorf(command.CodeRuleReplaceFailed, "The source rule must be in state OK.")
 	}
-	s, err := newSettler(tx, at, filesAtOnce)
+	s, err := newSettler(tx, at, clientFileBudget)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func Reduce(tx changes.Tx, at kv.Stamp, c *command.ReduceRule) ([]byte, error) {
 	if c.ExcludeExpression != "" {
 		options.RseExpression = "(" + found.Expression + ")\\(" + c.ExcludeExpression + ")"
 	}
-	r, successor, err := s.succeed(found, options, c.NewId)
+	r, successor, err := s.addSuccessor(found, options, c.NewId)
 	if err != nil {
 		return nil, err
 	}
@@ -90,10 +90,10 @@ func Reduce(tx changes.Tx, at kv.Stamp, c *command.ReduceRule) ([]byte, error) {
 	case found.checkDeletable() != nil:
 		return nil, found.checkDeletable()
 	case successor.Unsettled > 0:
-		err = s.endAfterOther(r, successor)
+		err = s.expireWhenSatisfied(r, successor)
 	default:
-		if err = s.end(r); err == nil {
-			err = s.workFresh()
+		if err = s.endRule(r); err == nil {
+			err = s.settleQueued()
 		}
 	}
 	if err != nil {
@@ -102,10 +102,10 @@ func Reduce(tx changes.Tx, at kv.Stamp, c *command.ReduceRule) ([]byte, error) {
 	return c.NewId, s.finish()
 }
 
-// defaultPriority is that of a rule whose client names none.
+// defaultPriority is the priority of a rule for which the client names none.
 const defaultPriority = 3
 
-// optionsOf returns options that make the same rule again. As in Rucio, its priority is the default one.
+// optionsOf returns the options for a copy of a rule. As in Rucio, the copy has the default priority.
 func (b *ruleBook) optionsOf(r *Rule) (*command.RuleOptions, error) {
 	holder, err := kv.AccountName(b.tx, r.Account)
 	if err != nil {
@@ -123,8 +123,8 @@ func (b *ruleBook) optionsOf(r *Rule) (*command.RuleOptions, error) {
 	return o, nil
 }
 
-// override sets the named fields of options to those of others.
-func override(options, others *command.RuleOptions, fields []string) error {
+// overrideOptions copies the named fields from others to options.
+func overrideOptions(options, others *command.RuleOptions, fields []string) error {
 	to, from := options.ProtoReflect(), others.ProtoReflect()
 	for _, name := range fields {
 		field := to.Descriptor().Fields().ByName(protoreflect.Name(name))
@@ -140,8 +140,8 @@ func override(options, others *command.RuleOptions, fields []string) error {
 	return nil
 }
 
-// succeed makes a rule on the DID of another one, and returns both.
-func (s *settler) succeed(found *Rule, o *command.RuleOptions, id []byte) (old, successor *Rule, err error) {
+// addSuccessor creates a rule on the same DID as found, and returns both rules.
+func (s *settler) addSuccessor(found *Rule, o *command.RuleOptions, id []byte) (old, successor *Rule, err error) {
 	holder, err := account.GetActive(s.tx, o.Account)
 	if err != nil {
 		return nil, nil, err
@@ -157,7 +157,7 @@ func (s *settler) succeed(found *Rule, o *command.RuleOptions, id []byte) (old, 
 	copy(successor.ID[:], id)
 	d, err := did.MustLoad(s.tx, found.DID)
 	if err == nil {
-		err = s.addTo(found.DID, d, successor, chooser)
+		err = s.addRuleOn(found.DID, d, successor, chooser)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -166,12 +166,12 @@ func (s *settler) succeed(found *Rule, o *command.RuleOptions, id []byte) (old, 
 	return old, successor, err
 }
 
-// endAfterOther makes a rule end as soon as another one is satisfied.
-func (s *settler) endAfterOther(r, other *Rule) error {
-	s.edit(r)
+// expireWhenSatisfied makes r expire as soon as other is satisfied.
+func (s *settler) expireWhenSatisfied(r, other *Rule) error {
+	s.markEdited(r)
 	r.Expires = s.at.Time
-	if other.follows() && other.stateOfLocks() == command.RuleOK { // else it has no locks yet that could be missing
+	if other.addsLocks() && other.stateOfLocks() == command.RuleOK { // a rule that has not started has no locks, and only looks OK
 		return nil
 	}
-	return s.waitFor(r, other)
+	return s.setChild(r, other)
 }

@@ -16,27 +16,26 @@ import (
 // activityRecovery is the activity of copies that replace bad replicas.
 const activityRecovery = "Recovery"
 
-// recover deals with the bad replicas of a file that rules protect. While there is a good copy
-// anywhere, locked ones are copied again, and the others may be deleted. Else the file waits for one.
-// Before kv.Level9, it was lost at once.
-func (s *settler) recover(ref kv.Ref) error {
+// recoverFile handles the bad replicas of a file. If the file has a good copy, locked replicas are copied again, and
+// unlocked ones may be deleted. Otherwise the file waits for a good copy, or is lost at once below kv.Level9.
+func (s *settler) recoverFile(ref kv.Ref) error {
 	d := &s.file
 	found, err := did.LoadInto(s.tx, ref, d)
 	if err != nil || !found || d.Lost {
 		return err
 	}
 	f := &lockedFile{settler: s, ref: ref, d: d}
-	if !f.survives() {
+	if !f.hasGoodCopy() {
 		if s.level9 {
 			return f.awaitGoodCopy()
 		}
-		return f.lose()
+		return f.markLost()
 	}
 	for i := range d.Replicas {
 		if d.Replicas[i].State != command.StateBad {
 			continue
 		}
-		if err := f.replace(i); err != nil {
+		if err := f.replaceBadReplica(i); err != nil {
 			return err
 		}
 		if d.Replicas[i].State == command.StateBad {
@@ -50,12 +49,12 @@ func (s *settler) recover(ref kv.Ref) error {
 	return nil
 }
 
-// replace asks for a new copy of a bad replica, from anywhere, or lets it go if no rule wants it.
-func (f *lockedFile) replace(i int) error {
+// replaceBadReplica requests a new copy of a bad replica from any source, or makes the replica deletable if it has no locks.
+func (f *lockedFile) replaceBadReplica(i int) error {
 	replica := &f.d.Replicas[i]
 	if len(replica.Locks) == 0 {
 		was := *replica
-		if err := f.moveReplica(i, command.StateUnavailable); err != nil {
+		if err := f.setReplicaState(i, command.StateUnavailable); err != nil {
 			return err
 		}
 		if f.level10 {
@@ -63,7 +62,7 @@ func (f *lockedFile) replace(i int) error {
 				return err
 			}
 		}
-		return f.abandon(i, &was)
+		return f.markObsolete(i, &was)
 	}
 	r, err := f.allowAnySource(replica)
 	if err != nil {
@@ -76,11 +75,11 @@ func (f *lockedFile) replace(i int) error {
 	if err != nil {
 		return err
 	}
-	return f.request(r, i, element, activityRecovery, 0)
+	return f.requestCopy(r, i, element, activityRecovery, 0)
 }
 
-// allowAnySource lets the rules that lock a replica take a new copy from anywhere, and returns the first of
-// them. nil means that the rules are gone, and the locks go when the file is settled.
+// allowAnySource clears the source expression of the rules that lock a replica, and returns the first of these
+// rules. It returns nil if they were all removed: their locks are released when the file is settled.
 func (b *ruleBook) allowAnySource(replica *did.Replica) (first *Rule, err error) {
 	for _, number := range replica.Locks {
 		r, err := b.rule(number)
@@ -96,16 +95,16 @@ func (b *ruleBook) allowAnySource(replica *did.Replica) (first *Rule, err error)
 	return first, nil
 }
 
-// lose gives up a file without any good copy: its locks go, its replicas may be deleted, and it leaves
-// its datasets.
-func (f *lockedFile) lose() error {
+// markLost marks a file without any good copy as lost. It removes the file's locks, makes its replicas
+// deletable, and queues its removal from its datasets.
+func (f *lockedFile) markLost() error {
 	for i := range f.d.Replicas {
 		replica := &f.d.Replicas[i]
 		if replica.HasReaper(f.at.Time) {
 			continue
 		}
 		if replica.Claimant != 0 && (replica.IsPresent() || replica.Offered) {
-			if err := f.spare(i); err != nil {
+			if err := f.unlockAndKeep(i); err != nil {
 				return err
 			}
 			continue
@@ -121,7 +120,7 @@ func (f *lockedFile) lose() error {
 				return err
 			}
 		}
-		if err := f.moveReplica(i, command.StateUnavailable); err != nil {
+		if err := f.setReplicaState(i, command.StateUnavailable); err != nil {
 			return err
 		}
 		for _, number := range slices.Clone(replica.Locks) {
@@ -129,7 +128,7 @@ func (f *lockedFile) lose() error {
 				return err
 			}
 		}
-		if err := f.abandon(i, &before); err != nil {
+		if err := f.markObsolete(i, &before); err != nil {
 			return err
 		}
 		if err := f.noteReplica(changes.ReplicaChanged, i, was); err != nil {
@@ -142,17 +141,16 @@ func (f *lockedFile) lose() error {
 	return f.enqueue(f.ref)
 }
 
-// abandon lets a replica be deleted that was bad. was is the replica as it was before the command.
-func (f *lockedFile) abandon(i int, was *did.Replica) error {
+// markObsolete lets a replica be deleted at once. was is the replica before the change.
+func (f *lockedFile) markObsolete(i int, was *did.Replica) error {
 	replica := &f.d.Replicas[i]
-	replica.Tombstone = obsolete
+	replica.Tombstone = obsoleteTombstone
 	return did.IndexObsolete(f.tx, f.ref, was, replica)
 }
 
-// leaveDatasets removes a lost file from as many datasets as the command may change, and reports
-// whether these were all.
+// leaveDatasets detaches a lost file from as many datasets as the budget allows. out is true if none remain.
 func (s *settler) leaveDatasets(ref kv.Ref, d *did.DID) (out bool, err error) {
-	limit := max(s.left, 1)
+	limit := max(s.budget, 1)
 	parents, err := did.FirstParents(s.tx, ref, d, kv.Ref{}, limit)
 	if err != nil {
 		return false, err
@@ -162,7 +160,7 @@ func (s *settler) leaveDatasets(ref kv.Ref, d *did.DID) (out bool, err error) {
 		return false, err
 	}
 	for _, parent := range parents {
-		s.left--
+		s.budget--
 		if err := did.Detach(s.tx, s.at, parent, ref, d, events); err != nil {
 			return false, err
 		}

@@ -8,12 +8,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// grace is the time that a rule lasts after its deletion, in microseconds. As in Rucio, it lets the user undo
-// the deletion.
-const grace = 3600 * second
+// deletionGrace is how long a rule remains after its deletion, in microseconds. As in Rucio, it lets the user
+// undo the deletion.
+const deletionGrace = 3600 * second
 
-// Delete executes command.DeleteRule: the rule ends within the hour. A locked rule, and one that
-// waits for another, is CodeUnsupportedRuleOperation.
+// Delete executes command.DeleteRule: it makes the rule expire within an hour. It returns
+// CodeUnsupportedRuleOperation for a rule that is locked or has a child rule.
 func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteRule) ([]byte, error) {
 	found, err := authorizedRule(tx, at, c.Id, account.ActionDeleteRule)
 	if err != nil {
@@ -29,7 +29,7 @@ func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteRule) ([]byte, error) {
 	if c.PurgeReplicas != nil {
 		r.PurgeReplicas = *c.PurgeReplicas
 	}
-	if end := at.Time + grace; r.Expires == 0 || r.Expires > end {
+	if end := at.Time + deletionGrace; r.Expires == 0 || r.Expires > end {
 		r.Expires = end
 	}
 	return nil, s.finish()
@@ -48,7 +48,7 @@ func (r *Rule) checkDeletable() error {
 
 // authorizedRule returns the rule with the id in a command, if the issuer may apply an action to it.
 func authorizedRule(v kv.View, at kv.Stamp, id []byte, action account.Action) (*Rule, error) {
-	r, err := byID(v, id)
+	r, err := findByCommandID(v, id)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (r *Rule) Places(v kv.View) ([]account.Place, error) {
 	}
 	selected, err := rse.ResolveExpression(v, r.Expression)
 	if command.CodeOf(err) == command.CodeInvalidRSEExpression {
-		return nil, nil // it selects nothing any more
+		return nil, nil // the expression no longer selects any RSE
 	}
 	if err != nil {
 		return nil, err
@@ -83,9 +83,8 @@ func (r *Rule) Places(v kv.View) ([]account.Place, error) {
 	return rse.Several(selected).Places(v)
 }
 
-// byID returns the rule with the id in a command, or CodeRuleNotFound. A rule whose end has begun
-// cannot be changed any more, and is not found.
-func byID(v kv.View, id []byte) (*Rule, error) {
+// findByCommandID returns the rule with a binary id. It returns CodeRuleNotFound if the rule does not exist or is ending.
+func findByCommandID(v kv.View, id []byte) (*Rule, error) {
 	var known [16]byte
 	copy(known[:], id)
 	if len(id) == len(known) {

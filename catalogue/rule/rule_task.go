@@ -7,38 +7,38 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Tasks is a set of things to do to every lock of a rule. They are done while the rule's DID is
-// settled, because it may have more files than one command may look at.
+// Tasks is a set of operations to apply to every lock of a rule. They run while the rule's DID is settled,
+// because the DID may have more files than one command may handle.
 type Tasks byte
 
 const (
-	// taskCancel gives up the copies that the rule waits for. Its locks are stuck then.
+	// taskCancel cancels the transfers that the rule waits for, which makes their locks stuck.
 	taskCancel Tasks = 1 << iota
-	// taskRenew gives the requests for copies the activity and the priority of the rule.
-	taskRenew
-	// taskRetry asks again for copies that have failed or had no source.
+	// taskReprioritize copies the rule's activity and priority to its transfer requests.
+	taskReprioritize
+	// taskRetry requests the copies again that failed or had no source.
 	taskRetry
-	// taskSplit makes a rule for each dataset below the rule's container, which ends then.
+	// taskSplit creates a rule on each dataset below the rule's container, and then ends the rule.
 	taskSplit
 )
 
-// start begins a task.
-func (s *settler) start(r *Rule, task Tasks) error {
+// startTask adds a task to a rule, and queues the rule's DID.
+func (s *settler) startTask(r *Rule, task Tasks) error {
 	r.Tasks |= task
 	return s.enqueue(r.DID, r.Number)
 }
 
-// retry makes the stuck locks of a rule try again, and looks for room for what it does not lock yet.
-func (s *settler) retry(r *Rule) error {
+// retryRule retries a rule's stuck locks, and the files that it could not lock.
+func (s *settler) retryRule(r *Rule) error {
 	r.Error, r.Unmet, r.Halted, r.Lacks, r.Wake = "", false, false, 0, 0
 	r.Retries++
-	return s.start(r, taskRetry)
+	return s.startTask(r, taskRetry)
 }
 
-// perform does the tasks of a rule to its locks on the file.
-func (f *lockedFile) perform(r *Rule) error {
+// runTasks applies a rule's tasks to its locks on the file.
+func (f *lockedFile) runTasks(r *Rule) error {
 	if r.Tasks&taskRetry != 0 && r.Grouping == command.GroupNone {
-		if err := f.relocate(r); err != nil {
+		if err := f.relocateStuckLocks(r); err != nil {
 			return err
 		}
 	}
@@ -47,7 +47,7 @@ func (f *lockedFile) perform(r *Rule) error {
 			continue
 		}
 		was := f.d.Replicas[i].State
-		if err := f.performAt(r, i); err != nil {
+		if err := f.runTasksAt(r, i); err != nil {
 			return err
 		}
 		if f.d.Replicas[i].State == was {
@@ -60,14 +60,14 @@ func (f *lockedFile) perform(r *Rule) error {
 	return nil
 }
 
-func (f *lockedFile) performAt(r *Rule, i int) error {
+func (f *lockedFile) runTasksAt(r *Rule, i int) error {
 	replica := &f.d.Replicas[i]
 	if r.Tasks&taskCancel != 0 && replica.State == command.StateCopying {
-		if err := f.moveReplica(i, command.StateUnavailable); err != nil {
+		if err := f.setReplicaState(i, command.StateUnavailable); err != nil {
 			return err
 		}
 	}
-	if r.Tasks&taskRenew != 0 {
+	if r.Tasks&taskReprioritize != 0 {
 		if err := transfer.Reprioritize(f.tx, f.ref, replica.RSE, r.Activity, r.Priority); err != nil {
 			return err
 		}
@@ -77,7 +77,7 @@ func (f *lockedFile) performAt(r *Rule, i int) error {
 		if err != nil {
 			return err
 		}
-		return f.request(r, i, element, r.Activity, 1)
+		return f.requestCopy(r, i, element, r.Activity, 1)
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ func limited(t *testing.T) *store {
 	return s
 }
 
-// addFor makes a rule of ann at ONE.
+// addForAccount makes a rule of ann at ONE.
 func (s *store) addFor(name string) (*rule.Rule, error) {
 	s.t.Helper()
 	return s.addWith(name, &command.RuleOptions{Account: "ann", RseExpression: "ONE", Copies: 1})

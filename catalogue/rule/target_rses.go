@@ -9,17 +9,17 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// targets returns the RSEs where a rule wants a file. dataset is the one through which the file was
+// targetRSEs returns the RSEs where a rule wants a file. dataset is the dataset through which the file was
 // found, or the zero reference.
-func (s *settler) targets(r *Rule, ref kv.Ref, d *did.DID, dataset kv.Ref) ([]uint32, error) {
+func (s *settler) targetRSEs(r *Rule, ref kv.Ref, d *did.DID, dataset kv.Ref) ([]uint32, error) {
 	if r.Type == command.TypeFile || r.Grouping == command.GroupNone {
-		return s.choose(r, fileUnit(ref, d))
+		return s.chooseOrMarkUnmet(r, singleFileGroup(ref, d))
 	}
 	if s.level10 && r.Type == command.TypeDataset { // the rule applies, so the file is in that dataset
 		return s.targetsIn(r, r.DID, nil)
 	}
 	if dataset != (kv.Ref{}) {
-		if through, err := s.reaches(r, dataset); err != nil || through {
+		if through, err := s.appliesTo(r, dataset); err != nil || through {
 			return s.targetsIn(r, dataset, err)
 		}
 	}
@@ -31,21 +31,21 @@ func (s *settler) targets(r *Rule, ref kv.Ref, d *did.DID, dataset kv.Ref) ([]ui
 		return nil, err
 	}
 	for _, parent := range parents {
-		if through, err := s.reaches(r, parent); err != nil || through {
+		if through, err := s.appliesTo(r, parent); err != nil || through {
 			return s.targetsIn(r, parent, err)
 		}
 	}
 	return nil, nil
 }
 
-// targetsThrough returns the RSEs of the first dataset through which a rule applies to a file. It climbs once for all
-// rules of the file.
+// targetsThrough returns the RSEs of the first dataset through which a rule applies to a file. It reads the
+// file's ancestors once for all rules.
 func (s *settler) targetsThrough(r *Rule, ref kv.Ref, d *did.DID) (_ []uint32, err error) {
 	if s.through == nil {
 		if s.through, err = s.above.Through(ref, d); err != nil {
 			return nil, err
 		}
-		s.charge(0, len(s.through))
+		s.chargeBudget(0, len(s.through))
 	}
 	if dataset, found := s.through[r.DID]; found {
 		return s.targetsIn(r, dataset, nil)
@@ -53,8 +53,8 @@ func (s *settler) targetsThrough(r *Rule, ref kv.Ref, d *did.DID) (_ []uint32, e
 	return nil, nil
 }
 
-// reaches reports whether a rule applies to a collection: it is the rule's own or below it.
-func (s *settler) reaches(r *Rule, collection kv.Ref) (bool, error) {
+// appliesTo reports whether a collection is the rule's DID or below it.
+func (s *settler) appliesTo(r *Rule, collection kv.Ref) (bool, error) {
 	if collection == r.DID {
 		return true, nil
 	}
@@ -67,7 +67,7 @@ func (s *settler) reaches(r *Rule, collection kv.Ref) (bool, error) {
 	}
 	above, err := s.above.Above(collection, d)
 	if err == nil && s.level10 {
-		s.charge(0, len(above))
+		s.chargeBudget(0, len(above))
 		set := make(map[kv.Ref]bool, len(above))
 		for _, ref := range above {
 			set[ref] = true
@@ -84,8 +84,8 @@ func (s *settler) targetsIn(r *Rule, dataset kv.Ref, err error) ([]uint32, error
 	if err != nil {
 		return nil, err
 	}
-	if s.last.rule == r && s.last.dataset == dataset {
-		return s.last.rses, nil
+	if s.lastTargets.rule == r && s.lastTargets.dataset == dataset {
+		return s.lastTargets.rses, nil
 	}
 	d, err := did.MustLoad(s.tx, dataset)
 	if err != nil {
@@ -95,26 +95,26 @@ func (s *settler) targetsIn(r *Rule, dataset kv.Ref, err error) ([]uint32, error
 	if err != nil {
 		return nil, err
 	}
-	if len(rses) > 0 || s.level9 { // without any, there is no RSE for the other files either
-		s.last = datasetTargets{r, dataset, rses}
+	if len(rses) > 0 || s.level9 { // if no RSE was found, none will be found for the dataset's other files
+		s.lastTargets = datasetTargets{r, dataset, rses}
 	}
 	return rses, nil
 }
 
-// lockDataset returns the RSEs where a rule wants the files of a dataset, and locks the dataset there if the
-// rule has not done so yet, or if one of them has been deleted.
+// lockDataset returns the RSEs where a rule wants the files of a dataset. It chooses them and stores a dataset
+// lock if the rule has none yet, or if one of the lock's RSEs was deleted.
 func (s *settler) lockDataset(r *Rule, ref kv.Ref, d *did.DID) ([]uint32, error) {
 	l, locked, err := loadDatasetLock(s.tx, ref, r.Number)
 	if err != nil {
 		return nil, err
 	}
 	if locked {
-		if exist, err := s.exist(l.RSEs); err != nil || exist {
+		if exist, err := s.allRSEsExist(l.RSEs); err != nil || exist {
 			return l.RSEs, err
 		}
 	}
 	targets := r.Targets
-	exist, err := s.exist(targets)
+	exist, err := s.allRSEsExist(targets)
 	if err != nil {
 		return nil, err
 	}
@@ -126,11 +126,11 @@ func (s *settler) lockDataset(r *Rule, ref kv.Ref, d *did.DID) ([]uint32, error)
 				return nil, err
 			}
 		}
-		u, err := s.survey(whole, from)
+		u, err := s.surveyCollection(whole, from)
 		if err != nil {
 			return nil, err
 		}
-		if targets, err = s.choose(r, u); err != nil || targets == nil {
+		if targets, err = s.chooseOrMarkUnmet(r, u); err != nil || targets == nil {
 			return nil, err
 		}
 		if r.Grouping == command.GroupAll {
@@ -145,8 +145,8 @@ func (s *settler) lockDataset(r *Rule, ref kv.Ref, d *did.DID) ([]uint32, error)
 	return targets, nil
 }
 
-// exist reports whether none of the RSEs that a rule has chosen is deleted.
-func (s *settler) exist(rses []uint32) (bool, error) {
+// allRSEsExist reports whether none of the RSEs was deleted.
+func (s *settler) allRSEsExist(rses []uint32) (bool, error) {
 	for _, id := range rses {
 		element, err := rse.SharedByID(s.tx, id)
 		if err != nil || element.Deleted != 0 {
@@ -156,27 +156,27 @@ func (s *settler) exist(rses []uint32) (bool, error) {
 	return true, nil
 }
 
-// choose chooses RSEs for a unit. If there are none, the rule is stuck with the reason, and nil is
-// returned.
-func (s *settler) choose(r *Rule, u *unit) ([]uint32, error) {
+// chooseOrMarkUnmet chooses a rule's RSEs for a group of files. If the choice is refused, it calls markUnmet
+// and returns no RSEs.
+func (s *settler) chooseOrMarkUnmet(r *Rule, u *fileGroup) ([]uint32, error) {
 	c, err := s.chooserOf(r)
-	if err != nil { // which is so for all files
-		if err := s.unmet(r, err, 0); err != nil {
+	if err != nil { // this refusal holds for all files of the rule
+		if err := s.markUnmet(r, err, 0); err != nil {
 			return nil, err
 		}
-		s.halt(r)
+		s.haltRule(r)
 		return nil, nil
 	}
-	targets, err := c.choose(u, r.ID)
+	targets, err := c.chooseRSEs(u, r.ID)
 	if err != nil {
-		return nil, s.unmet(r, err, u.size)
+		return nil, s.markUnmet(r, err, u.size)
 	}
 	return targets, nil
 }
 
-// unmet makes a rule stuck because of a refusal, until it is tried again. size is the number of bytes that
-// the rule tried to lock. While a rule is made, it returns the refusal.
-func (s *settler) unmet(r *Rule, refusal error, size uint64) error {
+// markUnmet makes a rule stuck because of a refusal, until it is retried. size is the number of bytes that the
+// rule tried to lock. If a client's command is creating the rule, markUnmet returns the refusal instead.
+func (s *settler) markUnmet(r *Rule, refusal error, size uint64) error {
 	if command.CodeOf(refusal) == command.CodeInternal || s.strict && s.isNew(r) {
 		return refusal
 	}
@@ -185,28 +185,27 @@ func (s *settler) unmet(r *Rule, refusal error, size uint64) error {
 		if s.level9 && (r.Lacks == 0 || size < r.Lacks) {
 			r.Lacks = size
 		}
-		s.halt(r)
+		s.haltRule(r)
 	}
 	return nil
 }
 
-// halt makes a stuck rule take no more turns until it is tried again.
-func (s *settler) halt(r *Rule) { r.Halted = r.Halted || s.level9 }
+// haltRule gives a stuck rule no more turns until it is retried, since kv.Level9.
+func (s *settler) haltRule(r *Rule) { r.Halted = r.Halted || s.level9 }
 
-func newUnit(ref kv.Ref) *unit {
-	return &unit{ref: ref, present: map[uint32]uint64{}, blocked: map[uint32]bool{}}
+func newFileGroup(ref kv.Ref) *fileGroup {
+	return &fileGroup{ref: ref, present: map[uint32]uint64{}, blocked: map[uint32]bool{}}
 }
 
-// fileUnit returns the unit that is one file.
-func fileUnit(ref kv.Ref, d *did.DID) *unit {
-	u := newUnit(ref)
-	u.add(d)
+func singleFileGroup(ref kv.Ref, d *did.DID) *fileGroup {
+	u := newFileGroup(ref)
+	u.addFile(d)
 	u.size = d.Bytes
 	return u
 }
 
-// add counts where a file of the unit is.
-func (u *unit) add(d *did.DID) {
+// addFile adds a file's replicas to the bytes that each RSE holds of the group.
+func (u *fileGroup) addFile(d *did.DID) {
 	for i := range d.Replicas {
 		r := &d.Replicas[i]
 		if r.Claimant != 0 && !r.BlocksRules() {
@@ -224,45 +223,45 @@ func (u *unit) add(d *did.DID) {
 				u.present[r.RSE] += max(d.Bytes, 1)
 			}
 		case command.StateAvailable, command.StateCopying, command.StateTemporarilyUnavailable:
-			u.present[r.RSE] += max(d.Bytes, 1) // an empty file is there too
+			u.present[r.RSE] += max(d.Bytes, 1) // an empty file must count too
 		}
 	}
 }
 
 const (
-	// surveyed is the maximum number of files of a collection that are examined to find the RSEs that hold
-	// it. All other commands wait for that, and which RSE holds most of a collection shows in a part of it.
-	surveyed = 2000
-	// surveysAtOnce is the maximum number of collections that a command surveys to that depth since
-	// kv.Level9. Of others, it looks at surveyedBeyond files.
-	surveysAtOnce, surveyedBeyond = 50, 50
-	// surveyCost is the number of files that can be surveyed in the time that it takes to settle one.
-	surveyCost = 4
+	// maxSurveyedFiles is the maximum number of a collection's files that are read to find the RSEs that hold it. A
+	// sample is enough for that, and a larger one would delay all other commands.
+	maxSurveyedFiles = 2000
+	// Since kv.Level9, a command samples up to maxSurveyedFiles files in its first maxFullSurveys collections, and
+	// shortSurveyFiles files in each further collection.
+	maxFullSurveys, shortSurveyFiles = 50, 50
+	// surveyedPerFile is the number of files that can be surveyed in the time that it takes to settle one.
+	surveyedPerFile = 4
 )
 
-// survey finds out how large a collection is and where its files are. Since kv.Level9, the rules that one
-// command deals with share what it has found.
-func (s *settler) survey(ref kv.Ref, d *did.DID) (*unit, error) {
+// surveyCollection returns the size of a collection and the RSEs that hold its files. Since kv.Level9, the
+// result is cached for all rules of the command.
+func (s *settler) surveyCollection(ref kv.Ref, d *did.DID) (*fileGroup, error) {
 	if !s.level9 {
-		return s.surveyAnew(ref, d, surveyed, &did.WorkLimit{})
+		return s.surveyUncached(ref, d, maxSurveyedFiles, &did.WorkLimit{})
 	}
 	if known := s.surveys[ref]; known != nil {
 		return known, nil
 	}
-	most := surveyed
-	if len(s.surveys) >= surveysAtOnce {
-		most = surveyedBeyond
+	most := maxSurveyedFiles
+	if len(s.surveys) >= maxFullSurveys {
+		most = shortSurveyFiles
 	}
-	u, err := s.surveyAnew(ref, d, most, s.sums)
+	u, err := s.surveyUncached(ref, d, most, s.sizeWork)
 	if err == nil {
 		s.surveys[ref] = u
 	}
 	return u, err
 }
 
-// surveyAnew looks at up to most files, and at as many datasets as the limit allows, but at least one.
-func (s *settler) surveyAnew(ref kv.Ref, d *did.DID, most int, datasets *did.WorkLimit) (*unit, error) {
-	u, files := newUnit(ref), 0
+// surveyUncached reads up to most files, and as many datasets as the work limit allows, but at least one.
+func (s *settler) surveyUncached(ref kv.Ref, d *did.DID, most int, datasets *did.WorkLimit) (*fileGroup, error) {
+	u, files := newFileGroup(ref), 0
 	var file did.DID
 	for dataset, err := range did.Datasets(s.tx, ref, d.Type) {
 		if err != nil {
@@ -279,7 +278,7 @@ func (s *settler) surveyAnew(ref kv.Ref, d *did.DID, most int, datasets *did.Wor
 				if err != nil || !found {
 					return false, err
 				}
-				u.add(&file)
+				u.addFile(&file)
 				files++
 				return files < most, nil
 			})
@@ -291,6 +290,6 @@ func (s *settler) surveyAnew(ref kv.Ref, d *did.DID, most int, datasets *did.Wor
 			break
 		}
 	}
-	s.left -= files / surveyCost
+	s.budget -= files / surveyedPerFile
 	return u, nil
 }

@@ -60,7 +60,7 @@ func newWayBack(t *testing.T, source, rule string) *way {
 		Refused: func(r Refusal) { w.refused = append(w.refused, r.String()) },
 		Differs: func(d Difference) { w.different = append(w.different, d.String()) },
 	}
-	w.run = &run{tally: &tally{cfg: &cfg}, cfg: cfg, source: newSource(t, source), target: rucio, copies: true, system: system{rucio: true}}
+	w.run = &run{tally: &tally{cfg: &cfg}, cfg: cfg, source: newSource(t, source), target: rucio, copies: true, system: targetInfo{rucio: true}}
 	w.removals.most = 1
 	return w
 }
@@ -104,9 +104,9 @@ func TestRuleOfRucioStays(t *testing.T) {
 // A Rucio forgets a file with its last replica. If the replicas are bad, it makes the file LOST, and the name stays
 // taken.
 func TestLostFileKeepsItsNameInRucio(t *testing.T) {
-	file := func(availability string, replicas map[string]replica) *filesOf {
+	file := func(availability string, replicas map[string]replica) *fileData {
 		fixed := fields{"availability": json.RawMessage(availability), "bytes": json.RawMessage("7")}
-		return &filesOf{metadata: metadata{fixed: map[string]fields{"a": fixed}}, replicas: map[string]map[string]replica{"a": replicas}}
+		return &fileData{metadata: metadata{fixed: map[string]fields{"a": fixed}}, replicas: map[string]map[string]replica{"a": replicas}}
 	}
 	for name, left := range map[string]map[string]replica{
 		"no replica is left":      {},

@@ -31,14 +31,14 @@ func (r *run) compareCollectionBatch(ctx context.Context, dids []client.DIDName)
 	)
 	for _, did := range dids {
 		from, to := there.fixed[did.Name], here.fixed[did.Name]
-		if err := r.judgeEnd(ctx, did, from.text(keyExpired)); err != nil {
+		if err := r.noteIfExpired(ctx, did, from.text(keyExpired)); err != nil {
 			return err
 		}
 		switch {
 		case from == nil:
 			r.leaveOut(kindCollection, nameOf(did), whyDeleted)
 			continue
-		case r.ended.has(did): // a Rucio has it until a daemon has removed it
+		case r.ended.has(did): // Rucio lists it until a daemon has removed it
 			r.leaveOut(kindCollection, nameOf(did), whyEnded)
 			if left[did.Name] = whyEnded; to != nil {
 				r.removeCollection(did)
@@ -46,56 +46,56 @@ func (r *run) compareCollectionBatch(ctx context.Context, dids []client.DIDName)
 			continue
 		case to == nil:
 			added[did.Name] = true
-			r.differ(Difference{Kind: kindCollection, Item: nameOf(did), Change: Add})
+			r.reportDifference(Difference{Kind: kindCollection, Item: nameOf(did), Change: Add})
 			missing = append(missing, r.newCollection(did, from))
 			if !r.copies {
 				left[did.Name] = whyMissing
 			}
 		}
-		r.noteFixed(kindCollection, did, from, to)
+		r.noteUnchangeable(kindCollection, did, from, to)
 		if change := r.compareMetadata(did, there, here, nil); change != nil {
 			changes = append(changes, change)
 		}
 	}
-	r.see(kindCollection, len(dids))
+	r.countCompared(kindCollection, len(dids))
 	if r.copies {
 		if err := r.addCollections(ctx, missing, left); err != nil {
 			return targetError(err)
 		}
 	}
 	for _, did := range dids {
-		r.countOwn(did, there, left[did.Name])
+		r.countUserMetadata(did, there, left[did.Name])
 	}
 	changes = slices.DeleteFunc(changes, func(c *metadataChange) bool { return left[c.Name] != "" })
 	return targetError(r.setMetadata(ctx, kindCollection, added, changes))
 }
 
 func (r *run) newCollection(did client.DIDName, from fields) client.NewDID {
-	meta := r.history(from)
-	if r.system.rucio { // the source's subscriptions have seen it, and their rules are copied or have been ended
+	meta := r.historyOfNewDID(from)
+	if r.system.rucio { // the source's subscriptions have processed it, and the run copies their rules
 		meta["is_new"] = nil
 	}
 	return client.NewDID{
-		Scope: did.Scope, Name: did.Name, Type: from.text("did_type"), Monotonic: from.is("monotonic"), Account: from.text("account"), Meta: meta,
+		Scope: did.Scope, Name: did.Name, Type: from.text("did_type"), Monotonic: from.isTrue("monotonic"), Account: from.text("account"), Meta: meta,
 	}
 }
 
-// addCollections adds collections, and puts those that the target refuses into left.
+// addCollections adds collections to the target, and records the refused ones in left.
 func (r *run) addCollections(ctx context.Context, missing []client.NewDID, left map[string]string) error {
-	return inParts(missing, func(some []client.NewDID) error {
+	return sendBisecting(missing, func(some []client.NewDID) error {
 		add := func() error { return r.target.AddDIDs(ctx, some) }
 		err := add()
 		if len(some) == 1 && isRefusal(err) && r.owners.status[some[0].Account] == accountSuspended {
 			err = r.whileActive(ctx, some[0].Account, add)
 		}
 		if len(some) == 1 && isRefusal(err) {
-			some[0].Account = "" // its owner may be gone
+			some[0].Account = "" // the owner may no longer exist
 			err = add()
 		}
 		return err
 	}, func(did client.NewDID, err error) {
 		left[did.Name] = whyRefused
-		r.refuseNew(kindCollection, did.Scope+":"+did.Name, err)
+		r.reportRefusedAdd(kindCollection, did.Scope+":"+did.Name, err)
 	})
 }
 
@@ -104,20 +104,22 @@ func (r *run) removeCollections(ctx context.Context, gone []client.DIDName) erro
 	for _, did := range gone {
 		if !hasEnded(here.fixed[did.Name].text(keyExpired)) {
 			r.removeCollection(did)
-		} else if r.guard != nil { // the target removes it once its rules are unlocked, which may delete files too
-			r.later(rankCollection, r.endOfCollection(did))
+		} else if r.guard != nil { // the target removes the collection once its rules are unlocked, which may delete files
+			r.queueWithRemovals(rankCollection, r.collectionRemoval(did))
 		}
 	}
 	return targetError(err)
 }
 
-func (r *run) removeCollection(did client.DIDName) { r.remove(rankCollection, r.endOfCollection(did)) }
+func (r *run) removeCollection(did client.DIDName) {
+	r.queueRemoval(rankCollection, r.collectionRemoval(did))
+}
 
-func (r *run) endOfCollection(did client.DIDName) removal {
+func (r *run) collectionRemoval(did client.DIDName) removal {
 	return removal{
 		kind: kindCollection, item: nameOf(did), did: did,
 		do: func(ctx context.Context) error {
-			if r.guard.keepsCache(nameOf(did)) || r.origin.isRucioAPI() { // the undertaker heeds this, and not the option of the rule
+			if r.guard.keepsCache(nameOf(did)) || r.origin.isRucioAPI() { // Rucio's undertaker uses this key, not the rule's option
 				if err := r.target.SetMetadata(ctx, did, map[string]any{"purge_replicas": false}); err != nil {
 					return err
 				}

@@ -10,19 +10,19 @@ import (
 
 // Config says what to copy from where. Source and Target are required.
 type Config struct {
-	// Source is only read. Target is a Dapple or a Rucio, and its account root or an admin.
+	// Source is only read. Target is a Dapple or a Rucio, and its client must be logged in as root or an admin.
 	Source, Target *client.Client
-	// Scopes are those whose DIDs and rules are copied, nil for all. The source must have them.
+	// Scopes selects the scopes whose DIDs and rules are copied, or all if it is nil. The source must have each of them.
 	Scopes []string
 	// Clients is the number of batches compared concurrently, from 1 to 64. The default is 4.
 	Clients int
-	// MaxDelete is the largest number of items that Copy removes from the target. If more are gone at
-	// the source, it removes none. It also limits the stored files that Rucio's reaper deletes at once because of the copy.
+	// MaxDelete is the maximum number of items that Copy removes from the target. If more are gone at the source,
+	// it removes none. It also limits the stored files that Rucio's reaper deletes at once because of the copy.
 	MaxDelete int
-	// FixedMetadata leaves out the keys of files that clients have added, which take Rucio much longer than the others.
+	// FixedMetadata copies only the built-in metadata keys of files. Rucio reads user-defined keys much more slowly.
 	FixedMetadata bool
-	// UnlockedAsCache gives a tombstone to each available replica that no rule locks, so that movers delete it when they need
-	// space. It is for a copy from Rucio's API, which does not tell tombstones.
+	// UnlockedAsCache gives a tombstone to each available replica that no rule locks, so that movers delete it when
+	// they need space. It is for a copy from Rucio's API, which does not report tombstones.
 	UnlockedAsCache bool
 	// Reaping, if set, is called once if the target is a Rucio, before any of its rules is ended or any tombstone is set.
 	Reaping func(Reaping)

@@ -22,7 +22,7 @@ const (
 	attachSize = 5000
 )
 
-// didSet is the set of DIDs in a collection.
+// didSet is a set of DIDs.
 type didSet map[client.DIDName]bool
 
 // compareContents compares what is attached to the collections of a scope, and whether they are open.
@@ -35,8 +35,8 @@ func (r *run) compareContents(ctx context.Context, scope string) error {
 	return r.eachBatch(ctx, list, scope, contentsSize, r.compareContentBatch)
 }
 
-// content is a collection that exists on both sides.
-type content struct {
+// contentDiff holds the differences in content and open state of a collection that exists on both sides.
+type contentDiff struct {
 	did             client.DIDName
 	open, wantsOpen bool
 	container       bool
@@ -50,20 +50,20 @@ func (r *run) compareContentBatch(ctx context.Context, dids []client.DIDName) er
 	if err != nil {
 		return err
 	}
-	var all []*content
+	var all []*contentDiff
 	for _, did := range dids {
 		want, is := there.fixed[did.Name], here.fixed[did.Name]
 		if want == nil || is == nil || r.ended.has(did) {
 			for child := range there.children[did.Name] {
-				r.skip(kindAttachment, nameOf(child)+" in "+nameOf(did), "its collection is left out, or missing at the target")
+				r.countSkipped(kindAttachment, nameOf(child)+" in "+nameOf(did), "its collection is left out, or missing at the target")
 			}
 			continue
 		}
-		c := &content{did: did, open: is.is(keyOpen), wantsOpen: want.is(keyOpen), container: want.text("did_type") == typeContainer}
+		c := &contentDiff{did: did, open: is.isTrue(keyOpen), wantsOpen: want.isTrue(keyOpen), container: want.text("did_type") == typeContainer}
 		from, to := there.children[did.Name], here.children[did.Name]
-		c.missing = without(from, to)
-		r.see(kindAttachment, len(from))
-		gone, err := r.detachable(ctx, did, without(to, from))
+		c.missing = setDifference(from, to)
+		r.countCompared(kindAttachment, len(from))
+		gone, err := r.detachableChildren(ctx, did, setDifference(to, from))
 		if err != nil {
 			return err
 		}
@@ -82,7 +82,7 @@ type contents struct {
 	children map[string]didSet
 }
 
-// readContents lists what is attached to collections.
+// readContents reads the metadata and the children of collections from one server.
 func (r *run) readContents(ctx context.Context, api *client.Client, dids []client.DIDName) (contents, error) {
 	known, err := r.readMetadata(ctx, api, dids, false)
 	all := map[string]didSet{}
@@ -121,8 +121,8 @@ func (r *run) readContents(ctx context.Context, api *client.Client, dids []clien
 	return found, nil
 }
 
-// without returns what is in one set and not in another one.
-func without(set, other didSet) (rest []client.DIDName) {
+// setDifference returns the DIDs that are in set but not in other.
+func setDifference(set, other didSet) (rest []client.DIDName) {
 	for did := range set {
 		if !other[did] {
 			rest = append(rest, did)
@@ -131,14 +131,14 @@ func without(set, other didSet) (rest []client.DIDName) {
 	return rest
 }
 
-// leaveOutUnknown drops children that the target does not have: files without replicas, and DIDs that are newer than the
-// list. The next run attaches them if it can.
-func (r *run) leaveOutUnknown(ctx context.Context, all []*content) error {
+// leaveOutUnknown drops the missing children that the target does not have, such as files without replicas and newly
+// created DIDs. It reports the other differences. The next run attaches the dropped children if it can.
+func (r *run) leaveOutUnknown(ctx context.Context, all []*contentDiff) error {
 	var children []client.DIDName
 	for _, c := range all {
 		children = append(children, c.missing...)
 	}
-	known, err := r.existing(ctx, children)
+	known, err := r.existingDIDs(ctx, children)
 	if err != nil {
 		return err
 	}
@@ -149,18 +149,18 @@ func (r *run) leaveOutUnknown(ctx context.Context, all []*content) error {
 				r.leaveOut(kindAttachment, nameOf(child)+" in "+nameOf(c.did), "the attached DID is left out, lost, or missing at the target")
 			} else {
 				some = append(some, child)
-				r.differ(Difference{
+				r.reportDifference(Difference{
 					Kind: kindAttachment, Item: child.Scope + ":" + child.Name + " in " + c.did.Scope + ":" + c.did.Name, Change: Add,
 				})
 			}
 		}
 		if len(some) < len(c.missing) {
-			r.alter(kindCollection, nameOf(c.did), "it lacks DIDs that are left out, so its length and size differ")
+			r.noteInexact(kindCollection, nameOf(c.did), "it lacks DIDs that are left out, so its length and size differ")
 		}
 		c.missing = some
 		if c.open != c.wantsOpen {
 			state := map[bool]string{true: "open", false: "closed"}
-			r.differ(Difference{
+			r.reportDifference(Difference{
 				Kind: kindCollection, Item: c.did.Scope + ":" + c.did.Name, Change: Update, Detail: state[c.open] + " instead of " + state[c.wantsOpen],
 			})
 		}
@@ -168,10 +168,10 @@ func (r *run) leaveOutUnknown(ctx context.Context, all []*content) error {
 	return nil
 }
 
-// existing returns which of some DIDs the target has, without lost files: they are in no dataset and have no rules.
-func (r *run) existing(ctx context.Context, dids []client.DIDName) (didSet, error) {
+// existingDIDs returns those of the DIDs that the target has. It omits lost files, which are in no dataset and have no rules.
+func (r *run) existingDIDs(ctx context.Context, dids []client.DIDName) (didSet, error) {
 	if r.system.rucio {
-		return r.attachable(ctx, r.target, dids)
+		return r.existingByMetadata(ctx, r.target, dids)
 	}
 	known := didSet{}
 	var bare []client.DIDName
@@ -192,12 +192,12 @@ func (r *run) existing(ctx context.Context, dids []client.DIDName) (didSet, erro
 	return known, r.leaveOutLost(ctx, known, bare)
 }
 
-// changeContents attaches what is missing, and opens and closes collections. Only open ones take content.
-func (r *run) changeContents(ctx context.Context, all []*content) error {
+// changeContents attaches the missing children, and opens and closes collections. Only open collections accept children.
+func (r *run) changeContents(ctx context.Context, all []*contentDiff) error {
 	if !r.copies {
 		return nil
 	}
-	err := r.setOpen(ctx, all, true, func(c *content) bool { return !c.open && (c.wantsOpen || len(c.missing) > 0) })
+	err := r.setOpen(ctx, all, true, func(c *contentDiff) bool { return !c.open && (c.wantsOpen || len(c.missing) > 0) })
 	if err != nil {
 		return err
 	}
@@ -206,7 +206,7 @@ func (r *run) changeContents(ctx context.Context, all []*content) error {
 	attach := func() error {
 		some := attachments
 		attachments, n = nil, 0
-		return r.attach(ctx, some)
+		return r.attachChildren(ctx, some)
 	}
 	for _, c := range all {
 		for len(c.missing) > 0 {
@@ -228,21 +228,22 @@ func (r *run) changeContents(ctx context.Context, all []*content) error {
 			r.closing.put(c.did, c)
 		}
 	}
-	return r.setOpen(ctx, all, false, func(c *content) bool { return !c.container && c.mustClose() })
+	return r.setOpen(ctx, all, false, func(c *contentDiff) bool { return !c.container && c.mustClose() })
 }
 
-func (c *content) mustClose() bool { return c.open && !c.wantsOpen }
+func (c *contentDiff) mustClose() bool { return c.open && !c.wantsOpen }
 
-// closeContainers comes after the contents of all scopes, because a container keeps the length and size that it has when it is closed.
+// closeContainers closes the containers that are closed at the source. It runs after the contents of all scopes
+// are copied, because closing a container fixes its length and size.
 func (r *run) closeContainers(ctx context.Context) error {
-	return targetError(r.setOpen(ctx, slices.Collect(maps.Values(r.closing.snapshot())), false, (*content).mustClose))
+	return targetError(r.setOpen(ctx, slices.Collect(maps.Values(r.closing.snapshot())), false, (*contentDiff).mustClose))
 }
 
-// attach attaches children. If a request is refused, each collection, and then each child, is tried alone.
-func (r *run) attach(ctx context.Context, attachments []client.Attachment) error {
+// attachChildren attaches DIDs at the target. If a request is refused, it tries each collection, and then each child, alone.
+func (r *run) attachChildren(ctx context.Context, attachments []client.Attachment) error {
 	change := func(some []client.Attachment) error { return r.target.AttachMany(ctx, some, true) }
 	var single []client.Attachment
-	err := inParts(attachments, change, func(a client.Attachment, _ error) {
+	err := sendBisecting(attachments, change, func(a client.Attachment, _ error) {
 		for _, child := range a.Children {
 			single = append(single, client.Attachment{Scope: a.Scope, Name: a.Name, Children: []client.DIDName{child}})
 		}
@@ -250,13 +251,13 @@ func (r *run) attach(ctx context.Context, attachments []client.Attachment) error
 	if err != nil {
 		return err
 	}
-	return inParts(single, change, func(a client.Attachment, err error) {
-		r.refuseNew(kindAttachment, a.Children[0].Scope+":"+a.Children[0].Name+" in "+a.Scope+":"+a.Name, err)
+	return sendBisecting(single, change, func(a client.Attachment, err error) {
+		r.reportRefusedAdd(kindAttachment, a.Children[0].Scope+":"+a.Children[0].Name+" in "+a.Scope+":"+a.Name, err)
 	})
 }
 
-// setOpen opens or closes the collections that need it, and notes that they are.
-func (r *run) setOpen(ctx context.Context, all []*content, open bool, needs func(*content) bool) error {
+// setOpen opens or closes the collections for which needs returns true, and records their new state.
+func (r *run) setOpen(ctx context.Context, all []*contentDiff, open bool, needs func(*contentDiff) bool) error {
 	g, changing := errgroup.WithContext(ctx)
 	g.SetLimit(r.cfg.Clients)
 	for _, c := range all {
@@ -266,7 +267,7 @@ func (r *run) setOpen(ctx context.Context, all []*content, open bool, needs func
 		g.Go(func() error {
 			err := r.target.SetOpen(changing, c.did, open)
 			if err != nil && isRefusal(err) {
-				r.refuse(kindCollection, c.did.Scope+":"+c.did.Name, err)
+				r.reportRefusal(kindCollection, c.did.Scope+":"+c.did.Name, err)
 				return nil
 			}
 			c.open = open
@@ -276,11 +277,11 @@ func (r *run) setOpen(ctx context.Context, all []*content, open bool, needs func
 	return g.Wait()
 }
 
-// detachLater removes children that the source's collection no longer holds.
-func (r *run) detachLater(c *content, gone []client.DIDName) {
+// detachLater queues the removal of children that the source's collection no longer has.
+func (r *run) detachLater(c *contentDiff, gone []client.DIDName) {
 	for _, child := range gone {
 		item := nameOf(child) + " in " + nameOf(c.did)
-		r.remove(rankAttachment, removal{kind: kindAttachment, item: item, did: child, parent: c.did, do: func(ctx context.Context) error {
+		r.queueRemoval(rankAttachment, removal{kind: kindAttachment, item: item, did: child, parent: c.did, do: func(ctx context.Context) error {
 			err := r.target.Detach(ctx, c.did, []client.DIDName{child})
 			if errors.Is(err, client.ErrConflict) {
 				return nil // a monotonic collection loses a child only when that is deleted

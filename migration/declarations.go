@@ -19,42 +19,42 @@ const (
 
 	whyHistory = "it is no longer in force, or its replica is gone"
 
-	// suspicionTime is the default period for which a declaration as suspicious counts. Declarations get a
-	// new date at the target, so older ones are left out.
+	// suspicionTime is the default period for which a replica counts as suspicious after a declaration. The target
+	// gives declarations a new date, so older ones are left out.
 	suspicionTime = 10 * 24 * time.Hour
 )
 
-// declared is the state that replicas at an RSE were declared to be in.
-type declared struct{ rse, state string }
+// declarationKind identifies the declarations with one state, BAD or SUSPICIOUS, at one RSE.
+type declarationKind struct{ rse, state string }
 
-// compareDeclarations compares which replicas are declared bad or suspicious. It only adds declarations: one
-// that is no longer in force has gone with the state of its replica.
+// compareDeclarations compares which replicas are declared bad or suspicious. It only adds declarations,
+// because a declaration ends when its replica's state changes.
 func (r *run) compareDeclarations(ctx context.Context) error {
 	type summary struct {
 		client.DeclarationSummary
 		Recovered int64 `json:"RECOVERED"`
 		Deleted   int64 `json:"DELETED"`
 	}
-	reasons, totals := map[declared]reasonsByDay{}, map[declared]int{}
+	reasons, totals := map[declarationKind]reasonsByDay{}, map[declarationKind]int{}
 	for s, err := range client.Lines[summary](ctx, r.source, []string{"replicas", "bad", "summary"}, nil, nil) {
 		if err != nil {
 			return sourceError(err)
 		}
-		if past := s.Recovered + s.Deleted; past > 0 && !r.namesHistory() {
-			r.book(kindDeclaration, past, past, "", whyHistory)
+		if past := s.Recovered + s.Deleted; past > 0 && !r.listsPastDeclarations() {
+			r.countRecords(kindDeclaration, past, past, "", whyHistory)
 		}
 		for state, count := range map[string]int{stateBad: s.Bad, stateSuspicious: s.Suspicious} {
 			if count > 0 && slices.Contains(r.owners.rses, s.RSE) {
-				key := declared{s.RSE, state}
+				key := declarationKind{s.RSE, state}
 				if reasons[key] == nil {
 					reasons[key] = reasonsByDay{}
 				}
-				reasons[key].add(dayOf(s.Day), text(s.Reason))
+				reasons[key].add(dayOf(s.Day), stringOrEmpty(s.Reason))
 				totals[key] += count
 			}
 		}
 	}
-	if err := r.skipHistory(ctx); err != nil {
+	if err := r.skipPastDeclarations(ctx); err != nil {
 		return sourceError(err)
 	}
 	g, working := errgroup.WithContext(ctx)
@@ -65,11 +65,12 @@ func (r *run) compareDeclarations(ctx context.Context) error {
 	return g.Wait()
 }
 
-// namesHistory reports whether declarations that are no longer in force are named, and not only counted. A Rucio may have millions.
-func (r *run) namesHistory() bool { return r.system.rucio && !r.origin.rucio }
+// listsPastDeclarations reports whether the report names each resolved declaration instead of only counting
+// them. It does so only for a copy from Dapple to Rucio, because a Rucio may have millions.
+func (r *run) listsPastDeclarations() bool { return r.system.rucio && !r.origin.rucio }
 
-func (r *run) skipHistory(ctx context.Context) error {
-	if !r.namesHistory() {
+func (r *run) skipPastDeclarations(ctx context.Context) error {
+	if !r.listsPastDeclarations() {
 		return nil
 	}
 	for _, state := range []string{"R", "D"} {
@@ -77,14 +78,14 @@ func (r *run) skipHistory(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			r.skip(kindDeclaration, spotOf(d).String()+" as "+d.State, whyHistory)
+			r.countSkipped(kindDeclaration, replicaOf(d).String()+" as "+d.State, whyHistory)
 		}
 	}
 	return nil
 }
 
-// reasonsByDay has the reason of the declarations of a day, or "" if they have several: the API does not tell
-// the reason of each.
+// reasonsByDay maps a day to the reason of its declarations, or to "" if they have several. The API does not
+// report the reason of each declaration.
 type reasonsByDay map[time.Time]string
 
 func (d reasonsByDay) add(day time.Time, reason string) {
@@ -96,7 +97,7 @@ func (d reasonsByDay) add(day time.Time, reason string) {
 
 func dayOf(text string) time.Time { return parseTime(text).Truncate(24 * time.Hour) }
 
-func declarationsOf(ctx context.Context, api *client.Client, of declared) (list []client.Declaration, err error) {
+func declarationsOf(ctx context.Context, api *client.Client, of declarationKind) (list []client.Declaration, err error) {
 	query := client.DeclarationQuery{RSE: of.rse, State: of.state[:1]}
 	if of.state == stateSuspicious {
 		query.Since = time.Now().Add(-suspicionTime)
@@ -110,29 +111,29 @@ func declarationsOf(ctx context.Context, api *client.Client, of declared) (list 
 	return list, nil
 }
 
-// newDeclaration groups the declarations that one request can make together.
-type newDeclaration struct {
+// declarationBatch is the key that groups the declarations that one request can make.
+type declarationBatch struct {
 	scope, reason string
-	// repeats is the number of earlier declarations of the same replicas: each request counts once.
+	// repeats separates several declarations of one replica, because a request declares each replica only once.
 	repeats int
 }
 
-func (r *run) compareDeclared(ctx context.Context, of declared, reasons reasonsByDay, total int) error {
+func (r *run) compareDeclared(ctx context.Context, of declarationKind, reasons reasonsByDay, total int) error {
 	there, err := declarationsOf(ctx, r.source, of)
 	if err != nil {
 		return sourceError(err)
 	}
 	here, err := declarationsOf(ctx, r.target, of)
-	if err != nil && !isUnknown(err) { // else the RSE is not there
+	if err != nil && !isUnknown(err) { // the target may lack the RSE
 		return targetError(err)
 	}
-	r.see(kindDeclaration, len(there))
+	r.countCompared(kindDeclaration, len(there))
 	if old := int64(total - len(there)); old > 0 {
-		r.book(kindDeclaration, old, old, "", "a suspicion that is older than 10 days")
+		r.countRecords(kindDeclaration, old, old, "", "a suspicion that is older than 10 days")
 	}
 	for n, names := range r.missingDeclarations(there, here, reasons) {
 		for some := range slices.Chunk(names, batchSize) {
-			if err := r.declare(ctx, of, n.reason, didNames(n.scope, some)); err != nil {
+			if err := r.declareReplicas(ctx, of, n.reason, didNames(n.scope, some)); err != nil {
 				return targetError(err)
 			}
 		}
@@ -141,16 +142,16 @@ func (r *run) compareDeclared(ctx context.Context, of declared, reasons reasonsB
 }
 
 // missingDeclarations returns the names of the files whose replicas are to be declared.
-func (r *run) missingDeclarations(there, here []client.Declaration, reasons reasonsByDay) map[newDeclaration][]string {
-	missing := map[newDeclaration][]string{}
+func (r *run) missingDeclarations(there, here []client.Declaration, reasons reasonsByDay) map[declarationBatch][]string {
+	missing := map[declarationBatch][]string{}
 	known, seen := map[client.DIDName]int{}, map[client.DIDName]int{}
 	for _, d := range here {
 		known[client.DIDName{Scope: d.Scope, Name: d.Name}]++
 	}
 	for _, d := range there {
 		file := client.DIDName{Scope: d.Scope, Name: d.Name}
-		switch item := spotOf(d).String() + " as " + d.State; {
-		case !r.covers(d.Scope):
+		switch item := replicaOf(d).String() + " as " + d.State; {
+		case !r.coversScope(d.Scope):
 			r.leaveOut(kindDeclaration, item, whyScope)
 			continue
 		case d.State == stateBad && seen[file] > 0:
@@ -158,21 +159,21 @@ func (r *run) missingDeclarations(there, here []client.Declaration, reasons reas
 			continue
 		}
 		if seen[file]++; seen[file] > known[file] {
-			n := newDeclaration{d.Scope, reasons[dayOf(d.CreatedAt)], seen[file] - known[file] - 1}
+			n := declarationBatch{d.Scope, reasons[dayOf(d.CreatedAt)], seen[file] - known[file] - 1}
 			missing[n] = append(missing[n], d.Name)
 		}
 	}
 	return missing
 }
 
-// declare declares replicas of files. It leaves out those that the target does not have, and those whose
-// state there is not bad: they get it from the source first.
-func (r *run) declare(ctx context.Context, of declared, reason string, files []client.DIDName) error {
+// declareReplicas declares replicas bad or suspicious at the target. It leaves out replicas that the target
+// lacks. It declares a replica bad only if the run has already copied its state BAD.
+func (r *run) declareReplicas(ctx context.Context, of declarationKind, reason string, files []client.DIDName) error {
 	here, err := r.readFiles(ctx, r.target, files, false)
 	if err != nil {
 		return err
 	}
-	item := func(file client.DIDName) string { return spot{file, of.rse}.String() + " as " + of.state }
+	item := func(file client.DIDName) string { return replicaID{file, of.rse}.String() + " as " + of.state }
 	files = slices.DeleteFunc(files, func(file client.DIDName) bool {
 		one, found := here.replicas[file.Name][of.rse]
 		left := !found || of.state == stateBad && one.state != stateBad
@@ -182,7 +183,7 @@ func (r *run) declare(ctx context.Context, of declared, reason string, files []c
 		return left
 	})
 	for _, file := range files {
-		r.differ(Difference{Kind: kindDeclaration, Item: item(file), Change: Add})
+		r.reportDifference(Difference{Kind: kindDeclaration, Item: item(file), Change: Add})
 	}
 	if !r.copies {
 		return nil
@@ -190,27 +191,27 @@ func (r *run) declare(ctx context.Context, of declared, reason string, files []c
 	if r.system.rucio && of.state == stateSuspicious {
 		return r.suspectAtRucio(ctx, of.rse, reason, files, here.replicas)
 	}
-	return inParts(files, func(some []client.DIDName) (err error) {
+	return sendBisecting(files, func(some []client.DIDName) (err error) {
 		if of.state == stateBad {
 			_, err = r.target.DeclareBadAt(ctx, of.rse, some, reason)
 		} else {
 			_, err = r.target.DeclareSuspiciousAt(ctx, of.rse, some, reason)
 		}
 		return err
-	}, func(file client.DIDName, err error) { r.refuseNew(kindDeclaration, item(file), err) })
+	}, func(file client.DIDName, err error) { r.reportRefusedAdd(kindDeclaration, item(file), err) })
 }
 
-// suspectAtRucio declares replicas suspicious. A Rucio takes only their PFNs.
+// suspectAtRucio declares replicas suspicious by their PFNs, because Rucio accepts nothing else.
 func (r *run) suspectAtRucio(ctx context.Context, rse, reason string, files []client.DIDName, here replicasByFile) error {
 	for _, file := range files {
 		not, err := r.target.DeclareSuspicious(ctx, []string{r.owners.storages[rse].pfn(here[file.Name][rse].path)}, reason)
-		switch item := (spot{file, rse}).String() + " as " + stateSuspicious; {
+		switch item := (replicaID{file, rse}).String() + " as " + stateSuspicious; {
 		case isRefusal(err):
-			r.refuseNew(kindDeclaration, item, err)
+			r.reportRefusedAdd(kindDeclaration, item, err)
 		case err != nil:
 			return err
 		case len(not) > 0:
-			r.refuseNew(kindDeclaration, item, fmt.Errorf("its PFN is unknown to Rucio: %v", not))
+			r.reportRefusedAdd(kindDeclaration, item, fmt.Errorf("its PFN is unknown to Rucio: %v", not))
 		}
 	}
 	return nil

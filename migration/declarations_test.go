@@ -13,8 +13,8 @@ func declarations(t *testing.T, c *client.Client) map[string]int {
 	t.Helper()
 	found := map[string]int{}
 	for _, s := range all(t, c.SummarizeDeclarations(t.Context())) {
-		found[s.RSE+" BAD "+text(s.Reason)] += s.Bad
-		found[s.RSE+" SUSPICIOUS "+text(s.Reason)] += s.Suspicious
+		found[s.RSE+" BAD "+stringOrEmpty(s.Reason)] += s.Bad
+		found[s.RSE+" SUSPICIOUS "+stringOrEmpty(s.Reason)] += s.Suspicious
 	}
 	for key, count := range found {
 		if count == 0 {

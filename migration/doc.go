@@ -1,13 +1,14 @@
-// Package migration copies a catalogue from a running Rucio, or another Dapple, into a Dapple cluster
-// over their REST APIs, and compares the two.
+// Package migration copies a catalogue from one server to another over their REST APIs, and compares the two. The source is
+// a Rucio or a Dapple, and is only read. The target is a Dapple, or a Rucio when migrating back.
 //
-// It owns the order of the copy and the rules of what counts as equal. It keeps no state between runs:
-// each run compares both sides and changes only what differs, so a run can be interrupted, and repeated
-// runs converge while the source is still written to. It only reads from the source.
+// The package defines the order of the copy and what counts as equal. It keeps no state between runs: each run
+// compares both sides and changes only the differences. So a run can be interrupted, and repeated runs converge
+// while the source is still in use. In the code, "there" and "want" are the source's data, and "here" and "is"
+// the target's.
 //
-// Start with run.go (Copy, Compare). reference.go has the data that everything else refers to, such as
-// accounts and RSEs; files.go, collections.go, contents.go and rules.go have the rest in the order in
-// which it is copied. Removals wait in removal.go until everything is compared, because one limit counts
-// for all of them. If the target is a Rucio, reaper.go first holds back those that would delete stored files
-// which the source uses. ledger.go accounts for every record of the source.
+// Start with run.go (Copy, Compare). reference.go copies the data that everything else refers to, such as
+// accounts and RSEs. files.go, collections.go, contents.go and rules.go copy the rest, in that order.
+// removal.go queues removals until everything is compared, because one limit applies to all of them. If the
+// target is a Rucio, reaper_guard.go holds back the removals that would delete stored files which the source
+// uses. record_counts.go accounts for every record of the source.
 package migration

@@ -13,13 +13,13 @@ import (
 
 const whyEnded = "the lifetime of the collection has ended, and the source is about to remove it"
 
-// shared is a map that many goroutines may use.
-type shared[K comparable, V any] struct {
+// syncMap is a map that is safe for concurrent use. The zero value is empty.
+type syncMap[K comparable, V any] struct {
 	mu  sync.Mutex
 	all map[K]V
 }
 
-func (s *shared[K, V]) put(key K, value V) {
+func (s *syncMap[K, V]) put(key K, value V) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.all == nil {
@@ -28,8 +28,8 @@ func (s *shared[K, V]) put(key K, value V) {
 	s.all[key] = value
 }
 
-// add adds a key with the zero value, and leaves the value of one that is there.
-func (s *shared[K, V]) add(key K) {
+// add adds a key with the zero value. An existing key keeps its value.
+func (s *syncMap[K, V]) add(key K) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.all == nil {
@@ -39,26 +39,26 @@ func (s *shared[K, V]) add(key K) {
 	s.all[key] = value
 }
 
-func (s *shared[K, V]) get(key K) (value V, found bool) {
+func (s *syncMap[K, V]) get(key K) (value V, found bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	value, found = s.all[key]
 	return value, found
 }
 
-func (s *shared[K, V]) has(key K) bool {
+func (s *syncMap[K, V]) has(key K) bool {
 	_, found := s.get(key)
 	return found
 }
 
-func (s *shared[K, V]) snapshot() map[K]V {
+func (s *syncMap[K, V]) snapshot() map[K]V {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return maps.Clone(s.all)
 }
 
-// judgeEnd notes a collection of the source whose lifetime has passed. It has ended unless it has a locked rule.
-func (r *run) judgeEnd(ctx context.Context, did client.DIDName, end string) error {
+// noteIfExpired records a source collection whose lifetime has passed: as overdue if it has a locked rule, and else as ended.
+func (r *run) noteIfExpired(ctx context.Context, did client.DIDName, end string) error {
 	if !hasEnded(end) {
 		return nil
 	}
@@ -76,9 +76,9 @@ func hasLockedRule(ctx context.Context, api *client.Client, did client.DIDName) 
 	return slices.ContainsFunc(rules, func(one rule) bool { return one.Locked && one.Name == did.Name }), err
 }
 
-// reprieve takes the passed lifetime from a collection of the target before its rules change, because the target removes
-// it as soon as no rule is locked. compareOverdue gives the lifetime back.
-func (r *run) reprieve(ctx context.Context, did client.DIDName) error {
+// suspendExpiry clears the lifetime of an overdue collection at the target before its rules change. Otherwise
+// the target would remove the collection as soon as no rule is locked. compareOverdue restores the lifetime.
+func (r *run) suspendExpiry(ctx context.Context, did client.DIDName) error {
 	if !r.overdue.has(did) {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (r *run) reprieve(ctx context.Context, did client.DIDName) error {
 	return nil
 }
 
-// compareOverdue compares the lifetimes that have passed, of collections that a locked rule keeps. It comes after the rules.
+// compareOverdue copies the past expiry times of collections that a locked rule keeps. It must run after the rules are copied.
 func (r *run) compareOverdue(ctx context.Context) error {
 	for did, end := range r.overdue.snapshot() {
 		here, err := r.readMetadata(ctx, r.target, []client.DIDName{did}, false)
@@ -99,7 +99,7 @@ func (r *run) compareOverdue(ctx context.Context) error {
 			continue
 		}
 		kept, err := hasLockedRule(ctx, r.target, did)
-		if err == nil && kept { // else the rule is the difference
+		if err == nil && kept { // otherwise the missing rule is reported
 			err = r.setMetadata(ctx, kindCollection, nil, []*metadataChange{newMetadataChange(did, map[string]any{"lifetime": secondsUntil(end)}, nil)})
 		}
 		if err != nil {

@@ -55,11 +55,11 @@ func (r *run) eachBatch(
 	return g.Wait()
 }
 
-// findGone passes on the DIDs of the target that the source no longer has.
+// findGone calls remove with batches of the target's DIDs that the source no longer has.
 func (r *run) findGone(ctx context.Context, scope, kind string, there *nameList, remove func(context.Context, []client.DIDName) error) error {
 	var missing []string
 	check := func() error {
-		// The list may be older than a DID, and does not show those that are suppressed.
+		// The list lacks DIDs that were created after it was read, and suppressed DIDs.
 		found, err := r.readMetadata(ctx, r.source, didNames(scope, missing), false)
 		if err != nil {
 			return sourceError(err)
@@ -73,7 +73,7 @@ func (r *run) findGone(ctx context.Context, scope, kind string, there *nameList,
 	}
 	for here, err := range r.target.SearchDIDs(ctx, client.DIDSearch{Scope: scope, Type: kind}) {
 		if err != nil {
-			if isRefusal(err) { // comparing with a scope that is not there yet
+			if isRefusal(err) { // the target lacks the scope, as in a comparison before the first copy
 				return nil
 			}
 			return targetError(err)
@@ -93,14 +93,15 @@ func (r *run) findGone(ctx context.Context, scope, kind string, there *nameList,
 	return check()
 }
 
-// filesOf holds one side's metadata and replicas of some files.
-type filesOf struct {
+// fileData holds one side's metadata and replicas of some files.
+type fileData struct {
 	metadata
 	replicas replicasByFile
 }
 
-// readFiles reads what one side knows of files. It leaves out files that this side does not have.
-func (r *run) readFiles(ctx context.Context, api *client.Client, files []client.DIDName, own bool) (f filesOf, err error) {
+// readFiles reads the metadata and replicas of files from one server, omitting files that it lacks. If own is
+// set, it also reads user-defined metadata.
+func (r *run) readFiles(ctx context.Context, api *client.Client, files []client.DIDName, own bool) (f fileData, err error) {
 	for range readAttempts {
 		if f.metadata, err = r.readMetadata(ctx, api, files, own); err != nil {
 			return f, err
@@ -114,7 +115,7 @@ func (r *run) readFiles(ctx context.Context, api *client.Client, files []client.
 		if len(known) == 0 {
 			return f, nil
 		}
-		// A list of replicas fails if one of the files does not exist, because it was deleted just now.
+		// Listing replicas fails if one of the files was just deleted.
 		if f.replicas, err = r.readReplicas(ctx, api, known); !errors.Is(err, client.ErrNotFound) {
 			return f, err
 		}
@@ -122,20 +123,21 @@ func (r *run) readFiles(ctx context.Context, api *client.Client, files []client.
 	return f, err
 }
 
-// readAttempts limits the rereads of files that are needed because one of them was deleted.
+// readAttempts limits how often readFiles starts again because a file was deleted while it read.
 const readAttempts = 10
 
-// fileBatch collects what is to change of some files, by RSE.
+// fileBatch collects the changes that a batch of files needs at the target. add and states are keyed by RSE.
 type fileBatch struct {
 	add    map[string][]client.NewFile
 	states map[string][]client.NewState
 	meta   []*metadataChange
 	added  map[string]bool
-	// arrived are copies that the target waits for, and the source has made.
-	arrived []spot
-	// lost are files that are added as lost ones, before their replicas.
+	// arrived are replicas that are COPYING at the target, and that the source has meanwhile finished.
+	arrived []replicaID
+	// lost are the files to add as LOST, which happens before replicas are added.
 	lost []client.NewFile
-	// pending counts the replicas of new files that the target has not refused. left has why files are not copied.
+	// pending counts each file's new replicas that the target has not refused. left has the reason for each file
+	// that is not copied.
 	pending map[string]int
 	left    map[string]string
 }
@@ -147,8 +149,8 @@ func newFileBatch() *fileBatch {
 	}
 }
 
-// setState notes the new state of a replica of the target.
-func (b *fileBatch) setState(at spot, is replica, change client.NewState) {
+// setState queues a state change for a replica of the target.
+func (b *fileBatch) setState(at replicaID, is replica, change client.NewState) {
 	b.states[at.rse] = append(b.states[at.rse], change)
 	if is.state == stateCopying {
 		b.arrived = append(b.arrived, at)
@@ -175,7 +177,7 @@ func (r *run) changeFiles(ctx context.Context, b *fileBatch) error {
 }
 
 func (r *run) compareFileBatch(ctx context.Context, files []client.DIDName) error {
-	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (filesOf, error) {
+	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (fileData, error) {
 		return r.readFiles(ctx, api, files, !r.cfg.FixedMetadata)
 	})
 	if err != nil {
@@ -185,9 +187,9 @@ func (r *run) compareFileBatch(ctx context.Context, files []client.DIDName) erro
 	for _, file := range files {
 		r.compareFile(b, file, &there, &here)
 	}
-	r.see(kindFile, len(files))
-	if r.returns() {
-		if err := r.doubtChanged(ctx, files, &there, &here); err != nil {
+	r.countCompared(kindFile, len(files))
+	if r.isMigratingBack() {
+		if err := r.requestPinsForChanged(ctx, files, &there, &here); err != nil {
 			return err
 		}
 	}
@@ -205,32 +207,32 @@ func (r *run) compareFileBatch(ctx context.Context, files []client.DIDName) erro
 			b.left[file.Name] = whyRefused
 			r.leaveOut(kindFile, nameOf(file), whyRefused)
 		}
-		r.countOwn(file, there.metadata, b.left[file.Name])
+		r.countUserMetadata(file, there.metadata, b.left[file.Name])
 	}
 	b.meta = slices.DeleteFunc(b.meta, func(c *metadataChange) bool { return b.left[c.Name] != "" })
 	return targetError(r.setMetadata(ctx, kindFile, b.added, b.meta))
 }
 
-func (r *run) compareFile(b *fileBatch, file client.DIDName, there, here *filesOf) {
+func (r *run) compareFile(b *fileBatch, file client.DIDName, there, here *fileData) {
 	from, to := there.fixed[file.Name], here.fixed[file.Name]
 	replicas, listed := there.replicas[file.Name]
 	present := here.replicas[file.Name]
 	leave := func(reason string) {
 		b.left[file.Name] = reason
 		for rse, one := range replicas {
-			r.skip(kindReplica, spot{file, rse}.String(), cmp.Or(r.whyNotAdded(rse, one), "its file is left out"))
+			r.countSkipped(kindReplica, replicaID{file, rse}.String(), cmp.Or(r.whyNotAdded(rse, one), "its file is left out"))
 		}
 	}
 	switch {
 	case from == nil:
 		r.leaveOut(kindFile, nameOf(file), whyDeleted)
 		return
-	case !listed && len(present) > 0: // it was deleted just now, or the answer lacks it: nothing is removed for that
-		r.unplaced(nameOf(file), whyDeleted)
+	case !listed && len(present) > 0: // the file was just deleted, or the response lacks it: neither justifies a removal
+		r.leaveOutUnplaced(nameOf(file), whyDeleted)
 		return
 	case to == nil:
 		if why := r.addFile(b, file, from, replicas); why != "" {
-			r.unplaced(nameOf(file), why)
+			r.leaveOutUnplaced(nameOf(file), why)
 			leave(why)
 			return
 		}
@@ -238,30 +240,30 @@ func (r *run) compareFile(b *fileBatch, file client.DIDName, there, here *filesO
 		// Another file has taken the name. It can be added once this one is gone.
 		const why = "the target has another file with this name, which must go first"
 		if r.system.rucio {
-			present = r.shield(b, file, from, replicas, present)
+			present = r.protectRewrittenFile(b, file, from, replicas, present)
 		}
 		r.removeFile(file, present)
 		r.leaveOut(kindFile, nameOf(file), why)
 		leave(why)
 		return
 	}
-	r.see(kindReplica, len(replicas))
-	r.noteFixed(kindFile, file, from, to)
+	r.countCompared(kindReplica, len(replicas))
+	r.noteUnchangeable(kindFile, file, from, to)
 	if to != nil && r.isNewlyLost(from, to, replicas, present) {
-		r.lose(file, from, replicas, present)
+		r.queueLoss(file, from, replicas, present)
 	} else {
 		if to != nil && r.system.rucio {
-			r.doubtPast(file, from, to, replicas)
+			r.requestPinsIfRevived(file, from, to, replicas)
 		}
 		r.compareReplicas(b, file, from, replicas, present)
 	}
-	if change := r.compareMetadata(file, there.metadata, here.metadata, r.pastOfFile(from, to)); change != nil {
-		r.keepUpdated(change, from)
+	if change := r.compareMetadata(file, there.metadata, here.metadata, r.historyOfFile(from, to)); change != nil {
+		r.keepUpdateTime(change, from)
 		b.meta = append(b.meta, change)
 	}
 }
 
-// addFile notes a file that the target lacks, or returns why it is left out.
+// addFile plans to add a file that the target lacks, or returns why the file is left out.
 func (r *run) addFile(b *fileBatch, file client.DIDName, from fields, replicas map[string]replica) (why string) {
 	if len(replicas) == 0 || isGivenUp(from, replicas) {
 		return r.compareLost(b, file, from)
@@ -269,7 +271,7 @@ func (r *run) addFile(b *fileBatch, file client.DIDName, from fields, replicas m
 	for rse, one := range replicas {
 		if r.whyNotAdded(rse, one) == "" {
 			b.added[file.Name] = true
-			r.differ(Difference{Kind: kindFile, Item: nameOf(file), Change: Add})
+			r.reportDifference(Difference{Kind: kindFile, Item: nameOf(file), Change: Add})
 			return ""
 		}
 	}
@@ -278,7 +280,7 @@ func (r *run) addFile(b *fileBatch, file client.DIDName, from fields, replicas m
 
 func (r *run) compareReplicas(b *fileBatch, file client.DIDName, from fields, replicas, present map[string]replica) {
 	for _, rse := range slices.Sorted(maps.Keys(replicas)) {
-		r.compareReplica(b, spot{file, rse}, from, replicas[rse], present)
+		r.compareReplica(b, replicaID{file, rse}, from, replicas[rse], present)
 	}
 	gone := map[string]replica{}
 	for rse, one := range present {
@@ -296,7 +298,8 @@ func sameContent(a, b fields) bool {
 	return a.size() == b.size() && a.adler32() == b.adler32() && strings.EqualFold(a.text("md5"), b.text("md5"))
 }
 
-// removeFiles removes files that are gone at the source: a file goes with its last replica, but for a lost one.
+// removeFiles queues the removal of files that are gone at the source. Removing its last replica removes a
+// file, unless it is lost.
 func (r *run) removeFiles(ctx context.Context, files []client.DIDName) error {
 	here, err := r.readFiles(ctx, r.target, files, false)
 	if err != nil {
@@ -306,9 +309,9 @@ func (r *run) removeFiles(ctx context.Context, files []client.DIDName) error {
 		if replicas := here.replicas[file.Name]; len(replicas) > 0 {
 			r.removeFile(file, replicas)
 		} else if here.fixed[file.Name] != nil && r.system.keepsTimes() {
-			r.giveUpName(file)
+			r.removeLostFile(file)
 		} else if here.fixed[file.Name] != nil && r.system.rucio {
-			r.alter(kindFile, nameOf(file), whyStays)
+			r.noteInexact(kindFile, nameOf(file), whyStays)
 		}
 	}
 	return nil
@@ -316,12 +319,12 @@ func (r *run) removeFiles(ctx context.Context, files []client.DIDName) error {
 
 const whyStays = "only Rucio has it, and it stays: it may never have been copied"
 
-// removeFile removes all replicas of a file. A Rucio keeps those that are being uploaded, which have never been copied.
+// removeFile queues the removal of a file's replicas. In a Rucio it keeps uploads in progress, which were never copied.
 func (r *run) removeFile(file client.DIDName, replicas map[string]replica) {
 	if r.system.rucio {
 		maps.DeleteFunc(replicas, func(_ string, one replica) bool { return one.state == stateCopying })
 		if len(replicas) == 0 {
-			r.alter(kindFile, nameOf(file), whyStays)
+			r.noteInexact(kindFile, nameOf(file), whyStays)
 		}
 	}
 	r.removeReplicas(kindFile, file, replicas)

@@ -90,7 +90,7 @@ func TestPinsWhereTheKeptCopyIsNotGood(t *testing.T) {
 
 func TestChangedReplicaIsNoGoodCopy(t *testing.T) {
 	s := newSwitched(t, func(s switched) {
-		s.storeOld("DISK", obsolete, "edited")
+		s.storeOld("DISK", obsoleteTombstone, "edited")
 		s.storeOld("TAPE", "", "edited")
 	}).from(func(r *http.Request) (*http.Response, error) {
 		if r.URL.Query().Has("younger_than") { // the declaration is weeks old
@@ -178,7 +178,7 @@ func TestCrossAttachedContainers(t *testing.T) {
 		e.ends[above[0]], e.ends[above[1]], layer = never, time.Now(), above
 	}
 	e.parents[layer[0]], e.parents[layer[1]] = []client.DIDName{did("top")}, nil
-	end, err := e.below(t.Context(), did("file"), did("top"))
+	end, err := e.connectedUntil(t.Context(), did("file"), did("top"))
 	require.NoError(t, err)
 	require.Equal(t, never, end)
 }
@@ -188,7 +188,7 @@ func TestPinsWhereALaterTombstoneKeepsAFile(t *testing.T) {
 	inAMonth := time.Now().Add(30 * 24 * time.Hour).UTC().Format(tombstoneLayout)
 	s := newSwitched(t, func(s switched) {
 		s.addBorrower()
-		s.storeOld("DISK", obsolete, "obsolete", "spare")
+		s.storeOld("DISK", obsoleteTombstone, "obsolete", "spare")
 		s.storeOld("DISK", "", "expires", "lasts", "borrowed")
 		s.storeOld("TAPE", inAMonth, "obsolete", "spare", "expires", "lasts", "borrowed", "only")
 	})

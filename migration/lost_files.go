@@ -15,15 +15,15 @@ func isLost(file fields) bool { return file.text("availability") == "LOST" }
 // hasNoCopy reports whether a file is lost, and has not been found since.
 func hasNoCopy(file fields, replicas map[string]replica) bool {
 	for _, one := range replicas {
-		if one.isThere() {
+		if one.isStored() {
 			return false
 		}
 	}
 	return isLost(file)
 }
 
-// isGivenUp reports whether a file is lost for good. A Dapple calls a file LOST already while it waits for a bad replica to
-// turn out good.
+// isGivenUp reports whether a file is finally lost. Dapple already reports a file as LOST during the grace
+// time, while a bad replica may still turn out to be good.
 func isGivenUp(file fields, replicas map[string]replica) bool {
 	for _, one := range replicas {
 		if one.state == stateBad || one.state == stateCopying {
@@ -33,34 +33,34 @@ func isGivenUp(file fields, replicas map[string]replica) bool {
 	return hasNoCopy(file, replicas)
 }
 
-// compareLost compares a file that is lost or has no replica at the source, and does not exist here. Its name stays taken all the
-// same. It returns why the file is left out, or "".
+// compareLost plans to add a file that the target lacks, and that is lost or has no replica at the source, so
+// that its name stays taken. It returns why the file is left out, or "".
 func (r *run) compareLost(b *fileBatch, file client.DIDName, from fields) (why string) {
 	switch {
-	case from.is("constituent"):
+	case from.isTrue("constituent"):
 		return "it exists only in an archive"
 	case !r.system.keepsTimes() || r.owners.parking == "":
 		return "it is lost or has no replica, and the target cannot add such a file"
 	case !isLost(from):
-		r.alter(kindFile, nameOf(file), "it has no replica, so it is LOST")
+		r.noteInexact(kindFile, nameOf(file), "it has no replica, so it is LOST")
 	}
 	b.added[file.Name] = true
 	b.pending[file.Name]++
-	r.differ(Difference{Kind: kindFile, Item: nameOf(file), Change: Add, Detail: "without a replica"})
+	r.reportDifference(Difference{Kind: kindFile, Item: nameOf(file), Change: Add, Detail: "without a replica"})
 	n := r.newFile(file, from)
 	n.State = stateLetters[stateUnavailable]
 	b.lost = append(b.lost, n)
 	return ""
 }
 
-// addLost adds files without replicas. The API has no request for that: each gets a replica that is bad, and
-// loses it, so that it is LOST.
+// addLost adds files without replicas. The API has no request for that, so it adds a replica, marks it bad and
+// deletes it, which leaves the file LOST.
 func (r *run) addLost(ctx context.Context, b *fileBatch) error {
 	at, refused := r.owners.parking, map[string]bool{}
 	refuse := func(f client.NewFile, err error) {
 		refused[f.Name] = true
 		b.pending[f.Name]--
-		r.refuse(kindFile, f.Scope+":"+f.Name, err)
+		r.reportRefusal(kindFile, f.Scope+":"+f.Name, err)
 	}
 	if len(b.lost) == 0 {
 		return nil
@@ -68,7 +68,7 @@ func (r *run) addLost(ctx context.Context, b *fileBatch) error {
 	if err := r.addReplicas(ctx, at, b.lost, refuse); err != nil {
 		return err
 	}
-	return inParts(slices.DeleteFunc(b.lost, func(f client.NewFile) bool { return refused[f.Name] }), func(some []client.NewFile) error {
+	return sendBisecting(slices.DeleteFunc(b.lost, func(f client.NewFile) bool { return refused[f.Name] }), func(some []client.NewFile) error {
 		bad, names := make([]client.NewState, len(some)), make([]client.DIDName, len(some))
 		for i, f := range some {
 			names[i] = client.DIDName{Scope: f.Scope, Name: f.Name}
@@ -90,14 +90,15 @@ func (r *run) isNewlyLost(from, to fields, replicas, present map[string]replica)
 	return r.system.keepsTimes() && isGivenUp(from, replicas) && !isGivenUp(to, present)
 }
 
-// lose deals with a file that the source has lost since it was copied. That waits for the removals: the file leaves its datasets first.
-func (r *run) lose(file client.DIDName, from fields, replicas, present map[string]replica) {
+// queueLoss makes the target lose a file that the source has lost since it was copied. The change is queued
+// with the removals, because the file must leave its datasets first.
+func (r *run) queueLoss(file client.DIDName, from fields, replicas, present map[string]replica) {
 	if r.system.rucio {
-		r.loseAtRucio(file, isGivenUp(from, replicas), replicas, present)
+		r.queueLossAtRucio(file, isGivenUp(from, replicas), replicas, present)
 		return
 	}
-	r.differ(Difference{Kind: kindFile, Item: nameOf(file), Change: Update, Detail: "not yet LOST"})
-	r.later(rankReplica, removal{kind: kindFile, item: nameOf(file), do: func(ctx context.Context) error {
+	r.reportDifference(Difference{Kind: kindFile, Item: nameOf(file), Change: Update, Detail: "not yet LOST"})
+	r.queueWithRemovals(rankReplica, removal{kind: kindFile, item: nameOf(file), do: func(ctx context.Context) error {
 		for rse := range present {
 			err := r.target.UpdateStates(ctx, rse, []client.NewState{{Scope: file.Scope, Name: file.Name, State: stateLetters[stateBad]}})
 			if err == nil {
@@ -108,44 +109,44 @@ func (r *run) lose(file client.DIDName, from fields, replicas, present map[strin
 			}
 		}
 		b := newFileBatch()
-		for rse, want := range replicas { // movers delete what is left of the file
-			r.addReplica(b, spot{file, rse}, from, want)
+		for rse, want := range replicas { // movers delete the remaining replicas
+			r.addReplica(b, replicaID{file, rse}, from, want)
 		}
 		return r.changeReplicas(ctx, b)
 	}})
 }
 
-// loseAtRucio declares the replicas of a lost file bad, so that Rucio makes the file LOST. If they were removed, it would
-// forget the file, and its name would be free. While the source waits for a bad replica to turn out good, they only become
-// unavailable, because Rucio would delete them at once.
-func (r *run) loseAtRucio(file client.DIDName, givenUp bool, replicas, present map[string]replica) {
+// queueLossAtRucio declares the replicas of a lost file bad, so that Rucio marks the file LOST. Removing them
+// would make Rucio forget the file and free its name. During the source's grace time they only become
+// unavailable, because Rucio would delete bad replicas at once.
+func (r *run) queueLossAtRucio(file client.DIDName, givenUp bool, replicas, present map[string]replica) {
 	for rse := range replicas {
 		if _, found := present[rse]; !found {
-			r.leaveOut(kindReplica, spot{file, rse}.String(), "its file is lost")
+			r.leaveOut(kindReplica, replicaID{file, rse}.String(), "its file is lost")
 		}
 	}
 	if !givenUp {
-		r.alter(kindFile, nameOf(file), "its last copy is bad, and may yet turn out good: it is unavailable in Rucio until you declare it bad or available")
+		r.noteInexact(kindFile, nameOf(file), "its last copy is bad, and may yet turn out good: it is unavailable in Rucio until you declare it bad or available")
 	}
 	for rse, one := range present {
-		switch at := (spot{file, rse}); {
-		case !givenUp && one.isThere():
-			r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: one.state + " instead of " + stateUnavailable})
+		switch at := (replicaID{file, rse}); {
+		case !givenUp && one.isStored():
+			r.reportDifference(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: one.state + " instead of " + stateUnavailable})
 			if replicas[rse].last { // the reaper also deletes unavailable replicas
-				r.doubted.put(at, doubt{then: stateUnavailable})
+				r.pinRequests.put(at, pinRequest{then: stateUnavailable})
 				continue
 			}
-			r.later(rankReplica, removal{kind: kindReplica, item: at.String(), did: file, do: func(ctx context.Context) error {
+			r.queueWithRemovals(rankReplica, removal{kind: kindReplica, item: at.String(), did: file, do: func(ctx context.Context) error {
 				return r.setState(ctx, at, stateUnavailable)
 			}})
 		case !givenUp:
-			r.alter(kindReplica, at.String(), "bad, but not declared so in Rucio, which would delete the last copy")
+			r.noteInexact(kindReplica, at.String(), "bad, but not declared so in Rucio, which would delete the last copy")
 		case one.state == stateBad:
-			r.alterOnce(kindFile, nameOf(file), "Rucio makes it LOST when its necromancer runs")
-		case one.isThere() || one.state == stateCopying:
-			r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: one.state + " instead of BAD"})
-			r.later(rankReplica, removal{kind: kindReplica, item: at.String(), did: file, rses: []string{rse}, do: func(ctx context.Context) error {
-				err := r.guard.danger(at)
+			r.noteInexactOnce(kindFile, nameOf(file), "Rucio makes it LOST when its necromancer runs")
+		case one.isStored() || one.state == stateCopying:
+			r.reportDifference(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: one.state + " instead of BAD"})
+			r.queueWithRemovals(rankReplica, removal{kind: kindReplica, item: at.String(), did: file, rses: []string{rse}, do: func(ctx context.Context) error {
+				err := r.guard.whyProtected(at)
 				if err == nil {
 					_, err = r.target.DeclareBadAt(ctx, rse, []client.DIDName{file}, "lost")
 				}
@@ -155,7 +156,7 @@ func (r *run) loseAtRucio(file client.DIDName, givenUp bool, replicas, present m
 	}
 }
 
-// compareLosses compares the declarations that say where lost files were, which are the list of those files.
+// compareLosses compares the declarations with the state LOST, which record where lost files were stored.
 func (r *run) compareLosses(ctx context.Context) error {
 	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) ([]client.Declaration, error) {
 		return collect(api.ListDeclarations(ctx, client.DeclarationQuery{State: "L", Details: true}))
@@ -163,58 +164,59 @@ func (r *run) compareLosses(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	known, lost := map[spot]bool{}, map[spot]bool{}
+	known, lost := map[replicaID]bool{}, map[replicaID]bool{}
 	for _, d := range there {
-		lost[spotOf(d)] = true
+		lost[replicaOf(d)] = true
 	}
 	for _, d := range here {
-		if known[spotOf(d)] = true; r.system.rucio && !lost[spotOf(d)] && r.covers(d.Scope) {
-			r.alter(kindDeclaration, spotOf(d).String()+" as LOST", "only Rucio has it, and its API cannot remove it")
+		if known[replicaOf(d)] = true; r.system.rucio && !lost[replicaOf(d)] && r.coversScope(d.Scope) {
+			r.noteInexact(kindDeclaration, replicaOf(d).String()+" as LOST", "only Rucio has it, and its API cannot remove it")
 		}
 	}
 	for _, d := range there {
-		switch item := spotOf(d).String() + " as LOST"; {
-		case !r.covers(d.Scope):
-			r.skip(kindDeclaration, item, whyScope)
-		case known[spotOf(d)]:
-			r.carry(kindDeclaration)
+		switch item := replicaOf(d).String() + " as LOST"; {
+		case !r.coversScope(d.Scope):
+			r.countSkipped(kindDeclaration, item, whyScope)
+		case known[replicaOf(d)]:
+			r.countCopied(kindDeclaration)
 		case !r.system.setsTombstones:
-			r.skip(kindDeclaration, item, "the target does not take declarations as lost")
+			r.countSkipped(kindDeclaration, item, "the target does not take declarations as lost")
 		default:
 			if err := r.declareLoss(ctx, d, item); err != nil {
 				return targetError(err)
 			}
-			known[spotOf(d)] = true
+			known[replicaOf(d)] = true
 		}
 	}
 	return nil
 }
 
-func spotOf(d client.Declaration) spot {
-	return spot{client.DIDName{Scope: d.Scope, Name: d.Name}, d.RSE}
+func replicaOf(d client.Declaration) replicaID {
+	return replicaID{client.DIDName{Scope: d.Scope, Name: d.Name}, d.RSE}
 }
 
 func (r *run) declareLoss(ctx context.Context, d client.Declaration, item string) error {
-	here, err := r.readFiles(ctx, r.target, []client.DIDName{spotOf(d).file}, false)
+	here, err := r.readFiles(ctx, r.target, []client.DIDName{replicaOf(d).file}, false)
 	if err != nil {
 		return err
 	}
 	pfn := r.owners.storages[d.RSE].pfn(here.replicas[d.Name][d.RSE].path)
 	if pfn == "" || !isGivenUp(here.fixed[d.Name], here.replicas[d.Name]) {
-		r.skip(kindDeclaration, item, whyHistory)
+		r.countSkipped(kindDeclaration, item, whyHistory)
 		return nil
 	}
-	r.see(kindDeclaration, 1)
-	r.differ(Difference{Kind: kindDeclaration, Item: item, Change: Add})
+	r.countCompared(kindDeclaration, 1)
+	r.reportDifference(Difference{Kind: kindDeclaration, Item: item, Change: Add})
 	body := map[string]any{"pfns": []string{pfn}, "state": "LOST", "reason": d.Reason}
-	refused, err := r.send(ctx, kindDeclaration, item, request{http.MethodPost, []string{"replicas", "bad", "pfns"}, body})
+	refused, err := r.sendChanges(ctx, kindDeclaration, item, request{http.MethodPost, []string{"replicas", "bad", "pfns"}, body})
 	if refused {
 		r.leaveOut(kindDeclaration, item, whyRefused)
 	}
 	return err
 }
 
-// leaveOutLost removes lost files, and those that have no replica in any state, from a set. bare are those without an available one.
+// leaveOutLost deletes from known the files that are lost or have no replica in any state. It checks only bare,
+// the files without an available replica.
 func (r *run) leaveOutLost(ctx context.Context, known didSet, bare []client.DIDName) error {
 	for some := range byScope(bare) {
 		here, err := r.readFiles(ctx, r.target, some, false)
@@ -222,7 +224,7 @@ func (r *run) leaveOutLost(ctx context.Context, known didSet, bare []client.DIDN
 			return err
 		}
 		for _, file := range some {
-			if meta := here.fixed[file.Name]; isGivenUp(meta, here.replicas[file.Name]) || len(here.replicas[file.Name]) == 0 && !meta.is("constituent") {
+			if meta := here.fixed[file.Name]; isGivenUp(meta, here.replicas[file.Name]) || len(here.replicas[file.Name]) == 0 && !meta.isTrue("constituent") {
 				delete(known, file)
 			}
 		}
@@ -230,9 +232,9 @@ func (r *run) leaveOutLost(ctx context.Context, known didSet, bare []client.DIDN
 	return nil
 }
 
-// giveUpName removes a lost file, whose name the source no longer has either.
-func (r *run) giveUpName(file client.DIDName) {
-	r.remove(rankReplica, removal{kind: kindFile, item: nameOf(file), do: func(ctx context.Context) error {
+// removeLostFile queues the removal of a lost file that the source no longer has.
+func (r *run) removeLostFile(file client.DIDName) {
+	r.queueRemoval(rankReplica, removal{kind: kindFile, item: nameOf(file), do: func(ctx context.Context) error {
 		past := -time.Second
 		return r.target.SetLifetime(ctx, file, &past)
 	}})

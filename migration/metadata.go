@@ -15,10 +15,10 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// fields are the metadata of one DID as an answer has them.
+// fields holds the metadata of one DID as raw JSON values, by key.
 type fields map[string]json.RawMessage
 
-// text returns a key as a text, "" if it has none.
+// text returns the string value of a key, or "" if there is none.
 func (f fields) text(key string) string {
 	var text string
 	if json.Unmarshal(f[key], &text) != nil {
@@ -36,8 +36,7 @@ func (f fields) adler32() string {
 	return strings.Repeat("0", max(0, 8-len(sum))) + strings.ToLower(sum)
 }
 
-// is reports whether a key is true.
-func (f fields) is(key string) bool { return string(f[key]) == "true" }
+func (f fields) isTrue(key string) bool { return string(f[key]) == "true" }
 
 // size returns the size of a file in bytes, 0 if it has none.
 func (f fields) size() (bytes uint64) {
@@ -56,27 +55,27 @@ func (f fields) value(key string) string {
 	if key == keyGUID { // with or without hyphens, in any case
 		return strconv.Quote(strings.ToLower(strings.ReplaceAll(f.text(key), "-", "")))
 	}
-	return canonical(raw)
+	return canonicalJSON(raw)
 }
 
-// canonical writes JSON as encoding/json does, with sorted keys, and with equal numbers as equal texts.
-func canonical(raw json.RawMessage) string {
+// canonicalJSON re-encodes JSON with sorted keys and normalized numbers, so that equal values have equal text.
+func canonicalJSON(raw json.RawMessage) string {
 	decoder := json.NewDecoder(strings.NewReader(string(raw)))
 	decoder.UseNumber()
 	var value any
 	if decoder.Decode(&value) != nil {
 		return string(raw)
 	}
-	text, err := json.Marshal(plain(value))
+	text, err := json.Marshal(normalizeNumbers(value))
 	if err != nil {
 		return string(raw)
 	}
 	return string(text)
 }
 
-// plain turns numbers with a fraction or an exponent into float64, so that equal ones have one text. Integers stay,
-// because they may have more digits.
-func plain(value any) any {
+// normalizeNumbers turns numbers with a fraction or an exponent into float64. Integers are kept, because they
+// may have more digits than a float64.
+func normalizeNumbers(value any) any {
 	switch value := value.(type) {
 	case json.Number:
 		if f, err := value.Float64(); err == nil && strings.ContainsAny(value.String(), ".eE") {
@@ -84,11 +83,11 @@ func plain(value any) any {
 		}
 	case []any:
 		for i := range value {
-			value[i] = plain(value[i])
+			value[i] = normalizeNumbers(value[i])
 		}
 	case map[string]any:
 		for key := range value {
-			value[key] = plain(value[key])
+			value[key] = normalizeNumbers(value[key])
 		}
 	}
 	return value
@@ -102,24 +101,25 @@ const (
 	keyEndOfLife = "eol_at"
 )
 
-// fixedKeys are the copied keys of the API. The others follow from other data, such as the size of a closed
-// dataset, or say how a DID was used.
+// fixedKeys are the built-in metadata keys that are copied directly. The other built-in keys are derived, such
+// as the size of a closed dataset, or belong to the DID's history.
 var fixedKeys = [...]string{
 	"campaign", "datatype", "hidden", "lumiblocknr", "panda_id", "phys_group", "prod_step", "project", "provenance",
 	"purge_replicas", "run_number", "stream_name", "task_id", "transient", "version",
 }
 
-// fileKeys are further ones that only files have of their own.
+// fileKeys are further built-in keys that are copied only for files.
 var fileKeys = [...]string{"events", keyGUID}
 
-// metadata holds the metadata of some DIDs from both plugins of a server, by name.
+// metadata holds the built-in (fixed) and the user-defined (own) metadata of some DIDs, by DID name.
 type metadata struct{ fixed, own map[string]fields }
 
-// readMetadata reads the metadata of DIDs of one scope. The target lacks a DID whose name it refuses.
+// readMetadata reads the metadata of DIDs of one scope, including user-defined keys if own is set. A DID whose
+// name the target refuses counts as missing there.
 func (r *run) readMetadata(ctx context.Context, api *client.Client, dids []client.DIDName, own bool) (m metadata, err error) {
-	m.fixed, err = byName(api.MetadataOfMany(ctx, dids, client.FixedMetadata))
+	m.fixed, err = metadataByName(api.MetadataOfMany(ctx, dids, client.FixedMetadata))
 	if err == nil && own {
-		m.own, err = byName(api.MetadataOfMany(ctx, dids, client.OwnMetadata))
+		m.own, err = metadataByName(api.MetadataOfMany(ctx, dids, client.OwnMetadata))
 	}
 	if api == r.source || !isUnknown(err) {
 		return m, err
@@ -141,51 +141,51 @@ func (r *run) readMetadata(ctx context.Context, api *client.Client, dids []clien
 
 const kindOwnMetadata = "metadata"
 
-// countOwn counts the keys that clients have added to a DID, which are one record. reason is "" if the DID is at the target.
-func (r *run) countOwn(did client.DIDName, there metadata, reason string) {
+// countUserMetadata counts the user-defined keys of a DID as one record. reason is why the DID is left out, or "".
+func (r *run) countUserMetadata(did client.DIDName, there metadata, reason string) {
 	switch {
 	case len(there.own[did.Name]) == 0:
 	case reason == "":
-		r.carry(kindOwnMetadata)
+		r.countCopied(kindOwnMetadata)
 	default:
-		r.skip(kindOwnMetadata, nameOf(did), reason)
+		r.countSkipped(kindOwnMetadata, nameOf(did), reason)
 	}
 }
 
-// noteFixed notes what differs in a DID that is at the target, and that the run does not change.
-func (r *run) noteFixed(kind string, did client.DIDName, from, to fields) {
+// noteUnchangeable records the differences in a DID that the run cannot correct, such as its owner.
+func (r *run) noteUnchangeable(kind string, did client.DIDName, from, to fields) {
 	if owner := cmp.Or(to.text("account"), r.self); from.text("account") != owner && (to != nil || kind == kindFile) {
-		r.alter(kind, nameOf(did), "it belongs to another account")
+		r.noteInexact(kind, nameOf(did), "it belongs to another account")
 	}
 	for _, flag := range [...]string{"suppressed", "obsolete"} {
-		if from.is(flag) && !to.is(flag) {
-			r.alter(kind, nameOf(did), "its flag "+flag+" is left out")
+		if from.isTrue(flag) && !to.isTrue(flag) {
+			r.noteInexact(kind, nameOf(did), "its flag "+flag+" is left out")
 		}
 	}
 	if to != nil && kind == kindCollection {
 		r.noteCollection(did, from, to)
 	}
 	if end := from.text(keyExpired); kind == kindFile && hasEnded(end) && !sameTime(end, to.text(keyExpired)) {
-		r.alter(kind, nameOf(did), "its lifetime has passed, and is left out")
+		r.noteInexact(kind, nameOf(did), "its lifetime has passed, and is left out")
 	}
 	if r.system.rucio && from.value(keyEndOfLife) != to.value(keyEndOfLife) {
-		r.alter(kind, nameOf(did), "Rucio's API does not set eol_at")
+		r.noteInexact(kind, nameOf(did), "Rucio's API does not set eol_at")
 	}
 }
 
 func (r *run) noteCollection(did client.DIDName, from, to fields) {
 	if from.text("did_type") != to.text("did_type") {
-		r.alter(kindCollection, nameOf(did), "the target has a DID of another type with this name")
+		r.noteInexact(kindCollection, nameOf(did), "the target has a DID of another type with this name")
 	}
-	if from.is("monotonic") != to.is("monotonic") {
-		r.alter(kindCollection, nameOf(did), "monotonic differs")
+	if from.isTrue("monotonic") != to.isTrue("monotonic") {
+		r.noteInexact(kindCollection, nameOf(did), "monotonic differs")
 	}
 	if from.count("events") != to.count("events") {
-		r.alter(kindCollection, nameOf(did), "its sum of events differs: Dapple shows that of its files, once it is closed")
+		r.noteInexact(kindCollection, nameOf(did), "its sum of events differs: Dapple shows that of its files, once it is closed")
 	}
 }
 
-func byName(list iter.Seq2[map[string]json.RawMessage, error]) (map[string]fields, error) {
+func metadataByName(list iter.Seq2[map[string]json.RawMessage, error]) (map[string]fields, error) {
 	all := map[string]fields{}
 	for one, err := range list {
 		if err != nil {
@@ -204,7 +204,7 @@ type metadataChange struct {
 	client.DIDMetadata
 	// drop are keys that only the target has.
 	drop []string
-	// keys are all keys that differ, for people.
+	// keys lists all differing keys, for the report.
 	keys string
 }
 
@@ -215,7 +215,7 @@ func newMetadataChange(did client.DIDName, set map[string]any, drop []string) *m
 
 func (c *metadataChange) String() string { return c.Scope + ":" + c.Name }
 
-// compareMetadata returns what differs between the metadata of a DID, with the past that the target lacks, or nil.
+// compareMetadata returns the change that makes a DID's metadata equal, including the history keys in past, or nil.
 func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map[string]any) *metadataChange {
 	set := map[string]any{}
 	maps.Copy(set, past)
@@ -223,7 +223,7 @@ func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map
 	from, to := there.fixed[did.Name], here.fixed[did.Name]
 	compare := func(keys ...string) {
 		for _, key := range keys {
-			if bytes.Equal(from[key], to[key]) { // as in most cases, for which no value need be decoded
+			if bytes.Equal(from[key], to[key]) { // the common case, which needs no decoding
 				continue
 			}
 			if value := from.value(key); value != to.value(key) {
@@ -232,7 +232,7 @@ func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map
 		}
 	}
 	compare(fixedKeys[:]...)
-	if !r.system.rucio { // which stores another day than it is told
+	if !r.system.rucio { // Rucio stores a different day than the one in the request
 		compare(keyEndOfLife)
 	}
 	if from.text("did_type") == typeFile {
@@ -244,7 +244,7 @@ func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map
 	from, to = there.own[did.Name], here.own[did.Name]
 	compare(slices.Collect(maps.Keys(from))...)
 	for key, value := range from {
-		if to[key] == nil && set[key] == nil { // unlike a fixed key, one with the value null differs from a missing one
+		if to[key] == nil && set[key] == nil { // for a user-defined key, null differs from missing
 			set[key] = value
 		}
 	}
@@ -259,21 +259,21 @@ func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map
 	return newMetadataChange(did, set, drop)
 }
 
-// setMetadata notes the changes and makes them.
+// setMetadata reports metadata changes as differences and, in a copy, applies them. added marks the DIDs that are new.
 func (r *run) setMetadata(ctx context.Context, kind string, added map[string]bool, changes []*metadataChange) error {
 	for _, c := range changes {
-		if !added[c.Name] { // else the difference is the whole DID
-			r.differ(Difference{Kind: kind, Item: c.String(), Change: Update, Detail: c.keys})
+		if !added[c.Name] { // a new DID is already reported as missing
+			r.reportDifference(Difference{Kind: kind, Item: c.String(), Change: Update, Detail: c.keys})
 		}
 	}
 	if !r.copies {
 		return nil
 	}
-	return r.changeMetadata(ctx, changes, func(c *metadataChange, err error) { r.refuse(kind, c.String()+" "+c.keys, err) })
+	return r.changeMetadata(ctx, changes, func(c *metadataChange, err error) { r.reportRefusal(kind, c.String()+" "+c.keys, err) })
 }
 
-// changeMetadata makes changes. If those of a DID are refused, it tries each key alone, so that one does not
-// keep out the others.
+// changeMetadata applies metadata changes. If a DID's change is refused, it tries each key alone, so that one
+// key does not block the others.
 func (r *run) changeMetadata(ctx context.Context, changes []*metadataChange, refuse func(*metadataChange, error)) error {
 	for _, c := range changes {
 		for _, key := range c.drop {
@@ -295,7 +295,7 @@ func (r *run) changeMetadata(ctx context.Context, changes []*metadataChange, ref
 	}
 	var single []*metadataChange
 	changes = slices.DeleteFunc(changes, func(c *metadataChange) bool { return len(c.Meta) == 0 })
-	err := inParts(changes, set, func(c *metadataChange, _ error) {
+	err := sendBisecting(changes, set, func(c *metadataChange, _ error) {
 		for _, key := range slices.Sorted(maps.Keys(c.Meta)) {
 			single = append(single, newMetadataChange(client.DIDName{Scope: c.Scope, Name: c.Name}, map[string]any{key: c.Meta[key]}, nil))
 		}
@@ -303,13 +303,13 @@ func (r *run) changeMetadata(ctx context.Context, changes []*metadataChange, ref
 	if err != nil {
 		return err
 	}
-	return inParts(single, set, refuse)
+	return sendBisecting(single, set, refuse)
 }
 
 // timeLayouts lists the time formats that servers use.
 var timeLayouts = [...]string{"Mon, 02 Jan 2006 15:04:05 UTC", "2006-01-02T15:04:05", time.RFC3339}
 
-// parseTime reads a time of an answer, the zero time for none.
+// parseTime parses a time in a response. It returns the zero time for empty or invalid text.
 func parseTime(text string) time.Time {
 	for _, layout := range timeLayouts {
 		if t, err := time.Parse(layout, text); err == nil {
@@ -319,21 +319,21 @@ func parseTime(text string) time.Time {
 	return time.Time{}
 }
 
-// tolerance is by how much the ends of lifetimes may differ, because the API sets them relative to the time of a
-// request.
-const tolerance = time.Minute
+// timeTolerance is the difference below which two times count as equal. The API sets expiry times relative to
+// the time of a request, so they are never exact.
+const timeTolerance = time.Minute
 
 func sameTime(a, b string) bool {
 	if a == b {
 		return true
 	}
-	return a != "" && b != "" && parseTime(a).Sub(parseTime(b)).Abs() < tolerance
+	return a != "" && b != "" && parseTime(a).Sub(parseTime(b)).Abs() < timeTolerance
 }
 
-// hasEnded reports whether the end of a lifetime is past; "" is no end.
+// hasEnded reports whether an expiry time has passed. "" never expires.
 func hasEnded(end string) bool { return end != "" && time.Now().After(parseTime(end)) }
 
-// secondsUntil returns how long a lifetime has left, or nil if it has no end.
+// secondsUntil returns the seconds until an expiry time, or nil for "".
 func secondsUntil(end string) any {
 	if end == "" {
 		return nil

@@ -23,7 +23,7 @@ func TestOwnKeyWithoutAValueIsCopied(t *testing.T) {
 		require.NoError(t, s.tables.SetMetadata(t.Context(), did("a"), object{"reviewer": nil}))
 	})
 	for side, c := range map[string]*client.Client{"source": s.tables, "target": s.cluster} {
-		own, err := byName(c.MetadataOfMany(t.Context(), []client.DIDName{did("a")}, client.OwnMetadata))
+		own, err := metadataByName(c.MetadataOfMany(t.Context(), []client.DIDName{did("a")}, client.OwnMetadata))
 		require.NoError(t, err)
 		require.Contains(t, own["a"], "reviewer", side)
 	}
@@ -32,7 +32,7 @@ func TestOwnKeyWithoutAValueIsCopied(t *testing.T) {
 func TestFieldsThatNoRequestSetsAreReported(t *testing.T) {
 	for key, value := range map[string]string{"suppressed": "true", "obsolete": "true", "did_type": `"CONTAINER"`} {
 		r := &run{tally: &tally{cfg: &Config{}}}
-		r.noteFixed(kindCollection, did("set"), fields{key: []byte(value)}, fields{})
-		require.Len(t, r.finish().Changed, 1, key)
+		r.noteUnchangeable(kindCollection, did("set"), fields{key: []byte(value)}, fields{})
+		require.Len(t, r.finishReport().Changed, 1, key)
 	}
 }

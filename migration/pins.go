@@ -17,76 +17,83 @@ const (
 	whyPin     = "added in Rucio to keep a stored file that may have or get a tombstone there"
 )
 
-// doubt is a replica that needs a pin. If was is set, the replica has that state in Rucio and is to become available. The state changes
-// only together with the pin, because it is all that tells a later run of the tombstone. If then is set, the replica gets that state
-// after the pin: a new rule would ask for a transfer to a replica that is not available.
-type doubt struct{ was, then string }
+// pinRequest holds the state changes that go with the pin for a replica.
+// If was is set, the replica has that state in Rucio and must become available. The state changes only together
+// with the pin, because it is a later run's only sign of the tombstone.
+// If then is set, the replica gets that state after the pin, because a new rule on an unavailable replica would
+// request a transfer.
+type pinRequest struct{ was, then string }
 
-// pinKey has parentheses so that it differs from an ordinary rule, which a lost file keeps without its lock.
-func (r *run) pinKey(at spot) ruleKey { return ruleKey{at.file, r.self, "(" + at.rse + ")", 1} }
+// pinKey returns the key of a replica's pin. Its expression has parentheses, so that it differs from an
+// ordinary rule for that RSE, which a lost file keeps without a lock.
+func (r *run) pinKey(at replicaID) ruleKey { return ruleKey{at.file, r.self, "(" + at.rse + ")", 1} }
 
-// doubtAll asks for a pin on each replica of a file that the source keeps.
-func (r *run) doubtAll(file client.DIDName, replicas map[string]replica) {
+// requestPinsForFile requests a pin for each replica of a file that the source keeps.
+func (r *run) requestPinsForFile(file client.DIDName, replicas map[string]replica) {
 	for rse, one := range replicas {
-		if one.isThere() && useOf(one) >= useKept {
-			r.doubted.add(spot{file, rse})
+		if one.isStored() && useOf(one) >= useKept {
+			r.pinRequests.add(replicaID{file, rse})
 		}
 	}
 }
 
-// doubtNew asks for a pin on a new replica that gets a tombstone in Rucio, but has neither a tombstone nor a rule at the source.
-func (g *guard) doubtNew(at spot, want replica) {
+// requestPinForNew requests a pin for a new replica that gets a tombstone in Rucio, but has neither a tombstone
+// nor a rule at the source.
+func (g *reaperGuard) requestPinForNew(at replicaID, want replica) {
 	if g != nil && g.temporary[at.rse] && useOf(want) == useKept && want.tombstone == "" {
-		g.doubted.add(at)
+		g.pinRequests.add(at)
 	}
 }
 
-// doubtPast looks for signs that Rucio has given up a file which the source has.
-func (r *run) doubtPast(file client.DIDName, from, to fields, replicas map[string]replica) {
+// requestPinsIfRevived requests pins for a file that the source has found or registered again, because Rucio
+// may have given up its replicas.
+func (r *run) requestPinsIfRevived(file client.DIDName, from, to fields, replicas map[string]replica) {
 	switch {
 	case isLost(to):
-		r.alter(kindFile, nameOf(file), "found again, but Rucio's API cannot undo LOST: set dids.availability to 'A' in its database, then repeat the copy")
-		r.doubtAll(file, replicas)
-	case to.text(keyCreated) != "" && parseTime(from.text(keyCreated)).Sub(parseTime(to.text(keyCreated))) > tolerance:
-		r.alter(kindFile, nameOf(file), "deleted and registered again at the source; Rucio keeps its time of creation")
-		r.doubtAll(file, replicas)
+		r.noteInexact(kindFile, nameOf(file), "found again, but Rucio's API cannot undo LOST: set dids.availability to 'A' in its database, then repeat the copy")
+		r.requestPinsForFile(file, replicas)
+	case to.text(keyCreated) != "" && parseTime(from.text(keyCreated)).Sub(parseTime(to.text(keyCreated))) > timeTolerance:
+		r.noteInexact(kindFile, nameOf(file), "deleted and registered again at the source; Rucio keeps its time of creation")
+		r.requestPinsForFile(file, replicas)
 	}
 }
 
-// shield keeps Rucio from deleting or overwriting a file that the source has made again with other content. No rule of Rucio copies
-// the old content to an RSE where it has an available replica. It returns the replicas that Rucio then has.
-func (r *run) shield(b *fileBatch, file client.DIDName, from fields, replicas, present map[string]replica) map[string]replica {
+// protectRewrittenFile keeps Rucio from deleting or overwriting a file that the source has recreated with other
+// content. It makes the replicas available, so that no rule copies the old content there, and requests pins. It
+// returns the replicas that Rucio will then have.
+func (r *run) protectRewrittenFile(b *fileBatch, file client.DIDName, from fields, replicas, present map[string]replica) map[string]replica {
 	all := map[string]replica{}
 	maps.Copy(all, present)
 	for rse, want := range replicas {
-		at := spot{file, rse}
+		at := replicaID{file, rse}
 		is, found := present[rse]
 		switch {
-		case !want.isThere() || want.mustGo() || r.whyNotAdded(rse, want) != "":
+		case !want.isStored() || want.isDoomed() || r.whyNotAdded(rse, want) != "":
 			continue
 		case found && !r.owners.storages[rse].Deterministic && is.path != "" && is.path != want.path:
 			continue
 		case !found:
 			r.queueReplica(b, at, from, want)
-		case !is.isThere():
+		case !is.isStored():
 			b.setState(at, is, client.NewState{Scope: file.Scope, Name: file.Name, State: stateLetters[stateAvailable]})
 		}
 		all[rse] = want
-		r.doubted.add(at)
+		r.pinRequests.add(at)
 	}
 	return all
 }
 
-// pinDoubted gives a pin to each doubted replica that no rule locks for long enough. It comes after all other changes of rules.
-func (g *guard) pinDoubted(ctx context.Context) error {
-	if !g.copies { // what a copy would hold back is known only then, and each removal is a difference already
+// addRequestedPins adds each requested pin, unless a rule locks the replica for long enough. It runs after all
+// other rule changes.
+func (g *reaperGuard) addRequestedPins(ctx context.Context) error {
+	if !g.copies { // a comparison cannot know what a copy would hold back, and has already reported each removal
 		clear(g.ending)
 		clear(g.leaving)
 	}
-	for at, d := range g.doubted.snapshot() {
-		err := g.pinOne(ctx, at, d)
+	for at, d := range g.pinRequests.snapshot() {
+		err := g.pinReplica(ctx, at, d)
 		if isRefusal(err) || errors.Is(err, errPinWaits) {
-			g.refuse(kindReplica, at.String(), fmt.Errorf("no lasting rule locks it, so Rucio's reaper may delete a file that the source uses: %w", err))
+			g.reportRefusal(kindReplica, at.String(), fmt.Errorf("no lasting rule locks it, so Rucio's reaper may delete a file that the source uses: %w", err))
 		} else if err != nil {
 			return err
 		}
@@ -96,8 +103,8 @@ func (g *guard) pinDoubted(ctx context.Context) error {
 
 var errPinWaits = errors.New("its rule has no lock yet; " + adviceDaemons)
 
-func (g *guard) pinOne(ctx context.Context, at spot, d doubt) error {
-	if d != (doubt{}) && !g.copies { // the state is the difference
+func (g *reaperGuard) pinReplica(ctx context.Context, at replicaID, d pinRequest) error {
+	if d != (pinRequest{}) && !g.copies { // the different state is already reported
 		return nil
 	}
 	if there, err := g.makeAvailable(ctx, at, d); err != nil || !there {
@@ -105,7 +112,7 @@ func (g *guard) pinOne(ctx context.Context, at spot, d doubt) error {
 	}
 	locked, err := g.staysLocked(ctx, at)
 	detail := "no rule locks it, and it may have a tombstone"
-	if locked && g.returns() {
+	if locked && g.isMigratingBack() {
 		locked, err = g.lockedLongEnough(ctx, at)
 		detail = "its rules expire while the source would still keep it"
 	}
@@ -115,7 +122,7 @@ func (g *guard) pinOne(ctx context.Context, at spot, d doubt) error {
 	switch {
 	case err != nil || locked:
 	case !g.copies:
-		g.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: detail})
+		g.reportDifference(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: detail})
 	default:
 		err = g.addPin(ctx, at)
 	}
@@ -130,7 +137,7 @@ func (g *guard) pinOne(ctx context.Context, at spot, d doubt) error {
 
 // keepsStuckLock reports whether a locked replica stays locked when it becomes unavailable. If a rule may use another RSE,
 // Rucio's repairer moves the lock there, and the reaper then deletes the replica.
-func (g *guard) keepsStuckLock(ctx context.Context, at spot) (bool, error) {
+func (g *reaperGuard) keepsStuckLock(ctx context.Context, at replicaID) (bool, error) {
 	rules, err := collect(g.target.RulesOfFile(ctx, at.file))
 	if err != nil {
 		return false, targetError(err)
@@ -147,11 +154,11 @@ func (g *guard) keepsStuckLock(ctx context.Context, at spot) (bool, error) {
 }
 
 // makeAvailable sets the state of a replica that is to become available, and reports whether Rucio now has the stored file.
-func (g *guard) makeAvailable(ctx context.Context, at spot, d doubt) (bool, error) {
+func (g *reaperGuard) makeAvailable(ctx context.Context, at replicaID, d pinRequest) (bool, error) {
 	here, err := g.readFiles(ctx, g.target, []client.DIDName{at.file}, false)
 	is := here.replicas[at.file.Name][at.rse]
 	if err != nil || d.was == "" {
-		return is.isThere(), err
+		return is.isStored(), err
 	}
 	if is.state == stateCopying { // a rule of this run has chosen it
 		if stopped, err := g.stopTransfers(ctx, at.file); !stopped {
@@ -161,14 +168,14 @@ func (g *guard) makeAvailable(ctx context.Context, at spot, d doubt) (bool, erro
 	return true, g.setState(ctx, at, stateAvailable)
 }
 
-func (r *run) setState(ctx context.Context, at spot, state string) error {
+func (r *run) setState(ctx context.Context, at replicaID, state string) error {
 	return r.target.UpdateStates(ctx, at.rse, []client.NewState{{Scope: at.file.Scope, Name: at.file.Name, State: stateLetters[state]}})
 }
 
 // addPin adds a pin. Without a quota, that takes an approval and Rucio's injector.
-func (g *guard) addPin(ctx context.Context, at spot) error {
+func (g *reaperGuard) addPin(ctx context.Context, at replicaID) error {
 	key := g.pinKey(at)
-	pin := newRule{account: key.account, expression: key.expression, copies: 1, priority: 3, notify: "N", comment: pinComment, ignoresAvailability: true}
+	pin := ruleOptions{account: key.account, expression: key.expression, copies: 1, priority: 3, notify: "N", comment: pinComment, ignoresAvailability: true}
 	var ids []string
 	add := func() error {
 		return g.target.Call(ctx, http.MethodPost, []string{"rules"}, pin.body([]client.DIDName{at.file}), &ids)
@@ -183,26 +190,26 @@ func (g *guard) addPin(ctx context.Context, at spot) error {
 	if err != nil || len(ids) == 0 {
 		return targetError(err)
 	}
-	g.alter(kindRule, key.String(), whyPin)
+	g.noteInexact(kindRule, key.String(), whyPin)
 	if pin.waits {
-		return errors.Join(errPinWaits, g.setOptions(ctx, ids[0], options{"approve": true}))
+		return errors.Join(errPinWaits, g.setOptions(ctx, ids[0], ruleUpdate{"approve": true}))
 	}
 	return nil
 }
 
-// keepsPin reports whether a rule of Rucio is a pin whose stored file the source still uses.
-func (g *guard) keepsPin(ctx context.Context, is *rule) (bool, error) {
-	if g == nil || text(is.Comment) != pinComment || isOver(&is.Rule) {
+// keepsPin reports whether a rule of Rucio is a pin for a stored file that the source still uses.
+func (g *reaperGuard) keepsPin(ctx context.Context, is *rule) (bool, error) {
+	if g == nil || stringOrEmpty(is.Comment) != pinComment || isExpired(&is.Rule) {
 		return false, nil
 	}
 	key := is.key()
-	all, err := g.examine(ctx, []client.DIDName{key.did})
+	all, err := g.findUses(ctx, []client.DIDName{key.did})
 	for _, s := range all {
-		if g.pinKey(s.spot).expression != key.expression || s.use < useKept {
+		if g.pinKey(s.replicaID).expression != key.expression || s.use < useKept {
 			continue
 		}
-		if g.alter(kindRule, key.String(), whyPin); countLocks(&is.Rule) == 0 { // the pin of a bad last copy is not OK either
-			g.differ(Difference{Kind: kindRule, Item: key.String(), Change: Update, Detail: is.State + " instead of " + ruleOK})
+		if g.noteInexact(kindRule, key.String(), whyPin); countLocks(&is.Rule) == 0 { // do not test for the state OK: the pin of a bad last copy never reaches it
+			g.reportDifference(Difference{Kind: kindRule, Item: key.String(), Change: Update, Detail: is.State + " instead of " + ruleOK})
 		}
 		return true, nil
 	}

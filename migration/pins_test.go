@@ -78,7 +78,7 @@ func (s switched) requirePins(refusals []string, pins ...string) {
 		require.ElementsMatch(s, refusals, refused)
 		var found []string
 		for _, one := range all(s.T, client.Lines[rule](s.Context(), s.tables, []string{"rules"}, nil, nil)) {
-			if text(one.Comment) == pinComment {
+			if stringOrEmpty(one.Comment) == pinComment {
 				require.EqualValues(s, 1, countLocks(&one.Rule), one.Name)
 				found = append(found, one.Name+" "+one.RSEExpression)
 			}
@@ -122,14 +122,14 @@ func TestPinsOnLastCopies(t *testing.T) {
 
 	s.requirePins(nil, "awaited (DISK)", "bad (DISK)", "unavailable (DISK)")
 	for _, name := range []string{"bad", "unavailable"} {
-		require.False(t, s.replicaInRucio(name, "DISK").isThere(), name)
+		require.False(t, s.replicaInRucio(name, "DISK").isStored(), name)
 	}
 }
 
 func TestPinsOnReplicasThatHaveChanged(t *testing.T) {
 	s := newSwitched(t, func(s switched) {
 		s.storeOld("TAPE", "", "uploaded", "untouched", "spread")
-		s.storeOld("DISK", obsolete, "uploaded")
+		s.storeOld("DISK", obsoleteTombstone, "uploaded")
 		s.storeOld("DISK", cachedSince, "cleared", "cache")
 	})
 	c := s.cluster

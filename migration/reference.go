@@ -12,20 +12,20 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// request is a change of the target. Its path is in parts.
+// request is an HTTP request that changes the target. path holds the segments of the URL path.
 type request struct {
 	method string
 	path   []string
 	body   any
 }
 
-// reference is an item that others refer to, such as an account, or that belongs to one, such as a limit.
+// reference is an item of reference data: an account, scope or RSE, or something that belongs to one, such as a limit.
 type reference struct {
 	name string
-	// value and ends are compared. ends is the item's expiry time, or "" for never, and may differ slightly.
+	// value and ends are compared. ends is the item's expiry time, or "" for never, and is compared with timeTolerance.
 	value, ends string
-	// add, update and remove change the target. Without update, the item is removed and added instead. Without
-	// remove, it stays.
+	// add, update and remove change the target. Without update, the item is removed and added again. Without
+	// remove, it is never removed.
 	add, update, remove request
 	// finish completes add, if the item can be added only in two steps.
 	finish request
@@ -33,21 +33,22 @@ type reference struct {
 	owner string
 	// secret is set on an identity that cannot be copied, because its password or key cannot be read.
 	secret bool
-	// leftOut is the reason that the item is not copied, and altered the reason that it is not copied
-	// exactly. idle says what has no effect in a Dapple.
+	// leftOut is the reason that the item is not copied, and altered the reason that it is not copied exactly.
+	// noEffect explains the parts that have no effect in Dapple.
 	leftOut, altered string
-	idle             []string
-	// fixed holds the properties that can be set only when the item is created. implied is set on an item
-	// that comes with its owner.
+	noEffect         []string
+	// fixed holds the properties that can be set only at creation. implied is set if creating the owner also creates the item.
 	fixed   string
 	implied bool
-	// unknown is set if the server does not tell the value. hushed is set if the value may be a password.
-	unknown, hushed bool
-	// partial is set if value is the body of update, of which only the keys that differ are sent. Rucio makes an attribute of each.
+	// unknown is set if the server does not report the value. sensitive is set if the value may be a password, and
+	// must not be printed.
+	unknown, sensitive bool
+	// partial is set if value is the JSON body of update, and only its changed keys are sent. Rucio turns each key
+	// sent into an attribute.
 	partial bool
 }
 
-// String returns the value with its end.
+// String returns the value, followed by the expiry time if there is one.
 func (r *reference) String() string {
 	if r.ends == "" {
 		return r.value
@@ -55,19 +56,19 @@ func (r *reference) String() string {
 	return r.value + " until " + r.ends
 }
 
-// references are the items of one kind.
-type references struct {
+// referenceKind describes how to list one kind of reference data.
+type referenceKind struct {
 	kind string
-	// list returns those of one owner, an account or RSE, or all if the kind has no owners.
+	// list returns the items of one owner, which is an account or RSE, or all items if the kind has no owners.
 	list func(ctx context.Context, r *run, api *client.Client, owner string) ([]reference, error)
-	// owners returns who has such items, nil if the kind has no owners.
+	// owners returns the accounts or RSEs that can have such items. It is nil if the kind has no owners.
 	owners func(*owners) []string
 	// optional is set if a server may lack the kind, or not let this account read it.
 	optional bool
 }
 
 // compareReferences compares items such as accounts, scopes and RSEs with all that belongs to them.
-func (r *run) compareReferences(ctx context.Context, kinds []references) error {
+func (r *run) compareReferences(ctx context.Context, kinds []referenceKind) error {
 	for _, kind := range kinds {
 		owners := []string{""}
 		if kind.owners != nil {
@@ -85,14 +86,14 @@ func (r *run) compareReferences(ctx context.Context, kinds []references) error {
 	return nil
 }
 
-func (r *run) compareOwner(ctx context.Context, kind references, owner string) error {
+func (r *run) compareOwner(ctx context.Context, kind referenceKind, owner string) error {
 	there, err := kind.list(ctx, r, r.source, owner)
 	switch {
 	case r.owners.status[owner] == accountSuspended && isUnknown(err):
-		r.alter(kindAccount, owner, "suspended, so the source does not tell each "+kind.kind+" of it")
+		r.noteInexact(kindAccount, owner, "suspended, so the source does not tell each "+kind.kind+" of it")
 		return nil
 	case kind.optional && isRefusal(err):
-		r.cannotRead(fmt.Sprintf("%ss: %v", kind.kind, err))
+		r.noteUnreadable(fmt.Sprintf("%ss: %v", kind.kind, err))
 		return nil
 	case err != nil:
 		return sourceError(err)
@@ -100,13 +101,13 @@ func (r *run) compareOwner(ctx context.Context, kind references, owner string) e
 	here, err := r.listTarget(ctx, kind, owner, len(there))
 	switch {
 	case errors.Is(err, errHidden):
-		r.book(kind.kind, int64(len(there)), 0, "", "")
-		r.alter(kindAccount, owner, "suspended, so the target does not tell each "+kind.kind+" of it: they are not compared")
+		r.countRecords(kind.kind, int64(len(there)), 0, "", "")
+		r.noteInexact(kindAccount, owner, "suspended, so the target does not tell each "+kind.kind+" of it: they are not compared")
 		return nil
 	case err != nil:
 		return targetError(err)
 	}
-	r.see(kind.kind, 0)
+	r.countCompared(kind.kind, 0)
 	byName, kept := map[string]*reference{}, map[string]bool{}
 	for i := range here {
 		byName[here[i].name] = &here[i]
@@ -119,7 +120,7 @@ func (r *run) compareOwner(ctx context.Context, kind references, owner string) e
 	}
 	for _, is := range here {
 		if is.remove.method != "" && is.leftOut == "" && !kept[is.name] {
-			r.remove(rankReference, removal{kind: kind.kind, item: is.name, do: func(ctx context.Context) error {
+			r.queueRemoval(rankReference, removal{kind: kind.kind, item: is.name, do: func(ctx context.Context) error {
 				return r.target.Call(ctx, is.remove.method, is.remove.path, is.remove.body, nil)
 			}})
 		}
@@ -127,12 +128,12 @@ func (r *run) compareOwner(ctx context.Context, kind references, owner string) e
 	return nil
 }
 
-// errHidden means that the target has an account, and does not tell what belongs to it.
+// errHidden means that the target has an account, but does not list its items because the account is suspended.
 var errHidden = errors.New("the account is suspended")
 
-// listTarget lists the items of an owner at the target, of which the source has n. An owner that the target lacks, or has
-// refused, has none.
-func (r *run) listTarget(ctx context.Context, kind references, owner string, n int) (here []reference, err error) {
+// listTarget lists an owner's items at the target. n is the number of its items at the source. An owner that
+// the target lacks has none.
+func (r *run) listTarget(ctx context.Context, kind referenceKind, owner string, n int) (here []reference, err error) {
 	list := func() (err error) {
 		here, err = kind.list(ctx, r, r.target, owner)
 		return err
@@ -150,34 +151,35 @@ func (r *run) listTarget(ctx context.Context, kind references, owner string, n i
 	return here, err
 }
 
-// compareReference compares an item with the target's, which may be nil.
+// compareReference compares an item of the source with the target's, which is nil if it is missing. In a copy,
+// it adds or updates it.
 func (r *run) compareReference(ctx context.Context, kind string, want, is *reference) error {
 	switch {
 	case want.leftOut != "":
-		r.skip(kind, want.name, want.leftOut)
+		r.countSkipped(kind, want.name, want.leftOut)
 		return nil
 	case want.implied:
-		r.carry(kind)
+		r.countCopied(kind)
 		return nil
 	}
-	r.see(kind, 1)
+	r.countCompared(kind, 1)
 	r.noteReference(kind, want, is)
 	changes := []request{want.add, want.finish}
 	switch {
 	case is == nil && want.secret:
-		r.lacksLogin(want.name)
+		r.noteMissingLogin(want.name)
 		r.leaveOut(kind, want.name, "passwords cannot be read")
 		return nil
 	case is == nil:
-		r.differ(Difference{Kind: kind, Item: want.name, Change: Add})
+		r.reportDifference(Difference{Kind: kind, Item: want.name, Change: Add})
 	case is.unknown || want.unknown || is.value == want.value && sameTime(is.ends, want.ends):
 		return nil
 	default:
 		detail := is.String() + " instead of " + want.String()
-		if want.hushed {
+		if want.sensitive {
 			detail = "value"
 		}
-		r.differ(Difference{Kind: kind, Item: want.name, Change: Update, Detail: detail})
+		r.reportDifference(Difference{Kind: kind, Item: want.name, Change: Update, Detail: detail})
 		if want.partial {
 			want.update.body = changedKeys(want.value, is.value)
 		}
@@ -186,7 +188,7 @@ func (r *run) compareReference(ctx context.Context, kind string, want, is *refer
 		}
 	}
 	return r.whileActive(ctx, want.owner, func() error {
-		refused, err := r.send(ctx, kind, want.name, changes...)
+		refused, err := r.sendChanges(ctx, kind, want.name, changes...)
 		if refused && is == nil {
 			r.leaveOut(kind, want.name, whyRefused)
 		}
@@ -194,38 +196,39 @@ func (r *run) compareReference(ctx context.Context, kind string, want, is *refer
 	})
 }
 
-// changedKeys returns the keys of a JSON object that have another value in a second one.
+// changedKeys returns the members of the JSON object want that differ in the JSON object is.
 func changedKeys(want, is string) (changed fields) {
 	var old fields
-	_, _ = json.Unmarshal([]byte(want), &changed), json.Unmarshal([]byte(is), &old) // this package has written both
+	_, _ = json.Unmarshal([]byte(want), &changed), json.Unmarshal([]byte(is), &old) // this package encoded both
 	maps.DeleteFunc(changed, func(key string, _ json.RawMessage) bool { return changed.value(key) == old.value(key) })
 	return changed
 }
 
-// noteReference notes what an item does not have, or do, at the target.
+// noteReference records the parts of an item that cannot be copied exactly, or have no effect at the target.
 func (r *run) noteReference(kind string, want, is *reference) {
 	if want.altered != "" {
-		r.alter(kind, want.name, want.altered)
+		r.noteInexact(kind, want.name, want.altered)
 	}
 	if is != nil && is.fixed != want.fixed {
-		r.alter(kind, want.name+": "+is.fixed+" instead of "+want.fixed, "no request changes this")
+		r.noteInexact(kind, want.name+": "+is.fixed+" instead of "+want.fixed, "no request changes this")
 	}
 	if !r.system.rucio {
-		for _, why := range want.idle {
-			r.idle(kind, want.name, why)
+		for _, why := range want.noEffect {
+			r.noteNoEffect(kind, want.name, why)
 		}
 	}
 }
 
-// send makes changes of the target one after the other, up to a refusal, which it reports.
-func (r *run) send(ctx context.Context, kind, name string, changes ...request) (refused bool, err error) {
+// sendChanges sends requests to the target in order. It stops at the first refusal, and reports it. In a
+// comparison it sends nothing.
+func (r *run) sendChanges(ctx context.Context, kind, name string, changes ...request) (refused bool, err error) {
 	for _, change := range changes {
 		if !r.copies || change.method == "" {
 			continue
 		}
 		err := r.target.Call(ctx, change.method, change.path, change.body, nil)
 		if isRefusal(err) {
-			r.refuse(kind, name, err)
+			r.reportRefusal(kind, name, err)
 			return true, nil
 		}
 		if err != nil {

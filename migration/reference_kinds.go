@@ -14,19 +14,19 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
 )
 
-// rootAccount is on every server, and stays.
+// rootAccount exists on every server, and is never removed.
 const rootAccount = "root"
 
 // owners are the accounts and RSEs of the source, to which other items belong.
 type owners struct {
 	accounts, rses []string
-	// details has the accounts, which are active or suspended, and status says which.
+	// details has the active and suspended accounts, and status maps their names to their status.
 	details  []client.Account
 	status   map[string]string
 	storages storages
-	// parking is an RSE where any file can have a replica, "" if there is none.
+	// parking is an RSE where any file can get a temporary replica (see addLost), or "" if there is none.
 	parking string
-	// distances are those between RSEs by their names, nil if the source does not tell all at once.
+	// distances has the distances by source and destination RSE. It is nil if the source cannot export them all at once.
 	distances map[string]map[string]distance
 }
 
@@ -34,7 +34,7 @@ type distance struct {
 	Distance int `json:"distance"`
 }
 
-// readOwners reads all but the accounts.
+// readOwners reads the source's RSEs and distances. readSourceAccounts adds the accounts.
 func readOwners(ctx context.Context, source *client.Client) (o owners, err error) {
 	if o.storages, err = readStorages(ctx, source); err != nil {
 		return o, err
@@ -49,7 +49,7 @@ func readOwners(ctx context.Context, source *client.Client) (o owners, err error
 		Distances map[string]map[string]distance `json:"distances"`
 	}
 	err = source.Call(ctx, http.MethodGet, []string{"export"}, nil, &export)
-	if err != nil && !isRefusal(err) { // only a Rucio has it
+	if err != nil && !isRefusal(err) { // only Rucio has this route
 		return o, err
 	}
 	if err == nil && export.Distances == nil {
@@ -70,8 +70,8 @@ const (
 	whyNoValue = "it has no value"
 )
 
-// referenceKinds are in the order in which they are copied: nothing comes before what it refers to.
-var referenceKinds = []references{
+// referenceKinds lists the kinds in the order in which they are copied: each comes after the kinds that it refers to.
+var referenceKinds = []referenceKind{
 	{kind: kindAccount, list: listAccounts},
 	{kind: "account attribute", list: listAccountAttributes, owners: accountsOf},
 	{kind: "identity", list: listIdentities, owners: accountsOf},
@@ -92,10 +92,10 @@ func listAccountAttributes(ctx context.Context, r *run, api *client.Client, acco
 		Key   string          `json:"key"`
 		Value json.RawMessage `json:"value"`
 	}
-	answers, err := collect(client.Lines[[]attribute](ctx, api, []string{"accounts", account, "attr"}, suspendedToo(), nil))
+	answers, err := collect(client.Lines[[]attribute](ctx, api, []string{"accounts", account, "attr"}, includeSuspended(), nil))
 	for _, a := range slices.Concat(answers...) {
 		path, value := []string{"accounts", account, "attr", a.Key}, string(a.Value)
-		_ = json.Unmarshal(a.Value, &value) // if it is no string, its JSON is the text
+		_ = json.Unmarshal(a.Value, &value) // if the value is not a string, its JSON text is used
 		one := reference{
 			name: account + " " + a.Key, value: value, owner: account,
 			add: request{http.MethodPost, path, map[string]string{"value": value}},
@@ -108,18 +108,18 @@ func listAccountAttributes(ctx context.Context, r *run, api *client.Client, acco
 	return list, err
 }
 
-// identityTypes are those of identities that a Dapple knows.
+// identityTypes are the identity types that Dapple supports.
 var identityTypes = [...]string{typePassword, "X509", "OIDC"}
 
 const typePassword = "USERPASS"
 
-// listIdentities lists who may log in to an account.
+// listIdentities lists the identities that may log in to an account.
 func listIdentities(ctx context.Context, r *run, api *client.Client, account string) (list []reference, err error) {
 	type identity struct {
 		client.Identity
 		Default *bool `json:"default"`
 	}
-	query := suspendedToo()
+	query := includeSuspended()
 	query.Set("long", "true")
 	all, err := collect(client.Lines[identity](ctx, api, []string{"accounts", account, "identities"}, query, nil))
 	for _, i := range all {
@@ -161,7 +161,7 @@ func listScopes(ctx context.Context, r *run, api *client.Client, _ string) (list
 	return list, err
 }
 
-// rseSettings are those that can be changed.
+// rseSettings are the settings of an RSE that an update can change.
 type rseSettings struct {
 	Type          string `json:"rse_type"`
 	Deterministic bool   `json:"deterministic"`
@@ -191,10 +191,10 @@ func listRSEs(ctx context.Context, _ *run, api *client.Client, _ string) (list [
 		}
 		path := []string{"rses", rse.Name}
 		one := reference{
-			name: rse.Name, value: string(value), fixed: fmt.Sprintf("ISP %q and ASN %q", text(rse.ISP), text(rse.ASN)),
+			name: rse.Name, value: string(value), fixed: fmt.Sprintf("ISP %q and ASN %q", stringOrEmpty(rse.ISP), stringOrEmpty(rse.ASN)),
 			update: request{http.MethodPut, path, rse.rseSettings}, remove: request{http.MethodDelete, path, nil}, partial: true,
 		}
-		if rse.QoS != nil { // a Rucio gives it to no new RSE
+		if rse.QoS != nil { // Rucio ignores qos_class when it creates an RSE
 			one.finish = request{http.MethodPut, path, map[string]any{"qos_class": rse.QoS}}
 		}
 		rse.Name = ""
@@ -218,7 +218,7 @@ func listRSEAttributes(ctx context.Context, _ *run, api *client.Client, rse stri
 		case value == nil:
 			one.leftOut, one.value = whyNoValue, ""
 		case ignored:
-			one.idle = []string{why}
+			one.noEffect = []string{why}
 		}
 		list = append(list, one)
 	}
@@ -228,7 +228,7 @@ func listRSEAttributes(ctx context.Context, _ *run, api *client.Client, rse stri
 // webServicePath is the extended attribute that a new SRM protocol must have.
 const webServicePath = "web_service_path"
 
-// protocol is a protocol of an RSE with all that can be set.
+// protocol holds all settable fields of an RSE's protocol.
 type protocol struct {
 	Scheme   string                     `json:"scheme"`
 	Hostname string                     `json:"hostname"`
@@ -245,9 +245,9 @@ func listProtocols(ctx context.Context, r *run, api *client.Client, rse string) 
 	}
 	err = api.Call(ctx, http.MethodGet, []string{"rses", rse}, nil, &details)
 	if api == r.source {
-		r.zeroPriority.translate(details.Protocols)
+		r.zeroPriority.translateToDapple(details.Protocols)
 	} else {
-		r.system.zeroPriority.translate(details.Protocols)
+		r.system.zeroPriority.translateToDapple(details.Protocols)
 	}
 	for _, p := range details.Protocols {
 		for _, priorities := range p.Domains {
@@ -258,7 +258,7 @@ func listProtocols(ctx context.Context, r *run, api *client.Client, rse string) 
 			}
 		}
 		if attributes, ok := p.Extended.(map[string]any); ok && len(attributes) == 0 {
-			p.Extended = nil // Rucio tells them apart
+			p.Extended = nil // Rucio distinguishes an empty object from null
 		}
 		value, err := json.Marshal(p)
 		if err != nil {
@@ -274,10 +274,10 @@ func listProtocols(ctx context.Context, r *run, api *client.Client, rse string) 
 			add: request{http.MethodPost, path[:4], p}, remove: request{http.MethodDelete, path, nil},
 		}
 		if extended, ok := p.Extended.(map[string]any); ok {
-			one.idle = rseattr.ProtocolNotes(extended)
+			one.noEffect = rseattr.ProtocolNotes(extended)
 		}
 		if p.Scheme == "srm" && !strings.Contains(string(value), webServicePath) {
-			// It can lose this attribute, but not be added without it.
+			// An SRM protocol cannot be added without this attribute, but an update can remove it.
 			one.finish = request{http.MethodPut, path, map[string]any{"extended_attributes": p.Extended}}
 			p.Extended = map[string]string{webServicePath: ""}
 			one.add.body = p
@@ -325,7 +325,7 @@ func listDistances(ctx context.Context, r *run, api *client.Client, source strin
 	return list, nil
 }
 
-// listAccountLimits lists the limits of an account. Rucio keeps those at deleted RSEs, which are left out.
+// listAccountLimits lists the limits of an account. Limits at deleted RSEs, which Rucio keeps, are left out.
 func listAccountLimits(ctx context.Context, r *run, api *client.Client, account string) (list []reference, err error) {
 	limits, err := readLimits[client.ByteLimit](ctx, api, account, "local")
 	for rse, limit := range limits {
@@ -348,13 +348,13 @@ func listGlobalLimits(ctx context.Context, _ *run, api *client.Client, account s
 	return list, err
 }
 
-// readLimits reads the limits of an account. Only a Dapple must be asked for those of a suspended one.
+// readLimits reads the local or global limits of an account. For a suspended account, Dapple needs includeSuspended.
 func readLimits[T any](ctx context.Context, api *client.Client, account, kind string) (limits map[string]T, err error) {
 	path := []string{"accounts", account, "limits", kind}
 	if err = api.Call(ctx, http.MethodGet, path, nil, &limits); !isUnknown(err) {
 		return limits, err
 	}
-	for limits, err = range client.Lines[map[string]T](ctx, api, path, suspendedToo(), nil) {
+	for limits, err = range client.Lines[map[string]T](ctx, api, path, includeSuspended(), nil) {
 		break
 	}
 	return limits, err

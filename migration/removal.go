@@ -16,7 +16,7 @@ import (
 // ErrTooManyRemovals is returned, wrapped, if more items are gone at the source than may be removed.
 var ErrTooManyRemovals = errors.New("too many items are gone at the source")
 
-// removalRank orders removals: nothing is removed before what refers to it.
+// removalRank orders removals, so that an item is removed only after the items that refer to it.
 type removalRank int
 
 const (
@@ -24,44 +24,47 @@ const (
 	rankCollection
 	rankAttachment
 	rankReplica
-	rankReference // and what belongs to it before it: the later kinds first
+	rankReference // removed in reverse order, so that an owner's items go before the owner
 )
 
 // removal removes one item from the target.
 type removal struct {
 	kind, item string
 	do         func(context.Context) error
-	// did is the DID that is removed or detached, or whose rule or replicas are. rule is the id of that rule, and rses has those replicas.
-	// parent is the collection from which it is detached.
+	// did is the DID that the removal concerns. parent is the collection from which it is detached, rule the id of
+	// its rule that is removed, and rses the RSEs of its replicas that are removed.
 	did, parent client.DIDName
 	rule        string
 	rses        []string
 	// held is the reason that the item must stay, or nil.
 	held error
-	// keep, if set, makes an item stay that would end by itself.
+	// keep, if set, is called for a held item that would otherwise expire by itself.
 	keep func(context.Context) error
 }
 
-// removals wait until everything is compared. It may be used by many goroutines.
-type removals struct {
+// removalQueue holds the removals until everything is compared. It is safe for concurrent use.
+type removalQueue struct {
 	most int
 	mu   sync.Mutex
 	n    int
-	// waiting is nil once there are too many to remove any, unless a guard is to count what they would delete.
+	// waiting becomes nil when the limit is exceeded, unless a reaperGuard needs the removals to count the files
+	// that they would delete.
 	waiting map[removalRank][]removal
 }
 
-// remove notes an item that is gone at the source, and removes it later.
-func (r *run) remove(rank removalRank, one removal) {
-	r.differ(Difference{Kind: one.kind, Item: one.item, Change: Remove})
-	r.queue(rank, one, true)
+// queueRemoval reports an item that is gone at the source, and queues its removal.
+func (r *run) queueRemoval(rank removalRank, one removal) {
+	r.reportDifference(Difference{Kind: one.kind, Item: one.item, Change: Remove})
+	r.addToRemovals(rank, one, true)
 }
 
-// later notes a change that deletes stored files. It is made with the removals, and only if they are. It counts as one of them, unless
-// a guard counts the files.
-func (r *run) later(rank removalRank, one removal) { r.queue(rank, one, r.guard == nil) }
+// queueWithRemovals queues a change that may delete stored files. The change runs with the removals, and only
+// if they run. It counts against Config.MaxDelete, unless a reaperGuard counts the files instead.
+func (r *run) queueWithRemovals(rank removalRank, one removal) {
+	r.addToRemovals(rank, one, r.guard == nil)
+}
 
-func (r *run) queue(rank removalRank, one removal, counts bool) {
+func (r *run) addToRemovals(rank removalRank, one removal, counts bool) {
 	q := &r.removals
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -78,19 +81,19 @@ func (r *run) queue(rank removalRank, one removal, counts bool) {
 	q.waiting[rank] = append(q.waiting[rank], one)
 }
 
-// removeAll removes everything that was noted, or nothing if it is too much.
+// removeAll runs the queued removals, or none of them if they exceed the limit.
 func (r *run) removeAll(ctx context.Context) error {
 	q := &r.removals
 	if r.guard != nil {
-		if err := r.guard.check(ctx); err != nil {
+		if err := r.guard.checkRemovals(ctx); err != nil {
 			return err
 		}
 	}
 	if !r.copies {
 		return nil
 	}
-	tooMany := r.checkNumber()
-	if tooMany != nil { // what would end by itself is still held back
+	tooMany := r.checkRemovalLimit()
+	if tooMany != nil { // held items that would expire must still be kept
 		for rank, all := range q.waiting {
 			q.waiting[rank] = slices.DeleteFunc(all, func(one removal) bool { return one.held == nil })
 		}
@@ -114,8 +117,9 @@ func (r *run) removeAll(ctx context.Context) error {
 	return tooMany
 }
 
-// checkNumber returns an error if too many items are gone, or if Rucio's reaper would delete too many files: one rule may release any number.
-func (r *run) checkNumber() error {
+// checkRemovalLimit returns ErrTooManyRemovals if too many items are gone, or if Rucio's reaper would delete
+// too many files. One rule can release any number of files.
+func (r *run) checkRemovalLimit() error {
 	switch q := &r.removals; {
 	case q.n > q.most:
 		return fmt.Errorf("%w: %d, and at most %d may be removed; none was", ErrTooManyRemovals, q.n, q.most)
@@ -133,10 +137,10 @@ func (r *run) removeOne(ctx context.Context, one removal) error {
 		err = cmp.Or(one.keep(ctx), err)
 	}
 	if errors.Is(err, client.ErrNotFound) {
-		return nil // it went with something else
+		return nil // another removal has removed it
 	}
 	if isRefusal(err) || errors.Is(err, errHeldBack) {
-		r.refuse(one.kind, one.item, err)
+		r.reportRefusal(one.kind, one.item, err)
 		return nil
 	}
 	return err

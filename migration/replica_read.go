@@ -10,29 +10,32 @@ import (
 
 // replica holds the path and state of a file at an RSE.
 type replica struct {
-	// path is "" if the server does not tell it.
+	// path is "" if the server does not report it.
 	state, path string
-	// detailed is set if the server tells locked and tombstone, which Rucio's API does not.
+	// detailed is set if the server reports locked and tombstone. Rucio's API does not.
 	detailed, locked bool
-	// tombstone is from when the replica may be deleted, "" for never.
+	// tombstone is the time from which the replica may be deleted, or "" for never.
 	tombstone string
 	// distrusted is set if a Dapple does not count the replica as a good copy.
 	distrusted bool
-	// outlives is until when a Dapple keeps a borrowed replica even if its rules end, and else the zero time.
+	// outlives is the time until which Dapple keeps a borrowed replica after its rules end. It is zero for other replicas.
 	outlives time.Time
-	// last is set, in a copy into Rucio, if the source spares the replica as the last copy of its file.
+	// last is set, in a copy into Rucio, if the source keeps the replica because it is the file's last copy.
 	last bool
 }
 
-// obsolete is the tombstone of a replica that is deleted at once, and not only if its RSE needs space.
-const obsolete = "1970-01-01T00:00:00.000000"
+// obsoleteTombstone marks a replica for deletion at once, even if its RSE does not need the space.
+const obsoleteTombstone = "1970-01-01T00:00:00.000000"
 
-func (r replica) mustGo() bool { return r.state == stateBeingDeleted || r.tombstone == obsolete }
+// isDoomed reports whether the replica is being deleted, or is marked for deletion at once.
+func (r replica) isDoomed() bool {
+	return r.state == stateBeingDeleted || r.tombstone == obsoleteTombstone
+}
 
-// isThere reports whether the stored file exists and is good.
-func (r replica) isThere() bool { return r.state == stateAvailable || r.state == stateTemporary }
+// isStored reports whether the stored file exists and is good.
+func (r replica) isStored() bool { return r.state == stateAvailable || r.state == stateTemporary }
 
-// staysWithoutRule reports whether the source keeps a replica forever, whatever becomes of its rules.
+// staysWithoutRule reports whether the source keeps a replica forever, even if all its rules end.
 func (r replica) staysWithoutRule() bool {
 	return !r.locked && r.tombstone == "" || r.outlives.Equal(never)
 }
@@ -40,7 +43,7 @@ func (r replica) staysWithoutRule() bool {
 // keptUntil returns the future time from which the source may delete a stored file that no rule locks, or the zero time.
 func (r replica) keptUntil() time.Time {
 	switch {
-	case !r.isThere():
+	case !r.isStored():
 		return time.Time{}
 	case r.tombstone != "" && !hasEnded(r.tombstone):
 		return parseTime(r.tombstone)
@@ -48,27 +51,27 @@ func (r replica) keptUntil() time.Time {
 	return r.outlives
 }
 
-// spot names a replica.
-type spot struct {
+// replicaID identifies a replica by its file and RSE.
+type replicaID struct {
 	file client.DIDName
 	rse  string
 }
 
-func (s spot) String() string { return nameOf(s.file) + " at " + s.rse }
+func (s replicaID) String() string { return nameOf(s.file) + " at " + s.rse }
 
-// replicasByFile are replicas by the name of their file, and by RSE.
+// replicasByFile holds replicas by file name, and then by RSE.
 type replicasByFile map[string]map[string]replica
 
 // readReplicas reads the replicas of files of one scope in all states.
 func (r *run) readReplicas(ctx context.Context, api *client.Client, files []client.DIDName) (replicasByFile, error) {
-	all, err := r.askForReplicas(ctx, api, files)
+	all, err := r.fetchReplicas(ctx, api, files)
 	if api == r.source {
-		r.interpret(files, all)
+		r.annotateReplicas(files, all)
 	}
 	return all, err
 }
 
-func (r *run) askForReplicas(ctx context.Context, api *client.Client, files []client.DIDName) (replicasByFile, error) {
+func (r *run) fetchReplicas(ctx context.Context, api *client.Client, files []client.DIDName) (replicasByFile, error) {
 	rucio, rses := r.origin.isRucioAPI(), r.owners.storages
 	if api != r.source {
 		rucio = r.system.rucio
@@ -82,17 +85,18 @@ func (r *run) askForReplicas(ctx context.Context, api *client.Client, files []cl
 		}
 	}
 	all := replicasByFile{}
-	for _, domain := range []string{"", "lan"} { // some RSEs, such as tapes, cannot be read from elsewhere
+	for _, domain := range []string{"", "lan"} { // some RSEs, such as tapes, have PFNs only for the LAN
 		var err error
-		if files, err = all.list(ctx, api, rses, files, domain); err != nil || len(files) == 0 {
+		if files, err = all.addFromListing(ctx, api, rses, files, domain); err != nil || len(files) == 0 {
 			return all, err
 		}
 	}
 	return all, nil
 }
 
-// list adds replicas with the paths in their PFNs, and returns the files of which it still lacks a path.
-func (all replicasByFile) list(ctx context.Context, api *client.Client, rses storages, files []client.DIDName, domain string) (rest []client.DIDName, err error) {
+// addFromListing adds the replicas that a server lists for a domain, with paths taken from their PFNs. It
+// returns the files that still lack a path.
+func (all replicasByFile) addFromListing(ctx context.Context, api *client.Client, rses storages, files []client.DIDName, domain string) (rest []client.DIDName, err error) {
 	query := client.ReplicaQuery{DIDs: files, AllStates: true, IgnoreAvailability: true, OnlyOwn: true, Domain: domain}
 	for file, err := range api.ListReplicas(ctx, query) {
 		if err != nil {
@@ -113,14 +117,15 @@ func (all replicasByFile) list(ctx context.Context, api *client.Client, rses sto
 	return rest, nil
 }
 
-// readDetails reads replicas from a Dapple or a database. It returns nil for a Dapple that is too old to tell details.
+// readDetails reads replicas with their locks and tombstones from a Dapple or a database. It returns nil if the
+// Dapple is too old for that.
 func readDetails(ctx context.Context, api *client.Client, files []client.DIDName) (replicasByFile, error) {
 	type line struct {
 		Name, Type string
 		Replicas   []struct {
 			RSE, State, Path, Tombstone, Returns string
 			Locked, Borrowed                     bool
-			Good                                 *bool // a database does not tell it
+			Good                                 *bool // nil from a database
 		}
 	}
 	all := replicasByFile{}
@@ -141,8 +146,8 @@ func readDetails(ctx context.Context, api *client.Client, files []client.DIDName
 			}
 			switch {
 			case d.State == stateBeingDeleted: // the time is the end of a mover's lease
-				one.tombstone = obsolete
-			case !d.Locked: // no reaper heeds the tombstone of a locked replica
+				one.tombstone = obsoleteTombstone
+			case !d.Locked: // reapers ignore the tombstone of a locked replica
 				one.tombstone = d.Tombstone
 			}
 			all[file.Name][d.RSE] = one

@@ -32,13 +32,13 @@ func (r *run) whyNotAdded(rse string, want replica) string {
 		return "at a volatile RSE, which takes no replicas"
 	case want.state == stateBeingDeleted && r.system.rucio:
 		return "the source is deleting it"
-	case want.path == "" && !at.Deterministic && !want.isThere():
+	case want.path == "" && !at.Deterministic && !want.isStored():
 		return "it has no path, and no stored file"
 	}
 	return ""
 }
 
-func (r *run) compareReplica(b *fileBatch, at spot, meta fields, want replica, present map[string]replica) {
+func (r *run) compareReplica(b *fileBatch, at replicaID, meta fields, want replica, present map[string]replica) {
 	if want.state == stateBad || want.state == stateUnavailable {
 		r.damaged.put(at.file, true)
 		r.anyDamaged.Store(true)
@@ -50,52 +50,53 @@ func (r *run) compareReplica(b *fileBatch, at spot, meta fields, want replica, p
 	}
 	state := r.stateToCopy(at, want)
 	moved := want.path != "" && is.path != want.path && (is.path != "" || is.detailed || is.state == stateCopying)
-	if r.waitsToo(state, is) || is.state == state && !moved {
+	if r.isBeingHandled(state, is) || is.state == state && !moved {
 		return
 	}
-	r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: is.state + " " + is.path + " instead of " + state + " " + want.path})
+	r.reportDifference(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: is.state + " " + is.path + " instead of " + state + " " + want.path})
 	change := client.NewState{Scope: at.file.Scope, Name: at.file.Name, State: stateLetters[state]}
 	switch deterministic := r.owners.storages[at.rse].Deterministic; {
-	case deterministic && is.state == state: // only the path algorithm of the source would mend that
+	case deterministic && is.state == state: // only the path differs, and it follows from the RSE's path algorithm
 		return
 	case deterministic || !moved:
 	case !r.system.rucio:
 		change.Path = want.path
 	default:
 		if r.copies {
-			r.refuse(kindReplica, at.String(), errors.New("the API of Rucio cannot change the path of a replica: set replicas.path in its database, then repeat the copy"))
+			r.reportRefusal(kindReplica, at.String(), errors.New("the API of Rucio cannot change the path of a replica: set replicas.path in its database, then repeat the copy"))
 		}
 		return
 	}
-	r.changeState(b, at, want, is, change)
+	r.planStateChange(b, at, want, is, change)
 }
 
-// changeState notes the new state of a replica for the step at which it is safe.
-func (r *run) changeState(b *fileBatch, at spot, want, is replica, change client.NewState) {
+// planStateChange schedules a replica's state change for the step where it is safe: with the batch, the removals or the pins.
+func (r *run) planStateChange(b *fileBatch, at replicaID, want, is replica, change client.NewState) {
 	switch {
 	case want.state == stateBeingDeleted: // only after the rules that lock it have ended
-		r.later(rankReplica, removal{kind: kindReplica, item: at.String(), do: func(ctx context.Context) error {
+		r.queueWithRemovals(rankReplica, removal{kind: kindReplica, item: at.String(), do: func(ctx context.Context) error {
 			return r.target.UpdateStates(ctx, at.rse, []client.NewState{change})
 		}})
-	case r.system.rucio && want.isThere() && useOf(want) == useKept && !is.isThere() && is.state != stateCopying:
-		d := doubt{was: is.state}
+	case r.system.rucio && want.isStored() && useOf(want) == useKept && !is.isStored() && is.state != stateCopying:
+		d := pinRequest{was: is.state}
 		if change.State == stateLetters[stateTemporary] {
 			d.then = stateTemporary
 		}
-		r.doubted.put(at, d)
-	case want.last && want.state == stateUnavailable && is.isThere():
-		r.doubted.put(at, doubt{then: stateUnavailable})
+		r.pinRequests.put(at, d)
+	case want.last && want.state == stateUnavailable && is.isStored():
+		r.pinRequests.put(at, pinRequest{then: stateUnavailable})
 	default:
 		b.setState(at, is, change)
 	}
 }
 
-// waitsToo reports whether the target's replica is in another state only because the target has begun to deal with it.
-func (r *run) waitsToo(want string, is replica) bool {
+// isBeingHandled reports whether the target's replica differs from the state want only because the target has
+// already reacted to that state.
+func (r *run) isBeingHandled(want string, is replica) bool {
 	switch want {
 	case stateUnavailable:
 		return is.state == stateCopying
-	case stateBad: // a Dapple replaces it or gives it up at once, a Rucio when its necromancer runs
+	case stateBad: // Dapple replaces or gives up a bad replica at once, Rucio when its necromancer runs
 		return is.state == stateCopying || is.state == stateUnavailable && !r.system.rucio
 	case stateBeingDeleted: // a Rucio gets a tombstone instead
 		return is.state == stateCopying || r.system.rucio
@@ -103,29 +104,29 @@ func (r *run) waitsToo(want string, is replica) bool {
 	return false
 }
 
-// addReplica notes a replica that the target lacks.
-func (r *run) addReplica(b *fileBatch, at spot, meta fields, want replica) {
+// addReplica reports a replica that the target lacks, and adds it to the batch unless it is left out.
+func (r *run) addReplica(b *fileBatch, at replicaID, meta fields, want replica) {
 	if why := r.whyNotAdded(at.rse, want); why != "" {
 		r.leaveOut(kindReplica, at.String(), why)
 		return
 	}
-	r.differ(Difference{Kind: kindReplica, Item: at.String(), Change: Add})
+	r.reportDifference(Difference{Kind: kindReplica, Item: at.String(), Change: Add})
 	r.queueReplica(b, at, meta, want)
-	r.guard.doubtNew(at, want)
+	r.guard.requestPinForNew(at, want)
 }
 
-func (r *run) queueReplica(b *fileBatch, at spot, meta fields, want replica) {
+func (r *run) queueReplica(b *fileBatch, at replicaID, meta fields, want replica) {
 	n := r.newFile(at.file, meta)
 	n.State = stateLetters[r.stateToCopy(at, want)]
 	if !r.system.rucio {
-		if n.Tombstone = want.tombstone; want.mustGo() {
-			n.Tombstone = obsolete
+		if n.Tombstone = want.tombstone; want.isDoomed() {
+			n.Tombstone = obsoleteTombstone
 		}
 	}
-	if rse := r.owners.storages[at.rse]; !rse.Deterministic { // else it follows from the name
+	if rse := r.owners.storages[at.rse]; !rse.Deterministic { // at a deterministic RSE, the PFN follows from the name
 		if n.PFN = rse.pfn(want.path); n.PFN == "" {
 			if r.copies {
-				r.refuseNew(kindReplica, at.String(), errors.New("the source does not tell its path, or the RSE has no protocol: copy from Rucio's database, or add a protocol that can read"))
+				r.reportRefusedAdd(kindReplica, at.String(), errors.New("the source does not tell its path, or the RSE has no protocol: copy from Rucio's database, or add a protocol that can read"))
 			}
 			return
 		}
@@ -135,7 +136,7 @@ func (r *run) queueReplica(b *fileBatch, at spot, meta fields, want replica) {
 }
 
 func (r *run) newFile(file client.DIDName, meta fields) client.NewFile {
-	return client.NewFile{Scope: file.Scope, Name: file.Name, Bytes: meta.size(), Adler32: meta.adler32(), MD5: meta.text("md5"), Meta: r.history(meta)}
+	return client.NewFile{Scope: file.Scope, Name: file.Name, Bytes: meta.size(), Adler32: meta.adler32(), MD5: meta.text("md5"), Meta: r.historyOfNewDID(meta)}
 }
 
 // stateLetters maps replica states to the letters used in requests.
@@ -147,7 +148,7 @@ func (r *run) changeReplicas(ctx context.Context, b *fileBatch) error {
 	for rse, files := range b.add {
 		err := r.addReplicas(ctx, rse, files, func(f client.NewFile, err error) {
 			b.pending[f.Name]--
-			r.refuseNew(kindReplica, f.Scope+":"+f.Name+" at "+rse, err)
+			r.reportRefusedAdd(kindReplica, f.Scope+":"+f.Name+" at "+rse, err)
 		})
 		if err != nil {
 			return err
@@ -161,10 +162,10 @@ func (r *run) changeReplicas(ctx context.Context, b *fileBatch) error {
 				first = append(first, s)
 			}
 		}
-		refuse := func(s client.NewState, err error) { r.refuse(kindReplica, s.Scope+":"+s.Name+" at "+rse, err) }
+		refuse := func(s client.NewState, err error) { r.reportRefusal(kindReplica, s.Scope+":"+s.Name+" at "+rse, err) }
 		for _, some := range [][]client.NewState{first, states} {
 			change := func(part []client.NewState) error { return r.target.UpdateStates(ctx, rse, part) }
-			if err := inParts(some, change, refuse); err != nil {
+			if err := sendBisecting(some, change, refuse); err != nil {
 				return err
 			}
 		}
@@ -176,7 +177,7 @@ func (r *run) addReplicas(ctx context.Context, rse string, files []client.NewFil
 	if r.system.rucio {
 		return r.addToRucio(ctx, rse, files, refuse)
 	}
-	return inParts(files, func(some []client.NewFile) error {
+	return sendBisecting(files, func(some []client.NewFile) error {
 		added, err := r.target.AddExistingReplicas(ctx, rse, some)
 		for i, a := range added {
 			if a.Status != http.StatusCreated {
@@ -187,9 +188,9 @@ func (r *run) addReplicas(ctx context.Context, rse string, files []client.NewFil
 	}, refuse)
 }
 
-// removeReplicas removes replicas of a file later, as one item.
+// removeReplicas queues the removal of some replicas of a file. They count as one item.
 func (r *run) removeReplicas(kind string, file client.DIDName, gone map[string]replica) {
-	// One that is being deleted goes by itself. Those at a volatile RSE have never been copied.
+	// Rucio removes a replica that is being deleted by itself. Replicas at a volatile RSE were never copied.
 	maps.DeleteFunc(gone, func(rse string, one replica) bool {
 		return one.state == stateBeingDeleted && r.system.rucio || r.owners.storages[rse].Volatile
 	})
@@ -201,7 +202,7 @@ func (r *run) removeReplicas(kind string, file client.DIDName, gone map[string]r
 	if kind == kindReplica {
 		item += " at " + strings.Join(rses, ", ")
 	}
-	r.remove(rankReplica, removal{kind: kind, item: item, did: file, rses: rses, do: func(ctx context.Context) (refusal error) {
+	r.queueRemoval(rankReplica, removal{kind: kind, item: item, did: file, rses: rses, do: func(ctx context.Context) (refusal error) {
 		for _, rse := range rses {
 			switch err := r.removeReplica(ctx, file, rse); {
 			case err == nil || errors.Is(err, client.ErrNotFound):
@@ -215,9 +216,10 @@ func (r *run) removeReplicas(kind string, file client.DIDName, gone map[string]r
 	}})
 }
 
-// removeReplica removes a replica. If a rule locks it, the source's rule has chosen another RSE: the
-// target's rule ends, and is made again when rules are compared, which comes later. A Rucio keeps its rules, because
-// their other replicas could be deleted: mostly, the lock is that of a rule that has ended.
+// removeReplica removes a replica from the target. If a rule locks it, the source's rule has chosen another
+// RSE. In a Dapple, the file's rules are then ended, and compareRules recreates them later. In a Rucio they are
+// kept, because ending them could delete other replicas, and the lock usually belongs to a rule that has
+// already ended.
 func (r *run) removeReplica(ctx context.Context, file client.DIDName, rse string) error {
 	drop := func() error { return r.dropReplica(ctx, file, rse) }
 	err := drop()
@@ -228,7 +230,7 @@ func (r *run) removeReplica(ctx context.Context, file client.DIDName, rse string
 		return fmt.Errorf("%w; %s", err, adviceDaemons)
 	}
 	for found, err := range r.target.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{file}, AllStates: true, IgnoreAvailability: true}) {
-		if err != nil || found.States[rse] == stateBeingDeleted { // a mover has it, and no rule
+		if err != nil || found.States[rse] == stateBeingDeleted { // a mover's lease blocks it, not a rule
 			return err
 		}
 	}

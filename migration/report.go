@@ -35,7 +35,7 @@ func (d Difference) String() string {
 	return fmt.Sprintf("%s %s: %s", d.Kind, d.Item, text)
 }
 
-// Refusal is an item that the target did not take.
+// Refusal is an item that the target refused, with the target's error.
 type Refusal struct {
 	Kind, Item string
 	Err        error
@@ -44,11 +44,11 @@ type Refusal struct {
 // String returns the refusal as a line for people.
 func (r Refusal) String() string { return fmt.Sprintf("%s %s: refused: %v", r.Kind, r.Item, r.Err) }
 
-// Count says how many items of one kind were compared, and what became of those that differed.
+// Count holds the numbers of compared, differing and refused items of one kind.
 type Count struct {
 	Kind     string `json:"kind"`
 	Compared int64  `json:"compared"`
-	// Added, Updated and Removed count differences. Copy has mended them, but for Refused.
+	// Added, Updated and Removed count differences. Copy has corrected them, except for those counted in Refused.
 	Added   int64 `json:"added"`
 	Updated int64 `json:"updated"`
 	Removed int64 `json:"removed"`
@@ -66,13 +66,13 @@ type Report struct {
 	Unplaced int64 `json:"files_without_replica"`
 	// Seconds is the duration of the run.
 	Seconds float64 `json:"seconds"`
-	// Tables accounts for every record of the source. It is empty if the run did not get to its end.
+	// Tables accounts for every record of the source. It is empty if the run stopped early.
 	Tables []Table `json:"tables,omitempty"`
-	// Changed has items that the target cannot have exactly as the source does.
+	// Changed lists the items that the target cannot store exactly as the source has them.
 	Changed []Note `json:"changed,omitempty"`
 	// WithoutEffect has settings that are copied, and have an effect only in Rucio.
 	WithoutEffect []Note `json:"without_effect,omitempty"`
-	// NotReadable says what a server does not tell, so that it is neither copied nor counted.
+	// NotReadable lists the data that a server does not report, which is therefore neither copied nor counted.
 	NotReadable []string `json:"not_readable,omitempty"`
 	// Reaper is nil unless the target is a Rucio.
 	Reaper *Reaping `json:"reaper,omitempty"`
@@ -86,7 +86,7 @@ func (r *Report) Differences() (n int64) {
 	return n
 }
 
-// Refused returns how many items the target did not take.
+// Refused returns how many items the target refused.
 func (r *Report) Refused() (n int64) {
 	for _, c := range r.Counts {
 		n += c.Refused
@@ -94,21 +94,21 @@ func (r *Report) Refused() (n int64) {
 	return n
 }
 
-// tally counts while a run is under way. It may be used by many goroutines.
+// tally builds the Report of a run, and calls the callbacks of its Config. It is safe for concurrent use.
 type tally struct {
 	cfg      *Config
 	mu       sync.Mutex
 	began    time.Time
 	compared int64
 	report   Report
-	// compares is set if the run changes nothing, so that missing items stay so.
+	// compares is set if the run only compares, so that missing items count as left out.
 	compares bool
-	// altered has the kinds, items and reasons that alterOnce has noted.
-	altered map[[3]string]bool
+	// notedOnce has the kind, item and reason of each call of noteInexactOnce.
+	notedOnce map[[3]string]bool
 }
 
-// count returns the entry of a kind. The caller holds the lock.
-func (t *tally) count(kind string) *Count {
+// kindEntry returns the report's counts for a kind, and adds them if needed. The caller holds t.mu.
+func (t *tally) kindEntry(kind string) *Count {
 	i := slices.IndexFunc(t.report.Counts, func(c Count) bool { return c.Kind == kind })
 	if i < 0 {
 		i = len(t.report.Counts)
@@ -117,27 +117,27 @@ func (t *tally) count(kind string) *Count {
 	return &t.report.Counts[i]
 }
 
-// see counts items that are compared.
-func (t *tally) see(kind string, n int) {
+// countCompared counts n compared items, and reports progress.
+func (t *tally) countCompared(kind string, n int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.count(kind).Compared += int64(n)
+	t.kindEntry(kind).Compared += int64(n)
 	if n > 0 {
-		t.enter(kind, int64(n), 0, "", "")
+		t.countRecordsLocked(kind, int64(n), 0, "", "")
 	}
 	if t.compared += int64(n); t.cfg.Progress != nil {
 		t.cfg.Progress(kind, t.compared)
 	}
 }
 
-func (t *tally) differ(d Difference) {
+func (t *tally) reportDifference(d Difference) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	c := t.count(d.Kind)
+	c := t.kindEntry(d.Kind)
 	switch d.Change {
 	case Add:
 		if c.Added++; t.compares {
-			t.enter(d.Kind, 0, 1, d.Item, whyMissing)
+			t.countRecordsLocked(d.Kind, 0, 1, d.Item, whyMissing)
 		}
 	case Update:
 		c.Updated++
@@ -149,24 +149,24 @@ func (t *tally) differ(d Difference) {
 	}
 }
 
-func (t *tally) refuse(kind, item string, err error) {
+func (t *tally) reportRefusal(kind, item string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.count(kind).Refused++
+	t.kindEntry(kind).Refused++
 	if t.cfg.Refused != nil {
 		t.cfg.Refused(Refusal{kind, item, err})
 	}
 }
 
-// unplaced leaves out a file without a replica.
-func (t *tally) unplaced(item, reason string) {
+// leaveOutUnplaced records that a file is left out because it has no replica that can be copied.
+func (t *tally) leaveOutUnplaced(item, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.report.Unplaced++
-	t.enter(kindFile, 0, 1, item, reason)
+	t.countRecordsLocked(kindFile, 0, 1, item, reason)
 }
 
-func (t *tally) lacksLogin(user string) {
+func (t *tally) noteMissingLogin(user string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !slices.Contains(t.report.Users, user) {
@@ -174,7 +174,7 @@ func (t *tally) lacksLogin(user string) {
 	}
 }
 
-func (t *tally) finish() Report {
+func (t *tally) finishReport() Report {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.report.Seconds = time.Since(t.began).Seconds()

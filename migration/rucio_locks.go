@@ -10,14 +10,14 @@ import (
 )
 
 // locksOf returns the replicas that a rule of Rucio locks.
-func (g *guard) locksOf(ctx context.Context, id string) (map[spot]bool, error) {
+func (g *reaperGuard) locksOf(ctx context.Context, id string) (map[replicaID]bool, error) {
 	locks, err := locksOf(ctx, g.target, id, g.names)
 	return locks, targetError(err)
 }
 
 // locksOf returns the replicas that a rule locks. names has the current names of RSEs by id, or is nil.
-func locksOf(ctx context.Context, api *client.Client, id string, names map[string]string) (map[spot]bool, error) {
-	locks := map[spot]bool{}
+func locksOf(ctx context.Context, api *client.Client, id string, names map[string]string) (map[replicaID]bool, error) {
+	locks := map[replicaID]bool{}
 	for lock, err := range api.LocksOf(ctx, id) {
 		if errors.Is(err, client.ErrNotFound) {
 			break
@@ -28,20 +28,20 @@ func locksOf(ctx context.Context, api *client.Client, id string, names map[strin
 		if name, known := names[lock.RSEID]; known {
 			lock.RSE = name
 		}
-		locks[spot{client.DIDName{Scope: lock.Scope, Name: lock.Name}, lock.RSE}] = true
+		locks[replicaID{client.DIDName{Scope: lock.Scope, Name: lock.Name}, lock.RSE}] = true
 	}
 	return locks, nil
 }
 
-// lockers returns the DIDs of the rules that stay in Rucio and lock a replica now.
-func (g *guard) lockers(ctx context.Context, at spot) (didSet, error) {
+// lockingDIDs returns the DIDs of Rucio's rules that lock a replica now and will not be removed.
+func (g *reaperGuard) lockingDIDs(ctx context.Context, at replicaID) (didSet, error) {
 	rules, err := collect(g.target.RulesOfFile(ctx, at.file))
 	if err != nil && !errors.Is(err, client.ErrNotFound) {
 		return nil, targetError(err)
 	}
 	found := didSet{}
 	for _, one := range rules {
-		if g.ending[one.ID] || isOver(&one) && !g.held[one.ID] {
+		if g.ending[one.ID] || isExpired(&one) && !g.held[one.ID] {
 			continue
 		}
 		if g.locks[one.ID] == nil {
@@ -56,17 +56,17 @@ func (g *guard) lockers(ctx context.Context, at spot) (didSet, error) {
 	return found, nil
 }
 
-// staysLocked reports whether a replica is still locked when Rucio's daemons have dealt with all removals.
-func (g *guard) staysLocked(ctx context.Context, at spot) (bool, error) {
-	ruled, err := g.lockers(ctx, at)
+// staysLocked reports whether a replica will still be locked after Rucio's daemons have processed all removals.
+func (g *reaperGuard) staysLocked(ctx context.Context, at replicaID) (bool, error) {
+	ruled, err := g.lockingDIDs(ctx, at)
 	if err != nil {
 		return false, err
 	}
 	return g.staysBelow(ctx, at.file, ruled)
 }
 
-// staysBelow reports whether a DID is one of some others, or stays below one of them.
-func (g *guard) staysBelow(ctx context.Context, did client.DIDName, others didSet) (bool, error) {
+// staysBelow reports whether did is in others, or will still be below one of them after the removals.
+func (g *reaperGuard) staysBelow(ctx context.Context, did client.DIDName, others didSet) (bool, error) {
 	if len(others) == 0 || others[did] {
 		return others[did], nil
 	}
@@ -78,13 +78,13 @@ func (g *guard) staysBelow(ctx context.Context, did client.DIDName, others didSe
 			if parents, err = parentsOf(ctx, g.target, child); err != nil {
 				return false, targetError(err)
 			}
-			if child != did { // collections come again
+			if child != did { // cache only collections, which many files share
 				g.parents[child] = parents
 			}
 		}
 		for _, parent := range parents {
 			switch {
-			case g.leaving[link{child, parent}] || g.leaving[link{child: parent}]:
+			case g.leaving[attachmentLink{child, parent}] || g.leaving[attachmentLink{child: parent}]:
 			case others[parent]:
 				return true, nil
 			case !slices.Contains(above, parent):
@@ -103,14 +103,14 @@ func parentsOf(ctx context.Context, api *client.Client, did client.DIDName) ([]c
 	return parents, err
 }
 
-// noteUnlocked names the replicas that a rule locks at the source, and not in Rucio. They keep any tombstone there, so they are
-// doubted unless Rucio's injector or evaluator is still to lock them. p.is is nil if Rucio has refused the rule.
-func (g *guard) noteUnlocked(ctx context.Context, p rulePair) (err error) {
+// noteUnlocked records the replicas that a rule locks at the source, but not in Rucio. They keep any tombstone there, so
+// they need pins unless Rucio's injector or evaluator will still lock them. p.is is nil if Rucio refused the rule.
+func (g *reaperGuard) noteUnlocked(ctx context.Context, p rulePair) (err error) {
 	stopped := p.takesNoLocks()
 	if _, oneRSE := g.rses[p.want.RSEExpression]; p.want.LocksOK == 0 || !stopped && oneRSE && p.want.LocksOK == p.is.LocksOK {
 		return nil
 	}
-	var here map[spot]bool
+	var here map[replicaID]bool
 	if p.is != nil {
 		if here, err = g.locksOf(ctx, p.is.ID); err != nil {
 			return err
@@ -120,18 +120,18 @@ func (g *guard) noteUnlocked(ctx context.Context, p rulePair) (err error) {
 	for at := range here {
 		placed[at.file] = true
 	}
-	var pending []spot
+	var pending []replicaID
 	for lock, err := range g.source.LocksOf(ctx, p.want.ID) {
 		if err != nil {
 			return sourceError(err)
 		}
-		at := spot{client.DIDName{Scope: lock.Scope, Name: lock.Name}, lock.RSE}
+		at := replicaID{client.DIDName{Scope: lock.Scope, Name: lock.Name}, lock.RSE}
 		if lock.State != ruleOK || here[at] {
 			continue
 		}
-		g.alterOnce(kindReplica, at.String(), "its rule does not lock it in Rucio: not yet, or the rule is suspended, is refused or has chosen another RSE")
+		g.noteInexactOnce(kindReplica, at.String(), "its rule does not lock it in Rucio: not yet, or the rule is suspended, is refused or has chosen another RSE")
 		if stopped || placed[at.file] {
-			g.doubted.add(at)
+			g.pinRequests.add(at)
 		} else {
 			pending = append(pending, at)
 		}
@@ -139,9 +139,9 @@ func (g *guard) noteUnlocked(ctx context.Context, p rulePair) (err error) {
 	return g.notePending(ctx, p.want.key().did, pending)
 }
 
-// notePending notes the replicas that a rule of Rucio has yet to lock. It never locks a file that Rucio has refused to attach below
-// its DID, so that replica is doubted.
-func (g *guard) notePending(ctx context.Context, did client.DIDName, pending []spot) error {
+// notePending records the replicas that a rule of Rucio has yet to lock. If Rucio refused to attach a file
+// below the rule's DID, the rule will never lock it, so its replica needs a pin.
+func (g *reaperGuard) notePending(ctx context.Context, did client.DIDName, pending []replicaID) error {
 	if len(pending) == 0 {
 		return nil
 	}
@@ -150,10 +150,10 @@ func (g *guard) notePending(ctx context.Context, did client.DIDName, pending []s
 		return err
 	}
 	for _, at := range pending {
-		if attached[at.file] || !g.copies { // in a comparison, the attachment is the difference
+		if attached[at.file] || !g.copies { // a comparison already reports the missing attachment
 			g.pending.add(at)
 		} else {
-			g.doubted.add(at)
+			g.pinRequests.add(at)
 		}
 	}
 	return nil
@@ -164,18 +164,18 @@ func (p rulePair) takesNoLocks() bool {
 	switch {
 	case p.is == nil:
 		return true
-	case p.is.State == ruleInject || p.is.State == ruleWaiting: // it is not suspended before it has its locks
+	case p.is.State == ruleInject || p.is.State == ruleWaiting: // the run does not suspend it before it has its locks
 		return false
 	}
-	return p.is.State == ruleSuspended || p.want.State == ruleSuspended || p.is.State == ruleStuck && text(p.is.Error) != ""
+	return p.is.State == ruleSuspended || p.want.State == ruleSuspended || p.is.State == ruleStuck && stringOrEmpty(p.is.Error) != ""
 }
 
-// stopTransfers cancels the transfers of a file, and reports whether Rucio has done so. If not, the replica must stay COPYING, which is
-// all that tells a later run of the transfer.
+// stopTransfers cancels the transfers of a file, and reports whether Rucio has done so. If not, the replica
+// must stay COPYING, because that state is a later run's only sign of the transfer.
 func (r *run) stopTransfers(ctx context.Context, file client.DIDName) (bool, error) {
 	err := r.cancelTransfers(ctx, file)
 	if isRefusal(err) {
-		r.refuse(kindFile, nameOf(file), fmt.Errorf("a transfer of Rucio may overwrite it: %w", err))
+		r.reportRefusal(kindFile, nameOf(file), fmt.Errorf("a transfer of Rucio may overwrite it: %w", err))
 		return false, nil
 	}
 	return err == nil, err
@@ -192,7 +192,7 @@ func (r *run) cancelTransfers(ctx context.Context, file client.DIDName) error {
 		if one.LocksReplicating == 0 {
 			continue
 		}
-		set := options{"state": "stuck", "cancel_requests": true}
+		set := ruleUpdate{"state": "stuck", "cancel_requests": true}
 		if one.State == ruleSuspended {
 			set["state"] = "suspended"
 		}

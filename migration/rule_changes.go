@@ -13,14 +13,14 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// options are changes of a rule that one request makes.
-type options map[string]any
+// ruleUpdate holds the options that one request changes in a rule.
+type ruleUpdate map[string]any
 
-func (r *run) setOptions(ctx context.Context, id string, set options) error {
+func (r *run) setOptions(ctx context.Context, id string, set ruleUpdate) error {
 	return r.target.Call(ctx, http.MethodPut, []string{"rules", id}, map[string]any{"options": set}, nil)
 }
 
-// rulePair is a rule on both sides.
+// rulePair is a rule of the source (want) and its counterpart at the target (is).
 type rulePair struct {
 	want, is *rule
 	// child is the target's counterpart of the rule that want waits for, or nil.
@@ -29,31 +29,33 @@ type rulePair struct {
 
 func pairOf(want *rule, there, here ruleSet) rulePair {
 	p := rulePair{want: want, is: here.byKey[want.key()]}
-	if child := there.byID[text(want.ChildID)]; child != nil {
+	if child := there.byID[stringOrEmpty(want.ChildID)]; child != nil {
 		p.child = here.byKey[child.key()]
 	}
 	return p
 }
 
-// cannotWait reports whether the rule waits for another one at the source, and cannot at the target.
+// cannotWait reports whether the rule has a child rule at the source that cannot be set at the target, because
+// the child is missing or already satisfied there.
 func (p rulePair) cannotWait() bool {
-	return p.want.ChildID != nil && (p.child == nil || p.child.State == ruleOK && text(p.is.ChildID) != p.child.ID)
+	return p.want.ChildID != nil && (p.child == nil || p.child.State == ruleOK && stringOrEmpty(p.is.ChildID) != p.child.ID)
 }
 
-// ruleChange is a request that changes a rule, with the names of what differs.
+// ruleChange is a request that changes a rule. names lists the differing properties, for the report.
 type ruleChange struct {
 	names []string
-	set   options
-	// needed is set if later changes must not be made without this one.
+	set   ruleUpdate
+	// needed is set if the later changes must be skipped when this one is refused.
 	needed bool
 	// suspends is set if the rule takes no further locks after this change.
 	suspends bool
 }
 
-// compareRule reports what differs in a rule. If no request can change that, it ends the rule, and the caller makes it again.
-// A Rucio keeps its rule: it refuses another like it until a daemon has removed the one that has ended.
+// compareRule reports the differences of a rule. If no update can correct them, it ends the rule and returns
+// true, and the caller recreates it. It never does so in a Rucio, which refuses an identical rule until a
+// daemon has removed the ended one.
 func (r *run) compareRule(ctx context.Context, p rulePair) (again bool, err error) {
-	fixed, err := r.fixedChanges(ctx, p)
+	fixed, err := r.unchangeableDifferences(ctx, p)
 	if err != nil {
 		return false, err
 	}
@@ -65,20 +67,21 @@ func (r *run) compareRule(ctx context.Context, p rulePair) (again bool, err erro
 		return false, nil
 	}
 	name := p.want.key().String()
-	r.differ(Difference{Kind: kindRule, Item: name, Change: Update, Detail: strings.Join(names, ", ")})
+	r.reportDifference(Difference{Kind: kindRule, Item: name, Change: Update, Detail: strings.Join(names, ", ")})
 	if !r.copies || len(fixed) == 0 || r.system.rucio {
 		return false, nil
 	}
 	if err = r.endRule(ctx, &p.is.Rule); isRefusal(err) {
-		r.refuse(kindRule, name, err)
+		r.reportRefusal(kindRule, name, err)
 		return false, nil
 	}
 	return true, err
 }
 
-// fixedChanges returns the names of what differs and no request can change. If only the source's rule is satisfied, the
-// target's waits for copies at other RSEs, and a new one finds the replicas that exist.
-func (r *run) fixedChanges(ctx context.Context, p rulePair) (names []string, err error) {
+// unchangeableDifferences names the differences of a rule that no update can correct. One of them is that only
+// the source's rule is satisfied: the target's rule then waits for copies at other RSEs, while a new rule would
+// use the existing replicas.
+func (r *run) unchangeableDifferences(ctx context.Context, p rulePair) (names []string, err error) {
 	want, is := p.want, p.is
 	switch {
 	case is.State == ruleSuspended && want.State != ruleSuspended && !r.system.rucio:
@@ -86,14 +89,14 @@ func (r *run) fixedChanges(ctx context.Context, p rulePair) (names []string, err
 	case want.State == ruleSuspended && r.lacksLocks(p):
 		names = append(names, "locks")
 	case want.State == ruleOK && !slices.Contains([]string{ruleOK, ruleWaiting, ruleSuspended}, is.State):
-		if repairs, err := r.onlyRepairs(ctx, is); err != nil {
+		if repairs, err := r.waitsOnlyForRepairs(ctx, is); err != nil {
 			return nil, err
 		} else if !repairs {
 			names = append(names, is.State+" instead of "+ruleOK)
 		}
 	}
 	for _, c := range []struct{ name, want, is string }{
-		{"notify", notifyOf(want), notifyOf(is)}, {"grouping", want.Grouping, is.Grouping}, {"weight", text(want.Weight), text(is.Weight)},
+		{"notify", notifyOf(want), notifyOf(is)}, {"grouping", want.Grouping, is.Grouping}, {"weight", stringOrEmpty(want.Weight), stringOrEmpty(is.Weight)},
 	} {
 		if c.want != c.is {
 			names = append(names, c.name)
@@ -102,9 +105,9 @@ func (r *run) fixedChanges(ctx context.Context, p rulePair) (names []string, err
 	return names, nil
 }
 
-// onlyRepairs reports whether a rule of the target waits only for files with a bad or unavailable replica. The source's
-// rule is satisfied until a daemon has seen that replica.
-func (r *run) onlyRepairs(ctx context.Context, is *rule) (repairs bool, err error) {
+// waitsOnlyForRepairs reports whether a rule of the target waits only for files with a bad or unavailable
+// replica. The source's rule stays satisfied until a daemon has processed that replica.
+func (r *run) waitsOnlyForRepairs(ctx context.Context, is *rule) (repairs bool, err error) {
 	if !r.anyDamaged.Load() {
 		return false, nil
 	}
@@ -123,36 +126,36 @@ func (r *run) onlyRepairs(ctx context.Context, is *rule) (repairs bool, err erro
 	}
 	if repairs {
 		r.repairing.put(is.ID, true)
-		r.alter(kindRule, is.key().String(), "satisfied at the source, but the target already replaces a bad or unavailable replica")
+		r.noteInexact(kindRule, is.key().String(), "satisfied at the source, but the target already replaces a bad or unavailable replica")
 	}
 	return repairs, nil
 }
 
-// changesOf returns the requests that make a rule equal, in their order.
+// changesOf returns the requests that make the target's rule equal to the source's, in the order to send them.
 func (r *run) changesOf(p rulePair) (changes []ruleChange) {
 	want, is := p.want, p.is
 	change := func(differs bool, name, key string, value any) {
 		if differs {
-			changes = append(changes, ruleChange{names: []string{name}, set: options{key: value}})
+			changes = append(changes, ruleChange{names: []string{name}, set: ruleUpdate{key: value}})
 		}
 	}
 	state := is.State + " instead of " + want.State
 	change(is.State == ruleWaiting && want.State != ruleWaiting, state, "approve", true)
-	change(is.State == ruleSuspended && want.State != ruleSuspended && r.system.rucio, state, "state", "stuck") // its repairer goes on
-	change(text(want.Comment) != text(is.Comment), "comment", "comment", want.Comment)
+	change(is.State == ruleSuspended && want.State != ruleSuspended && r.system.rucio, state, "state", "stuck") // Rucio's repairer resumes a stuck rule
+	change(stringOrEmpty(want.Comment) != stringOrEmpty(is.Comment), "comment", "comment", want.Comment)
 	change(want.Activity != is.Activity, "activity", "activity", want.Activity)
 	change(want.PurgeReplicas != is.PurgeReplicas, "purge_replicas", "purge_replicas", want.PurgeReplicas)
 	change(want.Priority != is.Priority, "priority", "priority", want.Priority)
-	change(canonical(want.meta()) != canonical(is.meta()), "meta", "meta", want.meta())
+	change(canonicalJSON(want.meta()) != canonicalJSON(is.meta()), "meta", "meta", want.meta())
 	// A server drops the expression when it replaces a bad replica.
-	change(text(want.SourceExpression) != text(is.SourceExpression) && (is.SourceExpression != nil || !r.repairing.has(is.ID)),
+	change(stringOrEmpty(want.SourceExpression) != stringOrEmpty(is.SourceExpression) && (is.SourceExpression != nil || !r.repairing.has(is.ID)),
 		"source_replica_expression", "source_replica_expression", want.SourceExpression)
 	change(!r.system.rucio && !sameTime(want.EndOfLife, is.EndOfLife), keyEndOfLife, keyEndOfLife, textOrNil(want.EndOfLife))
-	change(r.system.keepsTimes() && isPast(want.CreatedAt) && !sameTime(want.CreatedAt, is.CreatedAt), keyCreated, keyCreated, want.CreatedAt)
+	change(r.system.keepsTimes() && isSafelyPast(want.CreatedAt) && !sameTime(want.CreatedAt, is.CreatedAt), keyCreated, keyCreated, want.CreatedAt)
 	if want.State == ruleSuspended && is.State != ruleSuspended {
-		changes = append(changes, ruleChange{names: []string{state}, set: options{"state": "suspended", "cancel_requests": true}, suspends: true})
+		changes = append(changes, ruleChange{names: []string{state}, set: ruleUpdate{"state": "suspended", "cancel_requests": true}, suspends: true})
 	}
-	return append(changes, p.endChanges()...)
+	return append(changes, p.expiryChanges()...)
 }
 
 // meta returns the metadata of a rule as JSON.
@@ -164,26 +167,26 @@ func (r *rule) meta() json.RawMessage {
 	return text
 }
 
-// endChanges returns the changes of when a rule ends. A rule never has a lifetime that has passed without the lock or
-// the child that keeps it.
-func (p rulePair) endChanges() (changes []ruleChange) {
-	end, isEnd := text(p.want.ExpiresAt), text(p.is.ExpiresAt)
+// expiryChanges returns the changes to a rule's child, lifetime and lock. They are ordered so that the rule
+// never has a past expiry time without the lock or child that keeps it.
+func (p rulePair) expiryChanges() (changes []ruleChange) {
+	end, isEnd := stringOrEmpty(p.want.ExpiresAt), stringOrEmpty(p.is.ExpiresAt)
 	child := func(id any) {
-		changes = append(changes, ruleChange{names: []string{"child"}, set: options{"child_rule_id": id}, needed: true})
+		changes = append(changes, ruleChange{names: []string{"child"}, set: ruleUpdate{"child_rule_id": id}, needed: true})
 	}
 	switch {
 	case p.want.ChildID != nil && !p.cannotWait():
-		if text(p.is.ChildID) != p.child.ID {
+		if stringOrEmpty(p.is.ChildID) != p.child.ID {
 			child(p.child.ID)
 		}
 	case p.is.ChildID != nil:
 		child(nil)
-		isEnd = "" // it goes with the child
+		isEnd = "" // detaching the child clears the expiry time
 	}
 	if p.cannotWait() && hasEnded(end) && !p.want.Locked {
 		end = ""
 	}
-	last := ruleChange{set: options{}}
+	last := ruleChange{set: ruleUpdate{}}
 	if !sameTime(end, isEnd) {
 		last.names, last.set["lifetime"] = append(last.names, "end"), secondsUntil(end)
 	}
@@ -196,13 +199,14 @@ func (p rulePair) endChanges() (changes []ruleChange) {
 	return changes
 }
 
-// updateRules makes the options of rules equal. New rules get those here that no request takes for many rules at once.
+// updateRules makes the options of the target's rules equal to the source's. For new rules, it sets the options
+// that bulk creation does not accept.
 func (r *run) updateRules(ctx context.Context, wanted []*rule, there, here ruleSet) error {
 	g, updating := errgroup.WithContext(ctx)
 	g.SetLimit(r.cfg.Clients)
 	for _, want := range wanted {
 		p := pairOf(want, there, here)
-		if r.guard != nil && !r.origin.database && (p.is != nil || r.copies) { // in a comparison, the rule is the difference
+		if r.guard != nil && !r.origin.database && (p.is != nil || r.copies) { // a comparison already reports the missing rule
 			g.Go(func() error { return r.guard.noteUnlocked(updating, p) })
 		}
 		if p.is == nil {
@@ -218,7 +222,7 @@ func (r *run) updateRules(ctx context.Context, wanted []*rule, there, here ruleS
 
 func (r *run) updateRule(ctx context.Context, p rulePair, changes []ruleChange) error {
 	if p.is.Locked && !p.want.Locked {
-		if err := r.reprieve(ctx, p.want.key().did); err != nil {
+		if err := r.suspendExpiry(ctx, p.want.key().did); err != nil {
 			return err
 		}
 	}
@@ -235,7 +239,7 @@ func (r *run) updateRule(ctx context.Context, p rulePair, changes []ruleChange) 
 		case errors.Is(err, client.ErrNotFound): // it has ended by itself
 			return nil
 		case isRefusal(err):
-			if r.refuse(kindRule, p.want.key().String(), err); c.needed {
+			if r.reportRefusal(kindRule, p.want.key().String(), err); c.needed {
 				return nil
 			}
 		case err != nil:
@@ -245,7 +249,7 @@ func (r *run) updateRule(ctx context.Context, p rulePair, changes []ruleChange) 
 	return nil
 }
 
-// noteRule notes what a rule cannot have at the target.
+// noteRule records the properties of a rule that cannot be copied.
 func (r *run) noteRule(p rulePair) {
 	want, is := p.want, p.is
 	for reason, applies := range map[string]bool{
@@ -258,7 +262,7 @@ func (r *run) noteRule(p rulePair) {
 		"Rucio's API does not set eol_at":                                                             r.system.rucio && !sameTime(want.EndOfLife, is.EndOfLife),
 	} {
 		if applies {
-			r.alter(kindRule, want.key().String(), reason)
+			r.noteInexact(kindRule, want.key().String(), reason)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// never is the end of a rule or DID without a lifetime.
+// never is the expiry time of a rule or DID without a lifetime.
 var never = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func endOf(expires string) time.Time {
@@ -19,11 +19,11 @@ func endOf(expires string) time.Time {
 	return parseTime(expires)
 }
 
-func earlier(a, b time.Time) time.Time {
+func earlierTime(a, b time.Time) time.Time {
 	return slices.MinFunc([]time.Time{a, b}, time.Time.Compare)
 }
 
-func later(a, b time.Time) time.Time {
+func laterTime(a, b time.Time) time.Time {
 	return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare)
 }
 
@@ -36,11 +36,11 @@ type ruleEnds struct {
 	locks   map[string]map[client.DIDName][]string
 	parents map[client.DIDName][]client.DIDName
 	ends    map[client.DIDName]time.Time
-	// paths has the results of below for collections, by the collection and the DID above it.
-	paths map[link]time.Time
-	// endless are replicas that a rule is known to lock forever. listed are the datasets and rules that it covers.
-	// Both are nil for the target, of which few replicas are asked for.
-	endless map[spot]bool
+	// paths caches the results of connectedUntil for collections, by the collection and the DID above it.
+	paths map[attachmentLink]time.Time
+	// endless are the replicas that a rule is known to lock forever. listed are the pairs of dataset and rule that
+	// were examined for it. Both are nil for the target, where few replicas are looked up.
+	endless map[replicaID]bool
 	listed  map[ruledSet]bool
 }
 
@@ -50,30 +50,31 @@ type ruledSet struct {
 	rule    string
 }
 
-// newSourceEnds is for a Dapple. Where a rule cannot expire, it asks for one file of a dataset, and not for each.
+// newSourceEnds returns a ruleEnds for a Dapple source. For a rule that cannot expire, it looks up one file per
+// dataset instead of each file.
 func newSourceEnds(api *client.Client) *ruleEnds {
 	e := newRuleEnds(api, nil)
-	e.endless, e.listed = map[spot]bool{}, map[ruledSet]bool{}
+	e.endless, e.listed = map[replicaID]bool{}, map[ruledSet]bool{}
 	return e
 }
 
 func newRuleEnds(api *client.Client, names map[string]string) *ruleEnds {
 	return &ruleEnds{
 		api: api, names: names, locks: map[string]map[client.DIDName][]string{},
-		parents: map[client.DIDName][]client.DIDName{}, ends: map[client.DIDName]time.Time{}, paths: map[link]time.Time{},
+		parents: map[client.DIDName][]client.DIDName{}, ends: map[client.DIDName]time.Time{}, paths: map[attachmentLink]time.Time{},
 	}
 }
 
-// of returns until when the replicas of a file are locked, by RSE, and when the last rule of the file ends. unmet are further rules of
-// the file, which may have no lock on it.
-func (e *ruleEnds) of(ctx context.Context, file client.DIDName, unmet []*client.Rule) (locked map[string]time.Time, last time.Time, err error) {
-	rules, ends, err := e.ofRules(ctx, file, unmet)
+// lockEndsOfFile returns the time until which each replica of a file is locked, by RSE, and the time when the
+// file's last rule ends. unmet are further rules of the file, which may have no lock on it.
+func (e *ruleEnds) lockEndsOfFile(ctx context.Context, file client.DIDName, unmet []*client.Rule) (locked map[string]time.Time, last time.Time, err error) {
+	rules, ends, err := e.releaseTimes(ctx, file, unmet)
 	if err != nil {
 		return nil, last, err
 	}
 	for range rules { // a rule stays until its child has the file, and that child may have a child
 		for _, one := range rules {
-			ends[one.ID] = later(ends[one.ID], ends[text(one.ChildID)])
+			ends[one.ID] = laterTime(ends[one.ID], ends[stringOrEmpty(one.ChildID)])
 		}
 	}
 	locked = map[string]time.Time{}
@@ -83,19 +84,19 @@ func (e *ruleEnds) of(ctx context.Context, file client.DIDName, unmet []*client.
 			return nil, last, err
 		}
 		for _, rse := range rses {
-			locked[rse] = later(locked[rse], end)
+			locked[rse] = laterTime(locked[rse], end)
 		}
-		last = later(last, end)
+		last = laterTime(last, end)
 	}
 	return locked, last, nil
 }
 
-// ofReplica returns until when a replica is locked, if the children of its rules get their copies at once.
-func (e *ruleEnds) ofReplica(ctx context.Context, at spot) (last time.Time, err error) {
+// lockEndOfReplica returns the time until which a replica is locked, assuming that all child rules are satisfied at once.
+func (e *ruleEnds) lockEndOfReplica(ctx context.Context, at replicaID) (last time.Time, err error) {
 	if e.endless[at] {
 		return never, nil
 	}
-	_, ends, err := e.ofRules(ctx, at.file, nil)
+	_, ends, err := e.releaseTimes(ctx, at.file, nil)
 	if err != nil {
 		return last, err
 	}
@@ -105,14 +106,14 @@ func (e *ruleEnds) ofReplica(ctx context.Context, at spot) (last time.Time, err 
 			return last, err
 		}
 		if slices.Contains(rses, at.rse) {
-			last = later(last, end)
+			last = laterTime(last, end)
 		}
 	}
 	return last, nil
 }
 
-// ofRules returns the rules of a file followed by unmet, and by id when each releases the file.
-func (e *ruleEnds) ofRules(ctx context.Context, file client.DIDName, unmet []*client.Rule) (rules []*client.Rule, ends map[string]time.Time, err error) {
+// releaseTimes returns the rules of a file followed by unmet, and the time when each releases the file, by rule id.
+func (e *ruleEnds) releaseTimes(ctx context.Context, file client.DIDName, unmet []*client.Rule) (rules []*client.Rule, ends map[string]time.Time, err error) {
 	locking, err := collect(e.api.RulesOfFile(ctx, file))
 	if err != nil && !errors.Is(err, client.ErrNotFound) {
 		return nil, nil, err
@@ -122,7 +123,7 @@ func (e *ruleEnds) ofRules(ctx context.Context, file client.DIDName, unmet []*cl
 	}
 	rules, ends = append(rules, unmet...), map[string]time.Time{}
 	for _, one := range rules {
-		if ends[one.ID], err = e.ofRule(ctx, one, file); err != nil {
+		if ends[one.ID], err = e.releaseTime(ctx, one, file); err != nil {
 			return nil, nil, err
 		}
 		if e.endless != nil && ends[one.ID].Equal(never) {
@@ -134,16 +135,16 @@ func (e *ruleEnds) ofRules(ctx context.Context, file client.DIDName, unmet []*cl
 	return rules, ends, nil
 }
 
-// noteEndless notes the replicas that a rule locks forever through some datasets.
+// noteEndless adds to e.endless the replicas in some datasets that a rule locks forever.
 func (e *ruleEnds) noteEndless(ctx context.Context, one *client.Rule, datasets []client.DIDName) error {
 	for _, dataset := range datasets {
 		if e.listed[ruledSet{dataset, one.ID}] {
 			continue
 		}
 		e.listed[ruledSet{dataset, one.ID}] = true
-		end, err := e.ofRule(ctx, one, dataset)
+		end, err := e.releaseTime(ctx, one, dataset)
 		if err == nil && end.Equal(never) {
-			end, err = e.ofCollection(ctx, dataset)
+			end, err = e.collectionExpiry(ctx, dataset)
 		}
 		var files didSet
 		if err == nil && end.Equal(never) {
@@ -158,7 +159,7 @@ func (e *ruleEnds) noteEndless(ctx context.Context, one *client.Rule, datasets [
 				return err
 			}
 			for _, rse := range rses {
-				e.endless[spot{file, rse}] = true
+				e.endless[replicaID{file, rse}] = true
 			}
 		}
 	}
@@ -180,22 +181,24 @@ func (e *ruleEnds) lockedAt(ctx context.Context, id string, file client.DIDName)
 	return e.locks[id][file], nil
 }
 
-// ofRule returns when a rule releases a file. The lifetime of the file itself does not count, because it ends all rules alike.
-func (e *ruleEnds) ofRule(ctx context.Context, one *client.Rule, file client.DIDName) (time.Time, error) {
+// releaseTime returns the time when a rule releases a file. It ignores the file's own lifetime, which ends all
+// its rules alike.
+func (e *ruleEnds) releaseTime(ctx context.Context, one *client.Rule, file client.DIDName) (time.Time, error) {
 	top := keyOf(one).did
-	end, err := e.below(ctx, file, top)
-	if err != nil || one.Locked || text(one.Comment) == pinComment { // a locked rule keeps its DID too
+	end, err := e.connectedUntil(ctx, file, top)
+	if err != nil || one.Locked || stringOrEmpty(one.Comment) == pinComment { // a locked rule keeps its DID too
 		return end, err
 	}
-	if end = earlier(end, endOf(text(one.ExpiresAt))); top == file {
+	if end = earlierTime(end, endOf(stringOrEmpty(one.ExpiresAt))); top == file {
 		return end, nil
 	}
-	own, err := e.ofCollection(ctx, top)
-	return earlier(end, own), err
+	own, err := e.collectionExpiry(ctx, top)
+	return earlierTime(end, own), err
 }
 
-// below returns until when the collections between a DID and another one connect them, or the zero time if none do.
-func (e *ruleEnds) below(ctx context.Context, did, top client.DIDName) (end time.Time, err error) {
+// connectedUntil returns the time until which the collections between did and top keep did below top. It
+// returns the zero time if did is not below top.
+func (e *ruleEnds) connectedUntil(ctx context.Context, did, top client.DIDName) (end time.Time, err error) {
 	if did == top {
 		return never, nil
 	}
@@ -210,29 +213,29 @@ func (e *ruleEnds) below(ctx context.Context, did, top client.DIDName) (end time
 		return never, nil
 	}
 	for _, parent := range parents {
-		above, known := e.paths[link{parent, top}]
+		above, known := e.paths[attachmentLink{parent, top}]
 		if !known {
-			if above, err = e.below(ctx, parent, top); err != nil {
+			if above, err = e.connectedUntil(ctx, parent, top); err != nil {
 				return end, err
 			}
-			e.paths[link{parent, top}] = above
+			e.paths[attachmentLink{parent, top}] = above
 		}
-		own, err := e.ofCollection(ctx, parent)
+		own, err := e.collectionExpiry(ctx, parent)
 		if err != nil {
 			return end, err
 		}
-		end = later(end, earlier(above, own))
+		end = laterTime(end, earlierTime(above, own))
 	}
 	return end, nil
 }
 
-// ofCollection returns when a collection expires, or the zero time if it is gone.
-func (e *ruleEnds) ofCollection(ctx context.Context, did client.DIDName) (time.Time, error) {
+// collectionExpiry returns the expiry time of a collection, or the zero time if the collection does not exist.
+func (e *ruleEnds) collectionExpiry(ctx context.Context, did client.DIDName) (time.Time, error) {
 	end, known := e.ends[did]
 	if known {
 		return end, nil
 	}
-	found, err := byName(e.api.MetadataOfMany(ctx, []client.DIDName{did}, client.FixedMetadata))
+	found, err := metadataByName(e.api.MetadataOfMany(ctx, []client.DIDName{did}, client.FixedMetadata))
 	if err != nil && !isUnknown(err) {
 		return end, err
 	}

@@ -22,11 +22,11 @@ const (
 	ruleSuspended = "SUSPENDED"
 	ruleStuck     = "STUCK"
 
-	// rulesSize is the maximum number of rules created with one request.
-	rulesSize = 500
+	// maxRulesPerRequest is the maximum number of rules created with one request.
+	maxRulesPerRequest = 500
 )
 
-// rule is a rule with all that is copied.
+// rule is a client.Rule with the further fields that a migration copies.
 type rule struct {
 	client.Rule
 	Priority     uint32 `json:"priority"`
@@ -52,12 +52,12 @@ func (k ruleKey) String() string {
 	return fmt.Sprintf("%s for %d copies of %s:%s at %s", k.account, k.copies, k.did.Scope, k.did.Name, k.expression)
 }
 
-// isOver reports whether the cleaner of its server removes a rule. Rucio shows such a rule until that daemon has run.
-func isOver(rule *client.Rule) bool {
-	return hasEnded(text(rule.ExpiresAt)) && !rule.Locked && rule.ChildID == nil
+// isExpired reports whether a rule is due for removal. Rucio lists such a rule until its cleaner daemon has run.
+func isExpired(rule *client.Rule) bool {
+	return hasEnded(stringOrEmpty(rule.ExpiresAt)) && !rule.Locked && rule.ChildID == nil
 }
 
-// ruleSet has the rules of a scope's DIDs at one server.
+// ruleSet holds one server's rules on the DIDs of a scope.
 type ruleSet struct {
 	all   []*rule
 	byKey map[ruleKey]*rule
@@ -67,24 +67,24 @@ type ruleSet struct {
 func (r *run) readRules(ctx context.Context, api *client.Client, scope string) (ruleSet, error) {
 	set := ruleSet{byKey: map[ruleKey]*rule{}, byID: map[string]*rule{}}
 	for one, err := range client.Lines[rule](ctx, api, []string{"rules"}, url.Values{"scope": {scope}}, nil) {
-		if api != r.source && isUnknown(err) { // it has refused the scope
+		if api != r.source && isUnknown(err) { // the target lacks the scope
 			break
 		}
 		if err != nil {
 			return set, err
 		}
 		set.all, set.byID[one.ID] = append(set.all, &one), &one
-		if set.byKey[one.key()] == nil || !isOver(&one.Rule) {
+		if set.byKey[one.key()] == nil || !isExpired(&one.Rule) {
 			set.byKey[one.key()] = &one
 		}
 	}
 	return set, nil
 }
 
-// whyOver returns why a rule of the source is not copied, or "".
-func (r *run) whyOver(one *rule) string {
+// whyRuleLeftOut returns why a rule of the source is not copied, or "".
+func (r *run) whyRuleLeftOut(one *rule) string {
 	switch {
-	case isOver(&one.Rule):
+	case isExpired(&one.Rule):
 		return "its lifetime has ended, and the source is about to remove it"
 	case r.ended.has(one.key().did):
 		return whyEnded
@@ -92,14 +92,14 @@ func (r *run) whyOver(one *rule) string {
 	return ""
 }
 
-// findEndedRules looks for rules that are gone at the source. They are removed before the replicas that they lock.
+// findEndedRules queues the removal of rules that are gone or expired at the source. They are removed before their replicas.
 func (r *run) findEndedRules(ctx context.Context, scope string) error {
 	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (ruleSet, error) { return r.readRules(ctx, api, scope) })
 	if err != nil {
 		return err
 	}
 	for _, is := range here.all {
-		if want := there.byKey[is.key()]; want != nil && r.whyOver(want) == "" {
+		if want := there.byKey[is.key()]; want != nil && r.whyRuleLeftOut(want) == "" {
 			continue
 		}
 		if pin, err := r.guard.keepsPin(ctx, is); err != nil {
@@ -112,10 +112,10 @@ func (r *run) findEndedRules(ctx context.Context, scope string) error {
 			do:   func(ctx context.Context) error { return r.endRule(ctx, &is.Rule) },
 			keep: func(ctx context.Context) error { return r.keepRule(ctx, is) },
 		}
-		if !isOver(&is.Rule) {
-			r.remove(rankRule, one)
+		if !isExpired(&is.Rule) {
+			r.queueRemoval(rankRule, one)
 		} else if r.guard != nil { // Rucio's cleaner removes it as soon as it runs, which may delete files too
-			r.later(rankRule, one)
+			r.queueWithRemovals(rankRule, one)
 		}
 	}
 	return nil
@@ -129,28 +129,28 @@ func (r *run) keepRule(ctx context.Context, is *rule) error {
 		err = r.target.SetLifetime(ctx, did, nil)
 	}
 	if err == nil && is.ExpiresAt != nil {
-		err = r.setOptions(ctx, is.ID, options{"lifetime": nil})
+		err = r.setOptions(ctx, is.ID, ruleUpdate{"lifetime": nil})
 	}
 	return err
 }
 
-// compareRules adds the rules that are missing and updates those that differ. All replicas are there, so
-// that rules are satisfied at once where the source's are.
+// compareRules adds the missing rules and updates those that differ. It runs after the replicas are copied, so
+// that rules that are satisfied at the source are satisfied at once.
 func (r *run) compareRules(ctx context.Context, scope string) error {
 	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (ruleSet, error) { return r.readRules(ctx, api, scope) })
 	if err != nil {
 		return err
 	}
-	missing := map[newRule][]client.DIDName{}
+	missing := map[ruleOptions][]client.DIDName{}
 	var wanted []*rule
 	for _, want := range there.all {
-		if why := r.whyOver(want); why != "" {
-			r.skip(kindRule, want.key().String(), why)
+		if why := r.whyRuleLeftOut(want); why != "" {
+			r.countSkipped(kindRule, want.key().String(), why)
 			continue
 		}
-		r.see(kindRule, 1)
+		r.countCompared(kindRule, 1)
 		wanted = append(wanted, want)
-		// One that has ended at the target counts too: its end is moved, because a Rucio refuses another like it.
+		// A rule that has expired at the target is updated too, because Rucio would refuse a second one as a duplicate.
 		add := here.byKey[want.key()] == nil
 		if !add {
 			if add, err = r.compareRule(ctx, pairOf(want, there, here)); err != nil {
@@ -171,8 +171,9 @@ func (r *run) compareRules(ctx context.Context, scope string) error {
 	return targetError(r.updateRules(ctx, wanted, there, here))
 }
 
-// newRule are the options of rules that can be made together. The others are set afterwards.
-type newRule struct {
+// ruleOptions holds the options that a rule is created with. One request creates many rules with equal options.
+// updateRules sets the remaining options.
+type ruleOptions struct {
 	account, expression, grouping, weight, sources, activity, comment, notify string
 	copies                                                                    int
 	priority                                                                  uint32
@@ -182,12 +183,12 @@ type newRule struct {
 	expires, begins string
 }
 
-func optionsOf(want *rule) newRule {
-	n := newRule{
-		account: want.Account, expression: want.RSEExpression, grouping: want.Grouping, weight: text(want.Weight), sources: text(want.SourceExpression),
-		activity: want.Activity, comment: text(want.Comment), notify: notifyOf(want), copies: want.Copies, priority: want.Priority,
+func optionsOf(want *rule) ruleOptions {
+	n := ruleOptions{
+		account: want.Account, expression: want.RSEExpression, grouping: want.Grouping, weight: stringOrEmpty(want.Weight), sources: stringOrEmpty(want.SourceExpression),
+		activity: want.Activity, comment: stringOrEmpty(want.Comment), notify: notifyOf(want), copies: want.Copies, priority: want.Priority,
 		locked: want.Locked, purges: want.PurgeReplicas, ignoresAvailability: want.IgnoreAvailability, waits: want.State == ruleWaiting,
-		expires: text(want.ExpiresAt),
+		expires: stringOrEmpty(want.ExpiresAt),
 	}
 	if want.State == ruleInject && !hasEnded(want.CreatedAt) {
 		n.begins = want.CreatedAt
@@ -198,11 +199,11 @@ func optionsOf(want *rule) newRule {
 	return n
 }
 
-// afterChild stands for the end of a rule that waits for another one. The end is set once that one exists. Until then the rule has a
-// distant end and not none, because servers lock endless rules at tapes, and refuse them at staging areas.
+// afterChild is the provisional expiry time of a rule with a child rule, until the child exists. It is distant rather than
+// empty, because servers lock rules without a lifetime at tapes, and refuse them at staging areas.
 const afterChild = "2100-01-01T00:00:00"
 
-func (n *newRule) body(dids []client.DIDName) map[string]any {
+func (n *ruleOptions) body(dids []client.DIDName) map[string]any {
 	body := map[string]any{
 		"dids": dids, "account": n.account, "copies": n.copies, "rse_expression": n.expression, "priority": n.priority, "notify": n.notify,
 		"locked": n.locked, "purge_replicas": n.purges, "ignore_availability": n.ignoresAvailability, "ask_approval": n.waits,
@@ -218,35 +219,35 @@ func (n *newRule) body(dids []client.DIDName) map[string]any {
 	return body
 }
 
-// notifyOf returns the letter of when the account of a rule is told about it.
+// notifyOf returns the letter of a rule's notification setting: Y, N, C or P.
 func notifyOf(rule *rule) string { return cmp.Or(rule.Notification, "NO")[:1] }
 
-func text(s *string) string {
+func stringOrEmpty(s *string) string {
 	if s == nil {
 		return ""
 	}
 	return *s
 }
 
-func (r *run) addMissingRules(ctx context.Context, missing map[newRule][]client.DIDName) error {
+func (r *run) addMissingRules(ctx context.Context, missing map[ruleOptions][]client.DIDName) error {
 	var all []client.DIDName
 	for _, dids := range missing {
 		all = append(all, dids...)
 	}
-	known, err := r.existing(ctx, all)
+	known, err := r.existingDIDs(ctx, all)
 	if err != nil {
 		return err
 	}
 	for options, dids := range missing {
 		dids = slices.DeleteFunc(dids, func(did client.DIDName) bool {
 			if known[did] {
-				r.differ(Difference{Kind: kindRule, Item: options.key(did), Change: Add})
+				r.reportDifference(Difference{Kind: kindRule, Item: options.key(did), Change: Add})
 			} else {
 				r.leaveOut(kindRule, options.key(did), "its DID is not at the target, or has no replica")
 			}
 			return !known[did]
 		})
-		for some := range slices.Chunk(dids, rulesSize) {
+		for some := range slices.Chunk(dids, maxRulesPerRequest) {
 			if !r.copies {
 				break
 			}
@@ -258,15 +259,16 @@ func (r *run) addMissingRules(ctx context.Context, missing map[newRule][]client.
 	return nil
 }
 
-func (n *newRule) key(did client.DIDName) string {
+func (n *ruleOptions) key(did client.DIDName) string {
 	return ruleKey{did, n.account, n.expression, n.copies}.String()
 }
 
-// addRules makes one rule for each DID. An RSE may have been closed since the rule was made at the source, and the limits of the
-// account lowered. No limit applies to a rule that asks for approval, which updateRules gives it.
-func (r *run) addRules(ctx context.Context, options newRule, dids []client.DIDName) error {
-	return inParts(dids, func(some []client.DIDName) error {
-		add := func(n newRule) error {
+// addRules creates one rule for each DID. Since a rule was created at the source, an RSE may have been closed
+// or the quota lowered. So a refused rule is retried with ignore_availability, or with ask_approval, which
+// needs no quota. updateRules approves it.
+func (r *run) addRules(ctx context.Context, options ruleOptions, dids []client.DIDName) error {
+	return sendBisecting(dids, func(some []client.DIDName) error {
+		add := func(n ruleOptions) error {
 			return r.target.Call(ctx, http.MethodPost, []string{"rules"}, n.body(some), nil)
 		}
 		err := add(options)
@@ -281,28 +283,28 @@ func (r *run) addRules(ctx context.Context, options newRule, dids []client.DIDNa
 			}
 		}
 		return err
-	}, func(did client.DIDName, err error) { r.refuseNew(kindRule, options.key(did), err) })
+	}, func(did client.DIDName, err error) { r.reportRefusedAdd(kindRule, options.key(did), err) })
 }
 
-// endRule ends a rule at once, also one that is locked or waits for another.
+// endRule ends a rule of the target at once, even if it is locked or has a child rule.
 func (r *run) endRule(ctx context.Context, is *client.Rule) error {
-	err := r.reprieve(ctx, keyOf(is).did)
+	err := r.suspendExpiry(ctx, keyOf(is).did)
 	if err == nil && is.ChildID != nil {
-		if err = r.setOptions(ctx, is.ID, options{"child_rule_id": nil}); hasClass(err, "InputValidationError") {
+		if err = r.setOptions(ctx, is.ID, ruleUpdate{"child_rule_id": nil}); hasClass(err, "InputValidationError") {
 			err = nil // the child has released it meanwhile
 		}
 	}
-	first := options{"locked": false}
-	if r.guard.keepsCache(is.ID) || r.origin.isRucioAPI() { // which does not tell whether Rucio purges
+	first := ruleUpdate{"locked": false}
+	if r.guard.keepsCache(is.ID) || r.origin.isRucioAPI() { // Rucio's API does not report whether Rucio purges the replicas
 		first["purge_replicas"] = false
 	}
 	if err == nil {
 		err = r.setOptions(ctx, is.ID, first)
 	}
 	if err == nil {
-		err = r.setOptions(ctx, is.ID, options{"lifetime": -1})
+		err = r.setOptions(ctx, is.ID, ruleUpdate{"lifetime": -1})
 	}
-	if hasClass(err, "InvalidRSEExpression") { // all that a Rucio can do is to end it within an hour
+	if hasClass(err, "InvalidRSEExpression") { // Rucio can only delete such a rule, which takes up to an hour
 		err = r.target.DeleteRule(ctx, is.ID, false)
 	}
 	if errors.Is(err, client.ErrNotFound) {

@@ -24,65 +24,67 @@ type run struct {
 	copies         bool
 	// self is the account that changes the target.
 	self string
-	// system is the target.
-	system system
-	// zeroPriority is that of the source.
+	// system describes the target's server, and origin the source's.
+	system targetInfo
+	// zeroPriority is the meaning of protocol priority 0 at the source.
 	zeroPriority zeroPriority
-	origin       origin
+	origin       sourceInfo
 	owners       owners
-	removals     removals
+	removals     removalQueue
 	// guard is nil unless the target is a Rucio.
-	guard *guard
-	// activating is held while an account is active only to be given something.
+	guard *reaperGuard
+	// activating is held while whileActive has temporarily activated an account.
 	activating sync.Mutex
-	// ended are collections that the source is about to remove. overdue are those that a locked rule keeps, with their ends.
-	ended   shared[client.DIDName, bool]
-	overdue shared[client.DIDName, string]
+	// ended are the expired collections that the source is about to remove. overdue has the expiry times of expired
+	// collections that a locked rule keeps.
+	ended   syncMap[client.DIDName, bool]
+	overdue syncMap[client.DIDName, string]
 	// damaged are files with a bad or unavailable replica at the source.
-	damaged    shared[client.DIDName, bool]
+	damaged    syncMap[client.DIDName, bool]
 	anyDamaged atomic.Bool
-	// repairing are the ids of rules of the target that wait only for such files.
-	repairing shared[string, bool]
-	outages   map[spot]outage
+	// repairing are the ids of the target's rules that wait only for damaged files.
+	repairing syncMap[string, bool]
+	outages   map[replicaID]outage
 	// declared has the replicas that are declared bad or suspicious at the source.
-	declared map[spot]string
+	declared map[replicaID]string
 	// closing are the containers that are still to be closed.
-	closing shared[client.DIDName, *content]
-	// doubted are replicas that the source uses, and that may have a tombstone in Rucio.
-	doubted shared[spot, doubt]
+	closing syncMap[client.DIDName, *contentDiff]
+	// pinRequests are the replicas that the source uses, and that may have a tombstone in Rucio.
+	pinRequests syncMap[replicaID, pinRequest]
 }
 
-// Copy makes the target equal to the source: it adds what is missing, updates what differs, and removes what
-// is gone at the source. Items that the target refuses are reported and left unchanged. The error is
-// ErrTooManyRemovals if more than Config.MaxDelete items are gone; all else is copied then.
-func Copy(ctx context.Context, cfg Config) (Report, error) { return start(ctx, cfg, true) }
+// Copy makes the target equal to the source: it adds missing items, updates items that differ, and removes
+// items that are gone at the source. Items that the target refuses are reported and left unchanged. If more
+// than Config.MaxDelete items are gone, Copy removes none, copies everything else, and returns
+// ErrTooManyRemovals.
+func Copy(ctx context.Context, cfg Config) (Report, error) { return startRun(ctx, cfg, true) }
 
 // Compare reports what Copy would do, and changes nothing.
-func Compare(ctx context.Context, cfg Config) (Report, error) { return start(ctx, cfg, false) }
+func Compare(ctx context.Context, cfg Config) (Report, error) { return startRun(ctx, cfg, false) }
 
-func start(ctx context.Context, cfg Config, copies bool) (Report, error) {
+func startRun(ctx context.Context, cfg Config, copies bool) (Report, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
 		return Report{}, err
 	}
 	r := &run{tally: &tally{cfg: &cfg, began: time.Now(), compares: !copies}, cfg: cfg, source: cfg.Source, target: cfg.Target, copies: copies}
 	r.removals.most = cfg.MaxDelete
-	if err = r.all(ctx); err != nil && !errors.Is(err, ErrTooManyRemovals) {
+	if err = r.compareAll(ctx); err != nil && !errors.Is(err, ErrTooManyRemovals) {
 		r.report.Tables = nil
 	}
-	return r.finish(), err
+	return r.finishReport(), err
 }
 
-// all compares everything in an order in which each item finds what it refers to.
-func (r *run) all(ctx context.Context) error {
-	scopes, err := r.begin(ctx)
+// compareAll runs all steps of the comparison, ordered so that each item comes after the items that it refers to.
+func (r *run) compareAll(ctx context.Context) error {
+	scopes, err := r.inspectServers(ctx)
 	if err != nil {
 		return err
 	}
 	each := func(step func(context.Context, string) error) func(context.Context) error {
 		return func(ctx context.Context) error { return eachScope(ctx, scopes, step) }
 	}
-	references := func(kinds []references) func(context.Context) error {
+	references := func(kinds []referenceKind) func(context.Context) error {
 		return func(ctx context.Context) error { return r.compareReferences(ctx, kinds) }
 	}
 	var (
@@ -96,7 +98,7 @@ func (r *run) all(ctx context.Context) error {
 			r.outages, outages, err = readOutages(ctx, r.source)
 			return sourceError(err)
 		},
-		r.readDamage, r.startGuard, each(r.checkDetails), each(r.findUnmet), each(r.compareFiles), each(r.compareCollections),
+		r.readSourceDeclarations, r.startGuard, each(r.checkSourceHasDetails), each(r.findUnmetRules), each(r.compareFiles), each(r.compareCollections),
 		each(r.compareContents), r.closeContainers, each(r.findEndedRules), references(subscriptionKinds), r.compareDeclarations,
 	}
 	remove := func(ctx context.Context) error {
@@ -108,13 +110,13 @@ func (r *run) all(ctx context.Context) error {
 	}
 	if r.system.rucio { // new rules lock replicas before old ones release them
 		steps = append(steps, each(r.compareRules), each(r.compareTombstones),
-			func(ctx context.Context) error { return r.guard.doubtBorrowed(ctx) }, func(ctx context.Context) error { return r.guard.doubtSources(ctx) },
-			remove, func(ctx context.Context) error { return r.guard.pinDoubted(ctx) })
+			func(ctx context.Context) error { return r.guard.requestPinsForBorrowed(ctx) }, func(ctx context.Context) error { return r.guard.requestPinsForSources(ctx) },
+			remove, func(ctx context.Context) error { return r.guard.addRequestedPins(ctx) })
 	} else { // a rule must not choose a replica that is about to go
 		steps = append(steps, remove, each(r.compareRules), each(r.compareTombstones))
 	}
 	steps = append(steps, func(ctx context.Context) error { return r.compareOutages(ctx, outages) })
-	for _, step := range append(steps, r.compareOverdue, each(r.compareHistories), r.compareLosses, r.compareQuarantine, r.balance) {
+	for _, step := range append(steps, r.compareOverdue, each(r.compareHistories), r.compareLosses, r.compareQuarantine, r.reconcileCounts) {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -122,8 +124,8 @@ func (r *run) all(ctx context.Context) error {
 	return tooMany
 }
 
-// begin finds out what both servers are, and returns the scopes to copy.
-func (r *run) begin(ctx context.Context) ([]string, error) {
+// inspectServers detects the kinds of both servers, reads the source's accounts and RSEs, and returns the scopes to copy.
+func (r *run) inspectServers(ctx context.Context) ([]string, error) {
 	self, err := r.target.Whoami(ctx)
 	if err != nil {
 		return nil, targetError(err)
@@ -148,26 +150,27 @@ func (r *run) begin(ctx context.Context) ([]string, error) {
 	if err := r.readSourceAccounts(ctx); err != nil {
 		return nil, err
 	}
-	return r.scopes(ctx)
+	return r.scopesToCopy(ctx)
 }
 
 func (r *run) startGuard(ctx context.Context) (err error) {
 	if r.system.rucio {
 		r.guard, err = newGuard(ctx, r)
-		r.cannotRead("tombstones that Rucio has: to list them, compare from its database with the source as the target")
+		r.noteUnreadable("tombstones that Rucio has: to list them, compare from its database with the source as the target")
 	}
 	return err
 }
 
 const whyScope = "in a scope that was not asked for"
 
-// covers reports whether the DIDs of a scope are copied.
-func (r *run) covers(scope string) bool {
+// coversScope reports whether the DIDs of a scope are copied.
+func (r *run) coversScope(scope string) bool {
 	return len(r.cfg.Scopes) == 0 || slices.Contains(r.cfg.Scopes, scope)
 }
 
-// scopes returns the scopes to copy.
-func (r *run) scopes(ctx context.Context) ([]string, error) {
+// scopesToCopy returns Config.Scopes, or all scopes of the source. It returns ErrConfig if the source lacks a
+// configured scope.
+func (r *run) scopesToCopy(ctx context.Context) ([]string, error) {
 	all, err := r.source.Scopes(ctx)
 	if err != nil || len(r.cfg.Scopes) == 0 {
 		return all, sourceError(err)
@@ -180,7 +183,7 @@ func (r *run) scopes(ctx context.Context) ([]string, error) {
 	return r.cfg.Scopes, nil
 }
 
-// fromBoth reads something from the source and the target at the same time.
+// fromBoth calls read for the source (there) and the target (here) concurrently.
 func fromBoth[T any](ctx context.Context, r *run, read func(context.Context, *client.Client) (T, error)) (there, here T, err error) {
 	g, reading := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
@@ -204,10 +207,10 @@ func eachScope(ctx context.Context, scopes []string, step func(context.Context, 
 	return nil
 }
 
-// ErrSource is in the chain of an error that came from the source, not the target.
+// ErrSource is wrapped by every error that comes from the source rather than the target.
 var ErrSource = errors.New("source")
 
-// sourceError and targetError say on which side an error happened, if there is one.
+// sourceError marks an error as coming from the source. It returns nil for nil, as does targetError.
 func sourceError(err error) error {
 	if err == nil {
 		return nil
@@ -222,8 +225,8 @@ func targetError(err error) error {
 	return fmt.Errorf("target: %w", err)
 }
 
-// isRefusal reports whether an error is about the items of a request. A repeat would not help, and the next
-// request may succeed. A Rucio answers with 500 to many a value that it does not expect.
+// isRefusal reports whether a server rejected the items of a request, so that a retry would not help, but other
+// requests may succeed. Rucio responds with status 500 to many unexpected values.
 func isRefusal(err error) bool {
 	var answer *client.Error
 	if !errors.As(err, &answer) || errors.Is(err, client.ErrUnauthenticated) {
@@ -233,9 +236,9 @@ func isRefusal(err error) bool {
 		answer.Class == "UnsupportedOperation" || answer.Status == http.StatusInternalServerError && answer.Node == ""
 }
 
-// isUnknown reports whether a read failed because the server lacks an item, or takes no item of that name.
+// isUnknown reports whether a read failed because the server lacks an item, or considers its name invalid.
 func isUnknown(err error) bool {
-	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) || hasClass(err, "AccountNotFound") // at times with 500
+	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) || hasClass(err, "AccountNotFound") // sometimes with status 500
 }
 
 // collect reads a list to its end.
@@ -249,15 +252,15 @@ func collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
 	return all, nil
 }
 
-// hasClass reports whether an error is an answer of a class, which the API's errors have for programs.
+// hasClass reports whether an error is an API error with an exception class, such as "DuplicateRule".
 func hasClass(err error, class string) bool {
 	var answer *client.Error
 	return errors.As(err, &answer) && answer.Class == class
 }
 
-// inParts changes items with few requests. A server refuses a request as a whole, so inParts splits a refused
-// request in halves, down to the items at fault.
-func inParts[T any](items []T, change func([]T) error, refuse func(T, error)) error {
+// sendBisecting calls change with all items. A server refuses a request as a whole, so after a refusal it
+// retries each half, down to single items. It calls refuse for each item that is refused alone.
+func sendBisecting[T any](items []T, change func([]T) error, refuse func(T, error)) error {
 	if len(items) == 0 {
 		return nil
 	}
@@ -270,8 +273,8 @@ func inParts[T any](items []T, change func([]T) error, refuse func(T, error)) er
 		return nil
 	}
 	half := len(items) / 2
-	if err := inParts(items[:half], change, refuse); err != nil {
+	if err := sendBisecting(items[:half], change, refuse); err != nil {
 		return err
 	}
-	return inParts(items[half:], change, refuse)
+	return sendBisecting(items[half:], change, refuse)
 }

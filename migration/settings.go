@@ -20,26 +20,26 @@ const (
 	kindQuarantined   = "quarantined file"
 )
 
-// ownSections are the sections of the configuration that belong to one cluster, with the reason.
-var ownSections = map[string]string{
+// clusterSections are the configuration sections that belong to one cluster and are not copied, with the reason.
+var clusterSections = map[string]string{
 	"policy": "the policy is a setting of each installation",
 	"scrub":  "the progress of a mover",
 	"check":  "the progress of a mover",
 }
 
-// listOptions lists the options of the configuration. A Rucio keeps those that the source lacks, because its daemons need them.
+// listOptions lists the configuration options. Options are never removed from a Rucio, because its daemons need them.
 func listOptions(ctx context.Context, r *run, api *client.Client, _ string) (list []reference, err error) {
 	var sections map[string]map[string]any
 	err = api.Call(ctx, http.MethodGet, []string{"config"}, nil, &sections)
 	for section, options := range sections {
 		for option, value := range options {
 			set := request{http.MethodPost, []string{"config"}, map[string]any{section: map[string]any{option: value}}}
-			one := reference{name: section + "/" + option, value: optionText(value), add: set, update: set, leftOut: ownSections[section], hushed: true}
+			one := reference{name: section + "/" + option, value: optionText(value), add: set, update: set, leftOut: clusterSections[section], sensitive: true}
 			if value == nil {
 				one.leftOut = whyNoValue
 			}
 			if why, ignored := rseattr.OptionNoEffect(section, option); ignored {
-				one.idle = []string{why}
+				one.noEffect = []string{why}
 			}
 			if !r.system.rucio {
 				one.remove = request{http.MethodDelete, []string{"config", section, option}, nil}
@@ -50,7 +50,7 @@ func listOptions(ctx context.Context, r *run, api *client.Client, _ string) (lis
 	return list, err
 }
 
-// optionText returns the same text for values that servers take for the same.
+// optionText normalizes an option's value, so that values that servers treat as equal have the same text.
 func optionText(value any) string {
 	text := fmt.Sprint(value)
 	switch strings.ToLower(text) {
@@ -65,7 +65,7 @@ func optionText(value any) string {
 	return text
 }
 
-// transferLimit has the fields of both systems.
+// transferLimit is a transfer limit with the fields of both Dapple and Rucio.
 type transferLimit struct {
 	client.TransferLimit
 	Volume   int64  `json:"volume"`
@@ -88,7 +88,7 @@ func listTransferLimits(ctx context.Context, r *run, api *client.Client, _ strin
 		if r.system.rucio && most < 0 {
 			body["max_transfers"] = nil
 		}
-		if !r.system.rucio { // earlier versions have left Rucio's limits behind
+		if !r.system.rucio { // earlier versions of the migration did not copy Rucio's limits
 			one.remove = request{http.MethodDelete, path, body}
 		}
 		r.extendLimit(&one, &l, body)
@@ -100,7 +100,7 @@ func listTransferLimits(ctx context.Context, r *run, api *client.Client, _ strin
 // extendLimit adds the parts of a limit that only one of the systems has.
 func (r *run) extendLimit(one *reference, l *transferLimit, body map[string]any) {
 	if l.Volume > 0 || l.Strategy != "" && l.Strategy != "fifo" {
-		one.idle = []string{"volume, deadline and strategy are left out: only the number of transfers is limited"}
+		one.noEffect = []string{"volume, deadline and strategy are left out: only the number of transfers is limited"}
 	}
 	if l.SourceRSEExpression != "" {
 		one.name, body["source_rse_expression"] = one.name+" from "+l.SourceRSEExpression, l.SourceRSEExpression
@@ -125,7 +125,7 @@ func (r *run) compareQuarantine(ctx context.Context) error {
 	for _, rse := range r.owners.rses {
 		there, err := readQuarantine(ctx, r.source, rse)
 		if isRefusal(err) {
-			r.cannotRead(fmt.Sprintf("quarantined files: %v", err))
+			r.noteUnreadable(fmt.Sprintf("quarantined files: %v", err))
 			return nil
 		}
 		if err != nil {
@@ -156,7 +156,7 @@ func (r *run) compareQuarantined(ctx context.Context, rse string, there []quaran
 	item := func(file quarantined) string { return file.Path + " at " + rse }
 	if r.system.rucio {
 		for _, file := range there {
-			r.skip(kindQuarantined, item(file), "Rucio's dark reaper would delete it without a check")
+			r.countSkipped(kindQuarantined, item(file), "Rucio's dark reaper would delete it without a check")
 		}
 		return nil
 	}
@@ -168,21 +168,21 @@ func (r *run) compareQuarantined(ctx context.Context, rse string, there []quaran
 	for _, file := range here {
 		known[cleanPath(file.Path)] = true
 	}
-	r.see(kindQuarantined, len(there))
+	r.countCompared(kindQuarantined, len(there))
 	missing := slices.DeleteFunc(there, func(file quarantined) bool { return known[cleanPath(file.Path)] })
 	for some := range slices.Chunk(missing, batchSize) {
 		if some, err = r.withoutReplicas(ctx, rse, some); err != nil {
 			return err
 		}
 		for _, file := range some {
-			r.differ(Difference{Kind: kindQuarantined, Item: item(file), Change: Add})
+			r.reportDifference(Difference{Kind: kindQuarantined, Item: item(file), Change: Add})
 		}
 		if !r.copies {
 			continue
 		}
-		err = inParts(some, func(part []quarantined) error {
+		err = sendBisecting(some, func(part []quarantined) error {
 			return r.target.Call(ctx, http.MethodPost, []string{"replicas", "quarantine"}, map[string]any{"rse": rse, "replicas": part}, nil)
-		}, func(file quarantined, err error) { r.refuseNew(kindQuarantined, item(file), err) })
+		}, func(file quarantined, err error) { r.reportRefusedAdd(kindQuarantined, item(file), err) })
 		if err != nil {
 			return err
 		}
@@ -190,7 +190,8 @@ func (r *run) compareQuarantined(ctx context.Context, rse string, there []quaran
 	return nil
 }
 
-// withoutReplicas leaves out quarantined files that are replicas at the target, because movers delete what is quarantined.
+// withoutReplicas drops the quarantined files whose paths belong to replicas at the target, because movers
+// delete quarantined files.
 func (r *run) withoutReplicas(ctx context.Context, rse string, files []quarantined) ([]quarantined, error) {
 	at := r.owners.storages[rse]
 	pfns := make([]string, len(files))
@@ -207,10 +208,10 @@ func (r *run) withoutReplicas(ctx context.Context, rse string, files []quarantin
 	}), err
 }
 
-// filesAt returns the files whose replicas at an RSE have some PFNs, and the PFNs about which the server does not tell.
+// filesAt looks up the files that have some PFNs at an RSE. unknown are the PFNs for which the server refused the lookup.
 func filesAt(ctx context.Context, api *client.Client, rse string, pfns []string) (files map[string]client.DIDName, unknown []string, err error) {
 	files = map[string]client.DIDName{}
-	err = inParts(pfns, func(some []string) error {
+	err = sendBisecting(pfns, func(some []string) error {
 		for line, err := range api.DIDsOfPFNsAt(ctx, rse, some) {
 			if err != nil {
 				return err

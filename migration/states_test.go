@@ -55,10 +55,10 @@ func TestWhatOutlivesItsLifetime(t *testing.T) {
 
 	kept := rulesByRSE(t, p.target, "set")["DISK"]
 	require.Equal(t, true, kept["locked"])
-	require.WithinDuration(t, time.Now().Add(past), parseTime(kept["expires_at"].(string)), tolerance)
+	require.WithinDuration(t, time.Now().Add(past), parseTime(kept["expires_at"].(string)), timeTolerance)
 	meta, err := p.target.Metadata(t.Context(), did("set"))
 	require.NoError(t, err)
-	require.WithinDuration(t, time.Now().Add(past), parseTime(meta[keyExpired].(string)), tolerance)
+	require.WithinDuration(t, time.Now().Add(past), parseTime(meta[keyExpired].(string)), timeTolerance)
 	moved := rulesByRSE(t, p.target, "c")
 	require.Len(t, moved, 2)
 	require.Equal(t, moved["TAPE"]["id"], moved["DISK"]["child_rule_id"])

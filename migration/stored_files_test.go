@@ -133,7 +133,7 @@ func TestRucioKeepsWhatTheSourceUses(t *testing.T) {
 		changeRule(t, c, "paused.set", "DISK", object{"state": "suspended"})
 		s.store(c, "DISK", 10, "revived", "again")
 		require.NoError(t, c.UpdateStates(t.Context(), "DISK", []client.NewState{{Scope: "data", Name: "revived", State: "U"}}))
-		call(t, c, "PUT", object{"replicas": []object{{"scope": "data", "name": "revived", "rse": "DISK", "tombstone": obsolete}}}, "replicas", "tombstone")
+		call(t, c, "PUT", object{"replicas": []object{{"scope": "data", "name": "revived", "rse": "DISK", "tombstone": obsoleteTombstone}}}, "replicas", "tombstone")
 	})
 	c, ctx := s.cluster, t.Context()
 	call(t, c, "POST", object{"dids": []client.DIDName{did("last.set")}, "copies": 1, "rse_expression": "TAPE", "account": "root"}, "rules")
@@ -188,7 +188,7 @@ func TestCopyThroughTheAPILeavesNoTombstone(t *testing.T) {
 	cfg.UnlockedAsCache = true
 	_, err := Copy(t.Context(), cfg)
 	require.NoError(t, err)
-	require.NotContains(t, []string{"", obsolete}, tombstone("detached"))
+	require.NotContains(t, []string{"", obsoleteTombstone}, tombstone("detached"))
 	require.Empty(t, tombstone("stays"))
 }
 

@@ -12,22 +12,22 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// subscriptionKinds come after the collections: a subscription makes rules for new ones, and those that are
-// copied have the source's rules.
-var subscriptionKinds = []references{{kind: "subscription", list: listSubscriptions}}
+// subscriptionKinds are copied after the collections. Otherwise a subscription would add rules to the copied
+// collections, which get the source's rules.
+var subscriptionKinds = []referenceKind{{kind: "subscription", list: listSubscriptions}}
 
-// listSubscriptions lists the subscriptions that are to be there. Those of the target that have ended are
-// listed too: their names are taken, and they can be changed, but not removed.
+// listSubscriptions lists a server's subscriptions. Ended ones of the source are left out. Ended ones of the
+// target are included, because their names stay taken: they can be updated, but not removed.
 func listSubscriptions(ctx context.Context, r *run, api *client.Client, _ string) (list []reference, err error) {
 	for s, err := range api.ListSubscriptions(ctx) {
 		if err != nil {
 			return nil, err
 		}
-		ended := s.State == "INACTIVE" || hasEnded(text(s.ExpiresAt))
+		ended := s.State == "INACTIVE" || hasEnded(stringOrEmpty(s.ExpiresAt))
 		path, options := []string{"subscriptions", s.Account, s.Name}, optionsOfSubscription(&s)
 		one := reference{
-			name: s.Account + " " + s.Name, ends: text(s.ExpiresAt), owner: s.Account,
-			value: fmt.Sprint(canonical(json.RawMessage(s.Filter)), " ", canonical(json.RawMessage(s.Rules)), " ", text(s.Comment), " ", s.Priority, " ", s.Retroactive),
+			name: s.Account + " " + s.Name, ends: stringOrEmpty(s.ExpiresAt), owner: s.Account,
+			value: fmt.Sprint(canonicalJSON(json.RawMessage(s.Filter)), " ", canonicalJSON(json.RawMessage(s.Rules)), " ", stringOrEmpty(s.Comment), " ", s.Priority, " ", s.Retroactive),
 			add:   request{http.MethodPost, path, options}, update: request{http.MethodPut, path, options},
 		}
 		switch {
@@ -48,10 +48,10 @@ func listSubscriptions(ctx context.Context, r *run, api *client.Client, _ string
 func optionsOfSubscription(s *client.Subscription) map[string]any {
 	const null = "null"
 	options := map[string]any{
-		"filter": json.RawMessage(cmp.Or(s.Filter, null)), "replication_rules": json.RawMessage(cmp.Or(s.Rules, null)), "comments": text(s.Comment),
-		"priority": s.Priority, "retroactive": s.Retroactive, "lifetime": false, // it has no end
+		"filter": json.RawMessage(cmp.Or(s.Filter, null)), "replication_rules": json.RawMessage(cmp.Or(s.Rules, null)), "comments": stringOrEmpty(s.Comment),
+		"priority": s.Priority, "retroactive": s.Retroactive, "lifetime": false, // no expiry
 	}
-	if end := text(s.ExpiresAt); end != "" {
+	if end := stringOrEmpty(s.ExpiresAt); end != "" {
 		options["lifetime"] = time.Until(parseTime(end)).Hours() / 24
 	}
 	return map[string]any{"options": options}

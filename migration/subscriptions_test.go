@@ -50,7 +50,7 @@ func TestSubscriptions(t *testing.T) {
 			}
 			require.Equal(t, step.counts, p.copied(t)["subscription"])
 			if step.name == "end" {
-				require.WithinDuration(t, time.Now().Add(12*time.Hour), parseTime(text(only().ExpiresAt)), tolerance)
+				require.WithinDuration(t, time.Now().Add(12*time.Hour), parseTime(stringOrEmpty(only().ExpiresAt)), timeTolerance)
 			}
 		})
 	}

@@ -22,8 +22,8 @@ type newTombstone struct {
 
 func (n newTombstone) String() string { return n.Scope + ":" + n.Name + " at " + n.RSE }
 
-// compareTombstones compares from when the replicas of a scope may be deleted. It comes after the rules, because
-// the target sets and removes tombstones as rules go and come.
+// compareTombstones compares the tombstones of a scope's replicas. It runs after the rules are copied, because
+// the target sets and clears tombstones when rules are removed and added.
 func (r *run) compareTombstones(ctx context.Context, scope string) error {
 	if r.origin.isRucioAPI() && !r.system.setsTombstones {
 		return nil
@@ -43,24 +43,24 @@ func (r *run) compareTombstoneBatch(ctx context.Context, files []client.DIDName)
 		}
 		return readDetails(ctx, api, files)
 	})
-	r.interpret(files, there)
+	r.annotateReplicas(files, there)
 	switch {
 	case err != nil:
 		return err
 	case there == nil && !r.origin.isRucioAPI():
-		r.cannotRead("tombstones of replicas: upgrade the source")
+		r.noteUnreadable("tombstones of replicas: upgrade the source")
 		return nil
 	case r.system.rucio:
 		r.tombstonesToRucio(files, there)
 		return nil
 	case !r.system.setsTombstones || here == nil:
-		r.cannotRead("tombstones at the target: new replicas get theirs, but comparing and changing them needs feature level 10")
+		r.noteUnreadable("tombstones at the target: new replicas get theirs, but comparing and changing them needs feature level 10")
 		return nil
 	}
 	var changes []newTombstone
 	for _, file := range files {
 		for rse, is := range here[file.Name] {
-			at := spot{file, rse}
+			at := replicaID{file, rse}
 			want, found := there[file.Name][rse]
 			if there == nil {
 				want, found = r.guessTombstone(at, is)
@@ -75,26 +75,27 @@ func (r *run) compareTombstoneBatch(ctx context.Context, files []client.DIDName)
 	if !r.copies {
 		return nil
 	}
-	return targetError(inParts(changes, func(some []newTombstone) error {
+	return targetError(sendBisecting(changes, func(some []newTombstone) error {
 		return r.target.Call(ctx, http.MethodPut, []string{"replicas", "tombstone"}, map[string]any{"replicas": some}, nil)
-	}, func(one newTombstone, err error) { r.refuse(kindTombstone, one.String(), err) }))
+	}, func(one newTombstone, err error) { r.reportRefusal(kindTombstone, one.String(), err) }))
 }
 
-// guessTombstone returns the tombstone of a replica if the source does not tell it. The target sets tombstones of its own when a rule
-// ends or a file is detached, though Rucio may keep the replica. So it is to have none, unless Config.UnlockedAsCache is set.
-func (r *run) guessTombstone(at spot, is replica) (want replica, changes bool) {
+// guessTombstone returns the wanted tombstone of a replica if the source does not report tombstones, and
+// whether to change it. The target sets tombstones when a rule ends or a file is detached, although Rucio may
+// keep the replica. So the replica gets none, unless Config.UnlockedAsCache is set.
+func (r *run) guessTombstone(at replicaID, is replica) (want replica, changes bool) {
 	want.state = is.state
 	cache := r.cfg.UnlockedAsCache && is.state == stateAvailable
 	if cache && !r.lacksProtection() { // while a rule is missing, its replicas only seem to be unlocked
 		want.tombstone = time.Now().UTC().Format(tombstoneLayout)
 	}
 	switch {
-	case is.locked || !is.isThere():
+	case is.locked || !is.isStored():
 		return want, false
-	case is.tombstone == "" || is.tombstone == obsolete:
+	case is.tombstone == "" || is.tombstone == obsoleteTombstone:
 		return want, r.tombstoneDiffers(at, want, is)
 	case !cache:
-		r.alter(kindTombstone, at.String(), "Rucio's API does not tell whether it has this tombstone, so a copy removes it")
+		r.noteInexact(kindTombstone, at.String(), "Rucio's API does not tell whether it has this tombstone, so a copy removes it")
 	}
 	return want, !cache
 }
@@ -110,47 +111,49 @@ func (t *tally) lacksProtection() bool {
 
 const tombstoneLayout = "2006-01-02T15:04:05.000000"
 
-// tombstoneDiffers compares the tombstone of a replica. The target deals with bad replicas itself.
-func (r *run) tombstoneDiffers(at spot, want, is replica) bool {
-	if want.locked && !is.locked && is.isThere() {
-		r.alter(kindReplica, at.String(), "locked only at the source, as by a rule that has ended: it has no tombstone until Rucio's cleaner has run and you copy again")
+// tombstoneDiffers reports whether a replica's tombstone must be changed, and records the difference. It
+// ignores bad replicas, which the target handles itself.
+func (r *run) tombstoneDiffers(at replicaID, want, is replica) bool {
+	if want.locked && !is.locked && is.isStored() {
+		r.noteInexact(kindReplica, at.String(), "locked only at the source, as by a rule that has ended: it has no tombstone until Rucio's cleaner has run and you copy again")
 	}
 	if want.tombstone == "" && is.tombstone == "" || want.state == stateBad {
 		return false
 	}
-	r.see(kindTombstone, 1)
+	r.countCompared(kindTombstone, 1)
 	switch {
 	case want.tombstone == is.tombstone || is.state == stateBeingDeleted:
 		return false
 	case is.locked:
-		r.alter(kindTombstone, at.String(), "a rule at the target locks the replica, so it has no tombstone")
+		r.noteInexact(kindTombstone, at.String(), "a rule at the target locks the replica, so it has no tombstone")
 		return false
 	}
-	r.differ(Difference{Kind: kindTombstone, Item: at.String(), Change: Update, Detail: cmp.Or(is.tombstone, "none") + " instead of " + cmp.Or(want.tombstone, "none")})
+	r.reportDifference(Difference{Kind: kindTombstone, Item: at.String(), Change: Update, Detail: cmp.Or(is.tombstone, "none") + " instead of " + cmp.Or(want.tombstone, "none")})
 	return true
 }
 
-// tombstonesToRucio marks replicas that the source would delete at once. Rucio's API cannot read tombstones, nor set others.
+// tombstonesToRucio queues tombstones for the replicas that the source would delete at once. Rucio's API can
+// set no other tombstones, and can read none.
 func (r *run) tombstonesToRucio(files []client.DIDName, there replicasByFile) {
 	for _, file := range files {
-		if r.returns() {
+		if r.isMigratingBack() {
 			r.guard.noteBorrowed(file, there[file.Name])
 			r.guard.noteSources(file, there[file.Name])
 		}
 		for rse, want := range there[file.Name] {
-			at := spot{file, rse}
+			at := replicaID{file, rse}
 			switch {
-			case want.last && want.isThere():
-				r.alter(kindTombstone, at.String(), "left out, because the source spares the replica as the last good copy")
-				r.doubted.add(at)
+			case want.last && want.isStored():
+				r.noteInexact(kindTombstone, at.String(), "left out, because the source spares the replica as the last good copy")
+				r.pinRequests.add(at)
 			case want.tombstone == "" || want.state == stateBeingDeleted || want.state == stateCopying:
-			case want.tombstone != obsolete:
-				r.alter(kindTombstone, at.String(), "Rucio's API cannot make a replica a cache: it stays, unless Rucio has or sets a tombstone itself")
+			case want.tombstone != obsoleteTombstone:
+				r.noteInexact(kindTombstone, at.String(), "Rucio's API cannot make a replica a cache: it stays, unless Rucio has or sets a tombstone itself")
 			default:
-				r.later(rankReplica, removal{kind: kindTombstone, item: at.String(), did: file, rses: []string{rse}, do: func(ctx context.Context) error {
+				r.queueWithRemovals(rankReplica, removal{kind: kindTombstone, item: at.String(), did: file, rses: []string{rse}, do: func(ctx context.Context) error {
 					err := r.setTombstone(ctx, at)
 					if hasClass(err, "ReplicaIsLocked") {
-						r.alter(kindTombstone, at.String(), "Rucio still locks the replica; "+adviceDaemons)
+						r.noteInexact(kindTombstone, at.String(), "Rucio still locks the replica; "+adviceDaemons)
 						return nil
 					}
 					return err

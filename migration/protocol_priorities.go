@@ -15,22 +15,22 @@ import (
 type zeroPriority int
 
 const (
-	zeroAsHere zeroPriority = iota // in a Dapple
-	zeroFirst                      // the first choice: Rucio since 39.0.0, where null is off
-	zeroOff                        // off: Rucio before
+	zeroAsInDapple zeroPriority = iota // in a Dapple
+	zeroFirst                          // the first choice: Rucio since 39.0.0, where null disables an operation
+	zeroOff                            // disabled: Rucio before 39.0.0
 )
 
 // firstWithZero is the major version of Rucio since which 0 is the first choice.
 const firstWithZero = 39
 
-// readZeroPriority asks a server what it is.
+// readZeroPriority finds out from a server's kind and version what priority 0 means to it.
 func readZeroPriority(ctx context.Context, source *client.Client) (zeroPriority, error) {
 	err := source.Call(ctx, http.MethodGet, []string{"cluster", "settings"}, nil, nil)
 	if errors.Is(err, client.ErrDenied) {
-		return zeroAsHere, nil // only a Dapple has these settings
+		return zeroAsInDapple, nil // only a Dapple has these settings
 	}
 	if !errors.Is(err, client.ErrNotFound) {
-		return zeroAsHere, err
+		return zeroAsInDapple, err
 	}
 	version, err := source.Ping(ctx)
 	if err != nil {
@@ -43,7 +43,7 @@ func readZeroPriority(ctx context.Context, source *client.Client) (zeroPriority,
 	}
 	switch {
 	case number == 0: // a Dapple from before it had settings
-		return zeroAsHere, nil
+		return zeroAsInDapple, nil
 	case number >= firstWithZero:
 		return zeroFirst, nil
 	default:
@@ -51,15 +51,16 @@ func readZeroPriority(ctx context.Context, source *client.Client) (zeroPriority,
 	}
 }
 
-// translate changes the priorities of an RSE's protocols so that they mean the same here. Here, 0 is
-// off in a protocol that has a priority above 0, and the first choice in any other.
-func (z zeroPriority) translate(protocols []protocol) {
+// translateToDapple changes the priorities of an RSE's protocols so that they mean the same in Dapple. In
+// Dapple, 0 means disabled in a protocol that has any priority above 0, and the first choice in other
+// protocols.
+func (z zeroPriority) translateToDapple(protocols []protocol) {
 	switch z {
 	case zeroFirst:
 		if !hasZero(protocols) {
 			return
 		}
-		for _, p := range protocols { // all of them, so that their order stays
+		for _, p := range protocols { // shift all priorities, to keep their order
 			p.eachPriority(func(_ map[string]*int, _ string, priority *int) { *priority++ })
 		}
 	case zeroOff:
@@ -71,7 +72,7 @@ func (z zeroPriority) translate(protocols []protocol) {
 	}
 }
 
-// dropZeros removes the priorities that are off. In a Rucio, 0 may be the first choice.
+// dropZeros removes the priorities that mean disabled, because Rucio may treat 0 as the first choice.
 func (p protocol) dropZeros() {
 	if p.isRanked() {
 		p.eachPriority(func(priorities map[string]*int, operation string, priority *int) {

@@ -22,11 +22,11 @@ const (
 	whySuspended = "deleted at the source, but it may own something: it is suspended"
 )
 
-// suspendedToo asks a Dapple or a database for suspended accounts and what belongs to them. A Rucio does not know it.
-func suspendedToo() url.Values { return url.Values{"account_status": {accountSuspended}} }
+// includeSuspended returns the query that makes a Dapple or a database source include suspended accounts. Rucio ignores it.
+func includeSuspended() url.Values { return url.Values{"account_status": {accountSuspended}} }
 
-// readAccounts returns the active and suspended accounts of a server. Not every server lists suspended ones, so it
-// asks for further names one by one. Those may be deleted too.
+// readAccounts returns the active and suspended accounts of a server. Not every server lists suspended
+// accounts, so it also looks up each name in further. The accounts found that way may be deleted ones.
 func readAccounts(ctx context.Context, api *client.Client, further []string) (all []client.Account, err error) {
 	seen := map[string]bool{}
 	for a, err := range api.ListAccounts(ctx) {
@@ -37,7 +37,7 @@ func readAccounts(ctx context.Context, api *client.Client, further []string) (al
 		all = append(all, client.Account{Account: a.Account, Type: a.Type, Email: a.Email, Status: accountActive})
 	}
 	further = slices.Clone(further)
-	for a, err := range client.Lines[client.ListedAccount](ctx, api, []string{"accounts"}, suspendedToo(), nil) {
+	for a, err := range client.Lines[client.ListedAccount](ctx, api, []string{"accounts"}, includeSuspended(), nil) {
 		if err != nil {
 			return nil, err
 		}
@@ -58,7 +58,8 @@ func readAccounts(ctx context.Context, api *client.Client, further []string) (al
 	return all, nil
 }
 
-// readSourceAccounts reads the accounts of the source. One that its lists lack may be suspended, and not gone.
+// readSourceAccounts reads the accounts of the source. It also looks up the target's accounts and the owners of
+// scopes, because an account that the source does not list may only be suspended.
 func (r *run) readSourceAccounts(ctx context.Context) error {
 	here, err := readAccounts(ctx, r.target, nil)
 	if err != nil {
@@ -95,7 +96,7 @@ func listAccounts(ctx context.Context, r *run, api *client.Client, _ string) (li
 	}
 	for _, a := range accounts {
 		if api != r.source && a.Status == accountSuspended && r.owners.status[a.Account] == "" {
-			r.alterOnce(kindAccount, a.Account, whySuspended)
+			r.noteInexactOnce(kindAccount, a.Account, whySuspended)
 		}
 		path := []string{"accounts", a.Account}
 		one := reference{name: a.Account, value: a.Type + " " + a.Email, add: request{http.MethodPost, path, map[string]string{"type": a.Type, "email": a.Email}}}
@@ -118,37 +119,38 @@ func listAccounts(ctx context.Context, r *run, api *client.Client, _ string) (li
 	return list, nil
 }
 
-// suspendTimeout bounds the time that an interrupted run takes to suspend an account.
+// suspendTimeout bounds the request that suspends an account again, which is sent even if the run was interrupted.
 const suspendTimeout = 10 * time.Second
 
-// whileActive runs give, which gives an account of the target something. The target gives nothing to an account that is
-// not active, so one that is suspended or deleted at the source is active only while give runs.
+// whileActive calls give, which creates something for an account at the target. The target refuses that for an
+// inactive account. So if the account is suspended or deleted at the source, it is activated for the call and
+// suspended afterwards.
 func (r *run) whileActive(ctx context.Context, account string, give func() error) error {
 	if !r.copies || account == "" || account == r.self || r.owners.status[account] == accountActive {
 		return give()
 	}
 	r.activating.Lock()
 	defer r.activating.Unlock()
-	if err := r.activate(ctx, account); err != nil {
+	if err := r.activateAccount(ctx, account); err != nil {
 		if isRefusal(err) {
-			return give() // which is refused too, and reported
+			return give() // the target refuses this too, and give reports it
 		}
 		return err
 	}
 	err := give()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), suspendTimeout)
 	defer cancel()
-	failure := r.setStatus(ctx, account, accountSuspended)
+	failure := r.setAccountStatus(ctx, account, accountSuspended)
 	if isRefusal(failure) {
-		r.refuse(kindAccount, account, failure)
+		r.reportRefusal(kindAccount, account, failure)
 		return err
 	}
 	return errors.Join(err, failure)
 }
 
-// activate makes an account of the target active, and adds it if need be.
-func (r *run) activate(ctx context.Context, account string) error {
-	err := r.setStatus(ctx, account, accountActive)
+// activateAccount makes an account of the target active, and creates it if it is missing.
+func (r *run) activateAccount(ctx context.Context, account string) error {
+	err := r.setAccountStatus(ctx, account, accountActive)
 	if !errors.Is(err, client.ErrNotFound) {
 		return err
 	}
@@ -160,11 +162,11 @@ func (r *run) activate(ctx context.Context, account string) error {
 		was.Type = "USER"
 	}
 	if was.Status != accountSuspended {
-		r.alterOnce(kindAccount, account, whySuspended)
+		r.noteInexactOnce(kindAccount, account, whySuspended)
 	}
 	return r.target.AddAccount(ctx, account, was.Type, was.Email)
 }
 
-func (r *run) setStatus(ctx context.Context, account, status string) error {
+func (r *run) setAccountStatus(ctx context.Context, account, status string) error {
 	return r.target.Call(ctx, http.MethodPut, []string{"accounts", account}, map[string]string{"status": status}, nil)
 }

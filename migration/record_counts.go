@@ -12,7 +12,7 @@ import (
 
 // Table says what became of the records of one table of the source. Records is the sum of Copied and of the counts in LeftOut.
 type Table struct {
-	// Table is the name in Rucio's database, whatever the source is.
+	// Table is the table's name in Rucio's database, also if the source is not a database.
 	Table   string `json:"table"`
 	Records int64  `json:"records"`
 	Copied  int64  `json:"copied"`
@@ -21,7 +21,7 @@ type Table struct {
 	LeftOut   []Note `json:"left_out,omitempty"`
 }
 
-// Note says the same about some items.
+// Note groups the items of a report that were left out, changed or have no effect for the same reason.
 type Note struct {
 	// Kind is "" within a Table.
 	Kind   string `json:"kind,omitempty"`
@@ -31,11 +31,11 @@ type Note struct {
 	Items []string `json:"items,omitempty"`
 }
 
-// namedItems is the maximum number of items that a note names.
-const namedItems = 1000
+// maxNamedItems is the maximum number of items that a note names.
+const maxNamedItems = 1000
 
-// tables are the tables of the kinds of items.
-var tables = map[string]string{
+// tableOfKind maps each kind of item to its table in Rucio's database.
+var tableOfKind = map[string]string{
 	kindAccount: "accounts", "account attribute": "account_attr_map", "identity": "account_map", "scope": "scopes",
 	kindRSE: "rses", kindRSEAttribute: "rse_attr_map", kindProtocol: "rse_protocols", "RSE limit": "rse_limits", "distance": "distances",
 	"account limit": "account_limits", "global account limit": "account_glob_limits", kindOption: "configs",
@@ -57,14 +57,14 @@ func addNote(notes []Note, kind, reason string, n int64, item string) []Note {
 		i, notes = len(notes), append(notes, Note{Kind: kind, Reason: reason})
 	}
 	notes[i].Count += n
-	if item != "" && len(notes[i].Items) < namedItems {
+	if item != "" && len(notes[i].Items) < maxNamedItems {
 		notes[i].Items = append(notes[i].Items, item)
 	}
 	return notes
 }
 
-// table returns the entry of a table. The caller holds the lock.
-func (t *tally) table(name string) *Table {
+// tableEntry returns the report's entry for a table, and adds it if needed. The caller holds t.mu.
+func (t *tally) tableEntry(name string) *Table {
 	i := slices.IndexFunc(t.report.Tables, func(one Table) bool { return one.Table == name })
 	if i < 0 {
 		i, t.report.Tables = len(t.report.Tables), append(t.report.Tables, Table{Table: name})
@@ -72,13 +72,13 @@ func (t *tally) table(name string) *Table {
 	return &t.report.Tables[i]
 }
 
-// enter counts records that were read, and records that are left out. The caller holds the lock.
-func (t *tally) enter(kind string, read, left int64, item, reason string) {
-	name, found := tables[kind]
+// countRecordsLocked counts records of a kind that were read, and records that are left out. The caller holds t.mu.
+func (t *tally) countRecordsLocked(kind string, read, left int64, item, reason string) {
+	name, found := tableOfKind[kind]
 	if !found {
 		return
 	}
-	table := t.table(name)
+	table := t.tableEntry(name)
 	table.Records += read
 	table.Copied += read - left
 	if left != 0 {
@@ -86,58 +86,58 @@ func (t *tally) enter(kind string, read, left int64, item, reason string) {
 	}
 }
 
-func (t *tally) book(kind string, read, left int64, item, reason string) {
+func (t *tally) countRecords(kind string, read, left int64, item, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.enter(kind, read, left, item, reason)
+	t.countRecordsLocked(kind, read, left, item, reason)
 }
 
-// leaveOut notes that an item which is counted as compared is not copied.
-func (t *tally) leaveOut(kind, item, reason string) { t.book(kind, 0, 1, item, reason) }
+// leaveOut records that an item is not copied. The item must already be counted with countCompared.
+func (t *tally) leaveOut(kind, item, reason string) { t.countRecords(kind, 0, 1, item, reason) }
 
-// skip counts a record that is neither compared nor copied.
-func (t *tally) skip(kind, item, reason string) { t.book(kind, 1, 1, item, reason) }
+// countSkipped counts a record that is neither compared nor copied.
+func (t *tally) countSkipped(kind, item, reason string) { t.countRecords(kind, 1, 1, item, reason) }
 
-// carry counts a record that arrives as a part of another one.
-func (t *tally) carry(kind string) { t.book(kind, 1, 0, "", "") }
+// countCopied counts a record that needs no comparison of its own, such as one that is copied as part of another.
+func (t *tally) countCopied(kind string) { t.countRecords(kind, 1, 0, "", "") }
 
-// refuseNew reports an item that the target lacks and does not take.
-func (t *tally) refuseNew(kind, item string, err error) {
-	t.refuse(kind, item, err)
+// reportRefusedAdd reports that the target refused to add an item, and counts the item as left out.
+func (t *tally) reportRefusedAdd(kind, item string, err error) {
+	t.reportRefusal(kind, item, err)
 	t.leaveOut(kind, item, whyRefused)
 }
 
-// alter notes an item that is at the target, but not exactly as at the source, and that no run can make equal.
-func (t *tally) alter(kind, item, reason string) {
+// noteInexact records that an item differs at the target in a way that no run can correct.
+func (t *tally) noteInexact(kind, item, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.report.Changed = addNote(t.report.Changed, kind, reason, 1, item)
 }
 
-// alterOnce is alter for a note that several steps may make about the same item. It keeps the names in memory.
-func (t *tally) alterOnce(kind, item, reason string) {
+// noteInexactOnce is like noteInexact, but ignores repeats of the same note. It keeps every note in memory.
+func (t *tally) noteInexactOnce(kind, item, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	key := [3]string{kind, item, reason}
-	if t.altered[key] {
+	if t.notedOnce[key] {
 		return
 	}
-	if t.altered == nil {
-		t.altered = map[[3]string]bool{}
+	if t.notedOnce == nil {
+		t.notedOnce = map[[3]string]bool{}
 	}
-	t.altered[key] = true
+	t.notedOnce[key] = true
 	t.report.Changed = addNote(t.report.Changed, kind, reason, 1, item)
 }
 
-// idle notes a setting that has an effect in Rucio, and none at the target.
-func (t *tally) idle(kind, item, reason string) {
+// noteNoEffect records a setting that has an effect in Rucio, but none at the target.
+func (t *tally) noteNoEffect(kind, item, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.report.WithoutEffect = addNote(t.report.WithoutEffect, kind, reason, 1, item)
 }
 
-// cannotRead notes records that cannot even be counted.
-func (t *tally) cannotRead(what string) {
+// noteUnreadable records data that a server does not report, so that the run can neither copy nor count it.
+func (t *tally) noteUnreadable(what string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !slices.Contains(t.report.NotReadable, what) {
@@ -145,8 +145,8 @@ func (t *tally) cannotRead(what string) {
 	}
 }
 
-// counted holds a database's record counts for one of its tables.
-type counted struct {
+// tableCount holds a database's record counts for one of its tables.
+type tableCount struct {
 	Table     string `json:"table"`
 	Records   int64  `json:"records"`
 	Estimated bool   `json:"estimated"`
@@ -156,28 +156,29 @@ type counted struct {
 	Error string `json:"error"`
 }
 
-// balance holds what the run has read against the database's own counts, which share no filter with the reads.
-func (r *run) balance(ctx context.Context) error {
+// reconcileCounts compares the numbers of records that the run has read with a database source's own row
+// counts. These counts share no filter with the reads, so they reveal rows that the run has missed.
+func (r *run) reconcileCounts(ctx context.Context) error {
 	if !r.origin.database {
 		return nil
 	}
-	for c, err := range client.Lines[counted](ctx, r.source, []string{"tables"}, url.Values{"scope": r.cfg.Scopes}, nil) {
+	for c, err := range client.Lines[tableCount](ctx, r.source, []string{"tables"}, url.Values{"scope": r.cfg.Scopes}, nil) {
 		switch {
 		case err != nil:
 			return sourceError(err)
 		case c.Error != "":
-			r.cannotRead("the size of the table " + c.Table + ": " + c.Error)
+			r.noteUnreadable("the size of the table " + c.Table + ": " + c.Error)
 		case c.Records > 0:
-			r.balanceTable(&c)
+			r.reconcileTable(&c)
 		}
 	}
 	return nil
 }
 
-func (r *run) balanceTable(c *counted) {
+func (r *run) reconcileTable(c *tableCount) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	table := r.table(c.Table)
+	table := r.tableEntry(c.Table)
 	for _, reason := range slices.Sorted(maps.Keys(c.Hidden)) {
 		table.LeftOut = addNote(table.LeftOut, "", reason, c.Hidden[reason], "")
 		table.Records += c.Hidden[reason]
@@ -185,14 +186,14 @@ func (r *run) balanceTable(c *counted) {
 	table.Estimated = c.Estimated
 	if unread := c.Records - table.Records; unread > 0 { // if it is negative, rows were deleted after they were read
 		reason := "not read by this run; if the source was written to meanwhile, the next run reads them"
-		if c.Table == tables[kindOwnMetadata] && r.cfg.FixedMetadata {
+		if c.Table == tableOfKind[kindOwnMetadata] && r.cfg.FixedMetadata {
 			reason = "only fixed metadata of files were asked for"
 		}
 		table.LeftOut, table.Records = addNote(table.LeftOut, "", reason, unread, ""), c.Records
 	}
 }
 
-// sortNotes gives notes an order that does not depend on which batch was first.
+// sortNotes sorts notes and their items, so that the report does not depend on the order of batches.
 func sortNotes(notes []Note) {
 	slices.SortFunc(notes, func(a, b Note) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Reason, b.Reason)) })
 	for _, one := range notes {

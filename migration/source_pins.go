@@ -9,15 +9,17 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// Movers keep the last good copy of a file while a rule waits for another copy. Rucio's reaper keeps it only while a transfer is
-// queued. So that copy needs a pin, unless its own rules last as long as every rule of the file.
+// whySource explains a pin. Movers keep the last good copy of a file while a rule waits for another copy, but
+// Rucio's reaper keeps it only while a transfer is queued. So that copy needs a pin, unless its own rules last
+// as long as every rule of the file.
 const whySource = "another rule needs it as a source, and its own rules expire first, so a pin keeps it in Rucio"
 
 const whyLastGood = "the copy that stays without a rule is not good, so a pin keeps this one in Rucio when its rules expire"
 
-// checkDetails finds out from one file of a scope whether the source is too old to tell the details of replicas.
-func (r *run) checkDetails(ctx context.Context, scope string) error {
-	if !r.returns() || r.guard.reaping.Unprotected {
+// checkSourceHasDetails sets Reaping.Unprotected if the source is too old to report replica details. It tries
+// one file of the scope.
+func (r *run) checkSourceHasDetails(ctx context.Context, scope string) error {
+	if !r.isMigratingBack() || r.guard.reaping.Unprotected {
 		return nil
 	}
 	for file, err := range r.source.SearchDIDs(ctx, client.DIDSearch{Scope: scope, Type: "file"}) {
@@ -31,10 +33,10 @@ func (r *run) checkDetails(ctx context.Context, scope string) error {
 	return nil
 }
 
-// findUnmet notes the files on which a stuck or suspended rule of the source lacks a lock, as for lack of quota. Their replicas do
-// not show that a rule waits.
-func (r *run) findUnmet(ctx context.Context, scope string) error {
-	if !r.returns() || r.guard.reaping.Unprotected {
+// findUnmetRules records the files on which a stuck or suspended rule of the source lacks a lock, for example
+// for lack of quota. The replicas of such a file do not show that a rule waits.
+func (r *run) findUnmetRules(ctx context.Context, scope string) error {
+	if !r.isMigratingBack() || r.guard.reaping.Unprotected {
 		return nil
 	}
 	rules, err := r.readRules(ctx, r.source, scope)
@@ -42,7 +44,7 @@ func (r *run) findUnmet(ctx context.Context, scope string) error {
 		return sourceError(err)
 	}
 	for _, one := range rules.all {
-		if one.State != ruleStuck && one.State != ruleSuspended || isOver(&one.Rule) {
+		if one.State != ruleStuck && one.State != ruleSuspended || isExpired(&one.Rule) {
 			continue
 		}
 		locks, err := locksOf(ctx, r.source, one.ID, nil)
@@ -81,8 +83,9 @@ func filesBelow(ctx context.Context, api *client.Client, did client.DIDName) (di
 	return files, nil
 }
 
-// sources are the locked replicas of a file on which its other replicas depend. If they are good, any one of them is enough.
-type sources struct {
+// sourceReplicas are the locked replicas from which a file's other replicas must be copied. If they are good,
+// any one of them is enough.
+type sourceReplicas struct {
 	rses []string
 	good bool
 	// until is the time up to which a replica that is not good stays without a rule, or the zero time. Until then, movers keep
@@ -90,15 +93,16 @@ type sources struct {
 	until time.Time
 }
 
-// noteSources notes a file that has a rule or a kept replica without a good copy, and no good copy that stays without a rule.
-func (g *guard) noteSources(file client.DIDName, replicas map[string]replica) {
+// noteSources records the source replicas of a file that still needs a copy, for a rule or for a kept replica
+// that is not good. It skips a file with a good copy that stays without a rule.
+func (g *reaperGuard) noteSources(file client.DIDName, replicas map[string]replica) {
 	var good, doubtful []string
 	locked, until := 0, time.Time{}
 	for rse, one := range replicas {
-		isGood := g.isGood(spot{file, rse}, one)
+		isGood := g.isGoodCopy(replicaID{file, rse}, one)
 		stays := one.staysWithoutRule()
 		if !isGood {
-			until = later(until, one.keptUntil())
+			until = laterTime(until, one.keptUntil())
 		}
 		switch {
 		case stays && isGood:
@@ -110,27 +114,27 @@ func (g *guard) noteSources(file client.DIDName, replicas map[string]replica) {
 			continue
 		case isGood:
 			good = append(good, rse)
-		case one.isThere() || one.last:
+		case one.isStored() || one.last:
 			doubtful = append(doubtful, rse)
 		}
 		locked++
 	}
 	switch waits := !until.IsZero() || len(g.unmet[file]) > 0; {
 	case len(good) > 0 && (waits || locked > len(good)):
-		g.awaited.put(file, sources{good, true, until})
+		g.awaited.put(file, sourceReplicas{good, true, until})
 	case len(good) == 0 && len(doubtful) > 0 && (waits || locked > 1):
-		g.awaited.put(file, sources{doubtful, false, until})
+		g.awaited.put(file, sourceReplicas{doubtful, false, until})
 	}
 }
 
-// doubtSources asks for pins on the sources whose rules expire while another replica may still need them.
-func (g *guard) doubtSources(ctx context.Context) error {
+// requestPinsForSources requests pins for source replicas whose rules expire while another replica may still need them.
+func (g *reaperGuard) requestPinsForSources(ctx context.Context) error {
 	for file, from := range g.awaited.snapshot() {
-		rest := slices.DeleteFunc(slices.Clone(from.rses), func(rse string) bool { return g.sourceEnds.endless[spot{file, rse}] })
+		rest := slices.DeleteFunc(slices.Clone(from.rses), func(rse string) bool { return g.sourceEnds.endless[replicaID{file, rse}] })
 		if len(rest) == 0 || from.good && len(rest) < len(from.rses) {
 			continue
 		}
-		locked, needed, err := g.sourceEnds.of(ctx, file, g.unmet[file])
+		locked, needed, err := g.sourceEnds.lockEndsOfFile(ctx, file, g.unmet[file])
 		if err != nil {
 			return sourceError(err)
 		}
@@ -143,9 +147,9 @@ func (g *guard) doubtSources(ctx context.Context) error {
 			continue
 		}
 		for _, rse := range slices.DeleteFunc(from.rses, lasts) {
-			at := spot{file, rse}
-			g.alter(kindReplica, at.String(), why)
-			g.doubted.add(at)
+			at := replicaID{file, rse}
+			g.noteInexact(kindReplica, at.String(), why)
+			g.pinRequests.add(at)
 			g.needed[at] = needed
 		}
 	}
@@ -153,19 +157,19 @@ func (g *guard) doubtSources(ctx context.Context) error {
 }
 
 // lockedLongEnough reports whether the rules of Rucio lock a replica for as long as the source would keep it.
-func (g *guard) lockedLongEnough(ctx context.Context, at spot) (bool, error) {
+func (g *reaperGuard) lockedLongEnough(ctx context.Context, at replicaID) (bool, error) {
 	if outlives, borrowed := g.borrowed.get(at); borrowed {
-		if end, err := g.targetEnds.ofReplica(ctx, at); err != nil || !outlasts(end, outlives) {
+		if end, err := g.targetEnds.lockEndOfReplica(ctx, at); err != nil || !outlasts(end, outlives) {
 			return false, targetError(err)
 		}
 	}
-	here, _, err := g.targetEnds.of(ctx, at.file, nil)
+	here, _, err := g.targetEnds.lockEndsOfFile(ctx, at.file, nil)
 	if err != nil || here[at.rse].Equal(never) {
 		return err == nil, targetError(err)
 	}
 	needed, known := g.needed[at]
 	if !known {
-		there, _, err := g.sourceEnds.of(ctx, at.file, nil)
+		there, _, err := g.sourceEnds.lockEndsOfFile(ctx, at.file, nil)
 		if err != nil {
 			return false, sourceError(err)
 		}
@@ -176,4 +180,4 @@ func (g *guard) lockedLongEnough(ctx context.Context, at spot) (bool, error) {
 	return outlasts(here[at.rse], needed), nil
 }
 
-func outlasts(end, other time.Time) bool { return end.Add(tolerance).After(other) }
+func outlasts(end, other time.Time) bool { return end.Add(timeTolerance).After(other) }

@@ -15,16 +15,15 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// nameList has the names of the DIDs of one scope in a temporary file, because a server may not keep a list
-// open for hours. It takes 8 bytes of memory per DID.
+// nameList holds the DID names of one scope in a temporary file, because a server may not keep a response open
+// for hours. It uses 8 bytes of memory per DID.
 type nameList struct {
 	file   *os.File
 	hashes []uint64
 	seed   maphash.Seed
 }
 
-// listNames lists the DIDs of a scope that are files, or those that are collections. The caller closes
-// the list.
+// listNames lists the DIDs of a scope. kind is "file" or "collection". The caller closes the list.
 func listNames(ctx context.Context, api *client.Client, scope, kind string) (*nameList, error) {
 	file, err := os.CreateTemp("", "dapple-migration-")
 	if err != nil {
@@ -91,7 +90,7 @@ func (l *nameList) batches(size int) iter.Seq2[[]string, error] {
 	}
 }
 
-// batchSize is the number of DIDs that are compared together. Rucio takes no more in one request.
+// batchSize is the number of DIDs that are compared together. Rucio accepts no more in one request.
 const batchSize = 1000
 
 func didNames(scope string, names []string) []client.DIDName {
@@ -102,7 +101,7 @@ func didNames(scope string, names []string) []client.DIDName {
 	return dids
 }
 
-// byScope yields DIDs in batches that are each of one scope.
+// byScope yields DIDs in batches of up to batchSize, each from one scope.
 func byScope(dids []client.DIDName) iter.Seq[[]client.DIDName] {
 	scopes := map[string][]client.DIDName{}
 	for _, did := range dids {

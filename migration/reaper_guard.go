@@ -16,7 +16,7 @@ import (
 // Reaping describes the files that Rucio's reaper deletes from storage because of a run. It deletes less if
 // rules of Rucio still lock some of the replicas.
 type Reaping struct {
-	// Files and Bytes count replicas that the source has deleted, or is about to.
+	// Files and Bytes count the replicas that the source has deleted, or is about to delete.
 	Files int64  `json:"files"`
 	Bytes uint64 `json:"bytes"`
 	// CachedFiles and CachedBytes count replicas that lose their rules, and are deleted when their RSE needs space.
@@ -25,10 +25,10 @@ type Reaping struct {
 	// Items names the first 1000 replicas of both kinds.
 	Items []string `json:"items,omitempty"`
 	// Unruled and Unlocked count replicas that the source keeps, that get no pin, and that may have an old tombstone in Rucio.
-	// No rule locks the former. A rule of Rucio has yet to lock the latter.
+	// Unruled replicas have no rule. Unlocked replicas have a rule in Rucio that has yet to lock them.
 	Unruled  int64 `json:"kept_without_rule"`
 	Unlocked int64 `json:"not_locked_yet"`
-	// Unprotected is set if the source is too old to tell which replicas it keeps, so that last copies get no pins.
+	// Unprotected is set if the source is too old to report which replicas it keeps, so that last copies get no pins.
 	Unprotected bool `json:"last_copies_unprotected,omitempty"`
 }
 
@@ -51,61 +51,63 @@ func (r Reaping) String() string {
 	return fmt.Sprintf("Rucio's reaper will delete %d files (%d bytes), and %d more (%d bytes) when it needs space", r.Files, r.Bytes, r.CachedFiles, r.CachedBytes)
 }
 
-// errHeldBack is in the chain of the reason why an item stays in Rucio.
+// errHeldBack is wrapped by the errors that explain why an item is not removed from Rucio.
 var errHeldBack = errors.New("kept in Rucio")
 
 const adviceDaemons = "run rucio-judge-injector --run-once, rucio-judge-cleaner --run-once and rucio-judge-evaluator --run-once, then repeat the copy"
 
 const whyHeld = "gone at the source, but kept in Rucio to protect stored files"
 
-// link is the attachment of a DID to a collection. Without a parent, it stands for a collection with all its attachments.
-type link struct{ child, parent client.DIDName }
+// attachmentLink is the attachment of a child to a parent. Without a parent, it stands for the collection child
+// and all its attachments.
+type attachmentLink struct{ child, parent client.DIDName }
 
-// guard keeps the removals in a Rucio from deleting stored files that the source uses. Removals name items of the
-// catalogue, but Rucio's daemons turn most of them into tombstones, and its reaper deletes by PFN.
-type guard struct {
+// reaperGuard keeps removals in a Rucio from deleting stored files that the source uses. Removals name only catalogue
+// items, but Rucio's daemons turn most of them into tombstones, and its reaper then deletes files by PFN.
+type reaperGuard struct {
 	*run
-	// rses are Rucio's. overlapping has the source's RSEs that may have the same files as each of them.
+	// rses are Rucio's RSEs. overlapping maps each of them to the source's RSEs that may hold the same stored files.
 	rses        storages
 	overlapping map[string][]string
-	names       map[string]string // of RSEs by id: lists of locks keep the old name of an RSE for a while
+	names       map[string]string // RSE names by id, because lock listings keep an RSE's old name for a while
 	// temporary are the RSEs at which Rucio gives each new replica a tombstone.
 	temporary map[string]bool
-	// ending are the ids of the rules that are removed, and held of those that are held back. leaving are the links that are removed.
+	// ending and held are the ids of the rules that will be removed and that are held back. leaving are the links
+	// that will be removed.
 	ending, held map[string]bool
-	leaving      map[link]bool
-	// locks and parents remember what Rucio has told of rules and collections.
-	locks   map[string]map[spot]bool
+	leaving      map[attachmentLink]bool
+	// locks caches the locks of Rucio's rules, and parents the parents of its collections.
+	locks   map[string]map[replicaID]bool
 	parents map[client.DIDName][]client.DIDName
 	// ruled are DIDs with a rule that is held back. cached are DIDs and rules whose end must not purge replicas.
 	ruled  map[client.DIDName]bool
 	cached map[string]bool
-	// spared are replicas that must not get a tombstone.
-	spared  map[spot]error
-	counted map[spot]bool
-	unused  map[string]bool // scopes
+	// spared are the replicas that must not get a tombstone, with the reason.
+	spared  map[replicaID]error
+	counted map[replicaID]bool
+	unused  map[string]bool // whether the source has no DID in a scope
 	reaping Reaping
 	// unruled counts Reaping.Unruled. pending are the replicas that a rule of Rucio has yet to lock.
 	unruled atomic.Int64
-	pending shared[spot, bool]
-	// borrowed has until when the source keeps replicas that its rules only borrow.
-	borrowed shared[spot, time.Time]
-	// unmet are the source's rules that lack a lock on a file. awaited are the files for which a rule waits, and needed has until
-	// when such a rule may need a replica.
+	pending syncMap[replicaID, bool]
+	// borrowed maps each borrowed replica to the time until which the source keeps it.
+	borrowed syncMap[replicaID, time.Time]
+	// unmet lists, by file, the source's rules that lack a lock on it. awaited has the sources of each file for
+	// which a rule waits. needed is the time until which such a rule may need a replica.
 	unmet                  map[client.DIDName][]*client.Rule
-	awaited                shared[client.DIDName, sources]
-	needed                 map[spot]time.Time
+	awaited                syncMap[client.DIDName, sourceReplicas]
+	needed                 map[replicaID]time.Time
 	sourceEnds, targetEnds *ruleEnds
 }
 
-func newGuard(ctx context.Context, r *run) (*guard, error) {
+func newGuard(ctx context.Context, r *run) (*reaperGuard, error) {
 	rses, err := readStorages(ctx, r.target)
-	g := &guard{
+	g := &reaperGuard{
 		run: r, rses: rses, overlapping: map[string][]string{}, names: map[string]string{}, ending: map[string]bool{}, held: map[string]bool{},
-		leaving: map[link]bool{}, locks: map[string]map[spot]bool{}, parents: map[client.DIDName][]client.DIDName{},
-		ruled: map[client.DIDName]bool{}, cached: map[string]bool{}, spared: map[spot]error{},
-		counted: map[spot]bool{}, unused: map[string]bool{}, temporary: map[string]bool{},
-		unmet: map[client.DIDName][]*client.Rule{}, needed: map[spot]time.Time{},
+		leaving: map[attachmentLink]bool{}, locks: map[string]map[replicaID]bool{}, parents: map[client.DIDName][]client.DIDName{},
+		ruled: map[client.DIDName]bool{}, cached: map[string]bool{}, spared: map[replicaID]error{},
+		counted: map[replicaID]bool{}, unused: map[string]bool{}, temporary: map[string]bool{},
+		unmet: map[client.DIDName][]*client.Rule{}, needed: map[replicaID]time.Time{},
 	}
 	g.sourceEnds, g.targetEnds = newSourceEnds(r.source), newRuleEnds(r.target, g.names)
 	for name, at := range rses {
@@ -124,19 +126,20 @@ func newGuard(ctx context.Context, r *run) (*guard, error) {
 	return g, targetError(err)
 }
 
-// check holds back the removals that endanger a stored file, and announces what the others delete.
-func (g *guard) check(ctx context.Context) error {
+// checkRemovals holds back the removals that endanger a stored file, and reports the files that the other
+// removals will delete.
+func (g *reaperGuard) checkRemovals(ctx context.Context) error {
 	waiting := g.removals.waiting
 	for _, one := range waiting[rankRule] {
 		g.ending[one.rule] = true
 	}
 	for _, one := range slices.Concat(waiting[rankCollection], waiting[rankAttachment]) {
-		g.leaving[link{one.did, one.parent}] = true
+		g.leaving[attachmentLink{one.did, one.parent}] = true
 	}
 	for rank := rankRule; rank < rankReference; rank++ {
 		for i := range waiting[rank] {
 			one := &waiting[rank][i]
-			err := g.checkOne(ctx, rank, one)
+			err := g.checkRemoval(ctx, rank, one)
 			if errors.Is(err, errHeldBack) {
 				g.holdBack(rank, one, err)
 			} else if err != nil {
@@ -150,7 +153,7 @@ func (g *guard) check(ctx context.Context) error {
 	slices.Sort(g.reaping.Items)
 	g.reaping.Unruled = g.unruled.Load()
 	for at := range g.pending.snapshot() {
-		if !g.doubted.has(at) {
+		if !g.pinRequests.has(at) {
 			g.reaping.Unlocked++
 		}
 	}
@@ -161,22 +164,22 @@ func (g *guard) check(ctx context.Context) error {
 	return nil
 }
 
-func (g *guard) holdBack(rank removalRank, one *removal, why error) {
+func (g *reaperGuard) holdBack(rank removalRank, one *removal, why error) {
 	one.held = why
-	g.alterOnce(one.kind, one.item, whyHeld)
+	g.noteInexactOnce(one.kind, one.item, whyHeld)
 	switch rank {
 	case rankRule:
 		delete(g.ending, one.rule)
 		g.held[one.rule], g.ruled[one.did] = true, true
 	case rankAttachment:
-		g.alterOnce(kindCollection, nameOf(one.parent), whyChildren)
+		g.noteInexactOnce(kindCollection, nameOf(one.parent), whyChildren)
 		fallthrough
 	case rankCollection:
-		delete(g.leaving, link{one.did, one.parent})
+		delete(g.leaving, attachmentLink{one.did, one.parent})
 	}
 }
 
-func (g *guard) checkOne(ctx context.Context, rank removalRank, one *removal) error {
+func (g *reaperGuard) checkRemoval(ctx context.Context, rank removalRank, one *removal) error {
 	if err := g.checkScope(ctx, one.did.Scope); err != nil {
 		return err
 	}
@@ -191,8 +194,8 @@ func (g *guard) checkOne(ctx context.Context, rank removalRank, one *removal) er
 	return g.checkRelease(ctx, one.did)
 }
 
-// checkScope holds back everything in a scope of which the source has only the name.
-func (g *guard) checkScope(ctx context.Context, scope string) error {
+// checkScope returns errHeldBack if the source has no DID in a scope, because the scope may never have been copied.
+func (g *reaperGuard) checkScope(ctx context.Context, scope string) error {
 	if _, known := g.unused[scope]; !known {
 		g.unused[scope] = true
 		for _, err := range g.source.SearchDIDs(ctx, client.DIDSearch{Scope: scope, Type: "all"}) {
@@ -209,8 +212,8 @@ func (g *guard) checkScope(ctx context.Context, scope string) error {
 	return nil
 }
 
-// checkRule holds back a rule that is all that keeps a file in Rucio which the source uses.
-func (g *guard) checkRule(ctx context.Context, one *removal) error {
+// checkRule returns errHeldBack if a rule is Rucio's only protection for a stored file that the source uses.
+func (g *reaperGuard) checkRule(ctx context.Context, one *removal) error {
 	locks, err := g.locksOf(ctx, one.rule)
 	if err != nil {
 		return err
@@ -219,29 +222,30 @@ func (g *guard) checkRule(ctx context.Context, one *removal) error {
 	for at := range locks {
 		files[at.file] = true
 	}
-	all, err := g.examine(ctx, without(files, nil))
+	all, err := g.findUses(ctx, setDifference(files, nil))
 	if err != nil {
 		return err
 	}
-	all = slices.DeleteFunc(all, func(s *stored) bool { return !locks[s.spot] })
+	all = slices.DeleteFunc(all, func(s *storedFile) bool { return !locks[s.replicaID] })
 	for _, s := range all {
 		if s.use < useKept || s.use == useLocked && !g.copies { // a copy adds the source's rules first
 			continue
 		}
-		if stays, err := g.staysLocked(ctx, s.spot); err != nil {
+		if stays, err := g.staysLocked(ctx, s.replicaID); err != nil {
 			return err
 		} else if !stays {
-			return s.danger()
+			return s.heldBackError()
 		}
 	}
-	if g.count(all) {
+	if g.countReaped(all) {
 		g.cached[one.rule], g.cached[nameOf(one.did)] = true, true
 	}
 	return nil
 }
 
-// checkRelease holds back the removal of a DID from its collections, if their rules are all that keeps a file which the source uses.
-func (g *guard) checkRelease(ctx context.Context, did client.DIDName) error {
+// checkRelease returns errHeldBack if detaching or removing a DID would release the last lock on a stored file
+// that the source uses.
+func (g *reaperGuard) checkRelease(ctx context.Context, did client.DIDName) error {
 	var files []client.DIDName
 	for file, err := range g.target.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{did}, AllStates: true, IgnoreAvailability: true, OnlyOwn: true}) {
 		if errors.Is(err, client.ErrNotFound) {
@@ -252,16 +256,16 @@ func (g *guard) checkRelease(ctx context.Context, did client.DIDName) error {
 		}
 		files = append(files, client.DIDName{Scope: file.Scope, Name: file.Name})
 	}
-	all, err := g.examine(ctx, files)
+	all, err := g.findUses(ctx, files)
 	if err != nil {
 		return err
 	}
-	var released []*stored
+	var released []*storedFile
 	for _, s := range all {
 		if s.use == useLocked && !g.copies { // a copy adds the source's rules first
 			continue
 		}
-		ruled, err := g.lockers(ctx, s.spot)
+		ruled, err := g.lockingDIDs(ctx, s.replicaID)
 		if err != nil {
 			return err
 		}
@@ -271,16 +275,16 @@ func (g *guard) checkRelease(ctx context.Context, did client.DIDName) error {
 			return err
 		case stays || len(ruled) == 0:
 		case s.use >= useKept:
-			return s.danger()
+			return s.heldBackError()
 		default:
 			released = append(released, s)
 		}
 	}
-	g.count(released)
+	g.countReaped(released)
 	return nil
 }
 
-func (s *stored) danger() error {
+func (s *storedFile) heldBackError() error {
 	why := s.user
 	switch s.use {
 	case useKept:
@@ -288,62 +292,63 @@ func (s *stored) danger() error {
 	case useLocked:
 		why = "the source locks it, and no other rule of Rucio does yet; " + adviceDaemons
 	}
-	return fmt.Errorf("%w, or its reaper would delete the stored file of %s: %s", errHeldBack, s.spot, why)
+	return fmt.Errorf("%w, or its reaper would delete the stored file of %s: %s", errHeldBack, s.replicaID, why)
 }
 
-// checkReplicas spares the replicas whose files the source uses.
-func (g *guard) checkReplicas(ctx context.Context, removals []removal) error {
-	doomed, files := map[spot]bool{}, didSet{}
+// checkReplicas adds the replicas of the removals to spared if the source uses their stored files, and counts the others.
+func (g *reaperGuard) checkReplicas(ctx context.Context, removals []removal) error {
+	doomed, files := map[replicaID]bool{}, didSet{}
 	for _, one := range removals {
 		for _, rse := range one.rses {
 			if one.held == nil {
-				doomed[spot{one.did, rse}], files[one.did] = true, true
+				doomed[replicaID{one.did, rse}], files[one.did] = true, true
 			}
 		}
 	}
-	all, err := g.examine(ctx, without(files, nil))
+	all, err := g.findUses(ctx, setDifference(files, nil))
 	for _, s := range all {
 		switch {
-		case !doomed[s.spot]:
+		case !doomed[s.replicaID]:
 		case s.use >= useKept:
-			g.spared[s.spot] = s.danger()
-			g.alterOnce(kindReplica, s.String(), whyHeld)
+			g.spared[s.replicaID] = s.heldBackError()
+			g.noteInexactOnce(kindReplica, s.String(), whyHeld)
 			if s.use == useOther && s.user != unknownUser { // it may have an old tombstone, or rules that expire
-				g.doubted.add(s.spot)
+				g.pinRequests.add(s.replicaID)
 			}
 		default:
 			s.use = useNone
-			g.count([]*stored{s})
+			g.countReaped([]*storedFile{s})
 		}
 	}
 	return err
 }
 
-// count counts the replicas that the reaper will delete, and reports whether any of them is a cache at the source.
-func (g *guard) count(all []*stored) (cached bool) {
+// countReaped counts the replicas that the reaper will delete, and reports whether any of them is a cache at the source.
+func (g *reaperGuard) countReaped(all []*storedFile) (cached bool) {
 	for _, s := range all {
 		cached = cached || s.use == useCache
-		if s.use > useCache || g.counted[s.spot] {
+		if s.use > useCache || g.counted[s.replicaID] {
 			continue
 		}
-		g.counted[s.spot] = true
+		g.counted[s.replicaID] = true
 		if r := &g.reaping; s.use == useNone {
 			r.Files, r.Bytes = r.Files+1, r.Bytes+s.bytes
 		} else {
 			r.CachedFiles, r.CachedBytes = r.CachedFiles+1, r.CachedBytes+s.bytes
 		}
-		if len(g.reaping.Items) < namedItems {
+		if len(g.reaping.Items) < maxNamedItems {
 			g.reaping.Items = append(g.reaping.Items, s.String())
 		}
 	}
 	return cached
 }
 
-// keepsCache reports whether the end of a rule or DID in Rucio must leave its replicas as a cache, as it has at the source.
-func (g *guard) keepsCache(item string) bool { return g != nil && g.cached[item] }
+// keepsCache reports whether ending a rule or DID in Rucio must not purge its replicas, because the source
+// keeps them as a cache.
+func (g *reaperGuard) keepsCache(item string) bool { return g != nil && g.cached[item] }
 
-// danger returns why Rucio's reaper must not get a replica, or nil.
-func (g *guard) danger(at spot) error {
+// whyProtected returns why Rucio's reaper must not delete a replica, or nil. g may be nil.
+func (g *reaperGuard) whyProtected(at replicaID) error {
 	if g == nil {
 		return nil
 	}
@@ -351,8 +356,8 @@ func (g *guard) danger(at spot) error {
 }
 
 // setTombstone lets Rucio's reaper delete a replica.
-func (r *run) setTombstone(ctx context.Context, at spot) error {
-	if err := r.guard.danger(at); err != nil {
+func (r *run) setTombstone(ctx context.Context, at replicaID) error {
+	if err := r.guard.whyProtected(at); err != nil {
 		return err
 	}
 	doomed := map[string]string{"rse": at.rse, "scope": at.file.Scope, "name": at.file.Name}

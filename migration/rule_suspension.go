@@ -21,19 +21,20 @@ func countLocks(rule *client.Rule) int64 {
 	return rule.LocksOK + rule.LocksReplicating + rule.LocksStuck
 }
 
-// awaitLocks waits until a rule of the target has locked its files, and reports whether it may be suspended now. Both servers lock the
-// files of a large rule in the background, and no more once it is suspended. Neither always tells when it has finished: lacksLocks checks that.
+// awaitLocks waits until a rule of the target has locked its files, and reports whether it may be suspended
+// now. Servers lock the files of a large rule in the background, and stop when it is suspended. They do not
+// always show when they have finished, so lacksLocks checks the result.
 func (r *run) awaitLocks(ctx context.Context, p rulePair) (bool, error) {
 	for n, since := int64(-1), time.Now(); ; {
 		is, err := r.target.GetRule(ctx, p.is.ID)
 		switch {
 		case err != nil:
 			return false, err
-		case r.system.rucio: // its injector does not run
+		case r.system.rucio: // Rucio's injector is not running
 			return is.State != ruleInject, nil
 		case is.State == ruleOK || is.State != ruleInject && countLocks(&is) == countLocks(&p.want.Rule):
 			return true, nil
-		case is.State == ruleReplicating && is.LocksReplicating == 0: // it waits for no copy, so it has files to lock
+		case is.State == ruleReplicating && is.LocksReplicating == 0: // no transfer is pending, so the rule is still locking files
 		case countLocks(&is) != n:
 			n, since = countLocks(&is), time.Now()
 		case time.Since(since) > lockPause:
@@ -47,7 +48,8 @@ func (r *run) awaitLocks(ctx context.Context, p rulePair) (bool, error) {
 	}
 }
 
-// lacksLocks reports whether a suspended rule has fewer locks than it has on available replicas at the source, all of which are copied.
+// lacksLocks reports whether the target's suspended rule has fewer locks than the source's rule has OK locks.
+// It applies only if all scopes are copied.
 func (r *run) lacksLocks(p rulePair) bool {
 	return p.is.State == ruleSuspended && len(r.cfg.Scopes) == 0 && countLocks(&p.is.Rule) < p.want.LocksOK
 }

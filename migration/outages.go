@@ -8,29 +8,31 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// outage is the declaration of a replica as temporarily unavailable. Rucio's API does not tell Ends.
+// outage is a declaration that a replica is temporarily unavailable. Rucio's API does not report Ends.
 type outage struct {
 	Scope, Name, RSE, Reason string
 	Ends                     string `json:"expires_at"`
 }
 
 // readOutages returns the last declaration of each replica that is temporarily unavailable.
-func readOutages(ctx context.Context, api *client.Client) (last map[spot]outage, all []outage, err error) {
+func readOutages(ctx context.Context, api *client.Client) (last map[replicaID]outage, all []outage, err error) {
 	query := url.Values{"state": {"T"}, "long": {"true"}}
 	all, err = collect(client.Lines[outage](ctx, api, []string{"replicas", "bad", "states"}, query, nil))
-	last = map[spot]outage{}
+	last = map[replicaID]outage{}
 	for _, o := range all {
-		if at := o.spot(); !parseTime(o.Ends).Before(parseTime(last[at].Ends)) {
+		if at := o.replicaID(); !parseTime(o.Ends).Before(parseTime(last[at].Ends)) {
 			last[at] = o
 		}
 	}
 	return last, all, err
 }
 
-func (o *outage) spot() spot { return spot{client.DIDName{Scope: o.Scope, Name: o.Name}, o.RSE} }
+func (o *outage) replicaID() replicaID {
+	return replicaID{client.DIDName{Scope: o.Scope, Name: o.Name}, o.RSE}
+}
 
-// stateToCopy returns the state that a replica of the source is to have at the target.
-func (r *run) stateToCopy(at spot, want replica) string {
+// stateToCopy returns the state that a replica of the source should get at the target.
+func (r *run) stateToCopy(at replicaID, want replica) string {
 	end := r.outages[at].Ends
 	switch {
 	case want.state == stateCopying:
@@ -40,12 +42,12 @@ func (r *run) stateToCopy(at spot, want replica) string {
 	case hasEnded(end): // the source is about to make it available
 		return stateAvailable
 	case end == "":
-		r.alter(kindReplica, at.String(), "the source does not tell when the temporary unavailability ends: it lasts until you set the state")
+		r.noteInexact(kindReplica, at.String(), "the source does not tell when the temporary unavailability ends: it lasts until you set the state")
 	}
 	return want.state
 }
 
-// compareOutages compares until when replicas are unavailable.
+// compareOutages compares the declarations of temporarily unavailable replicas, with their end times.
 func (r *run) compareOutages(ctx context.Context, there []outage) error {
 	if len(there) == 0 {
 		return nil
@@ -55,20 +57,20 @@ func (r *run) compareOutages(ctx context.Context, there []outage) error {
 		return targetError(err)
 	}
 	for _, o := range there {
-		at := o.spot()
+		at := o.replicaID()
 		item := at.String() + " as " + stateTemporary
 		is, found := here[at]
 		switch {
-		case !r.covers(o.Scope):
-			r.skip(kindDeclaration, item, whyScope)
+		case !r.coversScope(o.Scope):
+			r.countSkipped(kindDeclaration, item, whyScope)
 		case o.Ends == "":
-			r.skip(kindDeclaration, item, "the source does not tell its end")
+			r.countSkipped(kindDeclaration, item, "the source does not tell its end")
 		case hasEnded(o.Ends) || o != r.outages[at]:
-			r.skip(kindDeclaration, item, "it has ended, or a later one has replaced it")
+			r.countSkipped(kindDeclaration, item, "it has ended, or a later one has replaced it")
 		case found && (r.system.rucio || sameTime(is.Ends, o.Ends)):
-			r.see(kindDeclaration, 1)
+			r.countCompared(kindDeclaration, 1)
 		default:
-			r.see(kindDeclaration, 1)
+			r.countCompared(kindDeclaration, 1)
 			if err := r.declareOutage(ctx, &o, item); err != nil {
 				return err
 			}
@@ -78,8 +80,8 @@ func (r *run) compareOutages(ctx context.Context, there []outage) error {
 }
 
 func (r *run) declareOutage(ctx context.Context, o *outage, item string) error {
-	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (filesOf, error) {
-		return r.readFiles(ctx, api, []client.DIDName{o.spot().file}, false)
+	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (fileData, error) {
+		return r.readFiles(ctx, api, []client.DIDName{o.replicaID().file}, false)
 	})
 	if err != nil {
 		return err
@@ -90,12 +92,12 @@ func (r *run) declareOutage(ctx context.Context, o *outage, item string) error {
 		return nil
 	}
 	if r.system.rucio {
-		r.alter(kindDeclaration, item, "Rucio lists it when rucio-minos has run")
+		r.noteInexact(kindDeclaration, item, "Rucio lists it when rucio-minos has run")
 	} else {
-		r.differ(Difference{Kind: kindDeclaration, Item: item, Change: Add})
+		r.reportDifference(Difference{Kind: kindDeclaration, Item: item, Change: Add})
 	}
 	body := map[string]any{"pfns": []string{pfn}, "state": stateTemporary, "reason": o.Reason, "expires_at": parseTime(o.Ends).Format("2006-01-02T15:04:05.000000")}
-	refused, err := r.send(ctx, kindDeclaration, item, request{http.MethodPost, []string{"replicas", "bad", "pfns"}, body})
+	refused, err := r.sendChanges(ctx, kindDeclaration, item, request{http.MethodPost, []string{"replicas", "bad", "pfns"}, body})
 	if refused {
 		r.leaveOut(kindDeclaration, item, whyRefused)
 	}

@@ -10,43 +10,43 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// system describes the kind of server that the target is.
-type system struct {
+// targetInfo describes the kind of server that the target is.
+type targetInfo struct {
 	// rucio is set for a Rucio, which lacks some requests of a Dapple.
 	rucio bool
-	// setsTombstones is set for a Dapple that takes any tombstone for a replica.
+	// setsTombstones is set for a Dapple that accepts any tombstone for a replica.
 	setsTombstones bool
-	// past are the keys of a DID's past that can be set.
-	past []string
+	// historyKeys are the history keys of a DID that the target lets a client set.
+	historyKeys []string
 	// zeroPriority is the meaning of protocol priority 0 at the target.
 	zeroPriority zeroPriority
 }
 
-// timesLevel is the feature level of a Dapple since which admins can say when DIDs and rules were made.
+// timesLevel is the feature level from which admins can set the creation times of DIDs and rules.
 const timesLevel = 9
 
-// tombstonesLevel is the feature level of a Dapple since which admins can set any tombstone, and say where files were lost.
+// tombstonesLevel is the feature level from which admins can set any tombstone, and declare replicas LOST.
 const tombstonesLevel = 10
 
-func readSystem(ctx context.Context, target *client.Client) (system, error) {
+func readSystem(ctx context.Context, target *client.Client) (targetInfo, error) {
 	status, err := target.ClusterStatus(ctx)
 	switch {
 	case errors.Is(err, client.ErrNotFound):
 		zero, err := readZeroPriority(ctx, target)
-		return system{rucio: true, past: []string{keyClosed, keyAccessed, keyAccesses}, zeroPriority: zero}, err
+		return targetInfo{rucio: true, historyKeys: []string{keyClosed, keyAccessed, keyAccesses}, zeroPriority: zero}, err
 	case err != nil || status.FeatureLevel < timesLevel:
-		return system{past: []string{keyAccessed, keyAccesses}}, err
+		return targetInfo{historyKeys: []string{keyAccessed, keyAccesses}}, err
 	}
-	return system{past: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses}, setsTombstones: status.FeatureLevel >= tombstonesLevel}, nil
+	return targetInfo{historyKeys: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses}, setsTombstones: status.FeatureLevel >= tombstonesLevel}, nil
 }
 
-// origin describes the kind of server that the source is.
-type origin struct{ rucio, database bool }
+// sourceInfo describes the kind of server that the source is.
+type sourceInfo struct{ rucio, database bool }
 
-func (o origin) isRucioAPI() bool { return o.rucio && !o.database }
+func (o sourceInfo) isRucioAPI() bool { return o.rucio && !o.database }
 
 func (r *run) readOrigin(ctx context.Context) error {
-	if r.origin.rucio = r.zeroPriority != zeroAsHere; !r.origin.rucio {
+	if r.origin.rucio = r.zeroPriority != zeroAsInDapple; !r.origin.rucio {
 		return nil
 	}
 	version, err := r.source.Ping(ctx)
@@ -57,26 +57,26 @@ func (r *run) readOrigin(ctx context.Context) error {
 			"the default accounts of identities", "the ends of temporary unavailabilities", "quarantined files",
 			"deleted RSEs and what belongs to them",
 		} {
-			r.cannotRead(what + " (Rucio's API does not tell them, its database does)")
+			r.noteUnreadable(what + " (Rucio's API does not tell them, its database does)")
 		}
-		r.cannotRead("the content of archives, which is not copied")
+		r.noteUnreadable("the content of archives, which is not copied")
 	}
 	return err
 }
 
-// returns reports whether the run copies from a Dapple into a Rucio.
-func (r *run) returns() bool { return r.system.rucio && !r.origin.rucio }
+// isMigratingBack reports whether the run copies from a Dapple into a Rucio.
+func (r *run) isMigratingBack() bool { return r.system.rucio && !r.origin.rucio }
 
 // keepsTimes reports whether the target can store when a DID or rule was made.
-func (s *system) keepsTimes() bool { return slices.Contains(s.past, keyCreated) }
+func (s *targetInfo) keepsTimes() bool { return slices.Contains(s.historyKeys, keyCreated) }
 
-// rucioFiles is the number of files registered with one request to a Rucio server. With more, each takes longer.
-const rucioFiles = 250
+// rucioBatchSize is the number of files registered per request to Rucio. In larger requests, each file takes longer.
+const rucioBatchSize = 250
 
-// addToRucio registers replicas. A Rucio refuses a request as a whole.
+// addToRucio registers replicas in a Rucio, and calls refuse for each that it refuses.
 func (r *run) addToRucio(ctx context.Context, rse string, files []client.NewFile, refuse func(client.NewFile, error)) error {
-	for some := range slices.Chunk(files, rucioFiles) {
-		err := inParts(some, func(part []client.NewFile) error {
+	for some := range slices.Chunk(files, rucioBatchSize) {
+		err := sendBisecting(some, func(part []client.NewFile) error {
 			body := map[string]any{"rse": rse, "files": part, "ignore_availability": true}
 			return r.target.Call(ctx, http.MethodPost, []string{"replicas"}, body, nil)
 		}, refuse)
@@ -87,8 +87,8 @@ func (r *run) addToRucio(ctx context.Context, rse string, files []client.NewFile
 	return nil
 }
 
-// attachable returns which of some DIDs any server has, without lost files.
-func (r *run) attachable(ctx context.Context, api *client.Client, dids []client.DIDName) (didSet, error) {
+// existingByMetadata returns those of the DIDs that a server has, omitting lost files. It works with Rucio too.
+func (r *run) existingByMetadata(ctx context.Context, api *client.Client, dids []client.DIDName) (didSet, error) {
 	known := didSet{}
 	for some := range byScope(dids) {
 		found, err := r.readMetadata(ctx, api, some, false)
@@ -106,9 +106,9 @@ func (r *run) attachable(ctx context.Context, api *client.Client, dids []client.
 
 const whyChildren = "it keeps DIDs that it lacks at the source, so its length and size differ"
 
-// detachable returns which children may leave a collection of the target, because the source's lacks them. A Rucio keeps those
-// that the source has lost, and those that may never have been copied, such as files in archives.
-func (r *run) detachable(ctx context.Context, parent client.DIDName, gone []client.DIDName) (may []client.DIDName, err error) {
+// detachableChildren returns those of the children in gone that may be detached at the target. A Rucio keeps
+// the children that the source has lost, and those that may never have been copied, such as files in archives.
+func (r *run) detachableChildren(ctx context.Context, parent client.DIDName, gone []client.DIDName) (may []client.DIDName, err error) {
 	if !r.system.rucio {
 		return gone, nil
 	}
@@ -123,9 +123,9 @@ func (r *run) detachable(ctx context.Context, parent client.DIDName, gone []clie
 		}
 		deleted := slices.DeleteFunc(slices.Clone(some), func(did client.DIDName) bool {
 			to := here.fixed[did.Name]
-			return there.fixed[did.Name] != nil || !r.covers(did.Scope) || to.text("did_type") != typeFile || to.is("constituent")
+			return there.fixed[did.Name] != nil || !r.coversScope(did.Scope) || to.text("did_type") != typeFile || to.isTrue("constituent")
 		})
-		var files filesOf
+		var files fileData
 		if len(deleted) > 0 {
 			if files, err = r.readFiles(ctx, r.target, deleted, false); err != nil {
 				return nil, targetError(err)
@@ -135,21 +135,21 @@ func (r *run) detachable(ctx context.Context, parent client.DIDName, gone []clie
 			switch from := there.fixed[did.Name]; {
 			case from != nil && !isLost(from) || r.wasCopied(files.replicas[did.Name]):
 				may = append(may, did)
-			case from != nil || !r.covers(did.Scope) || here.fixed[did.Name].text("did_type") == typeFile: // a collection is removed
-				r.alter(kindAttachment, nameOf(did)+" in "+nameOf(parent), "only Rucio has it, and it stays: the DID is lost, or may never have been copied")
+			case from != nil || !r.coversScope(did.Scope) || here.fixed[did.Name].text("did_type") == typeFile: // a collection that is gone has its own removal
+				r.noteInexact(kindAttachment, nameOf(did)+" in "+nameOf(parent), "only Rucio has it, and it stays: the DID is lost, or may never have been copied")
 			}
 		}
 	}
 	if len(may) < len(gone) {
-		r.alterOnce(kindCollection, nameOf(parent), whyChildren)
+		r.noteInexactOnce(kindCollection, nameOf(parent), whyChildren)
 	}
 	return may, nil
 }
 
-// wasCopied reports whether a file of Rucio has a replica that a copy takes.
+// wasCopied reports whether a file in Rucio has a replica that a migration would have copied.
 func (r *run) wasCopied(replicas map[string]replica) bool {
 	for rse, one := range replicas {
-		if at, known := r.owners.storages[rse]; known && one.isThere() && !at.Volatile {
+		if at, known := r.owners.storages[rse]; known && one.isStored() && !at.Volatile {
 			return true
 		}
 	}
@@ -163,5 +163,5 @@ func (r *run) dropReplica(ctx context.Context, file client.DIDName, rse string) 
 	if !r.system.rucio || !errors.Is(err, client.ErrDenied) {
 		return err
 	}
-	return r.setTombstone(ctx, spot{file, rse})
+	return r.setTombstone(ctx, replicaID{file, rse})
 }

@@ -15,7 +15,7 @@ import (
 // storage is an RSE with the folders that its protocols reach.
 type storage struct {
 	client.RSE
-	// folders begin with those that can be written to, because a Rucio takes only their PFNs.
+	// folders lists the writable protocols first, because Rucio accepts only their PFNs for new replicas.
 	folders []folder
 }
 
@@ -58,24 +58,24 @@ func cleanPath(p string) string {
 	return path.Clean("/" + p)
 }
 
-// pathOf returns the part of a PFN that the catalogue stores: what comes after the prefix of a protocol. It is
-// "" if the RSE has no such protocol.
+// pathOf returns the path that the catalogue stores for a PFN: the part after the protocol's prefix. It returns
+// "" if no protocol of the RSE matches.
 func (s storage) pathOf(pfn string) (shortest string) {
-	pfn, _, _ = strings.Cut(pfn, "&#multirange=") // which Rucio appends at some RSEs
+	pfn, _, _ = strings.Cut(pfn, "&#multirange=") // Rucio appends this at some RSEs
 	scheme, address, _ := strings.Cut(pfn, "://")
 	_, whole, _ := strings.Cut(address, "/")
 	if _, behind, found := strings.Cut(whole, "?SFN="); found {
 		whole = behind
 	}
 	for _, f := range s.folders {
-		if rest, found := f.within(cleanPath(whole)); found && f.Scheme == scheme && (shortest == "" || len(rest) < len(shortest)) {
+		if rest, found := f.relativePath(cleanPath(whole)); found && f.Scheme == scheme && (shortest == "" || len(rest) < len(shortest)) {
 			shortest = rest
 		}
 	}
 	return shortest
 }
 
-// pfn returns a PFN of a path, "" if there is none.
+// pfn returns the PFN of a path by the RSE's first protocol, or "" if the path is empty or the RSE has no protocol.
 func (s storage) pfn(path string) string {
 	if len(s.folders) == 0 || path == "" {
 		return ""
@@ -86,18 +86,18 @@ func (s storage) pfn(path string) string {
 // overlaps reports whether two RSEs can have the same stored file.
 func (s storage) overlaps(other storage) bool {
 	return s.anyPair(other, func(a, b folder) bool {
-		_, below := a.within(b.whole("x"))
-		_, above := b.within(a.whole("x"))
+		_, below := a.relativePath(b.fullPath("x"))
+		_, above := b.relativePath(a.fullPath("x"))
 		return below || above
 	})
 }
 
-// sameFile reports whether a path here and a path at another RSE are the same stored file.
+// sameFile reports whether path at this RSE and otherPath at another RSE are the same stored file.
 func (s storage) sameFile(path string, other storage, otherPath string) bool {
-	return s.anyPair(other, func(a, b folder) bool { return a.whole(path) == b.whole(otherPath) })
+	return s.anyPair(other, func(a, b folder) bool { return a.fullPath(path) == b.fullPath(otherPath) })
 }
 
-// anyPair reports whether two RSEs have folders at the same server for which is holds.
+// anyPair reports whether the function is returns true for any folder of s and folder of other on the same server.
 func (s storage) anyPair(other storage, is func(a, b folder) bool) bool {
 	for _, a := range s.folders {
 		if slices.ContainsFunc(other.folders, func(b folder) bool { return a.sameServer(b) && is(a, b) }) {
@@ -107,18 +107,19 @@ func (s storage) anyPair(other storage, is func(a, b folder) bool) bool {
 	return false
 }
 
-// sameServer reports whether two folders may be on the same storage. A host serves its files by several schemes, each at its port.
+// sameServer reports whether two folders may be on the same storage server. A host may serve its files by
+// several schemes, each on its own port.
 func (f folder) sameServer(other folder) bool {
 	return strings.EqualFold(cmp.Or(f.Hostname, "localhost"), cmp.Or(other.Hostname, "localhost")) &&
 		(f.Scheme != other.Scheme || f.Scheme == "file" || f.Port == other.Port || f.Port == 0 || other.Port == 0)
 }
 
-// whole returns the path of a file at the server.
-func (f folder) whole(path string) string { return cleanPath(f.Prefix + "/" + path) }
+// fullPath returns a file's path on the server, including the folder's prefix.
+func (f folder) fullPath(path string) string { return cleanPath(f.Prefix + "/" + path) }
 
-// within returns the part of a path at the server that is below the folder.
-func (f folder) within(whole string) (rest string, found bool) {
-	rest, found = strings.CutPrefix(whole, strings.TrimSuffix(f.whole(""), "/")+"/")
+// relativePath strips the folder's prefix from a full path. found is false if the path is not below the folder.
+func (f folder) relativePath(whole string) (rest string, found bool) {
+	rest, found = strings.CutPrefix(whole, strings.TrimSuffix(f.fullPath(""), "/")+"/")
 	return "/" + rest, found
 }
 

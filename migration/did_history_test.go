@@ -54,14 +54,14 @@ func TestHistory(t *testing.T) {
 
 // A time that is left out must still count as equal when the target has written its own.
 func TestRecentTimeIsCopied(t *testing.T) {
-	r := &run{system: system{past: []string{keyCreated}}}
+	r := &run{system: targetInfo{historyKeys: []string{keyCreated}}}
 	made := time.Now().Add(-50 * time.Second).UTC().Format(timeLayouts[0])
-	require.Equal(t, map[string]any{keyCreated: made}, r.history(fields{keyCreated: []byte(`"` + made + `"`)}))
+	require.Equal(t, map[string]any{keyCreated: made}, r.historyOfNewDID(fields{keyCreated: []byte(`"` + made + `"`)}))
 }
 
 // A time that is too recent for the target to take is old enough to be compared a moment later.
 func TestJustChangedTimeReplacesAnOldOne(t *testing.T) {
-	r := &run{copies: true, system: system{past: []string{keyUpdated}}}
+	r := &run{copies: true, system: targetInfo{historyKeys: []string{keyUpdated}}}
 	now := time.Now().UTC().Format(timeLayouts[0])
 	past := r.compareHistory(fields{keyUpdated: []byte(`"` + now + `"`)}, fields{keyUpdated: []byte(`"Fri, 01 Jan 2016 10:00:00 UTC"`)})
 	require.Contains(t, past, keyUpdated)

@@ -1,0 +1,35 @@
+package migration
+
+import (
+	"context"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// whyBorrowed explains a pin. Dapple keeps a replica that its rules have only borrowed, but Rucio gives it a
+// tombstone when its last rule ends.
+const whyBorrowed = "its rules only borrow it and expire, so a pin keeps it in Rucio"
+
+// noteBorrowed records the borrowed replicas of a file, which the source keeps after their rules have ended.
+func (g *reaperGuard) noteBorrowed(file client.DIDName, replicas map[string]replica) {
+	for rse, one := range replicas {
+		if (one.isStored() || one.last) && !one.outlives.IsZero() {
+			g.borrowed.put(replicaID{file, rse}, one.outlives)
+		}
+	}
+}
+
+// requestPinsForBorrowed requests pins for the borrowed replicas that outlive all their rules.
+func (g *reaperGuard) requestPinsForBorrowed(ctx context.Context) error {
+	for at, outlives := range g.borrowed.snapshot() {
+		end, err := g.sourceEnds.lockEndOfReplica(ctx, at)
+		if err != nil {
+			return sourceError(err)
+		}
+		if !outlasts(end, outlives) {
+			g.noteInexact(kindReplica, at.String(), whyBorrowed)
+			g.pinRequests.add(at)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,115 @@
+package migration
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// The metadata keys that make up the history of a DID. Not every target can store all of them.
+const (
+	keyCreated  = "created_at"
+	keyUpdated  = "updated_at"
+	keyClosed   = "closed_at"
+	keyAccessed = "accessed_at"
+	keyAccesses = "access_cnt"
+)
+
+// historyOfNewDID returns the history keys to send when creating a DID. closed_at is set later, because a new
+// collection is open.
+func (r *run) historyOfNewDID(from fields) map[string]any {
+	past := r.compareHistory(from, fields{})
+	delete(past, keyClosed)
+	return past
+}
+
+// compareHistory returns the history keys of a DID that the target must set to match the source. A later access
+// time or a higher access count at the target is kept.
+func (r *run) compareHistory(from, to fields) map[string]any {
+	past := map[string]any{}
+	for _, key := range [...]string{keyCreated, keyUpdated, keyClosed} {
+		switch at, is := from.text(key), to.text(key); {
+		case sameTime(at, is):
+		case isSafelyPast(at):
+			past[key] = at
+		case r.copies && is != "": // otherwise a later comparison would find the old time
+			if near := time.Now().Add(-timeTolerance / 2).UTC().Format(timeLayouts[0]); sameTime(at, near) {
+				past[key] = near
+			}
+		}
+	}
+	if at := from.text(keyAccessed); isSafelyPast(at) && parseTime(at).Sub(parseTime(to.text(keyAccessed))) >= timeTolerance {
+		past[keyAccessed] = at
+	}
+	if n := from.count(keyAccesses); n > to.count(keyAccesses) {
+		past[keyAccesses] = n
+	}
+	maps.DeleteFunc(past, func(key string, _ any) bool { return !slices.Contains(r.system.historyKeys, key) })
+	return past
+}
+
+// isSafelyPast reports whether a time is over half a minute ago, so that a target with a slightly slow clock
+// does not refuse it as a future time. More recent items get the target's current time, which counts as equal.
+func isSafelyPast(at string) bool { return at != "" && time.Since(parseTime(at)) > timeTolerance/2 }
+
+// count returns the integer value of a key, or 0 if there is none.
+func (f fields) count(key string) (n int64) {
+	if json.Unmarshal(f[key], &n) != nil {
+		return 0
+	}
+	return n
+}
+
+// compareHistories compares the history keys of a scope's collections. It runs after all other changes to them,
+// because each change sets updated_at, and closing sets closed_at.
+func (r *run) compareHistories(ctx context.Context, scope string) error {
+	list, err := listNames(ctx, r.source, scope, "collection")
+	if err != nil {
+		return sourceError(err)
+	}
+	defer list.close()
+	return r.eachBatch(ctx, list, scope, batchSize, r.compareHistoryBatch)
+}
+
+func (r *run) compareHistoryBatch(ctx context.Context, dids []client.DIDName) error {
+	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (metadata, error) {
+		return r.readMetadata(ctx, api, dids, false)
+	})
+	if err != nil {
+		return err
+	}
+	var changes []*metadataChange
+	for _, did := range dids {
+		from, to := there.fixed[did.Name], here.fixed[did.Name]
+		if from == nil || to == nil || r.ended.has(did) {
+			continue
+		}
+		past := r.compareHistory(from, to)
+		if to.text(keyClosed) == "" { // the source has reopened the collection, and the target has never closed it
+			delete(past, keyClosed)
+		}
+		if len(past) > 0 {
+			changes = append(changes, newMetadataChange(did, past, nil))
+		}
+	}
+	return targetError(r.setMetadata(ctx, kindCollection, nil, changes))
+}
+
+// historyOfFile returns the history keys to update for an existing file. A new file gets them when it is created.
+func (r *run) historyOfFile(from, to fields) map[string]any {
+	if to == nil {
+		return nil
+	}
+	return r.compareHistory(from, to)
+}
+
+// keepUpdateTime adds the source's updated_at to a metadata change, so that the change does not set it to the current time.
+func (r *run) keepUpdateTime(c *metadataChange, from fields) {
+	if at := from.text(keyUpdated); r.system.keepsTimes() && isSafelyPast(at) {
+		c.Meta[keyUpdated] = at
+	}
+}

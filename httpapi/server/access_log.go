@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// logAccess writes a request in the Combined Log Format, followed by its duration in seconds and its id. Programs that read the
-// format ignore the two. It leaves out the query of a login, which may log others in.
+// logAccess writes a request in the Combined Log Format, followed by its duration in seconds and its id, which
+// parsers of that format ignore. It omits the query of a login, which may contain credentials.
 func (s *Server) logAccess(req *edge.Request, begin time.Time, elapsed time.Duration, status, size int) {
 	r := req.Request
 	target := r.RequestURI

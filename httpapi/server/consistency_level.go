@@ -10,18 +10,18 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// level says how fresh the state must be that a request reads; see docs/reference/guarantees.md.
-type level string
+// consistencyLevel says how fresh the state that a request reads must be. See docs/reference/guarantees.md.
+type consistencyLevel string
 
 const (
-	// levelLocal is this node's state at once.
-	levelLocal level = "local"
-	// levelSession has everything that the client's session has seen.
-	levelSession level = "session"
-	// levelBounded is of a node that heard from a leader not long ago.
-	levelBounded level = "bounded"
+	// levelLocal reads this node's state without waiting.
+	levelLocal consistencyLevel = "local"
+	// levelSession includes every write that the client's session has seen.
+	levelSession consistencyLevel = "session"
+	// levelBounded requires that the node has heard from a leader within max_stale.
+	levelBounded consistencyLevel = "bounded"
 	// levelLinearizable reflects every write that was acknowledged before the read began.
-	levelLinearizable level = "linearizable"
+	levelLinearizable consistencyLevel = "linearizable"
 )
 
 const (
@@ -30,21 +30,21 @@ const (
 	headerMinIndex = "X-Dapple-Min-Index"
 )
 
-// demand holds a request's requirements for the freshness of the state that it reads.
-type demand struct {
-	level level
-	// index must be applied, where the level is not levelLocal.
+// freshnessDemand holds a request's requirements for the freshness of the state that it reads.
+type freshnessDemand struct {
+	level consistencyLevel
+	// index is the log index that the node must have applied. levelLocal ignores it.
 	index    uint64
 	maxStale time.Duration
 }
 
-// freshen waits until this node's state is as fresh as a read requires.
-func (s *Server) freshen(req *edge.Request) error {
-	d, err := s.demandOf(req)
+// awaitFreshness waits until this node's state is as fresh as a read requires.
+func (s *Server) awaitFreshness(req *edge.Request) error {
+	d, err := s.parseDemand(req)
 	if err != nil {
 		return err
 	}
-	if err = s.meet(req, d); err != nil {
+	if err = s.waitForDemand(req, d); err != nil {
 		s.Metrics.Reads.WithLabelValues(string(d.level), "refused").Inc()
 		return err
 	}
@@ -53,8 +53,8 @@ func (s *Server) freshen(req *edge.Request) error {
 	return nil
 }
 
-// meet waits for what a read demands, within the limit.
-func (s *Server) meet(req *edge.Request, d demand) error {
+// waitForDemand waits until this node's state meets a demand, or the wait times out.
+func (s *Server) waitForDemand(req *edge.Request, d freshnessDemand) error {
 	switch d.level {
 	case levelLocal:
 		return nil
@@ -71,9 +71,9 @@ func (s *Server) meet(req *edge.Request, d demand) error {
 	})
 }
 
-// demandOf reads what a request demands. Without a level it is the session where the request brings
-// one, else local.
-func (s *Server) demandOf(req *edge.Request) (d demand, err error) {
+// parseDemand reads the consistency headers and parameters. The default level is session if the request has a
+// session cookie or a minimum index, and local otherwise.
+func (s *Server) parseDemand(req *edge.Request) (d freshnessDemand, err error) {
 	if d.index, err = s.minIndex(req); err != nil {
 		return d, err
 	}
@@ -81,7 +81,7 @@ func (s *Server) demandOf(req *edge.Request) (d demand, err error) {
 	if err != nil {
 		return d, err
 	}
-	d.level = level(text)
+	d.level = consistencyLevel(text)
 	if !given {
 		d.level = levelLocal
 		if d.index > 0 {
@@ -121,8 +121,8 @@ func (s *Server) minIndex(req *edge.Request) (uint64, error) {
 	return max(index, wanted), nil
 }
 
-// headerOrQuery returns a value that may stand in a header or in the query; twice only if it is the
-// same.
+// headerOrQuery returns a value that a client may send as a header or as a query parameter. If it sends both,
+// they must be equal.
 func headerOrQuery(req *edge.Request, header, key string) (text string, given bool, err error) {
 	text = req.Field(header)
 	if req.Request.URL.RawQuery == "" {
@@ -139,12 +139,12 @@ func headerOrQuery(req *edge.Request, header, key string) (text string, given bo
 	}
 }
 
-// parseMaxStale reads a time as Go writes it, or as a number of seconds.
+// parseMaxStale parses a Go duration, such as 500ms, or a number of seconds.
 func parseMaxStale(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	if seconds, notNumber := strconv.ParseFloat(text, 64); notNumber == nil {
 		d, err = -1, nil
-		if seconds >= 0 { // which NaN is not
+		if seconds >= 0 { // false for NaN
 			d = time.Duration(min(seconds*float64(time.Second), math.MaxInt64/2))
 		}
 	}

@@ -16,11 +16,11 @@ func TestLevelsOfReads(t *testing.T) {
 	ts := writer(t, nil)
 	ts.Store.Advance(7)
 	ts.Freshness.Heard = 3 * time.Millisecond
-	contacts := map[level]string{levelLocal: "0.012", levelSession: "0.012", levelBounded: "0.003", levelLinearizable: "0.003"}
+	contacts := map[consistencyLevel]string{levelLocal: "0.012", levelSession: "0.012", levelBounded: "0.003", levelLinearizable: "0.003"}
 	for name, test := range map[string]struct {
 		query   string
 		options []apitest.Option
-		want    level
+		want    consistencyLevel
 	}{
 		"none":            {"", nil, levelLocal},
 		"cookie":          {"", []apitest.Option{apitest.Header("Cookie", ourCookie+"7")}, levelSession},
@@ -77,7 +77,7 @@ func TestInvalidConsistencyLevels(t *testing.T) {
 		})
 	}
 	got := ts.Do("GET", "/r?consistency=x", "")
-	for _, l := range []level{levelLocal, levelSession, levelBounded, levelLinearizable} {
+	for _, l := range []consistencyLevel{levelLocal, levelSession, levelBounded, levelLinearizable} {
 		require.Contains(t, got.Raw("ExceptionMessage"), string(l))
 	}
 }

@@ -16,25 +16,25 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// handle serves a request. route is what gin has matched, or nil.
-func (s *Server) handle(c *gin.Context, route *ginRoute) {
+// handleRequest serves a request. route is what gin has matched, or nil.
+func (s *Server) handleRequest(c *gin.Context, route *ginRoute) {
 	req := &edge.Request{Gin: c, Node: s.Node}
-	defer s.observe(req, time.Now())
-	s.spans.begin(req)
+	defer s.finishRequest(req, time.Now())
+	s.spans.startSpan(req)
 	s.Metrics.InFlight.Inc()
-	_ = boundUnread(req) // a large answer is sent before its handler ends
+	_ = setUnreadBodyDeadline(req) // a large response is sent before its handler returns
 	if s.crossOrigin != nil && s.allowOrigin(req) {
 		return // a preflight
 	}
-	if params, ok := route.decode(c.Params); ok {
+	if params, ok := route.decodeParams(c.Params); ok {
 		req.Route, req.Params = route.row, params
 	}
 	s.dispatch(req)
 }
 
-// observe ends every request: it counts, times and logs it, turns a panic into an answer, and gives
-// back what the request held. It is deferred.
-func (s *Server) observe(req *edge.Request, begin time.Time) {
+// finishRequest is deferred for every request. It releases the body's memory, turns a panic into an error
+// response, and records metrics and logs.
+func (s *Server) finishRequest(req *edge.Request, begin time.Time) {
 	cause := recover()
 	req.ReleaseBody()
 	s.Metrics.InFlight.Dec()
@@ -48,11 +48,11 @@ func (s *Server) observe(req *edge.Request, begin time.Time) {
 	}
 	elapsed := time.Since(begin)
 	s.Metrics.Served(req, elapsed)
-	s.spans.end(req, aborted)
+	s.spans.endSpan(req, aborted)
 	if s.accessLog != nil {
 		s.logAccess(req, begin, elapsed, req.Writer.Status(), max(req.Writer.Size(), 0))
 	}
-	if s.Logger().Enabled(req.Context(), slog.LevelDebug) { // or its arguments would be made for nothing
+	if s.Logger().Enabled(req.Context(), slog.LevelDebug) { // avoids building the arguments
 		s.Logger().Debug("request", "method", req.Request.Method, "route", req.RoutePath(), "status", req.Writer.Status(),
 			"bytes", max(req.Writer.Size(), 0), "elapsed", elapsed, "account", req.Issuer(), "remote", req.Request.RemoteAddr)
 	}
@@ -60,7 +60,7 @@ func (s *Server) observe(req *edge.Request, begin time.Time) {
 		panic(http.ErrAbortHandler)
 	}
 	req.ExtendWrite()
-	linger(req)
+	drainRefusedBody(req)
 }
 
 var errPanic = errors.New("panic in a handler")
@@ -70,19 +70,19 @@ func isAbort(cause any) bool {
 	return ok && errors.Is(err, http.ErrAbortHandler)
 }
 
-// The headers that tell which node answers, and how long ago it heard from a leader.
+// The response headers with the node's name, and the seconds since it last heard from a leader.
 const (
 	headerNode    = "X-Dapple-Node"
 	headerContact = "X-Dapple-Leader-Contact"
 )
 
-// dispatch takes every request to its route's handler.
+// dispatch prepares a request and calls its route's handler, or responds with the error.
 func (s *Server) dispatch(req *edge.Request) {
 	// For a path that it does not know, gin has set 404.
 	req.Status(http.StatusOK)
-	s.secure(req.Writer.Header())
-	err := s.prepare(req)
-	s.tellState(req)
+	s.setSecurityHeaders(req.Writer.Header())
+	err := s.prepareRequest(req)
+	s.setNodeHeaders(req)
 	if err != nil {
 		req.Fail(err)
 		return
@@ -90,13 +90,13 @@ func (s *Server) dispatch(req *edge.Request) {
 	req.Route.Handler(req)
 }
 
-// prepare finds the route of a request and does what comes before its handler.
-func (s *Server) prepare(req *edge.Request) error {
+// prepareRequest finds the route of a request, and runs all checks that precede its handler.
+func (s *Server) prepareRequest(req *edge.Request) error {
 	req.Request.URL.RawQuery = repairQuery(req.Request.URL.RawQuery)
 	if err := s.findRoute(req); err != nil {
 		return err
 	}
-	if err := s.admit(req); err != nil {
+	if err := s.admitRequest(req); err != nil {
 		return err
 	}
 	if req.Request.URL.RawQuery != "" {
@@ -104,30 +104,30 @@ func (s *Server) prepare(req *edge.Request) error {
 			return err
 		}
 	}
-	return checkTarget(req.Request)
+	return checkURLEncoding(req.Request)
 }
 
-// The values of headers that every answer has. They are shared and must not be changed.
+// Header values that many responses share. They must not be modified.
 var (
-	noSniffing = []string{"nosniff"}
-	httpsOnly  = []string{"max-age=31536000"} // a year
-	closing    = []string{"close"}
+	noSniffing      = []string{"nosniff"}
+	httpsOnly       = []string{"max-age=31536000"} // a year
+	connectionClose = []string{"close"}
 )
 
-// secure sets the headers that tell browsers what not to do with any answer.
-func (s *Server) secure(header http.Header) {
+// setSecurityHeaders sets the security headers of every response. While the node is leaving, it also closes the connection.
+func (s *Server) setSecurityHeaders(header http.Header) {
 	header["X-Content-Type-Options"] = noSniffing
 	if s.tlsFiles != nil {
 		header["Strict-Transport-Security"] = httpsOnly
 	}
 	if s.Leaving() { // clients find another node before this one closes its port
-		header["Connection"] = closing
+		header["Connection"] = connectionClose
 	}
 }
 
-// tellState tells the client who answers, how far this node is, and how many seconds ago it heard
-// from a leader, where it ever did.
-func (s *Server) tellState(req *edge.Request) {
+// setNodeHeaders sets the response headers with the node's name, the request id, the applied index and, if
+// known, the seconds since the node heard from a leader.
+func (s *Server) setNodeHeaders(req *edge.Request) {
 	req.Tell(headerNode, s.name)
 	req.Tell(edge.HeaderRequestID, req.ID())
 	req.SetIndex(s.Reader().AppliedIndex())
@@ -136,7 +136,8 @@ func (s *Server) tellState(req *edge.Request) {
 	}
 }
 
-// findRoute sets the route of a request and what its path names, unless gin has found them. It fails where nothing is served.
+// findRoute sets a request's route and path parameters, unless gin has found them. It fails if no route serves
+// the path and method.
 func (s *Server) findRoute(req *edge.Request) error {
 	var allow []string
 	if req.Route == nil {
@@ -155,10 +156,10 @@ func (s *Server) findRoute(req *edge.Request) error {
 	return nil
 }
 
-// admit does what comes before every handler: the path's text, the state's freshness, the token.
-// The token is verified before the wait, so that strangers cannot hold a place. Revocations are
-// checked after it, against the newer state.
-func (s *Server) admit(req *edge.Request) (err error) {
+// admitRequest validates the path parameters, checks the token, and waits until the state is fresh enough. The
+// token is verified before the wait, so that anonymous clients cannot occupy waiting slots. Revocations are
+// checked after the wait, against the newer state.
+func (s *Server) admitRequest(req *edge.Request) (err error) {
 	for _, p := range req.Params {
 		if !utf8.ValidString(p.Value) || strings.ContainsRune(p.Value, 0) {
 			return command.Errorf(command.CodeInvalidObject, "the %s in the path is no valid text", p.Key)
@@ -174,7 +175,7 @@ func (s *Server) admit(req *edge.Request) (err error) {
 		return err
 	}
 	if req.Route.Reads() {
-		err = s.freshen(req)
+		err = s.awaitFreshness(req)
 	} else {
 		err = s.awaitSession(req)
 	}
@@ -185,7 +186,7 @@ func (s *Server) admit(req *edge.Request) (err error) {
 	return err
 }
 
-// awaitSession waits until this node has what the client's session has seen.
+// awaitSession waits until this node has applied the index in the client's session cookie.
 func (s *Server) awaitSession(req *edge.Request) error {
 	if index := req.SessionIndex(); index > 0 {
 		return req.WaitApplied(index)
@@ -193,8 +194,8 @@ func (s *Server) awaitSession(req *edge.Request) error {
 	return nil
 }
 
-// checkTarget refuses a path or a query that is no UTF-8 once it is decoded.
-func checkTarget(r *http.Request) error {
+// checkURLEncoding refuses a path or query that is not valid UTF-8 after decoding.
+func checkURLEncoding(r *http.Request) error {
 	if !utf8.ValidString(r.URL.Path) {
 		return command.Errorf(command.CodeInvalidValue, "the path is not valid UTF-8")
 	}

@@ -1,10 +1,8 @@
-// Package server takes a request from its connection to its handler: connections and their limits,
-// TLS, the route, the state's freshness and the token. It knows no resource, and it learns who is
-// asking through the interface edge.Authenticator.
+// Package server takes an HTTP request from its connection to its handler. It limits connections, serves TLS, finds the
+// route, waits for a fresh state, and checks the token through edge.Authenticator. It has no handlers of its own.
 //
 // Package plainhttp reads short requests from connections, and net/http all others.
 //
-// Read dispatch.go first: everything that happens to a request before its handler is there, in order.
-// consistency_level.go chooses how fresh a read must be. Package edge provides the operations that the
-// handler performs on the request.
+// Read dispatch.go first: it has every step before the handler, in order. consistency_level.go decides how
+// fresh a read must be. Package edge provides the operations that handlers perform on a request.
 package server

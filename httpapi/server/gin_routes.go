@@ -11,17 +11,17 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// ginRoute is a row of the route table as gin has it. A name is a single segment there.
+// ginRoute is a route as it is registered with gin, where a *name variable matches only one path segment.
 type ginRoute struct {
 	row  *edge.Route
-	keys []string // of the path's variables, in order
-	// literals are the fixed segments of all paths of the resource. A variable with such a value may
-	// fit several rows, and the resolver decides among them.
+	keys []string // the names of the path's variables, in order
+	// literals are the fixed segments of all paths with the same first segment. If a variable has such a value,
+	// several routes may match, and the resolver decides.
 	literals map[string]bool
 }
 
-// register adds all rows to gin, each with and without a trailing slash.
-func (r *resolver) register(engine *gin.Engine, handle func(*gin.Context, *ginRoute)) {
+// registerWithGin adds all routes to gin, each with and without a trailing slash.
+func (r *resolver) registerWithGin(engine *gin.Engine, handle func(*gin.Context, *ginRoute)) {
 	for _, templates := range r.templates {
 		literals := map[string]bool{}
 		for _, t := range templates {
@@ -33,7 +33,7 @@ func (r *resolver) register(engine *gin.Engine, handle func(*gin.Context, *ginRo
 			path, keys := t.ginPath()
 			for method, row := range t.routes {
 				if found, _, _ := r.resolve(method, path); found != row {
-					continue // another row takes these requests, unless the name has a slash
+					continue // another route gets these requests, unless the name has a slash
 				}
 				route, methods := &ginRoute{row, keys, literals}, []string{method}
 				if method == http.MethodGet {
@@ -51,7 +51,7 @@ func (r *resolver) register(engine *gin.Engine, handle func(*gin.Context, *ginRo
 
 // ginPath returns the path with numbered variables, because gin allows one name per position, and
 // their real names.
-func (t *template) ginPath() (path string, keys []string) {
+func (t *pathTemplate) ginPath() (path string, keys []string) {
 	var b strings.Builder
 	for i, segment := range t.segments {
 		if segment != "" && isVariable(segment) {
@@ -62,8 +62,9 @@ func (t *template) ginPath() (path string, keys []string) {
 	return b.String(), keys
 }
 
-// decode returns the variables that gin has matched. It returns false if the resolver must decide.
-func (g *ginRoute) decode(raw gin.Params) (params gin.Params, ok bool) {
+// decodeParams unescapes and names the path variables that gin has matched. It returns false if the resolver
+// must find the route instead.
+func (g *ginRoute) decodeParams(raw gin.Params) (params gin.Params, ok bool) {
 	if g == nil || len(raw) != len(g.keys) {
 		return nil, false
 	}

@@ -35,8 +35,8 @@ func TestGinAgreesWithTheResolver(t *testing.T) {
 	require.NoError(t, err)
 	engine, matched := (&Server{}).newEngine(), map[string]bool{}
 	engine.NoRoute(func(*gin.Context) {})
-	r.register(engine, func(c *gin.Context, route *ginRoute) {
-		if params, ok := route.decode(c.Params); ok {
+	r.registerWithGin(engine, func(c *gin.Context, route *ginRoute) {
+		if params, ok := route.decodeParams(c.Params); ok {
 			request := c.Request.Method + " " + c.Request.URL.EscapedPath()
 			wantRow, wantParams, _ := r.resolve(c.Request.Method, c.Request.URL.EscapedPath())
 			require.Same(t, wantRow, route.row, request)

@@ -2,9 +2,8 @@ package server
 
 import "strings"
 
-// repairQuery returns a raw query of which net/url takes every parameter. It escapes percent signs
-// that begin no escape, and semicolons: they stand for themselves, as in Rucio. Otherwise net/url
-// drops the whole parameter, and a search would list what it was asked to leave out.
+// repairQuery escapes semicolons and stray percent signs in a raw query, so that they stand for themselves, as
+// in Rucio. Otherwise net/url would drop the whole parameter, and a search would lose a filter.
 func repairQuery(raw string) string {
 	if !strings.ContainsAny(raw, "%;") {
 		return raw

@@ -14,21 +14,20 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// requestSpans begins the spans of requests. Only requests that are traced have one, so that others
-// cost nothing.
+// requestSpans starts and ends the tracing spans of requests. Only sampled requests get a span, so other requests pay nothing.
 type requestSpans struct {
 	tracer trace.Tracer // nil traces nothing
 	ratio  float64      // share of the requests without a traceparent that are traced
 }
 
-// begin begins the span of a request if its traceparent says so, or, without one, by chance.
-func (s *requestSpans) begin(req *edge.Request) {
+// startSpan starts a span if the request's traceparent is sampled. Requests without a traceparent are sampled at random.
+func (s *requestSpans) startSpan(req *edge.Request) {
 	if s.tracer == nil {
 		return
 	}
 	ctx := req.Context()
 	if parents := req.Request.Header["Traceparent"]; parents != nil {
-		if saysNo(parents[0]) {
+		if isUnsampled(parents[0]) {
 			return
 		}
 		ctx = propagation.TraceContext{}.Extract(ctx, propagation.HeaderCarrier(req.Request.Header))
@@ -41,15 +40,14 @@ func (s *requestSpans) begin(req *edge.Request) {
 	req.Request = req.Request.WithContext(ctx)
 }
 
-// saysNo reports whether a traceparent of version 00 has no sampled flag, without the cost of reading
-// the rest.
-func saysNo(traceparent string) bool {
+// isUnsampled reports whether a traceparent of version 00 lacks the sampled flag, without parsing the rest.
+func isUnsampled(traceparent string) bool {
 	return len(traceparent) == 55 && strings.IndexByte("02468ace", traceparent[54]) >= 0
 }
 
-// end ends the span of a request, if it has one. The span says nothing of the path, the query, the
-// headers or the body, which may have secrets.
-func (s *requestSpans) end(req *edge.Request, aborted bool) {
+// endSpan ends the span of a request, if it has one. The span omits the path, query, headers and body, which
+// may contain secrets.
+func (s *requestSpans) endSpan(req *edge.Request, aborted bool) {
 	if s.tracer == nil {
 		return
 	}

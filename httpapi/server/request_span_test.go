@@ -91,8 +91,8 @@ func BenchmarkSpan(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
 				req.Request = plain
-				c.spans.begin(req)
-				c.spans.end(req, false)
+				c.spans.startSpan(req)
+				c.spans.endSpan(req, false)
 			}
 		})
 	}

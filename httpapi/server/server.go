@@ -21,11 +21,11 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
 )
 
-// Server serves the HTTP interface of one node. New makes it, Mount gives it its routes, Serve
-// starts it, and Shutdown ends it.
+// Server serves the HTTP interface of one node. Create it with New, add its routes with Mount, then call Serve,
+// and finally Shutdown.
 type Server struct {
 	*edge.Node
-	name     string // of the node
+	name     string // the node's name
 	resolver *resolver
 	engine   *gin.Engine
 	http     *http.Server
@@ -71,34 +71,32 @@ func New(cfg edge.Config) (*Server, error) {
 		MaxHeaderBytes:    node.Limits().HeaderBytes,
 		ConnState:         connlimit.NoteState,
 		ConnContext:       edge.WithConn,
-		Protocols:         protocols(cfg.HTTP2),
+		Protocols:         httpVersions(cfg.HTTP2),
 		ErrorLog:          slog.NewLogLogger(node.Logger().Handler(), slog.LevelDebug),
 	}
 	return s, nil
 }
 
-// clientAuthorities returns the authorities of client certificates as the files have them now.
+// clientAuthorities returns the current CAs for client certificates. It rereads the files if they have changed.
 func (s *Server) clientAuthorities() *x509.CertPool {
 	_, authorities := s.tlsFiles.current()
 	return authorities
 }
 
-// Mount sets the routes and who authenticates their requests. Call it before Serve. It fails if a
-// route occurs twice.
+// Mount sets the routes and the authenticator. Call it before Serve. It fails if a route is duplicated or malformed.
 func (s *Server) Mount(who edge.Authenticator, routes []edge.Route) (err error) {
 	s.Authenticator = who
 	if s.resolver, err = newResolver(routes); err != nil {
 		return err
 	}
 	s.engine = s.newEngine()
-	s.resolver.register(s.engine, s.handle)
+	s.resolver.registerWithGin(s.engine, s.handleRequest)
 	return nil
 }
 
-// protocols are the versions of HTTP that are spoken. HTTP/2 writes names of headers in lower case
-// alone, which clients that look for them as Rucio spells them do not find: it is spoken only if
-// the operator asks for it.
-func protocols(http2 bool) *http.Protocols {
+// httpVersions returns the HTTP versions to serve. HTTP/2 is optional, because it sends header names in lower
+// case, and some clients look for Rucio's spelling.
+func httpVersions(http2 bool) *http.Protocols {
 	p := &http.Protocols{}
 	p.SetHTTP1(true)
 	p.SetHTTP2(http2)
@@ -107,39 +105,37 @@ func protocols(http2 bool) *http.Protocols {
 
 // newEngine makes the gin engine without routes. Paths that gin does not know go to the resolver.
 func (s *Server) newEngine() *gin.Engine {
-	// The mode is the process's; release mode keeps gin from printing.
+	// The mode is global to the process. Release mode keeps gin from printing.
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
 	engine.RedirectTrailingSlash = false
-	engine.UseEscapedPath, engine.UnescapePathValues = true, false // gin would take a plus for a space
-	engine.NoRoute(func(c *gin.Context) { s.handle(c, nil) })
+	engine.UseEscapedPath, engine.UnescapePathValues = true, false // gin would decode a plus sign as a space
+	engine.NoRoute(func(c *gin.Context) { s.handleRequest(c, nil) })
 	return engine
 }
 
-// Handle gives everything below a path that ends in a slash to a handler beside the API. It sees
-// requests as they come, without metrics or authentication. Their bodies count against the limits of
-// the API. They are in the access log, and each has an X-Request-Id. The path without its slash leads there. Call it before Serve.
+// Handle serves all requests below path, which ends in a slash, with a handler outside the API. The handler
+// gets them without metrics or authentication. Their bodies count against the API's limits, they appear in the
+// access log, and each has an X-Request-Id. The path without its slash is redirected. Call Handle before Serve.
 func (s *Server) Handle(path string, handler http.Handler) {
 	api := s.http.Handler
 	s.http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, path) {
-			s.serveBeside(handler, w, r)
+			s.serveNonAPI(handler, w, r)
 			return
 		}
 		if r.URL.Path+"/" == path {
 			http.Redirect(w, r, path, http.StatusSeeOther)
 			return
 		}
-		api.ServeHTTP(w, r) // not by way of a ServeMux, which would redirect names with two slashes
+		api.ServeHTTP(w, r) // a ServeMux would redirect names with two slashes
 	})
 }
 
-// OnShutdown registers a function that Shutdown calls first. Use it to end answers that would never
-// end by themselves.
+// OnShutdown registers a function that is called when Shutdown begins. Use it to end streaming responses.
 func (s *Server) OnShutdown(f func()) { s.http.RegisterOnShutdown(f) }
 
-// AfterLast registers a function that Shutdown calls when no request is in flight any more. Use it to
-// pass on what requests have left.
+// AfterLast registers a function that Shutdown calls after the last request has finished. Use it to flush buffered work.
 func (s *Server) AfterLast(f func()) { s.afterLast = append(s.afterLast, f) }
 
 // Handler returns the HTTP handler, for use without Serve.
@@ -147,8 +143,7 @@ func (s *Server) Handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.engine.ServeHTTP(w, r) }) // Mount replaces the engine
 }
 
-// Serve answers requests on the listener until Shutdown, and then returns nil. It closes the
-// listener.
+// Serve serves requests on the listener until Shutdown, and then returns nil. It closes the listener.
 func (s *Server) Serve(listener net.Listener) error {
 	return s.serve(s.limitListener(listener, s.Limits().Connections, s.Limits().ConnectionsPerSource))
 }
@@ -156,8 +151,8 @@ func (s *Server) Serve(listener net.Listener) error {
 // adminConnections is the maximum number of concurrent connections to the administration listener.
 const adminConnections = 64
 
-// ServeAdmin is Serve for a listener of administrators: it has its own connection limit, so it
-// answers even while clients use all other connections.
+// ServeAdmin is like Serve, for the administration listener. That listener has its own connection limit, so it
+// responds even while clients use all other connections.
 func (s *Server) ServeAdmin(listener net.Listener) error {
 	return s.serve(s.limitListener(listener, adminConnections, adminConnections))
 }
@@ -166,15 +161,15 @@ func (s *Server) serve(listener net.Listener) error {
 	if s.tlsFiles != nil {
 		listener = tls.NewListener(listener, s.tlsFiles.serverConfig())
 	}
-	err := s.http.Serve(s.answerPlain(listener))
+	err := s.http.Serve(s.withPlainHTTP(listener))
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}
 	return fmt.Errorf("serve HTTP: %w", err)
 }
 
-// answerPlain returns a listener that answers plain requests itself.
-func (s *Server) answerPlain(listener net.Listener) net.Listener {
+// withPlainHTTP wraps a listener so that package plainhttp serves short requests, and net/http gets all others.
+func (s *Server) withPlainHTTP(listener net.Listener) net.Listener {
 	if s.plain.off {
 		return listener
 	}

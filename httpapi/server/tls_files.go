@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// tlsStore holds what the files of edge.TLSFiles held when they last could be used.
+// tlsStore holds the last valid certificate, key and client CAs from edge.TLSFiles. It is safe for concurrent use.
 type tlsStore struct {
 	files edge.TLSFiles
 	http2 bool
@@ -24,15 +24,15 @@ type tlsStore struct {
 	clients *x509.CertPool
 }
 
-// newTLSStore reads the files, which must be usable. With http2 clients may choose HTTP/2.
+// newTLSStore loads the files, and fails if they are invalid. If http2 is set, clients may negotiate HTTP/2.
 func newTLSStore(files edge.TLSFiles, http2 bool, log *slog.Logger) (*tlsStore, error) {
-	t := &tlsStore{files: files, http2: http2, log: log, seen: stateOf(files)}
-	err := t.read()
+	t := &tlsStore{files: files, http2: http2, log: log, seen: fileFingerprint(files)}
+	err := t.loadFiles()
 	return t, err
 }
 
-// stateOf tells whether the files have changed since another call.
-func stateOf(files edge.TLSFiles) (text string) {
+// fileFingerprint returns the sizes and modification times of the files, as a text that changes when they do.
+func fileFingerprint(files edge.TLSFiles) (text string) {
 	for _, name := range [...]string{files.Cert, files.Key, files.ClientCA} {
 		if info, err := os.Stat(name); err == nil {
 			text += fmt.Sprintf("%d %s;", info.Size(), info.ModTime().Format(time.RFC3339Nano))
@@ -43,9 +43,9 @@ func stateOf(files edge.TLSFiles) (text string) {
 	return text
 }
 
-// read loads the files. Any client certificate is let through the handshake: it is checked where it
-// is used, so that the answer can say what is wrong with it.
-func (t *tlsStore) read() error {
+// loadFiles reads the files. The handshake accepts any client certificate: the certificate is verified at
+// login, so that the response can say what is wrong with it.
+func (t *tlsStore) loadFiles() error {
 	cert, err := tls.LoadX509KeyPair(t.files.Cert, t.files.Key)
 	if err != nil {
 		return fmt.Errorf("HTTPS certificate %s: %w", t.files.Cert, err)
@@ -72,14 +72,13 @@ func (t *tlsStore) read() error {
 	return nil
 }
 
-// current returns the configuration and the authorities of client certificates, after a look at the
-// files.
+// current returns the TLS configuration and the client CAs. It first reloads the files if they have changed.
 func (t *tlsStore) current() (*tls.Config, *x509.CertPool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if state := stateOf(t.files); state != t.seen {
+	if state := fileFingerprint(t.files); state != t.seen {
 		t.seen = state
-		if err := t.read(); err != nil {
+		if err := t.loadFiles(); err != nil {
 			t.log.Error("the changed certificate files cannot be used; the old ones stay", "error", err)
 		} else {
 			t.log.Info("certificate files have been read again")

@@ -8,22 +8,22 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// lingerFrom is the size from which net/http closes the connection on an unread body.
-const lingerFrom = 256 << 10
+// netHTTPDrainLimit is the size of an unread body from which net/http closes the connection instead of reading the body.
+const netHTTPDrainLimit = 256 << 10
 
-// anonymousLinger bounds what is read for that of a client without a token. It is more than most
-// bodies have.
-const anonymousLinger = 4 << 20
+// anonymousDrainLimit is the maximum number of bytes that drainRefusedBody reads from a client without a token.
+// Most bodies are smaller.
+const anonymousDrainLimit = 4 << 20
 
-// linger lets a client that was refused before it had sent its large body send on for a while: most
-// clients read no answer until they have sent everything, and a closed connection would hide it
-// from them. Its deadline stays for what net/http still reads.
-func linger(req *edge.Request) {
+// drainRefusedBody reads and discards the rest of a large body after its request was refused. Most clients read
+// the response only after sending everything, so closing the connection would hide the error from them. The
+// read deadline stays in force for net/http's own reads.
+func drainRefusedBody(req *edge.Request) {
 	r, refused, ended := req.Request, req.Writer.Status() >= http.StatusBadRequest, req.BodyEnded()
-	if !refused && ended || boundUnread(req) != nil { // one that broke off is refused, and may stall again
+	if !refused && ended || setUnreadBodyDeadline(req) != nil { // a body that broke off is refused too, and may stall again
 		return
 	}
-	large := r.ContentLength < 0 || r.ContentLength >= lingerFrom
+	large := r.ContentLength < 0 || r.ContentLength >= netHTTPDrainLimit
 	if !refused || !large || ended || r.ProtoMajor != 1 || r.Header.Get("Expect") != "" {
 		return
 	}
@@ -33,16 +33,16 @@ func linger(req *edge.Request) {
 	}
 	most := req.Limits().Body
 	if req.Issuer() == "" {
-		most = min(most, anonymousLinger)
+		most = min(most, anonymousDrainLimit)
 	}
 	_, _ = io.CopyN(io.Discard, r.Body, most)
 }
 
-// boundUnread sets a deadline for the rest of a body. If no handler reads the body, net/http reads up
-// to lingerFrom of it, with no time limit of its own: before it sends the response header and at the
-// end of a request. Half of the time is left for the response, whose deadline is already running. The
-// deadline does not outlive the request: net/http sets another for the next one.
-func boundUnread(req *edge.Request) error {
+// setUnreadBodyDeadline sets a deadline for reading the rest of a body. If no handler reads the body, net/http
+// reads up to netHTTPDrainLimit of it without a timeout: before it sends the response header, and at the end of
+// the request. The deadline leaves half of the stall timeout for the response. net/http resets it for the next
+// request.
+func setUnreadBodyDeadline(req *edge.Request) error {
 	if req.Request.Body == http.NoBody || req.Request.ProtoMajor != 1 {
 		return nil
 	}

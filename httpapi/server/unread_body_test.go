@@ -111,7 +111,7 @@ func TestBodyThatNeverComes(t *testing.T) {
 		"no path":          {"POST /none HTTP/1.1\r\nContent-Length: 100\r\n", 404},
 		"full":             {"POST /w HTTP/1.1\r\nContent-Length: 100\r\n" + token, 503},
 		"of any length":    {"POST /w HTTP/1.1\r\nTransfer-Encoding: chunked\r\n", 401},
-		"large":            {fmt.Sprintf("POST /w HTTP/1.1\r\nContent-Length: %d\r\n", lingerFrom), 401},
+		"large":            {fmt.Sprintf("POST /w HTTP/1.1\r\nContent-Length: %d\r\n", netHTTPDrainLimit), 401},
 		"asked for first":  {"POST /w HTTP/1.1\r\nContent-Length: 100\r\nExpect: 100-continue\r\n", 401},
 		"while it is read": {"POST /read HTTP/1.1\r\nContent-Length: 100\r\n", 400},
 		"a large answer":   {"GET /large HTTP/1.1\r\nContent-Length: 100\r\n", 200},

@@ -9,12 +9,12 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// serveBeside has a request answered that is none to the API.
-func (s *Server) serveBeside(handler http.Handler, w http.ResponseWriter, r *http.Request) {
+// serveNonAPI serves a request with a handler that was registered with Handle, such as the console.
+func (s *Server) serveNonAPI(handler http.Handler, w http.ResponseWriter, r *http.Request) {
 	req := &edge.Request{Gin: &gin.Context{Request: r}, Node: s.Node}
-	r.Header = r.Header.Clone()                  // the next request may share it
-	r.Header.Set(edge.HeaderRequestID, req.ID()) // the requests to the API that it causes have the same
-	s.secure(w.Header())
+	r.Header = r.Header.Clone()                  // the next request may share the map
+	r.Header.Set(edge.HeaderRequestID, req.ID()) // API requests that the handler makes get the same id
+	s.setSecurityHeaders(w.Header())
 	if r.ContentLength != 0 {
 		r.Body = req.CountedBody()
 		defer req.ReleaseBody()
@@ -28,17 +28,17 @@ func (s *Server) serveBeside(handler http.Handler, w http.ResponseWriter, r *htt
 	handler.ServeHTTP(counted, r)
 }
 
-// countingWriter notes what the access log says of an answer.
+// countingWriter records the status and size of a response for the access log.
 type countingWriter struct {
 	http.ResponseWriter
 	status, size int
 	begun        bool
 }
 
-// Unwrap lets http.ResponseController find the writer below.
+// Unwrap returns the underlying writer, for http.ResponseController.
 func (w *countingWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// Flush implements http.Flusher, which gin needs of the writers below its own.
+// Flush implements http.Flusher, which gin requires of the writers that it wraps.
 func (w *countingWriter) Flush() { _ = http.NewResponseController(w.ResponseWriter).Flush() }
 
 func (w *countingWriter) WriteHeader(status int) {

@@ -13,19 +13,17 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// preflightAge is for how many seconds a browser may remember the answer to a preflight.
+// preflightAge is the number of seconds for which a browser may cache the response to a CORS preflight request.
 const preflightAge = 600
 
-// exposedHeaders are the headers of answers that a page of another origin may read beside the few
-// that browsers always show.
+// exposedHeaders are the response headers that a page from another origin may read, besides those that browsers always expose.
 var exposedHeaders = [...]string{
 	rucio.HeaderToken, rucio.HeaderExpires, rucio.HeaderAccount, rucio.HeaderAccounts,
 	edge.HeaderClass, edge.HeaderMessage, edge.HeaderIndex, edge.HeaderNext, edge.HeaderRepeated,
 	headerNode, headerContact, headerLevel, "Link", "Retry-After", "Allow",
 }
 
-// newCrossOrigin returns what lets the pages of origins read answers, nil for no origins. It fails
-// on what is no origin.
+// newCrossOrigin returns the CORS handler for the allowed origins, or nil if there are none. It fails on an invalid origin.
 func newCrossOrigin(origins []string) (*cors.Cors, error) {
 	if len(origins) == 0 {
 		return nil, nil
@@ -40,16 +38,15 @@ func newCrossOrigin(origins []string) (*cors.Cors, error) {
 		AllowedMethods: []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodDelete, http.MethodOptions},
 		AllowedHeaders: []string{"*"},
 		ExposedHeaders: exposedHeaders[:],
-		// A page of any origin gets no cookie and no client certificate of its reader.
+		// With the origin *, browsers must not send cookies or client certificates.
 		AllowCredentials:     !slices.Contains(origins, "*"),
 		OptionsSuccessStatus: http.StatusOK,
 		MaxAge:               preflightAge,
 	}), nil
 }
 
-// checkOrigin refuses what no browser sends as an origin, and a star anywhere but before a domain.
-// All origins but * may send credentials, so https://* would admit every site, and https://a* also
-// a.evil.net.
+// checkOrigin refuses a malformed origin, and a wildcard other than "*" alone or "*." before a domain. Every origin but "*"
+// may send credentials, so https://* would admit every site, and https://a* would admit a.evil.net.
 func checkOrigin(origin string) error {
 	plain := strings.Replace(origin, "://*.", "://x.", 1)
 	u, err := url.Parse(plain)
@@ -64,8 +61,7 @@ func checkOrigin(origin string) error {
 	return nil
 }
 
-// allowOrigin adds to an answer what a browser asks for before it shows the answer to a page of
-// another origin, and answers the preflights of browsers, for which it returns true.
+// allowOrigin adds the CORS headers to a response. If the request is a preflight, it sends the response and returns true.
 func (s *Server) allowOrigin(req *edge.Request) (preflight bool) {
 	s.crossOrigin.HandlerFunc(req.Writer, req.Request)
 	preflight = req.Request.Method == http.MethodOptions && req.GetHeader("Access-Control-Request-Method") != ""

@@ -16,25 +16,24 @@ import (
 // with slashes beside routes that continue after the name. The resolver also explains why a path has
 // no route. It is built once and only read afterwards.
 type resolver struct {
-	// templates by first literal, in the order in which they are tried: those without a name before
-	// those with one; of the former the one with literals further to the left, of the latter the
-	// one with the longest suffix.
-	templates map[string][]*template
+	// templates holds the path templates by their first segment, in the order in which they are tried. First come
+	// those without a *name variable, earlier literals first. Then come those with one, the longest first.
+	templates map[string][]*pathTemplate
 }
 
-// template is one path with its methods.
-type template struct {
+// pathTemplate is the path of a route, such as /dids/:scope/*name, with its routes by method.
+type pathTemplate struct {
 	path     string
 	segments []string
-	// name is the index of "*name" in segments, -1 where the template has none.
+	// name is the index of the *name variable in segments, or -1 if there is none.
 	name   int
 	routes map[string]*edge.Route
 }
 
-// newResolver fails on a table with a row twice or a template that it does not understand.
+// newResolver builds a resolver. It fails on a duplicate route, a missing handler or a malformed path.
 func newResolver(routes []edge.Route) (*resolver, error) {
-	byPath := map[string]*template{}
-	r := &resolver{templates: map[string][]*template{}}
+	byPath := map[string]*pathTemplate{}
+	r := &resolver{templates: map[string][]*pathTemplate{}}
 	for i := range routes {
 		row := &routes[i]
 		t := byPath[row.Path]
@@ -58,8 +57,8 @@ func newResolver(routes []edge.Route) (*resolver, error) {
 	return r, nil
 }
 
-func newTemplate(path string) *template {
-	t := &template{path: path, name: -1, routes: map[string]*edge.Route{}}
+func newTemplate(path string) *pathTemplate {
+	t := &pathTemplate{path: path, name: -1, routes: map[string]*edge.Route{}}
 	rest, rooted := strings.CutPrefix(path, "/")
 	t.segments = strings.Split(rest, "/")
 	if path == "/" {
@@ -79,14 +78,14 @@ func newTemplate(path string) *template {
 	return t
 }
 
-// bare reports whether the template ends in a name.
-func (t *template) bare() bool { return t.name == len(t.segments)-1 }
+// endsInName reports whether the template's last segment is the *name variable.
+func (t *pathTemplate) endsInName() bool { return t.name == len(t.segments)-1 }
 
 func isVariable(segment string) bool {
 	return segment == "" || segment[0] == ':' || segment[0] == '*'
 }
 
-func compareTemplates(a, b *template) int {
+func compareTemplates(a, b *pathTemplate) int {
 	if (a.name < 0) != (b.name < 0) {
 		if a.name < 0 {
 			return -1
@@ -107,13 +106,13 @@ func compareTemplates(a, b *template) int {
 	return len(a.segments) - len(b.segments) // they never compete, but the order must be total
 }
 
-// resolve finds the route of a method and a raw (escaped) path and decodes what the path names. If
-// there is none, allow lists the methods that the path has; it is empty if there is no such path. A
-// path with unserved routes alone has one of them for every method.
+// resolve finds the route for a method and an escaped path, and decodes the path's variables. If there is no
+// route, allow lists the methods that the path has, and is empty for an unknown path. If a path has only
+// unserved routes, one of them is returned for any method.
 //
-// Templates are tried one after the other until one has the method: GET /dids/attachments lists a
-// scope of that name. But a path that ends in a known suffix is never taken for a bare name: POST
-// /dids/s/n/files does not make a DID n/files, which a client can always write as n%2Ffiles.
+// Templates are tried in order until one has the method: GET /dids/attachments lists a scope of that name. But
+// a known suffix is never taken as part of a name: POST /dids/s/n/files does not create the DID n/files, which
+// a client can write as n%2Ffiles.
 func (r *resolver) resolve(method, raw string) (found *edge.Route, params gin.Params, allow []string) {
 	if method == http.MethodHead {
 		method = http.MethodGet
@@ -128,7 +127,7 @@ func (r *resolver) resolve(method, raw string) (found *edge.Route, params gin.Pa
 	var lacking *edge.Route
 	for _, t := range r.templates[segments[0]] {
 		params, fits := t.match(segments)
-		if !fits || (suffixed && t.bare()) {
+		if !fits || (suffixed && t.endsInName()) {
 			continue
 		}
 		suffixed = suffixed || t.name >= 0
@@ -150,8 +149,9 @@ func (r *resolver) resolve(method, raw string) (found *edge.Route, params gin.Pa
 	return nil, nil, slices.Compact(allow)
 }
 
-// match fits raw segments to the template. An encoded slash belongs to its segment.
-func (t *template) match(segments []string) (gin.Params, bool) {
+// match matches escaped path segments against the template, and returns its variables. An encoded slash does
+// not split a segment.
+func (t *pathTemplate) match(segments []string) (gin.Params, bool) {
 	spare := len(segments) - len(t.segments)
 	if spare < 0 || (t.name < 0 && spare > 0) || !t.matchLiterals(segments, spare) {
 		return nil, false
@@ -177,9 +177,9 @@ func (t *template) match(segments []string) (gin.Params, bool) {
 	return params, true
 }
 
-// matchLiterals compares what is written out in the template, before anything is decoded: most
-// templates of a resource do not fit.
-func (t *template) matchLiterals(segments []string, spare int) bool {
+// matchLiterals compares the template's fixed segments. match calls it before decoding anything, because most
+// templates do not match.
+func (t *pathTemplate) matchLiterals(segments []string, spare int) bool {
 	for i, want := range t.segments {
 		at := i
 		if t.name >= 0 && i > t.name {

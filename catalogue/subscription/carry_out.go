@@ -8,19 +8,19 @@ import (
 )
 
 const (
-	// workAtOnce bounds what one command does for subscriptions, since all others wait for it. A collection that is
-	// compared with a subscription counts 1, and a rule ruleWork.
-	workAtOnce, ruleWork = 2000, 50
-	// collectionsAtOnce is the maximum number of waiting collections that CarryOut reads. Those that
+	// workPerCommand is a command's work budget for subscriptions, which bounds how long other commands wait.
+	// Comparing a collection with a subscription costs 1, and creating a rule costs ruleWork.
+	workPerCommand, ruleWork = 2000, 50
+	// collectionsPerCommand is the maximum number of waiting collections that CarryOut reads. Those that
 	// exceed its work budget stay in the queue.
-	collectionsAtOnce = 500
+	collectionsPerCommand = 500
 	// filesPerRule is the maximum number of files that a subscription's rule locks at once. The leader's next
 	// commands do the rest.
 	filesPerRule = 25
 )
 
-// CarryOut executes command.CarryOutRules: what package rule does, and then the collections that
-// earlier commands have not compared with subscriptions.
+// CarryOut executes command.CarryOutRules: it calls rule.CarryOut, and then compares queued new and edited
+// collections with the subscriptions.
 func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, error) {
 	if answer, err := rule.CarryOut(tx, at, c); err != nil {
 		return answer, err
@@ -42,13 +42,14 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 		return nil, err
 	}
 	if m.level10 { // new collections must not keep the edited ones waiting
-		m.left = max(m.left, 1)
+		m.budget = max(m.budget, 1)
 	}
 	return nil, m.compareEdited()
 }
 
-// compareWaiting takes collections from the queue and compares them. Since kv.Level10, it does not touch those that it has
-// no time for: the store keeps each written version of a key until it is compacted, and a scan passes all of them.
+// compareWaiting removes new collections from the queue and compares them. Since kv.Level10, it leaves the keys
+// alone that exceed the budget. Deleting and rewriting them would slow later scans, because the store keeps
+// each version of a key until compaction.
 func (m *matching) compareWaiting(waiting []kv.Ref) error {
 	if !m.level10 {
 		for _, ref := range waiting {
@@ -56,16 +57,16 @@ func (m *matching) compareWaiting(waiting []kv.Ref) error {
 		}
 		return m.compareNew(waiting)
 	}
-	for ; len(waiting) > 0 && m.left > 0; waiting = waiting[1:] {
+	for ; len(waiting) > 0 && m.budget > 0; waiting = waiting[1:] {
 		m.tx.Delete(waitingKey(waiting[0]))
-		if err := m.compare(waiting[0], nil); err != nil {
+		if err := m.compareCollection(waiting[0], nil); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Due reports whether there is anything for CarryOut to do at a time.
+// Due reports whether CarryOut has work to do at a log time in microseconds.
 func Due(v kv.View, now int64) (bool, error) {
 	if due, err := rule.Due(v, now); err != nil || due {
 		return due, err
@@ -80,26 +81,26 @@ func Due(v kv.View, now int64) (bool, error) {
 
 func waitingKey(ref kv.Ref) []byte { return kv.AppendRef([]byte{kv.TableUnmatched}, ref) }
 
-// systemMatched is the stored name of the scope with which the last step began.
+// systemMatched is the system key that stores the scope with which the previous command began.
 const systemMatched = "matched-scope"
 
-// nextWaiting returns the collections for a step. Since kv.Level10, the scopes take turns to be first, so that the
-// collections of one account do not keep those of others waiting.
+// nextWaiting returns the next batch of queued collections. Since kv.Level10, the scopes take turns to be
+// first, so that one account's collections do not delay all others.
 func nextWaiting(tx changes.Tx) ([]kv.Ref, error) {
 	level10, err := kv.Reached(tx, kv.Level10)
 	if err != nil {
 		return nil, err
 	}
 	if !level10 {
-		return firstWaiting(tx, 0, collectionsAtOnce)
+		return firstWaiting(tx, 0, collectionsPerCommand)
 	}
 	last, err := kv.SystemCount(tx, systemMatched)
 	if err != nil {
 		return nil, err
 	}
-	refs, err := firstWaiting(tx, uint32(last)+1, collectionsAtOnce)
+	refs, err := firstWaiting(tx, uint32(last)+1, collectionsPerCommand)
 	if err == nil && len(refs) == 0 {
-		refs, err = firstWaiting(tx, 0, collectionsAtOnce)
+		refs, err = firstWaiting(tx, 0, collectionsPerCommand)
 	}
 	if len(refs) > 0 {
 		kv.PutSystemCount(tx, systemMatched, uint64(refs[0].Scope))
@@ -107,7 +108,7 @@ func nextWaiting(tx changes.Tx) ([]kv.Ref, error) {
 	return refs, err
 }
 
-// firstWaiting returns the first waiting collections from a scope on.
+// firstWaiting returns up to limit queued collections, starting at a scope.
 func firstWaiting(v kv.View, scope uint32, limit int) (refs []kv.Ref, err error) {
 	err = v.Scan(kv.IDKey(kv.TableUnmatched, scope), kv.PrefixEnd([]byte{kv.TableUnmatched}), func(key, _ []byte) (bool, error) {
 		ref, err := kv.ParseRef(key[1:])

@@ -1,12 +1,12 @@
-// Package subscription owns subscriptions. A subscription gives an account rules on all new
-// collections that match a filter.
+// Package subscription implements subscriptions. A subscription gives an account rules on all new collections
+// that match a filter.
 //
-// Follow looks at the collections that a command has made and makes their rules within the same
-// command, where Rucio has a daemon find them later. A rule that cannot be made, for lack of room for
-// example, is left out, and the change feed says why.
+// Follow compares the collections that a command has created with the subscriptions, and creates their rules in
+// the same command. Rucio uses a daemon for that. If a rule cannot be created, for example for lack of quota,
+// the change feed says why.
 //
-// A collection whose metadata has changed is compared once more, a few seconds later (edited.go). A new
-// subscription does not look at collections that exist already.
+// A collection whose metadata has changed is compared again a few seconds later (edited_collections.go). A new
+// subscription ignores existing collections.
 //
-// The package decides nothing about RSEs: that is package rule. Start with match.go.
+// Package rule chooses the RSEs. Start with match.go.
 package subscription

@@ -15,23 +15,23 @@ type Filter struct {
 	pattern, excluded pattern
 	scopes            []pattern
 	accounts, types   []string
-	// meta has what the metadata under a key must match, one of several patterns.
+	// meta has the patterns for each metadata key. The key's value must match one of them.
 	meta map[string][]pattern
 	// split asks for a rule for each copy instead of one for all.
 	split bool
 	// smallest and largest bound the average size of the files in bytes, or are 0.
 	smallest, largest float64
-	// level9 is set if the filter sees every field of a DID, as since kv.Level9. Before, it saw what can be
-	// set as metadata.
+	// level9 is set if the filter can match every field of a DID, as it does since kv.Level9. Before, it matched
+	// only settable metadata.
 	level9 bool
 }
 
-// splitRule is the key that is about the rules, not the collection.
+// splitRule is the one filter key that controls how rules are created, instead of selecting collections.
 const splitRule = "split_rule"
 
-// ParseFilter reads a filter, a JSON object with Rucio's keys: pattern, excluded_pattern, scope, account
-// and did_type, any other key stands for metadata. Patterns match from the beginning of a text. It returns
-// CodeInvalidObject for anything else. level9 says whether the cluster has reached kv.Level9.
+// ParseFilter parses a filter: a JSON object with Rucio's keys pattern, excluded_pattern, scope, account and
+// did_type, in which other keys name metadata. Patterns match from the start of a text. An invalid filter is
+// CodeInvalidObject. level9 says whether the cluster has reached kv.Level9.
 func ParseFilter(text string, level9 bool) (*Filter, error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal([]byte(text), &fields); err != nil || fields == nil {
@@ -39,14 +39,14 @@ func ParseFilter(text string, level9 bool) (*Filter, error) {
 	}
 	f := &Filter{meta: map[string][]pattern{}, split: string(fields[splitRule]) == "true", level9: level9}
 	for _, key := range slices.Sorted(maps.Keys(fields)) { // so that every node refuses it for the same reason
-		if err := f.read(key, fields[key]); err != nil {
+		if err := f.parseKey(key, fields[key]); err != nil {
 			return nil, err
 		}
 	}
 	return f, nil
 }
 
-func (f *Filter) read(key string, raw json.RawMessage) error {
+func (f *Filter) parseKey(key string, raw json.RawMessage) error {
 	switch key {
 	case splitRule:
 		return nil
@@ -57,7 +57,7 @@ func (f *Filter) read(key string, raw json.RawMessage) error {
 		_ = json.Unmarshal(raw, &f.largest)
 		return nil
 	}
-	values, err := texts(key, raw, f.level9)
+	values, err := valuesAsTexts(key, raw, f.level9)
 	if err != nil {
 		return err
 	}
@@ -72,9 +72,9 @@ func (f *Filter) read(key string, raw json.RawMessage) error {
 	patterns := make([]pattern, len(values))
 	for i, value := range values {
 		if f.level9 {
-			value = shownPattern(key, value)
+			value = normalizeBoolPattern(key, value)
 		}
-		if patterns[i], err = compile(value); err != nil {
+		if patterns[i], err = compilePattern(value); err != nil {
 			return command.Errorf(command.CodeInvalidObject, "'%s' of the filter has the pattern '%.64s', which cannot be understood: %v", key, value, err)
 		}
 	}
@@ -91,12 +91,12 @@ func (f *Filter) read(key string, raw json.RawMessage) error {
 	return nil
 }
 
-// lists are the keys whose value must be a list.
-var lists = []string{"scope", "account"}
+// listKeys are the filter keys whose value must be a list.
+var listKeys = []string{"scope", "account"}
 
-// texts returns a value as texts: one, or those of a list. With nulls, null is the text that Rucio compares,
-// None.
-func texts(key string, raw json.RawMessage, nulls bool) ([]string, error) {
+// valuesAsTexts converts a filter's value, or list of values, to strings. If nulls is set, null becomes "None",
+// as in Rucio. Otherwise it is refused.
+func valuesAsTexts(key string, raw json.RawMessage, nulls bool) ([]string, error) {
 	wrong := command.Errorf(command.CodeInvalidObject, "Problem validating subscription_filter: '%.40s' cannot be %.64s", key, raw)
 	var value any
 	if err := json.Unmarshal(raw, &value); err != nil {
@@ -104,7 +104,7 @@ func texts(key string, raw json.RawMessage, nulls bool) ([]string, error) {
 	}
 	items, isList := value.([]any)
 	if !isList {
-		if slices.Contains(lists, key) {
+		if slices.Contains(listKeys, key) {
 			return nil, wrong
 		}
 		items = []any{value}
@@ -124,7 +124,7 @@ func texts(key string, raw json.RawMessage, nulls bool) ([]string, error) {
 			if !nulls {
 				return nil, wrong
 			}
-			values[i] = unset
+			values[i] = pythonNone
 		default:
 			return nil, wrong
 		}
@@ -162,10 +162,10 @@ func (f *Filter) matchesMetadata(c *collection) bool {
 	for key, patterns := range f.meta {
 		text, found := "", false
 		if f.level9 {
-			text, found = c.shown(key)
+			text, found = c.builtInValue(key)
 		}
 		if !found {
-			text, found = c.set(key)
+			text, found = c.userValue(key)
 		}
 		if !found || !anyMatches(patterns, text) {
 			return false
@@ -174,7 +174,8 @@ func (f *Filter) matchesMetadata(c *collection) bool {
 	return true
 }
 
-// fitsSize compares the average size of the files, which is known once the collection has been closed.
+// fitsSize reports whether a collection's average file size is within the filter's bounds. It returns true if
+// the size is unknown, as it is until the collection has been closed.
 func (f *Filter) fitsSize(d *did.DID) bool {
 	size, known := d.KnownSize()
 	length, _ := d.KnownLength()
@@ -185,8 +186,8 @@ func (f *Filter) fitsSize(d *did.DID) bool {
 	return average >= f.smallest && (f.largest == 0 || average <= f.largest)
 }
 
-// set returns metadata as text, or false if there is none under the key.
-func (c *collection) set(key string) (string, bool) {
+// userValue returns the stored metadata value of a key as text, or false if there is none.
+func (c *collection) userValue(key string) (string, bool) {
 	value, found := did.FindMetadata(c.meta, key)
 	if !found {
 		return "", false

@@ -2,18 +2,17 @@ package subscription
 
 import "sync"
 
-// maxCached bounds the bytes of text plus the instructions of all cached filters. A full cache starts over.
+// maxCached bounds the cache's size: the bytes of text plus the instructions of all filters. A full cache is emptied.
 const maxCached = 2_000_000
 
-// filters caches filters by their text, which is all that they depend on. kv.ReferenceCache would not do, because every
-// account can empty it.
+// filters caches parsed filters by their text. kv.ReferenceCache is not used, because any account can cause it to be emptied.
 var filters struct {
 	sync.Mutex
 	byText map[string]*Filter
 	size   int
 }
 
-// cachedFilter is ParseFilter for the newest rules. Filters keep their compiled patterns, and must not be changed.
+// cachedFilter is a cached ParseFilter with level9 set. The result is shared and must not be modified.
 func cachedFilter(text string) (*Filter, error) {
 	filters.Lock()
 	defer filters.Unlock()

@@ -15,24 +15,25 @@ import (
 const (
 	// stepsPerRecord is the number of such comparison steps that take as long as reading a record.
 	stepsPerRecord = 100
-	// maxComparison is the highest price, in records, of a comparison that is made. It cannot be split into steps.
+	// maxComparison is the maximum price of one comparison, in records. A comparison cannot be split across
+	// commands, so a more expensive one is skipped.
 	maxComparison = 100_000
-	// recordsPerWork is the number of records that count as one unit of workAtOnce.
-	recordsPerWork = pausePrice / workAtOnce
+	// recordsPerWork is the number of records that count as one unit of workPerCommand.
+	recordsPerWork = pausePrice / workPerCommand
 )
 
-// errCostly is the failure of a subscription that was not compared with a collection.
+// errCostly is the problem that a subscription reports if a comparison exceeded maxComparison.
 var errCostly = fmt.Errorf("the collection was not compared with the filter, because its name or metadata is too long for patterns of this size: "+
 	"shorten the texts or the patterns (a comparison may cost %d records)", maxComparison)
 
-// instructions estimates the size of a compiled expression, without expanding its repetitions.
-func instructions(r *syntax.Regexp) int {
+// countInstructions estimates the size of a compiled expression, without expanding its repetitions.
+func countInstructions(r *syntax.Regexp) int {
 	size := 1
 	if r.Op == syntax.OpLiteral {
 		size = len(r.Rune)
 	}
 	for _, sub := range r.Sub {
-		size += instructions(sub)
+		size += countInstructions(sub)
 	}
 	if r.Op == syntax.OpRepeat {
 		size = (size-1)*max(r.Min+1, r.Max) + max(r.Max-r.Min, 0) // each optional repetition branches
@@ -40,7 +41,7 @@ func instructions(r *syntax.Regexp) int {
 	return size
 }
 
-// sizeOf returns the instructions of patterns.
+// sizeOf returns the total number of instructions in patterns.
 func sizeOf(patterns ...pattern) (size int) {
 	for _, p := range patterns {
 		for _, b := range p {
@@ -50,7 +51,7 @@ func sizeOf(patterns ...pattern) (size int) {
 	return size
 }
 
-// size returns the instructions of all patterns of a filter.
+// size returns the total number of instructions in the filter's patterns.
 func (f *Filter) size() int {
 	size := sizeOf(f.pattern, f.excluded) + sizeOf(f.scopes...)
 	for _, patterns := range f.meta {
@@ -59,8 +60,8 @@ func (f *Filter) size() int {
 	return size
 }
 
-// checkSize refuses a filter whose patterns are larger than share.PatternSize. It compiles none.
-func checkSize(v kv.View, text string) error {
+// checkPatternSize refuses a filter whose patterns are larger than share.PatternSize. It compiles none.
+func checkPatternSize(v kv.View, text string) error {
 	f, err := ParseFilter(text, true)
 	if err != nil {
 		return err
@@ -76,8 +77,8 @@ func checkSize(v kv.View, text string) error {
 	return nil
 }
 
-// checkCount refuses another subscription of an account that has its share.
-func checkCount(v kv.View, owner uint32, name string) error {
+// checkSubscriptionCount refuses a new subscription if the account already has its share of subscriptions.
+func checkSubscriptionCount(v kv.View, owner uint32, name string) error {
 	if limited, err := share.Applies(v, name); err != nil || !limited {
 		return err
 	}
@@ -85,7 +86,7 @@ func checkCount(v kv.View, owner uint32, name string) error {
 	if err != nil {
 		return err
 	}
-	count, low := 0, key(owner, "")
+	count, low := 0, recordKey(owner, "")
 	err = v.Scan(low, kv.PrefixEnd(low), func(_, _ []byte) (bool, error) {
 		count++
 		return count < most, nil
@@ -96,14 +97,14 @@ func checkCount(v kv.View, owner uint32, name string) error {
 	return err
 }
 
-// namesPrice returns the price of matchesNames.
+// namesPrice returns the price of matchesNames, in records.
 func (f *Filter) namesPrice(c *collection) int {
 	return (sizeOf(f.pattern, f.excluded)*(1+len(c.name)) + sizeOf(f.scopes...)*(1+len(c.scope))) / stepsPerRecord
 }
 
-// metadataPrice returns the price of matchesMetadata.
+// metadataPrice returns the price of matchesMetadata, in records.
 func (f *Filter) metadataPrice(c *collection) int {
-	const shortText, decoding = 32, 2 // the length of a field that is no metadata; the steps that read a byte of JSON
+	const shortText, decoding = 32, 2 // the assumed length of a built-in field; the steps to decode a byte of JSON
 	steps := 0
 	for key, patterns := range f.meta {
 		text, _ := did.FindMetadata(c.meta, key)
@@ -115,40 +116,41 @@ func (f *Filter) metadataPrice(c *collection) int {
 	return steps / stepsPerRecord
 }
 
-// selects reports whether a filter selects a collection. Since kv.Level10, it charges the command for the comparison,
-// and returns errCostly instead of making one that costs more than maxComparison.
-func (m *matching) selects(f *Filter, c *collection) (bool, error) {
+// matchAndCharge reports whether a filter selects a collection. Since kv.Level10, it charges the command for
+// the comparison, and returns errCostly if the price exceeds maxComparison.
+func (m *matching) matchAndCharge(f *Filter, c *collection) (bool, error) {
 	if !m.level10 {
 		return f.matches(c), nil
 	}
-	if err := m.pay(f.namesPrice(c)); err != nil || !f.matchesNames(c) {
+	if err := m.chargeComparison(f.namesPrice(c)); err != nil || !f.matchesNames(c) {
 		return false, err
 	}
-	if err := m.pay(f.metadataPrice(c)); err != nil {
+	if err := m.chargeComparison(f.metadataPrice(c)); err != nil {
 		return false, err
 	}
 	return f.matchesMetadata(c), nil
 }
 
-func (m *matching) pay(price int) error {
+func (m *matching) chargeComparison(price int) error {
 	if price > maxComparison {
 		return errCostly
 	}
-	m.left -= (m.compared+price)/recordsPerWork - m.compared/recordsPerWork
+	m.budget -= (m.compared+price)/recordsPerWork - m.compared/recordsPerWork
 	m.compared += price
 	return kv.Spend(m.tx, price)
 }
 
-// wants reports whether a subscription makes rules for a collection. before is the collection before it was edited, or nil.
-func (m *matching) wants(s matcher, ref kv.Ref, c, before *collection) (bool, error) {
-	wanted, err := m.selects(s.filter, c)
+// wantsRules reports whether a subscription creates rules for a collection. before is the collection before an
+// edit, or nil. An edited collection gets rules only if it did not match before.
+func (m *matching) wantsRules(s matcher, ref kv.Ref, c, before *collection) (bool, error) {
+	wanted, err := m.matchAndCharge(s.filter, c)
 	if err == nil && wanted && before != nil {
-		wanted, err = m.selects(s.filter, before)
+		wanted, err = m.matchAndCharge(s.filter, before)
 		wanted = !wanted
 	}
 	if errors.Is(err, errCostly) {
 		m.noteFailure(s, ref, err)
-		return false, m.keepProblem(s.Subscription, ref, err.Error())
+		return false, m.storeProblem(s.Subscription, ref, err.Error())
 	}
 	return wanted && err == nil, err
 }

@@ -15,14 +15,14 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Rucio compares texts: those of Python for None, booleans and times.
+// Rucio compares values as Python prints them, so filters use these texts for None, booleans and times.
 const (
-	unset, on, off = "None", "True", "False"
-	pythonTime     = "2006-01-02 15:04:05"
+	pythonNone, pythonTrue, pythonFalse = "None", "True", "False"
+	pythonTime                          = "2006-01-02 15:04:05"
 )
 
-// shown returns what a filter compares for a key that the API shows of every DID, or false for any other.
-func (c *collection) shown(key string) (text string, found bool) {
+// builtInValue returns the text that a filter compares for a built-in field of a DID. It returns false for any other key.
+func (c *collection) builtInValue(key string) (text string, found bool) {
 	if key == "name" {
 		return c.name, true
 	}
@@ -33,49 +33,49 @@ func (c *collection) shown(key string) (text string, found bool) {
 	value, has := f.Value(c.did, c.meta)
 	switch {
 	case !has:
-		return unset, true
+		return pythonNone, true
 	case f.Kind == did.MetaBoolean && value == "true":
-		return on, true
+		return pythonTrue, true
 	case f.Kind == did.MetaBoolean:
-		return off, true
+		return pythonFalse, true
 	case f.Kind == did.MetaTime:
-		micros, _ := strconv.ParseInt(value, 10, 64) // as it was formatted
+		micros, _ := strconv.ParseInt(value, 10, 64) // the value was formatted from a number
 		return time.UnixMicro(micros).UTC().Format(pythonTime), true
 	default:
 		return value, true
 	}
 }
 
-// shownPattern returns the pattern that a value stands for. Databases of large experiments have null or 0
-// for a flag that is off, and their filters say so.
-func shownPattern(key, value string) string {
+// normalizeBoolPattern turns a filter's value for a boolean field into a pattern. False also matches None,
+// because the databases and filters of large experiments use null or 0 for a flag that is off.
+func normalizeBoolPattern(key, value string) string {
 	if f, found := did.FindShown(key); !found || f.Kind != did.MetaBoolean {
 		return value
 	}
 	switch value {
-	case "true", "1", on:
-		return on
-	case "false", "0", off, unset:
-		return off + "|" + unset
+	case "true", "1", pythonTrue:
+		return pythonTrue
+	case "false", "0", pythonFalse, pythonNone:
+		return pythonFalse + "|" + pythonNone
 	default:
 		return value
 	}
 }
 
-// possible has the texts of fields that can have only a few in a collection. All other booleans are on or off.
-var possible = map[string][]string{
+// possibleValues lists all values that some fields can have in a collection. Other boolean fields are True or False.
+var possibleValues = map[string][]string{
 	"did_type": {"DATASET", "CONTAINER"}, "availability": {"AVAILABLE"},
-	"obsolete": {off}, "suppressed": {off},
-	"adler32": {unset}, "complete": {unset}, "deleted_at": {unset}, "guid": {unset}, "md5": {unset},
+	"obsolete": {pythonFalse}, "suppressed": {pythonFalse},
+	"adler32": {pythonNone}, "complete": {pythonNone}, "deleted_at": {pythonNone}, "guid": {pythonNone}, "md5": {pythonNone},
 }
 
-// Literals of numbers and times may be the beginning of one.
+// These expressions match the literals that can be a prefix of a number or a time, or of None.
 var (
 	numberLiteral = regexp.MustCompile(`^(-?[0-9]*|N|No|Non|None)$`)
 	timeLiteral   = regexp.MustCompile(`^([0-9][-0-9: ]*|N|No|Non|None)?$`)
 )
 
-// checkFilter refuses a filter that can never match. All clients' own keys may match.
+// checkFilter refuses a filter that can never match. Any valid user-defined key may match.
 func checkFilter(text string) error {
 	f, err := ParseFilter(text, true)
 	if err != nil {
@@ -93,7 +93,7 @@ func checkFilter(text string) error {
 	return nil
 }
 
-// neverMatches returns why no collection has what the filter wants under a key, or "".
+// neverMatches returns why no collection can match the filter's value for a key, or "".
 func (f *Filter) neverMatches(key string, raw json.RawMessage) string {
 	switch key {
 	case splitRule, "pattern", "excluded_pattern":
@@ -104,7 +104,7 @@ func (f *Filter) neverMatches(key string, raw json.RawMessage) string {
 		}
 		return ""
 	}
-	values, err := texts(key, raw, true)
+	values, err := valuesAsTexts(key, raw, true)
 	if err != nil || len(values) == 0 {
 		return "has no value to compare with"
 	}
@@ -113,14 +113,14 @@ func (f *Filter) neverMatches(key string, raw json.RawMessage) string {
 	}
 	field, shown := did.FindShown(key)
 	if !shown {
-		return notOwnKey(key)
+		return whyNoUserKey(key)
 	}
-	texts := possible[key]
+	texts := possibleValues[key]
 	if texts == nil && field.Kind == did.MetaBoolean {
-		texts = []string{on, off}
+		texts = []string{pythonTrue, pythonFalse}
 	}
 	switch {
-	case texts != nil && !slices.ContainsFunc(texts, func(text string) bool { return f.wants(key, text) }):
+	case texts != nil && !slices.ContainsFunc(texts, func(text string) bool { return f.acceptsValue(key, text) }):
 		return fmt.Sprintf("is %s for a dataset or container, not %.80s", strings.Join(texts, " or "), strings.Join(values, " or "))
 	case field.Kind == did.MetaInteger && !anyPossible(values, numberLiteral):
 		return fmt.Sprintf("is a number, not %.80s", strings.Join(values, " or "))
@@ -130,8 +130,8 @@ func (f *Filter) neverMatches(key string, raw json.RawMessage) string {
 	return ""
 }
 
-// notOwnKey returns why clients cannot have metadata under a key, or "".
-func notOwnKey(key string) string {
+// whyNoUserKey returns why a key cannot be a user-defined metadata key, or "" if it can.
+func whyNoUserKey(key string) string {
 	switch {
 	case did.IsFixedMetadata(key) || did.IsReserved(key):
 		return "is no field of a DID"
@@ -141,14 +141,14 @@ func notOwnKey(key string) string {
 	return ""
 }
 
-func (f *Filter) wants(key, text string) bool {
+func (f *Filter) acceptsValue(key, text string) bool {
 	if key == "did_type" {
 		return slices.Contains(f.types, text)
 	}
 	return anyMatches(f.meta[key], text)
 }
 
-// anyPossible reports whether any value is a pattern, or a literal that begins such a text.
+// anyPossible reports whether any of the values is a regular expression, or is plain text that literal matches.
 func anyPossible(values []string, literal *regexp.Regexp) bool {
 	return slices.ContainsFunc(values, func(value string) bool { return regexp.QuoteMeta(value) != value || literal.MatchString(value) })
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 )
 
-// MatchesUnset returns the keys under which a filter accepts a field without a value, as it does only
-// since kv.Level9. A filter that cannot be read has none.
+// MatchesUnset returns the keys for which a filter matches a field without a value, which filters do only since
+// kv.Level9. It returns nil for an invalid filter.
 func MatchesUnset(filter string) []string {
 	f, err := ParseFilter(filter, true)
 	if err != nil {
@@ -16,6 +16,6 @@ func MatchesUnset(filter string) []string {
 	}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(f.meta)), func(key string) bool {
 		_, shown := did.FindShown(key)
-		return !shown || !f.wants(key, unset)
+		return !shown || !f.acceptsValue(key, pythonNone)
 	})
 }

@@ -17,11 +17,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Follow makes the rules that subscriptions want for the collections that the running command has made.
-// The state machine calls it after each command that was not refused. It costs nothing if there is no
-// new collection and no changed metadata. If there are many, CarryOut does the rest.
+// Follow creates the rules that subscriptions ask for on the collections that the running command has created,
+// and queues those that it has edited. The state machine calls it after each command that was not refused. If
+// there are many collections, CarryOut handles the rest.
 func Follow(tx changes.Tx, at kv.Stamp) error {
-	if err := awaitComparison(tx, at, tx.Edits()); err != nil {
+	if err := queueEdited(tx, at, tx.Edits()); err != nil {
 		return err
 	}
 	made := tx.Made()
@@ -41,11 +41,11 @@ type matching struct {
 	at     kv.Stamp
 	active []matcher
 	names  kv.ScopeNames
-	// left is the command's remaining work budget; see workAtOnce.
-	left int
+	// budget is the command's remaining work budget; see workPerCommand.
+	budget int
 	// compared is the price of the comparisons of the current collection.
 	compared int
-	// queued is set if the collections come from a queue, where a comparison may have begun.
+	// queued is set if the collections come from a queue, so that an earlier command may have begun to compare them.
 	queued bool
 	// level9 and level10 are set if the cluster has reached these feature levels.
 	level9, level10 bool
@@ -56,39 +56,38 @@ func newMatching(tx changes.Tx, at kv.Stamp) (*matching, error) {
 	if err != nil {
 		return nil, err
 	}
-	active, err := matchers(tx, at, level)
-	return &matching{tx: tx, at: at, active: active, names: kv.ScopeNames{}, left: workAtOnce, level9: level >= kv.Level9, level10: level >= kv.Level10}, err
+	active, err := activeMatchers(tx, at, level)
+	return &matching{tx: tx, at: at, active: active, names: kv.ScopeNames{}, budget: workPerCommand, level9: level >= kv.Level9, level10: level >= kv.Level10}, err
 }
 
-// compareNew makes the rules for new collections, for as many as one command may, and leaves the others
-// to later ones.
+// compareNew creates the rules for new collections until the budget is spent, and queues the remaining collections.
 func (m *matching) compareNew(made []kv.Ref) error {
 	if len(m.active) == 0 {
 		return nil
 	}
 	for _, ref := range made {
-		if m.left <= 0 {
+		if m.budget <= 0 {
 			m.tx.Put(waitingKey(ref), nil)
-			if m.level10 { // an earlier collection with that name may have left one
+			if m.level10 { // an earlier collection with this name may have left a resume position
 				m.tx.Delete(resumeKey(waitingKey(ref)))
 			}
 			continue
 		}
-		if err := m.compare(ref, nil); err != nil {
+		if err := m.compareCollection(ref, nil); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// compare makes the rules that subscriptions want for a collection. For an edited one, only those make
-// any that would not have matched it before, unless it was marked as new.
-func (m *matching) compare(ref kv.Ref, edited *edited) error {
+// compareCollection creates the rules that subscriptions ask for on a collection. For an edited collection,
+// only subscriptions that did not match before create rules, unless it was marked as new.
+func (m *matching) compareCollection(ref kv.Ref, edited *editedCollection) error {
 	queued := waitingKey(ref)
 	if edited != nil {
 		queued = edited.key
 	}
-	rest, resumed, err := m.remaining(queued)
+	rest, resumed, err := m.remainingMatchers(queued)
 	if err != nil {
 		return err
 	}
@@ -96,11 +95,11 @@ func (m *matching) compare(ref kv.Ref, edited *edited) error {
 	if err != nil || !found || d.Hidden {
 		return err
 	}
-	c, err := describe(m.tx, m.names, ref, d)
+	c, err := loadCollection(m.tx, m.names, ref, d)
 	if err != nil {
 		return err
 	}
-	if edited != nil && edited.marked() && !resumed {
+	if edited != nil && edited.isMarkedNew() && !resumed {
 		if err := did.PutMetadata(m.tx, m.at, ref, d, []did.MetadataEntry{{Key: did.MetaIsNew, Value: "false"}}); err != nil {
 			return err
 		}
@@ -109,11 +108,12 @@ func (m *matching) compare(ref kv.Ref, edited *edited) error {
 	return m.compareWith(rest, ref, c, edited, queued)
 }
 
-// compareWith compares a collection with some subscriptions. If it must pause, it puts the collection back under its key in a queue.
-func (m *matching) compareWith(subscriptions []matcher, ref kv.Ref, c *collection, edited *edited, queued []byte) error {
+// compareWith compares a collection with some subscriptions. If the cost reaches pausePrice, it queues the
+// collection again under the key queued, with the position at which to resume.
+func (m *matching) compareWith(subscriptions []matcher, ref kv.Ref, c *collection, edited *editedCollection, queued []byte) error {
 	var before *collection
-	if edited != nil && !edited.marked() {
-		before = edited.before(c)
+	if edited != nil && !edited.isMarkedNew() {
+		before = edited.beforeEdits(c)
 	}
 	m.compared = 0
 	for _, s := range subscriptions {
@@ -124,11 +124,11 @@ func (m *matching) compareWith(subscriptions []matcher, ref kv.Ref, c *collectio
 			}
 			m.tx.Put(queued, record)
 			m.tx.Put(resumeKey(queued), s.position())
-			m.left = 0
+			m.budget = 0
 			return nil
 		}
-		m.left--
-		if wanted, err := m.wants(s, ref, c, before); err != nil {
+		m.budget--
+		if wanted, err := m.wantsRules(s, ref, c, before); err != nil {
 			return err
 		} else if !wanted {
 			continue
@@ -137,7 +137,7 @@ func (m *matching) compareWith(subscriptions []matcher, ref kv.Ref, c *collectio
 		if err != nil {
 			return err
 		}
-		m.left -= ruleWork * tried
+		m.budget -= ruleWork * tried
 	}
 	return nil
 }
@@ -148,8 +148,8 @@ type matcher struct {
 	filter *Filter
 }
 
-// matchers returns the active subscriptions, the most important first.
-func matchers(v kv.View, at kv.Stamp, level uint64) (active []matcher, err error) {
+// activeMatchers returns the active subscriptions with their parsed filters, in order of priority.
+func activeMatchers(v kv.View, at kv.Stamp, level uint64) (active []matcher, err error) {
 	for s, err := range All(v) {
 		if err != nil {
 			return nil, err
@@ -158,7 +158,7 @@ func matchers(v kv.View, at kv.Stamp, level uint64) (active []matcher, err error
 			continue
 		}
 		var filter *Filter
-		if level >= kv.Level10 { // before, nothing bounds the size of a compiled pattern
+		if level >= kv.Level10 { // below that level, nothing bounds the size of a compiled pattern
 			filter, err = cachedFilter(s.Filter)
 		} else {
 			filter, err = ParseFilter(s.Filter, level >= kv.Level9)
@@ -172,7 +172,7 @@ func matchers(v kv.View, at kv.Stamp, level uint64) (active []matcher, err error
 	return active, nil
 }
 
-func describe(v kv.View, names kv.ScopeNames, ref kv.Ref, d *did.DID) (*collection, error) {
+func loadCollection(v kv.View, names kv.ScopeNames, ref kv.Ref, d *did.DID) (*collection, error) {
 	full, err := did.NameOf(v, names, ref)
 	if err != nil {
 		return nil, err
@@ -185,8 +185,8 @@ func describe(v kv.View, names kv.ScopeNames, ref kv.Ref, d *did.DID) (*collecti
 	return &collection{scope: full.Scope, name: full.Name, account: owner, did: d, meta: meta}, err
 }
 
-// addRules makes the rules of a subscription for a collection, and returns how many it has tried to
-// make. Failures are reported in the change feed, and the subscription keeps the last one.
+// addRules creates a subscription's rules on a collection, and returns how many it attempted. Failures appear
+// in the change feed, and the subscription stores the last one.
 func (m *matching) addRules(s matcher, ref kv.Ref) (tried int, err error) {
 	problem := ""
 	for i, wanted := range s.Wanted {
@@ -194,9 +194,9 @@ func (m *matching) addRules(s matcher, ref kv.Ref) (tried int, err error) {
 		if err := proto.Unmarshal(wanted, o); err != nil {
 			return 0, err
 		}
-		err, rules := s.complete(m.tx, o), 1
+		err, rules := s.completeOptions(m.tx, o), 1
 		if err == nil {
-			rules, err = s.add(m.tx, m.at, ref, s.ruleID(m.at, ref, i), o, maxSplit-tried)
+			rules, err = s.addRule(m.tx, m.at, ref, s.ruleID(m.at, ref, i), o, maxSplit-tried)
 		}
 		tried += rules
 		if err == nil || m.level9 && command.CodeOf(err) == command.CodeDuplicateRule { // the rule is there
@@ -211,18 +211,18 @@ func (m *matching) addRules(s matcher, ref kv.Ref) (tried int, err error) {
 	if !m.level9 {
 		return tried, nil
 	}
-	return tried, m.keepProblem(s.Subscription, ref, problem)
+	return tried, m.storeProblem(s.Subscription, ref, problem)
 }
 
 func (m *matching) noteFailure(s matcher, ref kv.Ref, failure error) {
 	m.tx.Note(m.at, changes.Change{Kind: changes.SubscriptionFailed, Ref: ref, Key: s.Name, OwnerID: s.Account, Value: kv.JSONText(failure.Error())})
 }
 
-// maxProblem is the length in bytes of what a subscription keeps about a failure.
+// maxProblem is the maximum length of Subscription.Problem in bytes.
 const maxProblem = 512
 
-// keepProblem stores why a subscription could not make a rule for a collection, or that it has made all.
-func (m *matching) keepProblem(s *Subscription, ref kv.Ref, problem string) error {
+// storeProblem stores why a subscription could not create a rule on a collection. An empty problem clears Broken.
+func (m *matching) storeProblem(s *Subscription, ref kv.Ref, problem string) error {
 	if problem == "" && !s.Broken {
 		return nil
 	}
@@ -235,7 +235,7 @@ func (m *matching) keepProblem(s *Subscription, ref kv.Ref, problem string) erro
 		text := fmt.Sprintf("%s:%s: %s", name.Scope, name.Name, problem)
 		s.Problem = strings.ToValidUTF8(text[:min(len(text), maxProblem)], "")
 	}
-	m.tx.Put(key(s.Account, s.Name), AppendRecord(nil, s))
+	m.tx.Put(recordKey(s.Account, s.Name), AppendRecord(nil, s))
 	return nil
 }
 
@@ -243,9 +243,9 @@ func (m *matching) keepProblem(s *Subscription, ref kv.Ref, problem string) erro
 // since all other commands wait for them. The API limits replication_rules to the same number.
 const maxSplit = 100
 
-// add makes a rule with some options, or with split_rule one for each copy if there are at most room. It
-// returns how many it has tried to make.
-func (m *matcher) add(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *command.RuleOptions, room int) (tried int, err error) {
+// addRule creates a rule or, with split_rule, one rule per copy. It refuses more copies than room. It returns
+// how many rules it attempted.
+func (m *matcher) addRule(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *command.RuleOptions, room int) (tried int, err error) {
 	if !m.filter.split {
 		return 1, rule.AddFor(tx, at, ref, id, o, filesPerRule)
 	}
@@ -256,8 +256,8 @@ func (m *matcher) add(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *co
 	return copies, rule.AddForCopies(tx, at, ref, id, o, filesPerRule)
 }
 
-// complete fills in what the rule does not say itself.
-func (m *matcher) complete(v kv.View, o *command.RuleOptions) error {
+// completeOptions fills in a rule's subscription id, and its default comment, account and number of copies.
+func (m *matcher) completeOptions(v kv.View, o *command.RuleOptions) error {
 	o.Subscription = m.IDString()
 	o.Comment = cmp.Or(o.Comment, m.Comment)
 	if o.Account == "" {
@@ -277,8 +277,8 @@ func (m *matcher) complete(v kv.View, o *command.RuleOptions) error {
 	return nil
 }
 
-// ruleID returns the id of a rule, the same on every node. The revision tells the rules of a collection from
-// those of an earlier one with the same name, which may not all be gone.
+// ruleID derives the id of a subscription's rule number i, so that it is the same on every node. It includes
+// the revision, because an earlier collection with the same name may still have rules.
 func (m *matcher) ruleID(at kv.Stamp, ref kv.Ref, i int) [16]byte {
 	sum := sha256.Sum256(kv.AppendNumber(kv.AppendNumber(kv.AppendRef0(m.ID[:], ref), uint64(i)), at.Revision))
 	return [16]byte(sum[:16])

@@ -8,19 +8,17 @@ import (
 	"sync"
 )
 
-// pattern is a regular expression that matches from the beginning of a text. Go's expressions take
-// linear time, which apply needs, and so know no look-ahead. A pattern with look-ahead becomes several
-// expressions.
+// pattern is a regular expression that matches from the start of a text. Go's regexp runs in linear time, which
+// apply needs, but has no look-ahead. So a pattern with look-ahead becomes several expressions.
 type pattern []branch
 
-// branch is one alternative of a pattern. It matches a text if all expressions of must do, and none
-// of mustNot.
+// branch is one alternative of a pattern. It matches a text if all expressions in must match, and none in mustNot.
 type branch struct {
 	must, mustNot []expression
 	size          int // instructions of all expressions
 }
 
-// expression compiles itself when it is first needed, so that its size can be checked before.
+// expression returns a regular expression that is compiled on first use, so that its size can be checked beforehand.
 type expression func() *regexp.Regexp
 
 // MatchString reports whether the pattern matches the beginning of a text.
@@ -31,21 +29,20 @@ func (p pattern) MatchString(text string) bool {
 	})
 }
 
-// maxLookAheads is the maximum number of look-aheads in a pattern. Each costs an expression as long as what
-// is before it.
+// maxLookAheads is the maximum number of look-aheads in a pattern. Each adds an expression that repeats the text before it.
 const maxLookAheads = 20
 
-// compile reads a pattern. It also allows (?=x) and (?!x) outside of other groups, after something of a fixed
-// length. An error says what Go's package regexp says.
-func compile(text string) (pattern, error) {
-	whole, size, err := anchored(text)
+// compilePattern parses a pattern. Beyond Go's syntax, it allows (?=x) and (?!x) outside other groups, after a
+// part of fixed length. Errors are those of package regexp.
+func compilePattern(text string) (pattern, error) {
+	whole, size, err := compileAnchored(text)
 	if err == nil {
 		return pattern{{must: []expression{whole}, size: size}}, nil
 	}
 	var p pattern
 	left := maxLookAheads
 	flags := leadingFlags.FindString(text)
-	for _, alternative := range alternatives(text[len(flags):]) {
+	for _, alternative := range splitAlternatives(text[len(flags):]) {
 		b, ok := newBranch(flags, alternative, &left)
 		if !ok {
 			return nil, err
@@ -55,28 +52,29 @@ func compile(text string) (pattern, error) {
 	return p, nil
 }
 
-func anchored(text string) (_ expression, size int, err error) {
+func compileAnchored(text string) (_ expression, size int, err error) {
 	text = "^(?:" + text + ")"
 	parsed, err := syntax.Parse(text, syntax.Perl)
 	if err != nil {
 		return nil, 0, err
 	}
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) }), instructions(parsed), nil // only parsing can fail
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) }), countInstructions(parsed), nil // only parsing can fail
 }
 
 // leadingFlags are the flags of a whole pattern, such as (?i).
 var leadingFlags = regexp.MustCompile(`\A\(\?[ims]+\)`)
 
-// newBranch reads an alternative. A look-ahead after text of a fixed length is about one place, so
-// "what is before it, then what it asks for" can be matched by itself. left counts down look-aheads.
+// newBranch parses one alternative of a pattern. A look-ahead after a part of fixed length applies at one known
+// position, so that part and the look-ahead can be matched as an expression of their own. left is the number of
+// look-aheads still allowed.
 func newBranch(flags, text string, left *int) (b branch, ok bool) {
 	add := func(to *[]expression, text string) bool {
-		r, size, err := anchored(text)
+		r, size, err := compileAnchored(text)
 		*to, b.size = append(*to, r), b.size+size
 		return err == nil
 	}
 	before, repeats := flags, ""
-	for _, part := range parts(text) {
+	for _, part := range splitGroups(text) {
 		ahead, isAhead := strings.CutPrefix(part, "(?=")
 		not, isNot := strings.CutPrefix(part, "(?!")
 		if part != "" && strings.IndexByte(repeats, part[0]) >= 0 {
@@ -91,7 +89,7 @@ func newBranch(flags, text string, left *int) (b branch, ok bool) {
 		if *left < 0 || !hasFixedLength(before) {
 			return b, false
 		}
-		repeats = "*+?{" // a look-ahead that is repeated may not be asked for at all
+		repeats = "*+?{" // a repeated look-ahead is refused: it might apply zero times
 		if isAhead {
 			ok = add(&b.must, before+"(?:"+ahead)
 		} else {
@@ -100,16 +98,16 @@ func newBranch(flags, text string, left *int) (b branch, ok bool) {
 		if !ok {
 			return b, false
 		}
-		before += "(?:)" // so that what is on both sides stays apart
+		before += "(?:)" // keeps the parts on both sides from merging
 	}
 	ok = add(&b.must, before)
 	return b, ok
 }
 
-// alternatives splits a pattern at each | outside of groups.
-func alternatives(text string) (all []string) {
+// splitAlternatives splits a pattern at each | outside of groups.
+func splitAlternatives(text string) (all []string) {
 	start := 0
-	walk(text, func(i, depth int) {
+	walkPattern(text, func(i, depth int) {
 		if depth == 0 && text[i] == '|' {
 			all = append(all, text[start:i])
 			start = i + 1
@@ -118,10 +116,10 @@ func alternatives(text string) (all []string) {
 	return append(all, text[start:])
 }
 
-// parts splits an alternative into its outermost groups and what is between them.
-func parts(text string) (all []string) {
+// splitGroups splits an alternative into its outermost groups and the text between them.
+func splitGroups(text string) (all []string) {
 	start, before := 0, 0
-	walk(text, func(i, depth int) {
+	walkPattern(text, func(i, depth int) {
 		switch {
 		case text[i] == '(' && before == 0:
 			all = append(all, text[start:i])
@@ -135,9 +133,9 @@ func parts(text string) (all []string) {
 	return append(all, text[start:])
 }
 
-// walk visits the characters that are no literals: it leaves out escaped ones and classes. depth is the
-// number of groups that are open after the character.
-func walk(text string, visit func(i, depth int)) {
+// walkPattern calls visit for each byte of a pattern that is neither escaped nor in a character class. depth is
+// the number of open groups after the byte.
+func walkPattern(text string, visit func(i, depth int)) {
 	depth := 0
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
@@ -156,8 +154,7 @@ func walk(text string, visit func(i, depth int)) {
 	}
 }
 
-// classEnd returns the index of the bracket that ends the class at i. One that comes first is part
-// of it.
+// classEnd returns the index of the bracket that closes the character class at i. A leading ] belongs to the class.
 func classEnd(text string, i int) int {
 	i++
 	if i < len(text) && text[i] == '^' {

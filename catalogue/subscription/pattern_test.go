@@ -20,7 +20,7 @@ func TestPatternsWithLookAhead(t *testing.T) {
 		{`(?i)MC(?!16)|(data|hits)(?!\.tmp)`, "mc20 data.x hits", "mc16 MC16 data.tmp hits.tmp"},
 		{`[(|](?!a)\(`, "(( |(", "(a ("},
 	} {
-		p, err := compile(c.pattern)
+		p, err := compilePattern(c.pattern)
 		require.NoError(t, err, c.pattern)
 		for _, text := range strings.Fields(c.matches) {
 			require.True(t, p.MatchString(text), "%s on %s", c.pattern, text)
@@ -35,7 +35,7 @@ func TestPatternsThatCannotBeMatched(t *testing.T) {
 	for _, text := range []string{
 		`.*(?!x)`, `(a|bc)(?!x)`, `(data(?!x)).*`, `(?!a(?!b))`, `a(?!b)*c`, `a(?!b`, `(?<!a)b`, `(a)\1`, strings.Repeat(`(?!a)`, maxLookAheads+1),
 	} {
-		_, err := compile(text)
+		_, err := compilePattern(text)
 		require.Error(t, err, text)
 	}
 }

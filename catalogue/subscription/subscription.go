@@ -16,18 +16,18 @@ type Subscription struct {
 	Account uint32
 	Name    string
 	ID      [16]byte
-	// Filter and Rules are JSON as clients see it.
+	// Filter and Rules are the JSON texts that the client sent.
 	Filter, Rules string
 	// Wanted is the parsed form of Rules: one encoded command.RuleOptions per rule.
 	Wanted  [][]byte
 	Comment string
-	// Priority is lower for what is matched first.
+	// Priority orders the subscriptions: lower numbers are matched first.
 	Priority    uint32
 	Retroactive bool
-	// Inactive is set once the subscription is deactivated, until its next change. Expires stays.
+	// Inactive is set from the subscription's deactivation until its next change. Deactivation does not change Expires.
 	Inactive bool
-	// Problem is the reason for the latest failure to create a rule, including the DID, or "". Broken is set
-	// until it makes all rules for a collection again. A change to the subscription clears both.
+	// Problem is the reason for the latest failure to create a rule, including the DID, or "". Broken is set until
+	// the subscription creates all rules for a collection again. Changing the subscription clears both.
 	Problem string
 	Broken  bool
 	// Created, Updated and Expires are log times in microseconds; Expires is 0 for never. Updated equals
@@ -42,7 +42,7 @@ const (
 	flagRetroactive, flagInactive, flagBroken = 1, 2, 4
 )
 
-func key(account uint32, name string) []byte {
+func recordKey(account uint32, name string) []byte {
 	return append(kv.IDKey(kv.TableSubscription, account), name...)
 }
 
@@ -107,7 +107,7 @@ func ParseRecord(key, value []byte) (*Subscription, error) {
 // IDString returns the id in the API: 32 lower-case hexadecimal digits.
 func (s *Subscription) IDString() string { return hex.EncodeToString(s.ID[:]) }
 
-// Active reports whether the subscription matches anything at a time in microseconds.
+// Active reports whether the subscription is neither deactivated nor expired at a log time in microseconds.
 func (s *Subscription) Active(now int64) bool {
 	return !s.Inactive && (s.Expires == 0 || now < s.Expires)
 }
@@ -128,7 +128,7 @@ func Get(v kv.View, owner, name string) (*Subscription, error) {
 	if !found {
 		return nil, missing
 	}
-	k := key(a.ID, name)
+	k := recordKey(a.ID, name)
 	b, found, err := v.Get(k)
 	if err != nil {
 		return nil, err

@@ -35,21 +35,21 @@ func Add(tx changes.Tx, at kv.Stamp, c *command.AddSubscription) ([]byte, error)
 	if copy(s.ID[:], c.Id) != len(s.ID) || len(c.Id) != len(s.ID) {
 		return nil, command.Errorf(command.CodeInvalidValue, "a subscription needs an id of 16 bytes")
 	}
-	if _, found, err := tx.Get(key(owner.ID, c.Name)); err != nil {
+	if _, found, err := tx.Get(recordKey(owner.ID, c.Name)); err != nil {
 		return nil, err
 	} else if found {
 		return nil, command.Errorf(command.CodeSubscriptionExists, "Subscription '%s' owned by '%s' already exists!", c.Name, owner.Name)
 	}
-	if err := checkCount(tx, owner.ID, owner.Name); err != nil {
+	if err := checkSubscriptionCount(tx, owner.ID, owner.Name); err != nil {
 		return nil, err
 	}
-	if err := s.set(tx, at, c.Options); err != nil {
+	if err := s.applyOptions(tx, at, c.Options); err != nil {
 		return nil, err
 	}
 	if err := s.authorize(tx, at, account.ActionAddSubscription); err != nil {
 		return nil, err
 	}
-	s.put(tx, at, changes.SubscriptionAdded)
+	s.putAndNote(tx, at, changes.SubscriptionAdded)
 	return c.Id, nil
 }
 
@@ -62,24 +62,24 @@ func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateSubscription) ([]byte, 
 	if err != nil {
 		return nil, err
 	}
-	if err := s.set(tx, at, c.Options); err != nil {
+	if err := s.applyOptions(tx, at, c.Options); err != nil {
 		return nil, err
 	}
 	if err := s.authorize(tx, at, account.ActionUpdateSubscription); err != nil {
 		return nil, err
 	}
 	s.Updated = max(at.Time, s.Created+1)
-	s.put(tx, at, changes.SubscriptionChanged)
+	s.putAndNote(tx, at, changes.SubscriptionChanged)
 	return nil, nil
 }
 
-func (s *Subscription) put(tx changes.Tx, at kv.Stamp, kind changes.Kind) {
-	tx.Put(key(s.Account, s.Name), AppendRecord(nil, s))
+func (s *Subscription) putAndNote(tx changes.Tx, at kv.Stamp, kind changes.Kind) {
+	tx.Put(recordKey(s.Account, s.Name), AppendRecord(nil, s))
 	tx.Note(at, changes.Change{Kind: kind, Key: s.Name, OwnerID: s.Account, Value: s.Filter})
 }
 
-// set checks options and changes the subscription. A lifetime of 0 deactivates it, until it is changed again.
-func (s *Subscription) set(v kv.View, at kv.Stamp, o *command.SubscriptionOptions) error {
+// applyOptions validates options and applies them to the subscription. A lifetime of 0 deactivates it until its next change.
+func (s *Subscription) applyOptions(v kv.View, at kv.Stamp, o *command.SubscriptionOptions) error {
 	if o == nil {
 		o = &command.SubscriptionOptions{}
 	}
@@ -124,12 +124,12 @@ func (s *Subscription) set(v kv.View, at kv.Stamp, o *command.SubscriptionOption
 	return nil
 }
 
-// checkFilter refuses a filter that cannot be read and, since kv.Level9, a new one that can never match. Since
-// kv.Level10, it refuses a new one that is too large.
+// checkFilter refuses an invalid filter. It also refuses a new filter that can never match (since kv.Level9) or
+// is too large (since kv.Level10).
 func (s *Subscription) checkFilter(v kv.View, isNew bool) error {
 	level, err := kv.FeatureLevel(v)
 	if err == nil && level >= kv.Level10 && isNew {
-		err = checkSize(v, s.Filter)
+		err = checkPatternSize(v, s.Filter)
 	}
 	if err != nil {
 		return err

@@ -7,20 +7,20 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Since kv.Level10, a command stops comparing a collection once that has cost pausePrice. The collection stays in its
-// queue, and kv.TableComparing names the subscription with which the next command continues.
+// pausePrice is the cost, in records, at which a command stops comparing a collection, since kv.Level10. The collection
+// stays queued, and kv.TableComparing stores the subscription with which the next command continues.
 const pausePrice = 25_000
 
 // resumeKey returns the key in kv.TableComparing for a key of kv.TableUnmatched or kv.TableEdited.
 func resumeKey(queued []byte) []byte { return append([]byte{kv.TableComparing}, queued...) }
 
-// position orders subscriptions as matchers does.
+// position returns a key that sorts subscriptions in the order of activeMatchers.
 func (s matcher) position() []byte {
 	return append(kv.AppendID(kv.AppendID(nil, s.Priority), s.Account), s.Name...)
 }
 
-// remaining returns the subscriptions with which a queued collection has yet to be compared.
-func (m *matching) remaining(queued []byte) (rest []matcher, resumed bool, err error) {
+// remainingMatchers returns the subscriptions with which a queued collection has yet to be compared.
+func (m *matching) remainingMatchers(queued []byte) (rest []matcher, resumed bool, err error) {
 	if !m.queued || !m.level10 {
 		return m.active, false, nil
 	}

@@ -6,38 +6,37 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// A collection whose metadata has changed is compared once more, but not at once: programs set one key
-// after the other. All changes within editStep lead to one comparison, however many there are. Both are
-// in microseconds and part of the state: never change them.
+// An edited collection is compared again after editPause, because programs set one key after another. All changes within
+// one editStep cause a single comparison. Both are in microseconds and affect the replicated state: never change them.
 const editPause, editStep = 2 * second, 2 * second
 
-// maxEarlier is the length in bytes up to which an earlier value is remembered. A longer one counts as none.
+// maxEarlier is the maximum length in bytes of a stored earlier value. A longer value is treated as unset.
 const maxEarlier = 256
 
-// edited is a collection whose metadata has changed.
-type edited struct {
+// editedCollection is an entry of kv.TableEdited: a collection whose metadata has changed.
+type editedCollection struct {
 	key []byte
 	ref kv.Ref
 	// earlier are the changed keys with their values before the first change, or "" for none.
 	earlier []did.MetadataEntry
 }
 
-// marked reports whether someone has asked for a comparison with all subscriptions.
-func (e *edited) marked() bool {
+// isMarkedNew reports whether a client has set is_new, which asks for a comparison with all subscriptions.
+func (e *editedCollection) isMarkedNew() bool {
 	_, marked := did.FindMetadata(e.earlier, did.MetaIsNew)
 	return marked
 }
 
-// before returns a collection as it was before the changes.
-func (e *edited) before(c *collection) *collection {
+// beforeEdits returns the collection with the metadata that it had before the changes.
+func (e *editedCollection) beforeEdits(c *collection) *collection {
 	earlier := *c
 	earlier.meta = did.MergeMetadata(c.meta, e.earlier)
 	return &earlier
 }
 
-// awaitComparison remembers which collections the running command has edited, since kv.Level9. Without
-// subscriptions, only those that are marked as new are remembered, so that the mark goes.
-func awaitComparison(tx changes.Tx, at kv.Stamp, edits []changes.Edit) error {
+// queueEdited queues the collections whose metadata the running command has changed, since kv.Level9. If there
+// are no subscriptions, it queues only those that are marked as new, so that the mark gets cleared.
+func queueEdited(tx changes.Tx, at kv.Stamp, edits []changes.Edit) error {
 	if len(edits) == 0 {
 		return nil
 	}
@@ -55,7 +54,7 @@ func awaitComparison(tx changes.Tx, at kv.Stamp, edits []changes.Edit) error {
 	}
 	due := kv.TimeKey(kv.TableEdited, (at.Time+editPause+editStep)/editStep*editStep)
 	for len(edits) > 0 {
-		e := edited{ref: edits[0].Ref}
+		e := editedCollection{ref: edits[0].Ref}
 		for len(edits) > 0 && edits[0].Ref == e.ref && (len(e.earlier) == 0 || e.earlier[len(e.earlier)-1].Key < edits[0].Key) {
 			if len(edits[0].Old) > maxEarlier {
 				edits[0].Old = ""
@@ -63,7 +62,7 @@ func awaitComparison(tx changes.Tx, at kv.Stamp, edits []changes.Edit) error {
 			e.earlier = append(e.earlier, did.MetadataEntry{Key: edits[0].Key, Value: edits[0].Old})
 			edits = edits[1:]
 		}
-		if !subscribed && !e.marked() {
+		if !subscribed && !e.isMarkedNew() {
 			continue
 		}
 		e.key = kv.AppendRef(due[:len(due):len(due)], e.ref)
@@ -83,7 +82,7 @@ func awaitComparison(tx changes.Tx, at kv.Stamp, edits []changes.Edit) error {
 	return nil
 }
 
-// ParseEdited decodes the key, without its table, and the value of an edited collection.
+// ParseEdited decodes an entry of kv.TableEdited. key excludes the table's byte.
 func ParseEdited(key, value []byte) (kv.Ref, []did.MetadataEntry, error) {
 	_, rest, err := kv.ParseNumber(key)
 	if err != nil {
@@ -98,31 +97,31 @@ func ParseEdited(key, value []byte) (kv.Ref, []did.MetadataEntry, error) {
 }
 
 // firstEdited returns the first collections whose comparison is due.
-func firstEdited(v kv.View, now int64, limit int) (all []edited, err error) {
+func firstEdited(v kv.View, now int64, limit int) (all []editedCollection, err error) {
 	err = v.Scan([]byte{kv.TableEdited}, kv.TimeKey(kv.TableEdited, now+1), func(key, value []byte) (bool, error) {
 		ref, earlier, err := ParseEdited(key[1:], value)
-		all = append(all, edited{append([]byte(nil), key...), ref, earlier})
+		all = append(all, editedCollection{append([]byte(nil), key...), ref, earlier})
 		return len(all) < limit, err
 	})
 	return all, err
 }
 
-// compareEdited compares as many of the collections that are due as the command may. The others wait on.
+// compareEdited compares the edited collections that are due, until the budget is spent.
 func (m *matching) compareEdited() error {
-	if m.left <= 0 {
+	if m.budget <= 0 {
 		return nil
 	}
-	all, err := firstEdited(m.tx, m.at.Time, min(collectionsAtOnce, 1+m.left/(1+len(m.active))))
+	all, err := firstEdited(m.tx, m.at.Time, min(collectionsPerCommand, 1+m.budget/(1+len(m.active))))
 	if err != nil {
 		return err
 	}
 	for i := range all {
-		if m.left <= 0 {
+		if m.budget <= 0 {
 			return nil
 		}
-		m.left--
+		m.budget--
 		m.tx.Delete(all[i].key)
-		if err := m.compare(all[i].ref, &all[i]); err != nil {
+		if err := m.compareCollection(all[i].ref, &all[i]); err != nil {
 			return err
 		}
 	}

@@ -25,10 +25,10 @@ func NewAttachments(raw []byte, limit int) (*command.AttachDIDs, error) {
 	return attach, nil
 }
 
-// attachmentItems splits the body into attachments and reads what else is in it.
+// attachmentItems splits the body into attachments, and stores the body's other options in attach.
 func attachmentItems(raw []byte, attach *command.AttachDIDs, limit int) ([]Object, error) {
 	scanner := jsonScanner{b: raw}
-	switch scanner.kind() {
+	switch scanner.peekByte() {
 	case '[':
 		return ObjectsOfBody(raw, "value", "attachments", limit)
 	case '{':
@@ -54,15 +54,15 @@ func attachmentItems(raw []byte, attach *command.AttachDIDs, limit int) ([]Objec
 	return nil, command.Errorf(command.CodeInvalidBody, "body must be a json dictionary or list")
 }
 
-// NewAttachment returns the attachment that an object describes. left is how many children the
-// request may still name; it is reduced.
+// NewAttachment parses one attachment. left is the number of children that the request may still name, and is
+// reduced by this attachment's children.
 func NewAttachment(item Object, left *int) (*command.Attachment, error) {
-	if err := onlyKeys("attachment", item, "scope", "name", "rse", "dids"); err != nil {
+	if err := refuseUnknownKeys("attachment", item, "scope", "name", "rse", "dids"); err != nil {
 		return nil, err
 	}
 	a := &command.Attachment{}
 	var err error
-	if a.Rse, err = rseName(item); err != nil {
+	if a.Rse, err = readRSEName(item); err != nil {
 		return nil, err
 	}
 	raw, found := item["dids"]

@@ -28,8 +28,8 @@ func CheckBody(body []byte, maxKeys int) error {
 	return nil
 }
 
-// hasManyKeys reports whether a body has more than maxKeys keys, which are texts before a colon. It
-// looks at large bodies alone: a key takes at least five bytes.
+// hasManyKeys reports whether a body has more than maxKeys keys, counting each string before a colon. It skips
+// small bodies, because a key takes at least five bytes.
 func hasManyKeys(body []byte, maxKeys int) bool {
 	if len(body) < 5*maxKeys {
 		return false
@@ -40,7 +40,7 @@ func hasManyKeys(body []byte, maxKeys int) bool {
 		if start < 0 {
 			return false
 		}
-		body = bytes.TrimLeft(afterText(body[start+1:]), " \t\r\n")
+		body = bytes.TrimLeft(afterString(body[start+1:]), " \t\r\n")
 		if len(body) > 0 && body[0] == ':' {
 			if keys++; keys > maxKeys {
 				return true
@@ -49,8 +49,8 @@ func hasManyKeys(body []byte, maxKeys int) bool {
 	}
 }
 
-// afterText returns what follows the JSON text in which b begins.
-func afterText(b []byte) []byte {
+// afterString returns the bytes after the closing quote of the JSON string in which b starts.
+func afterString(b []byte) []byte {
 	for {
 		end := bytes.IndexByte(b, '"')
 		if end < 0 {
@@ -63,8 +63,8 @@ func afterText(b []byte) []byte {
 	}
 }
 
-// hasLoneSurrogate reports whether JSON escapes half of a surrogate pair without the other. Outside
-// of texts JSON has no backslash.
+// hasLoneSurrogate reports whether JSON has an escape for half of a surrogate pair without the other half. It
+// need not track strings, because JSON has no backslash outside them.
 func hasLoneSurrogate(body []byte) bool {
 	for at := bytes.IndexByte(body, '\\'); at >= 0 && at+1 < len(body); {
 		next := at + 2

@@ -9,78 +9,75 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// errUnusual ends the quick reading of a list: what comes next is wrong, or so unusual that
-// encoding/json has to say what it is.
-var errUnusual = errors.New("no plain item")
+// errNeedsSlowPath stops the fast scan of a list at invalid or unusual input. The caller then parses the list
+// again with encoding/json.
+var errNeedsSlowPath = errors.New("no plain item")
 
-// quickItems is an itemScanner for lists that DecodeItems could read as well. It takes only what it
-// surely reads alike and words no refusal. If it does not get through, the caller reads the list again
-// with DecodeItems.
-type quickItems struct {
+// fastItemScanner is the fast path for lists that DecodeItems can also read. It accepts only input that both
+// parse alike, and produces no error messages. If it fails, the caller parses the list again with DecodeItems.
+type fastItemScanner struct {
 	itemScanner
-	// seen are the fields of the item that were read: of a key that is there twice the last would
-	// count, so that is unusual.
+	// seen are the fields of the current item that were read. A duplicate key is left to the slow path.
 	seen itemFields
 }
 
-func newQuickItems(raw []byte) quickItems {
-	return quickItems{itemScanner: itemScanner{jsonScanner: jsonScanner{b: raw}, what: "dids"}}
+func newQuickItems(raw []byte) fastItemScanner {
+	return fastItemScanner{itemScanner: itemScanner{jsonScanner: jsonScanner{b: raw}, what: "dids"}}
 }
 
-// each reads a list of at most limit items that all have scope and name. field reads one field of
-// the item that next returned.
-func (s *quickItems) each(limit int, next func() *fileItem, field func(i int, item *fileItem, key []byte) error) (ok bool) {
-	err := s.array(func(i int) error {
+// scanItems reads a list of at most limit items, which must all have a scope and a name. It calls next to
+// allocate each item, and field for each of its keys.
+func (s *fastItemScanner) scanItems(limit int, next func() *fileItem, field func(i int, item *fileItem, key []byte) error) (ok bool) {
+	err := s.readArray(func(i int) error {
 		if i >= limit {
-			return errUnusual
+			return errNeedsSlowPath
 		}
 		item := next()
 		s.seen = 0
-		if err := s.object(func(key []byte) error { return field(i, item, key) }); err != nil {
+		if err := s.readObject(func(key []byte) error { return field(i, item, key) }); err != nil {
 			return err
 		}
 		if item.given&fieldScope == 0 || item.given&fieldName == 0 {
-			return errUnusual
+			return errNeedsSlowPath
 		}
 		return nil
 	})
-	return err == nil && s.end() == nil
+	return err == nil && s.expectEnd() == nil
 }
 
-// once notes that a field is read and returns an error where it was read before.
-func (s *quickItems) once(field itemFields) error {
+// markSeen records that a field was read, and returns errNeedsSlowPath for a duplicate.
+func (s *fastItemScanner) markSeen(field itemFields) error {
 	if s.seen&field != 0 {
-		return errUnusual
+		return errNeedsSlowPath
 	}
 	s.seen |= field
 	return nil
 }
 
-// scanChildren reads DIDs that are to be attached as decodeChildren does, at a tenth of the cost;
-// ok is false where it cannot.
+// scanChildren is the fast path of decodeChildren, at a tenth of the cost. ok is false if the list needs decodeChildren.
 func scanChildren(raw []byte, limit int, strict bool) (children []*command.Child, ok bool) {
-	s := childScanner{quickItems: newQuickItems(raw), strict: strict, children: []*command.Child{}}
-	ok = s.each(limit, s.next, s.field)
+	s := childScanner{fastItemScanner: newQuickItems(raw), strict: strict, children: []*command.Child{}}
+	ok = s.scanItems(limit, s.nextChild, s.readChildField)
 	return s.children, ok
 }
 
 // childScanner gathers the items of a list as children.
 type childScanner struct {
-	quickItems
+	fastItemScanner
 	strict   bool
 	children []*command.Child
 	chunk    []childItem
 }
 
-// childItem is a child with what it points to, made together.
+// childItem holds a child and the file that it points to, so that both are allocated together.
 type childItem struct {
 	child command.Child
 	file  fileItem
 }
 
-// next adds a child to be filled. Children are made in chunks: most lists are short, some have
-// thousands.
-func (s *childScanner) next() *fileItem {
+// nextChild appends an empty child, and returns its file. Children are allocated in growing chunks, because
+// most lists are short but some have thousands.
+func (s *childScanner) nextChild() *fileItem {
 	if len(s.chunk) == 0 {
 		s.chunk = make([]childItem, min(max(len(s.children), 4), 128))
 	}
@@ -91,63 +88,63 @@ func (s *childScanner) next() *fileItem {
 	return &item.file
 }
 
-func (s *childScanner) field(i int, item *fileItem, key []byte) error {
+func (s *childScanner) readChildField(i int, item *fileItem, key []byte) error {
 	field := childFields[string(key)]
 	switch {
 	case field == 0 && s.strict:
-		return errUnusual
+		return errNeedsSlowPath
 	case field == 0:
-		return s.skip()
+		return s.skipValue()
 	}
-	if err := s.once(field); err != nil {
+	if err := s.markSeen(field); err != nil {
 		return err
 	}
-	if s.kind() == 'n' {
-		return s.nothing(field)
+	if s.peekByte() == 'n' {
+		return s.readNull(field)
 	}
 	switch field {
 	case fieldType:
 		return s.typeField()
 	case fieldMeta:
-		meta, err := s.metadata()
+		meta, err := s.readMetadata()
 		item.Meta = meta
 		return err
 	case fieldRules:
-		return s.skip()
+		return s.skipValue()
 	case fieldBytes:
 		s.children[len(s.children)-1].HasBytes = true
 	}
-	return s.itemScanner.field(i, item, key)
+	return s.itemScanner.readField(i, item, key)
 }
 
-// childFields are the keys that children have.
+// childFields are the keys that a child may have.
 var childFields = map[string]itemFields{
 	"scope": fieldScope, "name": fieldName, "bytes": fieldBytes, "state": fieldState, "adler32": fieldAdler32,
 	"md5": fieldMD5, "pfn": fieldPFN, "type": fieldType, "meta": fieldMeta, "rules": fieldRules,
 }
 
-// nothing reads a null, which stands for a field that is not there.
-func (s *childScanner) nothing(field itemFields) error {
+// readNull reads a null, which counts as a missing field.
+func (s *childScanner) readNull(field itemFields) error {
 	if s.strict || field == fieldScope || field == fieldName {
-		return errUnusual
+		return errNeedsSlowPath
 	}
-	return s.word("null")
+	return s.skipKeyword("null")
 }
 
 func (s *childScanner) typeField() error {
-	text, err := s.bytes()
+	text, err := s.readString()
 	if err == nil && !knownChildType(string(text)) {
-		err = errUnusual
+		err = errNeedsSlowPath
 	}
 	return err
 }
 
-// metadata reads the object of metadata that comes next, its values as compact JSON.
-func (s *jsonScanner) metadata() (map[string]string, error) {
+// readMetadata reads the next object as metadata, with its values as compact JSON.
+func (s *jsonScanner) readMetadata() (map[string]string, error) {
 	meta := map[string]string{}
-	err := s.object(func(key []byte) error {
+	err := s.readObject(func(key []byte) error {
 		name := string(key)
-		value, err := s.raw()
+		value, err := s.readRaw()
 		if err == nil {
 			meta[name], err = compactText(value)
 		}
@@ -156,7 +153,7 @@ func (s *jsonScanner) metadata() (map[string]string, error) {
 	return meta, err
 }
 
-// compactText is CompactJSON that copies what has no space to be left out.
+// compactText is like CompactJSON, with a shortcut for values without white space.
 func compactText(value json.RawMessage) (string, error) {
 	if bytes.ContainsAny(value, " \t\r\n") {
 		return CompactJSON(value)
@@ -164,8 +161,7 @@ func compactText(value json.RawMessage) (string, error) {
 	return string(value), nil
 }
 
-// scanNames reads scope and name of each item of a list as decodeNames does; ok is false where it
-// cannot.
+// scanNames is the fast path of decodeNames. ok is false if the list needs decodeNames.
 func scanNames(raw []byte, limit int) (names []did.FullName, ok bool) {
 	names = []did.FullName{}
 	var item fileItem
@@ -175,15 +171,15 @@ func scanNames(raw []byte, limit int) (names []did.FullName, ok bool) {
 		names = append(names, did.FullName{})
 		return &item
 	}
-	ok = s.each(limit, next, func(i int, item *fileItem, key []byte) error {
+	ok = s.scanItems(limit, next, func(i int, item *fileItem, key []byte) error {
 		field := childFields[string(key)]
 		if field != fieldScope && field != fieldName {
-			return s.skip()
+			return s.skipValue()
 		}
-		if err := s.once(field); err != nil {
+		if err := s.markSeen(field); err != nil {
 			return err
 		}
-		err := s.field(i, item, key)
+		err := s.readField(i, item, key)
 		names[len(names)-1] = did.FullName{Scope: item.Scope, Name: item.Name}
 		return err
 	})

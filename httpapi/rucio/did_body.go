@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// ReadDID returns the required fields scope and name. It refuses what no naming schema allows.
+// ReadDID returns the required fields scope and name. It refuses values that no naming schema allows.
 func ReadDID(item Object) (scope, name string, err error) {
 	if scope, err = item.RequiredString("scope"); err != nil {
 		return "", "", err
@@ -103,8 +103,8 @@ func NewCollection(body Object, scope, name string, limit int) (*command.NewColl
 	return readCollection(body, scope, name, &limit, true)
 }
 
-// readCollection reads what is the same in both; strict also reads types in any case and refuses
-// children with unknown keys.
+// readCollection reads the fields that NewCollections and NewCollection share. If strict is set, it accepts the
+// type in any letter case, and refuses children with unknown keys.
 func readCollection(body Object, scope, name string, left *int, strict bool) (*command.NewCollection, error) {
 	t, err := body.RequiredString("type")
 	if err != nil {
@@ -138,7 +138,7 @@ func readCollection(body Object, scope, name string, left *int, strict bool) (*c
 	if err := addLifetime(body, n); err != nil {
 		return nil, err
 	}
-	if n.Rse, err = rseName(body); err != nil {
+	if n.Rse, err = readRSEName(body); err != nil {
 		return nil, err
 	}
 	if body.Has("dids") {
@@ -147,7 +147,7 @@ func readCollection(body Object, scope, name string, left *int, strict bool) (*c
 	return n, err
 }
 
-// addLifetime puts the lifetime, in seconds, beside the metadata; 0 and null are none.
+// addLifetime adds the body's lifetime, in seconds, to the collection's metadata. 0 and null mean no lifetime.
 func addLifetime(body Object, n *command.NewCollection) error {
 	if !body.Has("lifetime") {
 		return nil
@@ -163,8 +163,8 @@ func addLifetime(body Object, n *command.NewCollection) error {
 	return nil
 }
 
-// rseName reads the name of an RSE, "" where there is none.
-func rseName(body Object) (string, error) {
+// readRSEName reads the optional field "rse". It returns "" if the field is missing.
+func readRSEName(body Object) (string, error) {
 	name, err := body.OptionalString("rse")
 	if err != nil || name == "" {
 		return "", err
@@ -172,9 +172,9 @@ func rseName(body Object) (string, error) {
 	return name, names.Validate("rse", name)
 }
 
-// onlyKeys refuses keys that an object does not have; of several it names the first in their order,
-// so that a request has one answer.
-func onlyKeys(what string, item Object, known ...string) error {
+// refuseUnknownKeys returns an error if an object has a key that is not in known. It names the first such key
+// in sorted order, so that the message is deterministic.
+func refuseUnknownKeys(what string, item Object, known ...string) error {
 	for _, key := range slices.Sorted(maps.Keys(item)) {
 		if !slices.Contains(known, key) {
 			return command.Errorf(command.CodeInvalidObject,
@@ -184,8 +184,8 @@ func onlyKeys(what string, item Object, known ...string) error {
 	return nil
 }
 
-// newChildren reads DIDs that are to be attached; left counts down what a request may still name.
-// strict refuses unknown keys, and null for what has a type.
+// newChildren reads the DIDs to attach, and subtracts their number from left. If strict is set, it refuses
+// unknown keys and null values.
 func newChildren(raw json.RawMessage, left *int, strict bool) ([]*command.Child, error) {
 	children, ok := scanChildren(raw, *left, strict)
 	if !ok {
@@ -198,8 +198,7 @@ func newChildren(raw json.RawMessage, left *int, strict bool) ([]*command.Child,
 	return children, nil
 }
 
-// decodeChildren is newChildren with encoding/json: it reads what scanChildren does not, and has
-// the words of the refusals.
+// decodeChildren is the slow path of newChildren. It uses encoding/json, and produces the error messages.
 func decodeChildren(raw json.RawMessage, limit int, strict bool) ([]*command.Child, error) {
 	items, err := DecodeItems[Object](raw, "dids", limit)
 	if err != nil {
@@ -221,7 +220,7 @@ var (
 
 func newChild(item Object, strict bool) (*command.Child, error) {
 	if strict {
-		err := onlyKeys("dids", item, "scope", "name", "type", "meta", "rules", "bytes", "adler32", "md5", "state", "pfn")
+		err := refuseUnknownKeys("dids", item, "scope", "name", "type", "meta", "rules", "bytes", "adler32", "md5", "state", "pfn")
 		if err != nil {
 			return nil, err
 		}
@@ -247,16 +246,16 @@ func newChild(item Object, strict bool) (*command.Child, error) {
 	if f.Bytes, err = item.OptionalUint("bytes", did.MaxFileBytes, 0); err != nil {
 		return nil, err
 	}
-	if f.Adler32, err = checksum(item, "adler32", adlerPattern); err != nil {
+	if f.Adler32, err = readChecksum(item, "adler32", adlerPattern); err != nil {
 		return nil, err
 	}
-	if f.Md5, err = checksum(item, "md5", md5Pattern); err != nil {
+	if f.Md5, err = readChecksum(item, "md5", md5Pattern); err != nil {
 		return nil, err
 	}
 	if f.Pfn, err = item.OptionalString("pfn"); err != nil {
 		return nil, err
 	}
-	if f.State, err = childState(item); err != nil {
+	if f.State, err = readChildState(item); err != nil {
 		return nil, err
 	}
 	f.Meta, err = ReadMetadata(item)
@@ -277,7 +276,7 @@ func checkChildType(item Object) error {
 
 func knownChildType(t string) bool { return t == "" || slices.Contains(didTypes, t) }
 
-func checksum(item Object, key string, pattern *regexp.Regexp) (string, error) {
+func readChecksum(item Object, key string, pattern *regexp.Regexp) (string, error) {
 	text, err := item.OptionalString(key)
 	if err == nil && text != "" && !pattern.MatchString(text) {
 		err = command.Errorf(command.CodeInvalidObject,
@@ -286,8 +285,8 @@ func checksum(item Object, key string, pattern *regexp.Regexp) (string, error) {
 	return text, err
 }
 
-// childState reads the state of a replica by its letter or name; 0 where there is none.
-func childState(item Object) (uint32, error) {
+// readChildState reads a replica state by its letter or name. It returns 0 if the field is missing.
+func readChildState(item Object) (uint32, error) {
 	text, err := item.OptionalString("state")
 	if err != nil || text == "" {
 		return 0, err
@@ -300,15 +299,15 @@ func childState(item Object) (uint32, error) {
 	return uint32(state), nil
 }
 
-// ReadMetadata reads the object of metadata under "meta" into compact JSON by key, nil where it is
-// missing, null or an empty list.
+// ReadMetadata returns the field "meta" as compact JSON values by key. It returns nil if the field is missing,
+// null or an empty list.
 func ReadMetadata(item Object) (map[string]string, error) {
 	const key = "meta"
 	if !item.Has(key) || string(item[key]) == "[]" {
 		return nil, nil
 	}
 	scanner := jsonScanner{b: item[key]}
-	if meta, err := scanner.metadata(); err == nil {
+	if meta, err := scanner.readMetadata(); err == nil {
 		return meta, nil
 	}
 	fields, err := item.OptionalObject(key)

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// AppendDIDName appends the fields scope and name, their keys with a prefix.
+// AppendDIDName appends the JSON fields scope and name, with a prefix before each key.
 func AppendDIDName(b []byte, prefix, scope, name string) []byte {
 	b = append(append(append(b, '"'), prefix...), `scope": `...)
 	b = AppendJSONString(b, scope)

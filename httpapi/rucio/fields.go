@@ -16,24 +16,24 @@ import (
 //	req.ProposeCreated(command.TypeAddScope, add) // or answers the error
 type Fields struct {
 	Object
-	// Err is the first error. The values that are read after it mean nothing.
+	// Err is the first error. If it is set, the values that were read must not be used.
 	Err error
 }
 
-// Check keeps an error, unless there was one before.
+// Check stores err in Err, unless Err is already set.
 func (f *Fields) Check(err error) {
 	if f.Err == nil {
 		f.Err = err
 	}
 }
 
-// Require checks that keys are there. Their values may be null.
+// Require checks that the keys are present. Their values may be null.
 func (f *Fields) Require(keys ...string) { f.Check(f.Object.Require(keys...)) }
 
-// RequireValue checks that a key is there with a value other than null.
+// RequireValue checks that a key is present and not null.
 func (f *Fields) RequireValue(key string) { f.Check(f.Object.RequireValue(key)) }
 
-// RequiredString returns a string that must be there.
+// RequiredString returns the string under a required key.
 func (f *Fields) RequiredString(key string) string {
 	value, err := f.Object.RequiredString(key)
 	f.Check(err)
@@ -97,9 +97,9 @@ func (f *Fields) Strings(key string, limit int) []string {
 	return texts
 }
 
-// CheckGuess refuses a body that has its items under a wrong key, such as "pfn" for "pfns": the
-// request would succeed and do nothing. items is how many the right key has. Other unknown keys are
-// ignored, as in Rucio. known are the route's other keys with lists or objects.
+// CheckGuess refuses a body that has its items under a wrong key, such as "pfn" for "pfns", because the request
+// would succeed and do nothing. items is the number of items under the key right. known are the route's other
+// keys that hold lists or objects. Other unknown keys are ignored, as in Rucio.
 func (f *Fields) CheckGuess(items int, right string, known ...string) {
 	if items > 0 {
 		return
@@ -111,7 +111,8 @@ func (f *Fields) CheckGuess(items int, right string, known ...string) {
 	}
 }
 
-// namesItems reports whether a value is a list or an object with content, or one item under a key for it.
+// namesItems reports whether a value looks like the items of a request: a non-empty list or object, or a string
+// under a key such as "pfn".
 func namesItems(key string, value []byte) bool {
 	if len(bytes.Trim(value, "[]{}\" \t\r\n")) == 0 {
 		return false

@@ -14,8 +14,8 @@ var (
 	stateLetters = []string{"A", "U", "C", "B", "D", "T"}
 )
 
-// Values from a fixed list are compared exactly, and unknown ones are refused: ignoring them would
-// silently change the answer. The error names the value and the list.
+// Values from a fixed list are compared exactly. Unknown values are refused, because ignoring them would
+// silently change the response.
 
 // OneOf returns CodeInvalidValue if value is not in the list. The message names the key and the
 // list.

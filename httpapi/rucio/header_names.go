@@ -1,10 +1,10 @@
 package rucio
 
-// The headers of a login's answer, of which HeaderToken is also that of requests.
+// The headers of a login's response. Requests also use HeaderToken.
 const (
 	HeaderToken   = "X-Rucio-Auth-Token"
 	HeaderExpires = "X-Rucio-Auth-Token-Expires"
 	HeaderAccount = "X-Rucio-Auth-Account"
-	// HeaderAccounts lists the accounts of an identity that must name one, separated by commas.
+	// HeaderAccounts lists an identity's accounts, separated by commas, if the client must choose one.
 	HeaderAccounts = "X-Rucio-Auth-Accounts"
 )

@@ -11,9 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// jsonScanner reads JSON from front to back without reflection, for bodies that name thousands of
-// items. It checks the whole syntax on its way. After the first error it stays where it is and
-// every call fails.
+// jsonScanner reads JSON in one pass without reflection, for bodies with thousands of items. It validates all
+// syntax that it reads or skips. After the first error, every call fails.
 type jsonScanner struct {
 	b   []byte
 	at  int
@@ -22,16 +21,16 @@ type jsonScanner struct {
 	depth int
 }
 
-// errJSON says that bytes are no JSON.
+// errJSON is the scanner's error for malformed JSON.
 var errJSON = errors.New("malformed JSON")
 
 // maxJSONDepth bounds nesting, as encoding/json does.
 const maxJSONDepth = 10_000
 
-// CommandReader makes a command of the fields of a body, which may name at most limit items.
+// CommandReader builds a command from the fields of a body, which may name at most limit items.
 type CommandReader func(fields Object, limit int) (command.Type, proto.Message, error)
 
-// ReadCommand makes a command of a body that must be a JSON object.
+// ReadCommand parses a body that must be a JSON object, and calls read to build its command.
 func ReadCommand(body []byte, limit int, read CommandReader) (command.Type, proto.Message, error) {
 	fields, err := ScanObject(body)
 	if err != nil {
@@ -43,12 +42,12 @@ func ReadCommand(body []byte, limit int, read CommandReader) (command.Type, prot
 // ScanObject splits a body that must be a JSON object into its fields.
 func ScanObject(raw []byte) (Object, error) { return scanObjectAs(raw, "dictionary") }
 
-// scanObjectAs is ScanObject with what errors call the body.
+// scanObjectAs is like ScanObject. kind is the word for the body in error messages.
 func scanObjectAs(raw []byte, kind string) (Object, error) {
 	scanner := jsonScanner{b: raw}
-	fields, err := scanner.fields()
+	fields, err := scanner.readFields()
 	if err == nil {
-		err = scanner.end()
+		err = scanner.expectEnd()
 	}
 	if err == nil {
 		return fields, nil
@@ -59,12 +58,11 @@ func scanObjectAs(raw []byte, kind string) (Object, error) {
 	return nil, err
 }
 
-// fields reads the object that comes next; of a key that is there twice the last counts. The values
-// alias the input.
-func (s *jsonScanner) fields() (Object, error) {
+// readFields reads the next object. For a duplicate key, the last value counts. The values alias the input.
+func (s *jsonScanner) readFields() (Object, error) {
 	fields := Object{}
-	err := s.object(func(key []byte) error {
-		value, err := s.raw()
+	err := s.readObject(func(key []byte) error {
+		value, err := s.readRaw()
 		if err == nil {
 			fields[string(key)] = value
 		}
@@ -73,8 +71,8 @@ func (s *jsonScanner) fields() (Object, error) {
 	return fields, err
 }
 
-// kind returns the first byte of the next value, 0 at the end.
-func (s *jsonScanner) kind() byte {
+// peekByte skips white space and returns the first byte of the next token, or 0 at the end.
+func (s *jsonScanner) peekByte() byte {
 	for s.at < len(s.b) {
 		switch s.b[s.at] {
 		case ' ', '\t', '\r', '\n':
@@ -86,28 +84,27 @@ func (s *jsonScanner) kind() byte {
 	return 0
 }
 
-// take passes over one byte of punctuation, and returns false where another comes.
-func (s *jsonScanner) take(ch byte) bool {
-	if s.bad || s.kind() != ch || ch == 0 {
+// skipByte consumes the next token if it is the byte ch, and reports whether it did.
+func (s *jsonScanner) skipByte(ch byte) bool {
+	if s.bad || s.peekByte() != ch || ch == 0 {
 		return false
 	}
 	s.at++
 	return true
 }
 
-// enter passes over the bracket that opens an object or an array.
-func (s *jsonScanner) enter(bracket byte) error {
-	if s.depth >= maxJSONDepth || !s.take(bracket) {
+// openBracket consumes the bracket that opens an object or an array.
+func (s *jsonScanner) openBracket(bracket byte) error {
+	if s.depth >= maxJSONDepth || !s.skipByte(bracket) {
 		return s.fail()
 	}
 	s.depth++
 	return nil
 }
 
-// leave passes over the bracket that closes the innermost object or array, and returns false where
-// another byte comes.
-func (s *jsonScanner) leave(bracket byte) bool {
-	if !s.take(bracket) {
+// closeBracket consumes the next token if it is the closing bracket, and reports whether it did.
+func (s *jsonScanner) closeBracket(bracket byte) bool {
+	if !s.skipByte(bracket) {
 		return false
 	}
 	s.depth--
@@ -119,68 +116,67 @@ func (s *jsonScanner) fail() error {
 	return errJSON
 }
 
-// end returns nil where nothing is left but space.
-func (s *jsonScanner) end() error {
-	if s.bad || s.kind() != 0 || s.at != len(s.b) {
+// expectEnd returns an error unless only white space is left.
+func (s *jsonScanner) expectEnd() error {
+	if s.bad || s.peekByte() != 0 || s.at != len(s.b) {
 		return s.fail()
 	}
 	return nil
 }
 
-// object calls field for every field of the object that comes next; field reads the value. The key
-// is valid until then.
-func (s *jsonScanner) object(field func(key []byte) error) error {
-	if err := s.enter('{'); err != nil {
+// readObject calls field for each key of the next object. field must read the value. key is valid only during the call.
+func (s *jsonScanner) readObject(field func(key []byte) error) error {
+	if err := s.openBracket('{'); err != nil {
 		return err
 	}
-	if s.leave('}') {
+	if s.closeBracket('}') {
 		return nil
 	}
 	for {
-		s.kind()
-		key, err := s.bytes()
+		s.peekByte()
+		key, err := s.readString()
 		if err != nil {
 			return err
 		}
-		if !s.take(':') {
+		if !s.skipByte(':') {
 			return s.fail()
 		}
 		if err := field(key); err != nil {
 			return err
 		}
-		if s.leave('}') {
+		if s.closeBracket('}') {
 			return nil
 		}
-		if !s.take(',') {
+		if !s.skipByte(',') {
 			return s.fail()
 		}
 	}
 }
 
-// array calls item for every item of the array that comes next; item reads it.
-func (s *jsonScanner) array(item func(i int) error) error {
-	if err := s.enter('['); err != nil {
+// readArray calls item for each element of the next array. item must read the element.
+func (s *jsonScanner) readArray(item func(i int) error) error {
+	if err := s.openBracket('['); err != nil {
 		return err
 	}
-	if s.leave(']') {
+	if s.closeBracket(']') {
 		return nil
 	}
 	for i := 0; ; i++ {
 		if err := item(i); err != nil {
 			return err
 		}
-		if s.leave(']') {
+		if s.closeBracket(']') {
 			return nil
 		}
-		if !s.take(',') {
+		if !s.skipByte(',') {
 			return s.fail()
 		}
 	}
 }
 
-// bytes reads the string that comes next; it aliases the input where the string has no escapes.
-func (s *jsonScanner) bytes() ([]byte, error) {
-	if s.kind() != '"' || s.bad {
+// readString reads the next string. The result aliases the input if the string is ASCII without escapes.
+func (s *jsonScanner) readString() ([]byte, error) {
+	if s.peekByte() != '"' || s.bad {
 		return nil, s.fail()
 	}
 	start := s.at
@@ -190,18 +186,18 @@ func (s *jsonScanner) bytes() ([]byte, error) {
 			s.at = i + 1
 			return s.b[start+1 : i], nil
 		case ch == '\\':
-			return s.escaped(start, i)
+			return s.readEscapedString(start, i)
 		case ch < ' ':
 			return nil, s.fail()
 		case ch >= utf8.RuneSelf:
-			return s.escaped(start, i) // checks the encoding as well
+			return s.readEscapedString(start, i) // checks the encoding as well
 		}
 	}
 	return nil, s.fail()
 }
 
-// escaped reads a string that starts at start and is not plain from i on.
-func (s *jsonScanner) escaped(start, i int) ([]byte, error) {
+// readEscapedString reads the string whose opening quote is at start. Its first escape or non-ASCII byte is at i.
+func (s *jsonScanner) readEscapedString(start, i int) ([]byte, error) {
 	for ; i < len(s.b); i++ {
 		if s.b[i] == '\\' {
 			i++
@@ -221,39 +217,38 @@ func (s *jsonScanner) escaped(start, i int) ([]byte, error) {
 	return nil, s.fail()
 }
 
-// raw reads the value that comes next as it stands.
-func (s *jsonScanner) raw() (json.RawMessage, error) {
-	s.kind()
+// readRaw returns the next value without decoding it.
+func (s *jsonScanner) readRaw() (json.RawMessage, error) {
+	s.peekByte()
 	start := s.at
-	if err := s.skip(); err != nil {
+	if err := s.skipValue(); err != nil {
 		return nil, err
 	}
 	return json.RawMessage(s.b[start:s.at]), nil
 }
 
-// skip passes over the value that comes next.
-func (s *jsonScanner) skip() error {
-	switch s.kind() {
+func (s *jsonScanner) skipValue() error {
+	switch s.peekByte() {
 	case '{':
-		return s.object(func([]byte) error { return s.skip() })
+		return s.readObject(func([]byte) error { return s.skipValue() })
 	case '[':
-		return s.array(func(int) error { return s.skip() })
+		return s.readArray(func(int) error { return s.skipValue() })
 	case '"':
-		_, err := s.bytes()
+		_, err := s.readString()
 		return err
 	case 't':
-		return s.word("true")
+		return s.skipKeyword("true")
 	case 'f':
-		return s.word("false")
+		return s.skipKeyword("false")
 	case 'n':
-		return s.word("null")
+		return s.skipKeyword("null")
 	default:
-		_, err := s.number()
+		_, err := s.readNumber()
 		return err
 	}
 }
 
-func (s *jsonScanner) word(word string) error {
+func (s *jsonScanner) skipKeyword(word string) error {
 	if s.bad || len(s.b)-s.at < len(word) || string(s.b[s.at:s.at+len(word)]) != word {
 		return s.fail()
 	}
@@ -261,31 +256,31 @@ func (s *jsonScanner) word(word string) error {
 	return nil
 }
 
-// number reads the number that comes next as it stands.
-func (s *jsonScanner) number() ([]byte, error) {
-	s.kind()
+// readNumber returns the text of the next number.
+func (s *jsonScanner) readNumber() ([]byte, error) {
+	s.peekByte()
 	start := s.at
 	if s.bad {
 		return nil, errJSON
 	}
-	s.one("-")
-	if !s.one("0") && !s.digits() {
+	s.skipOneOf("-")
+	if !s.skipOneOf("0") && !s.skipDigits() {
 		return nil, s.fail()
 	}
-	if s.one(".") && !s.digits() {
+	if s.skipOneOf(".") && !s.skipDigits() {
 		return nil, s.fail()
 	}
-	if s.one("eE") {
-		s.one("+-")
-		if !s.digits() {
+	if s.skipOneOf("eE") {
+		s.skipOneOf("+-")
+		if !s.skipDigits() {
 			return nil, s.fail()
 		}
 	}
 	return s.b[start:s.at], nil
 }
 
-// one passes over one byte of a set.
-func (s *jsonScanner) one(set string) bool {
+// skipOneOf consumes the next byte if it is in set, and reports whether it did.
+func (s *jsonScanner) skipOneOf(set string) bool {
 	if s.at >= len(s.b) {
 		return false
 	}
@@ -298,7 +293,7 @@ func (s *jsonScanner) one(set string) bool {
 	return false
 }
 
-func (s *jsonScanner) digits() bool {
+func (s *jsonScanner) skipDigits() bool {
 	start := s.at
 	for s.at < len(s.b) && s.b[s.at]-'0' <= 9 {
 		s.at++
@@ -306,11 +301,10 @@ func (s *jsonScanner) digits() bool {
 	return s.at > start
 }
 
-// uint reads a whole number from 0 on that comes next; ok is false for any other value, which it
-// leaves.
-func (s *jsonScanner) uint() (n uint64, ok bool) {
+// readUint reads a non-negative integer. For any other value, it consumes nothing and returns false.
+func (s *jsonScanner) readUint() (n uint64, ok bool) {
 	start, bad := s.at, s.bad
-	text, err := s.number()
+	text, err := s.readNumber()
 	if err == nil {
 		n, err = strconv.ParseUint(string(text), 10, 64)
 	}

@@ -28,7 +28,7 @@ func AppendJSONString(b []byte, s string) []byte {
 			b = append(append(b, s[start:i]...), `\ufffd`...)
 			start = i + size
 		case r == '\u2028' || r == '\u2029':
-			// Line ends to some readers of JavaScript.
+			// Some JavaScript parsers treat these as line ends.
 			b = append(append(b, s[start:i]...), `\u202`...)
 			b = append(b, hexDigits[r&0xf])
 			start = i + size
@@ -38,17 +38,16 @@ func AppendJSONString(b []byte, s string) []byte {
 	return append(append(b, s[start:]...), '"')
 }
 
-// plainBytes returns how many bytes at the beginning of s are surely printable ASCII that needs no
-// escape. It looks at eight at a time: nearly all texts of the catalogue are plain as a whole.
+// plainBytes returns the length of a prefix of s that is printable ASCII and needs no escape. It checks eight
+// bytes at a time, because nearly all texts in the catalogue need no escapes.
 func plainBytes(s string) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	i := 0
 	for ; i+8 <= len(s); i += 8 {
 		x := uint64(s[i]) | uint64(s[i+1])<<8 | uint64(s[i+2])<<16 | uint64(s[i+3])<<24 |
 			uint64(s[i+4])<<32 | uint64(s[i+5])<<40 | uint64(s[i+6])<<48 | uint64(s[i+7])<<56
-		// In each term the high bit of a byte is set where it is what the term looks for: not
-		// ASCII, below a space, a quote, a backslash. A borrow sets more of them, but only above
-		// one that is set rightly.
+		// The four terms set the high bit of a byte that is non-ASCII, a control character, a quote or a backslash. A
+		// borrow may set further high bits, but only above a byte that matched.
 		if (x|(x-ones*' ')|(x^(ones*'"')-ones)|(x^(ones*'\\')-ones))&highs != 0 {
 			return i
 		}
@@ -75,8 +74,8 @@ func appendEscape(b []byte, ch byte) []byte {
 	}
 }
 
-// AppendSpaced appends compact JSON with a space after each comma and colon, as Python's json.dumps
-// writes it: scripts that compare or cut the text of answers expect those.
+// AppendSpaced appends compact JSON with a space after each comma and colon, as Python's json.dumps writes it.
+// Scripts that compare or cut the text of responses expect these spaces.
 func AppendSpaced(b, compact []byte) []byte {
 	start := 0
 	for i := 0; i < len(compact); i++ {
@@ -91,8 +90,7 @@ func AppendSpaced(b, compact []byte) []byte {
 	return append(b, compact[start:]...)
 }
 
-// quotedBytes returns where a text ends whose opening quote comes before it: how many bytes there
-// are with the closing quote.
+// quotedBytes returns the length of a JSON string, including its closing quote. text starts after the opening quote.
 func quotedBytes(text []byte) int {
 	for at := 0; ; {
 		end := bytes.IndexByte(text[at:], '"')

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 )
 
-// The frame of a metalink document (RFC 5854).
+// The start and the end of a metalink document (RFC 5854).
 const (
 	MetalinkHead = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<metalink xmlns=\"urn:ietf:params:xml:ns:metalink\">\n"
 	MetalinkTail = "</metalink>\n"
@@ -15,15 +15,14 @@ const (
 
 // MetalinkEncoder writes files with their replicas as elements of a metalink document.
 type MetalinkEncoder struct {
-	// brief leaves out the domain and who extracts.
+	// brief omits the attributes domain and client_extract.
 	brief bool
 	glfn  string
 	limit int
 }
 
-// NewMetalinkEncoder makes an encoder that writes at most limit URLs a file, all for -1. glfn names
-// the catalogue in the name that a file has everywhere; brief leaves out the domain and who
-// extracts.
+// NewMetalinkEncoder returns an encoder that writes at most limit URLs per file, or all for -1. glfn is the
+// first path segment of each file's global name. brief omits the attributes domain and client_extract.
 func NewMetalinkEncoder(glfn string, brief bool, limit int) *MetalinkEncoder {
 	return &MetalinkEncoder{glfn: glfn, brief: brief, limit: limit}
 }
@@ -50,7 +49,7 @@ func (e *MetalinkEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	b = appendXML(append(b, "/rucio/"...), f.Scope)
 	b = appendXML(append(b, ':'), f.Name)
 	b = append(b, "\"></glfn>\n"...)
-	pfns := shown(f.PFNs, e.limit)
+	pfns := limitPFNs(f.PFNs, e.limit)
 	for i := range pfns {
 		b = e.appendURL(b, &pfns[i], i+1)
 	}

@@ -15,13 +15,13 @@ import (
 // null counts as missing where the value is optional.
 type Object map[string]json.RawMessage
 
-// Has reports whether the key is there with a value other than null.
+// Has reports whether the key is present and not null.
 func (o Object) Has(key string) bool {
 	raw, found := o[key]
 	return found && !bytes.Equal(raw, []byte("null"))
 }
 
-// Required returns the raw value of a key that must be there; it may be null.
+// Required returns the raw value of a required key. The value may be null.
 func (o Object) Required(key string) (json.RawMessage, error) {
 	raw, found := o[key]
 	if !found {
@@ -30,7 +30,7 @@ func (o Object) Required(key string) (json.RawMessage, error) {
 	return raw, nil
 }
 
-// Require returns an error unless all keys are there. Their values may be null.
+// Require returns an error unless all keys are present. Their values may be null.
 func (o Object) Require(keys ...string) error {
 	for _, key := range keys {
 		if _, err := o.Required(key); err != nil {
@@ -40,7 +40,7 @@ func (o Object) Require(keys ...string) error {
 	return nil
 }
 
-// RequiredString returns a string that must be there.
+// RequiredString returns the string under a required key.
 func (o Object) RequiredString(key string) (string, error) {
 	raw, err := o.Required(key)
 	if err != nil {
@@ -49,7 +49,7 @@ func (o Object) RequiredString(key string) (string, error) {
 	return decodeText(raw, key)
 }
 
-// RequireValue returns an error unless a key is there with a value other than null.
+// RequireValue returns an error unless a key is present and not null.
 func (o Object) RequireValue(key string) error {
 	if err := o.Require(key); err != nil || o.Has(key) {
 		return err
@@ -65,10 +65,10 @@ func (o Object) OptionalString(key string) (string, error) {
 	return decodeText(o[key], key)
 }
 
-// decodeText is DecodeField for strings: nearly all are plain, and lists have thousands.
+// decodeText is DecodeField for strings, with a fast path that avoids reflection.
 func decodeText(raw json.RawMessage, key string) (string, error) {
-	if scanner := (jsonScanner{b: raw}); scanner.kind() == '"' {
-		if text, err := scanner.bytes(); err == nil && scanner.end() == nil {
+	if scanner := (jsonScanner{b: raw}); scanner.peekByte() == '"' {
+		if text, err := scanner.readString(); err == nil && scanner.expectEnd() == nil {
 			return string(text), nil
 		}
 	}
@@ -80,7 +80,7 @@ func (o Object) OptionalBool(key string, absent bool) (bool, error) {
 	return OptionalField(o, key, "a boolean", absent)
 }
 
-// RequiredBool returns a boolean that must be there.
+// RequiredBool returns the boolean under a required key.
 func (o Object) RequiredBool(key string) (bool, error) {
 	raw, err := o.Required(key)
 	if err != nil {
@@ -117,7 +117,7 @@ func (o Object) OptionalStrings(key string, limit int) ([]string, error) {
 func (o Object) OptionalObject(key string) (Object, error) {
 	if o.Has(key) {
 		scanner := jsonScanner{b: o[key]}
-		if fields, err := scanner.fields(); err == nil && scanner.end() == nil {
+		if fields, err := scanner.readFields(); err == nil && scanner.expectEnd() == nil {
 			return fields, nil
 		}
 	}
@@ -132,11 +132,11 @@ func OptionalField[T any](o Object, key, want string, absent T) (T, error) {
 	return DecodeField[T](o[key], key, want)
 }
 
-// DecodeField decodes the value of a key. Null and what does not fit is CodeInvalidObject, which
-// says what is wanted.
+// DecodeField decodes the value of a key. For null or a value of another type, it returns CodeInvalidObject
+// with want, such as "a string", in the message.
 func DecodeField[T any](raw json.RawMessage, key, want string) (T, error) {
 	var value T
-	// json leaves a value alone where it meets null.
+	// json.Unmarshal would silently ignore null.
 	if bytes.Equal(raw, []byte("null")) || json.Unmarshal(raw, &value) != nil {
 		var zero T
 		return zero, command.Errorf(command.CodeInvalidObject, "'%s' must be %s, not %s", key, want, Abridge(raw))
@@ -165,8 +165,8 @@ func CheckJSON(raw []byte, first byte, kind string) error {
 	return nil
 }
 
-// FlexibleBool reads a boolean as the API takes it, also as 0, 1 or a text of the same; absent
-// where the key is missing or null.
+// FlexibleBool returns a boolean that may also be written as 0 or 1, or as a string. It returns absent if the
+// key is missing or null.
 func (o Object) FlexibleBool(key string, absent bool) (bool, error) {
 	if !o.Has(key) {
 		return absent, nil

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// ObjectsOfBody returns the objects of a body that is a JSON array of at most limit. Errors call
-// the body kind and the items what.
+// ObjectsOfBody splits a body that must be a JSON array of at most limit objects. In error messages, kind is
+// the word for the body, and what the word for its items.
 func ObjectsOfBody(raw []byte, kind, what string, limit int) ([]Object, error) {
 	if items, ok := scanObjects(raw, limit); ok {
 		return items, nil
@@ -31,19 +31,18 @@ func objectsOf(raw json.RawMessage, what string, limit int) ([]Object, error) {
 	return DecodeItems[Object](raw, what, limit)
 }
 
-// scanObjects splits a list of at most limit objects; their values alias it. ok is false where it
-// is anything else.
+// scanObjects splits a list of at most limit objects, whose values alias raw. ok is false for any other input.
 func scanObjects(raw []byte, limit int) (items []Object, ok bool) {
 	scanner := jsonScanner{b: raw}
-	err := scanner.array(func(i int) error {
+	err := scanner.readArray(func(i int) error {
 		if i >= limit {
-			return errUnusual
+			return errNeedsSlowPath
 		}
-		fields, err := scanner.fields()
+		fields, err := scanner.readFields()
 		items = append(items, fields)
 		return err
 	})
-	return items, err == nil && scanner.end() == nil
+	return items, err == nil && scanner.expectEnd() == nil
 }
 
 // OptionalItems returns a list of at most limit objects, or nil if the key is missing.
@@ -65,7 +64,7 @@ func OptionalItems(fields Object, key string, limit int) ([]Object, error) {
 	return objects, nil
 }
 
-// RequiredItems decodes the list under a key that must be there. See DecodeItems.
+// RequiredItems decodes the list under a required key. See DecodeItems.
 func RequiredItems[T any](o Object, key string, limit int) ([]T, error) {
 	raw, err := o.Required(key)
 	if err != nil {
@@ -93,9 +92,9 @@ func FixedLimit(err error) error {
 	return err
 }
 
-// DecodeItems decodes a list item by item into values of T, at most limit of them. A field of T
-// that is a pointer tells what is missing from what is zero; unsigned fields refuse negative
-// numbers and fractions. what names the list in errors. A longer list is a LongListError.
+// DecodeItems decodes a list of at most limit items into values of T. A longer list is a LongListError. Use
+// pointer fields in T to distinguish missing from zero. Unsigned fields refuse negative numbers and fractions.
+// what names the list in errors.
 func DecodeItems[T any](raw json.RawMessage, what string, limit int) ([]T, error) {
 	if len(raw) == 0 || raw[bytesBeforeValue(raw)] != '[' {
 		return nil, command.Errorf(command.CodeInvalidObject, "'%s' must be a list, not %s", what, Abridge(raw))
@@ -151,7 +150,7 @@ func itemError(err error, what string, index int) error {
 		"'%s' must be %s, not %s", at, kindName(mismatch.Type.Kind()), mismatch.Value)
 }
 
-// kindName says for people what values a Go type takes.
+// kindName describes the JSON values that fit a Go kind, for an error message.
 func kindName(kind reflect.Kind) string {
 	switch kind {
 	case reflect.String:

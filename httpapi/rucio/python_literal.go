@@ -8,27 +8,26 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// ParseFilters reads the filters of a search as clients write them: a dictionary of Python or an
-// object of JSON, or a list of such, whose keys are texts and whose values are texts, numbers,
-// booleans or none.
+// ParseFilters parses the filters of a search: a Python dictionary or JSON object, or a list of them. Keys are
+// strings, and values are strings, numbers, booleans or None.
 func ParseFilters(text string) ([][]query.Condition, error) {
-	p := literal{text: text}
-	groups, ok := p.groups()
-	p.space()
+	p := literalParser{text: text}
+	groups, ok := p.readGroups()
+	p.skipSpace()
 	if !ok || p.at != len(text) {
 		return nil, command.Errorf(command.CodeInvalidFilter, "the filters cannot be read at character %d", p.at+1)
 	}
 	return groups, nil
 }
 
-// literal reads a literal of Python from left to right.
-type literal struct {
+// literalParser parses a Python literal from left to right.
+type literalParser struct {
 	text string
 	at   int
 }
 
-// space skips white space and returns the character that follows, 0 at the end.
-func (p *literal) space() byte {
+// skipSpace skips white space and returns the character that follows, 0 at the end.
+func (p *literalParser) skipSpace() byte {
 	for p.at < len(p.text) && strings.IndexByte(" \t\r\n", p.text[p.at]) >= 0 {
 		p.at++
 	}
@@ -38,62 +37,62 @@ func (p *literal) space() byte {
 	return p.text[p.at]
 }
 
-// take skips white space and one character, which must be the next.
-func (p *literal) take(b byte) bool {
-	if p.space() != b {
+// skipByte skips white space, and consumes the next byte if it is b. It reports whether it did.
+func (p *literalParser) skipByte(b byte) bool {
+	if p.skipSpace() != b {
 		return false
 	}
 	p.at++
 	return true
 }
 
-func (p *literal) groups() ([][]query.Condition, bool) {
-	if p.space() == '{' {
-		group, ok := p.group()
+func (p *literalParser) readGroups() ([][]query.Condition, bool) {
+	if p.skipSpace() == '{' {
+		group, ok := p.readGroup()
 		return [][]query.Condition{group}, ok
 	}
 	var groups [][]query.Condition
-	ok := p.items('[', ']', func() bool {
-		group, ok := p.group()
+	ok := p.readItems('[', ']', func() bool {
+		group, ok := p.readGroup()
 		groups = append(groups, group)
 		return ok
 	})
 	return groups, ok
 }
 
-func (p *literal) group() ([]query.Condition, bool) {
+func (p *literalParser) readGroup() ([]query.Condition, bool) {
 	var group []query.Condition
-	ok := p.items('{', '}', func() bool {
-		key, ok := p.quoted()
-		if !ok || !p.take(':') {
+	ok := p.readItems('{', '}', func() bool {
+		key, ok := p.readQuoted()
+		if !ok || !p.skipByte(':') {
 			return false
 		}
-		value, none, ok := p.value()
+		value, none, ok := p.readValue()
 		group = append(group, query.Condition{Key: key, Value: value, None: none})
 		return ok
 	})
 	return group, ok
 }
 
-// items reads items between brackets, with commas between them and perhaps one after the last.
-func (p *literal) items(open, end byte, item func() bool) bool {
-	if !p.take(open) {
+// readItems reads comma-separated items between brackets. A trailing comma is allowed.
+func (p *literalParser) readItems(open, end byte, item func() bool) bool {
+	if !p.skipByte(open) {
 		return false
 	}
-	for !p.take(end) {
+	for !p.skipByte(end) {
 		if !item() {
 			return false
 		}
-		if !p.take(',') {
-			return p.take(end)
+		if !p.skipByte(',') {
+			return p.skipByte(end)
 		}
 	}
 	return true
 }
 
-func (p *literal) value() (value string, none, ok bool) {
-	if b := p.space(); b == '\'' || b == '"' {
-		value, ok = p.quoted()
+func (p *literalParser) readValue() (value string, none, ok bool) {
+	if b := p.skipSpace(); b == '\'' || b == '"' {
+		value, ok = p.readQuoted()
 		return value, false, ok
 	}
 	start := p.at
@@ -111,9 +110,9 @@ func (p *literal) value() (value string, none, ok bool) {
 	return value, false, err == nil
 }
 
-// quoted reads a text in single or double quotes with the usual escapes.
-func (p *literal) quoted() (string, bool) {
-	quote := p.space()
+// readQuoted reads a text in single or double quotes with the usual escapes.
+func (p *literalParser) readQuoted() (string, bool) {
+	quote := p.skipSpace()
 	if quote != '\'' && quote != '"' {
 		return "", false
 	}
@@ -128,7 +127,7 @@ func (p *literal) quoted() (string, bool) {
 			if p.at == len(p.text) {
 				return "", false
 			}
-			if !p.escaped(&b) {
+			if !p.readEscape(&b) {
 				return "", false
 			}
 		default:
@@ -138,8 +137,8 @@ func (p *literal) quoted() (string, bool) {
 	return "", false
 }
 
-// escaped reads what follows a backslash.
-func (p *literal) escaped(b *strings.Builder) bool {
+// readEscape decodes the escape sequence after a backslash into b.
+func (p *literalParser) readEscape(b *strings.Builder) bool {
 	digits := 0
 	switch ch := p.text[p.at]; ch {
 	case 'n':
@@ -164,7 +163,7 @@ func (p *literal) escaped(b *strings.Builder) bool {
 		return false
 	}
 	n, err := strconv.ParseUint(p.text[p.at+1:p.at+1+digits], 16, 32)
-	if err != nil || n >= 0xd800 && n < 0xe000 { // half of a pair
+	if err != nil || n >= 0xd800 && n < 0xe000 { // half of a surrogate pair
 		return false
 	}
 	b.WriteRune(rune(n))

@@ -16,13 +16,13 @@ import (
 // one by one, because most registrations have only one.
 const itemChunk = 128
 
-// ReadAddReplicas makes the command of a registration: an RSE and at most limit files.
+// ReadAddReplicas builds the command that registers at most limit files at an RSE.
 func ReadAddReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
 	add, err := ReadRegistration(fields, limit)
 	return command.TypeAddReplicas, add, err
 }
 
-// ReadRegistration reads the body of a registration. It returns nil with an error.
+// ReadRegistration reads the body of a request that registers replicas. On an error, the command is nil.
 func ReadRegistration(fields Object, limit int) (*command.AddReplicas, error) {
 	rse, raw, err := filesAtRSE(fields)
 	if err != nil {
@@ -39,8 +39,8 @@ func ReadRegistration(fields Object, limit int) (*command.AddReplicas, error) {
 	return &command.AddReplicas{Rse: rse, Files: files, IgnoreAvailability: ignore}, nil
 }
 
-// ReadUpdateReplicaStates makes the command of a change of states: an RSE and at most limit files.
-// It is a conditional one if a file names a version.
+// ReadUpdateReplicaStates builds the command that changes the states of at most limit replicas at an RSE. The
+// command is conditional if any file has if_version.
 func ReadUpdateReplicaStates(fields Object, limit int) (command.Type, proto.Message, error) {
 	rse, raw, err := filesAtRSE(fields)
 	if err != nil {
@@ -54,13 +54,14 @@ func ReadUpdateReplicaStates(fields Object, limit int) (command.Type, proto.Mess
 	return command.TypeUpdateReplicaStates, update, err
 }
 
-// ReadDeleteReplicas makes the command of a deletion: an RSE and at most limit files. It is a
-// conditional one if a file names a version.
+// ReadDeleteReplicas builds the command that deletes at most limit replicas at an RSE. The command is
+// conditional if any file has if_version.
 func ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
 	return PathScopes(nil).ReadDeleteReplicas(fields, limit)
 }
 
-// ReadDeleteReplicas is the function of that name for a cluster with these scopes.
+// ReadDeleteReplicas builds the command that deletes at most limit replicas at an RSE. Unlike the package's
+// function, it accepts names without a letter or digit in path scopes.
 func (p PathScopes) ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
 	rse, raw, err := filesAtRSE(fields)
 	if err != nil {
@@ -78,7 +79,7 @@ func (p PathScopes) ReadDeleteReplicas(fields Object, limit int) (command.Type, 
 	return command.TypeDeleteReplicas, deletion, err
 }
 
-// filesAtRSE returns the fields that all writes to replicas have.
+// filesAtRSE returns the required fields "rse" and "files" of a write to replicas.
 func filesAtRSE(fields Object) (rse string, files json.RawMessage, err error) {
 	if rse, err = fields.RequiredString("rse"); err != nil {
 		return "", nil, err
@@ -102,7 +103,7 @@ func ReadNewFiles(raw json.RawMessage, limit int) ([]*command.NewFile, error) {
 		chunk = chunk[1:]
 		return item
 	}
-	err := scanner.each(limit, next, func(i int, item *fileItem) error {
+	err := scanner.scanList(limit, next, func(i int, item *fileItem) error {
 		if item.given&fieldBytes == 0 {
 			return scanner.invalid(i, "'bytes' is a required property")
 		}
@@ -115,15 +116,15 @@ func ReadNewFiles(raw json.RawMessage, limit int) ([]*command.NewFile, error) {
 	return files, err
 }
 
-// ReadStateChanges reads the files of a change of states, and the versions that they must have, nil
-// where none is named.
+// ReadStateChanges reads the files of a state change, and the version that each replica must have. The versions
+// are nil if no file has if_version.
 func ReadStateChanges(raw json.RawMessage, limit int) ([]*command.ReplicaChange, []uint64, error) {
 	var (
 		files    []*command.ReplicaChange
 		versions versionList
 	)
 	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids", conditional: true}
-	err := scanner.each(limit, newItem, func(i int, item *fileItem) error {
+	err := scanner.scanList(limit, newItem, func(i int, item *fileItem) error {
 		if item.given&fieldState == 0 {
 			return scanner.invalid(i, "'state' is a required property")
 		}
@@ -136,8 +137,8 @@ func ReadStateChanges(raw json.RawMessage, limit int) ([]*command.ReplicaChange,
 	return files, versions, err
 }
 
-// ReadDeletions reads the files of a deletion, and the versions that they must have, nil where none
-// is named.
+// ReadDeletions reads the files of a deletion, and the version that each replica must have. The versions are
+// nil if no file has if_version.
 func ReadDeletions(raw json.RawMessage, limit int) ([]*command.ReplicaName, []uint64, error) {
 	return PathScopes(nil).readDeletions(raw, limit)
 }
@@ -151,7 +152,7 @@ func (p PathScopes) readDeletions(raw json.RawMessage, limit int) ([]*command.Re
 		versions versionList
 	)
 	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "r_dids", loose: true, conditional: true, pathScopes: p}
-	err := scanner.each(limit, newItem, func(i int, item *fileItem) error {
+	err := scanner.scanList(limit, newItem, func(i int, item *fileItem) error {
 		files = append(files, &command.ReplicaName{Scope: item.Scope, Name: item.Name})
 		versions.add(i, item)
 		return nil
@@ -159,13 +160,14 @@ func (p PathScopes) readDeletions(raw json.RawMessage, limit int) ([]*command.Re
 	return files, versions, err
 }
 
-// ReadLooseDIDs returns the DIDs in the list "dids", at most limit, nil where the key is missing. They
-// are only looked up: any scope and name with a letter or digit will do.
+// ReadLooseDIDs returns at most limit DIDs from the list "dids", or nil if the key is missing. The DIDs are
+// only looked up, so it accepts any scope and name that contain a letter or digit.
 func ReadLooseDIDs(body Object, limit int) ([]did.FullName, error) {
 	return PathScopes(nil).ReadLooseDIDs(body, limit)
 }
 
-// ReadLooseDIDs is the function of that name for a cluster with these scopes.
+// ReadLooseDIDs returns at most limit DIDs from the list "dids", or nil if the key is missing. Unlike the
+// package's function, it accepts names without a letter or digit in path scopes.
 func (p PathScopes) ReadLooseDIDs(body Object, limit int) ([]did.FullName, error) {
 	raw, found := body["dids"]
 	if !found {
@@ -173,7 +175,7 @@ func (p PathScopes) ReadLooseDIDs(body Object, limit int) ([]did.FullName, error
 	}
 	var names []did.FullName
 	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "dids", what: "r_dids", loose: true, pathScopes: p}
-	err := scanner.each(limit, newItem, func(_ int, item *fileItem) error {
+	err := scanner.scanList(limit, newItem, func(_ int, item *fileItem) error {
 		names = append(names, did.FullName{Scope: item.Scope, Name: item.Name})
 		return nil
 	})
@@ -182,8 +184,7 @@ func (p PathScopes) ReadLooseDIDs(body Object, limit int) ([]did.FullName, error
 
 func newItem(int) *fileItem { return &fileItem{} }
 
-// versionList gathers the versions that items name, 0 for one that names none; it stays nil where
-// none does.
+// versionList collects each item's if_version, with 0 for an item without one. It stays nil if no item has one.
 type versionList []uint64
 
 func (l *versionList) add(i int, item *fileItem) {
@@ -196,8 +197,7 @@ func (l *versionList) add(i int, item *fileItem) {
 	*l = append(*l, item.version)
 }
 
-// itemFields are the keys that an item of a list of DIDs may have; others are refused, as the
-// schema of the API wants it.
+// itemFields is a bit set of the keys that were read for an item in a list of DIDs.
 type itemFields uint
 
 const (
@@ -206,7 +206,7 @@ const (
 	fieldBytes
 	fieldState
 	fieldVersion
-	// Those of children only.
+	// Only childScanner records the following fields.
 	fieldAdler32
 	fieldMD5
 	fieldPFN
@@ -215,19 +215,18 @@ const (
 	fieldRules
 )
 
-// fileItem is one item of a list of files or DIDs. Of the strings only scope and name must be
-// there.
+// fileItem is one item of a list of files or DIDs. given records which keys it had.
 type fileItem struct {
 	command.NewFile
 	given   itemFields
 	path    string
-	version uint64 // that the replica must have
+	version uint64 // if_version: the version that the replica must have
 }
 
 // itemScanner reads lists of files and DIDs item by item.
 type itemScanner struct {
 	jsonScanner
-	// key is the field that has the list, and what is the name of its syntax in Rucio.
+	// key is the body's field that holds the list. what is the name of the list's schema in Rucio's error messages.
 	key, what string
 	// loose reads DIDs that are only looked up: any scope and name with a letter, digit or
 	// underscore will do.
@@ -240,21 +239,20 @@ type itemScanner struct {
 	scope string
 }
 
-// each reads the items of a list, at most limit of them. Each call of visit gets another
-// item, which it may keep.
-func (s *itemScanner) each(limit int, next func(i int) *fileItem, visit func(i int, item *fileItem) error) error {
-	if s.kind() != '[' {
+// scanList reads a list of at most limit items. It calls next to allocate each item, and then visit, which may keep the item.
+func (s *itemScanner) scanList(limit int, next func(i int) *fileItem, visit func(i int, item *fileItem) error) error {
+	if s.peekByte() != '[' {
 		return command.Errorf(command.CodeInvalidObject, "Problem validating %s: %s is not of type 'array'", s.what, Abridge(s.b))
 	}
-	return s.array(func(i int) error {
+	return s.readArray(func(i int) error {
 		if i >= limit {
 			return command.Errorf(command.CodeTooManyItems, "'%s' has more than %d items: send them in parts (--max-items)", s.key, limit)
 		}
-		if s.kind() != '{' {
+		if s.peekByte() != '{' {
 			return s.invalid(i, "an item is not of type 'object'")
 		}
 		item := next(i)
-		if err := s.object(func(key []byte) error { return s.field(i, item, key) }); err != nil {
+		if err := s.readObject(func(key []byte) error { return s.readField(i, item, key) }); err != nil {
 			return err
 		}
 		switch {
@@ -273,15 +271,15 @@ func (s *itemScanner) invalid(i int, why string) error {
 	return command.Errorf(command.CodeInvalidObject, "Problem validating %s: item %d: %s", s.what, i, why)
 }
 
-// field reads the value of one key of an item.
-func (s *itemScanner) field(i int, item *fileItem, key []byte) error {
+// readField reads the value of one key of an item.
+func (s *itemScanner) readField(i int, item *fileItem, key []byte) error {
 	switch string(key) {
 	case "scope":
 		return s.scopeField(i, item)
 	case "name":
 		return s.nameField(i, item)
 	case "bytes":
-		n, ok := s.uint()
+		n, ok := s.readUint()
 		if !ok || n > did.MaxFileBytes {
 			return s.invalid(i, "'bytes' is no whole number from 0 to 9223372036854775807")
 		}
@@ -307,7 +305,7 @@ func (s *itemScanner) field(i int, item *fileItem, key []byte) error {
 	case "type":
 		return s.typeField(i)
 	case "rules", "error_message", "broken_rule_id", "broken_message":
-		return s.skip()
+		return s.skipValue()
 	default:
 		return s.invalid(i, "Additional properties are not allowed ('"+Abridge(key)+"' was unexpected)")
 	}
@@ -321,10 +319,10 @@ func (s *itemScanner) stringField(i int, key string, field *string) error {
 
 // textField reads a string; the bytes may alias the input.
 func (s *itemScanner) textField(i int, key string) ([]byte, error) {
-	if s.kind() != '"' {
+	if s.peekByte() != '"' {
 		return nil, s.invalid(i, "'"+key+"' is not of type 'string'")
 	}
-	return s.bytes()
+	return s.readString()
 }
 
 func (s *itemScanner) scopeField(i int, item *fileItem) error {
@@ -385,13 +383,12 @@ func (s *itemScanner) stateField(i int, item *fileItem) error {
 	return nil
 }
 
-// typeField sees that the type of a DID is one. It says nothing new: replicas are those of files,
-// and a list looks types up.
+// typeField validates the type of a DID and discards it. Replicas always belong to files, and listings look the type up.
 func (s *itemScanner) typeField(i int) error {
-	if s.kind() != '"' {
-		return s.skip()
+	if s.peekByte() != '"' {
+		return s.skipValue()
 	}
-	b, err := s.bytes()
+	b, err := s.readString()
 	if err == nil && !knownChildType(string(b)) {
 		err = s.invalid(i, "'"+Abridge(b)+"' is no type of DIDs: the types are "+strings.Join(didTypes, ", "))
 	}
@@ -402,7 +399,7 @@ func (s *itemScanner) versionField(i int, item *fileItem) error {
 	if !s.conditional {
 		return s.invalid(i, "Additional properties are not allowed ('if_version' was unexpected)")
 	}
-	n, ok := s.uint()
+	n, ok := s.readUint()
 	if !ok || n == 0 {
 		return s.invalid(i, "'if_version' is no whole number from 1 on")
 	}
@@ -428,13 +425,13 @@ func (s *itemScanner) hexField(i int, key string, size int, field *string) error
 }
 
 func (s *itemScanner) metaField(i int, item *fileItem) error {
-	if s.kind() != '{' {
+	if s.peekByte() != '{' {
 		return s.invalid(i, "'meta' is not of type 'object'")
 	}
 	item.Meta = nil
-	return s.object(func(key []byte) error {
+	return s.readObject(func(key []byte) error {
 		name := string(key)
-		value, err := s.raw()
+		value, err := s.readRaw()
 		if err != nil {
 			return err
 		}
@@ -447,7 +444,7 @@ func (s *itemScanner) metaField(i int, item *fileItem) error {
 }
 
 func (s *itemScanner) tombstoneField(i int, item *fileItem) error {
-	raw, err := s.raw()
+	raw, err := s.readRaw()
 	if err != nil || string(raw) == "null" {
 		return err
 	}
@@ -455,7 +452,7 @@ func (s *itemScanner) tombstoneField(i int, item *fileItem) error {
 	if json.Unmarshal(raw, &text) != nil {
 		return s.invalid(i, "'tombstone' is no time")
 	}
-	// 0 stands for no tombstone, so the beginning of 1970 is the moment after.
+	// 0 means no tombstone, so the epoch itself becomes 1.
 	micros, err := ParseTime("tombstone", text)
 	item.Tombstone = max(micros, 1)
 	return err

@@ -8,13 +8,13 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// ReplicaEncoder writes files with their replicas as lines of JSON, by hand: lists run to millions
-// of files.
+// ReplicaEncoder writes files with their replicas as lines of JSON. It avoids encoding/json, because a list may
+// have millions of files.
 type ReplicaEncoder struct {
 	// rses holds the fields that are the same for all PFNs of an RSE.
 	rses map[*rse.RSE][]byte
-	// pfns are the places of the PFNs in the line, with their quotes, since each is written twice;
-	// none where a PFN is not written.
+	// pfns has the position of each quoted PFN in the line, because each is written twice. The span is empty for a
+	// PFN that was omitted.
 	pfns  []span
 	limit int
 	// parents is set where the collections above a file were asked for.
@@ -25,22 +25,21 @@ type ReplicaEncoder struct {
 	times bool
 }
 
-// NewReplicaEncoder makes an encoder that writes at most limit PFNs a file, all for -1, and if
-// asked for the collections above a file, and the versions and times of its replicas.
+// NewReplicaEncoder returns an encoder that writes at most limit PFNs per file, or all for -1. The flags add a
+// file's parents, and its replicas' versions and update times. Call Close when done.
 func NewReplicaEncoder(limit int, parents, versions, times bool) *ReplicaEncoder {
 	e := replicaEncoders.Get().(*ReplicaEncoder)
 	e.limit, e.parents, e.versions, e.times = limit, parents, versions, times
 	return e
 }
 
-// replicaEncoders has encoders that were closed. They still know the fields of RSEs, which never change:
-// a changed RSE is another object.
+// replicaEncoders is a pool of closed encoders. Their cached RSE fields stay valid, because a changed RSE is a new object.
 var replicaEncoders = sync.Pool{New: func() any { return &ReplicaEncoder{rses: map[*rse.RSE][]byte{}} }}
 
-// maxKeptRSEs bounds the RSEs that a closed encoder knows.
+// maxKeptRSEs is the maximum number of RSEs that a pooled encoder keeps cached.
 const maxKeptRSEs = 256
 
-// Close lets others use the encoder, which must not be used after that.
+// Close returns the encoder to a pool. It must not be used afterwards.
 func (e *ReplicaEncoder) Close() {
 	if len(e.rses) > maxKeptRSEs {
 		clear(e.rses)
@@ -51,8 +50,8 @@ func (e *ReplicaEncoder) Close() {
 // span is a range of bytes in a buffer.
 type span struct{ from, to int }
 
-// shown returns the PFNs within the limit.
-func shown(pfns []query.ListedPFN, limit int) []query.ListedPFN {
+// limitPFNs returns the first limit PFNs, or all if limit is negative.
+func limitPFNs(pfns []query.ListedPFN, limit int) []query.ListedPFN {
 	if limit >= 0 && limit < len(pfns) {
 		return pfns[:limit]
 	}
@@ -77,12 +76,12 @@ func (e *ReplicaEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	}
 	b = append(b, '}')
 	if e.versions {
-		b = appendOwn(append(b, `, "versions": {`...), f, func(b []byte, r *query.ListedReplica) []byte {
+		b = appendPerReplica(append(b, `, "versions": {`...), f, func(b []byte, r *query.ListedReplica) []byte {
 			return strconv.AppendUint(b, r.Version, 10)
 		})
 	}
 	if e.times {
-		b = appendOwn(append(b, `, "updated_at": {`...), f, func(b []byte, r *query.ListedReplica) []byte {
+		b = appendPerReplica(append(b, `, "updated_at": {`...), f, func(b []byte, r *query.ListedReplica) []byte {
 			return AppendJSONTime(b, r.Updated)
 		})
 	}
@@ -96,8 +95,8 @@ func (e *ReplicaEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	return append(b, '}', '\n')
 }
 
-// appendOwn appends a value for each of the file's own replicas, by RSE.
-func appendOwn(b []byte, f *query.ListedFile, value func([]byte, *query.ListedReplica) []byte) []byte {
+// appendPerReplica appends a JSON member for each of the file's own replicas, keyed by RSE, and closes the object.
+func appendPerReplica(b []byte, f *query.ListedFile, value func([]byte, *query.ListedReplica) []byte) []byte {
 	written := 0
 	for i := range f.Replicas {
 		r := &f.Replicas[i]
@@ -119,8 +118,8 @@ func AppendComma(b []byte, i int) []byte {
 	return b
 }
 
-// appendPFNs appends the PFNs within the limit, each once: what is repeated with another RSE would
-// be the same key.
+// appendPFNs appends the members of "pfns", up to the limit. It skips a PFN that another RSE also has, which
+// would be a duplicate key.
 func (e *ReplicaEncoder) appendPFNs(b []byte, f *query.ListedFile) []byte {
 	e.pfns = e.pfns[:0]
 	written := 0
@@ -160,7 +159,7 @@ func (e *ReplicaEncoder) appendRSEs(b []byte, f *query.ListedFile) []byte {
 	written := 0
 	for i := range f.PFNs {
 		rse := f.PFNs[i].RSE
-		if before(f.PFNs[:i], rse) {
+		if containsRSE(f.PFNs[:i], rse) {
 			continue
 		}
 		b = AppendJSONString(AppendComma(b, written), rse.Name)
@@ -183,7 +182,7 @@ func (e *ReplicaEncoder) appendRSEs(b []byte, f *query.ListedFile) []byte {
 	return b
 }
 
-func before(pfns []query.ListedPFN, rse *rse.RSE) bool {
+func containsRSE(pfns []query.ListedPFN, rse *rse.RSE) bool {
 	for i := range pfns {
 		if pfns[i].RSE == rse {
 			return true

@@ -13,11 +13,11 @@ const (
 	pfnURL, pfnRSE, pfnDomain, pfnPriority, pfnExtract                                     = 1, 2, 3, 4, 5
 )
 
-// ProtobufEncoder writes files with their replicas as messages of Protocol Buffers, each behind its length.
+// ProtobufEncoder writes files with their replicas as length-prefixed Protocol Buffers messages.
 type ProtobufEncoder struct {
 	// Limit is the number of a file's PFNs that get a priority, -1 for all.
 	Limit int
-	// Versions and Times are set if those of the replicas were asked for.
+	// Versions and Times add the version and the update time of each replica.
 	Versions, Times bool
 	file, part      []byte
 }
@@ -27,7 +27,7 @@ func (e *ProtobufEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	m := appendText(appendText(e.file[:0], fileScope, f.Scope), fileName, f.Name)
 	m = appendText(appendText(appendNumber(m, fileBytes, f.Bytes), fileAdler32, f.Adler32), fileMD5, f.MD5)
 	for i := range f.Replicas {
-		m = appendText(m, fileReplica, e.replica(&f.Replicas[i]))
+		m = appendText(m, fileReplica, e.encodeReplica(&f.Replicas[i]))
 	}
 	ranked := 0
 	for i := range f.PFNs {
@@ -36,7 +36,7 @@ func (e *ProtobufEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 			ranked++
 			priority = ranked
 		}
-		m = appendText(m, filePFN, e.pfn(&f.PFNs[i], priority))
+		m = appendText(m, filePFN, e.encodePFN(&f.PFNs[i], priority))
 	}
 	for _, parent := range f.Parents {
 		m = appendText(m, fileParent, parent.String())
@@ -45,7 +45,7 @@ func (e *ProtobufEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	return protowire.AppendBytes(b, m)
 }
 
-func (e *ProtobufEncoder) replica(r *query.ListedReplica) []byte {
+func (e *ProtobufEncoder) encodeReplica(r *query.ListedReplica) []byte {
 	e.part = appendText(appendText(e.part[:0], replicaRSE, r.RSE.Name), replicaState, r.State.String())
 	if e.Versions {
 		e.part = appendNumber(e.part, replicaVersion, r.Version)
@@ -56,7 +56,7 @@ func (e *ProtobufEncoder) replica(r *query.ListedReplica) []byte {
 	return e.part
 }
 
-func (e *ProtobufEncoder) pfn(p *query.ListedPFN, priority int) []byte {
+func (e *ProtobufEncoder) encodePFN(p *query.ListedPFN, priority int) []byte {
 	e.part = appendText(appendText(appendText(e.part[:0], pfnURL, p.PFN), pfnRSE, p.RSE.Name), pfnDomain, p.Domain)
 	e.part = appendNumber(e.part, pfnPriority, uint64(max(priority, 0)))
 	e.part = appendNumber(e.part, pfnExtract, protowire.EncodeBool(p.ClientExtract))

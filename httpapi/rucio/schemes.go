@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// schemes are those that storage is known to speak. The protocols of an RSE may have any other.
-var schemes = [...]string{
+// wellKnownSchemes are the URL schemes of common storage systems. An RSE's protocols may also use others.
+var wellKnownSchemes = [...]string{
 	"cs3s", "dav", "davs", "dcap", "file", "ftp", "gcs", "globus", "gsidcap", "gsiftp", "http", "https", "magnet", "mock", "rclone",
 	"rfio", "root", "roots", "rsync", "s3", "s3s", "scp", "sftp", "srm", "srm+https", "ssh", "storm", "xroot", "xroots",
 }
@@ -25,11 +25,11 @@ func CheckSchemes(v kv.View, wanted []string) error {
 func checkSchemes(v kv.View, wanted []string) error {
 	var configured []string
 	for _, scheme := range wanted {
-		if slices.Contains(schemes[:], scheme) {
+		if slices.Contains(wellKnownSchemes[:], scheme) {
 			continue
 		}
 		if configured == nil {
-			configured = slices.Clone(schemes[:])
+			configured = slices.Clone(wellKnownSchemes[:])
 			for r, err := range rse.All(v) {
 				if err != nil {
 					return err

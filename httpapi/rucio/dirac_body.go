@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// ReadPathFiles reads the body of POST /dirac/addfiles: files whose names are paths, with all
-// collections above them. Both are at most limit. Of a file that is named twice, the first counts.
+// ReadPathFiles reads the body of POST /dirac/addfiles: at most limit files whose names are paths, in at most
+// limit collections. If a file is named twice, the first entry counts.
 func ReadPathFiles(body Object, limit int) (*command.AddFilesWithParents, error) {
 	raw, err := body.Required("lfns")
 	if err != nil {
@@ -31,15 +31,15 @@ func ReadPathFiles(body Object, limit int) (*command.AddFilesWithParents, error)
 		metadata: metadata, limit: limit,
 	}
 	for _, item := range items {
-		if err := r.file(item, ignore); err != nil {
+		if err := r.addFile(item, ignore); err != nil {
 			return nil, err
 		}
 	}
 	return r.add, nil
 }
 
-// pathKey names a file or a collection of a request. The name of a collection can be asked for as a
-// dataset and as a container; the command refuses it.
+// pathKey identifies a file or collection in a request. It includes the type, because a request may use one
+// name as both a dataset and a container, which the command then refuses.
 type pathKey struct {
 	name string
 	kind command.DIDType
@@ -53,13 +53,13 @@ type pathReader struct {
 	limit    int
 }
 
-func (r *pathReader) file(item Object, ignore bool) error {
+func (r *pathReader) addFile(item Object, ignore bool) error {
 	rse, err := item.RequiredString("rse")
 	if err != nil {
 		return err
 	}
 	f, err := newPathFile(item)
-	if err != nil || r.again(f.Name, command.TypeFile) {
+	if err != nil || r.seenBefore(f.Name, command.TypeFile) {
 		return err
 	}
 	at := r.rses[rse]
@@ -69,7 +69,7 @@ func (r *pathReader) file(item Object, ignore bool) error {
 		r.add.Replicas = append(r.add.Replicas, at)
 	}
 	at.Files = append(at.Files, f)
-	return r.parents(f.Name)
+	return r.addParents(f.Name)
 }
 
 func newPathFile(item Object) (*command.NewFile, error) {
@@ -92,7 +92,7 @@ func newPathFile(item Object) (*command.NewFile, error) {
 	if f.Bytes, err = item.OptionalUint("bytes", did.MaxFileBytes, 0); err != nil {
 		return nil, err
 	}
-	if f.Adler32, err = checksum(item, "adler32", adlerPattern); err != nil {
+	if f.Adler32, err = readChecksum(item, "adler32", adlerPattern); err != nil {
 		return nil, err
 	}
 	if f.Pfn, err = item.OptionalString("pfn"); err != nil {
@@ -119,11 +119,11 @@ func scopeOfPath(name string) string {
 	return scope
 }
 
-// parents adds the collections above a file, from below.
-func (r *pathReader) parents(name string) error {
+// addParents adds the collections above a file, the nearest first.
+func (r *pathReader) addParents(name string) error {
 	for kind := command.TypeDataset; ; kind = command.TypeContainer {
 		name = name[:strings.LastIndexByte(name, '/')]
-		if name == "" || r.again(name, kind) {
+		if name == "" || r.seenBefore(name, kind) {
 			return nil
 		}
 		if len(r.add.Parents) == r.limit {
@@ -141,8 +141,8 @@ func (r *pathReader) parents(name string) error {
 	}
 }
 
-// again reports whether the request has named something before.
-func (r *pathReader) again(name string, kind command.DIDType) bool {
+// seenBefore reports whether the request has already named a DID, and records it.
+func (r *pathReader) seenBefore(name string, kind command.DIDType) bool {
 	key := pathKey{name, kind}
 	if r.seen[key] {
 		return true

@@ -64,7 +64,7 @@ type Account struct {
 	Type     Type
 	Status   Status
 	Email    string
-	// These are log times in microseconds. The last two are 0 if that never happened.
+	// These are log times in microseconds. Suspended and Deleted are 0 unless the account has that status.
 	Created, Updated, Suspended, Deleted int64
 }
 

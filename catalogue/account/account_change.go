@@ -46,7 +46,7 @@ func Add(tx changes.Tx, at kv.Stamp, c *command.AddAccount) ([]byte, error) {
 
 // Update executes command.UpdateAccount: it changes status, type and e-mail address, if given.
 func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateAccount) ([]byte, error) {
-	changed, err := accountChanges(c)
+	changed, err := checkAccountChanges(c)
 	if err != nil {
 		return nil, err
 	}
@@ -97,8 +97,8 @@ func (a *Account) setStatus(text string, now int64) error {
 	return nil
 }
 
-// accountChanges checks the given values and returns the name of the property that a refusal mentions.
-func accountChanges(c *command.UpdateAccount) (string, error) {
+// checkAccountChanges checks the given values and returns the name of the property that a refusal mentions.
+func checkAccountChanges(c *command.UpdateAccount) (string, error) {
 	property := "properties"
 	if c.Email != nil {
 		property = "email"

@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Import adds the account that a document names, or changes what the document names of it. It may refuse after it
-// has written.
+// Import creates the account in an import document, or updates the fields that the document sets. It may refuse
+// after it has written.
 func Import(tx changes.Tx, at kv.Stamp, c *command.UpdateAccount) error {
 	a, found, err := Find(tx, c.Name)
 	if err != nil {
@@ -28,20 +28,20 @@ func Import(tx changes.Tx, at kv.Stamp, c *command.UpdateAccount) error {
 		return command.Errorf(command.CodeAccountNotFound,
 			"Account '%s' is deleted, and its name stays taken: leave it out, or give it the status ACTIVE first", c.Name)
 	}
-	if a.has(c) {
+	if a.alreadyHas(c) {
 		return nil
 	}
 	_, err = Update(tx, at, c)
 	return err
 }
 
-// has reports whether the account has everything that c would set.
-func (a *Account) has(c *command.UpdateAccount) bool {
+// alreadyHas reports whether the account has everything that c would set.
+func (a *Account) alreadyHas(c *command.UpdateAccount) bool {
 	return (c.Email == nil || *c.Email == a.Email) && (c.Type == nil || *c.Type == a.Type.String()) &&
 		(c.Status == nil || *c.Status == a.Status.String())
 }
 
-// ImportIdentity lets an identity that a document names act as an account. One that does so already stays as it is.
+// ImportIdentity grants an account to an identity in an import document. An existing grant is left unchanged.
 func ImportIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity) error {
 	t, err := ParseIdentityType(c.Type)
 	if err != nil {

@@ -1,14 +1,11 @@
-// Package account owns everything about who may do what: accounts and their attributes, identities,
-// passwords, scopes, signing keys, token revocations and join tokens, and the policy that all
-// commands ask for permission (Authorize). It also stores the answers to requests with an
-// idempotency key.
+// Package account implements accounts and authorisation: accounts and their attributes, identities, passwords,
+// scopes, signing keys, token revocations, join tokens, and the permission check that all commands use
+// (Authorize). It also stores the responses to requests with an idempotency key.
 //
-// It never sees a password, only its hash, and never verifies or issues a token; package httpapi
-// does.
+// It sees only the hashes of passwords, and never verifies or issues a token. Package httpapi does that.
 //
-// The account root always exists, is active and may do everything. The names and numbers of
-// accounts and scopes are never reused. An identity exists exactly as long as it is granted an
-// account.
+// The account root always exists, is active and may do everything. The names and numbers of accounts and scopes
+// are never reused. An identity exists exactly as long as it is granted an account.
 //
-// Start with policy.go for how a permission is asked for, action.go for what needs one, and account.go for the records.
+// Start with authorize.go for the permission check, action.go for the actions that need one, and account.go for the records.
 package account

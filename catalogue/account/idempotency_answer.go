@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Answer is the stored answer to a request with an idempotency key. A repeated request gets it again.
+// Answer is the stored response to a request with an idempotency key. A repeated request gets the same response.
 type Answer struct {
 	// Fingerprint identifies the content of the request, to notice another request with the same key.
 	Fingerprint []byte
@@ -20,15 +20,15 @@ type Answer struct {
 	Result []byte
 }
 
-// expiredAtOnce is the maximum number of expired answers that one command removes. It is small, but more than
-// a command adds.
-const expiredAtOnce = 4
+// maxExpiredPerCommand is the maximum number of expired answers that one command removes. It exceeds the number
+// that a command adds, so they do not pile up.
+const maxExpiredPerCommand = 4
 
 const answerFormat = 1
 
 // FindAnswer returns the answer to an account's request with a key, or false if none is valid at the log time now.
 func FindAnswer(v kv.View, account string, key []byte, now int64) (Answer, bool, error) {
-	b, found, err := v.Get(onceKey(account, key))
+	b, found, err := v.Get(answerKey(account, key))
 	if err != nil || !found {
 		return Answer{}, false, err
 	}
@@ -41,7 +41,7 @@ func FindAnswer(v kv.View, account string, key []byte, now int64) (Answer, bool,
 
 // PutAnswer stores the answer to an account's request with a key and replaces an expired one.
 func PutAnswer(tx changes.Tx, account string, key []byte, a Answer) error {
-	place := onceKey(account, key)
+	place := answerKey(account, key)
 	b, found, err := tx.Get(place)
 	if err != nil {
 		return err
@@ -65,9 +65,9 @@ func ForgetAnswers(tx changes.Tx, from, now int64) (int64, error) {
 		return from, nil
 	}
 	var expired [][]byte
-	err := tx.Scan(onceExpiryFrom(from), onceExpiryFrom(now+1), func(key, _ []byte) (bool, error) {
+	err := tx.Scan(answerExpiryPrefix(from), answerExpiryPrefix(now+1), func(key, _ []byte) (bool, error) {
 		expired = append(expired, bytes.Clone(key))
-		return len(expired) < expiredAtOnce, nil
+		return len(expired) < maxExpiredPerCommand, nil
 	})
 	if err != nil {
 		return from, err
@@ -81,7 +81,7 @@ func ForgetAnswers(tx changes.Tx, from, now int64) (int64, error) {
 		tx.Delete(append([]byte{kv.TableAnswer}, rest...))
 		tx.Delete(key)
 	}
-	if len(expired) < expiredAtOnce {
+	if len(expired) < maxExpiredPerCommand {
 		return nextExpiry(tx, now+1)
 	}
 	return from, nil
@@ -90,7 +90,7 @@ func ForgetAnswers(tx changes.Tx, from, now int64) (int64, error) {
 // nextExpiry returns when the first answer expires at from or later, or math.MaxInt64 if there is none.
 func nextExpiry(v kv.View, from int64) (next int64, err error) {
 	next = math.MaxInt64
-	err = v.Scan(onceExpiryFrom(from), kv.PrefixEnd([]byte{kv.TableAnswerExpiry}), func(key, _ []byte) (bool, error) {
+	err = v.Scan(answerExpiryPrefix(from), kv.PrefixEnd([]byte{kv.TableAnswerExpiry}), func(key, _ []byte) (bool, error) {
 		at, _, err := kv.ParseNumber(key[1:])
 		next = int64(at)
 		return false, err
@@ -114,15 +114,15 @@ func ParseAnswer(b []byte) (Answer, error) {
 	return a, r.Err()
 }
 
-func onceKey(account string, key []byte) []byte {
+func answerKey(account string, key []byte) []byte {
 	return append(kv.TextKey0(kv.TableAnswer, account), key...)
 }
 
-// OnceExpiryKey returns the key that orders an answer, whose own key is given, by its expiry in microseconds.
+// OnceExpiryKey returns the key that indexes an answer by its expiry time in microseconds. answer is the answer's own key.
 func OnceExpiryKey(at int64, answer []byte) []byte {
-	return append(onceExpiryFrom(at), answer[1:]...)
+	return append(answerExpiryPrefix(at), answer[1:]...)
 }
 
-func onceExpiryFrom(at int64) []byte {
+func answerExpiryPrefix(at int64) []byte {
 	return kv.AppendNumber([]byte{kv.TableAnswerExpiry}, uint64(max(at, 0)))
 }

@@ -48,7 +48,7 @@ func TestAnswersAreFoundUntilTheyExpire(t *testing.T) {
 	require.True(t, found)
 	require.Equal(t, second.Fingerprint, kept.Fingerprint)
 
-	tx.Put(onceKey("joe", []byte("k")), []byte{answerFormat + 1})
+	tx.Put(answerKey("joe", []byte("k")), []byte{answerFormat + 1})
 	_, _, err = FindAnswer(tx, "joe", []byte("k"), 0)
 	require.ErrorIs(t, err, kv.ErrRecord)
 	require.ErrorIs(t, PutAnswer(tx, "joe", []byte("k"), second), kv.ErrRecord)
@@ -56,7 +56,7 @@ func TestAnswersAreFoundUntilTheyExpire(t *testing.T) {
 
 func TestExpiredAnswersAreForgottenAFewAtATime(t *testing.T) {
 	tx := accountStore()
-	const expired = 2*expiredAtOnce + 1
+	const expired = 2*maxExpiredPerCommand + 1
 	for i := range int64(expired) {
 		require.NoError(t, PutAnswer(tx, "joe", []byte{byte(i)}, Answer{Expires: 10 + i}))
 	}

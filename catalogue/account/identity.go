@@ -14,7 +14,7 @@ import (
 // IdentityType is a method of authentication. The numbers are stored.
 type IdentityType byte
 
-// The types of identities. Only X509 and USERPASS can log in; the others can only be registered.
+// The types of identities.
 const (
 	IdentityX509     IdentityType = 1
 	IdentityGSS      IdentityType = 2
@@ -72,7 +72,7 @@ type Identity struct {
 type Grant struct {
 	Account string
 	Created int64
-	// Default marks the account that the identity gets if it does not name one.
+	// Default marks the account that the identity logs in to if the client names none.
 	Default bool
 }
 
@@ -238,7 +238,7 @@ func checkNewGrant(tx changes.Tx, at kv.Stamp, c *command.AddIdentity) (Identity
 	return t, nil
 }
 
-// addIdentity is AddIdentity. An import has checked its user names already, with CheckImportedLogins.
+// addIdentity implements AddIdentity. If imported is set, CheckImportedLogins has already checked the user name.
 func addIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity, imported bool) ([]byte, error) {
 	t, err := checkNewGrant(tx, at, c)
 	if err != nil {
@@ -273,7 +273,7 @@ func addIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity, imported bo
 		i := &Identity{Type: t, Name: c.Identity, Created: at.Time, Email: c.Email}
 		if t == IdentityUserpass {
 			i.PasswordHash = c.PasswordHash
-			if i.selfChosen, err = choosesItself(tx, at.Issuer, c.Account); err != nil {
+			if i.selfChosen, err = isSelfChosenBy(tx, at.Issuer, c.Account); err != nil {
 				return nil, err
 			}
 		}

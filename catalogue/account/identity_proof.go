@@ -6,8 +6,8 @@ import (
 )
 
 // authorizeGrant refuses a grant that changes how another user logs in, since kv.Level10. An issuer that is not
-// entrusted with identities must prove an identity that exists, and one that is to log in to the account by default.
-// present is nil for a new identity.
+// entrusted with identities may grant only its own account. It must prove the identity if that exists already,
+// or if the grant is the default. present is nil for a new identity.
 func authorizeGrant(v kv.View, issuer string, t IdentityType, present *Identity, c *command.AddIdentity) error {
 	proved := c.Proved
 	if t == IdentityUserpass {
@@ -31,9 +31,9 @@ func authorizeGrant(v kv.View, issuer string, t IdentityType, present *Identity,
 	}
 }
 
-// CheckImportedLogins notes a mistake for each user name that a document grants without a password, if an account that
-// the document does not give that name may have chosen the name and its password itself. That account could
-// then log in to the imported one. It checks nothing below kv.Level10.
+// CheckImportedLogins checks the user names that an import document grants without a password. It records a
+// mistake if an account for which the document does not list the name may have chosen the name and its
+// password. That account could then log in to the imported account. It checks nothing below kv.Level10.
 func CheckImportedLogins(v kv.View, identities []*command.AddIdentity, mistakes *command.Mistakes) error {
 	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks {
 		return err
@@ -74,8 +74,9 @@ func CheckImportedLogins(v kv.View, identities []*command.AddIdentity, mistakes 
 	return nil
 }
 
-// choosesItself reports whether an issuer that is not entrusted with identities adds one, since kv.Level10.
-func choosesItself(v kv.View, issuer, granted string) (bool, error) {
+// isSelfChosenBy reports whether an identity that the issuer adds counts as self-chosen: the issuer is not
+// entrusted with identities. It is always false below kv.Level10.
+func isSelfChosenBy(v kv.View, issuer, granted string) (bool, error) {
 	if marks, err := kv.Reached(v, kv.Level10); err != nil || !marks {
 		return false, err
 	}
@@ -88,8 +89,8 @@ func errSelfChosen(name string) error {
 		"to this account: choose another user name, or give its password", name)
 }
 
-// mayBeSelfChosen reports whether the holder of a user name has chosen it. A name from before kv.Level10 has no mark, so
-// it counts if its holder is an ordinary account that may add identities to itself.
+// mayBeSelfChosen reports whether the account holder may have chosen a user name itself. A name from before
+// kv.Level10 has no mark, so it counts if holder is an ordinary account that may add identities to itself.
 func mayBeSelfChosen(v kv.View, name, holder string) (bool, error) {
 	if i, found, err := findIdentity(v, IdentityUserpass, name); err != nil || found && i.selfChosen {
 		return err == nil, err
@@ -98,11 +99,11 @@ func mayBeSelfChosen(v kv.View, name, holder string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	// Not May: a suspended account still knows the password.
-	if allowedBy, err := p.decide(&question{v: v, account: holder, objects: []string{holder}}); err != nil || allowedBy == nil {
+	// May would ignore a suspended account, which still knows the password.
+	if allowedBy, err := p.findAlternative(&accessRequest{v: v, account: holder, objects: []string{holder}}); err != nil || allowedBy == nil {
 		return false, err
 	}
-	return choosesItself(v, holder, holder)
+	return isSelfChosenBy(v, holder, holder)
 }
 
 // checkNotSelfChosen refuses a user name that its holder may have chosen.

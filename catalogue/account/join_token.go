@@ -99,7 +99,7 @@ func UseJoinToken(tx changes.Tx, at kv.Stamp, c *command.UseJoinToken) ([]byte, 
 	if c.ServerId == "" || len(c.ServerId) > maxServerID || !names.IsPlainText(c.ServerId) {
 		return nil, command.Errorf(command.CodeInvalidObject, "no server has such an id")
 	}
-	t, err := goodJoinToken(tx, c.Digest, c.ServerId, at.Time)
+	t, err := loadValidJoinToken(tx, c.Digest, c.ServerId, at.Time)
 	if err != nil {
 		return nil, err
 	}
@@ -110,11 +110,11 @@ func UseJoinToken(tx changes.Tx, at kv.Stamp, c *command.UseJoinToken) ([]byte, 
 
 // CheckJoinToken returns the reason why the token with a digest does not admit a server at a log time, or nil.
 func CheckJoinToken(v kv.View, digest []byte, serverID string, now int64) error {
-	_, err := goodJoinToken(v, digest, serverID, now)
+	_, err := loadValidJoinToken(v, digest, serverID, now)
 	return err
 }
 
-func goodJoinToken(v kv.View, digest []byte, serverID string, now int64) (JoinToken, error) {
+func loadValidJoinToken(v kv.View, digest []byte, serverID string, now int64) (JoinToken, error) {
 	b, found, err := v.Get(joinTokenKey(digest))
 	if err != nil {
 		return JoinToken{}, err

@@ -8,9 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// SetPassword executes command.SetPassword: it changes the password of a user name and invalidates its
-// earlier tokens. With the previous hash it is a change by the owner, who has proved to know the password.
-// Without it, it is a reset by an admin.
+// SetPassword executes command.SetPassword: it changes the password of a user name, and invalidates its earlier
+// tokens. A command with PreviousHash is a change by the owner, who has proved the old password. Without it,
+// the command is a reset by an admin.
 func SetPassword(tx changes.Tx, at kv.Stamp, c *command.SetPassword) ([]byte, error) {
 	if c.PasswordHash == "" {
 		return nil, command.Errorf(command.CodeInvalidIdentity, "You must provide a password!")
@@ -34,13 +34,13 @@ func SetPassword(tx changes.Tx, at kv.Stamp, c *command.SetPassword) ([]byte, er
 	return nil, nil
 }
 
-// ownPassword allows the accounts that have the user name, which is the first object.
-var ownPassword = onlyIf("the user name belongs to the account", func(q *question, _ condition) (bool, error) {
+// ownPassword allows the accounts that are granted to the user name in the first object.
+var ownPassword = customPermission("the user name belongs to the account", func(q *accessRequest, _ condition) (bool, error) {
 	return IdentityHasAccount(q.v, IdentityUserpass, q.objects[0], q.account)
 })
 
 // resetPassword allows admins, except for a user name that may act as root.
-var resetPassword = onlyIf("an admin, and the user name is not one of root", func(q *question, _ condition) (bool, error) {
+var resetPassword = customPermission("an admin, and the user name is not one of root", func(q *accessRequest, _ condition) (bool, error) {
 	grants, err := Grants(q.v, IdentityUserpass, q.objects[0])
 	if err != nil || slices.ContainsFunc(grants, func(g *Grant) bool { return g.Account == Root }) {
 		return false, err
@@ -60,7 +60,7 @@ func checkGrantedPassword(v kv.View, i *Identity, hash string) error {
 	return ErrOtherPassword(i.Name)
 }
 
-// ErrOtherPassword returns that refusal.
+// ErrOtherPassword returns the refusal for a grant whose password differs from that of the existing identity.
 func ErrOtherPassword(identity string) error {
 	return command.Errorf(command.CodeIdentityExists, "Identity '%s' already exists with another password; grant it without a password, or change that first", identity)
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 )
 
-// permission says who may apply an action, in the language of docs/reference/permissions.md: one of several
-// alternatives, of which all conditions must hold.
+// permission says who may perform an action, in the language of docs/reference/permissions.md. It allows the
+// action if all conditions of any one alternative hold.
 type permission struct {
 	text  string
 	anyOf []alternative
-	// since is the feature level from which on the permission applies. Below it, before does.
+	// since is the feature level from which the permission applies. Below that level, the permission in before applies.
 	since  uint64
 	before *permission
-	// source is the setting or policy that the permission is from. Those of this program have none.
+	// source is the setting or policy that the permission comes from, or "" for a built-in default.
 	source string
 }
 
@@ -28,46 +28,46 @@ type alternative struct {
 
 // condition is one condition, such as attribute:KEY=VALUE.
 type condition struct {
-	*word
+	*conditionKind
 	text string
 	key  string
-	// values are those that fit. None stands for any but "false".
+	// values are the accepted values. If it is nil, any value but "false" is accepted.
 	values []string
 }
 
-// word is the first word of a condition.
-type word struct {
+// conditionKind describes a keyword of the permission language, such as "owner" or "attribute".
+type conditionKind struct {
 	// asks holds kinds of object, or 0. The condition is valid only for an action on at least one of these kinds.
 	asks About
-	// follows is set if something follows the word, after a colon.
-	follows bool
-	holds   func(q *question, c condition) (bool, error)
+	// hasArgument is set if the keyword is followed by a colon and an argument.
+	hasArgument bool
+	holds       func(q *accessRequest, c condition) (bool, error)
 }
 
-// About tells what an action is about.
+// About is a bit set of the kinds of object that an action applies to.
 type About uint8
 
 // The kinds of object that an action applies to.
 const (
 	AboutAccount About = 1 << iota // the name is the first object
-	AboutRSE                       // Object.Places has more than the name
+	AboutRSE                       // Object.Places returns the RSEs with their attributes
 	AboutScope                     // the name is the first object
 	AboutNew                       // replicas to register: Object is Files
 	AboutStates                    // states of replicas: Object is Files
 )
 
-var words = map[string]*word{
-	"root":      {holds: func(*question, condition) (bool, error) { return false, nil }}, // root may do everything anyway
-	"anyone":    {holds: func(*question, condition) (bool, error) { return true, nil }},
-	"admin":     {holds: func(q *question, _ condition) (bool, error) { return IsAdmin(q.v, q.account) }},
-	"self":      {asks: AboutAccount, holds: func(q *question, _ condition) (bool, error) { return q.objects[0] == q.account, nil }},
-	"owner":     {asks: AboutScope | AboutNew | AboutStates, holds: (*question).owns},
-	"room":      {asks: AboutNew, holds: func(q *question, _ condition) (bool, error) { return q.files(Files.HaveRoom) }},
-	"uploader":  {asks: AboutStates, holds: func(q *question, _ condition) (bool, error) { return q.files(Files.AreUploadsOf) }},
-	"scope":     {asks: AboutScope, follows: true, holds: func(q *question, c condition) (bool, error) { return fits(c.key, q.objects[0]), nil }},
-	"rse":       {asks: AboutRSE, follows: true, holds: (*question).isAt},
-	"listed":    {asks: AboutRSE, follows: true, holds: (*question).isListed},
-	"attribute": {follows: true, holds: (*question).hasAttribute},
+var conditionKinds = map[string]*conditionKind{
+	"root":      {holds: func(*accessRequest, condition) (bool, error) { return false, nil }}, // root may do everything anyway
+	"anyone":    {holds: func(*accessRequest, condition) (bool, error) { return true, nil }},
+	"admin":     {holds: func(q *accessRequest, _ condition) (bool, error) { return IsAdmin(q.v, q.account) }},
+	"self":      {asks: AboutAccount, holds: func(q *accessRequest, _ condition) (bool, error) { return q.objects[0] == q.account, nil }},
+	"owner":     {asks: AboutScope | AboutNew | AboutStates, holds: (*accessRequest).ownsScopes},
+	"room":      {asks: AboutNew, holds: func(q *accessRequest, _ condition) (bool, error) { return q.checkFiles(Files.HaveRoom) }},
+	"uploader":  {asks: AboutStates, holds: func(q *accessRequest, _ condition) (bool, error) { return q.checkFiles(Files.AreUploadsOf) }},
+	"scope":     {asks: AboutScope, hasArgument: true, holds: func(q *accessRequest, c condition) (bool, error) { return matchesWildcard(c.key, q.objects[0]), nil }},
+	"rse":       {asks: AboutRSE, hasArgument: true, holds: (*accessRequest).matchesRSEs},
+	"listed":    {asks: AboutRSE, hasArgument: true, holds: (*accessRequest).isListed},
+	"attribute": {hasArgument: true, holds: (*accessRequest).hasAttribute},
 }
 
 // maxConditions is the maximum number of conditions of a permission. Each may read an attribute.
@@ -96,12 +96,12 @@ func parsePermission(text string) (*permission, error) {
 			return nil, fmt.Errorf("'%s' stands where 'or' or 'and' must be", parts[i-1])
 		}
 	}
-	slices.SortStableFunc(p.anyOf, func(a, b alternative) int { return a.rooms() - b.rooms() })
+	slices.SortStableFunc(p.anyOf, func(a, b alternative) int { return a.quotaConditions() - b.quotaConditions() })
 	return p, nil
 }
 
-// rooms returns how many conditions ask for room. Alternatives with such conditions allow less, so they are tried last.
-func (a alternative) rooms() (n int) {
+// quotaConditions returns the number of "room" conditions. An alternative with one allows less, so it is tried last.
+func (a alternative) quotaConditions() (n int) {
 	for _, c := range a.allOf {
 		if c.text == "room" {
 			n++
@@ -112,13 +112,13 @@ func (a alternative) rooms() (n int) {
 
 func parseCondition(text string) (condition, error) {
 	name, rest, more := strings.Cut(text, ":")
-	w := words[name]
-	if w == nil || more != w.follows || more && rest == "" || strings.Count(rest, "{") != strings.Count(rest, "}") {
+	w := conditionKinds[name]
+	if w == nil || more != w.hasArgument || more && rest == "" || strings.Count(rest, "{") != strings.Count(rest, "}") {
 		return condition{}, fmt.Errorf("'%s' is no condition: there are root, admin, owner, self, room, uploader, anyone, "+
 			"attribute:KEY=VALUE, rse:KEY=VALUE, rse:PATTERN, scope:PATTERN and listed:KEY", text)
 	}
 	key, value, has := strings.Cut(rest, "=")
-	c := condition{word: w, text: text, key: key}
+	c := condition{conditionKind: w, text: text, key: key}
 	if has {
 		for v := range strings.SplitSeq(value, "|") {
 			c.values = append(c.values, names.NormalizeAttribute(v))
@@ -127,7 +127,7 @@ func parseCondition(text string) (condition, error) {
 	return c, nil
 }
 
-// mustParse is for the permissions of this program.
+// mustParse parses a built-in permission, and panics if it is invalid.
 func mustParse(text string) *permission {
 	p, err := parsePermission(text)
 	if err != nil {
@@ -136,28 +136,28 @@ func mustParse(text string) *permission {
 	return p
 }
 
-// onlyIf returns a permission that the language has no word for.
-func onlyIf(text string, holds func(*question, condition) (bool, error)) *permission {
-	return &permission{text: text, anyOf: []alternative{{text, []condition{{word: &word{holds: holds}}}}}}
+// customPermission returns a permission that a function decides, for a condition that the language cannot express.
+func customPermission(text string, holds func(*accessRequest, condition) (bool, error)) *permission {
+	return &permission{text: text, anyOf: []alternative{{text, []condition{{conditionKind: &conditionKind{holds: holds}}}}}}
 }
 
-// since returns a permission that applies from a feature level on, in place of another one.
-func since(level uint64, now string, before *permission) *permission {
+// permissionSince returns a permission that replaces before from a feature level on.
+func permissionSince(level uint64, now string, before *permission) *permission {
 	p := mustParse(now)
 	p.since, p.before = level, before
 	return p
 }
 
-// at returns the permission of a feature level.
-func (p *permission) at(level uint64) *permission {
+// atLevel returns the version of the permission that applies at a feature level.
+func (p *permission) atLevel(level uint64) *permission {
 	for p.since > level {
 		p = p.before
 	}
 	return p
 }
 
-// decide returns the first alternative that allows what is asked, or nil. It needs room only if no other one does.
-func (p *permission) decide(q *question) (*alternative, error) {
+// findAlternative returns the first alternative whose conditions all hold, or nil. Alternatives that need quota come last.
+func (p *permission) findAlternative(q *accessRequest) (*alternative, error) {
 	for i := range p.anyOf {
 		all := true
 		for _, c := range p.anyOf[i].allOf {
@@ -176,26 +176,26 @@ func (p *permission) decide(q *question) (*alternative, error) {
 	return nil, nil
 }
 
-// question is an account that wants to apply an action to something.
-type question struct {
+// accessRequest holds the account and the objects for which a permission is evaluated.
+type accessRequest struct {
 	v       kv.View
 	account string
 	objects []string
 	object  Object
-	// places are those of the object, since the first condition that asked for them: an object may have to search.
+	// places caches the result of object.Places, which may be expensive. It is valid if placed is set.
 	places []Place
 	placed bool
 }
 
-// owns reports whether the account owns the scope, or those of all files.
-func (q *question) owns(condition) (bool, error) {
+// ownsScopes reports whether the account owns the scope in the first object, or the scopes of all files.
+func (q *accessRequest) ownsScopes(condition) (bool, error) {
 	if _, ok := q.object.(Files); ok {
-		return q.files(Files.AreOwnedBy)
+		return q.checkFiles(Files.AreOwnedBy)
 	}
 	return OwnsScope(q.v, q.account, q.objects[0])
 }
 
-func (q *question) files(holds func(Files, kv.View, string) (bool, error)) (bool, error) {
+func (q *accessRequest) checkFiles(holds func(Files, kv.View, string) (bool, error)) (bool, error) {
 	files, ok := q.object.(Files)
 	if !ok {
 		return false, nil
@@ -203,8 +203,8 @@ func (q *question) files(holds func(Files, kv.View, string) (bool, error)) (bool
 	return holds(files, q.v, q.account)
 }
 
-// everywhere reports whether something is so at each RSE that the action is about, and that there is one.
-func (q *question) everywhere(holds func(at Place) (bool, error)) (bool, error) {
+// holdsAtAllRSEs reports whether the action concerns at least one RSE, and holds returns true for each.
+func (q *accessRequest) holdsAtAllRSEs(holds func(at Place) (bool, error)) (bool, error) {
 	if q.object == nil {
 		return false, nil
 	}
@@ -223,32 +223,32 @@ func (q *question) everywhere(holds func(at Place) (bool, error)) (bool, error) 
 	return len(q.places) > 0, nil
 }
 
-func (q *question) isAt(c condition) (bool, error) {
-	return q.everywhere(func(at Place) (bool, error) {
+func (q *accessRequest) matchesRSEs(c condition) (bool, error) {
+	return q.holdsAtAllRSEs(func(at Place) (bool, error) {
 		if c.values == nil {
-			return fits(c.key, at.Name), nil
+			return matchesWildcard(c.key, at.Name), nil
 		}
 		value, found := at.Attributes.Attribute(c.key)
 		return found && slices.Contains(c.values, value), nil
 	})
 }
 
-func (q *question) isListed(c condition) (bool, error) {
-	return q.everywhere(func(at Place) (bool, error) {
+func (q *accessRequest) isListed(c condition) (bool, error) {
+	return q.holdsAtAllRSEs(func(at Place) (bool, error) {
 		list, _ := at.Attributes.Attribute(c.key)
 		return slices.Contains(strings.Split(list, ","), q.account), nil
 	})
 }
 
-// hasAttribute looks at an attribute of the account. {KEY} in its name stands for the value of the RSE's attribute
-// KEY, and a star at the end for any text.
-func (q *question) hasAttribute(c condition) (bool, error) {
+// hasAttribute reports whether the account has the attribute that a condition names. In that name, {KEY} stands
+// for the value of the RSE's attribute KEY, and a trailing star for any text.
+func (q *accessRequest) hasAttribute(c condition) (bool, error) {
 	before, inner, found := strings.Cut(c.key, "{")
 	if !found {
 		return q.accountHas(c, c.key)
 	}
 	key, after, _ := strings.Cut(inner, "}")
-	return q.everywhere(func(at Place) (bool, error) {
+	return q.holdsAtAllRSEs(func(at Place) (bool, error) {
 		value, _ := at.Attributes.Attribute(key)
 		if value == "" {
 			return false, nil
@@ -257,7 +257,7 @@ func (q *question) hasAttribute(c condition) (bool, error) {
 	})
 }
 
-func (q *question) accountHas(c condition, key string) (bool, error) {
+func (q *accessRequest) accountHas(c condition, key string) (bool, error) {
 	prefix, star := strings.CutSuffix(key, "*")
 	if !star {
 		value, found, err := accountAttribute(q.v, q.account, key)
@@ -276,8 +276,8 @@ func (c condition) accepts(value string) bool {
 	return slices.Contains(c.values, value)
 }
 
-// fits reports whether a name is a pattern, in which a star at the beginning or the end stands for any text.
-func fits(pattern, name string) bool {
+// matchesWildcard reports whether a name matches a pattern, in which a leading or trailing star stands for any text.
+func matchesWildcard(pattern, name string) bool {
 	rest, anyStart := strings.CutPrefix(pattern, "*")
 	rest, anyEnd := strings.CutSuffix(rest, "*")
 	switch {

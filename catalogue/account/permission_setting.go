@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	// SettingPermission begins the names of settings that say who may apply an action, which follows.
+	// SettingPermission is the prefix of the settings that hold permissions. The action's name follows it.
 	SettingPermission = "permission/"
 	// SettingPolicy is the setting that names one of the policies.
 	SettingPolicy = SettingPermission + namedPolicy
 	namedPolicy   = "policy"
 )
 
-// permissionFor returns the permission for an action: the one that a setting has, that of the policy which a
-// setting names, or else ours.
+// permissionFor returns the permission for an action: from the action's setting, else from the configured
+// policy, else the built-in default.
 func permissionFor(v kv.View, action Action) (*permission, error) {
 	return kv.Cached(kv.CacheOf(v), kv.CachePermissions, action, func() (*permission, error) {
 		level, err := kv.FeatureLevel(v)
@@ -26,7 +26,7 @@ func permissionFor(v kv.View, action Action) (*permission, error) {
 			return onlyRoot, err
 		}
 		if err != nil || level < kv.Level9 || action.name == "" {
-			return action.permission.at(level), err
+			return action.permission.atLevel(level), err
 		}
 		text, err := kv.GetSetting(v, SettingPermission+action.name)
 		if err != nil {
@@ -42,7 +42,7 @@ func permissionFor(v kv.View, action Action) (*permission, error) {
 		if text = policies[policy][action.name]; text != "" {
 			return permissionFrom(text, "policy "+policy)
 		}
-		return action.permission.at(level), nil
+		return action.permission.atLevel(level), nil
 	})
 }
 
@@ -55,7 +55,7 @@ func permissionFrom(text, source string) (*permission, error) {
 	return p, nil
 }
 
-// CheckPermission refuses a value that the setting of an action, or of the policy, cannot have.
+// CheckPermission validates the value of a permission setting. name is the name of an action, or "policy".
 func CheckPermission(name, value string) error {
 	return CheckPermissionAt(kv.NewestFeatureLevel, name, value)
 }
@@ -64,7 +64,7 @@ func CheckPermission(name, value string) error {
 func CheckPermissionAt(level uint64, name, value string) error {
 	if name == namedPolicy {
 		if _, found := policies[value]; !found {
-			return command.Errorf(command.CodeInvalidValue, "there is no policy '%.64s': choose from %s", value, list(policies))
+			return command.Errorf(command.CodeInvalidValue, "there is no policy '%.64s': choose from %s", value, joinKeys(policies))
 		}
 		return nil
 	}
@@ -72,7 +72,7 @@ func CheckPermissionAt(level uint64, name, value string) error {
 	if action == nil || action.since > level {
 		known := maps.Clone(actions)
 		maps.DeleteFunc(known, func(_ string, a Action) bool { return a.since > level })
-		return command.Errorf(command.CodeInvalidValue, "there is no permission '%.64s': choose from %s, %s", name, namedPolicy, list(known))
+		return command.Errorf(command.CodeInvalidValue, "there is no permission '%.64s': choose from %s, %s", name, namedPolicy, joinKeys(known))
 	}
 	p, err := parsePermission(value)
 	if err != nil {
@@ -85,7 +85,7 @@ func CheckPermissionAt(level uint64, name, value string) error {
 					name, one.text, action.about)
 			}
 		}
-		if action.makesRoot() && one.text == "anyone" {
+		if action.canGainRoot() && one.text == "anyone" {
 			return command.Errorf(command.CodeInvalidValue, "permission for %s: with 'anyone', each account could make itself root; "+
 				"name an attribute that only some have, such as attribute:%s=true", name, name)
 		}
@@ -93,13 +93,13 @@ func CheckPermissionAt(level uint64, name, value string) error {
 	return nil
 }
 
-// makesRoot reports whether an account could become root by an action.
-func (a *action) makesRoot() bool {
+// canGainRoot reports whether an account could become root by an action.
+func (a *action) canGainRoot() bool {
 	return a == ActionAddIdentity || a == ActionAddAccountAttribute || a == ActionBackUp
 }
 
-// MayChangePermission refuses a permission that only root would have, unless it says so: no account has
-// the attributes that it asks for.
+// MayChangePermission refuses a permission that no account but root could satisfy, because none has the
+// attributes that it needs.
 func MayChangePermission(v kv.View, name, value string) error {
 	if name == namedPolicy || value == "" {
 		return nil
@@ -121,13 +121,13 @@ func MayChangePermission(v kv.View, name, value string) error {
 		"give the attribute to an account first, or set the permission to 'root'", name, p.anyOf[0].text)
 }
 
-// missingAttributes returns the conditions on attributes that no account has.
+// missingAttributes returns the permission's attribute conditions that no account satisfies, by their text.
 func (p *permission) missingAttributes(v kv.View) (map[string]bool, error) {
 	missing := map[string]bool{}
 	var asked []condition
 	for _, one := range p.anyOf {
 		for _, c := range one.allOf {
-			if c.word == words["attribute"] && !missing[c.text] {
+			if c.conditionKind == conditionKinds["attribute"] && !missing[c.text] {
 				missing[c.text] = true
 				asked = append(asked, c)
 			}
@@ -137,7 +137,7 @@ func (p *permission) missingAttributes(v kv.View) (map[string]bool, error) {
 	err := v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
 		_, rest, err := kv.ParseText0(key[1:])
 		for _, c := range asked {
-			if missing[c.text] && c.mayMean(string(rest)) && c.accepts(string(value)) {
+			if missing[c.text] && c.mayReferTo(string(rest)) && c.accepts(string(value)) {
 				delete(missing, c.text)
 			}
 		}
@@ -146,19 +146,19 @@ func (p *permission) missingAttributes(v kv.View) (map[string]bool, error) {
 	return missing, err
 }
 
-// mayMean reports whether a condition on an attribute may be about the one with a key, at some RSE.
-func (c condition) mayMean(key string) bool {
+// mayReferTo reports whether an attribute condition can refer to the attribute key, for some RSE.
+func (c condition) mayReferTo(key string) bool {
 	if end := strings.IndexAny(c.key, "{*"); end >= 0 {
 		return strings.HasPrefix(key, c.key[:end])
 	}
 	return key == c.key
 }
 
-func list[V any](named map[string]V) string {
+func joinKeys[V any](named map[string]V) string {
 	return strings.Join(slices.Sorted(maps.Keys(named)), ", ")
 }
 
-// String says it for people.
+// String describes the kinds of object, for messages.
 func (a About) String() string {
 	var what []string
 	for i, name := range [...]string{"an account", "an RSE", "a scope", "new replicas", "states of replicas"} {

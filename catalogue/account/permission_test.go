@@ -36,9 +36,9 @@ func TestPermissions(t *testing.T) {
 	} {
 		p, err := parsePermission(text)
 		require.NoError(t, err, text)
-		allowedBy, err := p.decide(&question{v: tx, account: "joe", objects: []string{"joe"}, object: disk})
+		allowedBy, err := p.findAlternative(&accessRequest{v: tx, account: "joe", objects: []string{"joe"}, object: disk})
 		if strings.HasPrefix(text, "scope:") {
-			allowedBy, err = p.decide(&question{v: tx, account: "joe", objects: []string{"user.joe"}, object: disk})
+			allowedBy, err = p.findAlternative(&accessRequest{v: tx, account: "joe", objects: []string{"user.joe"}, object: disk})
 		}
 		require.NoError(t, err, text)
 		require.Equal(t, want, allowedBy != nil, text)

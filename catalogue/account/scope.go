@@ -20,7 +20,7 @@ type Scope struct {
 	PathNames bool
 }
 
-// The formats of a record have the same fields. The second is that of a scope with PathNames.
+// Both record formats have the same fields. pathScopeFormat marks a scope with PathNames.
 const (
 	scopeFormat     = 1
 	pathScopeFormat = 2
@@ -72,7 +72,7 @@ func FindScopeID(v kv.View, name string) (uint32, bool, error) {
 	return s.id, found, err
 }
 
-// HasPathNames reports whether a scope exists whose names are paths.
+// HasPathNames reports whether a scope exists and has paths as DID names.
 func HasPathNames(v kv.View, name string) (bool, error) {
 	s, _, err := findScope(v, name)
 	return s.pathNames, err

@@ -85,9 +85,8 @@ func parseTime(name string, b []byte) (int64, error) {
 // expiredAtRevocation is the number of revocations that one command examines to delete expired ones.
 const expiredAtRevocation = 64
 
-// expiredTokens returns the keys of revocations whose tokens have expired anyway. Since
-// kv.Level8 it examines only those that follow id: ids are random, so all revocations get
-// their turn.
+// expiredTokens returns the keys of revocations whose tokens have expired. Since kv.Level8, it examines only a
+// few revocations after id. Ids are random, so every revocation is examined eventually.
 func expiredTokens(v kv.View, id string, now int64) ([][]byte, error) {
 	bounded, err := kv.Reached(v, kv.Level8)
 	if err != nil {

@@ -8,9 +8,9 @@ import (
 // AttributeMoverAccounts is the attribute of an RSE that lists the accounts of its movers, separated by commas.
 const AttributeMoverAccounts = "mover_accounts"
 
-// MayMove reports whether an account may act as the mover at all RSEs of an object: it may operate the cluster or,
-// since kv.Level10, has ActionMove there. With a nil object, it reports whether the account may do so at every RSE.
-// Commands that name RSEs call rse.AuthorizeMover, which also has the refusal.
+// MayMove reports whether an account may act as the mover at all RSEs of an object. It may if it can operate
+// the cluster or, since kv.Level10, has ActionMove there. A nil object stands for every RSE. Commands that name
+// RSEs call rse.AuthorizeMover, which returns the refusal.
 func MayMove(v kv.View, account string, at Object) (bool, error) {
 	if operates, err := May(v, account, ActionOperate, nil, ""); err != nil || operates || at == nil {
 		return operates, err
@@ -18,17 +18,17 @@ func MayMove(v kv.View, account string, at Object) (bool, error) {
 	return May(v, account, ActionMove, at, "")
 }
 
-// May is AuthorizeOn for a caller that continues if the account lacks the permission.
+// May is like AuthorizeOn, but returns false instead of a refusal.
 func May(v kv.View, account string, action Action, object Object, objects ...string) (bool, error) {
 	if account == Root || account == "" {
 		return account == Root, nil
 	}
-	allowedBy, err := decide(&question{v: v, account: account, objects: objects, object: object}, action)
+	allowedBy, err := findAllowing(&accessRequest{v: v, account: account, objects: objects, object: object}, action)
 	return allowedBy != nil, err
 }
 
-// isMoverWork reports whether ActionMove at an RSE includes an action there. A mover reports the free space, finds
-// and removes dark files, and makes a replica available again that it has read and found intact.
+// isMoverWork reports whether ActionMove at an RSE implies this action there. A mover reports free space, finds
+// and removes dark files, and makes a replica available again after it has verified it.
 func (a *action) isMoverWork() bool {
 	return a == ActionUpdateReplicas || a == ActionSetRSEUsage || a == ActionQuarantine || a == ActionReleaseQuarantined
 }

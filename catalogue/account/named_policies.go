@@ -1,9 +1,9 @@
 package account
 
-// policies are the sets of permissions that collaborations run with Rucio. Each says only where it differs
-// from ours, which is Rucio's generic one with uploads for everybody who has room. If a policy uses criteria
-// that a permission cannot express, the action is granted to the accounts that may always perform it. Nodes
-// must decide alike: once this is released, a change needs a feature level.
+// policies are the sets of permissions that collaborations use with Rucio. Each lists only its differences from
+// the default, which is Rucio's generic policy plus uploads for every account that has quota. If a policy uses
+// criteria that a permission cannot express, the action is granted to the accounts that may always perform it.
+// All nodes must decide alike, so changing a released policy needs a feature level.
 var policies = map[string]map[string]string{
 	"generic": {},
 	"atlas": {

@@ -11,7 +11,7 @@ type Object interface {
 	Places(v kv.View) ([]Place, error)
 }
 
-// Place is an RSE.
+// Place is the name and the attributes of an RSE, which permissions can test.
 type Place struct {
 	Name       string
 	Attributes interface {
@@ -19,14 +19,14 @@ type Place struct {
 	}
 }
 
-// Files is the object of an action on files at an RSE. Each method tells whether something is true of all files.
+// Files is the object of an action on files at an RSE. Each method reports whether a condition holds for all the files.
 type Files interface {
 	Object
-	// AreOwnedBy reports whether an account owns their scopes.
+	// AreOwnedBy reports whether an account owns the scopes of the files.
 	AreOwnedBy(v kv.View, account string) (bool, error)
-	// HaveRoom reports whether rules of an account could lock them at the RSE.
+	// HaveRoom reports whether an account has the quota to lock the files at the RSE.
 	HaveRoom(v kv.View, account string) (bool, error)
-	// AreUploadsOf reports whether the action only completes what an account has uploaded.
+	// AreUploadsOf reports whether the action only completes uploads of the account.
 	AreUploadsOf(v kv.View, account string) (bool, error)
 }
 
@@ -36,26 +36,26 @@ func Authorize(v kv.View, issuer string, action Action, objects ...string) error
 	return AuthorizeOn(v, issuer, action, nil, objects...)
 }
 
-// AuthorizeOn is Authorize for an action whose permission may ask for more than the names of its objects.
+// AuthorizeOn is like Authorize, for an action whose permission can also test an object, such as the attributes of its RSEs.
 func AuthorizeOn(v kv.View, issuer string, action Action, object Object, objects ...string) error {
 	_, err := authorize(v, issuer, action, object, objects)
 	return err
 }
 
-// AuthorizeNew is AuthorizeOn for new files at an RSE. It also reports whether the issuer may register them only because
-// its rules have room for them.
+// AuthorizeNew is like AuthorizeOn, for new files at an RSE. needsRoom is true if the issuer may register them
+// only because it has the quota for them.
 func AuthorizeNew(v kv.View, issuer string, action Action, files Files, rse string) (needsRoom bool, err error) {
 	allowedBy, err := authorize(v, issuer, action, files, []string{rse})
-	return allowedBy != nil && allowedBy.rooms() > 0, err
+	return allowedBy != nil && allowedBy.quotaConditions() > 0, err
 }
 
-// authorize returns the conditions that allow an action, or nil for root.
+// authorize returns the alternative that allows an action, or the refusal. For root, both are nil.
 func authorize(v kv.View, issuer string, action Action, object Object, objects []string) (*alternative, error) {
 	if issuer == Root {
 		return nil, nil
 	}
 	if issuer != "" {
-		allowedBy, err := decide(&question{v: v, account: issuer, objects: objects, object: object}, action)
+		allowedBy, err := findAllowing(&accessRequest{v: v, account: issuer, objects: objects, object: object}, action)
 		if err != nil || allowedBy != nil {
 			return allowedBy, err
 		}
@@ -68,8 +68,9 @@ func authorize(v kv.View, issuer string, action Action, object Object, objects [
 	return nil, command.Errorf(command.CodeAccessDenied, action.refusal, args...)
 }
 
-// decide returns the conditions that allow what is asked, or nil.
-func decide(q *question, action Action) (*alternative, error) {
+// findAllowing returns the alternative of an action's permission that allows a request, or nil. For a mover's
+// work, it also tries ActionMove.
+func findAllowing(q *accessRequest, action Action) (*alternative, error) {
 	if inactive, err := isInactive(q.v, q.account); err != nil || inactive {
 		return nil, err
 	}
@@ -77,14 +78,14 @@ func decide(q *question, action Action) (*alternative, error) {
 	if err != nil {
 		return nil, err
 	}
-	allowedBy, err := p.decide(q)
+	allowedBy, err := p.findAlternative(q)
 	if err != nil || allowedBy != nil || !action.isMoverWork() {
 		return allowedBy, err
 	}
 	if p, err = permissionFor(q.v, ActionMove); err != nil {
 		return nil, err
 	}
-	return p.decide(q)
+	return p.findAlternative(q)
 }
 
 // isInactive reports whether an account is suspended or deleted.
@@ -104,8 +105,8 @@ func IsAdmin(v kv.View, account string) (bool, error) {
 	return found && value != "false", err
 }
 
-// NeedsNoRoom reports whether rules of an account may lock anything: it has the attribute "admin". As in
-// Rucio, that is not so for root by itself.
+// NeedsNoRoom reports whether an account's rules are exempt from quota, because it has the attribute "admin".
+// As in Rucio, root is not exempt by itself.
 func NeedsNoRoom(v kv.View, account string) (bool, error) {
 	_, found, err := accountAttribute(v, account, "admin")
 	return found, err

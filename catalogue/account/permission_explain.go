@@ -5,31 +5,31 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Decision tells whether an account may apply an action, and why.
+// Decision says whether an account may perform an action, and why.
 type Decision struct {
 	Allowed bool
-	// Because has the conditions that allow it, or what refuses it.
+	// Because names the conditions that allow the action, or the reason for the refusal.
 	Because string
-	// Permission says who may do it, and Source which setting or policy that is from.
+	// Permission is the text of the permission that applies, and Source the setting or policy that it comes from.
 	Permission, Source string
 }
 
-// FindAction returns an action by the name that settings call it, and what it is about.
+// FindAction returns the action with a name, as settings spell it, and the kinds of object that it applies to.
 func FindAction(name string) (Action, About, error) {
 	action := actions[name]
 	if action == nil {
-		return nil, 0, command.Errorf(command.CodeInvalidValue, "there is no action '%.64s': choose from %s", name, list(actions))
+		return nil, 0, command.Errorf(command.CodeInvalidValue, "there is no action '%.64s': choose from %s", name, joinKeys(actions))
 	}
 	return action, action.about, nil
 }
 
-// Explain decides as AuthorizeOn does, and says why.
+// Explain makes the same decision as AuthorizeOn, and returns its reason.
 func Explain(v kv.View, account string, action Action, object Object, objects ...string) (Decision, error) {
 	a, err := Get(v, account)
 	if err != nil {
 		return Decision{}, err
 	}
-	allowedBy, err := decide(&question{v: v, account: account, objects: objects, object: object}, action)
+	allowedBy, err := findAllowing(&accessRequest{v: v, account: account, objects: objects, object: object}, action)
 	if err != nil {
 		return Decision{}, err
 	}

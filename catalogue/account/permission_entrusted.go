@@ -1,0 +1,34 @@
+package account
+
+import (
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// Name returns the name of the action in settings.
+func (a *action) Name() string { return a.name }
+
+// IsEntrusted reports whether an account is an admin, or may perform an action because an administrator gave it
+// an attribute or put it on a list. Conditions that any account can meet, such as "self", "owner" and "anyone",
+// do not count. A command must not let an account that is not entrusted act on other accounts through the
+// command's other fields.
+func IsEntrusted(v kv.View, account string, action Action, object Object, objects ...string) (bool, error) {
+	if admin, err := IsAdmin(v, account); err != nil || admin {
+		return admin, err
+	}
+	p, err := permissionFor(v, action)
+	if err != nil {
+		return false, err
+	}
+	chosen := &permission{}
+	for _, one := range p.anyOf {
+		if slices.ContainsFunc(one.allOf, func(c condition) bool {
+			return c.conditionKind == conditionKinds["attribute"] || c.conditionKind == conditionKinds["listed"]
+		}) {
+			chosen.anyOf = append(chosen.anyOf, one)
+		}
+	}
+	allowedBy, err := chosen.findAlternative(&accessRequest{v: v, account: account, objects: objects, object: object})
+	return allowedBy != nil, err
+}

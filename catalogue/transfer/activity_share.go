@@ -6,13 +6,13 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// SettingActivityShare is the prefix of the settings with the shares of activities: while several activities wait for copies to an
-// RSE, each gets a part of the leases that is proportional to its share. Without a share it counts as 1.
+// SettingActivityShare is the prefix of the settings that weigh activities. While several activities wait for
+// copies to an RSE, each gets leases in proportion to its share. The default share is 1.
 const SettingActivityShare = "activity-share/"
 
 const maxShare = 1000
 
-// CheckActivityShare checks the share of an activity.
+// CheckActivityShare validates the value of an activity's share setting.
 func CheckActivityShare(activity, value string) error {
 	if n, err := strconv.ParseUint(value, 10, 32); err != nil || n == 0 || n > maxShare || value != strconv.FormatUint(n, 10) {
 		return command.Errorf(command.CodeInvalidValue, "the share of the activity '%.64s' is a whole number from 1 to %d, not '%.64s'", activity, maxShare, value)

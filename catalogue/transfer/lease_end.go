@@ -5,15 +5,15 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// endLeases returns copies to their queues whose leases are over, those that ended first. Their movers may still report
-// them until another one has them. Unwanted requests are deleted.
+// endLeases returns the copies of expired leases to their queues, the oldest first, and deletes unwanted
+// requests. A mover may still report such a copy until another mover leases it.
 func endLeases(tx changes.Tx, now int64) error {
 	var over []*Request
-	for r, err := range kv.Records(tx, []byte{kv.TableCopyLease}, kv.TimeKey(kv.TableCopyLease, now+1), leased(tx)) {
+	for r, err := range kv.Records(tx, []byte{kv.TableCopyLease}, kv.TimeKey(kv.TableCopyLease, now+1), leaseEntryReader(tx)) {
 		if err != nil {
 			return err
 		}
-		if over = append(over, r); len(over) == movedAtOnce {
+		if over = append(over, r); len(over) == maxMovedPerCommand {
 			break
 		}
 	}
@@ -33,8 +33,8 @@ func endLeases(tx changes.Tx, now int64) error {
 	return nil
 }
 
-// leased returns a function that reads the request of an entry among the leases.
-func leased(v kv.View) func(key, _ []byte) (*Request, error) {
+// leaseEntryReader returns a function that loads the request for an entry of kv.TableCopyLease.
+func leaseEntryReader(v kv.View) func(key, _ []byte) (*Request, error) {
 	return func(key, _ []byte) (*Request, error) {
 		element, file, err := ParseLease(key[1:])
 		if err != nil {
@@ -44,7 +44,7 @@ func leased(v kv.View) func(key, _ []byte) (*Request, error) {
 	}
 }
 
-// ParseLease decodes the rest of the key of a lease, after its table.
+// ParseLease decodes a key of kv.TableCopyLease, without the table's byte.
 func ParseLease(key []byte) (element uint32, file kv.Ref, err error) {
 	_, key, err = kv.ParseNumber(key)
 	if err != nil {

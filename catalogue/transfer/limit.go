@@ -12,15 +12,15 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Endless is the number of copies that may run without a limit.
+// Endless is the value of Limit.Copies that means no limit.
 const Endless = -1
 
-// Limit bounds the copies that run at a time at each RSE of an expression, or on each link.
+// Limit bounds the concurrent copies, or their speed, at each RSE of an expression or on each link.
 type Limit struct {
 	Direction Direction
-	// Activity is AllActivities for a limit of all together.
+	// Activity is the activity that is limited, or AllActivities for their total. Expression selects the RSEs.
 	Activity, Expression string
-	// Sources selects where the copies come from, for a limit of each link: from one of these RSEs to one of Expression.
+	// Sources, if set, makes this a limit on each link from an RSE of Sources to an RSE of Expression.
 	Sources string
 	// Copies is the maximum number of concurrent copies, or Endless.
 	Copies int64
@@ -32,7 +32,7 @@ type Limit struct {
 
 const limitFormat = 1
 
-// key returns the key of a limit: there is one for each direction, activity and expression, and for links.
+// key returns the key of a limit. Direction, activity, expression and sources identify it.
 func (l *Limit) key() []byte {
 	key := append(append(append([]byte{kv.TableCopyLimit, byte(l.Direction)}, l.Activity...), 0), l.Expression...)
 	if l.Sources != "" {
@@ -78,12 +78,12 @@ func Limits(v kv.View) iter.Seq2[*Limit, error] {
 	return kv.Records(v, low, kv.PrefixEnd(low), ParseLimit)
 }
 
-// limits are all limits, ready to be compared with RSEs.
+// limits holds all transfer limits with their parsed expressions.
 type limits struct {
 	all []parsedLimit
-	// ofSources is set if some limit is about the RSEs that copies come from, or about links.
+	// ofSources is set if any limit concerns source RSEs or links.
 	ofSources bool
-	// length is that of all expressions in bytes.
+	// length is the total length of all expressions in bytes.
 	length int
 }
 
@@ -98,13 +98,14 @@ type bound struct {
 	speed  uint64
 }
 
-// bounds are those of one RSE or link. The places have no numbers.
+// bounds holds the limits of one RSE or link. Its keys have only a direction and an activity.
 type bounds map[counterKey]bound
 
 // rseLimits are the limits that apply at an RSE.
 type rseLimits struct {
 	bounds
-	// sends and takes are the limits of links, by their places in the list, that have the RSE as a source and as a destination.
+	// sends and takes are the indexes in limits.all of the link limits that have this RSE as their source and as
+	// their destination.
 	sends, takes []int
 }
 
@@ -120,7 +121,7 @@ func loadLimits(v kv.View) (*limits, error) {
 				parsed.sources, err = rse.ParseExpression(l.Sources)
 			}
 			if command.CodeOf(err) == command.CodeInvalidRSEExpression || command.CodeOf(err) == command.CodeInvalidObject {
-				continue // it was valid once, and selects nothing since
+				continue // the expression was valid once, but now selects nothing
 			}
 			if err != nil {
 				return nil, err
@@ -133,8 +134,8 @@ func loadLimits(v kv.View) (*limits, error) {
 	})
 }
 
-// at returns the limits that apply at an RSE.
-func (l *limits) at(v kv.View, element *rse.RSE) (*rseLimits, error) {
+// forRSE returns the limits that apply at an RSE.
+func (l *limits) forRSE(v kv.View, element *rse.RSE) (*rseLimits, error) {
 	if len(l.all) == 0 {
 		return &rseLimits{}, nil
 	}
@@ -156,8 +157,8 @@ func (l *limits) at(v kv.View, element *rse.RSE) (*rseLimits, error) {
 	})
 }
 
-// between returns what the limits leave on the link between two RSEs.
-func (l *limits) between(source, destination *rseLimits) (all bounds) {
+// forLink returns the combined limits of the link between two RSEs.
+func (l *limits) forLink(source, destination *rseLimits) (all bounds) {
 	takes := destination.takes
 	for _, i := range source.sends {
 		for len(takes) > 0 && takes[0] < i {
@@ -176,7 +177,7 @@ func (l *limits) between(source, destination *rseLimits) (all bounds) {
 
 // add adds a limit. Where several apply, the lowest counts.
 func (b bounds) add(direction Direction, l *Limit) {
-	at := counterKey{direction: direction, activity: idOf(l.Activity)}
+	at := counterKey{direction: direction, activity: activityIDOf(l.Activity)}
 	one, known := b[at]
 	if !known {
 		one.copies = Endless

@@ -21,7 +21,7 @@ const (
 
 // SetLimit executes command.SetTransferLimit. A new limit that names neither copies nor a speed allows no copies, as in Rucio.
 func SetLimit(tx changes.Tx, at kv.Stamp, c *command.SetTransferLimit) ([]byte, error) {
-	key, err := changeableLimit(tx, at, account.ActionSetTransferLimit, c)
+	key, err := authorizeLimitKey(tx, at, account.ActionSetTransferLimit, c)
 	if err != nil {
 		return nil, err
 	}
@@ -63,9 +63,9 @@ func SetLimit(tx changes.Tx, at kv.Stamp, c *command.SetTransferLimit) ([]byte, 
 	return nil, nil
 }
 
-// DeleteLimit executes command.DeleteTransferLimit. As in Rucio, there need not be such a limit.
+// DeleteLimit executes command.DeleteTransferLimit. As in Rucio, deleting a missing limit is not an error.
 func DeleteLimit(tx changes.Tx, at kv.Stamp, c *command.DeleteTransferLimit) ([]byte, error) {
-	key, err := changeableLimit(tx, at, account.ActionDeleteTransferLimit, c)
+	key, err := authorizeLimitKey(tx, at, account.ActionDeleteTransferLimit, c)
 	if err != nil {
 		return nil, err
 	}
@@ -86,8 +86,8 @@ type namedLimit interface {
 	GetSourceExpression() string
 }
 
-// changeableLimit returns the key of a limit, if it may exist and the issuer may change it.
-func changeableLimit(v kv.View, at kv.Stamp, action account.Action, c namedLimit) ([]byte, error) {
+// authorizeLimitKey checks the issuer's permission and the fields that identify a limit, and returns the limit's key.
+func authorizeLimitKey(v kv.View, at kv.Stamp, action account.Action, c namedLimit) ([]byte, error) {
 	if err := account.Authorize(v, at.Issuer, action); err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func changeableLimit(v kv.View, at kv.Stamp, action account.Action, c namedLimit
 	return (&Limit{Direction: d, Activity: activityOf(c), Expression: c.GetRseExpression(), Sources: links}).key(), nil
 }
 
-// activityOf returns the activity that a limit is about.
+// activityOf returns the activity of a limit, or AllActivities if it names none.
 func activityOf(c namedLimit) string {
 	if c.GetActivity() == "" {
 		return AllActivities

@@ -10,12 +10,12 @@ import (
 // Use counts the running and waiting copies, by RSE or link, and by activity.
 type Use struct{ running, waiting map[counterKey]uint64 }
 
-// ReadUse reads what runs and waits at all RSEs.
+// ReadUse counts the running and waiting copies at all RSEs.
 func ReadUse(v kv.View) (*Use, error) {
 	u := &Use{map[counterKey]uint64{}, map[counterKey]uint64{}}
 	low := []byte{kv.TableRunning}
 	err := v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
-		at, err := parsePlace(key)
+		at, err := parseCounterKey(key)
 		if err != nil {
 			return false, err
 		}
@@ -33,8 +33,8 @@ func ReadUse(v kv.View) (*Use, error) {
 			return false, err
 		}
 		counts, err := ParseCounts(value)
-		u.waiting[counterKey{direction: ToRSE, rse: element, activity: idOf(AllActivities)}] += counts.Waiting + counts.Failed
-		if len(activity) > 0 { // else it was queued before kv.Level9
+		u.waiting[counterKey{direction: ToRSE, rse: element, activity: activityIDOf(AllActivities)}] += counts.Waiting + counts.Failed
+		if len(activity) > 0 { // requests from before kv.Level9 are not counted by activity
 			number, _, _ := kv.ParseNumber(activity)
 			u.waiting[counterKey{direction: ToRSE, rse: element, activity: activityID(number)}] += counts.Waiting + counts.Failed
 		}
@@ -42,13 +42,14 @@ func ReadUse(v kv.View) (*Use, error) {
 	})
 }
 
-// Of returns how many copies a limit concerns that run, and that wait for their turn. Where they will come from is decided
-// when they run, so none waits for a limit of sources or links. These are the RSEs of its expressions.
+// Of returns the numbers of running and waiting copies that a limit applies to. elements and sources are the
+// RSEs of its two expressions. A copy's source is chosen when it is leased, so no copy counts as waiting for a
+// source or link limit.
 func (u *Use) Of(l *Limit, elements, sources []*rse.RSE) (running, waiting uint64) {
 	if l.Sources != "" {
 		return u.onLinks(l, elements, sources), 0
 	}
-	at := counterKey{direction: l.Direction, activity: idOf(l.Activity)}
+	at := counterKey{direction: l.Direction, activity: activityIDOf(l.Activity)}
 	for _, element := range elements {
 		at.rse = element.ID
 		running, waiting = running+u.running[at], waiting+u.waiting[at]
@@ -61,7 +62,7 @@ func (u *Use) onLinks(l *Limit, destinations, sources []*rse.RSE) (running uint6
 		return slices.ContainsFunc(all, func(r *rse.RSE) bool { return r.ID == id })
 	}
 	for at, copies := range u.running {
-		if at.direction == onLink && at.activity == idOf(l.Activity) && among(destinations, at.rse) && among(sources, at.source) {
+		if at.direction == onLink && at.activity == activityIDOf(l.Activity) && among(destinations, at.rse) && among(sources, at.source) {
 			running += copies
 		}
 	}

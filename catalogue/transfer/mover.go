@@ -15,24 +15,24 @@ import (
 // Mover describes the abilities of a program that makes copies. The zero value can do everything: older
 // movers do not say what they can do. A Mover is not safe for concurrent use.
 type Mover struct {
-	// Says is set if the mover says what it can do.
+	// Says is set if the mover has declared its abilities.
 	Says bool
-	// Schemes are those of the protocols that it speaks, besides file.
+	// Schemes are the URL schemes that the mover supports, besides file.
 	Schemes []string
-	// Hosts are the servers that it may use, or domains such as .example.org. None stands for all.
+	// Hosts are the servers that the mover may use, or domains such as .example.org. An empty list allows all.
 	Hosts []string
-	// Folders are those of its host that file:// may use, for the RSEs of FolderExpression.
+	// Folders are the local folders that the mover may use through file://, for the RSEs of FolderExpression.
 	Folders          []string
 	FolderExpression string
-	// Expression selects the RSEs where it makes copies.
+	// Expression selects the RSEs to which the mover copies.
 	Expression string
 
-	// Asked is the log time when such a mover last asked for copies, up to askedStep late.
+	// Asked is the log time at which a mover with these abilities last asked for copies. It may lag by up to askedStep.
 	Asked int64
 
 	remembered  bool
 	expressions map[string]rse.Expression
-	reaches     map[reachKey]reach
+	reaches     map[reachKey]coverage
 }
 
 const (
@@ -78,14 +78,14 @@ func NewMover(says *command.Mover, expression string) (*Mover, error) {
 	return m, nil
 }
 
-// selects reports whether an RSE is in the set of an expression of the mover.
+// selects reports whether one of the mover's expressions selects an RSE. An empty expression selects all.
 func (m *Mover) selects(expression string, element *rse.RSE) bool {
 	if expression == "" {
 		return true
 	}
 	parsed, known := m.expressions[expression]
 	if !known {
-		parsed, _ = rse.ParseExpression(expression) // it was valid when the mover asked; else it selects nothing
+		parsed, _ = rse.ParseExpression(expression) // an expression that has become invalid selects nothing
 		if m.expressions == nil {
 			m.expressions = map[string]rse.Expression{}
 		}
@@ -126,11 +126,11 @@ func (m *Mover) mayUse(address string) bool {
 	})
 }
 
-// reach classifies the share of an RSE's files that a mover can use.
-type reach byte
+// coverage says whether a mover can use none, some or all of an RSE's files.
+type coverage byte
 
 const (
-	reachNone reach = iota
+	reachNone coverage = iota
 	// reachPart: the mover has folders below the prefix of a protocol.
 	reachPart
 	reachAll
@@ -141,8 +141,8 @@ type reachKey struct {
 	operation string
 }
 
-// reachOf returns what the mover can use at an RSE by the protocols that offer an operation.
-func (m *Mover) reachOf(element *rse.RSE, operation string) reach {
+// reachOf returns how many of an RSE's files the mover can use through the protocols that offer an operation.
+func (m *Mover) reachOf(element *rse.RSE, operation string) coverage {
 	if !m.Says {
 		return reachAll
 	}
@@ -155,13 +155,13 @@ func (m *Mover) reachOf(element *rse.RSE, operation string) reach {
 		best = max(best, m.reachBy(element, p))
 	}
 	if m.reaches == nil {
-		m.reaches = map[reachKey]reach{}
+		m.reaches = map[reachKey]coverage{}
 	}
 	m.reaches[key] = best
 	return best
 }
 
-func (m *Mover) reachBy(element *rse.RSE, p *rse.Protocol) reach {
+func (m *Mover) reachBy(element *rse.RSE, p *rse.Protocol) coverage {
 	if m.Reaches(element, p.PFN("")) {
 		return reachAll
 	}
@@ -172,7 +172,7 @@ func (m *Mover) reachBy(element *rse.RSE, p *rse.Protocol) reach {
 	return reachNone
 }
 
-// Uses reports whether the mover can do an operation on any file at an RSE.
+// Uses reports whether the mover can perform an operation on at least some files at an RSE.
 func (m *Mover) Uses(element *rse.RSE, operation string) bool {
 	return m.reachOf(element, operation) != reachNone
 }
@@ -191,8 +191,8 @@ func (m *Mover) PFNs(element *rse.RSE, operation string, job *command.Job, repli
 	return slices.DeleteFunc(PFNs(element, job, replica, operation), func(pfn string) bool { return !m.Reaches(element, pfn) })
 }
 
-// owns reports whether the files of an RSE are in the mover's folders.
-func (m *Mover) owns(element *rse.RSE) bool {
+// hasFolderOf reports whether the files of an RSE are in the mover's folders.
+func (m *Mover) hasFolderOf(element *rse.RSE) bool {
 	return len(m.Folders) > 0 && slices.ContainsFunc(element.Protocols, func(p rse.Protocol) bool {
 		return p.Scheme == "file" && m.reachBy(element, &p) == reachAll
 	})

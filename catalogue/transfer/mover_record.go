@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// The catalogue remembers which movers have asked for copies, so that it can prefer those that are near the data,
-// and say what no mover can do. Movers that can do the same are one record, which changes once a minute at most.
+// The catalogue records the movers that have asked for copies, so that it can prefer those near the data, and explain which
+// copies no mover can make. Movers with equal abilities share one record, which changes at most once per minute.
 
 const (
 	// maxMovers is the maximum number of mover records kept. A new mover takes the place of one that has not
@@ -19,14 +19,14 @@ const (
 	maxMovers = 100
 	// askedStep is the maximum lag of the time stored in a record, in microseconds.
 	askedStep int64 = 60 * 1_000_000
-	// recently is for how long a mover counts as one that works, in microseconds. It does not ask while all its
-	// workers are busy.
-	recently int64 = 10 * 60 * 1_000_000
+	// activeWindow is how long a mover counts as active after it has asked for copies, in microseconds. A mover
+	// does not ask while all its workers are busy.
+	activeWindow int64 = 10 * 60 * 1_000_000
 )
 
 const moverFormat = 1
 
-// moverKeySize is the size of the key of a mover. That of a place has an RSE behind it.
+// moverKeySize is the length of a mover's key. The keys of its queue positions (PlaceKey) are longer, because an RSE follows.
 const moverKeySize = 17
 
 // AppendMover appends the record of a mover, which ParseMover reads.
@@ -59,14 +59,14 @@ func ParseMover(b []byte) (*Mover, error) {
 	return m, kv.RecordError(d.Done(), "record of", "a mover")
 }
 
-// MoverKey returns the key of the record of movers that can do the same as m.
+// MoverKey returns the key of the record that all movers with the abilities of m share.
 func MoverKey(m *Mover) []byte {
 	sum := sha256.Sum256(m.appendAbilities(nil))
 	return append(kv.TableKey(kv.TableMover, 20), sum[:moverKeySize-1]...)
 }
 
-// PlaceKey returns the key of the place where the last search of such a mover stopped in the queues of an RSE. Movers
-// that are not remembered share theirs.
+// PlaceKey returns the key that stores where the mover's last search stopped in the queues of an RSE. Movers
+// without a record share one key per RSE.
 func (m *Mover) PlaceKey(rse uint32) []byte {
 	if !m.remembered {
 		return kv.SystemKey(fmt.Sprintf("mover/%d", rse))
@@ -74,11 +74,11 @@ func (m *Mover) PlaceKey(rse uint32) []byte {
 	return kv.AppendID(MoverKey(m), rse)
 }
 
-// Movers returns all movers that are remembered.
+// Movers returns all recorded movers.
 func Movers(v kv.View) (all []*Mover, err error) {
 	low := []byte{kv.TableMover}
 	err = v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
-		if len(key) != moverKeySize { // the place of one
+		if len(key) != moverKeySize { // a queue position, not a mover
 			return true, nil
 		}
 		m, err := ParseMover(value)
@@ -88,7 +88,7 @@ func Movers(v kv.View) (all []*Mover, err error) {
 	return all, err
 }
 
-// Remember stores that the mover asks now, since kv.Level9.
+// Remember records that the mover has asked for copies at the log time now, since kv.Level9.
 func (m *Mover) Remember(tx changes.Tx, now int64) error {
 	if reached, err := kv.Reached(tx, kv.Level9); err != nil || !reached {
 		return err
@@ -104,7 +104,7 @@ func (m *Mover) Remember(tx changes.Tx, now int64) error {
 			return err
 		}
 		m.Asked = was.Asked
-	} else if room, err := makeRoom(tx, now); err != nil || !room {
+	} else if room, err := evictOldestMover(tx, now); err != nil || !room {
 		return err
 	}
 	m.remembered = true
@@ -115,8 +115,9 @@ func (m *Mover) Remember(tx changes.Tx, now int64) error {
 	return nil
 }
 
-// makeRoom forgets the mover that asked longest ago if there are too many. It returns false if all work.
-func makeRoom(tx changes.Tx, now int64) (room bool, err error) {
+// evictOldestMover makes space for a new record if there are maxMovers, by deleting the mover that asked
+// longest ago. It returns false if all movers are active.
+func evictOldestMover(tx changes.Tx, now int64) (room bool, err error) {
 	all, err := Movers(tx)
 	if err != nil || len(all) < maxMovers {
 		return err == nil, err
@@ -127,14 +128,14 @@ func makeRoom(tx changes.Tx, now int64) (room bool, err error) {
 			oldest = m
 		}
 	}
-	if now-oldest.Asked < recently {
+	if now-oldest.Asked < activeWindow {
 		return false, nil
 	}
-	return true, forget(tx, oldest)
+	return true, deleteMover(tx, oldest)
 }
 
-// forget deletes a mover with its places.
-func forget(tx changes.Tx, m *Mover) error {
+// deleteMover deletes a mover's record and its queue positions.
+func deleteMover(tx changes.Tx, m *Mover) error {
 	var keys [][]byte
 	low := MoverKey(m)
 	err := tx.Scan(low, kv.PrefixEnd(low), func(key, _ []byte) (bool, error) {

@@ -21,10 +21,10 @@ func CopyOperations(v kv.View) (Operations, error) {
 	return Operations{rse.OperationThirdPartyCopyRead, rse.OperationThirdPartyCopyWrite}, err
 }
 
-// protocolsFor returns the protocols by which movers do an operation, the preferred one first.
+// protocolsFor returns the protocols by which movers perform an operation, the preferred one first.
 //
-// Third-party copies use their priorities in the WAN. An RSE without such priorities uses those for
-// read and write. So does a file protocol: it is no door of a server, but a mover's own folder.
+// Third-party copies use the WAN priorities for that operation. An RSE without such priorities uses those for
+// read and write. So does a file protocol, which is a mover's own folder and not a server.
 func protocolsFor(element *rse.RSE, operation string) []*rse.Protocol {
 	var plain string
 	switch operation {

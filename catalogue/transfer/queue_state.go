@@ -5,10 +5,10 @@ import "github.com/dapple-catalogue/dapple/catalogue/kv"
 // QueueState describes the progress of the copies to an RSE.
 type QueueState struct {
 	Counts
-	// ReadySince is since when the copy that has waited longest could be leased, as log time in microseconds. It is 0 if
-	// none waits for a mover.
+	// ReadySince is the log time in microseconds since which the longest-waiting copy has been ready for a lease.
+	// It is 0 if no copy waits for a mover.
 	ReadySince int64
-	// Copied and Failures are all tries that there ever were, since kv.Level9.
+	// Copied and Failures are the totals of all successful and failed attempts since kv.Level9.
 	Copied, Failures Totals
 }
 
@@ -31,7 +31,7 @@ func LoadQueueState(v kv.View, rse uint32, now int64) (s QueueState, err error) 
 		return true, err
 	})
 	if err == nil && s.Leased > 0 {
-		s.ReadySince, err = overSince(v, rse, now)
+		s.ReadySince, err = firstExpiredLease(v, rse, now)
 	}
 	for _, queue := range queues {
 		first := int64(0)
@@ -45,9 +45,9 @@ func LoadQueueState(v kv.View, rse uint32, now int64) (s QueueState, err error) 
 	return s, err
 }
 
-// overSince returns when the first lease at an RSE ended that no mover has reported, or 0. If no mover has asked for work
-// since, there may be many: it looks at the first ones.
-func overSince(v kv.View, rse uint32, now int64) (first int64, err error) {
+// firstExpiredLease returns the time at which the oldest unreported lease at an RSE expired, or 0. It examines
+// only the first expired leases, because there may be many if no mover has asked for work since.
+func firstExpiredLease(v kv.View, rse uint32, now int64) (first int64, err error) {
 	looks := 1000
 	err = v.Scan([]byte{kv.TableCopyLease}, kv.TimeKey(kv.TableCopyLease, now+1), func(key, _ []byte) (bool, error) {
 		looks--
@@ -65,7 +65,8 @@ func overSince(v kv.View, rse uint32, now int64) (first int64, err error) {
 	return first, err
 }
 
-// readySince looks at the first request of each priority in a queue.
+// readySince returns the time since which the longest-waiting request in a queue has been ready, or 0. It reads
+// only the first request of each priority.
 func readySince(v kv.View, queue []byte, now int64) (first int64, err error) {
 	from, end := queue, kv.PrefixEnd(queue)
 	for more := true; more; {

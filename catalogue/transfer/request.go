@@ -19,31 +19,31 @@ type Request struct {
 	Activity string
 	// SourceExpression selects the RSEs where the copy may come from, "" for any.
 	SourceExpression string
-	// Priority is higher for what is more urgent.
+	// Priority is higher for more urgent copies.
 	Priority uint32
 	// Created is the log time in microseconds.
 	Created int64
-	// Ready is the log time from which a mover may lease the request: its lease, or the pause after a
-	// failure, has ended then.
+	// Ready is the log time from which a mover may lease the request: the end of its current lease, or of the pause
+	// after a failure.
 	Ready int64
-	// Lease is the number of the lease that it was last given, or 0 if that has been given back.
+	// Lease is the number of the request's latest lease, or 0 if the mover has reported or returned that lease.
 	Lease uint64
-	// Running is set while the request takes a place among the running copies: from its lease until that is given
-	// back, or endLeases finds that it is over.
+	// Running is set while the request counts as a running copy: from its lease until the mover reports it, or
+	// endLeases finds the lease expired.
 	Running bool
-	// Source is the number of the RSE at which a running copy takes a place, or 0 if nothing limits its sources. It stays after
-	// the end of a lease, which may be renewed.
+	// Source is the number of the RSE against whose limits the running copy counts, or 0 if no limit concerns
+	// sources. It is kept after the lease expires, because the lease may be renewed.
 	Source uint32
-	// Bytes is the size of a running copy that may count for a highest speed, and else 0.
+	// Bytes is the size of a running copy that may count against a speed limit, and otherwise 0.
 	Bytes uint64
-	// Attempts counts the failed attempts, and Error is that of the last one.
+	// Attempts counts the failed attempts, and Error is the error of the last one.
 	Attempts uint32
 	Error    string
-	// sorted is set for what was queued or changed since kv.Level9: it waits in the queue of its activity.
+	// sorted is set if the request was queued or changed since kv.Level9, and so is in the queue of its activity.
 	sorted bool
 }
 
-// The formats of requests. sortedFormat is that since kv.Level9.
+// The record formats of requests. sortedFormat is used since kv.Level9.
 const (
 	requestFormat = 1
 	sortedFormat  = 2
@@ -117,7 +117,7 @@ func (r *Request) attemptID(attempt uint32) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// HasMover reports whether a mover has the request: its lease is not over yet.
+// HasMover reports whether a mover holds an unexpired lease on the request.
 func (r *Request) HasMover(v kv.View) (bool, error) {
 	_, now, err := kv.Clock(v)
 	return r.isBeingWritten(now), err

@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Leased returns the requests for copies at some RSEs that movers have. A lease that is over does not count.
+// Leased returns the requests with an unexpired lease, at the RSEs for which at returns true.
 func Leased(v kv.View, at func(rse uint32) bool) iter.Seq2[*Request, error] {
 	return kv.Rows(func(yield func(*Request) bool) error {
 		_, now, err := kv.Clock(v)
@@ -30,7 +30,7 @@ func Leased(v kv.View, at func(rse uint32) bool) iter.Seq2[*Request, error] {
 	})
 }
 
-// leasedUnsorted is Leased for what was leased before kv.Level9.
+// leasedUnsorted yields the requests that were leased before kv.Level9.
 func leasedUnsorted(v kv.View, at func(rse uint32) bool, now int64, yield func(*Request) bool) (more bool, err error) {
 	low := []byte{kv.TableTransferCount}
 	var elements []uint32
@@ -46,9 +46,9 @@ func leasedUnsorted(v kv.View, at func(rse uint32) bool, now int64, yield func(*
 		return true, err
 	})
 	for _, element := range elements {
-		for level := range 256 { // the leased ones stand behind those that are ready, which may be very many
+		for level := range 256 { // in each priority, skip the ready requests, which sort first and may be many
 			group := append(kv.IDKey(kv.TableTransferQueue, element), byte(level))
-			for r, err := range kv.Records(v, kv.AppendNumber(group, uint64(now)), kv.PrefixEnd(group), queued(v, element)) {
+			for r, err := range kv.Records(v, kv.AppendNumber(group, uint64(now)), kv.PrefixEnd(group), queueEntryReader(v, element)) {
 				if err != nil || r.Lease != 0 && !yield(r) {
 					return false, err
 				}
@@ -58,8 +58,8 @@ func leasedUnsorted(v kv.View, at func(rse uint32) bool, now int64, yield func(*
 	return err == nil, err
 }
 
-// queued returns a function that reads the request of an entry in the queue of an RSE before kv.Level9.
-func queued(v kv.View, rse uint32) func(key, _ []byte) (*Request, error) {
+// queueEntryReader returns a function that loads the request for an entry in an RSE's queue from before kv.Level9.
+func queueEntryReader(v kv.View, rse uint32) func(key, _ []byte) (*Request, error) {
 	return func(key, _ []byte) (*Request, error) {
 		if len(key) < 6 {
 			return nil, kv.ErrKey

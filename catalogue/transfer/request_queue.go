@@ -8,15 +8,15 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Queue stores a request for a copy. One for the same file and RSE stays as it is. If that is unwanted, the new request takes
-// its place, and waits until the mover that has the old one can no longer write the file.
+// Queue stores a request for a copy, unless one exists for the same file and RSE. It replaces an unwanted
+// request, and then waits until the old request's mover can no longer write the file.
 func Queue(tx changes.Tx, at kv.Stamp, r *Request) error {
 	old, found, err := LoadAny(tx, r.File, r.RSE)
 	if err != nil || found && !old.IsUnwanted() {
 		return err
 	}
 	r.Created, r.Ready = at.Time, at.Time
-	if found && old.isBeingWritten(at.Time) { // it counts as running, under a lease that no mover can report
+	if found && old.isBeingWritten(at.Time) { // count it as running, under a lease number that no mover has
 		r.Ready, r.Lease, r.Running, r.Source, r.Bytes = old.Ready, at.Revision, true, old.Source, old.Bytes
 	}
 	return replace(tx, old, r)
@@ -65,9 +65,9 @@ func End(tx changes.Tx, file kv.Ref, rse uint32) error {
 	return replace(tx, r, nil)
 }
 
-// Cancel ends the request for a copy of a file at an RSE, if there is one, because the copy is no longer needed. Since
-// kv.Level9, a request that a mover has stays as unwanted until the mover reports it or its lease is over. Otherwise, the
-// file could be deleted before the mover writes it, and stay at the RSE without a replica.
+// Cancel deletes the request for a copy of a file at an RSE, if there is one, because the copy is no longer
+// needed. Since kv.Level9, a leased request stays as unwanted until the mover reports it or the lease expires.
+// Otherwise the file could be deleted before the mover writes it, and then stay at the RSE without a replica.
 func Cancel(tx changes.Tx, at kv.Stamp, file kv.Ref, rse uint32) error {
 	r, found, err := Load(tx, file, rse)
 	if err != nil || !found {
@@ -91,15 +91,15 @@ func IsBeingWritten(v kv.View, now int64, file kv.Ref, rse uint32) (bool, error)
 	return found && r.isBeingWritten(now), err
 }
 
-// replace stores a request in the place of another one, with its place in the queue. nil stands for
-// none.
+// replace stores the request is instead of was, and updates the queue and the counters. was is nil for a new
+// request, and is is nil for a deleted one.
 func replace(tx changes.Tx, was, is *Request) error {
 	if was != nil {
 		tx.Delete(was.QueueKey())
 	}
 	if is == nil {
 		tx.Delete(Key(was.File, was.RSE))
-		return count(tx, was, nil)
+		return updateCounts(tx, was, nil)
 	}
 	if is.Lease == 0 {
 		is.Running, is.Source = false, 0
@@ -114,12 +114,12 @@ func replace(tx changes.Tx, was, is *Request) error {
 	is.sorted = sorted
 	tx.Put(Key(is.File, is.RSE), AppendRecord(nil, is))
 	tx.Put(is.QueueKey(), nil)
-	return count(tx, was, is)
+	return updateCounts(tx, was, is)
 }
 
-// QueueKey returns the entry of a request in the queue of its activity at its RSE: the most urgent first,
-// then the one that has been ready for longest. A running copy stands among the leases instead, the one that
-// ends first before the others. Requests queued before kv.Level9 share one queue for all activities.
+// QueueKey returns a request's key in the queue of its activity at its RSE. The queue is ordered by priority,
+// and then by the time since which a request is ready. A running copy has a key in kv.TableCopyLease instead,
+// ordered by the lease's expiry. Requests from before kv.Level9 share one queue for all activities.
 func (r *Request) QueueKey() []byte {
 	switch {
 	case !r.sorted:
@@ -127,7 +127,7 @@ func (r *Request) QueueKey() []byte {
 	case r.Running:
 		return kv.AppendRef(kv.AppendID(kv.TimeKey(kv.TableCopyLease, r.Ready), r.RSE), r.File)
 	default:
-		key := append(activityKey(kv.TableActivityQueue, r.RSE, idOf(r.Activity)), urgency(r.Priority))
+		key := append(activityKey(kv.TableActivityQueue, r.RSE, activityIDOf(r.Activity)), urgency(r.Priority))
 		return kv.AppendRef(kv.AppendNumber(key, uint64(r.Ready)), r.File)
 	}
 }
@@ -160,7 +160,7 @@ func ParseCounts(b []byte) (Counts, error) {
 	return c, d.Done()
 }
 
-// Of returns the counter of requests like r.
+// Of returns a pointer to the counter that r belongs to.
 func (c *Counts) Of(r *Request) *uint64 {
 	switch {
 	case r.Running:
@@ -177,11 +177,11 @@ func (r *Request) CountsKey() []byte {
 	if !r.sorted {
 		return kv.IDKey(kv.TableTransferCount, r.RSE)
 	}
-	return activityKey(kv.TableTransferCount, r.RSE, idOf(r.Activity))
+	return activityKey(kv.TableTransferCount, r.RSE, activityIDOf(r.Activity))
 }
 
-// count counts a request that takes the place of another one.
-func count(tx changes.Tx, was, is *Request) error {
+// updateCounts updates the counters after the request is has replaced was. Either may be nil.
+func updateCounts(tx changes.Tx, was, is *Request) error {
 	if err := countRunning(tx, was, is); err != nil {
 		return err
 	}
@@ -199,7 +199,7 @@ func count(tx changes.Tx, was, is *Request) error {
 	return nil
 }
 
-// changeCounts changes a record of counts. There is none where nothing is waited for.
+// changeCounts updates a record of counts, and deletes it when all counts are 0.
 func changeCounts(tx changes.Tx, key []byte, change func(c *Counts)) error {
 	var counts Counts
 	b, found, err := tx.Get(key)

@@ -17,8 +17,8 @@ type Source struct {
 	PFNs []string
 }
 
-// Sources returns where a mover can read the file of a request, the nearest first. file is its record, and job
-// has its name.
+// Sources returns the RSEs where a mover can read the file of a request, the nearest first. file is the file's
+// record, and job holds its name.
 func (r *Request) Sources(v kv.View, file *did.DID, job *command.Job, mover *Mover) ([]Source, error) {
 	route, err := r.Route(v, file, job)
 	if err != nil {
@@ -53,8 +53,8 @@ type origin struct {
 	element  *rse.RSE
 	replica  *did.Replica
 	distance uint32
-	// penalty is 1 if the file must be staged, since kv.Level10, and 2 if it was changed: a mover then only finds
-	// out whether it is right again. Otherwise it is 0.
+	// penalty ranks a source: 1 if the file must be staged from tape (since kv.Level10), 2 if the file was found
+	// changed, and otherwise 0. From a changed file, a mover only checks whether it is correct again.
 	penalty int
 }
 
@@ -68,7 +68,7 @@ func (r *Request) origins(v kv.View, file *did.DID, read string) (all []origin, 
 	if r.SourceExpression != "" {
 		selected, err := rse.ResolveExpression(v, r.SourceExpression) // cached: a command may need it for 10,000 requests
 		if command.CodeOf(err) == command.CodeInvalidRSEExpression {
-			return nil, nil // it was valid once, and selects nothing since
+			return nil, nil // the expression was valid once, but now selects nothing
 		}
 		if err != nil {
 			return nil, err
@@ -105,22 +105,22 @@ func (r *Request) origins(v kv.View, file *did.DID, read string) (all []origin, 
 		all = append(all, o)
 	}
 	slices.SortFunc(all, func(a, b origin) int {
-		return cmp.Or(a.adopted()-b.adopted(), r.isSource(b)-r.isSource(a), a.penalty-b.penalty,
+		return cmp.Or(a.adoptedRank()-b.adoptedRank(), r.sourceRank(b)-r.sourceRank(a), a.penalty-b.penalty,
 			cmp.Compare(a.distance, b.distance), cmp.Compare(a.element.Name, b.element.Name))
 	})
 	return all, nil
 }
 
-// adopted returns 1 for a replica whose content may be forged, and 0 for others.
-func (o *origin) adopted() int {
+// adoptedRank returns 1 for an adopted replica, whose content may be forged, and 0 for others.
+func (o *origin) adoptedRank() int {
 	if o.replica.Adopted {
 		return 1
 	}
 	return 0
 }
 
-// isSource returns 1 for the replica at the RSE where the copy takes a place, or did, and 0 for others.
-func (r *Request) isSource(o origin) int {
+// sourceRank returns 1 for the replica at Request.Source, and 0 for others.
+func (r *Request) sourceRank(o origin) int {
 	if o.element.ID == r.Source {
 		return 1
 	}

@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// TrafficWeeks is for how many weeks the traffic is kept, the running one included. The record of two RSEs has about 20
-	// bytes for each.
+	// TrafficWeeks is the number of weeks of traffic that are kept, including the current one. Each adds about 20
+	// bytes to a link's record.
 	TrafficWeeks = 52
-	// TrafficHours is the same for hours.
+	// TrafficHours is the number of hours of traffic that are kept.
 	TrafficHours = 24
 
 	hour int64 = 3600 * 1_000_000
@@ -24,9 +24,9 @@ const (
 
 // Traffic holds the history of transfers between two RSEs.
 type Traffic struct {
-	// Link has the source 0 if it is not known.
+	// Link.Source is 0 if the source is unknown.
 	Link
-	// Weeks and Hours are those in which something was copied, and hours also those with failures, the oldest first.
+	// Weeks lists the weeks with copies, and Hours the hours with copies or failures, the oldest first.
 	Weeks []TrafficWeek
 	Hours []TrafficHour
 }
@@ -56,7 +56,7 @@ func (f *Failures) Add(other *Failures) {
 	}
 }
 
-// Sum returns how many there are.
+// Sum returns the total number of failures.
 func (f *Failures) Sum() (n uint64) {
 	for _, one := range f {
 		n += one
@@ -84,8 +84,8 @@ type Day struct {
 	Failed Failures
 }
 
-// LastDays returns the links with tries in the last TrafficHours before a time, by source and destination. It reads
-// little of the others.
+// LastDays returns the totals of each link that had attempts in the TrafficHours before now, ordered by source
+// and destination. It decodes only the recent hours of each record.
 func LastDays(v kv.View, now int64) iter.Seq2[Day, error] {
 	return kv.Rows(func(yield func(Day) bool) error {
 		low := []byte{kv.TableTraffic}

@@ -14,21 +14,21 @@ const (
 	// maxQueues is the maximum number of activities of an RSE that a command examines. If more wait, each
 	// command begins with another one.
 	maxQueues = 100
-	// readAtOnce is the number of queue entries that are read together.
-	readAtOnce = 20
+	// queueBatchSize is the number of queue entries that are read together.
+	queueBatchSize = 20
 )
 
-// Waiting has the copies that wait at an RSE and may run, in the order in which movers get them. Without shares, the most
-// urgent one is next, and among these the one that has been ready for longest. If some activity has a share, each gets its
-// part while several wait.
+// Waiting iterates over the copies that wait at an RSE and may run, in the order in which movers get them.
+// Without activity shares, the order is by priority, and then by the time since which a copy is ready. With
+// shares, each waiting activity gets its proportion.
 type Waiting struct {
 	leases  *Leases
 	element uint32
 	limits  *rseLimits
 	queues  []*queue
-	// shared is set if some of the activities has a share.
+	// shared is set if any of the activities has a share.
 	shared bool
-	// shut is set if copies may wait, but a limit, or the work of the command, has left out all queues.
+	// shut is set if copies may be waiting, but a limit or the command's work budget has excluded all queues.
 	shut bool
 }
 
@@ -36,45 +36,45 @@ type Waiting struct {
 type queue struct {
 	activity activityID
 	share    uint64
-	prefix   []byte // of its keys
-	from     []byte // where to read on
+	prefix   []byte // the prefix of its keys
+	from     []byte // the key at which to continue reading
 	ready    []readyCopy
-	ended    bool // nothing is ready behind these
+	ended    bool // no ready copy follows those in ready
 	closed   bool // the activity is at its limit
 }
 
-// readyCopy is an entry of a queue. The place is the part of its key that orders the queue.
+// readyCopy is an entry of a queue. place is its position: the part of its key that orders the queue.
 type readyCopy struct {
 	place []byte
 	file  kv.Ref
 }
 
-// WaitingFrom returns the copies that wait at an RSE from a place on, which Place has returned, or from the first one on if it
-// is empty.
+// WaitingFrom returns the copies that wait at an RSE, starting at a position that Waiting.Place has returned.
+// An empty position starts at the first copy.
 func (l *Leases) WaitingFrom(element *rse.RSE, after []byte) (*Waiting, error) {
 	w := &Waiting{leases: l, element: element.ID, limits: &rseLimits{}}
 	if !l.sorted {
-		return w, w.add(0, kv.IDKey(kv.TableTransferQueue, element.ID), after)
+		return w, w.addQueue(0, kv.IDKey(kv.TableTransferQueue, element.ID), after)
 	}
 	if l.queues <= 0 {
 		w.shut = true
 		return w, nil
 	}
-	if err := l.sortOld(element.ID); err != nil {
+	if err := l.migrateOldQueue(element.ID); err != nil {
 		return nil, err
 	}
-	activities, err := l.activities(element.ID)
+	activities, err := l.waitingActivities(element.ID)
 	if err != nil || len(activities) == 0 {
 		return w, err
 	}
 	l.queues -= len(activities) + l.limits.length/limitCost
-	if w.limits, err = l.limits.at(l.tx, element); err != nil {
+	if w.limits, err = l.limits.forRSE(l.tx, element); err != nil {
 		return nil, err
 	}
 	for _, activity := range activities {
-		free, err := l.free(activity, endpoint{counterKey{direction: ToRSE, rse: element.ID}, w.limits.bounds})
+		free, err := l.hasCapacity(activity, endpoint{counterKey{direction: ToRSE, rse: element.ID}, w.limits.bounds})
 		if err == nil && free {
-			err = w.add(activity, activityKey(kv.TableActivityQueue, element.ID, activity), after)
+			err = w.addQueue(activity, activityKey(kv.TableActivityQueue, element.ID, activity), after)
 		}
 		if err != nil {
 			return nil, err
@@ -84,15 +84,15 @@ func (l *Leases) WaitingFrom(element *rse.RSE, after []byte) (*Waiting, error) {
 	return w, nil
 }
 
-// add adds the queue of an activity.
-func (w *Waiting) add(activity activityID, prefix, place []byte) error {
+// addQueue adds the queue of an activity.
+func (w *Waiting) addQueue(activity activityID, prefix, place []byte) error {
 	q := &queue{activity: activity, share: w.leases.shares[activity], prefix: prefix, from: append(bytes.Clone(prefix), place...)}
 	w.queues, w.shared = append(w.queues, q), w.shared || q.share > 0
-	return q.read(w.leases.tx, w.leases.at.Time)
+	return q.readBatch(w.leases.tx, w.leases.at.Time)
 }
 
-// sortOld moves what was queued before kv.Level9 into the queues of the activities, the most urgent first.
-func (l *Leases) sortOld(element uint32) error {
+// migrateOldQueue moves what was queued before kv.Level9 into the queues of the activities, the most urgent first.
+func (l *Leases) migrateOldQueue(element uint32) error {
 	if _, found, err := l.tx.Get(kv.IDKey(kv.TableTransferCount, element)); err != nil || !found {
 		return err
 	}
@@ -107,10 +107,10 @@ func (l *Leases) sortOld(element uint32) error {
 	return err
 }
 
-// activities returns up to maxQueues activities for which copies wait at an RSE.
-func (l *Leases) activities(element uint32) (all []activityID, err error) {
+// waitingActivities returns up to maxQueues activities for which copies wait at an RSE.
+func (l *Leases) waitingActivities(element uint32) (all []activityID, err error) {
 	low := kv.IDKey(kv.TableTransferCount, element)
-	first, middle := kv.AppendNumber(low, 0), kv.AppendNumber(low, draw(l.at.Revision, math.MaxUint64))
+	first, middle := kv.AppendNumber(low, 0), kv.AppendNumber(low, spreadBelow(l.at.Revision, math.MaxUint64))
 	for _, part := range [...][2][]byte{{middle, kv.PrefixEnd(low)}, {first, middle}} {
 		err := l.tx.Scan(part[0], part[1], func(key, value []byte) (bool, error) {
 			counts, err := ParseCounts(value)
@@ -130,14 +130,15 @@ func (l *Leases) activities(element uint32) (all []activityID, err error) {
 	return all, nil
 }
 
-// read reads the next entries that are ready.
-func (q *queue) read(v kv.View, now int64) (err error) {
-	q.ready, q.from, err = readReady(v, q.prefix, q.from, now, readAtOnce)
+// readBatch reads the next entries that are ready.
+func (q *queue) readBatch(v kv.View, now int64) (err error) {
+	q.ready, q.from, err = readReady(v, q.prefix, q.from, now, queueBatchSize)
 	q.ended = q.from == nil
 	return err
 }
 
-// readReady returns up to limit entries of a queue that are ready, from a key on, and the key where it goes on, or nil.
+// readReady returns up to limit ready entries of a queue, starting at the key from. next is the key at which to
+// continue, or nil.
 func readReady(v kv.View, prefix, from []byte, now int64, limit int) (ready []readyCopy, next []byte, err error) {
 	end := kv.PrefixEnd(prefix)
 	for from != nil && len(ready) < limit {
@@ -150,7 +151,7 @@ func readReady(v kv.View, prefix, from []byte, now int64, limit int) (ready []re
 			if err != nil {
 				return false, err
 			}
-			if int64(time) > now { // and so are all others of its priority
+			if int64(time) > now { // not ready yet, like all later entries of this priority
 				next = kv.PrefixEnd(key[:len(prefix)+1])
 				return false, nil
 			}
@@ -169,17 +170,17 @@ func readReady(v kv.View, prefix, from []byte, now int64, limit int) (ready []re
 	return ready, next, nil
 }
 
-// Next takes the next copy. It returns false if none is left that may run.
+// Next returns the next copy and advances. It returns false if no copy that may run is left.
 func (w *Waiting) Next() (file kv.Ref, found bool, err error) {
 	var first *queue
 	total := uint64(0)
 	for _, q := range w.queues {
 		if len(q.ready) == 0 && !q.ended && !q.closed {
-			if err := q.read(w.leases.tx, w.leases.at.Time); err != nil {
+			if err := q.readBatch(w.leases.tx, w.leases.at.Time); err != nil {
 				return kv.Ref{}, false, err
 			}
 		}
-		if !q.waits() {
+		if !q.hasReadyCopy() {
 			continue
 		}
 		total += max(q.share, 1)
@@ -191,27 +192,27 @@ func (w *Waiting) Next() (file kv.Ref, found bool, err error) {
 		return kv.Ref{}, false, nil
 	}
 	if w.shared {
-		first = w.drawn(total)
+		first = w.drawQueue(total)
 	}
 	file = first.ready[0].file
 	first.ready = first.ready[1:]
 	return file, true, nil
 }
 
-// Ended reports whether Next has returned all copies that are ready in the queues that the limits left open, if there is one.
+// Ended reports whether Next has returned all ready copies. It returns false if limits excluded every queue.
 func (w *Waiting) Ended() bool {
 	return !w.shut && !slices.ContainsFunc(w.queues, func(q *queue) bool { return len(q.ready) > 0 || !q.ended })
 }
 
-// waits reports whether the queue has a copy that may run.
-func (q *queue) waits() bool { return !q.closed && len(q.ready) > 0 }
+// hasReadyCopy reports whether the queue has a copy that may run.
+func (q *queue) hasReadyCopy() bool { return !q.closed && len(q.ready) > 0 }
 
-// drawn returns the queue whose turn it is by the shares, which have a total.
-func (w *Waiting) drawn(total uint64) *queue {
+// drawQueue picks a queue with ready copies, with a probability in proportion to its share. total is the sum of their shares.
+func (w *Waiting) drawQueue(total uint64) *queue {
 	w.leases.draws++
-	ticket := draw(w.leases.at.Revision+w.leases.draws, total)
+	ticket := spreadBelow(w.leases.at.Revision+w.leases.draws, total)
 	for _, q := range w.queues {
-		if !q.waits() {
+		if !q.hasReadyCopy() {
 			continue
 		}
 		if ticket < max(q.share, 1) {
@@ -219,17 +220,17 @@ func (w *Waiting) drawn(total uint64) *queue {
 		}
 		ticket -= max(q.share, 1)
 	}
-	return nil // never: the ticket is below the total
+	return nil // unreachable: the ticket is below the total
 }
 
-// draw returns a number below total. Those for successive numbers are spread evenly.
-func draw(number, total uint64) uint64 {
-	const goldenRatio = 0x9e3779b97f4a7c15 // of 2^64
+// spreadBelow maps a number to a number below total. The results for successive numbers are spread evenly.
+func spreadBelow(number, total uint64) uint64 {
+	const goldenRatio = 0x9e3779b97f4a7c15 // 2^64 divided by the golden ratio
 	drawn, _ := bits.Mul64(number*goldenRatio, total)
 	return drawn
 }
 
-// Place returns a place before which no copy is left that Next has not returned, for WaitingFrom, or nil after the last copy.
+// Place returns the position at which WaitingFrom can resume without skipping a copy. It returns nil after the last copy.
 func (w *Waiting) Place() (place []byte) {
 	for _, q := range w.queues {
 		next := q.from

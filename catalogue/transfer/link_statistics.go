@@ -36,7 +36,7 @@ func linkKey(link Link) []byte {
 	return kv.AppendID(kv.IDKey(kv.TableLinkLoad, link.Source), link.Destination)
 }
 
-// countOnLink counts a try whose source is known. The record of a period takes the place of that six hours before it.
+// countOnLink counts an attempt on its link, if its source is known. A period's record overwrites that of six hours earlier.
 func countOnLink(tx changes.Tx, t *Try) error {
 	if t.Source == 0 {
 		return nil
@@ -63,10 +63,10 @@ func countOnLink(tx changes.Tx, t *Try) error {
 
 func addTry(loads []ActivityLoad, t *Try) []ActivityLoad {
 	activity := t.Activity
-	if len(loads) >= maxActivities && find(loads, activity) < 0 {
+	if len(loads) >= maxActivities && indexOfActivity(loads, activity) < 0 {
 		activity = ""
 	}
-	i := find(loads, activity)
+	i := indexOfActivity(loads, activity)
 	if i < 0 {
 		i = len(loads)
 		loads = append(loads, ActivityLoad{Activity: activity})
@@ -80,7 +80,7 @@ func addTry(loads []ActivityLoad, t *Try) []ActivityLoad {
 	return loads
 }
 
-func find(loads []ActivityLoad, activity string) int {
+func indexOfActivity(loads []ActivityLoad, activity string) int {
 	return slices.IndexFunc(loads, func(l ActivityLoad) bool { return l.Activity == activity })
 }
 
@@ -107,7 +107,7 @@ func ParseLoads(b []byte) (period int64, loads []ActivityLoad, err error) {
 // LinkLoad holds the recent transfer statistics of a link.
 type LinkLoad struct {
 	Link
-	// Hour and SixHours have the running period and those before it, in no order.
+	// Hour and SixHours are the totals by activity, in no order. Both include the current period.
 	Hour, SixHours []ActivityLoad
 }
 
@@ -148,7 +148,7 @@ func parseLink(key []byte) (link Link, err error) {
 	return Link{binary.BigEndian.Uint32(key[1:]), binary.BigEndian.Uint32(key[5:])}, nil
 }
 
-// add adds the record of a period, unless it is too old.
+// add adds the record of one period to the totals, unless it is over six hours old. now is the current period.
 func (l *LinkLoad) add(now int64, value []byte) error {
 	period, loads, err := ParseLoads(value)
 	if err != nil {
@@ -166,7 +166,7 @@ func (l *LinkLoad) add(now int64, value []byte) error {
 // AddLoads adds loads to sums, by activity.
 func AddLoads(sums, loads []ActivityLoad) []ActivityLoad {
 	for _, l := range loads {
-		i := find(sums, l.Activity)
+		i := indexOfActivity(sums, l.Activity)
 		if i < 0 {
 			sums = append(sums, l)
 			continue

@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Direction says at which end of a copy an RSE is. The letters are Rucio's, and stored.
+// Direction says whether an RSE is the source or the destination of a copy. The letters are Rucio's, and are stored.
 type Direction byte
 
 // The directions.
@@ -26,7 +26,7 @@ const AllActivities = "all_activities"
 // activityID represents an activity in keys, because the name may be long and is shared by many copies.
 type activityID uint64
 
-func idOf(activity string) activityID {
+func activityIDOf(activity string) activityID {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(activity))
 	return activityID(h.Sum64())
@@ -40,15 +40,15 @@ func activityKey(table byte, rse uint32, activity activityID) []byte {
 // Running counts the running copies of an activity at an RSE, in one direction, or on a link.
 type Running struct {
 	Copies uint64
-	// Bytes are those that were still to be copied at the log time Since, if the RSE has a highest speed.
+	// Bytes is the backlog of leased bytes at the log time Since. It is counted only under a speed limit.
 	Bytes uint64
 	Since int64
 }
 
-// left returns how many of the bytes are still to be copied at a log time, at a speed in bytes per second.
-func (r *Running) left(speed uint64, now int64) uint64 {
+// backlogAt returns the backlog that remains at a log time, if it drains at speed bytes per second.
+func (r *Running) backlogAt(speed uint64, now int64) uint64 {
 	passed := uint64(max(now-r.Since, 0))
-	if passed >= longestCopy*second {
+	if passed >= maxBacklogSeconds*second {
 		return 0
 	}
 	return r.Bytes - min(r.Bytes, speed*(passed/second)+speed*(passed%second)/second)
@@ -56,13 +56,13 @@ func (r *Running) left(speed uint64, now int64) uint64 {
 
 const runningFormat = 1
 
-// AppendRunning appends the record of what runs, which ParseRunning reads.
+// AppendRunning appends the record of a counter of running copies, which ParseRunning reads.
 func AppendRunning(b []byte, r Running) []byte {
 	b = binary.AppendUvarint(binary.AppendUvarint(append(b, runningFormat), r.Copies), r.Bytes)
 	return binary.AppendVarint(b, r.Since)
 }
 
-// ParseRunning decodes the record of what runs.
+// ParseRunning decodes the record of a counter of running copies.
 func ParseRunning(b []byte) (Running, error) {
 	d := kv.NewRecordReader(b, runningFormat)
 	r := Running{Copies: d.Uvarint(), Bytes: d.Uvarint(), Since: d.Varint()}
@@ -73,14 +73,14 @@ func ParseRunning(b []byte) (Running, error) {
 type counterKey struct {
 	direction Direction
 	rse       uint32
-	source    uint32 // of a link to the RSE
+	source    uint32 // set only for a link
 	activity  activityID
 }
 
-// placesOf returns where a copy of an activity counts at an RSE or on a link: with all others, and with those of the activity.
-func placesOf(at counterKey, activity activityID) [2]counterKey {
+// countersOf returns the two counters of a copy at an RSE or link: that of all activities, and that of its own.
+func countersOf(at counterKey, activity activityID) [2]counterKey {
 	all, own := at, at
-	all.activity, own.activity = idOf(AllActivities), activity
+	all.activity, own.activity = activityIDOf(AllActivities), activity
 	return [...]counterKey{all, own}
 }
 
@@ -92,7 +92,7 @@ func (p counterKey) key() []byte {
 	return key
 }
 
-func parsePlace(key []byte) (p counterKey, err error) {
+func parseCounterKey(key []byte) (p counterKey, err error) {
 	if len(key) != 14 && len(key) != 18 {
 		return p, kv.ErrKey
 	}
@@ -103,7 +103,7 @@ func parsePlace(key []byte) (p counterKey, err error) {
 	return p, nil
 }
 
-func (p counterKey) running(v kv.View) (Running, error) {
+func (p counterKey) loadRunning(v kv.View) (Running, error) {
 	b, found, err := v.Get(p.key())
 	if err != nil || !found {
 		return Running{}, err
@@ -111,8 +111,8 @@ func (p counterKey) running(v kv.View) (Running, error) {
 	return ParseRunning(b)
 }
 
-func (p counterKey) change(tx changes.Tx, change func(r *Running)) error {
-	r, err := p.running(tx)
+func (p counterKey) updateRunning(tx changes.Tx, change func(r *Running)) error {
+	r, err := p.loadRunning(tx)
 	if err != nil {
 		return err
 	}
@@ -127,8 +127,8 @@ func (p counterKey) change(tx changes.Tx, change func(r *Running)) error {
 	return nil
 }
 
-// places returns where a request counts: nowhere unless a mover has it.
-func (r *Request) places() []counterKey {
+// counterKeys returns the counters of running copies that include the request, or nil if it is not running.
+func (r *Request) counterKeys() []counterKey {
 	if !r.sorted || !r.Running {
 		return nil
 	}
@@ -138,7 +138,7 @@ func (r *Request) places() []counterKey {
 	}
 	all := make([]counterKey, 0, 2*len(ends))
 	for _, at := range ends {
-		two := placesOf(at, idOf(r.Activity))
+		two := countersOf(at, activityIDOf(r.Activity))
 		all = append(all, two[:]...)
 	}
 	return all
@@ -146,14 +146,14 @@ func (r *Request) places() []counterKey {
 
 // RunningKeys returns the keys of the counts of running copies that a request is part of.
 func (r *Request) RunningKeys() (keys [][]byte) {
-	for _, p := range r.places() {
+	for _, p := range r.counterKeys() {
 		keys = append(keys, p.key())
 	}
 	return keys
 }
 
-// countRunning counts a request that takes the place of another one. nil stands for none. If it waits again, its bytes are no
-// longer to be copied.
+// countRunning updates the counters of running copies after the request is has replaced was. Either may be nil.
+// If the request waits again, its bytes leave the backlog.
 func countRunning(tx changes.Tx, was, is *Request) error {
 	if was != nil && is != nil && was.sorted == is.sorted && was.Running == is.Running && was.Source == is.Source && was.Activity == is.Activity {
 		return nil
@@ -163,15 +163,15 @@ func countRunning(tx changes.Tx, was, is *Request) error {
 		if is != nil && !is.Running {
 			back = was.Bytes
 		}
-		for _, p := range was.places() {
-			if err := p.change(tx, func(r *Running) { r.Copies, r.Bytes = r.Copies-1, r.Bytes-min(r.Bytes, back) }); err != nil {
+		for _, p := range was.counterKeys() {
+			if err := p.updateRunning(tx, func(r *Running) { r.Copies, r.Bytes = r.Copies-1, r.Bytes-min(r.Bytes, back) }); err != nil {
 				return err
 			}
 		}
 	}
 	if is != nil {
-		for _, p := range is.places() {
-			if err := p.change(tx, func(r *Running) { r.Copies++ }); err != nil {
+		for _, p := range is.counterKeys() {
+			if err := p.updateRunning(tx, func(r *Running) { r.Copies++ }); err != nil {
 				return err
 			}
 		}

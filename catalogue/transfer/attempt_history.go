@@ -9,17 +9,17 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Try is an attempt at a copy that has ended.
+// Try is a finished attempt to make a copy, successful or not.
 type Try struct {
 	// Request is the request that this attempt served. Only File, RSE, Activity, Created, Attempts and Error
 	// are kept: Source and Bytes are fields of the Try itself.
 	Request
 	Done bool
-	// Cause is that of a failure.
+	// Cause is the cause of a failure.
 	Cause command.FailureCause
 	// Source is the number of the nearest RSE that the copy could come from, or 0.
 	Source uint32
-	// RuleID and Account are of the rule that wanted the copy. Account is 0 if it had ended.
+	// RuleID and Account identify the rule that wanted the copy. Account is 0 if the rule had already ended.
 	RuleID  [16]byte
 	Account uint32
 	Bytes   uint64
@@ -27,13 +27,14 @@ type Try struct {
 	Ended int64
 }
 
-// keptTries is the number of successful tries, and also of failed tries, that each RSE keeps. A later one takes the
-// place of the oldest, so that a row is written for each try and none is ever searched for or deleted.
+// keptTries is the number of successful attempts, and also of failed ones, that are kept per RSE. They form a
+// ring buffer, so that no attempt has to be searched for or deleted.
 const keptTries = 5000
 
 const tryFormat = 1
 
-// triesKey returns the key of the Totals of the tries with an outcome at an RSE. Those that are kept follow it.
+// triesKey returns the key of the Totals of an RSE's successful or failed attempts. It is also the prefix of
+// these attempts' keys.
 func triesKey(rse uint32, done bool) []byte { return kv.AppendBool(kv.IDKey(kv.TableTry, rse), done) }
 
 // tryKey returns the key of the try with a number.
@@ -53,7 +54,7 @@ func KeepTry(tx changes.Tx, t *Try) error {
 	return countOnLink(tx, t)
 }
 
-// Totals are all tries with an outcome that there ever were at an RSE.
+// Totals sums all successful, or all failed, attempts that were ever made at an RSE.
 type Totals struct {
 	Tries, Bytes uint64
 	Failed       Failures
@@ -90,7 +91,7 @@ func totalsOf(v kv.View, rse uint32, done bool) (t Totals, err error) {
 	return ParseTotals(b)
 }
 
-// Tries returns the tries with an outcome that an RSE keeps, the last one first.
+// Tries returns the stored successful (done) or failed attempts at an RSE, the latest first.
 func Tries(v kv.View, rse uint32, done bool) iter.Seq2[*Try, error] {
 	return kv.Rows(func(yield func(*Try) bool) error {
 		totals, err := totalsOf(v, rse, done)

@@ -12,15 +12,15 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Obstacles says why copies wait although they could be made.
+// Obstacles explains why no mover makes a waiting copy.
 type Obstacles struct {
 	now int64
-	// known is unset if there may be movers that are not remembered.
+	// known is false if there may be movers without a record.
 	known        bool
 	all, working []*Mover
 }
 
-// NewObstacles reads which movers there are.
+// NewObstacles reads the recorded movers.
 func NewObstacles(v kv.View) (*Obstacles, error) {
 	o := &Obstacles{}
 	remembered, err := kv.Reached(v, kv.Level9)
@@ -33,7 +33,7 @@ func NewObstacles(v kv.View) (*Obstacles, error) {
 	o.all, err = Movers(v)
 	o.known = len(o.all) < maxMovers
 	for _, m := range o.all {
-		if o.now-m.Asked < recently {
+		if o.now-m.Asked < activeWindow {
 			o.working = append(o.working, m)
 		}
 	}
@@ -59,17 +59,17 @@ func (o *Obstacles) Of(c *Route) string {
 	case len(able) > 0:
 		return fmt.Sprintf("no mover that can copy from %s to %s has asked for work since %s", from, to, lastAsked(able))
 	}
-	return o.explain(c)
+	return o.explainMissingAbility(c)
 }
 
-// lastAsked returns when one of some movers last asked for copies.
+// lastAsked formats the latest time at which any of the movers asked for copies.
 func lastAsked(movers []*Mover) string {
 	last := slices.MaxFunc(movers, func(a, b *Mover) int { return cmp.Compare(a.Asked, b.Asked) })
 	return time.UnixMicro(last.Asked).UTC().Format("2006-01-02 15:04 UTC")
 }
 
-// explain says what the active movers lack.
-func (o *Obstacles) explain(c *Route) string {
+// explainMissingAbility returns a message that names the ability which the active movers lack for a copy.
+func (o *Obstacles) explainMissingAbility(c *Route) string {
 	to, from := c.to.element, c.from[0].element
 	there := slices.DeleteFunc(slices.Clone(o.working), func(m *Mover) bool { return !m.selects(m.Expression, to) })
 	if len(there) == 0 {
@@ -77,13 +77,13 @@ func (o *Obstacles) explain(c *Route) string {
 	}
 	writing := slices.DeleteFunc(slices.Clone(there), func(m *Mover) bool { return !m.canWrite(c) })
 	if len(writing) == 0 {
-		return fmt.Sprintf("no mover can copy from %s to %s: none %s", from.Name, to.Name, lacks(there, to, c.operations.Write))
+		return fmt.Sprintf("no mover can copy from %s to %s: none %s", from.Name, to.Name, describeNeeds(there, to, c.operations.Write))
 	}
-	return fmt.Sprintf("no mover can copy from %s to %s: none that can write there %s", from.Name, to.Name, lacks(writing, from, c.operations.Read))
+	return fmt.Sprintf("no mover can copy from %s to %s: none that can write there %s", from.Name, to.Name, describeNeeds(writing, from, c.operations.Read))
 }
 
-// lacks says what movers would need for an operation at an RSE that none of them can do.
-func lacks(movers []*Mover, element *rse.RSE, operation string) string {
+// describeNeeds returns the part of a message that says what the movers would need for an operation at an RSE.
+func describeNeeds(movers []*Mover, element *rse.RSE, operation string) string {
 	protocols := protocolsFor(element, operation)
 	if len(protocols) == 0 {
 		return "finds a protocol for it"

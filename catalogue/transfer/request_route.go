@@ -22,7 +22,7 @@ type Route struct {
 	Rules int
 }
 
-// Route returns the route of a request. file is its record, and job has its name.
+// Route returns the sources and the destination of a request. file is the file's record, and job holds its name.
 func (r *Request) Route(v kv.View, file *did.DID, job *command.Job) (*Route, error) {
 	element, err := rse.SharedByID(v, r.RSE)
 	if err != nil {
@@ -41,14 +41,14 @@ func (r *Request) Route(v kv.View, file *did.DID, job *command.Job) (*Route, err
 	if reached, err := kv.Reached(v, kv.Level10); err != nil || !reached {
 		return route, err
 	}
-	return route, route.restrict(r.privilege(v, file))
+	return route, route.applyRestrictions(r.newPrivilege(v, file))
 }
 
-// restrict leaves out the sources that the copy may not use, and sets Barred.
-func (c *Route) restrict(p *privilege) error {
+// applyRestrictions drops the sources that the copy may not use, and sets Barred if the copy cannot be made.
+func (c *Route) applyRestrictions(p *privilege) error {
 	defer func() { c.Rules = p.read }()
 	if may, err := p.allows(c.to.element, attributeRestrictedWrite); err != nil || !may {
-		c.from, c.Barred = nil, restricted("to", c.to.element, attributeRestrictedWrite)
+		c.from, c.Barred = nil, restrictionMessage("to", c.to.element, attributeRestrictedWrite)
 		return err
 	}
 	var open []origin
@@ -62,14 +62,14 @@ func (c *Route) restrict(p *privilege) error {
 		}
 	}
 	if len(open) == 0 && len(c.from) > 0 {
-		c.Barred = restricted("from", c.from[0].element, attributeRestrictedRead)
+		c.Barred = restrictionMessage("from", c.from[0].element, attributeRestrictedRead)
 	}
 	c.from = open
 	return nil
 }
 
-// CanMake reports whether the mover can write a copy, and read one of its sources. If there is no source, the
-// mover says so in its report.
+// CanMake reports whether the mover can write a copy and read one of its sources. If the file has no source,
+// writing is enough: the mover then reports the failure.
 func (m *Mover) CanMake(c *Route) bool {
 	return c.Barred == "" && m.canWrite(c) && (len(c.from) == 0 || slices.ContainsFunc(c.from, func(o origin) bool { return m.canRead(c, o) }))
 }
@@ -84,10 +84,10 @@ func (m *Mover) canRead(c *Route, o origin) bool {
 
 // IsNear reports whether the copy, or one of its sources, is in the mover's own folders.
 func (m *Mover) IsNear(c *Route) bool {
-	return m.owns(c.to.element) || slices.ContainsFunc(c.from, func(o origin) bool { return m.owns(o.element) })
+	return m.hasFolderOf(c.to.element) || slices.ContainsFunc(c.from, func(o origin) bool { return m.hasFolderOf(o.element) })
 }
 
-// Neighbours finds movers that are near a copy.
+// Neighbours finds the active movers that have a copy's source or destination in their own folders.
 type Neighbours struct {
 	movers []*Mover
 	owners map[uint32][]*Mover // by RSE
@@ -97,7 +97,7 @@ type Neighbours struct {
 // asks every few seconds.
 const neighbourTime = 2 * askedStep
 
-// NewNeighbours returns the movers that have folders and asked a moment ago.
+// NewNeighbours returns the Neighbours among the movers that have folders and have asked for copies within neighbourTime.
 func NewNeighbours(v kv.View, now int64) (*Neighbours, error) {
 	all, err := Movers(v)
 	return &Neighbours{
@@ -117,7 +117,7 @@ func (n *Neighbours) ownersOf(element *rse.RSE) []*Mover {
 	owners, known := n.owners[element.ID]
 	if !known {
 		for _, m := range n.movers {
-			if m.owns(element) {
+			if m.hasFolderOf(element) {
 				owners = append(owners, m)
 			}
 		}

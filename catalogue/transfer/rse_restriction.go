@@ -30,16 +30,16 @@ func isTape(element *rse.RSE) bool {
 	return element.Type == rse.TypeTape || isSet(element, attributeStagingRequired)
 }
 
-// privilege finds out, once and only if needed, whether an administrator's rule wants a copy.
+// privilege finds out lazily whether an administrator's rule wants a copy, and caches the result.
 type privilege struct {
 	v            kv.View
-	rules        []uint64 // that lock the destination
+	rules        []uint64 // the rules that lock the destination
 	known, admin bool
 	// read is the number of rules read so far.
 	read int
 }
 
-func (r *Request) privilege(v kv.View, file *did.DID) *privilege {
+func (r *Request) newPrivilege(v kv.View, file *did.DID) *privilege {
 	p := &privilege{v: v}
 	if i, found := file.Replica(r.RSE); found {
 		p.rules = file.Replicas[i].Locks
@@ -47,7 +47,8 @@ func (r *Request) privilege(v kv.View, file *did.DID) *privilege {
 	return p
 }
 
-// allows reports whether the copy may use an RSE that an attribute may restrict.
+// allows reports whether the copy may use an RSE: the RSE lacks the restricting attribute, or an
+// administrator's rule wants the copy.
 func (p *privilege) allows(element *rse.RSE, attribute string) (bool, error) {
 	if !isSet(element, attribute) {
 		return true, nil
@@ -85,7 +86,7 @@ func ruleAccount(v kv.View, number uint64) (name string, found bool, err error) 
 	return name, err == nil, err
 }
 
-// restricted says why a copy may not use an RSE.
-func restricted(direction string, element *rse.RSE, attribute string) string {
+// restrictionMessage explains that an attribute keeps a copy from using an RSE.
+func restrictionMessage(direction string, element *rse.RSE, attribute string) string {
 	return fmt.Sprintf("only the rules of administrators may copy %s %s: it has the attribute %s", direction, element.Name, attribute)
 }

@@ -16,7 +16,8 @@ type Completeness struct {
 	Partial bool
 }
 
-// CountMissing examines the files of a DID. It follows at most so many attachments, of files, collections and archives.
+// CountMissing counts the files below a DID, and those that lack a sound replica. It follows at most most
+// attachments, and sets Partial if there are more.
 func CountMissing(v kv.View, of did.FullName, most int) (Completeness, error) {
 	ref, d, err := did.Find(v, of.Scope, of.Name)
 	if err != nil {
@@ -31,7 +32,7 @@ func CountMissing(v kv.View, of did.FullName, most int) (Completeness, error) {
 	for open := []kv.Ref{ref}; len(open) > 0 && err == nil && !c.Partial; open = open[1:] {
 		err = did.ScanChildRefs(v, open[0], func(child kv.Ref, t command.DIDType) (bool, error) {
 			switch {
-			case !c.step():
+			case !c.spendStep():
 				return false, nil
 			case t == command.TypeFile:
 				return true, c.addFile(child)
@@ -53,8 +54,8 @@ type missingCount struct {
 	reported map[uint32]bool
 }
 
-// step reports whether one more attachment may be followed.
-func (c *missingCount) step() bool {
+// spendStep counts one attachment against the limit, and reports whether it may be followed.
+func (c *missingCount) spendStep() bool {
 	c.left--
 	c.Partial = c.left < 0
 	return !c.Partial
@@ -70,13 +71,13 @@ const (
 )
 
 func (c *missingCount) addFile(file kv.Ref) error {
-	best, suspects, err := c.examine(file)
+	best, suspects, err := c.examineFile(file)
 	if err == nil && best != fileSound && c.d.Constituent {
 		err = did.ScanArchiveRefs(c.v, file, func(archive kv.Ref) (bool, error) {
-			if !c.step() {
+			if !c.spendStep() {
 				return false, nil
 			}
-			other, _, failure := c.examine(archive)
+			other, _, failure := c.examineFile(archive)
 			best = max(best, other)
 			return best != fileSound, failure
 		})
@@ -96,7 +97,7 @@ func (c *missingCount) addFile(file kv.Ref) error {
 	return err
 }
 
-func (c *missingCount) examine(file kv.Ref) (best soundness, suspects uint64, err error) {
+func (c *missingCount) examineFile(file kv.Ref) (best soundness, suspects uint64, err error) {
 	found, err := did.LoadInto(c.v, file, &c.d)
 	for i := 0; found && err == nil && i < len(c.d.Replicas); i++ {
 		r := &c.d.Replicas[i]

@@ -12,11 +12,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// DatasetReplica says how much of a dataset is available at an RSE.
+// DatasetReplica holds the number and size of a dataset's files that are available at an RSE.
 type DatasetReplica struct {
 	Scope, Name string
 	RSE         *rse.RSE
-	// Length and Bytes are those of the dataset, the others those of its files that are available at the RSE.
+	// Length and Bytes describe the whole dataset. AvailableLength and AvailableBytes count its files that are
+	// available at the RSE.
 	Length, Bytes                   uint64
 	AvailableLength, AvailableBytes uint64
 	// Created is the time at which the first of these replicas was registered. Updated is the time of the
@@ -37,9 +38,9 @@ func (r *DatasetReplica) add(bytes uint64, replica *did.Replica) {
 	r.Accessed = max(r.Accessed, replica.Accessed)
 }
 
-// DatasetReplicas returns one row for every RSE at which files of a dataset are available. If deep is set, the RSEs
-// at which archives with these files are available follow. There are none if the DID is no dataset. If most is not 0, only
-// so many files are counted, the first ones.
+// DatasetReplicas returns one row for every RSE at which files of a dataset are available, and none if the DID
+// is not a dataset. If deep is set, rows follow for the RSEs that have archives with these files. Unless most
+// is 0, only the first most files are counted.
 func DatasetReplicas(v kv.View, scope, name string, deep bool, most int) iter.Seq2[*DatasetReplica, error] {
 	return kv.Rows(func(yield func(*DatasetReplica) bool) error {
 		id, found, err := account.FindScopeID(v, scope)

@@ -39,7 +39,7 @@ func InScope(v kv.View, scope string, recursive bool) iter.Seq2[ListedDID, error
 			if err != nil {
 				return err
 			}
-			if !hiding.Any && bytes.HasPrefix(d.Home, low[1:]) { // spares most files a scan of their parents
+			if !hiding.Any && bytes.HasPrefix(d.Home, low[1:]) { // saves a scan of the parents for most files
 				continue
 			}
 			top := true
@@ -60,7 +60,7 @@ func InScope(v kv.View, scope string, recursive bool) iter.Seq2[ListedDID, error
 			if !recursive {
 				continue
 			}
-			for row, err := range below(v, names, d.ref, row, true) {
+			for row, err := range descendants(v, names, d.ref, row, true) {
 				if err != nil || !yield(row) {
 					return err
 				}
@@ -100,7 +100,7 @@ func Under(v kv.View, scope, name string, recursive bool) iter.Seq2[ListedDID, e
 			return err
 		}
 		top := ListedDID{FullName: did.FullName{Scope: scope, Name: name}, Type: d.Type}
-		for row, err := range below(v, kv.ScopeNames{ref.Scope: scope}, ref, top, recursive) {
+		for row, err := range descendants(v, kv.ScopeNames{ref.Scope: scope}, ref, top, recursive) {
 			if err != nil || !yield(row) {
 				return err
 			}
@@ -109,7 +109,7 @@ func Under(v kv.View, scope, name string, recursive bool) iter.Seq2[ListedDID, e
 	})
 }
 
-func below(v kv.View, names kv.ScopeNames, ref kv.Ref, top ListedDID, recursive bool) iter.Seq2[ListedDID, error] {
+func descendants(v kv.View, names kv.ScopeNames, ref kv.Ref, top ListedDID, recursive bool) iter.Seq2[ListedDID, error] {
 	type collection struct {
 		ref kv.Ref
 		row ListedDID

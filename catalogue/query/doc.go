@@ -1,14 +1,12 @@
-// Package query answers what the API asks of the catalogue: lists of replicas with their PFNs, of
-// DIDs, dataset replicas and bad replicas, and searches by metadata.
+// Package query implements the catalogue's read queries: lists of replicas with their PFNs, of DIDs, dataset
+// replicas and bad replicas, and searches by metadata.
 //
-// It owns the order of what it lists and the choice of protocols and PFNs. It never writes: a query
-// reads one consistent view, and its result is streamed, never collected.
+// It defines the order of each list, and chooses protocols and PFNs. It never writes. A query reads one
+// consistent view, and streams its result. The same query on the same view gives the same rows in the same
+// order on every node. A DID that is named twice is listed once.
 //
-// Every list is an iterator: an error ends it and comes once, as the last pair, without a row. Loops
-// may break, and each loop runs the query from its start.
+// Every list is an iterator. An error is its last pair, and comes without a row. A loop may break, and each new
+// loop runs the query from the start.
 //
 // Start with replica_list.go.
-//
-// Invariants: the same query of the same view gives the same rows in the same order on every node,
-// and a DID that is named twice is listed once.
 package query

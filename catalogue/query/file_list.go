@@ -33,7 +33,7 @@ func AllFilesInDatasets(v kv.View) iter.Seq2[*FileInDatasets, error] {
 		row := &FileInDatasets{}
 		return eachFile(v, func(f did.Named, ref kv.Ref) (bool, error) {
 			row.Named = f
-			row.Datasets, err = parents.of(ref, f.DID, row.Datasets[:0])
+			row.Datasets, err = parents.appendParents(ref, f.DID, row.Datasets[:0])
 			return err == nil && yield(row), err
 		})
 	})
@@ -60,8 +60,8 @@ func eachFile(v kv.View, visit func(f did.Named, ref kv.Ref) (more bool, err err
 	return nil
 }
 
-// parentCursor finds the parents of DIDs that come in ascending order. It reads kv.TableParent once beside
-// them, because a scan for each DID would take most of the time.
+// parentCursor finds the parents of DIDs that are visited in ascending order. It scans kv.TableParent once in
+// step with them, because a scan per DID would be much slower.
 type parentCursor struct {
 	v      kv.View
 	names  kv.ScopeNames
@@ -70,7 +70,7 @@ type parentCursor struct {
 
 	next func() (childParent, error, bool)
 	stop func()
-	at   childParent // not yet used
+	at   childParent // the next unused entry
 	more bool
 }
 
@@ -106,8 +106,8 @@ func (c *parentCursor) advance() (err error) {
 	return err
 }
 
-// of appends the names of the parents of a DID, whose record is d, in the order of did.ScanParentRefs.
-func (c *parentCursor) of(ref kv.Ref, d *did.DID, names []did.FullName) ([]did.FullName, error) {
+// appendParents appends the names of the parents of a DID, whose record is d, in the order of did.ScanParentRefs.
+func (c *parentCursor) appendParents(ref kv.Ref, d *did.DID, names []did.FullName) ([]did.FullName, error) {
 	c.refs = c.refs[:0]
 	if len(d.Home) > 0 {
 		home, err := kv.ParseRef(d.Home)

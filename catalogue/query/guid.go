@@ -15,12 +15,12 @@ const keyGUID = metaindex.GUID
 // HasGUIDIndex reports whether the index of GUIDs is built.
 func HasGUIDIndex(v kv.View) (bool, error) { return metaindex.Has(v, keyGUID) }
 
-// guidPause is the number of metadata records that ParentsByGUID reads between two calls of proceed.
-const guidPause = 1024
+// guidCheckInterval is the number of metadata records that ParentsByGUID reads between two calls of proceed.
+const guidCheckInterval = 1024
 
-// ParentsByGUID returns the collections that contain files with a GUID, or CodeDIDNotFound if there is no such file.
-// Until the index of GUIDs is built, it reads the metadata of all DIDs, calls proceed from time to time, and stops if
-// that returns an error.
+// ParentsByGUID returns the collections that contain files with a GUID, or CodeDIDNotFound if there is no such
+// file. Until the GUID index is built, it scans the metadata of all DIDs. It then calls proceed periodically,
+// and stops if that returns an error.
 func ParentsByGUID(v kv.View, guid string, proceed func() error) iter.Seq2[did.FullName, error] {
 	return kv.Rows(func(yield func(did.FullName) bool) error {
 		hiding, err := did.FindHidden(v)
@@ -67,7 +67,7 @@ func filesByGUID(v kv.View, guid string, proceed func() error) iter.Seq2[kv.Ref,
 		}
 		low, read := []byte{kv.TableMetadata}, 0
 		return v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
-			if read++; read%guidPause == 0 {
+			if read++; read%guidCheckInterval == 0 {
 				if err := proceed(); err != nil {
 					return false, err
 				}
@@ -99,7 +99,8 @@ func lookUpGUID(v kv.View, want string, yield func(kv.Ref) bool) error {
 	})
 }
 
-// hasGUID reports whether a metadata record contains a GUID. A search for its bytes excludes nearly all others.
+// hasGUID reports whether a metadata record has a GUID. It first searches the raw bytes, which excludes nearly
+// all records without decoding.
 func hasGUID(record []byte, want string) (bool, error) {
 	if !bytes.Contains(record, []byte(want)) {
 		return false, nil

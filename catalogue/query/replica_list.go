@@ -16,7 +16,8 @@ import (
 type ReplicaQuery struct {
 	// DIDs are files, datasets and containers. A DID that is named twice is listed once.
 	DIDs []did.FullName
-	// Schemes are those of the PFNs to show, each by its best protocol. If there are none, that is the best of all.
+	// Schemes selects the URL schemes whose PFNs are shown, each by its best protocol. If it is empty, the scheme
+	// of the RSE's best protocol is used.
 	Schemes []string
 	// Domain is rse.DomainWAN, rse.DomainLAN, rse.DomainAll or "", which means LAN at the RSEs of the
 	// client's site and WAN at others. Any other domain shows no PFNs.
@@ -82,7 +83,7 @@ const (
 	schemeRoot = "root"
 )
 
-// ReplicaList is a checked query, ready to be streamed. It is not safe for concurrent use.
+// ReplicaList is a validated replica query, ready to be streamed. It is not safe for concurrent use.
 type ReplicaList struct {
 	v    kv.View
 	q    ReplicaQuery
@@ -90,7 +91,7 @@ type ReplicaList struct {
 	only map[uint32]bool // nil if the query has no expression
 	// named contains the DIDs of the query from the first existing one on, each once.
 	named []kv.Ref
-	// ahead is set while d is the record of the first of named.
+	// ahead is set while d already holds the record of named[0].
 	ahead bool
 	names kv.ScopeNames
 	// direct contains the DIDs of the query, visited the datasets whose files have been listed.
@@ -103,8 +104,8 @@ type ReplicaList struct {
 	loader          did.Loader
 }
 
-// replicaLists has the memory of lists that were closed. Most list one file, for which making the maps
-// would take longer than reading its record.
+// replicaLists is a pool of closed lists. Most lists have one file, for which allocating the maps would take
+// longer than reading its record.
 var replicaLists = sync.Pool{New: func() any {
 	return &ReplicaList{names: kv.ScopeNames{}, rses: map[uint32]*listedRSE{}, direct: map[kv.Ref]bool{}}
 }}
@@ -112,8 +113,7 @@ var replicaLists = sync.Pool{New: func() any {
 // maxKeptNames is the maximum number of DIDs in a list whose memory is reused.
 const maxKeptNames = 64
 
-// Close lets other lists use the memory of this one. Neither the list nor the texts of its files may be
-// used after that.
+// Close returns the list's memory to a pool. Neither the list nor the strings of its files may be used afterwards.
 func (l *ReplicaList) Close() {
 	if l == nil || len(l.direct) > maxKeptNames || len(l.rses) > maxKeptNames || len(l.names) > maxKeptNames {
 		return
@@ -132,7 +132,7 @@ func (l *ReplicaList) Close() {
 	replicaLists.Put(l)
 }
 
-// NewReplicaList checks a query. Unknown DIDs are left out; if none is known, the error is CodeDIDNotFound.
+// NewReplicaList validates a query. It skips unknown DIDs, and returns CodeDIDNotFound if all are unknown.
 func NewReplicaList(v kv.View, q ReplicaQuery) (*ReplicaList, error) {
 	l := replicaLists.Get().(*ReplicaList)
 	l.v, l.q, l.lineage = v, q, did.Ancestors{View: v}
@@ -157,7 +157,7 @@ func NewReplicaList(v kv.View, q ReplicaQuery) (*ReplicaList, error) {
 			continue
 		}
 		if !l.ahead {
-			if l.ahead, err = l.load(ref, &l.d); err != nil {
+			if l.ahead, err = l.loadDID(ref, &l.d); err != nil {
 				return nil, err
 			}
 		}
@@ -181,7 +181,7 @@ func (l *ReplicaList) Files() iter.Seq2[*ListedFile, error] {
 		clear(l.visited)
 		for _, ref := range l.named {
 			if !l.ahead {
-				found, err := l.load(ref, &l.d)
+				found, err := l.loadDID(ref, &l.d)
 				if err != nil {
 					return err
 				}
@@ -190,9 +190,9 @@ func (l *ReplicaList) Files() iter.Seq2[*ListedFile, error] {
 				}
 			}
 			l.ahead = false
-			list := l.collection
+			list := l.yieldCollection
 			if l.d.Type == command.TypeFile {
-				list = l.file
+				list = l.yieldNamedFile
 			}
 			if more, err := list(ref, yield); err != nil || !more {
 				return err
@@ -202,17 +202,17 @@ func (l *ReplicaList) Files() iter.Seq2[*ListedFile, error] {
 	})
 }
 
-// Again returns files that Files has returned, in the given order.
+// Again lists files that Files has returned earlier once more, in the given order.
 func (l *ReplicaList) Again(files []ListedRef) iter.Seq2[*ListedFile, error] {
 	return kv.Rows(func(yield func(*ListedFile) bool) error {
 		for _, f := range files {
-			if found, err := l.load(f.ref, &l.d); err != nil || !found {
+			if found, err := l.loadDID(f.ref, &l.d); err != nil || !found {
 				return err
 			}
-			if err := l.fill(f); err != nil {
+			if err := l.fillRow(f); err != nil {
 				return err
 			}
-			if more, err := l.finish(f.ref, yield); err != nil || !more {
+			if more, err := l.yieldRow(f.ref, yield); err != nil || !more {
 				return err
 			}
 		}
@@ -220,34 +220,34 @@ func (l *ReplicaList) Again(files []ListedRef) iter.Seq2[*ListedFile, error] {
 	})
 }
 
-func (l *ReplicaList) load(ref kv.Ref, d *did.DID) (bool, error) {
+func (l *ReplicaList) loadDID(ref kv.Ref, d *did.DID) (bool, error) {
 	return l.loader.Load(l.v, ref, d)
 }
 
-// file lists the file in l.d, which the query names.
-func (l *ReplicaList) file(ref kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
-	if err := l.fill(ListedRef{ref, true}); err != nil {
+// yieldNamedFile lists the file in l.d, which the query names.
+func (l *ReplicaList) yieldNamedFile(ref kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
+	if err := l.fillRow(ListedRef{ref, true}); err != nil {
 		return false, err
 	}
-	return l.finish(ref, yield)
+	return l.yieldRow(ref, yield)
 }
 
-// fill builds the row of the file in l.d. Replicas of archives are added only to files that the query names.
-func (l *ReplicaList) fill(f ListedRef) error {
-	if err := l.begin(f); err != nil {
+// fillRow builds the row of the file in l.d. Replicas of archives are added only to files that the query names.
+func (l *ReplicaList) fillRow(f ListedRef) error {
+	if err := l.resetRow(f); err != nil {
 		return err
 	}
-	if err := l.replicas(&l.d, f.ref); err != nil {
+	if err := l.addReplicas(&l.d, f.ref); err != nil {
 		return err
 	}
 	if f.direct && l.d.Constituent && l.q.ResolveArchives {
-		return l.archives(f.ref)
+		return l.addArchiveReplicas(f.ref)
 	}
 	return nil
 }
 
-// collection lists the files of the dataset in l.d, or of all datasets under the container.
-func (l *ReplicaList) collection(ref kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
+// yieldCollection lists the files of the dataset in l.d, or of all datasets under the container.
+func (l *ReplicaList) yieldCollection(ref kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
 	for dataset, err := range did.Datasets(l.v, ref, l.d.Type) {
 		if err != nil {
 			return false, err
@@ -258,40 +258,40 @@ func (l *ReplicaList) collection(ref kv.Ref, yield func(*ListedFile) bool) (more
 		more := true
 		err = did.ScanChildRefs(l.v, dataset, func(file kv.Ref, _ command.DIDType) (bool, error) {
 			var err error
-			more, err = l.child(dataset, file, yield)
+			more, err = l.yieldChild(dataset, file, yield)
 			return more, err
 		})
 		if err != nil || !more {
 			return false, err
 		}
-		l.visit(dataset)
+		l.markVisited(dataset)
 	}
 	return true, nil
 }
 
-// child lists a file of a dataset if it has replicas and has not been listed before.
-func (l *ReplicaList) child(dataset, file kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
-	if found, err := l.load(file, &l.d); err != nil || !found {
+// yieldChild lists a file of a dataset if it has replicas and has not been listed before.
+func (l *ReplicaList) yieldChild(dataset, file kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
+	if found, err := l.loadDID(file, &l.d); err != nil || !found {
 		return true, err
 	}
 	if listed, err := l.isListed(dataset, file); err != nil || listed {
 		return true, err
 	}
-	if err := l.fill(ListedRef{file, false}); err != nil || len(l.row.Replicas) == 0 {
+	if err := l.fillRow(ListedRef{file, false}); err != nil || len(l.row.Replicas) == 0 {
 		return true, err
 	}
-	return l.finish(file, yield)
+	return l.yieldRow(file, yield)
 }
 
-func (l *ReplicaList) visit(dataset kv.Ref) {
+func (l *ReplicaList) markVisited(dataset kv.Ref) {
 	if l.visited == nil {
 		l.visited = map[kv.Ref]bool{}
 	}
 	l.visited[dataset] = true
 }
 
-// isListed reports whether the file in l.d has been listed before, because the query names it or an earlier
-// dataset contains it. The file's parents answer that, so that no set of files is needed.
+// isListed reports whether the file in l.d was already listed, because the query names it or an earlier dataset
+// contains it. It checks the file's parents, so that no set of files is needed.
 func (l *ReplicaList) isListed(dataset, file kv.Ref) (listed bool, err error) {
 	if l.direct[file] {
 		return true, nil
@@ -306,7 +306,7 @@ func (l *ReplicaList) isListed(dataset, file kv.Ref) (listed bool, err error) {
 	return listed, err
 }
 
-func (l *ReplicaList) begin(f ListedRef) error {
+func (l *ReplicaList) resetRow(f ListedRef) error {
 	scope, err := l.names.Name(l.v, f.ref.Scope)
 	if err != nil {
 		return err
@@ -318,7 +318,7 @@ func (l *ReplicaList) begin(f ListedRef) error {
 	return nil
 }
 
-func (l *ReplicaList) finish(ref kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
+func (l *ReplicaList) yieldRow(ref kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
 	sortPFNs(l.row.PFNs)
 	if l.q.ResolveParents {
 		parents, err := l.lineage.Above(ref, &l.d)
@@ -336,12 +336,12 @@ func (l *ReplicaList) finish(ref kv.Ref, yield func(*ListedFile) bool) (more boo
 	return yield(&l.row), nil
 }
 
-// replicas adds the replicas of a file that the query selects.
-func (l *ReplicaList) replicas(d *did.DID, ref kv.Ref) error {
+// addReplicas adds the replicas of a file that the query selects.
+func (l *ReplicaList) addReplicas(d *did.DID, ref kv.Ref) error {
 	l.paths.SetFile(l.row.Scope, ref.Name)
 	for i := range d.Replicas {
 		r := &d.Replicas[i]
-		rse, err := l.choose(r)
+		rse, err := l.selectedRSE(r)
 		if err != nil {
 			return err
 		}
@@ -358,11 +358,11 @@ func (l *ReplicaList) replicas(d *did.DID, ref kv.Ref) error {
 	return nil
 }
 
-// archives adds the replicas of the archives that contain a file. Clients that speak XRootD can read from
+// addArchiveReplicas adds the replicas of the archives that contain a file. Clients that speak XRootD can read from
 // an archive directly; others must extract the file.
-func (l *ReplicaList) archives(file kv.Ref) error {
+func (l *ReplicaList) addArchiveReplicas(file kv.Ref) error {
 	return did.ScanArchiveRefs(l.v, file, func(archive kv.Ref) (bool, error) {
-		found, err := l.load(archive, &l.zip)
+		found, err := l.loadDID(archive, &l.zip)
 		if err != nil || !found {
 			return true, err
 		}
@@ -373,7 +373,7 @@ func (l *ReplicaList) archives(file kv.Ref) error {
 		l.paths.SetFile(scope, archive.Name)
 		for i := range l.zip.Replicas {
 			r := &l.zip.Replicas[i]
-			rse, err := l.choose(r)
+			rse, err := l.selectedRSE(r)
 			if err != nil {
 				return false, err
 			}
@@ -396,7 +396,7 @@ func (l *ReplicaList) archives(file kv.Ref) error {
 	})
 }
 
-// addState sets the state of an archive's replica, which hides that of the file's own replica at the RSE.
+// addState records the state of an archive's replica. It overrides the state of the file's own replica at that RSE.
 func (l *ReplicaList) addState(rse *rse.RSE, state command.ReplicaState) {
 	for i := range l.row.Replicas {
 		if l.row.Replicas[i].RSE == rse {
@@ -415,8 +415,8 @@ func withQuery(pfn, key, value string) string {
 	return pfn + separator + key + "=" + url.QueryEscape(value)
 }
 
-// choose returns the RSE of a replica that the query selects, or nil for any other.
-func (l *ReplicaList) choose(r *did.Replica) (*listedRSE, error) {
+// selectedRSE returns the RSE of a replica that the query selects, or nil for any other.
+func (l *ReplicaList) selectedRSE(r *did.Replica) (*listedRSE, error) {
 	if r.Updated < l.q.UpdatedAfter || !l.wantsState(r.State) {
 		return nil, nil
 	}

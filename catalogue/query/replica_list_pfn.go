@@ -16,7 +16,7 @@ type listedRSE struct {
 	shown, multirange bool
 	algorithm         string
 	protocols         []listedProtocol
-	// archives returns the protocols for files in archives: also XRootD, which can read from them.
+	// archives returns the protocols for files in archives. They include XRootD, which can read inside an archive.
 	archives func() []listedProtocol
 }
 
@@ -38,9 +38,9 @@ func (l *ReplicaList) newListedRSE(rse *rse.RSE) *listedRSE {
 	return listed
 }
 
-// selectProtocols returns the protocols whose PFNs are shown: for each scheme the best one in each domain.
-// If the query has no schemes, it takes those of the best protocols of all. A protocol that serves both
-// domains is shown as local.
+// selectProtocols returns the protocols whose PFNs are shown: the best one for each scheme and domain,
+// including the schemes in more. If the query has no schemes, it uses those of the RSE's best protocols. A
+// protocol that serves both domains is shown as LAN.
 func (q *ReplicaQuery) selectProtocols(element *rse.RSE, more ...string) []listedProtocol {
 	domains := q.domains(element)
 	schemes := slices.Clone(q.Schemes)
@@ -127,7 +127,7 @@ func (l *ReplicaList) listedRSEOf(id uint32) (*listedRSE, error) {
 	return kv.Cached(cache, kv.CacheListedRSEs, key, produce)
 }
 
-// joinSchemes joins schemes into one text that is different for every list. ok is false if it would be ambiguous.
+// joinSchemes joins schemes into a cache key. ok is false if the result would be ambiguous.
 func joinSchemes(schemes []string) (joined string, ok bool) {
 	for _, scheme := range schemes {
 		if scheme == "" || strings.Contains(scheme, ",") {

@@ -15,7 +15,7 @@ import (
 // (gt, lt, gte, lte, ne). Asterisks and percent signs in the value match any text.
 type Condition struct {
 	Key, Value string
-	// None stands for no value. As in Rucio, the text None does too, but for names, scopes and accounts.
+	// None asks for a missing value. As in Rucio, the Value "None" does too, except for names, scopes and accounts.
 	None bool
 }
 
@@ -33,32 +33,32 @@ type Search struct {
 type conditionGroup struct {
 	types      []command.DIDType
 	conditions []condition
-	// described is set if the group finds only DIDs that have metadata.
+	// described is set if the group can match only DIDs that have metadata.
 	described bool
 }
 
 // SearchOptions are the options of a search apart from its conditions.
 type SearchOptions struct {
-	// Type is all, collection, dataset, container or file, in any case. "" means collection, or all if the
-	// search uses clients' own keys. A condition on the key type replaces it for its group.
+	// Type is all, collection, dataset, container or file, in any letter case. "" means collection, or all if the
+	// search uses user-defined keys. A condition on the key type overrides it for its group.
 	Type string
 	// Recursive also finds DIDs below the found collections that satisfy all conditions but those on the name.
 	Recursive bool
 	// Limit is the maximum number of DIDs, or 0 for all. Offset is the number of DIDs to skip.
 	Limit, Offset int
-	// MixedKeys lets the search combine keys that the API defines with clients' own, which Rucio refuses.
+	// MixedKeys lets the search combine built-in and user-defined keys, which Rucio refuses.
 	MixedKeys bool
 }
 
-// NewSearch checks a search. It finds DIDs for which all conditions of at least one group are true. Keys
-// that the API defines can be mixed with clients' own only with MixedKeys.
+// NewSearch validates a search, which finds the DIDs that satisfy all conditions of at least one group.
+// Built-in and user-defined keys can be mixed only with MixedKeys.
 func NewSearch(scope string, groups [][]Condition, o SearchOptions) (*Search, error) {
 	s := &Search{scope: scope, recursive: o.Recursive, limit: o.Limit, offset: o.Offset}
 	own, fixed := 0, 0
 	for _, group := range groups {
 		for _, c := range group {
 			switch key, _, _ := strings.Cut(c.Key, "."); {
-			case isOwn(key):
+			case isUserKey(key):
 				own++
 			case !isNeutral(key):
 				fixed++
@@ -86,20 +86,20 @@ func NewSearch(scope string, groups [][]Condition, o SearchOptions) (*Search, er
 	return s, nil
 }
 
-// isOwn reports whether a key is one that clients have added.
-func isOwn(key string) bool {
+// isUserKey reports whether a key is a user-defined metadata key.
+func isUserKey(key string) bool {
 	return !isNeutral(key) && !did.IsFixedMetadata(key) && !did.IsReserved(key)
 }
 
-// isNeutral reports whether a key can be combined with both the API's keys and clients' own.
+// isNeutral reports whether a key can be combined with both built-in and user-defined keys.
 func isNeutral(key string) bool {
 	return key == "name" || key == keyScope || isType(key)
 }
 
-// isType reports whether a key is the type of DIDs, which may be written as GET .../meta shows it.
+// isType reports whether a key names the type of a DID, in either of its spellings.
 func isType(key string) bool { return key == "type" || key == "did_type" }
 
-// newConditionGroup parses a group. onlyOwn is set if the search uses clients' own keys, and none of the API's.
+// newConditionGroup parses a group. onlyOwn is set if the search uses user-defined keys and no built-in ones.
 func newConditionGroup(group []Condition, didType string, onlyOwn bool) (conditionGroup, error) {
 	var g conditionGroup
 	type criterion struct {
@@ -107,7 +107,7 @@ func newConditionGroup(group []Condition, didType string, onlyOwn bool) (conditi
 		operator operator
 	}
 	seen := map[criterion]bool{}
-	own, bare := onlyOwn, false // bare: a DID without any metadata may satisfy the conditions on own keys
+	own, bare := onlyOwn, false // bare: a DID without metadata may satisfy the conditions on user-defined keys
 	for _, c := range group {
 		if isType(c.Key) {
 			didType = c.Value
@@ -149,15 +149,15 @@ func searchTypes(name string) ([]command.DIDType, error) {
 		"%s is not a valid type. Valid types are all, collection, container, dataset, file", name)
 }
 
-// ByOwnKeys reports whether the search uses clients' own metadata keys, for which the API returns only names.
+// ByOwnKeys reports whether the search uses user-defined metadata keys, for which the API returns only names.
 func (s *Search) ByOwnKeys() bool { return s.custom }
 
-// Counts reports whether the search counts its results, so that it cannot resume in the middle.
+// Counts reports whether the search has a limit or an offset. Such a search cannot resume in the middle.
 func (s *Search) Counts() bool { return s.limit > 0 || s.offset > 0 }
 
-// DIDs returns the found DIDs in ascending order of name. In a recursive search the DIDs below a collection
-// follow it, and each DID comes once. A record is valid until the next step. The search calls proceed from time to time, also while it
-// finds nothing, and ends with the error that it returns.
+// DIDs returns the matching DIDs in ascending order of name. In a recursive search, the DIDs below a collection
+// follow it, and each DID comes once. A record is valid until the next step. The search calls proceed
+// periodically, even while it finds nothing, and stops if that returns an error.
 func (s *Search) DIDs(v kv.View, proceed func() error) iter.Seq2[did.Named, error] {
 	return kv.Rows(func(yield func(did.Named) bool) error {
 		s := s
@@ -174,7 +174,7 @@ func (s *Search) DIDs(v kv.View, proceed func() error) iter.Seq2[did.Named, erro
 		if s.recursive {
 			run.seen = map[kv.Ref]bool{}
 		}
-		return s.scan(v, id, proceed, run.try)
+		return s.scanCandidates(v, id, proceed, run.visitCandidate)
 	})
 }
 
@@ -203,17 +203,17 @@ type searchRun struct {
 	found int
 }
 
-// try yields a DID if it satisfies the conditions, and then those below it.
-func (r *searchRun) try(ref kv.Ref, d *did.DID) (more bool, err error) {
+// visitCandidate yields a DID if it matches. In a recursive search, it then yields the matching DIDs below it.
+func (r *searchRun) visitCandidate(ref kv.Ref, d *did.DID) (more bool, err error) {
 	matched, err := r.matches(ref, d, true)
 	if err != nil || !matched || r.seen[ref] {
 		return true, err
 	}
-	more, err = r.tell(ref, d)
+	more, err = r.yieldFound(ref, d)
 	if err != nil || !more || !r.recursive {
 		return more, err
 	}
-	for work := r.below(nil, ref, d.Type); len(work) > 0; {
+	for work := r.pushCollection(nil, ref, d.Type); len(work) > 0; {
 		parent := work[len(work)-1]
 		work = work[:len(work)-1]
 		for child, err := range did.ChildRefs(r.v, parent) {
@@ -234,8 +234,8 @@ func (r *searchRun) try(ref kv.Ref, d *did.DID) (more bool, err error) {
 			if !matched {
 				continue
 			}
-			work = r.below(work, child.Ref, child.Type)
-			if more, err := r.tell(child.Ref, d); err != nil || !more {
+			work = r.pushCollection(work, child.Ref, child.Type)
+			if more, err := r.yieldFound(child.Ref, d); err != nil || !more {
 				return false, err
 			}
 		}
@@ -243,15 +243,15 @@ func (r *searchRun) try(ref kv.Ref, d *did.DID) (more bool, err error) {
 	return true, nil
 }
 
-func (r *searchRun) below(work []kv.Ref, ref kv.Ref, t command.DIDType) []kv.Ref {
+func (r *searchRun) pushCollection(work []kv.Ref, ref kv.Ref, t command.DIDType) []kv.Ref {
 	if t == command.TypeFile {
 		return work
 	}
 	return append(work, ref)
 }
 
-// tell yields a found DID unless it is one of the first, which are skipped. It returns false after the last.
-func (r *searchRun) tell(ref kv.Ref, d *did.DID) (more bool, err error) {
+// yieldFound yields a matching DID, unless the offset skips it. It returns false when the limit is reached.
+func (r *searchRun) yieldFound(ref kv.Ref, d *did.DID) (more bool, err error) {
 	if r.seen != nil {
 		r.seen[ref] = true
 	}

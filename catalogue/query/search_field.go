@@ -31,16 +31,16 @@ const keyScope = "scope"
 
 type condition struct {
 	key       string
-	field     did.ShownField // for a key that the API shows of every DID
+	field     did.ShownField // set for a built-in key
 	operator  operator
 	kind      searchKind
 	text      string // the value as written; a pattern if wild is set
 	wild      bool
 	wildcards string
 	any       bool // a single wildcard, which matches everything
-	none      bool // no value
+	none      bool // the condition asks for a missing value
 	number    did.Decimal
-	micros    int64 // a time
+	micros    int64 // the value, if it is a time
 }
 
 // searchKind says how the values of a key are compared.
@@ -51,10 +51,10 @@ const (
 	searchNumber
 	searchBoolean
 	searchTime
-	searchJSON // a client's own key: depends on the value
+	searchJSON // a user-defined key: the comparison depends on the value
 )
 
-// parseCondition parses one condition. onlyOwn is as in newConditionGroup.
+// parseCondition parses one condition. onlyOwn is set if the search uses user-defined keys and no built-in ones.
 func parseCondition(c Condition, onlyOwn bool) (condition, error) {
 	key, suffix, _ := strings.Cut(c.Key, ".")
 	switch c.Key {
@@ -68,7 +68,7 @@ func parseCondition(c Condition, onlyOwn bool) (condition, error) {
 		return condition{}, command.Errorf(command.CodeInvalidFilter, "the filter '%.64s' has an unknown operator: there are .gt, .gte, .lt, .lte and .ne", c.Key)
 	}
 	parsed := condition{key: key, operator: operator(at), text: c.Value, none: c.None}
-	if err := parsed.find(onlyOwn); err != nil {
+	if err := parsed.resolveKey(onlyOwn); err != nil {
 		return condition{}, err
 	}
 	parsed.useWildcards("*%")
@@ -83,20 +83,20 @@ func parseCondition(c Condition, onlyOwn bool) (condition, error) {
 	case parsed.any || parsed.none:
 		return parsed, nil
 	}
-	return parsed, parsed.understand()
+	return parsed, parsed.parseValue()
 }
 
-// isName reports whether a key is one of those that every DID has and whose value may be any name, None too.
+// isName reports whether a key is name, scope or account. Every DID has these, and "None" is an ordinary value for them.
 func isName(key string) bool { return key == "name" || key == keyScope || key == "account" }
 
-// find finds out what the key stands for.
-func (c *condition) find(onlyOwn bool) error {
+// resolveKey sets the condition's field and kind from its key, or returns CodeKeyNotFound.
+func (c *condition) resolveKey(onlyOwn bool) error {
 	field, shown := did.FindShown(c.key)
 	c.field = field
 	switch {
 	case isName(c.key):
 		return nil
-	case !shown && (onlyOwn || isOwn(c.key)):
+	case !shown && (onlyOwn || isUserKey(c.key)):
 		c.kind = searchJSON
 	case !shown:
 		return command.Errorf(command.CodeKeyNotFound, "'%s' keyword could not be coerced to model class attribute. Attribute not found.", c.key)
@@ -111,8 +111,8 @@ func (c *condition) find(onlyOwn bool) error {
 	return nil
 }
 
-// understand reads the value of the condition as the kind of its key wants it.
-func (c *condition) understand() error {
+// parseValue parses the condition's value as a number, boolean or time, if its kind is one of these.
+func (c *condition) parseValue() error {
 	ok, form := true, ""
 	switch c.kind {
 	case searchNumber:
@@ -151,8 +151,8 @@ type subject struct {
 	meta   []did.MetadataEntry
 }
 
-// holds reports whether a DID satisfies the condition. A missing value satisfies only None, and ne for keys
-// that the API defines.
+// holds reports whether a DID satisfies the condition. A missing value satisfies only a condition on None, and
+// the operator ne on a built-in key.
 func (c *condition) holds(s *subject) (bool, error) {
 	if c.any {
 		return true, nil
@@ -173,7 +173,7 @@ func (c *condition) holds(s *subject) (bool, error) {
 	switch c.kind {
 	case searchNumber:
 		n, ok := did.ParseDecimal(value)
-		return ok && c.compares(n.Compare(c.number)), nil
+		return ok && c.acceptsOrder(n.Compare(c.number)), nil
 	case searchTime:
 		return c.holdsTime(value)
 	case searchJSON:
@@ -186,10 +186,11 @@ func (c *condition) holdsText(value string) bool {
 	if c.wild {
 		return c.matchWildcard(value) == (c.operator == opEqual)
 	}
-	return c.compares(strings.Compare(value, c.text))
+	return c.acceptsOrder(strings.Compare(value, c.text))
 }
 
-// holdsTime compares a time in microseconds. The API shows whole seconds, and one that it shows is found.
+// holdsTime compares a time in microseconds. Equality with a whole second ignores the fraction, because the API
+// shows only seconds.
 func (c *condition) holdsTime(value string) (bool, error) {
 	micros, err := strconv.ParseInt(value, 10, 64)
 	if err != nil {
@@ -199,10 +200,10 @@ func (c *condition) holdsTime(value string) (bool, error) {
 	if (c.operator == opEqual || c.operator == opNotEqual) && c.micros%second == 0 {
 		micros -= micros % second
 	}
-	return c.compares(cmp.Compare(micros, c.micros)), nil
+	return c.acceptsOrder(cmp.Compare(micros, c.micros)), nil
 }
 
-// holdsJSON compares a client's own value: as a number, time or boolean if the condition's value is one,
+// holdsJSON compares a user-defined value: as a number, time or boolean if the condition's value is one, and
 // otherwise as text. Values that are equal here must have the same did.SearchTerm.
 func (c *condition) holdsJSON(value string) bool {
 	text := value
@@ -214,19 +215,19 @@ func (c *condition) holdsJSON(value string) bool {
 	}
 	if want, ok := did.ParseDecimal(c.text); ok {
 		n, isNumber := did.ParseDecimal(text)
-		return isNumber && c.compares(n.Compare(want))
+		return isNumber && c.acceptsOrder(n.Compare(want))
 	}
 	if want, ok := did.ParseSearchTime(c.text); ok {
 		t, isTime := did.ParseSearchTime(text)
-		return isTime && c.compares(cmp.Compare(t, want))
+		return isTime && c.acceptsOrder(cmp.Compare(t, want))
 	}
 	if strings.EqualFold(c.text, text) && (text == "true" || text == "false") {
-		return c.compares(0) // Python clients write True
+		return c.acceptsOrder(0) // Python clients write True
 	}
-	return c.compares(strings.Compare(text, c.text))
+	return c.acceptsOrder(strings.Compare(text, c.text))
 }
 
-func (c *condition) compares(order int) bool {
+func (c *condition) acceptsOrder(order int) bool {
 	switch c.operator {
 	case opEqual:
 		return order == 0
@@ -243,7 +244,7 @@ func (c *condition) compares(order int) bool {
 	}
 }
 
-// value returns what the DID has under the key of a condition, as text, or false if it has no value.
+// value returns the DID's value for the key of a condition as text, or false if it has none.
 func (s *subject) value(c *condition) (string, bool, error) {
 	switch c.key {
 	case "name":

@@ -8,12 +8,12 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// terms returns terms of the metadata index of which each DID that the search finds has one, or nil if a group has no
-// condition that the index can answer.
-func (s *Search) terms(v kv.View) (terms []metaindex.Term, err error) {
+// indexTerms returns terms of the metadata index, such that every matching DID has at least one of them. It
+// returns nil if any group has no indexed condition.
+func (s *Search) indexTerms(v kv.View) (terms []metaindex.Term, err error) {
 	for i := range s.groups {
 		g := &s.groups[i]
-		c, err := g.indexed(v)
+		c, err := g.indexedCondition(v)
 		if err != nil || c == nil {
 			return nil, err
 		}
@@ -26,7 +26,7 @@ func (s *Search) terms(v kv.View) (terms []metaindex.Term, err error) {
 	return terms, nil
 }
 
-// sourceOf returns a scan of DIDs that skips those without any of the terms, or none if there are no terms.
+// sourceOf returns a scan over the DIDs that have any of the terms, or over all DIDs if terms is nil.
 func sourceOf(terms []metaindex.Term) kv.Source {
 	if terms == nil {
 		return kv.View.Scan
@@ -36,8 +36,8 @@ func sourceOf(terms []metaindex.Term) kv.Source {
 	}
 }
 
-// indexed returns a condition that asks for one value of a key with an index, or nil. It prefers the GUID.
-func (g *conditionGroup) indexed(v kv.View) (best *condition, err error) {
+// indexedCondition returns an equality condition on an indexed key, or nil. It prefers the GUID.
+func (g *conditionGroup) indexedCondition(v kv.View) (best *condition, err error) {
 	for i := range g.conditions {
 		c := &g.conditions[i]
 		if c.operator != opEqual || c.wild || c.none || isName(c.key) || best != nil && c.key != keyGUID {

@@ -8,17 +8,17 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// searchPause is the number of DIDs that a search examines between two calls of proceed.
-const searchPause = 1024
+// searchCheckInterval is the number of DIDs that a search examines between two calls of proceed.
+const searchCheckInterval = 1024
 
-// scan visits the DIDs of a scope that the search may find, in order, except for hidden ones. Type and name exclude
-// most others before their records are decoded. A search for collections reads no files, and one for a value with an
-// index reads only the DIDs that the index names.
-func (s *Search) scan(v kv.View, scope uint32, proceed func() error, visit func(ref kv.Ref, d *did.DID) (more bool, err error)) error {
+// scanCandidates visits the DIDs of a scope that may match, in order, skipping hidden ones. It filters by type
+// and name before it decodes a record. A search for collections reads no files, and a search for an indexed
+// value reads only the DIDs in the index.
+func (s *Search) scanCandidates(v kv.View, scope uint32, proceed func() error, visit func(ref kv.Ref, d *did.DID) (more bool, err error)) error {
 	d, read := &did.DID{}, 0
-	// next goes on to the next DID, unless the search is to end.
+	// next calls proceed when it is due, and reports whether to continue.
 	next := func() (more bool, err error) {
-		if read++; read%searchPause == 0 {
+		if read++; read%searchCheckInterval == 0 {
 			err = proceed()
 		}
 		return err == nil, err
@@ -27,12 +27,12 @@ func (s *Search) scan(v kv.View, scope uint32, proceed func() error, visit func(
 	if err != nil {
 		return err
 	}
-	terms, err := s.terms(v)
+	terms, err := s.indexTerms(v)
 	if err != nil {
 		return err
 	}
-	if terms == nil && indexed && !s.wants(command.TypeFile) {
-		low, high := s.bounds(kv.TableCollection, scope)
+	if terms == nil && indexed && !s.findsType(command.TypeFile) {
+		low, high := s.keyRange(kv.TableCollection, scope)
 		return v.Scan(low, high, func(key, value []byte) (bool, error) {
 			ref, t, err := did.ParseCollection(key, value)
 			if err != nil {
@@ -53,7 +53,7 @@ func (s *Search) scan(v kv.View, scope uint32, proceed func() error, visit func(
 			return next()
 		})
 	}
-	low, high := s.bounds(kv.TableDID, scope)
+	low, high := s.keyRange(kv.TableDID, scope)
 	return kv.ScanFrom(v, sourceOf(terms), low, high, func(key, value []byte) (bool, error) {
 		ref, err := kv.ParseRef(key[1:])
 		if err != nil {
@@ -74,12 +74,12 @@ func (s *Search) scan(v kv.View, scope uint32, proceed func() error, visit func(
 	})
 }
 
-// wants reports whether the search can find DIDs of a type.
-func (s *Search) wants(t command.DIDType) bool {
+// findsType reports whether the search can find DIDs of a type.
+func (s *Search) findsType(t command.DIDType) bool {
 	return slices.ContainsFunc(s.groups, func(g conditionGroup) bool { return slices.Contains(g.types, t) })
 }
 
-// mayFind reports whether a DID with a type and name satisfies what the search says about these.
+// mayFind reports whether a type and a name satisfy the conditions on them in any group.
 func (s *Search) mayFind(t command.DIDType, name string) bool {
 	for i := range s.groups {
 		if g := &s.groups[i]; slices.Contains(g.types, t) && g.fitsName(name) {
@@ -98,8 +98,8 @@ func (g *conditionGroup) fitsName(name string) bool {
 	return true
 }
 
-// bounds returns the range of keys of a table by scope and name in which the search can find DIDs.
-func (s *Search) bounds(table byte, scope uint32) (low, high []byte) {
+// keyRange returns the range of keys in which the search can find DIDs, in a table that is ordered by scope and name.
+func (s *Search) keyRange(table byte, scope uint32) (low, high []byte) {
 	low = kv.IDKey(table, scope)
 	high = kv.PrefixEnd(low)
 	if len(s.groups) != 1 {

@@ -20,7 +20,7 @@ type SuspiciousFilter struct {
 	Attempts int
 }
 
-// Suspicious is a replica whose declarations do not settle whether it is bad.
+// Suspicious is a replica that was declared suspicious, and has not been resolved as bad, recovered or deleted.
 type Suspicious struct {
 	Scope, Name string
 	RSE         *rse.RSE
@@ -40,7 +40,7 @@ func SuspiciousReplicas(v kv.View, filter SuspiciousFilter) iter.Seq2[Suspicious
 		}
 		names := kv.ScopeNames{}
 		for _, rse := range rses {
-			for file, err := range filter.count(v, rse) {
+			for file, err := range filter.suspectedFiles(v, rse) {
 				if err != nil {
 					return err
 				}
@@ -73,8 +73,8 @@ type suspectedFile struct {
 	count int
 }
 
-// count returns the files with enough declarations at an RSE, also if they have been deleted since.
-func (f *SuspiciousFilter) count(v kv.View, rse *rse.RSE) iter.Seq2[suspectedFile, error] {
+// suspectedFiles returns the files with enough unresolved declarations at an RSE, even if they were deleted since.
+func (f *SuspiciousFilter) suspectedFiles(v kv.View, rse *rse.RSE) iter.Seq2[suspectedFile, error] {
 	return kv.Rows(func(yield func(suspectedFile) bool) error {
 		var (
 			file    suspectedFile

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Unvouched is a replica that only a stranger has registered.
+// Unvouched is a claimed replica: it was registered by an account that may not vouch for it (see did.Replica.Claimant).
 type Unvouched struct {
 	did.FullName
 	RSE, Claimant string
@@ -65,7 +65,7 @@ func unvouchedAt(v kv.View, scopes kv.ScopeNames, key []byte) (u Unvouched, err 
 	return u, err
 }
 
-// Verification sums up what is known about the replicas at an RSE that are said to be at its storage.
+// Verification counts how many of the replicas that are present at an RSE have been vouched for and verified.
 type Verification struct {
 	RSE          *rse.RSE
 	Files, Bytes uint64
@@ -93,10 +93,10 @@ func (s *Verification) add(d *did.DID, r *did.Replica) {
 	}
 }
 
-// verifications has the sums by the number of their RSE. If only is not 0, no other RSE is counted.
+// verifications collects a Verification per RSE number. If only is not 0, no other RSE is counted.
 type verifications struct {
 	only uint32
-	left uint64 // replicas at only that have not been seen
+	left uint64 // the number of replicas at the RSE only that are still to come
 	sums map[uint32]*Verification
 }
 
@@ -117,8 +117,9 @@ func (all *verifications) add(d *did.DID) (more bool) {
 	return all.only == 0 || all.left > 0
 }
 
-// Verifications returns a sum for each RSE that has replicas of a file or dataset, in order of name. Without a name, it
-// reads all files of the catalogue. If element is not "", it counts only that RSE, and stops at its last replica.
+// Verifications returns the totals for each RSE that has replicas of a file or dataset, ordered by RSE name. If
+// of is empty, it reads all files of the catalogue. If element is not "", it counts only that RSE, and stops at
+// its last replica.
 func Verifications(v kv.View, element string, of did.FullName) ([]*Verification, error) {
 	all := verifications{sums: map[uint32]*Verification{}}
 	if element != "" {

@@ -18,12 +18,13 @@ const MaxMetadataKey = 255
 // MaxPFN is the length of the longest PFN or path, in bytes.
 const MaxPFN = 4096
 
-const noText = "Problem validating %s: '%.64s' is no text of 1 to %d bytes without control characters"
+const notTextFormat = "Problem validating %s: '%.64s' is no text of 1 to %d bytes without control characters"
 
-// Validate returns CodeInvalidObject for a text that cannot be a name in any schema. The error calls the name what.
+// Validate returns CodeInvalidObject for a text that cannot be a name in any schema. what is the field's name
+// in the error message.
 func Validate(what, name string) error {
 	if !ValidName(name, MaxNameBytes) {
-		return command.Errorf(command.CodeInvalidObject, noText, what, name, MaxNameBytes)
+		return command.Errorf(command.CodeInvalidObject, notTextFormat, what, name, MaxNameBytes)
 	}
 	return nil
 }
@@ -44,7 +45,8 @@ func IsPlainText(text string) bool {
 	return true
 }
 
-// MissingRSE replaces the error for an unknown RSE by CodeInvalidObject if no RSE can have the name, since kv.Level8.
+// MissingRSE turns CodeRSENotFound into CodeInvalidObject if the name is not a valid RSE name, since kv.Level8.
+// It returns other errors unchanged.
 func (s *Schema) MissingRSE(name string, err error) error {
 	if s.enforced && command.CodeOf(err) == command.CodeRSENotFound {
 		if invalid := s.CheckRSE(name); invalid != nil {
@@ -71,7 +73,7 @@ func (s *Schema) CheckNewFile(f *command.NewFile) error {
 	return s.CheckMetadata(f.Meta)
 }
 
-// CheckChecksums refuses a file with a text that is no checksum. It may have none.
+// CheckChecksums refuses a file with a malformed checksum. Missing checksums are allowed.
 func CheckChecksums(f *command.NewFile) error {
 	if f.Adler32 != "" && !IsHex(f.Adler32, 8) {
 		return command.Errorf(command.CodeInvalidObject, "Problem validating adler32: '%.64s' of %s:%s is not 8 hexadecimal digits", f.Adler32, f.Scope, f.Name)
@@ -123,7 +125,7 @@ func (s *Schema) CheckQuarantined(f *command.Quarantine_File) error {
 	}
 	for _, text := range [...]struct{ what, name string }{{"scope", f.Scope}, {"name", f.Name}} {
 		if text.name == "" {
-			continue // unknown
+			continue // scope and name are optional
 		}
 		if err := Validate(text.what, text.name); err != nil {
 			return err

@@ -28,7 +28,7 @@ type Schema struct {
 	plainPaths bool
 	// pathScopes is set since kv.Level10, see KnowsPathScopes.
 	pathScopes bool
-	// pathNames is set in the schema that ForPathScope returns, which is ofPathScope in any other.
+	// pathNames is set in the schema for path scopes. In other schemas, ofPathScope points to that schema.
 	pathNames   bool
 	ofPathScope *Schema
 }
@@ -44,9 +44,9 @@ const (
 
 // Syntaxes that several schemas share.
 var (
-	genericScope   = syntax(`\A[a-zA-Z_\-.0-9]+\z`, MaxScopeName)
-	genericAccount = syntax(`\A[a-z0-9\-_]+\z`, maxAccountName)
-	genericRSE     = syntax(`\A[A-Z0-9]+([_-][A-Z0-9]+)*\z`, maxRSEName)
+	genericScope   = regexpSyntax(`\A[a-zA-Z_\-.0-9]+\z`, MaxScopeName)
+	genericAccount = regexpSyntax(`\A[a-z0-9\-_]+\z`, maxAccountName)
+	genericRSE     = regexpSyntax(`\A[A-Z0-9]+([_-][A-Z0-9]+)*\z`, maxRSEName)
 	genericDID     = Syntax{
 		`\A[/A-Za-z0-9][/A-Za-z0-9.\-_]*\z`, maxDIDName, startingWith(letters+digits+"/", letters+digits+"/.-_"),
 	}
@@ -60,22 +60,22 @@ var nameSchemas = [...]*Schema{
 	schemaOf("atlas", flatDID),
 	belleIISchema(),
 	cmsSchema(),
-	schemaOf("ctao", Syntax{`\A/[A-Za-z0-9][/A-Za-z0-9.\-_]*\z`, maxDIDName, absolute(letters+digits, letters+digits+"/.-_")}),
+	schemaOf("ctao", Syntax{`\A/[A-Za-z0-9][/A-Za-z0-9.\-_]*\z`, maxDIDName, startingWithSlash(letters+digits, letters+digits+"/.-_")}),
 	schemaOf("domatpc", flatDID),
 	schemaOf("dune", flatDID),
 	escapeSchema(),
 	schemaOf(defaultNameSchema, genericDID),
 	schemaOf("icecube", Syntax{
-		`\A/[A-Za-z0-9][A-Za-z0-9.\-_/#]*\z`, maxLongDIDName, absolute(letters+digits, letters+digits+".-_/#"),
+		`\A/[A-Za-z0-9][A-Za-z0-9.\-_/#]*\z`, maxLongDIDName, startingWithSlash(letters+digits, letters+digits+".-_/#"),
 	}),
-	schemaOf("lsst", Syntax{`\A[A-Za-z0-9_.\-+~/]+\z`, maxLongDIDName, someOf(letters + digits + "_.-+~/")}),
+	schemaOf("lsst", Syntax{`\A[A-Za-z0-9_.\-+~/]+\z`, maxLongDIDName, consistingOf(letters + digits + "_.-+~/")}),
 }
 
 // defaultNameSchema is the schema of clusters that have not selected one.
 const defaultNameSchema = "generic"
 
-// trustingSchema is the schema below kv.Level8.
-var trustingSchema = func() *Schema {
+// uncheckedSchema is the schema below kv.Level8, where apply checks no names.
+var uncheckedSchema = func() *Schema {
 	s := *schemaOf(defaultNameSchema, genericDID)
 	s.enforced = false
 	return &s
@@ -88,22 +88,22 @@ func schemaOf(name string, did Syntax) *Schema {
 	}
 }
 
-// absolute returns the check for names that begin with a slash.
-func absolute(first, rest string) func(name string) bool {
+// startingWithSlash returns the check for names that begin with a slash.
+func startingWithSlash(first, rest string) func(name string) bool {
 	relative := startingWith(first, rest)
 	return func(name string) bool { return name != "" && name[0] == '/' && relative(name[1:]) }
 }
 
 func belleIISchema() *Schema {
 	set := letters + digits + ".-_+/"
-	s := schemaOf("belleii", Syntax{`\A/[A-Za-z0-9.\-_+/]+\z`, maxDIDName, absolute(set, set)})
-	s.rse = syntax(`\A[A-Z][A-Za-z0-9\-]*\z`, maxRSEName)
+	s := schemaOf("belleii", Syntax{`\A/[A-Za-z0-9.\-_+/]+\z`, maxDIDName, startingWithSlash(set, set)})
+	s.rse = regexpSyntax(`\A[A-Z][A-Za-z0-9\-]*\z`, maxRSEName)
 	return s
 }
 
 func escapeSchema() *Schema {
 	s := schemaOf("escape", flatDID)
-	s.account = syntax(`\A[a-zA-Z0-9\-_]+\z`, maxAccountName)
+	s.account = regexpSyntax(`\A[a-zA-Z0-9\-_]+\z`, maxAccountName)
 	return s
 }
 
@@ -116,15 +116,15 @@ func cmsSchema() *Schema {
 		file  = `/store/[A-Za-z0-9][A-Za-z0-9.\-_/]+`
 	)
 	inStore := startingWith(letters+digits, letters+digits+".-_/")
-	s := schemaOf("cms", syntax(`\A(`+file+`|`+core+`|`+block+`)\z`, maxLongDIDName))
+	s := schemaOf("cms", regexpSyntax(`\A(`+file+`|`+core+`|`+block+`)\z`, maxLongDIDName))
 	s.did[command.TypeFile] = Syntax{`\A` + file + `\z`, maxLongDIDName, func(name string) bool {
 		rest, ok := strings.CutPrefix(name, "/store/")
 		return ok && len(rest) > 1 && inStore(rest)
 	}}
-	s.did[command.TypeDataset] = syntax(`\A`+block+`\z`, maxLongDIDName)
-	s.did[command.TypeContainer] = syntax(`\A`+core+`\z`, maxLongDIDName)
-	s.scope = syntax(`\A(cms|logs|(user|group)\.[a-z0-9\-_]+)\z`, MaxScopeName)
-	s.rse = syntax(`\AT[0-3]_[A-Z]{2}(_[A-Za-z0-9]+)+\z`, maxRSEName)
+	s.did[command.TypeDataset] = regexpSyntax(`\A`+block+`\z`, maxLongDIDName)
+	s.did[command.TypeContainer] = regexpSyntax(`\A`+core+`\z`, maxLongDIDName)
+	s.scope = regexpSyntax(`\A(cms|logs|(user|group)\.[a-z0-9\-_]+)\z`, MaxScopeName)
+	s.rse = regexpSyntax(`\AT[0-3]_[A-Z]{2}(_[A-Za-z0-9]+)+\z`, maxRSEName)
 	return s
 }
 
@@ -165,7 +165,7 @@ func readNameSchema(v kv.View) (*Schema, error) {
 		return nil, err
 	}
 	if !enforced {
-		return trustingSchema, nil
+		return uncheckedSchema, nil
 	}
 	name, err := kv.GetSetting(v, SettingSchema)
 	if err != nil {
@@ -235,8 +235,8 @@ func (s *Schema) CheckDID(t command.DIDType, name string) error {
 	if err == nil || !s.pathScopes || len(name) > syntax.longest {
 		return err
 	}
-	if cause := syntax.offence(name); cause != "" {
-		return command.Errorf(command.CodeInvalidObject, mismatch+": %s", "name", name, syntax.pattern, cause)
+	if cause := syntax.explainMismatch(name); cause != "" {
+		return command.Errorf(command.CodeInvalidObject, mismatchFormat+": %s", "name", name, syntax.pattern, cause)
 	}
 	return err
 }

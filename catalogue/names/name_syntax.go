@@ -16,42 +16,42 @@ type Syntax struct {
 	pattern string
 	// longest is the maximum length in bytes.
 	longest int
-	// fits reports whether a name that is not too long matches the pattern. For files it is written by
-	// hand, because every registered one passes through it; a test compares it with the pattern.
+	// fits reports whether a name matches the pattern, ignoring its length. For file names it avoids regexp,
+	// because every registered file is checked. A test compares it with the pattern.
 	fits func(name string) bool
 }
 
-// syntax returns a syntax that matches its pattern as it is. The pattern is compiled when a name is checked
-// first: those of CMS would cost every start of the program milliseconds.
-func syntax(pattern string, longest int) Syntax {
+// regexpSyntax returns a syntax that checks names with a regular expression. It is compiled on first use,
+// because compiling those of CMS would slow every start by milliseconds.
+func regexpSyntax(pattern string, longest int) Syntax {
 	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
 	return Syntax{pattern, longest, func(name string) bool { return compiled().MatchString(name) }}
 }
 
-// mismatch is Rucio's text, which programs match on.
-const mismatch = "Problem validating %s: '%s' does not match '%s'"
+// mismatchFormat is Rucio's error message, which programs match on.
+const mismatchFormat = "Problem validating %s: '%s' does not match '%s'"
 
-// offence names the character that keeps a name from fitting, or returns "" if no single character is to blame.
-func (s *Syntax) offence(name string) string {
-	for _, start := range [...]string{"a", "/a", "/store/aa"} { // each syntax of files accepts one of them
+// explainMismatch names the character that makes a name invalid, or returns "" if no single character does.
+func (s *Syntax) explainMismatch(name string) string {
+	for _, start := range [...]string{"a", "/a", "/store/aa"} { // each syntax for file names accepts one of these
 		if !s.fits(start) {
 			continue
 		}
 		for _, r := range name {
 			if !s.fits(start + string(r)) {
-				return "it contains " + describe(r)
+				return "it contains " + describeRune(r)
 			}
 		}
 		if first, _ := utf8.DecodeRuneInString(name); start == "a" && name != "" {
-			return "it begins with " + describe(first)
+			return "it begins with " + describeRune(first)
 		}
 		break
 	}
 	return ""
 }
 
-// describe names a character so that a reader can find it, even if it is invisible.
-func describe(r rune) string {
+// describeRune names a character so that a reader can find it, even if it is invisible.
+func describeRune(r rune) string {
 	switch {
 	case r == ' ':
 		return "a space"
@@ -63,13 +63,13 @@ func describe(r rune) string {
 	return fmt.Sprintf("the character %U", r)
 }
 
-// Check returns CodeInvalidObject unless a name has the syntax. The error calls the name what.
+// Check returns CodeInvalidObject unless a name has the syntax. what is the field's name in the error message.
 func (s *Syntax) Check(what, name string) error {
 	switch {
 	case len(name) > s.longest:
 		return command.Errorf(command.CodeInvalidObject, "Problem validating %s: '%.64s' is longer than %d characters", what, name, s.longest)
 	case !s.fits(name):
-		return command.Errorf(command.CodeInvalidObject, mismatch, what, name, s.pattern)
+		return command.Errorf(command.CodeInvalidObject, mismatchFormat, what, name, s.pattern)
 	}
 	return nil
 }
@@ -92,7 +92,7 @@ func charsetOf(text string) *charset {
 	return &set
 }
 
-func (s *charset) all(text string) bool {
+func (s *charset) containsAll(text string) bool {
 	for i := range len(text) {
 		if !s[text[i]] {
 			return false
@@ -101,14 +101,16 @@ func (s *charset) all(text string) bool {
 	return true
 }
 
-// some reports whether a text is not empty and every byte of it is in the set.
-func (s *charset) some(text string) bool { return text != "" && s.all(text) }
+// matchesNonEmpty reports whether a text is not empty and every byte of it is in the set.
+func (s *charset) matchesNonEmpty(text string) bool { return text != "" && s.containsAll(text) }
 
-// someOf returns the check for names that consist of the given characters.
-func someOf(characters string) func(name string) bool { return charsetOf(characters).some }
+// consistingOf returns the check for names that consist of the given characters.
+func consistingOf(characters string) func(name string) bool {
+	return charsetOf(characters).matchesNonEmpty
+}
 
 // startingWith returns the check for names whose first character is in one set and whose others are in another.
 func startingWith(first, rest string) func(name string) bool {
 	head, tail := charsetOf(first), charsetOf(rest)
-	return func(name string) bool { return name != "" && head[name[0]] && tail.all(name[1:]) }
+	return func(name string) bool { return name != "" && head[name[0]] && tail.containsAll(name[1:]) }
 }

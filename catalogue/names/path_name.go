@@ -16,13 +16,13 @@ const TrashFolder = ".dapple-trash"
 // CheckPathName returns CodeInvalidObject unless a name is valid in a scope whose names are paths. Such a name is a
 // relative path in UTF-8 that has only one spelling, stays inside its folder, and fits into every list and dump.
 func CheckPathName(name string) error {
-	if cause := pathOffence(name); cause != "" {
+	if cause := whyNotAPath(name); cause != "" {
 		return command.Errorf(command.CodeInvalidObject, "Problem validating name: %.256q is no relative path of a file: %s", name, cause)
 	}
 	return nil
 }
 
-func pathOffence(name string) string {
+func whyNotAPath(name string) string {
 	switch {
 	case name == "":
 		return "it is empty"
@@ -41,13 +41,13 @@ func pathOffence(name string) string {
 	}
 	if i := strings.IndexFunc(name, func(r rune) bool { return r == 0xfffe || r == 0xffff }); i >= 0 { // XML cannot hold them
 		r, _ := utf8.DecodeRuneInString(name[i:])
-		return "it contains " + describe(r)
+		return "it contains " + describeRune(r)
 	}
-	return textOffence(name)
+	return whyNotPlain(name)
 }
 
-// textOffence says why a text is not plain (IsPlainText), or returns "".
-func textOffence(text string) string {
+// whyNotPlain says why a text is not plain (IsPlainText), or returns "".
+func whyNotPlain(text string) string {
 	if IsPlainText(text) {
 		return ""
 	}
@@ -62,7 +62,7 @@ func textOffence(text string) string {
 	return ""
 }
 
-// LiteralPath is PlainPath for the files of scopes whose names are paths: a % is a character like any other.
+// LiteralPath is like PlainPath, for files in scopes whose names are paths: it does not decode percent signs.
 func LiteralPath(name string) string { return path.Clean("/" + name) }
 
 // ValidateDID is Validate for the name of a DID in a request. The error also names the offending character.
@@ -70,8 +70,8 @@ func ValidateDID(name string) error {
 	if ValidName(name, MaxNameBytes) {
 		return nil
 	}
-	if cause := textOffence(name); cause != "" {
-		return command.Errorf(command.CodeInvalidObject, noText+": %s", "name", name, MaxNameBytes, cause)
+	if cause := whyNotPlain(name); cause != "" {
+		return command.Errorf(command.CodeInvalidObject, notTextFormat+": %s", "name", name, MaxNameBytes, cause)
 	}
 	return Validate("name", name)
 }

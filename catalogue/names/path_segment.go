@@ -20,8 +20,9 @@ func CheckPathTraversal(_, value string) error {
 	return nil
 }
 
-// CheckSegments returns CodeInvalidPath for a text that would lead out of its directory at a storage
-// element, since kv.Level8 and unless SettingPathTraversal allows it. The error calls the text what.
+// CheckSegments returns CodeInvalidPath for a text with the segment "." or "..", which could escape its
+// directory on the storage. It checks since kv.Level8, unless SettingPathTraversal allows such segments. what
+// is the field's name in the error message.
 func (s *Schema) CheckSegments(what, text string) error {
 	if !s.strictPaths || !leavesDirectory(text) {
 		return nil
@@ -54,9 +55,9 @@ func leavesDirectory(path string) bool {
 
 var decodedDots = strings.NewReplacer("%2e", ".", "%2E", ".", "%2f", "/", "%2F", "/", "%25", "%")
 
-// PlainPath returns the form that all paths have in common which storage may take for the same file: without
-// percent codes, however often they are encoded, without empty segments, and without "." and ".." as far as they do
-// not lead out of the directory of the RSE. It begins with a slash. Codes of control characters stay.
+// PlainPath returns a canonical form that is equal for all paths which a storage may treat as the same file. It
+// decodes percent codes repeatedly, except those of control characters. It removes empty segments, and resolves
+// "." and ".." unless they lead out of the RSE's directory. The result begins with a slash.
 func PlainPath(name string) string {
 	if strings.HasPrefix(name, "/") && !strings.HasSuffix(name, "/") && !strings.Contains(name, "%") && !strings.Contains(name, "//") &&
 		!strings.Contains(name, "/.") {

@@ -35,14 +35,14 @@ const (
 	QuarantineRemoved Kind = 35
 
 	RSEAdded   Kind = 40
-	RSEChanged Kind = 41 // Type says what, Key which one; a new name from Old to New
+	RSEChanged Kind = 41 // Type is the aspect, such as ChangedAttribute, and Key the item; a rename has Old and New
 	RSEDeleted Kind = 42
 
 	ScopeAdded   Kind = 50 // New is the owner; Type may be PathScope
 	ScopeChanged Kind = 51 // the owner from Old to New
 
 	AccountAdded   Kind = 60
-	AccountChanged Kind = 61 // Type says what, Key which one
+	AccountChanged Kind = 61 // Type is the aspect, such as ChangedAttribute, and Key the item
 	AccountDeleted Kind = 62
 
 	SettingChanged Kind = 70 // the cluster setting under Key, from Old to New
@@ -53,7 +53,7 @@ const (
 
 	SubscriptionAdded   Kind = 90 // Key is its name, OwnerID its account, Value its filter
 	SubscriptionChanged Kind = 91
-	SubscriptionFailed  Kind = 92 // it has made no rule for the DID; Value says why
+	SubscriptionFailed  Kind = 92 // a rule for the DID could not be created; Value says why
 )
 
 var changeKinds = map[Kind]string{
@@ -86,12 +86,12 @@ func KindNames() []string {
 	return slices.Compact(names)
 }
 
-// Change is an event as a command notes it. Fields that do not apply to a kind are empty.
+// Change is an event in the form in which a command emits it. Fields that do not apply to its kind are empty.
 type Change struct {
 	Kind Kind
 	RSE  string
-	// Old and New are the values before and after the event: letters of states, OPEN and CLOSED for
-	// collections, and otherwise what the comment of the kind says.
+	// Old and New are the values before and after the event: state letters, OPEN and CLOSED for collections, or as
+	// the kind's comment says.
 	Old, New string
 	// DID is the type of the DID, or of the attached one.
 	DID command.DIDType
@@ -100,7 +100,7 @@ type Change struct {
 	Adler32, MD5 string
 	// Monotonic is set for a new collection that never shrinks.
 	Monotonic bool
-	// Type says what has changed about an RSE or an account, such as ChangedSettings.
+	// Type is the aspect of an RSE or account that has changed, such as ChangedSettings.
 	Type string
 	// Key and Value are a metadata entry or an attribute. Value is JSON, or "" if the key has been removed.
 	Key, Value string
@@ -108,8 +108,8 @@ type Change struct {
 	Path      string
 	Tombstone int64
 
-	// Ref is the DID that the event is about; child is attached to it or packed into it. An account is a
-	// reference without scope, a scope one without name.
+	// Ref is the DID that the event concerns. child is a DID that is attached to it or packed into it. An account's
+	// Ref has only a name, and a scope's Ref only a scope.
 	Ref, child kv.Ref
 	// OwnerID is the number of the account that owns a new collection.
 	OwnerID uint32

@@ -16,8 +16,7 @@ type changeNames struct {
 
 func (n *changeNames) reset() { *n = changeNames{rses: n.rses[:0], rse: -1} }
 
-// Flags of an event say which fields follow in its encoding, in this order. The first seven fit
-// into one byte.
+// The flags of an encoded event say which fields follow, in this order. The first seven flags fit into one byte.
 const (
 	changeSame    = 1 << iota // about the same DID as the event before
 	changeRef                 // bytes shared with the name before, the rest of the name
@@ -42,9 +41,9 @@ const (
 	changeOwner
 )
 
-func (n *changeNames) append(b []byte, c *Change) []byte {
+func (n *changeNames) appendChange(b []byte, c *Change) []byte {
 	var adler, md5 [16]byte
-	flags := n.flags(c)
+	flags := n.flagsOf(c)
 	hasAdler, hasMD5 := kv.ParseHex(adler[:4], c.Adler32), kv.ParseHex(md5[:], c.MD5)
 	flags |= checksumFlag(c.Adler32, hasAdler, changeAdler32, changeAdler32Text)
 	flags |= checksumFlag(c.MD5, hasMD5, changeMD5, changeMD5Text)
@@ -87,8 +86,8 @@ func (n *changeNames) append(b []byte, c *Change) []byte {
 	return b
 }
 
-// flags returns the flags of an event except those of the checksums.
-func (n *changeNames) flags(c *Change) (flags uint64) {
+// flagsOf returns the flags of an event, except those for checksums.
+func (n *changeNames) flagsOf(c *Change) (flags uint64) {
 	switch {
 	case c.Ref == kv.Ref{}:
 	case c.Ref == n.ref:

@@ -19,7 +19,7 @@ type Log struct {
 	edits []Edit
 }
 
-// Begin discards the events of the command before.
+// Begin discards the events of the previous command.
 func (l *Log) Begin() {
 	l.count, l.events, l.followed, l.made, l.edits = 0, l.events[:0], nil, nil, nil
 	l.names.reset()
@@ -33,11 +33,11 @@ func (l *Log) Size() int { return len(l.events) }
 
 // Note adds an event of the command with the given stamp and returns its revision.
 func (l *Log) Note(at kv.Stamp, c *Change) (revision uint64) {
-	l.follow(c)
-	if c.Kind >= ReplicaVouched { // only followed
+	l.collectFollowed(c)
+	if c.Kind >= ReplicaVouched { // these kinds are only for Followed and Edits, and are not stored
 		return at.Revision
 	}
-	l.events = l.names.append(l.events, c)
+	l.events = l.names.appendChange(l.events, c)
 	l.count++
 	return at.Revision + l.count - 1
 }

@@ -68,8 +68,8 @@ func changeAt(v kv.View, revision uint64) (c *Record, err error) {
 	return c, err
 }
 
-// After returns the events after a revision in order. An event is valid until the next step. No event after
-// since may have been trimmed (Feed.Through).
+// After returns the events after a revision, in order. An event is valid until the next step. The caller must
+// ensure that since is at least Feed.Through.
 func After(v kv.View, since uint64) iter.Seq2[*Event, error] {
 	return kv.Rows(func(yield func(*Event) bool) error {
 		if since+1 == 0 {
@@ -84,12 +84,12 @@ func After(v kv.View, since uint64) iter.Seq2[*Event, error] {
 			}
 			e = Event{Index: c.index, Time: c.time, Account: c.issuer}
 			more := true
-			err = c.each(func(revision uint64, change *Change) (bool, error) {
+			err = c.eachEvent(func(revision uint64, change *Change) (bool, error) {
 				if revision <= since {
 					return true, nil
 				}
 				e.Revision, e.Change = revision, *change
-				if err := names.resolve(&e); err != nil {
+				if err := names.resolveNames(&e); err != nil {
 					return false, err
 				}
 				more = yield(&e)
@@ -105,12 +105,12 @@ type changeResolver struct {
 	scopes kv.ScopeNames
 }
 
-func (n *changeResolver) resolve(e *Event) (err error) {
+func (n *changeResolver) resolveNames(e *Event) (err error) {
 	e.Name, e.ChildName = e.Ref.Name, e.child.Name
-	if e.Scope, err = n.scope(e.Ref.Scope); err != nil {
+	if e.Scope, err = n.scopeName(e.Ref.Scope); err != nil {
 		return err
 	}
-	if e.ChildScope, err = n.scope(e.child.Scope); err != nil {
+	if e.ChildScope, err = n.scopeName(e.child.Scope); err != nil {
 		return err
 	}
 	e.Owner = ""
@@ -120,16 +120,16 @@ func (n *changeResolver) resolve(e *Event) (err error) {
 	return err
 }
 
-// scope returns the name of a scope, or "" for 0, which is none.
-func (n *changeResolver) scope(id uint32) (string, error) {
+// scopeName returns the name of a scope, or "" for 0, which is none.
+func (n *changeResolver) scopeName(id uint32) (string, error) {
 	if id == 0 {
 		return "", nil
 	}
 	return n.scopes.Name(n.v, id)
 }
 
-// FindTrim returns the last revision whose events are due for trimming, or 0: those older than before, in
-// microseconds, and as many as it takes until the feed has no more than most bytes.
+// FindTrim returns the revision up to which the feed should be trimmed, or 0. That covers the events older than
+// the log time before, and further ones until the feed has at most most bytes.
 func FindTrim(v kv.View, before int64, most uint64) (through uint64, err error) {
 	f, err := GetFeed(v)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Followed is an event of the running command that package rule follows.
+// Followed is an event of the running command that package rule must react to.
 type Followed struct {
 	Kind Kind
 	// Ref is the DID that the event is about; Child is attached to it or detached.
@@ -14,19 +14,18 @@ type Followed struct {
 	DID command.DIDType
 	// RSE is the name of the replica's RSE. Old and New are the letters of its states.
 	RSE, Old, New string
-	// Purge lets replicas be deleted at once that only the rules of an ending DID lock.
+	// Purge is set if the replicas that only an ending DID's rules lock may be deleted at once.
 	Purge bool
 }
 
-// DIDEnding is an event that only rules see: the lifetime of a DID with rules is over. The value is what
-// its metadata says about purging replicas.
+// DIDEnding is an event that only rules see: a DID with rules has expired. Change.Value is its metadata purge_replicas.
 const DIDEnding Kind = 255
 
-// FileFound is an event that only rules see: a file that was without any good copy, or lost, has one.
+// FileFound is an event that only rules see: a file that had no good copy, or was lost, has a good copy again.
 const FileFound Kind = 254
 
-// MetadataEdited is an event that only subscriptions see: the metadata of a collection has another value
-// under Key than Old, which is "" if there was none.
+// MetadataEdited is an event that only subscriptions see: a collection's metadata under Key has changed. Old is
+// the previous value, or "".
 const MetadataEdited Kind = 253
 
 // Edit is a change to the metadata of a collection, as MetadataEdited describes it.
@@ -38,11 +37,12 @@ type Edit struct {
 // RSEBack is an event that only rules see: an RSE can be read or written again.
 const RSEBack Kind = 252
 
-// ReplicaVouched is an event that only rules see: copies of a locked file can come from a replica that was claimed.
+// ReplicaVouched is an event that only rules see: a claimed replica of a locked file was vouched for, and can now be a source.
 const ReplicaVouched Kind = 251
 
-// follow keeps an event that rules follow. New files and replicas of files without locks lead to none.
-func (l *Log) follow(c *Change) {
+// collectFollowed keeps an event for Followed, Made or Edits if rules or subscriptions react to it. They ignore
+// new files, and replicas of unlocked files.
+func (l *Log) collectFollowed(c *Change) {
 	switch c.Kind {
 	case ReplicaAdded, ReplicaChanged:
 		if !c.Locked {
@@ -71,21 +71,21 @@ func (l *Log) follow(c *Change) {
 	})
 }
 
-// Followed returns the events since it was last called for the running command.
+// Followed returns the running command's events for package rule since the previous call.
 func (l *Log) Followed() []Followed {
 	followed := l.followed
 	l.followed = nil
 	return followed
 }
 
-// Made returns the collections that the running command has made since it was last called.
+// Made returns the collections that the running command has created since the previous call.
 func (l *Log) Made() []kv.Ref {
 	made := l.made
 	l.made = nil
 	return made
 }
 
-// Edits returns what the running command has changed about the metadata of collections since it was last called.
+// Edits returns the running command's changes to the metadata of collections since the previous call.
 func (l *Log) Edits() []Edit {
 	edits := l.edits
 	l.edits = nil

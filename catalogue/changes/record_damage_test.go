@@ -12,7 +12,7 @@ import (
 func TestDamagedRecords(t *testing.T) {
 	var names changeNames
 	names.reset()
-	event := names.append(nil, &Change{Kind: ReplicaAdded, Ref: kv.Ref{Scope: 1, Name: "f"}, RSE: "ONE"})
+	event := names.appendChange(nil, &Change{Kind: ReplicaAdded, Ref: kv.Ref{Scope: 1, Name: "f"}, RSE: "ONE"})
 	record := func(count uint64, events []byte) []byte {
 		h := recordHeader{index: 9, time: 1, issuer: "joe", count: count}
 		return append(h.append(nil), events...)

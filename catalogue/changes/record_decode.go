@@ -9,8 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// recordHeader is the beginning of a record, which holds the events of one command. Its key is the revision
-// of the last one.
+// recordHeader starts a record, which holds the events of one command. The record's key is the revision of its last event.
 type recordHeader struct {
 	index uint64
 	time  int64
@@ -54,13 +53,13 @@ func OpenRecord(key, value []byte) (*Record, error) {
 		c.r.Fail()
 	}
 	c.names.reset()
-	return c, c.failure()
+	return c, c.readError()
 }
 
-// RecordSize returns what a record adds to Feed.Total, in bytes.
+// RecordSize returns the number of bytes that a record adds to Feed.Total.
 func RecordSize(key, value []byte) uint64 { return uint64(len(key) + len(value)) }
 
-func (c *Record) failure() error {
+func (c *Record) readError() error {
 	if err := c.r.Err(); err != nil {
 		return fmt.Errorf("changes up to revision %d: %w", c.Last, err)
 	}
@@ -70,12 +69,12 @@ func (c *Record) failure() error {
 // First returns the revision of the first event.
 func (c *Record) First() uint64 { return c.Last - c.count + 1 }
 
-// each calls visit with every event until visit returns false or an error. The event is reused.
-func (c *Record) each(visit func(revision uint64, e *Change) (bool, error)) error {
+// eachEvent calls visit with every event until visit returns false or an error. The event is reused.
+func (c *Record) eachEvent(visit func(revision uint64, e *Change) (bool, error)) error {
 	var e Change
 	for revision := c.First(); revision <= c.Last; revision++ {
-		e = c.event()
-		if err := c.failure(); err != nil {
+		e = c.readEvent()
+		if err := c.readError(); err != nil {
 			return err
 		}
 		if more, err := visit(revision, &e); err != nil || !more {
@@ -83,12 +82,12 @@ func (c *Record) each(visit func(revision uint64, e *Change) (bool, error)) erro
 		}
 	}
 	if err := c.r.Done(); err != nil {
-		return c.failure()
+		return c.readError()
 	}
 	return nil
 }
 
-func (c *Record) event() Change {
+func (c *Record) readEvent() Change {
 	r, n := c.r, &c.names
 	e := Change{Kind: Kind(r.Byte())}
 	flags := r.Uvarint()
@@ -173,13 +172,14 @@ func readShared(r *kv.RecordReader, before string) string {
 	return b.String()
 }
 
-// Encode encodes the record again, which equals its value if it is canonical. It can be called once.
+// Encode decodes the record's events and encodes them again. For a canonical record, the result equals the
+// stored value. It can be called only once.
 func (c *Record) Encode() ([]byte, error) {
 	var names changeNames
 	names.reset()
 	b := c.append(nil)
-	err := c.each(func(_ uint64, e *Change) (bool, error) {
-		b = names.append(b, e)
+	err := c.eachEvent(func(_ uint64, e *Change) (bool, error) {
+		b = names.appendChange(b, e)
 		return true, nil
 	})
 	return b, err

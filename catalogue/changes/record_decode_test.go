@@ -49,7 +49,7 @@ func TestChangeRecords(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, recordHeader{index: 99, time: -5, Total: 1234, issuer: "alice", count: uint64(len(changes))}, c.recordHeader)
 		var got []Change
-		require.NoError(t, c.each(func(revision uint64, e *Change) (bool, error) {
+		require.NoError(t, c.eachEvent(func(revision uint64, e *Change) (bool, error) {
 			require.EqualValues(t, 7+len(got), revision)
 			got = append(got, *e)
 			return true, nil
@@ -76,7 +76,7 @@ func FuzzChangeRecord(f *testing.F) {
 	f.Fuzz(func(t *testing.T, value []byte) {
 		c, err := OpenRecord(changeKey(1), value)
 		if err == nil {
-			err = c.each(func(uint64, *Change) (bool, error) { return true, nil })
+			err = c.eachEvent(func(uint64, *Change) (bool, error) { return true, nil })
 		}
 		if err != nil {
 			require.ErrorIs(t, err, kv.ErrRecord)

@@ -9,10 +9,10 @@ type Tx interface {
 	// Note adds an event to the change feed and returns its revision, which is also the version of the
 	// record that the event is about. It counts as a write.
 	Note(at kv.Stamp, c Change) (revision uint64)
-	// Followed returns the events that rules follow, of the running command, since the last call.
+	// Followed returns the running command's events for package rule since the previous call.
 	Followed() []Followed
-	// Made returns the collections that the running command has made, since the last call.
+	// Made returns the collections that the running command has created since the previous call.
 	Made() []kv.Ref
-	// Edits returns what it has changed about the metadata of other collections, since the last call.
+	// Edits returns the running command's changes to the metadata of existing collections since the previous call.
 	Edits() []Edit
 }

@@ -1,9 +1,7 @@
-// Package report sums up what the catalogue holds: how it grows, its largest datasets, and their size by
-// a key of the metadata.
+// Package report computes totals over the catalogue: its growth, its largest datasets, and their size by a metadata key.
 //
-// It only reads, and keeps nothing itself. Histories belong to packages rse and limit, what movers copied
-// belongs to package transfer. Reports that grow with the number of datasets are read in parts, so that no
-// request reads the whole catalogue.
+// It only reads, and stores nothing. Packages rse and limit keep the histories, and package transfer the traffic. Reports
+// that grow with the number of datasets are read in parts, so that no request reads the whole catalogue.
 //
 // Start with part.go.
 package report

@@ -16,7 +16,7 @@ type Week struct {
 	// Start is Monday, 0:00 UTC, in microseconds.
 	Start int64
 	rse.Tally
-	// Complete is false if an RSE held files in that week of which no history was kept yet.
+	// Complete is false if an RSE held files in that week, but its history began later.
 	Complete bool
 }
 
@@ -55,7 +55,7 @@ func addHistory(weeks []Week, samples []rse.Sample) {
 	}
 }
 
-// HistoriesAt returns the histories of what some RSEs hold.
+// HistoriesAt returns the history of stored files and bytes for each of the RSEs.
 func HistoriesAt(v kv.View, elements []*rse.RSE) iter.Seq2[[]rse.Sample, error] {
 	return func(yield func([]rse.Sample, error) bool) {
 		for _, r := range elements {
@@ -66,12 +66,12 @@ func HistoriesAt(v kv.View, elements []*rse.RSE) iter.Seq2[[]rse.Sample, error] 
 	}
 }
 
-// HistoriesOf returns the histories of what an account locks at some RSEs.
+// HistoriesOf returns the history of an account's locked files and bytes at each of the RSEs.
 func HistoriesOf(v kv.View, account uint32, elements []*rse.RSE) iter.Seq2[[]rse.Sample, error] {
 	return func(yield func([]rse.Sample, error) bool) {
 		for _, r := range elements {
 			samples, err := limit.History(v, account, r.ID)
-			samples = append([]rse.Sample{{}}, samples...) // they are complete
+			samples = append([]rse.Sample{{}}, samples...) // an empty first sample marks the history as complete
 			if !yield(samples, err) || err != nil {
 				return
 			}

@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Dataset is a dataset with what it holds.
+// Dataset is a dataset with its owner, size and times.
 type Dataset struct {
 	did.FullName
 	Account      string
@@ -27,7 +27,7 @@ func Largest(v kv.View, p Part, limit int) ([]Dataset, Read, error) {
 		slices.SortStableFunc(largest, func(a, b Dataset) int { return cmp.Compare(b.Bytes, a.Bytes) })
 		largest = largest[:min(limit, len(largest))]
 	}
-	read, err := p.datasets(v, func(ref kv.Ref, d *did.DID) (bool, error) {
+	read, err := p.visitDatasets(v, func(ref kv.Ref, d *did.DID) (bool, error) {
 		largest = append(largest, Dataset{
 			Files: d.Length, Bytes: d.Size, Created: d.Created, Accessed: d.Accessed, ref: ref, account: d.Account,
 		})

@@ -13,7 +13,7 @@ import (
 // MaxPart is the maximum number of collections that one part reads. Each takes about three reads of the store.
 const MaxPart = 20_000
 
-// Part says which datasets a report is about.
+// Part selects the range of datasets that one request of a report reads.
 type Part struct {
 	// Scope is "" for all.
 	Scope string
@@ -31,17 +31,17 @@ type Read struct {
 	Next string
 }
 
-// datasets visits the datasets with files of one part, until visit returns false. It reads none of the files. The DID is valid until
-// visit returns.
-func (p Part) datasets(v kv.View, visit func(ref kv.Ref, d *did.DID) (more bool, err error)) (Read, error) {
+// visitDatasets calls visit for each non-empty dataset of the part, until it returns false. It reads no files.
+// The DID is valid only during the call.
+func (p Part) visitDatasets(v kv.View, visit func(ref kv.Ref, d *did.DID) (more bool, err error)) (Read, error) {
 	indexed, err := did.HasCollectionIndex(v)
 	if err != nil {
 		return Read{}, err
 	}
 	if !indexed {
-		return p.attachedDatasets(v, visit)
+		return p.visitDatasetsUnindexed(v, visit)
 	}
-	low, end, err := p.bounds(v, kv.TableCollection)
+	low, end, err := p.keyRange(v, kv.TableCollection)
 	if err != nil {
 		return Read{}, err
 	}
@@ -75,9 +75,10 @@ func (p Part) datasets(v kv.View, visit func(ref kv.Ref, d *did.DID) (more bool,
 	return read, err
 }
 
-// attachedDatasets does the same without an index: it skips from collection to collection in the table of attachments.
-func (p Part) attachedDatasets(v kv.View, visit func(ref kv.Ref, d *did.DID) (more bool, err error)) (read Read, err error) {
-	low, end, err := p.bounds(v, kv.TableAttachment)
+// visitDatasetsUnindexed implements visitDatasets without the index of collections. It skips from one
+// collection to the next in kv.TableAttachment.
+func (p Part) visitDatasetsUnindexed(v kv.View, visit func(ref kv.Ref, d *did.DID) (more bool, err error)) (read Read, err error) {
+	low, end, err := p.keyRange(v, kv.TableAttachment)
 	if err != nil {
 		return read, err
 	}
@@ -112,8 +113,9 @@ func (p Part) attachedDatasets(v kv.View, visit func(ref kv.Ref, d *did.DID) (mo
 	return read, nil
 }
 
-// bounds returns the keys of a table by collections that the part begins with, and that no part reaches.
-func (p Part) bounds(v kv.View, table byte) (low, end []byte, err error) {
+// keyRange returns the key at which the part starts, and the end of the report's keys, in a table that is
+// ordered by collection.
+func (p Part) keyRange(v kv.View, table byte) (low, end []byte, err error) {
 	low = []byte{table}
 	if p.Scope != "" {
 		scope, err := account.GetScope(v, p.Scope)

@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	// maxGroups is the maximum number of distinct values in one part. It ends early with more.
+	// maxGroups is the maximum number of distinct values in one part. A part ends early when it reaches that number.
 	maxGroups = 1000
 	// maxValue is the number of leading bytes by which values are distinguished.
 	maxValue = 255
 )
 
-// Group are the datasets that have one value under a key.
+// Group holds the totals of the datasets that have the same value for a key.
 type Group struct {
-	// Value is nil for datasets without one.
+	// Value is nil for the datasets that lack the key.
 	Value        *string
 	Datasets     uint64
 	Files, Bytes uint64
@@ -30,8 +30,8 @@ type Group struct {
 func Space(v kv.View, p Part, key string) ([]Group, Read, error) {
 	groups, none := map[string]*Group{}, &Group{}
 	values := valueReader{v: v, key: key, names: map[uint32]string{}}
-	read, err := p.datasets(v, func(ref kv.Ref, d *did.DID) (bool, error) {
-		value, found, err := values.of(ref, d)
+	read, err := p.visitDatasets(v, func(ref kv.Ref, d *did.DID) (bool, error) {
+		value, found, err := values.valueOf(ref, d)
 		if err != nil {
 			return false, err
 		}
@@ -68,20 +68,20 @@ func (g *Group) text() string {
 	return *g.Value
 }
 
-// valueReader finds what datasets have under a key.
+// valueReader reads the value that each dataset has for a key.
 type valueReader struct {
 	v     kv.View
 	key   string
-	names map[uint32]string // of scopes or accounts
+	names map[uint32]string // cached names of scopes or accounts
 }
 
-func (r *valueReader) of(ref kv.Ref, d *did.DID) (value string, found bool, err error) {
+func (r *valueReader) valueOf(ref kv.Ref, d *did.DID) (value string, found bool, err error) {
 	switch r.key {
 	case "scope":
-		value, err = r.name(ref.Scope, kv.ScopeName)
+		value, err = r.cachedName(ref.Scope, kv.ScopeName)
 		return value, true, err
 	case "account":
-		value, err = r.name(d.Account, kv.AccountName)
+		value, err = r.cachedName(d.Account, kv.AccountName)
 		return value, true, err
 	}
 	field, shown := did.FindShown(r.key)
@@ -94,7 +94,7 @@ func (r *valueReader) of(ref kv.Ref, d *did.DID) (value string, found bool, err 
 	if shown {
 		value, found = field.Value(d, entries)
 		if found && field.Kind == did.MetaTime {
-			value = month(value)
+			value = formatMonth(value)
 		}
 	} else if value, found = did.FindMetadata(entries, r.key); found {
 		if text, isText := did.TextOf(value); isText {
@@ -104,7 +104,7 @@ func (r *valueReader) of(ref kv.Ref, d *did.DID) (value string, found bool, err 
 	return strings.ToValidUTF8(value[:min(len(value), maxValue)], ""), found, nil
 }
 
-func (r *valueReader) name(id uint32, find func(kv.View, uint32) (string, error)) (string, error) {
+func (r *valueReader) cachedName(id uint32, find func(kv.View, uint32) (string, error)) (string, error) {
 	if name, known := r.names[id]; known {
 		return name, nil
 	}
@@ -115,8 +115,8 @@ func (r *valueReader) name(id uint32, find func(kv.View, uint32) (string, error)
 	return name, err
 }
 
-// month returns the month of a time in microseconds, such as 2026-12.
-func month(value string) string {
+// formatMonth returns the month of a time in microseconds, such as 2026-12.
+func formatMonth(value string) string {
 	micros, _ := strconv.ParseInt(value, 10, 64)
 	return time.UnixMicro(micros).UTC().Format("2006-01")
 }

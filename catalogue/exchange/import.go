@@ -1,6 +1,6 @@
-// Package exchange brings in documents that another catalogue has exported: RSEs, distances and accounts.
+// Package exchange imports documents that another catalogue has exported: RSEs, distances and accounts.
 //
-// It owns no records. The packages of the entities decide what may change.
+// It has no records of its own. The package of each entity decides what may change.
 package exchange
 
 import (
@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Import executes command.Import: it adds and changes what a document names. A refusal names as many mistakes as
-// can be found; the state machine then undoes what was written.
+// Import executes command.Import: it adds and updates the items in a document. A refusal lists as many mistakes
+// as it can find, and the state machine then rolls the command back.
 func Import(tx changes.Tx, at kv.Stamp, c *command.Import) ([]byte, error) {
 	if err := account.Authorize(tx, at.Issuer, account.ActionOperate, "import data"); err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ func Import(tx changes.Tx, at kv.Stamp, c *command.Import) ([]byte, error) {
 
 // Try returns what an import would change, or why it would be refused. It changes nothing.
 func Try(v kv.View, issuer string, c *command.Import) ([]changes.Change, error) {
-	t := &trial{View: v, written: map[string][]byte{}}
+	t := &dryRunTx{View: v, written: map[string][]byte{}}
 	revision, time, err := kv.Clock(v)
 	if err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func Try(v kv.View, issuer string, c *command.Import) ([]changes.Change, error) 
 	if _, err := Import(t, kv.Stamp{Revision: revision + 1, Time: time + 1, Issuer: issuer}, c); err != nil {
 		return nil, err
 	}
-	for _, i := range c.Identities { // the change feed says nothing of logins
+	for _, i := range c.Identities { // the change feed has no events for identities
 		kind, err := account.ParseIdentityType(i.Type)
 		if err != nil {
 			return nil, err
@@ -73,34 +73,34 @@ func Try(v kv.View, issuer string, c *command.Import) ([]changes.Change, error) 
 	return t.changes, nil
 }
 
-// trial is a changes.Tx for Try. Reads see earlier writes, but scans do not: an import scans only what it
-// counts.
-type trial struct {
+// dryRunTx is the changes.Tx of Try, which keeps writes in memory. Get sees earlier writes, but Scan does not:
+// an import scans only to count.
+type dryRunTx struct {
 	kv.View
 	written map[string][]byte // nil for a key that was deleted
 	changes []changes.Change
 }
 
-func (t *trial) Get(key []byte) ([]byte, bool, error) {
+func (t *dryRunTx) Get(key []byte) ([]byte, bool, error) {
 	if value, found := t.written[string(key)]; found {
 		return value, value != nil, nil
 	}
 	return t.View.Get(key)
 }
 
-func (t *trial) Put(key, value []byte) { t.written[string(key)] = append([]byte{}, value...) }
+func (t *dryRunTx) Put(key, value []byte) { t.written[string(key)] = append([]byte{}, value...) }
 
-func (t *trial) Delete(key []byte) { t.written[string(key)] = nil }
+func (t *dryRunTx) Delete(key []byte) { t.written[string(key)] = nil }
 
-func (t *trial) Note(at kv.Stamp, c changes.Change) uint64 {
-	if c.Kind.String() != "" { // the others only tell rules what to look at
+func (t *dryRunTx) Note(at kv.Stamp, c changes.Change) uint64 {
+	if c.Kind.String() != "" { // kinds without a name are only for rules, and not in the feed
 		t.changes = append(t.changes, c)
 	}
 	return at.Revision + uint64(len(t.changes))
 }
 
-func (t *trial) Followed() []changes.Followed { return nil }
+func (t *dryRunTx) Followed() []changes.Followed { return nil }
 
-func (t *trial) Made() []kv.Ref { return nil }
+func (t *dryRunTx) Made() []kv.Ref { return nil }
 
-func (t *trial) Edits() []changes.Edit { return nil }
+func (t *dryRunTx) Edits() []changes.Edit { return nil }

@@ -12,8 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// limitRoutes are the routes of the limits of accounts. Those under /accountlimits are Rucio's older
-// ones.
+// limitRoutes returns the routes for the quotas of accounts. Those under /accountlimits are Rucio's older ones.
 func limitRoutes() []edge.Route {
 	return []edge.Route{
 		edge.Get("/accounts/:account/limits", listLocalLimits),
@@ -39,7 +38,7 @@ func limitRoutes() []edge.Route {
 func setLimit(req *edge.Request) {
 	body := req.Fields()
 	body.Require("bytes")
-	bytes, err := rucio.DecodeField[int64](unquoted(body.Object["bytes"]), "bytes", "a number of bytes, or -1 for no bound")
+	bytes, err := rucio.DecodeField[int64](unquoteNumber(body.Object["bytes"]), "bytes", "a number of bytes, or -1 for no bound")
 	body.Check(err)
 	set := &command.SetAccountLimit{Account: req.Param("account"), Rse: req.Param("rse"), RseExpression: req.Param("expression"), Bytes: bytes}
 	req.ProposeCreated(command.TypeSetAccountLimit, set)
@@ -50,18 +49,19 @@ func deleteLimit(req *edge.Request) {
 	req.ProposeEmpty(command.TypeDeleteAccountLimit, unset)
 }
 
-// endless is the value that responses use for an unbounded limit. Rucio writes Infinity, which is not
+// unlimitedJSON is the value that responses use for an unbounded limit. Rucio writes Infinity, which is not
 // JSON. Python and JavaScript read this number as infinity too.
-const endless = "1e999"
+const unlimitedJSON = "1e999"
 
-func shownLimit(bytes int64) any {
+func limitAsJSON(bytes int64) any {
 	if bytes == limit.Endless {
-		return json.RawMessage(endless)
+		return json.RawMessage(unlimitedJSON)
 	}
 	return bytes
 }
 
-// listedAccount returns the account of a request if it is active, or suspended and asked for as such.
+// listedAccount returns the account in the path if it is active, or if it is suspended and the query has
+// account_status=SUSPENDED.
 func listedAccount(req *edge.Request, v state.View) (*account.Account, error) {
 	if req.Query("account_status") == account.StatusSuspended.String() {
 		if a, found, err := account.Find(v, req.Param("account")); err != nil || found && a.Status == account.StatusSuspended {
@@ -71,7 +71,7 @@ func listedAccount(req *edge.Request, v state.View) (*account.Account, error) {
 	return account.GetActive(v, req.Param("account"))
 }
 
-// listLocalLimits answers with the limits by RSE.
+// listLocalLimits responds with an account's limits, by RSE.
 func listLocalLimits(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
 		holder, err := listedAccount(req, v)
@@ -87,13 +87,13 @@ func listLocalLimits(req *edge.Request) {
 			if err != nil {
 				return nil, err
 			}
-			limits[r.Name] = shownLimit(l.Bytes)
+			limits[r.Name] = limitAsJSON(l.Bytes)
 		}
 		return limits, nil
 	})
 }
 
-// getLocalLimit answers with the limit at one RSE, or null.
+// getLocalLimit responds with an account's limit at one RSE, or null.
 func getLocalLimit(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
 		r, err := rse.Get(v, req.Param("rse"))
@@ -113,7 +113,7 @@ func oneLimit(key string, bytes int64, found bool) map[string]any {
 	if !found {
 		return map[string]any{key: nil}
 	}
-	return map[string]any{key: shownLimit(bytes)}
+	return map[string]any{key: limitAsJSON(bytes)}
 }
 
 // globalLimit is a global limit with the RSEs that it counts.
@@ -123,7 +123,7 @@ type globalLimit struct {
 	Limit  any      `json:"limit"`
 }
 
-// listGlobalLimits answers with the global limits by expression.
+// listGlobalLimits responds with an account's global limits, by RSE expression.
 func listGlobalLimits(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
 		holder, err := listedAccount(req, v)
@@ -135,11 +135,11 @@ func listGlobalLimits(req *edge.Request) {
 			if err != nil {
 				return nil, err
 			}
-			selected, err := selectedBy(v, g.Expression)
+			selected, err := resolveOrEmpty(v, g.Expression)
 			if err != nil {
 				return nil, err
 			}
-			shown := globalLimit{[]string{}, []string{}, shownLimit(g.Bytes)}
+			shown := globalLimit{[]string{}, []string{}, limitAsJSON(g.Bytes)}
 			for _, r := range selected {
 				shown.RSEs, shown.RSEIDs = append(shown.RSEs, r.Name), append(shown.RSEIDs, r.UUIDString())
 			}
@@ -149,8 +149,9 @@ func listGlobalLimits(req *edge.Request) {
 	})
 }
 
-// selectedBy returns the RSEs of a global limit. They may be gone since it was set.
-func selectedBy(v state.View, expression string) ([]*rse.RSE, error) {
+// resolveOrEmpty returns the RSEs of a stored expression. It returns none, instead of an error, if the
+// expression no longer selects any.
+func resolveOrEmpty(v state.View, expression string) ([]*rse.RSE, error) {
 	selected, err := rse.ResolveExpression(v, expression)
 	if edge.CodeOf(err) == command.CodeInvalidRSEExpression {
 		return nil, nil
@@ -158,7 +159,7 @@ func selectedBy(v state.View, expression string) ([]*rse.RSE, error) {
 	return selected, err
 }
 
-// getGlobalLimit answers with the limit of one expression, or null.
+// getGlobalLimit responds with an account's limit for one RSE expression, or null.
 func getGlobalLimit(req *edge.Request) {
 	expression := req.Param("expression")
 	req.ReadJSON(func(v state.View) (any, error) {

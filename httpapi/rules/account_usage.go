@@ -48,9 +48,9 @@ type usage struct {
 	Unlocked uint64 `json:"bytes_unlocked,omitempty"`
 }
 
-// newUsage returns the usage of an account at some RSEs, where it locks so much and has a limit of so many bytes.
+// newUsage returns an account's usage at some RSEs. used is the data that its rules lock there, and bytes is its limit.
 func newUsage(v state.View, holder uint32, used rse.Tally, bytes int64, at ...*rse.RSE) (usage, error) {
-	u := usage{Bytes: used.Bytes, Files: used.Files, Limit: shownLimit(bytes), Remaining: shownLimit(bytes)}
+	u := usage{Bytes: used.Bytes, Files: used.Files, Limit: limitAsJSON(bytes), Remaining: limitAsJSON(bytes)}
 	if bytes >= 0 {
 		u.Remaining = bytes - int64(min(used.Bytes, math.MaxInt64))
 	}
@@ -121,8 +121,7 @@ func listLocalUsage(req *edge.Request) {
 	})
 }
 
-// getLocalUsage answers with one line, or with none if the account has neither locks nor a limit at
-// the RSE.
+// getLocalUsage responds with one line, or with none if the account has neither locks nor a limit at the RSE.
 func getLocalUsage(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		r, err := rse.Get(v, req.Param("rse"))
@@ -145,7 +144,7 @@ func getLocalUsage(req *edge.Request) {
 	})
 }
 
-// listGlobalUsage lists the global limits of the account with what counts against them.
+// listGlobalUsage lists each global limit of an account with its usage.
 func listGlobalUsage(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		holder, err := usageHolder(req, v)
@@ -156,7 +155,7 @@ func listGlobalUsage(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			selected, err := selectedBy(v, g.Expression)
+			selected, err := resolveOrEmpty(v, g.Expression)
 			if err != nil {
 				return err
 			}
@@ -172,7 +171,7 @@ func listGlobalUsage(req *edge.Request) {
 	})
 }
 
-// getGlobalUsage tells what the account locks at the RSEs of any expression.
+// getGlobalUsage responds with an account's total usage at the RSEs of an expression, which need not have a limit.
 func getGlobalUsage(req *edge.Request) {
 	expression := req.Param("expression")
 	req.ReadLines(func(v state.View, line func(any) error) error {
@@ -196,7 +195,7 @@ func getGlobalUsage(req *edge.Request) {
 	})
 }
 
-// sampledUsage is a usage at a time.
+// sampledUsage is one entry in the history of an account's usage.
 type sampledUsage struct {
 	Bytes   uint64 `json:"bytes"`
 	Files   uint64 `json:"files"`
@@ -229,12 +228,12 @@ type holderUsage struct {
 	Account string `json:"account"`
 	Files   uint64 `json:"used_files"`
 	Bytes   uint64 `json:"used_bytes"`
-	// Quota is nil without a limit, and here -1 for one without bound, as in Rucio.
+	// Quota is nil if no limit is set, and -1 if it is unlimited, as in Rucio.
 	Quota *int64 `json:"quota_bytes"`
 }
 
-// listHolders lists the accounts that have locks or a limit at an RSE. Rucio gives these lines the
-// type of one JSON value, with which its client cannot read more than one.
+// listHolders lists the accounts that have locks or a limit at an RSE. Rucio labels these lines as a single
+// JSON value, so that its own client cannot read more than one.
 func listHolders(req *edge.Request) {
 	req.PageByItem() // several tables are merged
 	req.ReadLines(func(v state.View, line func(any) error) error {
@@ -265,8 +264,8 @@ type AccountShare struct {
 	Percent float64 `json:"percentage"`
 }
 
-// AccountShares returns the accounts with locks at an RSE that holds so many bytes, the one with most
-// first.
+// AccountShares returns the accounts with locks at an RSE, the largest user first. total is the number of bytes
+// that the RSE holds.
 func AccountShares(v state.View, r *rse.RSE, total uint64) ([]AccountShare, error) {
 	shares := []AccountShare{}
 	for h, err := range limit.Holders(v, r.ID) {

@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// activities are those of the name schema "generic". Communities with other schemas have activities of
+// activities are the activities that the name schema "generic" allows. Communities with other schemas have
 // their own, which only their clients know.
 var activities = [...]string{
 	"Data Brokering", "Data Consolidation", "Data Rebalancing", "Debug", "Express", "Functional Test", "Group Subscriptions",
@@ -16,7 +16,7 @@ var activities = [...]string{
 	"Upload/Download (Job)", "Upload/Download (User)", "User Subscriptions", "Data Challenge",
 }
 
-// checkActivity returns CodeInvalidObject if a rule cannot have the activity. "" is none.
+// checkActivity returns CodeInvalidObject if a rule cannot have the activity. An empty activity is allowed.
 func checkActivity(req *edge.Request, activity string) error {
 	if activity == "" || slices.Contains(activities[:], activity) {
 		return nil

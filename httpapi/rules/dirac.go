@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// diracRoutes are the routes for DIRAC, whose names of files are paths.
+// diracRoutes returns the routes for DIRAC, whose file names are paths.
 func diracRoutes() []edge.Route {
 	return []edge.Route{edge.Post("/dirac/addfiles", addPathFiles)}
 }

@@ -1,9 +1,8 @@
-// Package rules serves what keeps data where it is wanted: replication rules and their locks, the
-// limits and the usage of accounts, requests for copies, subscriptions, and the files of DIRAC, which
-// come with their rules.
+// Package rules serves the routes for replication rules and their locks, the quotas and usage of accounts,
+// transfer requests, subscriptions, and DIRAC's files, which are registered with rules.
 //
-// It decides nothing: handlers check the syntax of a request and propose a command, or write what
-// packages rule, limit and transfer of the catalogue find.
+// Handlers only validate a request and propose a command, or write the results of the catalogue's packages
+// rule, limit and transfer.
 //
-// Start with routes.go; each resource lists its routes beside its handlers.
+// Start with routes.go. Each resource lists its routes beside its handlers.
 package rules

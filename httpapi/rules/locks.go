@@ -116,9 +116,9 @@ func appendRSE(b []byte, element *rse.RSE) []byte {
 	return rucio.AppendJSONString(append(b, `, "rse": `...), element.Name)
 }
 
-// ofDatasets reports whether a request asks for locks on datasets, the only ones that are listed by
-// name or RSE. It answers any other request.
-func ofDatasets(req *edge.Request) bool {
+// requireDatasetType reports whether a request has did_type=dataset. If not, it responds with an error, because
+// only dataset locks are listed by name or RSE.
+func requireDatasetType(req *edge.Request) bool {
 	if req.Query("did_type") == "dataset" {
 		return true
 	}
@@ -128,7 +128,7 @@ func ofDatasets(req *edge.Request) bool {
 
 // listLocksAtRSE answers GET /locks/<rse>?did_type=dataset.
 func listLocksAtRSE(req *edge.Request) {
-	if !ofDatasets(req) {
+	if !requireDatasetType(req) {
 		return
 	}
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
@@ -142,7 +142,7 @@ func listLocksAtRSE(req *edge.Request) {
 
 // listLocksOfDataset answers GET /locks/<scope>/<name>?did_type=dataset. An unknown dataset has none.
 func listLocksOfDataset(req *edge.Request) {
-	if !ofDatasets(req) {
+	if !requireDatasetType(req) {
 		return
 	}
 	scope, name := req.DID()
@@ -172,7 +172,7 @@ func listLocksOfMany(req *edge.Request) {
 		req.Fail(command.Errorf(command.CodeMissingKey, `Can not find the list of DIDs in the data. Use "dids" keyword.`))
 		return
 	}
-	dids, err := readTyped(body["dids"], req.Limits().Items)
+	dids, err := readTypedDIDs(body["dids"], req.Limits().Items)
 	if err != nil {
 		req.Fail(err)
 		return
@@ -189,14 +189,14 @@ func listLocksOfMany(req *edge.Request) {
 	})
 }
 
-// typedDID is a DID with the type that the client says it has, or 0 if the client leaves that open.
+// typedDID is a DID with the type that the client gave for it, or 0 if it gave none.
 type typedDID struct {
 	did.FullName
 	kind command.DIDType
 }
 
-// readTyped reads DIDs, some of which may say that they are datasets or containers.
-func readTyped(raw json.RawMessage, limit int) ([]typedDID, error) {
+// readTypedDIDs reads a list of DIDs, each with an optional type "dataset" or "container".
+func readTypedDIDs(raw json.RawMessage, limit int) ([]typedDID, error) {
 	items, err := rucio.DecodeItems[rucio.Object](raw, "dids", limit)
 	if err != nil {
 		return nil, err
@@ -221,8 +221,8 @@ func readTyped(raw json.RawMessage, limit int) ([]typedDID, error) {
 	return dids, nil
 }
 
-// writeLocksUnder writes the locks on those datasets under a DID that have not been seen. One that has
-// another type than the client says has none.
+// writeLocksUnder writes the locks on the datasets below a DID, skipping those in seen. It writes nothing if
+// the DID has another type than the client gave.
 func writeLocksUnder(v state.View, st *edge.Stream, names *rule.Names, named *typedDID, seen map[kv.Ref]bool) error {
 	ref, d, err := did.Find(v, named.Scope, named.Name)
 	switch {

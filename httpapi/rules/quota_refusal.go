@@ -16,16 +16,16 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// The ends of a refusal that name no number.
+// Advice that is appended to a quota refusal if the actual quotas cannot be shown.
 const (
 	raiseQuota = "dapple usage ACCOUNT shows the quotas. An admin can raise them: dapple account limit ACCOUNT RSE BYTES"
 	raiseSpace = "dapple rse limit RSE shows the limit. An admin can raise it: dapple rse limit RSE " + rse.LimitTotal + "=BYTES"
 )
 
-// ExplainQuota is edge.Node.ExplainQuota for the commands that make or change rules. It names the quotas only if the
-// issuer may read them.
+// ExplainQuota implements edge.Node.ExplainQuota: it returns details to append to a quota refusal of a command
+// that creates or changes rules. It names the quotas only if the issuer may read them.
 func ExplainQuota(v state.View, issuer string, refused proto.Message, code command.Code) (string, error) {
-	wanted, err := wantedBy(v, refused)
+	wanted, err := requestedRules(v, refused)
 	if err != nil || len(wanted) == 0 {
 		return "", err
 	}
@@ -38,7 +38,7 @@ func ExplainQuota(v state.View, issuer string, refused proto.Message, code comma
 		}
 		return raiseQuota, nil
 	}
-	at, err := selectedBy(v, expression)
+	at, err := resolveOrEmpty(v, expression)
 	if err != nil {
 		return "", err
 	}
@@ -59,8 +59,8 @@ func ExplainQuota(v state.View, issuer string, refused proto.Message, code comma
 	return allowance.DescribeQuotas(holder, at)
 }
 
-// wantedBy returns the account and the RSE expression of each rule that a command asks for. An empty account is the issuer.
-func wantedBy(v state.View, c proto.Message) (wanted []*command.RuleOptions, err error) {
+// requestedRules returns the account and the RSE expression of each rule that a command asks for. An empty account is the issuer.
+func requestedRules(v state.View, c proto.Message) (wanted []*command.RuleOptions, err error) {
 	switch c := c.(type) {
 	case *command.AddRules:
 		wanted = append(wanted, c.Options)
@@ -73,19 +73,20 @@ func wantedBy(v state.View, c proto.Message) (wanted []*command.RuleOptions, err
 			wanted = append(wanted, &command.RuleOptions{RseExpression: replicas.Rse})
 		}
 	case *command.MoveRule:
-		return changedRule(v, c.Id, c.Override.GetAccount(), cmp.Or(c.Override.GetRseExpression(), c.RseExpression))
+		return requestedByExisting(v, c.Id, c.Override.GetAccount(), cmp.Or(c.Override.GetRseExpression(), c.RseExpression))
 	case *command.ReduceRule:
-		return changedRule(v, c.Id, "", "")
+		return requestedByExisting(v, c.Id, "", "")
 	case *command.UpdateRule:
-		return changedRule(v, c.Id, c.GetAccount(), "")
+		return requestedByExisting(v, c.Id, c.GetAccount(), "")
 	case *command.JudgeRule:
-		return changedRule(v, c.Id, "", "")
+		return requestedByExisting(v, c.Id, "", "")
 	}
 	return wanted, nil
 }
 
-// changedRule is wantedBy for an existing rule. An empty holder or expression is that of the rule.
-func changedRule(v state.View, id []byte, holder, expression string) ([]*command.RuleOptions, error) {
+// requestedByExisting is like requestedRules, for a command on an existing rule. An empty holder or expression
+// defaults to the rule's.
+func requestedByExisting(v state.View, id []byte, holder, expression string) ([]*command.RuleOptions, error) {
 	r, err := rule.Get(v, hex.EncodeToString(id))
 	if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// getPastRequest answers GET /requests/history/<scope>/<name>/<rse> with the last try to make a copy.
+// getPastRequest serves GET /requests/history/<scope>/<name>/<rse> with the last attempt to make that copy.
 func getPastRequest(req *edge.Request) {
 	scope, name := req.DID()
 	element := req.Param("rse")
@@ -36,15 +36,15 @@ func getPastRequest(req *edge.Request) {
 		if err != nil || t == nil {
 			return nil, cmp.Or(err, none)
 		}
-		return newTryAnswer(v, rule.NewNames(v), t)
+		return newAttemptResponse(v, rule.NewNames(v), t)
 	})
 }
 
 // defaultPastRequests is the number of requests that Rucio lists if no limit is given.
 const defaultPastRequests = 100
 
-// listPastRequests answers GET /requests/history/list: for each destination what has failed, then what is done,
-// the last first. With the parameter latest, the destinations are not apart.
+// listPastRequests serves GET /requests/history/list. For each destination, it lists the failed attempts and
+// then the successful ones, the latest first. With the parameter latest, it merges all of them by time.
 func listPastRequests(req *edge.Request) {
 	q, err := readRequestQuery(req)
 	if err != nil {
@@ -70,14 +70,14 @@ func listPastRequests(req *edge.Request) {
 		req.PageByItem() // the lists of several RSEs are merged
 	}
 	req.ReadLines(func(v state.View, line func(value any) error) error {
-		from, to, err := q.ends(v)
+		from, to, err := q.resolveRSEs(v)
 		if latest && q.source == "*" && q.destination == "*" && command.CodeOf(err) == command.CodeInvalidRSEExpression {
 			return nil // there is no RSE yet
 		}
 		if err != nil {
 			return err
 		}
-		h := pastList{v: v, names: rule.NewNames(v), from: map[uint32]bool{}, line: line, skip: skip, left: limit, all: limit == 0}
+		h := attemptList{v: v, names: rule.NewNames(v), from: map[uint32]bool{}, line: line, skip: skip, left: limit, all: limit == 0}
 		for _, source := range from {
 			h.from[source.ID] = true
 		}
@@ -90,7 +90,7 @@ func listPastRequests(req *edge.Request) {
 				if !strings.Contains(q.states, stateOfTry(done)[:1]) {
 					continue
 				}
-				if err := h.write(destination.ID, done); err != nil {
+				if err := h.writeAttempts(destination.ID, done); err != nil {
 					return err
 				}
 			}
@@ -99,18 +99,18 @@ func listPastRequests(req *edge.Request) {
 	})
 }
 
-// pastList writes a part of the tries from some RSEs.
-type pastList struct {
+// attemptList writes one page of the transfer attempts from some source RSEs.
+type attemptList struct {
 	v     state.View
 	names *rule.Names
 	from  map[uint32]bool
 	line  func(value any) error
-	// skip and left are how many tries are still to be left out and to be written.
+	// skip and left are the numbers of attempts still to skip and to write. If all is set, left is ignored.
 	skip, left int
 	all        bool
 }
 
-func (h *pastList) write(destination uint32, done bool) error {
+func (h *attemptList) writeAttempts(destination uint32, done bool) error {
 	for t, err := range transfer.Tries(h.v, destination, done) {
 		switch {
 		case err != nil:
@@ -131,8 +131,8 @@ func (h *pastList) write(destination uint32, done bool) error {
 	return nil
 }
 
-func (h *pastList) writeTry(t *transfer.Try) error {
-	answer, err := newTryAnswer(h.v, h.names, t)
+func (h *attemptList) writeTry(t *transfer.Try) error {
+	answer, err := newAttemptResponse(h.v, h.names, t)
 	if err != nil {
 		return err
 	}
@@ -142,8 +142,8 @@ func (h *pastList) writeTry(t *transfer.Try) error {
 // maxLatest is the maximum number of attempts in the list of the latest ones, since they are merged in memory.
 const maxLatest = 1000
 
-// writeLatest writes the last tries at all destinations, the last first.
-func (h *pastList) writeLatest(to []*rse.RSE, states string, limit int) error {
+// writeLatest writes up to limit attempts to any of the destinations, the latest first.
+func (h *attemptList) writeLatest(to []*rse.RSE, states string, limit int) error {
 	var latest []*transfer.Try
 	for _, destination := range to {
 		for _, done := range [...]bool{false, true} {
@@ -155,7 +155,7 @@ func (h *pastList) writeLatest(to []*rse.RSE, states string, limit int) error {
 					return err
 				}
 				if len(latest) == limit && t.Ended <= latest[limit-1].Ended {
-					break // and so are all before it
+					break // all further attempts are older too
 				}
 				if !h.from[t.Source] {
 					continue
@@ -181,13 +181,13 @@ func stateOfTry(done bool) string {
 	return "FAILED"
 }
 
-// newTryAnswer returns a try as the API shows it. As in Rucio, the history has no priority.
-func newTryAnswer(v state.View, names *rule.Names, t *transfer.Try) (map[string]any, error) {
+// newAttemptResponse returns a transfer attempt as the API shows it. As in Rucio, the history has no priority.
+func newAttemptResponse(v state.View, names *rule.Names, t *transfer.Try) (map[string]any, error) {
 	answer, err := describeRequest(v, names, &t.Request)
 	if err != nil {
 		return nil, err
 	}
-	if err := nameSource(v, answer, t.Source); err != nil {
+	if err := setSourceFields(v, answer, t.Source); err != nil {
 		return nil, err
 	}
 	answer["state"], answer["bytes"], answer["updated_at"] = stateOfTry(t.Done), t.Bytes, rucio.FormatTime(t.Ended)

@@ -15,12 +15,12 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// showRequestMetrics answers GET /requests/metrics: what was copied over each link in the last hour and in the last six, and
-// the distances. The format "panda" is one object, whose keys name the links.
+// showRequestMetrics serves GET /requests/metrics: each link's distance, and its copies in the last hour and
+// the last six hours. The format "panda" is one object, with the links as keys.
 func showRequestMetrics(req *edge.Request) {
 	if req.Query("format") != "panda" {
 		req.ReadLines(func(v state.View, line func(value any) error) error {
-			return eachLink(req, v, func(l *linkMetrics) error { return line(l.answer()) })
+			return eachLink(req, v, func(l *linkMetrics) error { return line(l.toResponse()) })
 		})
 		return
 	}
@@ -43,7 +43,7 @@ func writeLinks(req *edge.Request, v state.View, st *edge.Stream) error {
 	}
 	n := 0
 	err := eachLink(req, v, func(l *linkMetrics) error {
-		answer, err := json.Marshal(l.answer())
+		answer, err := json.Marshal(l.toResponse())
 		if err != nil {
 			return err
 		}
@@ -71,7 +71,7 @@ type linkReader struct {
 	// source and destination are the numbers of RSEs, or 0 for all.
 	source, destination uint32
 	activity            string
-	// group is an attribute of RSEs: links between RSEs with the same values count as one. "" is none.
+	// group is an RSE attribute, or "". If it is set, links are summed by the values that their RSEs have for it.
 	group string
 }
 
@@ -89,10 +89,10 @@ func eachLink(req *edge.Request, v state.View, yield func(l *linkMetrics) error)
 		return err
 	}
 	if r.group == "" {
-		return r.each(yield)
+		return r.eachLink(yield)
 	}
 	groups := map[[2]string]*linkMetrics{}
-	err = r.each(func(l *linkMetrics) error {
+	err = r.eachLink(func(l *linkMetrics) error {
 		key := [2]string{l.source, l.destination}
 		if sum, known := groups[key]; known {
 			sum.add(l)
@@ -131,8 +131,8 @@ func (l *linkMetrics) add(other *linkMetrics) {
 	}
 }
 
-// each calls yield for the links with copies, then for the others that have a distance.
-func (r *linkReader) each(yield func(l *linkMetrics) error) error {
+// eachLink calls yield for the links with recent copies, and then for the other links that have a distance.
+func (r *linkReader) eachLink(yield func(l *linkMetrics) error) error {
 	busy := map[transfer.Link]bool{}
 	for load, err := range transfer.LinkLoads(r.v) {
 		if err != nil {
@@ -146,11 +146,11 @@ func (r *linkReader) each(yield func(l *linkMetrics) error) error {
 		if err != nil {
 			return err
 		}
-		l := &linkMetrics{hour: r.of(load.Hour), sixHours: r.of(load.SixHours)}
+		l := &linkMetrics{hour: r.filterActivity(load.Hour), sixHours: r.filterActivity(load.SixHours)}
 		if known {
 			l.distance = &d.Distance
 		}
-		if err := r.name(load.Link, l, yield); err != nil {
+		if err := r.yieldNamed(load.Link, l, yield); err != nil {
 			return err
 		}
 	}
@@ -162,7 +162,7 @@ func (r *linkReader) each(yield func(l *linkMetrics) error) error {
 		if busy[link] || !r.wants(link) {
 			continue
 		}
-		if err := r.name(link, &linkMetrics{distance: &d.Distance.Distance}, yield); err != nil {
+		if err := r.yieldNamed(link, &linkMetrics{distance: &d.Distance.Distance}, yield); err != nil {
 			return err
 		}
 	}
@@ -173,16 +173,16 @@ func (r *linkReader) wants(link transfer.Link) bool {
 	return (r.source == 0 || r.source == link.Source) && (r.destination == 0 || r.destination == link.Destination)
 }
 
-// of returns the loads of the activity that is asked for.
-func (r *linkReader) of(loads []transfer.ActivityLoad) []transfer.ActivityLoad {
+// filterActivity keeps only the loads of the requested activity, if there is one.
+func (r *linkReader) filterActivity(loads []transfer.ActivityLoad) []transfer.ActivityLoad {
 	if r.activity == "" {
 		return loads
 	}
 	return slices.DeleteFunc(loads, func(l transfer.ActivityLoad) bool { return l.Activity != r.activity })
 }
 
-// name passes a link on with the names of its RSEs, or of their groups.
-func (r *linkReader) name(link transfer.Link, l *linkMetrics, yield func(l *linkMetrics) error) (err error) {
+// yieldNamed sets the names of a link's RSEs, or of their groups, and calls yield.
+func (r *linkReader) yieldNamed(link transfer.Link, l *linkMetrics, yield func(l *linkMetrics) error) (err error) {
 	if l.source, err = r.nameOf(link.Source); err != nil {
 		return err
 	}
@@ -204,8 +204,8 @@ func (r *linkReader) nameOf(id uint32) (string, error) {
 	return cmp.Or(value, "UNKNOWN"), nil
 }
 
-// answer returns the metrics as Rucio names them. Rucio leaves out most of what is zero.
-func (l *linkMetrics) answer() map[string]any {
+// toResponse returns the metrics under Rucio's keys. Like Rucio, it omits most zero values.
+func (l *linkMetrics) toResponse() map[string]any {
 	answer := map[string]any{"src_rse": l.source, "dst_rse": l.destination}
 	if l.distance != nil {
 		answer["distance"] = *l.distance
@@ -218,9 +218,9 @@ func (l *linkMetrics) answer() map[string]any {
 		name  string
 		loads []transfer.ActivityLoad
 	}{{"1h", l.hour}, {"6h", l.sixHours}} {
-		count(files, "done", span.name, span.loads, func(l *transfer.ActivityLoad) uint64 { return l.Done })
-		count(files, "failed", span.name, span.loads, func(l *transfer.ActivityLoad) uint64 { return l.Failed })
-		if !count(bytes, "done", span.name, span.loads, func(l *transfer.ActivityLoad) uint64 { return l.Bytes }) {
+		addActivityCounts(files, "done", span.name, span.loads, func(l *transfer.ActivityLoad) uint64 { return l.Done })
+		addActivityCounts(files, "failed", span.name, span.loads, func(l *transfer.ActivityLoad) uint64 { return l.Failed })
+		if !addActivityCounts(bytes, "done", span.name, span.loads, func(l *transfer.ActivityLoad) uint64 { return l.Bytes }) {
 			bytes["done-total-"+span.name] = 0
 		}
 	}
@@ -228,8 +228,8 @@ func (l *linkMetrics) answer() map[string]any {
 	return answer
 }
 
-// count sets a number for each activity, and their total. It returns false if all are zero.
-func count(into map[string]any, what, span string, loads []transfer.ActivityLoad, of func(l *transfer.ActivityLoad) uint64) bool {
+// addActivityCounts adds one metric to a response, for each activity and in total. It returns false if all values are zero.
+func addActivityCounts(into map[string]any, what, span string, loads []transfer.ActivityLoad, of func(l *transfer.ActivityLoad) uint64) bool {
 	total := uint64(0)
 	for i := range loads {
 		n := of(&loads[i])

@@ -47,11 +47,11 @@ func getRequest(req *edge.Request) {
 			return nil, cmp.Or(err, none)
 		}
 		names := rule.NewNames(v)
-		answer, err := newRequestAnswer(v, names, r)
+		answer, err := newRequestResponse(v, names, r)
 		if err != nil {
 			return nil, err
 		}
-		obstacle, err := (&obstacles{v: v, names: names}).of(r)
+		obstacle, err := (&obstacles{v: v, names: names}).ofRequest(r)
 		answer["obstacle"] = rucio.TextOrNil(obstacle)
 		return answer, err
 	})
@@ -61,7 +61,7 @@ func noRequest(scope, name, element string) error {
 	return command.Errorf(command.CodeRequestNotFound, "No request found for DID %s:%s at RSE %s", scope, name, element)
 }
 
-// Rucio's letters for the states of requests. Those that occur here are Q, S, D and F.
+// requestStates are Rucio's letters for the states of requests. Dapple uses only Q, S, D and F.
 const requestStates = "QSGFDLNOAMUWP"
 
 // requestQuery holds the parameters of GET /requests/list.
@@ -92,8 +92,8 @@ func readRequestQuery(req *edge.Request) (q requestQuery, err error) {
 	return q, nil
 }
 
-// ends returns the RSEs from which and to which copies are asked for.
-func (q *requestQuery) ends(v state.View) (from, to []*rse.RSE, err error) {
+// resolveRSEs returns the source and destination RSEs that the query selects.
+func (q *requestQuery) resolveRSEs(v state.View) (from, to []*rse.RSE, err error) {
 	resolve, source, destination := rse.ResolveExpression, q.source, q.destination
 	if q.sourceSite != "" {
 		resolve, source, destination = resolveSite, q.sourceSite, q.destinationSite
@@ -123,7 +123,7 @@ func listRequests(req *edge.Request) {
 		return
 	}
 	req.ReadLines(func(v state.View, line func(value any) error) error {
-		from, to, err := q.ends(v)
+		from, to, err := q.resolveRSEs(v)
 		if err != nil || !strings.Contains(q.states, "S") {
 			return err
 		}
@@ -138,7 +138,7 @@ func listRequests(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			answer, err := newRequestAnswer(v, names, r)
+			answer, err := newRequestResponse(v, names, r)
 			if err == nil && sources[answer["source_rse"]] {
 				err = line(answer)
 			}
@@ -150,15 +150,15 @@ func listRequests(req *edge.Request) {
 	})
 }
 
-// unknownOfRequests are the fields of a request that only Rucio's own movers know.
-var unknownOfRequests = [...]string{
+// nullRequestFields are the fields of a request that only Rucio's transfer daemons fill. They are always null.
+var nullRequestFields = [...]string{
 	"estimated_started_at", "transfertool", "dest_url", "estimated_transferred_at", "submitted_at", "staging_started_at",
 	"started_at", "staging_finished_at", "transferred_at", "estimated_at", "requested_at", "external_id", "submitter_id", "last_processed_by",
 	"external_host", "last_processed_at",
 }
 
-// newRequestAnswer returns a request as the API shows it.
-func newRequestAnswer(v state.View, names *rule.Names, r *transfer.Request) (map[string]any, error) {
+// newRequestResponse returns a request as the API shows it.
+func newRequestResponse(v state.View, names *rule.Names, r *transfer.Request) (map[string]any, error) {
 	answer, err := describeRequest(v, names, r)
 	if err != nil {
 		return nil, err
@@ -188,7 +188,7 @@ func newRequestAnswer(v state.View, names *rule.Names, r *transfer.Request) (map
 		if err != nil {
 			return nil, err
 		}
-		if err := nameSource(v, answer, source); err != nil {
+		if err := setSourceFields(v, answer, source); err != nil {
 			return nil, err
 		}
 	}
@@ -196,7 +196,7 @@ func newRequestAnswer(v state.View, names *rule.Names, r *transfer.Request) (map
 	return answer, err
 }
 
-// describeRequest returns what requests show that run, and those that have ended.
+// describeRequest returns the response fields that current requests and past attempts share.
 func describeRequest(v state.View, names *rule.Names, r *transfer.Request) (map[string]any, error) {
 	scope, err := names.Scope(r.File.Scope)
 	if err != nil {
@@ -212,7 +212,7 @@ func describeRequest(v state.View, names *rule.Names, r *transfer.Request) (map[
 		"source_rse": nil, "source_rse_id": nil, "activity": r.Activity, "retry_count": r.Attempts, "err_msg": rucio.TextOrNil(r.Error),
 		"created_at": rucio.FormatTime(r.Created),
 	}
-	for _, key := range unknownOfRequests {
+	for _, key := range nullRequestFields {
 		answer[key] = nil
 	}
 	if element.Staging {
@@ -221,8 +221,8 @@ func describeRequest(v state.View, names *rule.Names, r *transfer.Request) (map[
 	return answer, nil
 }
 
-// nameSource sets the RSE from which a copy is made. 0 is none.
-func nameSource(v state.View, answer map[string]any, source uint32) error {
+// setSourceFields sets the source RSE in a response, unless source is 0.
+func setSourceFields(v state.View, answer map[string]any, source uint32) error {
 	if source == 0 {
 		return nil
 	}
@@ -233,7 +233,7 @@ func nameSource(v state.View, answer map[string]any, source uint32) error {
 	return err
 }
 
-// requestAttributes returns what the rule of a request says about the copy.
+// requestAttributes returns the field "attributes" of a request, which comes from its rule and file.
 func requestAttributes(v state.View, names *rule.Names, r *transfer.Request, file *did.DID, wanted *rule.Rule) (map[string]any, error) {
 	attributes := map[string]any{
 		"activity": r.Activity, "source_replica_expression": rucio.TextOrNil(r.SourceExpression), "lifetime": nil, "ds_scope": nil, "ds_name": nil,

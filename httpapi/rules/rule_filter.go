@@ -10,12 +10,12 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// filter decides whether a rule is in a list.
-type filter func(r *rule.Listed) bool
+// ruleFilter decides whether a rule is in a list.
+type ruleFilter func(r *rule.Listed) bool
 
-// readFilters returns the filters that query parameters name, and what an index can find of them. A
-// key is a field of the rule, or created_before and the like.
-func readFilters(query url.Values) (where rule.Where, filters []filter, err error) {
+// readFilters turns query parameters into filters. where holds the conditions that rule.Select can look up. A
+// key is a field of a rule, or one such as created_before.
+func readFilters(query url.Values) (where rule.Where, filters []ruleFilter, err error) {
 	for key := range query {
 		value := query.Get(key)
 		fits, err := newFilter(key, value)
@@ -34,8 +34,8 @@ func readFilters(query url.Values) (where rule.Where, filters []filter, err erro
 	return where, filters, nil
 }
 
-// newFilter returns the filter of a query parameter, or CodeInvalidValue with what is possible.
-func newFilter(key, value string) (filter, error) {
+// newFilter returns the filter for a query parameter, or CodeInvalidValue with the allowed keys or values.
+func newFilter(key, value string) (ruleFilter, error) {
 	refused := func(why string) error {
 		return command.Errorf(command.CodeInvalidValue, "rules cannot be filtered by %.40s=%.64s: %s", key, value, why)
 	}
@@ -52,7 +52,7 @@ func newFilter(key, value string) (filter, error) {
 		if value == "" {
 			return nil, refused("expected the name of an RSE")
 		}
-		return func(*rule.Listed) bool { return true }, nil // rule.Select looks at it
+		return func(*rule.Listed) bool { return true }, nil // rule.Select applies this filter
 	}
 	i := slices.IndexFunc(columns[:], func(c column) bool { return c.name == key })
 	if i < 0 {
@@ -68,7 +68,7 @@ func newFilter(key, value string) (filter, error) {
 // keyRSE selects the rules that have copies at an RSE, or wait for them.
 const keyRSE = "rse"
 
-// timeForm says how times are written.
+// timeForm is the hint in the error for an invalid time.
 const timeForm = "expected a time such as 2026-12-31T23:59:59"
 
 // filterKeys returns all keys that rules can be filtered by.
@@ -80,8 +80,8 @@ func filterKeys() []string {
 	return keys
 }
 
-// patternFilter returns the filter of the fields in whose values * stands for any text, or nil.
-func patternFilter(key, value string) filter {
+// patternFilter returns the filter for a key whose value may have the wildcard *, and nil for other keys.
+func patternFilter(key, value string) ruleFilter {
 	switch key {
 	case "id":
 		if !strings.Contains(value, "*") {
@@ -97,9 +97,9 @@ func patternFilter(key, value string) filter {
 	}
 }
 
-// timeFilter returns the filter of a key such as created_before. It is nil if the value is no time,
-// and known is false for any other key.
-func timeFilter(key, value string) (fits filter, known bool) {
+// timeFilter returns the filter for a key such as created_before. known is false for other keys, and fits is
+// nil if the value is not a time.
+func timeFilter(key, value string) (fits ruleFilter, known bool) {
 	field, side, _ := strings.Cut(key, "_")
 	var get func(r *rule.Listed) int64
 	switch field {
@@ -111,7 +111,7 @@ func timeFilter(key, value string) (fits filter, known bool) {
 	if get == nil || side != "before" && side != "after" {
 		return nil, false
 	}
-	at, ok := parseMoment(value)
+	at, ok := parseMicros(value)
 	if !ok {
 		return nil, true
 	}
@@ -121,13 +121,13 @@ func timeFilter(key, value string) (fits filter, known bool) {
 	return func(r *rule.Listed) bool { return get(r) >= at }, true
 }
 
-// parseMoment reads a time in any form that clients write, in microseconds since 1970.
-func parseMoment(text string) (int64, bool) {
+// parseMicros reads a time in any form that clients write, in microseconds since 1970.
+func parseMicros(text string) (int64, bool) {
 	at, err := rucio.ParseTime("", text)
 	return at, err == nil
 }
 
 // fitsAll reports whether a rule fits all filters.
-func fitsAll(r *rule.Listed, filters []filter) bool {
-	return !slices.ContainsFunc(filters, func(fits filter) bool { return !fits(r) })
+func fitsAll(r *rule.Listed, filters []ruleFilter) bool {
+	return !slices.ContainsFunc(filters, func(fits ruleFilter) bool { return !fits(r) })
 }

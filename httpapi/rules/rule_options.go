@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// defaultPriority is that of the transfers of a rule whose client names none.
+	// defaultPriority is the transfer priority of a rule for which the client names none.
 	defaultPriority = 3
 	// The longest comment and metadata of a rule, in characters.
 	maxComment = 250
@@ -20,7 +20,7 @@ const (
 	maxSeconds = 250e9
 )
 
-// newRules reads the body of POST /rules. Other keys than Rucio's are ignored, as there.
+// newRules reads the body of POST /rules. As in Rucio, unknown keys are ignored.
 func newRules(body rucio.Object, limit int) (*command.AddRules, error) {
 	if err := body.Require("dids", "account", "copies", "rse_expression"); err != nil {
 		return nil, err
@@ -46,8 +46,7 @@ func newRules(body rucio.Object, limit int) (*command.AddRules, error) {
 	return add, nil
 }
 
-// refuseNull returns CodeMissingKey if one of the keys is there with null. Rucio refuses that for booleans,
-// and only for them.
+// refuseNull returns CodeMissingKey if one of the keys is present with the value null. Rucio refuses that only for booleans.
 func refuseNull(body rucio.Object, keys ...string) error {
 	for _, key := range keys {
 		if _, given := body[key]; given && !body.Has(key) {
@@ -57,7 +56,7 @@ func refuseNull(body rucio.Object, keys ...string) error {
 	return nil
 }
 
-// refuseEmpty refuses options that are there with an empty text, which is not the same as without them.
+// refuseEmpty refuses an empty account, activity or weight. An empty string does not mean that the option is missing.
 func refuseEmpty(body rucio.Object, o *command.RuleOptions) error {
 	switch {
 	case body.Has("account") && o.Account == "":
@@ -70,7 +69,7 @@ func refuseEmpty(body rucio.Object, o *command.RuleOptions) error {
 	return nil
 }
 
-// newOptions reads the options of a rule. Booleans come first: Rucio refuses them in another way.
+// newOptions reads the options of a rule. It reads the booleans first, because Rucio refuses them with a different error.
 func newOptions(body rucio.Object) (*command.RuleOptions, error) {
 	fields := rucio.Fields{Object: body}
 	o := &command.RuleOptions{
@@ -81,7 +80,7 @@ func newOptions(body rucio.Object) (*command.RuleOptions, error) {
 		AskApproval:        fields.FlexibleBool("ask_approval", false),
 		SplitContainer:     fields.FlexibleBool("split_container", false),
 	}
-	fields.FlexibleBool("asynchronous", false) // what takes long is done in steps anyway
+	fields.FlexibleBool("asynchronous", false) // only validated: large rules are always applied in the background
 	o.Account, o.RseExpression = fields.OptionalString("account"), fields.OptionalString("rse_expression")
 	o.Weight, o.Subscription = fields.OptionalString("weight"), fields.OptionalString("subscription_id")
 	o.SourceExpression, o.Activity = fields.OptionalString("source_replica_expression"), fields.OptionalString("activity")
@@ -98,7 +97,7 @@ func newOptions(body rucio.Object) (*command.RuleOptions, error) {
 			"Problem validating rule: '%.64s' is no id of a subscription", o.Subscription)
 	}
 	if o.Meta != "" {
-		o.Meta = quoted(o.Meta) // as in Rucio, which makes JSON of the text
+		o.Meta = quoted(o.Meta) // as in Rucio, which stores the text as a JSON string
 	}
 	if _, given := body["rse_expression"]; given && !body.Has("rse_expression") {
 		return nil, command.Errorf(command.CodeInvalidObject, "'rse_expression' must be a string, not null")
@@ -130,21 +129,21 @@ func readNumbers(body rucio.Object, o *command.RuleOptions) error {
 		return err
 	}
 	o.DelayInjection = delay
-	if o.Lifetime, err = seconds(body, "lifetime"); err != nil {
+	if o.Lifetime, err = readSeconds(body, "lifetime"); err != nil {
 		return err
 	}
-	grouping, err := letter(body, "grouping", map[string]byte{
+	grouping, err := readLetter(body, "grouping", map[string]byte{
 		"ALL": byte(command.GroupAll), "DATASET": byte(command.GroupDataset), "NONE": byte(command.GroupNone),
 	})
 	if err != nil {
 		return err
 	}
-	notify, err := letter(body, "notify", map[string]byte{"Y": 'Y', "N": 'N', "C": 'C', "P": 'P'})
+	notify, err := readLetter(body, "notify", map[string]byte{"Y": 'Y', "N": 'N', "C": 'C', "P": 'P'})
 	o.Grouping, o.Notification = uint32(grouping), uint32(notify)
 	return err
 }
 
-// decodePriority reads a priority, which has 32 bits with a sign in Rucio.
+// decodePriority reads a priority, which must fit Rucio's signed 32-bit integer.
 func decodePriority(raw json.RawMessage) (uint32, error) {
 	priority, err := rucio.DecodeField[uint32](raw, "priority", "an integer from 0 on")
 	if err == nil && priority > math.MaxInt32 {
@@ -153,9 +152,9 @@ func decodePriority(raw json.RawMessage) (uint32, error) {
 	return priority, err
 }
 
-// unquoted returns the number in a JSON string, and any other value unchanged. Rucio's command line sends
+// unquoteNumber returns the number in a JSON string, and any other value unchanged. Rucio's command line sends
 // some numbers as texts.
-func unquoted(raw json.RawMessage) json.RawMessage {
+func unquoteNumber(raw json.RawMessage) json.RawMessage {
 	var number json.Number
 	if json.Unmarshal(raw, &number) != nil || number == "" {
 		return raw
@@ -163,15 +162,14 @@ func unquoted(raw json.RawMessage) json.RawMessage {
 	return json.RawMessage(number)
 }
 
-// decodeCopies reads a number of copies. 0 is refused later, and so is any number below.
+// decodeCopies reads a number of copies. A negative number becomes 0, which apply refuses.
 func decodeCopies(raw json.RawMessage) (uint32, error) {
 	copies, err := rucio.DecodeField[int64](raw, "copies", "an integer")
 	return uint32(min(max(copies, 0), math.MaxUint32)), err
 }
 
-// seconds returns a number of seconds, or nil where the key is missing or null. Fractions count as
-// the second before.
-func seconds(body rucio.Object, key string) (*int64, error) {
+// readSeconds returns a number of seconds, rounded down, or nil if the key is missing or null.
+func readSeconds(body rucio.Object, key string) (*int64, error) {
 	if !body.Has(key) {
 		return nil, nil
 	}
@@ -186,8 +184,8 @@ func seconds(body rucio.Object, key string) (*int64, error) {
 	return &whole, nil
 }
 
-// letter returns the letter for one of some texts, or 0 where the key is missing or null.
-func letter(body rucio.Object, key string, letters map[string]byte) (byte, error) {
+// readLetter looks up a key's string value in letters. It returns 0 if the key is missing or null.
+func readLetter(body rucio.Object, key string, letters map[string]byte) (byte, error) {
 	if !body.Has(key) {
 		return 0, nil
 	}

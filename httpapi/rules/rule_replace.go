@@ -14,7 +14,7 @@ import (
 
 // reduceRule answers POST /rules/<id>/reduce with the id of the rule that has fewer copies.
 func reduceRule(req *edge.Request) {
-	replace(req, func(id []byte, body rucio.Object) (command.Type, proto.Message, error) {
+	proposeReplacement(req, func(id []byte, body rucio.Object) (command.Type, proto.Message, error) {
 		raw, err := body.Required("copies")
 		if err != nil {
 			return 0, nil, err
@@ -30,7 +30,7 @@ func reduceRule(req *edge.Request) {
 
 // moveRule answers POST /rules/<id>/move with the id of the rule at other RSEs.
 func moveRule(req *edge.Request) {
-	replace(req, func(id []byte, body rucio.Object) (command.Type, proto.Message, error) {
+	proposeReplacement(req, func(id []byte, body rucio.Object) (command.Type, proto.Message, error) {
 		move := &command.MoveRule{Id: id, NewId: newIDs(1)}
 		var err error
 		if move.RseExpression, err = body.RequiredString("rse_expression"); err != nil {
@@ -45,8 +45,8 @@ func moveRule(req *edge.Request) {
 	})
 }
 
-// replace proposes a command that puts one rule in the place of another, and answers with its id.
-func replace(req *edge.Request, read func(id []byte, body rucio.Object) (command.Type, proto.Message, error)) {
+// proposeReplacement proposes a command that replaces a rule, and responds with the new rule's id.
+func proposeReplacement(req *edge.Request, read func(id []byte, body rucio.Object) (command.Type, proto.Message, error)) {
 	body := req.Fields()
 	id, err := ruleID(req)
 	body.Check(err)
@@ -57,8 +57,7 @@ func replace(req *edge.Request, read func(id []byte, body rucio.Object) (command
 	}
 }
 
-// overridable are the options that a moved rule may have other than the old one, with their fields in
-// command.RuleOptions.
+// overridable maps the options that a move may override to their fields in command.RuleOptions.
 var overridable = map[string]string{
 	"account": "account", "copies": "copies", "rse_expression": "rse_expression", "grouping": "grouping", "weight": "weight",
 	"lifetime": "lifetime", "locked": "locked", "subscription_id": "subscription", "source_replica_expression": "source_expression",
@@ -66,8 +65,8 @@ var overridable = map[string]string{
 	"comment": "comment",
 }
 
-// newOverride reads the options that differ in a moved rule, and the names of their fields. Older
-// clients name two of them in the body itself.
+// newOverride reads the options that a move overrides, and the names of their fields. Older clients send two of
+// them at the top level of the body.
 func newOverride(override, body rucio.Object) (*command.RuleOptions, []string, error) {
 	options := maps.Clone(override)
 	if options == nil {

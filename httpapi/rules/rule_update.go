@@ -63,7 +63,7 @@ func newUpdate(id []byte, options rucio.Object) (*command.UpdateRule, error) {
 	}
 	update := &command.UpdateRule{Id: id}
 	for _, key := range slices.Sorted(maps.Keys(options)) {
-		set, known := updates[key]
+		set, known := updateReaders[key]
 		if !known {
 			return nil, command.Errorf(command.CodeInputValidation, "%.64s is not a valid option to set.", key)
 		}
@@ -74,8 +74,8 @@ func newUpdate(id []byte, options rucio.Object) (*command.UpdateRule, error) {
 	return update, nil
 }
 
-// updates read the options of a rule that can be changed, by name.
-var updates = map[string]func(u *command.UpdateRule, options rucio.Object, key string) error{
+// updateReaders has a function for each option that PUT /rules/<id> can change, which reads it into the command.
+var updateReaders = map[string]func(u *command.UpdateRule, options rucio.Object, key string) error{
 	"account":                   updateText(func(u *command.UpdateRule, v *string) { u.Account = v }),
 	"activity":                  updateText(func(u *command.UpdateRule, v *string) { u.Activity = v }),
 	"source_replica_expression": updateText(func(u *command.UpdateRule, v *string) { u.SourceExpression = v }),
@@ -89,15 +89,15 @@ var updates = map[string]func(u *command.UpdateRule, options rucio.Object, key s
 		return err
 	},
 	"priority": func(u *command.UpdateRule, options rucio.Object, key string) error {
-		priority, err := decodePriority(unquoted(options[key]))
+		priority, err := decodePriority(unquoteNumber(options[key]))
 		if err != nil {
-			return command.Errorf(command.CodeUnsupportedOperation, "%v", err) // the class that clients know
+			return command.Errorf(command.CodeUnsupportedOperation, "%v", err) // the exception class that clients expect
 		}
 		u.Priority = &priority
 		return nil
 	},
 	"lifetime": func(u *command.UpdateRule, options rucio.Object, key string) (err error) {
-		u.Lifetime, err = seconds(options, key)
+		u.Lifetime, err = readSeconds(options, key)
 		u.Endless = u.Lifetime == nil
 		return err
 	},
@@ -108,7 +108,7 @@ var updates = map[string]func(u *command.UpdateRule, options rucio.Object, key s
 	"state":         updateState,
 }
 
-// updateText returns what reads a text. Null is the empty one.
+// updateText returns a reader for a string option. Null means the empty string.
 func updateText(set func(u *command.UpdateRule, value *string)) func(*command.UpdateRule, rucio.Object, string) error {
 	return func(u *command.UpdateRule, options rucio.Object, key string) error {
 		value, err := options.OptionalString(key)
@@ -125,7 +125,7 @@ func updateFlag(set func(u *command.UpdateRule, value bool)) func(*command.Updat
 	}
 }
 
-// updateTime returns what reads a time. Null is none.
+// updateTime returns a reader for a time option. Null means 0, which is no time.
 func updateTime(set func(u *command.UpdateRule, at *int64)) func(*command.UpdateRule, rucio.Object, string) error {
 	return func(u *command.UpdateRule, options rucio.Object, key string) error {
 		var at int64
@@ -135,7 +135,7 @@ func updateTime(set func(u *command.UpdateRule, at *int64)) func(*command.Update
 				return err
 			}
 			var ok bool
-			if at, ok = parseMoment(text); !ok {
+			if at, ok = parseMicros(text); !ok {
 				return command.Errorf(command.CodeInvalidObject,
 					"'%s' must be a time such as %s, not '%.64s'", key, time.Unix(0, 0).UTC().Format(rucio.TimeLayout), text)
 			}
@@ -145,7 +145,7 @@ func updateTime(set func(u *command.UpdateRule, at *int64)) func(*command.Update
 	}
 }
 
-// updateChild reads the id of the rule to wait for. Null is none.
+// updateChild reads the id of the child rule. Null detaches the child.
 func updateChild(u *command.UpdateRule, options rucio.Object, key string) error {
 	u.Child = []byte{}
 	if !options.Has(key) {
@@ -163,7 +163,7 @@ func updateChild(u *command.UpdateRule, options rucio.Object, key string) error 
 	return nil
 }
 
-// updateMeta reads any JSON. Null is none.
+// updateMeta reads the rule's metadata, which may be any JSON. Null clears it.
 func updateMeta(u *command.UpdateRule, options rucio.Object, key string) error {
 	meta := ""
 	if options.Has(key) {

@@ -62,14 +62,14 @@ func addRules(req *edge.Request) {
 
 const idBytes = 16
 
-// newIDs returns the ids of so many new rules.
+// newIDs returns n random ids of idBytes each, concatenated.
 func newIDs(n int) []byte {
 	ids := make([]byte, n*idBytes)
 	_, _ = rand.Read(ids) // never fails
 	return ids
 }
 
-// writeCreated answers 201 with JSON in a page, as Rucio does for rules.
+// writeCreated responds with status 201 and a JSON body that is labelled text/html, as Rucio does for rules.
 func writeCreated(req *edge.Request, value any) {
 	text, err := json.Marshal(value)
 	if err != nil {
@@ -79,7 +79,7 @@ func writeCreated(req *edge.Request, value any) {
 	req.WriteText(http.StatusCreated, string(rucio.AppendSpaced(nil, text)))
 }
 
-// getRule answers GET /rules/<id>. Older clients send a body with estimate_ttc, which no server knows.
+// getRule serves GET /rules/<id>. Older clients send a body with estimate_ttc, which no server implements.
 func getRule(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeJSON); !ok {
 		return
@@ -122,7 +122,7 @@ func deleteRule(req *edge.Request) {
 	req.ProposeEmpty(command.TypeDeleteRule, remove)
 }
 
-// ruleID returns the id in the path. A text that is no id belongs to no rule.
+// ruleID returns the rule id in the path, or CodeRuleNotFound if it is malformed.
 func ruleID(req *edge.Request) ([]byte, error) {
 	text := req.Param("rule")
 	id, ok := rule.ParseID(text)
@@ -191,8 +191,8 @@ func listRulesOfFile(req *edge.Request) {
 	})
 }
 
-// writeRules writes those of some rules that fit all filters, with the bytes of their DIDs.
-func writeRules(v state.View, st *edge.Stream, rules iter.Seq2[*rule.Rule, error], filters []filter) error {
+// writeRules writes the rules that match all filters, each with the size of its DID.
+func writeRules(v state.View, st *edge.Stream, rules iter.Seq2[*rule.Rule, error], filters []ruleFilter) error {
 	names := rule.NewNames(v)
 	for r, err := range rules {
 		if err != nil {

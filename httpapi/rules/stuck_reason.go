@@ -53,7 +53,7 @@ func reasonOf(v state.View, names *rule.Names, r *rule.Rule, l rule.Lock) (s stu
 // shownSources is the maximum number of replicas that a reason names.
 const shownSources = 5
 
-// findSource says what is wrong with the replicas from which the copy could come.
+// findSource sets the reason and help from the state of the replicas that could be sources.
 func (s *stuckReason) findSource(v state.View, name string, file *did.DID, r *rule.Rule, to uint32) error {
 	allowed := func(*rse.RSE) bool { return true }
 	if r.SourceExpression != "" {
@@ -95,7 +95,7 @@ func (s *stuckReason) findSource(v state.View, name string, file *did.DID, r *ru
 		if len(problems) < shownSources {
 			problems = append(problems, problem)
 		}
-		if s.help == "" || replica.State == command.StateAvailable { // a good copy is the shortest way
+		if s.help == "" || replica.State == command.StateAvailable { // advice about an available copy is the most useful
 			s.help = help
 		}
 	}

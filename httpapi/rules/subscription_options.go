@@ -16,8 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// day is Rucio's unit for the lifetime of a subscription, in seconds.
-const day = 24 * 60 * 60
+// secondsPerDay is Rucio's unit for the lifetime of a subscription, in seconds.
+const secondsPerDay = 24 * 60 * 60
 
 // noLifetime is the value that Rucio's clients send for a subscription that never expires.
 const noLifetime = "false"
@@ -27,12 +27,12 @@ func newSubscription(req *edge.Request, options rucio.Object) (*command.Subscrip
 	o, fields := &command.SubscriptionOptions{}, rucio.Fields{Object: options}
 	if options.Has("filter") {
 		fields.Check(checkFilter(options["filter"]))
-		filter, err := spaced(options["filter"])
+		filter, err := spacedJSON(options["filter"])
 		fields.Check(err)
 		o.Filter = new(quotedSize.ReplaceAllString(filter, "$1$2"))
 	}
 	if options.Has("replication_rules") {
-		fields.Check(readWanted(req, options["replication_rules"], o))
+		fields.Check(readSubscriptionRules(req, options["replication_rules"], o))
 	}
 	if options.Has("comments") {
 		o.Comment = new(fields.OptionalString("comments"))
@@ -45,14 +45,14 @@ func newSubscription(req *edge.Request, options rucio.Object) (*command.Subscrip
 		o.Retroactive = new(fields.FlexibleBool("retroactive", false))
 	}
 	if options.Has("priority") {
-		priority, err := decodePriority(unquoted(options["priority"]))
+		priority, err := decodePriority(unquoteNumber(options["priority"]))
 		fields.Check(err)
 		o.Priority = &priority
 	}
 	return o, fields.Err
 }
 
-// readLifetime reads a number of days, or noLifetime. Rucio's client sends null for what does not change.
+// readLifetime reads a number of days, or noLifetime. Rucio's client sends null to keep the lifetime.
 func readLifetime(options rucio.Object, o *command.SubscriptionOptions) error {
 	if string(options["lifetime"]) == noLifetime {
 		o.Endless = true
@@ -65,16 +65,16 @@ func readLifetime(options rucio.Object, o *command.SubscriptionOptions) error {
 	if err != nil {
 		return err
 	}
-	if math.Abs(days*day) > maxSeconds {
-		return command.Errorf(command.CodeInvalidObject, "'lifetime' is over %.0f days", maxSeconds/day)
+	if math.Abs(days*secondsPerDay) > maxSeconds {
+		return command.Errorf(command.CodeInvalidObject, "'lifetime' is over %.0f days", maxSeconds/secondsPerDay)
 	}
 	if days != 0 { // 0 changes nothing, as in Rucio
-		o.Lifetime = new(cmp.Or(int64(math.Floor(days*day)), 1)) // 0 would deactivate it until its next change
+		o.Lifetime = new(cmp.Or(int64(math.Floor(days*secondsPerDay)), 1)) // 0 would deactivate it until its next change
 	}
 	return nil
 }
 
-// readState reads a letter of Rucio's. Only I, for inactive, has an effect.
+// readState reads the letter of a subscription's state. Only I, for inactive, has an effect.
 func readState(options rucio.Object, o *command.SubscriptionOptions) error {
 	state, err := options.RequiredString("state")
 	if err != nil {
@@ -90,8 +90,9 @@ func readState(options rucio.Object, o *command.SubscriptionOptions) error {
 	return nil
 }
 
-// checkNew refuses what a new subscription cannot be without, and removes what says nothing about it.
-func checkNew(options rucio.Object) error {
+// checkNewSubscription checks the required options of a new subscription, and deletes the state and an empty
+// lifetime or priority.
+func checkNewSubscription(options rucio.Object) error {
 	if err := options.Require("filter", "replication_rules", "comments", "lifetime", "retroactive"); err != nil {
 		return err
 	}
@@ -104,7 +105,7 @@ func checkNew(options rucio.Object) error {
 	if isEmpty(options["replication_rules"]) {
 		return command.Errorf(command.CodeInvalidObject, "You must specify a rule")
 	}
-	delete(options, "state") // it is active
+	delete(options, "state") // a new subscription is always active
 	for _, key := range [...]string{"lifetime", "priority"} {
 		if isEmpty(options[key]) {
 			delete(options, key)
@@ -113,8 +114,8 @@ func checkNew(options rucio.Object) error {
 	return nil
 }
 
-// dropUnchanged removes the options that change nothing. An empty value does not, as in Rucio, but for
-// the lifetime: noLifetime is the only way to ask for none.
+// dropUnchanged deletes the empty options, which leave a subscription unchanged, as in Rucio. It keeps the
+// lifetime noLifetime, which is the only way to remove the expiry.
 func dropUnchanged(options rucio.Object) {
 	maps.DeleteFunc(options, func(key string, value json.RawMessage) bool {
 		switch key {
@@ -132,8 +133,7 @@ func isEmpty(raw json.RawMessage) bool {
 	return slices.Contains([]string{"", "null", "false", "0", `""`, "[]", "{}"}, string(raw))
 }
 
-// filterKinds are the keys of a filter whose values must be lists, texts or booleans, by the first bytes of
-// such values.
+// filterKinds maps the first byte of a JSON list, string or boolean to the filter keys that must have that type.
 var filterKinds = map[string]string{
 	"[": "datatype prod_step stream_name project scope account", `"`: "pattern excluded_pattern group provenance grouping", "tf": "split_rule",
 }
@@ -141,7 +141,7 @@ var filterKinds = map[string]string{
 // quotedSize finds a bound on the average file size whose number is in quotes.
 var quotedSize = regexp.MustCompile(`([{ ]"m(?:in|ax)_avg_file_size": )"((?:0|[1-9]\d*)(?:\.\d+)?)"`)
 
-// checkFilter refuses values of the wrong type. The catalogue understands more of them than Rucio takes.
+// checkFilter refuses filter values of the wrong type, as Rucio does. The catalogue itself would accept more types.
 func checkFilter(raw json.RawMessage) error {
 	filter, err := rucio.ScanObject(raw)
 	if err != nil {
@@ -158,25 +158,25 @@ func checkFilter(raw json.RawMessage) error {
 	return nil
 }
 
-// spaced returns JSON as Rucio writes it.
-func spaced(raw json.RawMessage) (string, error) {
+// spacedJSON formats JSON as Rucio does, with a space after each comma and colon.
+func spacedJSON(raw json.RawMessage) (string, error) {
 	compact, err := rucio.CompactJSON(raw)
 	return string(rucio.AppendSpaced(nil, []byte(compact))), err
 }
 
-// readWanted reads the rules that a subscription is to make.
-func readWanted(req *edge.Request, raw json.RawMessage, o *command.SubscriptionOptions) error {
-	items, err := rucio.DecodeItems[rucio.Object](raw, "replication_rules", maxWanted)
+// readSubscriptionRules reads the replication_rules of a subscription into o.
+func readSubscriptionRules(req *edge.Request, raw json.RawMessage, o *command.SubscriptionOptions) error {
+	items, err := rucio.DecodeItems[rucio.Object](raw, "replication_rules", maxSubscriptionRules)
 	if err != nil {
 		return command.Errorf(command.CodeInvalidObject, "replication_rules should be a list: %v", err)
 	}
-	text, err := spaced(raw)
+	text, err := spacedJSON(raw)
 	if err != nil {
 		return err
 	}
 	o.Rules = &text
 	for _, item := range items {
-		wanted, err := newWanted(req, item)
+		wanted, err := readSubscriptionRule(req, item)
 		if err != nil {
 			return err
 		}
@@ -189,11 +189,11 @@ func readWanted(req *edge.Request, raw json.RawMessage, o *command.SubscriptionO
 	return nil
 }
 
-// maxWanted is the maximum number of rules that a subscription may make for one collection.
-const maxWanted = 100
+// maxSubscriptionRules is the maximum number of rules that a subscription may make for one collection.
+const maxSubscriptionRules = 100
 
-// newWanted reads one of them. Its activity must be there, and "*" copies are one at each RSE.
-func newWanted(req *edge.Request, item rucio.Object) (*command.RuleOptions, error) {
+// readSubscriptionRule reads one of a subscription's rules. The activity is required. The copies "*" mean one at each RSE.
+func readSubscriptionRule(req *edge.Request, item rucio.Object) (*command.RuleOptions, error) {
 	if item.Has("algorithm") || item.Has("chained_idx") {
 		return nil, command.Errorf(command.CodeInvalidObject,
 			"rules that follow others (algorithm, chained_idx) are not supported")
@@ -204,7 +204,7 @@ func newWanted(req *edge.Request, item rucio.Object) (*command.RuleOptions, erro
 	}
 	for _, key := range [...]string{"copies", "lifetime", "delay_injection"} {
 		if value, given := options[key]; given {
-			options[key] = unquoted(value)
+			options[key] = unquoteNumber(value)
 		}
 	}
 	everywhere := string(item["copies"]) == `"*"`

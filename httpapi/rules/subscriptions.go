@@ -37,7 +37,7 @@ func addSubscription(req *edge.Request) {
 	if !ok {
 		return
 	}
-	err := checkNew(options)
+	err := checkNewSubscription(options)
 	var read *command.SubscriptionOptions
 	if err == nil {
 		read, err = newSubscription(req, options)
@@ -84,8 +84,8 @@ func decodeSubscription(req *edge.Request) (options rucio.Object, ok bool) {
 	return options, true
 }
 
-// listSubscriptions lists those of an account, or with a name, or all. In the account, * stands for any
-// text. If there are none, that is an error as in Rucio.
+// listSubscriptions lists subscriptions, filtered by the account and name in the path. The account may have the
+// wildcard *. As in Rucio, an empty result is an error.
 func listSubscriptions(req *edge.Request) {
 	owner, name := req.Param("account"), req.Param("subscription")
 	req.ReadLines(func(v state.View, line func(value any) error) error {
@@ -94,7 +94,7 @@ func listSubscriptions(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			answer, err := newSubscriptionAnswer(v, s)
+			answer, err := newSubscriptionResponse(v, s)
 			if err != nil {
 				return err
 			}
@@ -122,14 +122,14 @@ func getSubscription(req *edge.Request) {
 				return nil, err
 			}
 			if s.IDString() == id {
-				return newSubscriptionAnswer(v, s)
+				return newSubscriptionResponse(v, s)
 			}
 		}
 		return nil, command.Errorf(command.CodeSubscriptionNotFound, "No subscription with the id %.64s found", id)
 	})
 }
 
-func newSubscriptionAnswer(v state.View, s *subscription.Subscription) (map[string]any, error) {
+func newSubscriptionResponse(v state.View, s *subscription.Subscription) (map[string]any, error) {
 	owner, err := kv.AccountName(v, s.Account)
 	if err != nil {
 		return nil, err
@@ -184,9 +184,8 @@ func listRulesOfSubscription(req *edge.Request) {
 	})
 }
 
-// countRulesOfSubscriptions answers for one subscription of an account, or for all, with a line
-// [account, name, state, number] for each state that rules of theirs have. With include_details it is
-// an object that describes the subscription too.
+// countRulesOfSubscriptions counts the rules of one or all subscriptions of an account. It writes a line [account, name,
+// state, count] for each state, or with include_details an object that also describes the subscription.
 func countRulesOfSubscriptions(req *edge.Request) {
 	details, err := req.QueryBool("include_details")
 	if err != nil {
@@ -197,9 +196,9 @@ func countRulesOfSubscriptions(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(value any) error) error {
 		var states ruleStates
 		if name != "" {
-			err := states.write(v, owner, name, details, line)
+			err := states.writeCounts(v, owner, name, details, line)
 			if edge.CodeOf(err) == command.CodeSubscriptionNotFound {
-				return nil // unlike a list of subscriptions
+				return nil // not an error here, unlike in listSubscriptions
 			}
 			return err
 		}
@@ -209,7 +208,7 @@ func countRulesOfSubscriptions(req *edge.Request) {
 			}
 			of, err := kv.AccountName(v, s.Account)
 			if err == nil && of == owner {
-				err = states.write(v, owner, s.Name, details, line)
+				err = states.writeCounts(v, owner, s.Name, details, line)
 			}
 			if err != nil {
 				return err
@@ -222,7 +221,7 @@ func countRulesOfSubscriptions(req *edge.Request) {
 // ruleStates counts the rules in each state, by the id of their subscription. It reads all rules when it is first used.
 type ruleStates map[string]map[command.RuleState]int
 
-func (all *ruleStates) of(v state.View, id string) (map[command.RuleState]int, error) {
+func (all *ruleStates) countsFor(v state.View, id string) (map[command.RuleState]int, error) {
 	if *all != nil {
 		return (*all)[id], nil
 	}
@@ -242,18 +241,18 @@ func (all *ruleStates) of(v state.View, id string) (map[command.RuleState]int, e
 	return (*all)[id], nil
 }
 
-func (all *ruleStates) write(v state.View, owner, name string, details bool, line func(value any) error) error {
+func (all *ruleStates) writeCounts(v state.View, owner, name string, details bool, line func(value any) error) error {
 	s, err := subscription.Get(v, owner, name)
 	if err != nil {
 		return err
 	}
-	counts, err := all.of(v, s.IDString())
+	counts, err := all.countsFor(v, s.IDString())
 	if err != nil {
 		return err
 	}
 	write := func(state any, count int) error { return line([]any{owner, name, state, count}) }
 	if details {
-		answer, err := newSubscriptionAnswer(v, s)
+		answer, err := newSubscriptionResponse(v, s)
 		if err != nil {
 			return err
 		}

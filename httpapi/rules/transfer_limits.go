@@ -20,7 +20,7 @@ func transferLimitRoutes() []edge.Route {
 	}
 }
 
-// directions are the names of the directions, as Rucio answers them. It takes their letters.
+// directions are the names of the directions in Rucio's responses. Its requests use their first letters.
 var directions = map[transfer.Direction]string{transfer.FromRSE: "SOURCE", transfer.ToRSE: "DESTINATION"}
 
 // readDirection returns the direction that a body names by its letter or its name.
@@ -47,8 +47,8 @@ func readActivity(body *rucio.Fields) string {
 	return activity
 }
 
-// absent stands for a number that a body does not have.
-const absent = math.MinInt64
+// absentNumber stands for a number that a body does not have.
+const absentNumber = math.MinInt64
 
 // setTransferLimit answers PUT /requests/transfer_limits.
 func setTransferLimit(req *edge.Request) {
@@ -58,11 +58,11 @@ func setTransferLimit(req *edge.Request) {
 		SourceExpression: body.OptionalString("source_rse_expression"),
 	}
 	body.Require("max_transfers")
-	if copies := body.OptionalInt("max_transfers", absent); copies != absent {
+	if copies := body.OptionalInt("max_transfers", absentNumber); copies != absentNumber {
 		set.MaxTransfers = &copies
 	}
-	if speed := body.OptionalInt("bytes_per_second", absent); speed != absent {
-		bytes := uint64(speed) // apply refuses what is too much
+	if speed := body.OptionalInt("bytes_per_second", absentNumber); speed != absentNumber {
+		bytes := uint64(speed) // apply refuses a value that is out of range
 		set.BytesPerSecond = &bytes
 	}
 	if strategy := body.OptionalString("strategy"); strategy != "" && strategy != "fifo" {
@@ -96,13 +96,13 @@ func listTransferLimits(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			elements, err := selectedBy(v, l.Expression)
+			elements, err := resolveOrEmpty(v, l.Expression)
 			if err != nil {
 				return err
 			}
 			var sources []*rse.RSE
 			if l.Sources != "" {
-				if sources, err = selectedBy(v, l.Sources); err != nil {
+				if sources, err = resolveOrEmpty(v, l.Sources); err != nil {
 					return err
 				}
 			}

@@ -10,14 +10,13 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// refuseRuleHistory answers GET /rules/<id>/history as Rucio does, which takes the id for a scope
-// without a name.
+// refuseRuleHistory refuses GET /rules/<id>/history, as Rucio does, which reads the id as a scope without a name.
 func refuseRuleHistory(req *edge.Request) {
 	req.Fail(command.Errorf(command.CodeInvalidValue, "Cannot parse scope and name: ask for /rules/<scope>/<name>/history"))
 }
 
-// listHistory answers GET /rules/<scope>/<name>/history with what the rules of a DID have been. They
-// may be gone, and the DID too.
+// listHistory serves GET /rules/<scope>/<name>/history with the past snapshots of a DID's rules. The rules and
+// the DID may have been deleted.
 func listHistory(req *edge.Request) {
 	scope, name := req.DID()
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
@@ -77,7 +76,7 @@ func analyseRule(req *edge.Request) {
 	st.Finish(writeAnalysis(v, st, req.Param("rule"), reasons, time.Now().Add(long)))
 }
 
-// writeAnalysis looks for what is missing until a time.
+// writeAnalysis writes the analysis of a rule. It stops searching for stuck locks and obstacles at the deadline until.
 func writeAnalysis(v state.View, st *edge.Stream, id string, reasons int, until time.Time) error {
 	r, err := rule.Get(v, id)
 	if err != nil {
@@ -116,8 +115,8 @@ func writeAnalysis(v state.View, st *edge.Stream, id string, reasons int, until 
 // analysisTime is the default time limit of an analysis's search for stuck locks. A user waits for the response.
 const analysisTime, maxAnalysisTime = 500 * time.Millisecond, 10 * time.Second
 
-// writeStuck writes an item for each stuck lock of a rule, as far as it finds them in time. It reports whether
-// some are missing. Rucio gives no reasons; if some are asked for, there are so many items at most.
+// writeStuck writes an item for each stuck lock that it finds before the deadline until, and reports whether the list is
+// incomplete. If reasons is above 0, it writes at most that many items, each with a reason. Rucio has no reasons.
 func writeStuck(v state.View, st *edge.Stream, r *rule.Rule, reasons int, until time.Time) (partial bool, err error) {
 	names, n, most := rule.NewNames(v), uint64(0), r.Stuck
 	if reasons > 0 {

@@ -12,15 +12,15 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// obstacles says why copies wait that no mover has tried.
+// obstacles explains why no mover picks up waiting copies.
 type obstacles struct {
 	v      state.View
 	names  *rule.Names
 	movers *transfer.Obstacles // nil until it is needed
 }
 
-// of returns why no mover makes a copy, or "" if one can or does.
-func (o *obstacles) of(r *transfer.Request) (reason string, err error) {
+// ofRequest returns why no mover makes a copy, or "" if a mover has it or can make it.
+func (o *obstacles) ofRequest(r *transfer.Request) (reason string, err error) {
 	if leased, err := r.HasMover(o.v); err != nil || leased {
 		return "", err
 	}
@@ -44,7 +44,7 @@ func (o *obstacles) of(r *transfer.Request) (reason string, err error) {
 	return o.movers.Of(route), nil
 }
 
-// appendTo appends why copies of a rule wait to the fields of its analysis, if any do.
+// appendTo appends the field "obstacles" to a rule's analysis, if it has any. It stops searching at the deadline until.
 func (o *obstacles) appendTo(b []byte, r *rule.Rule, until time.Time) ([]byte, error) {
 	reasons, err := o.ofRule(r, until)
 	if err != nil || len(reasons) == 0 {
@@ -60,7 +60,7 @@ func (o *obstacles) appendTo(b []byte, r *rule.Rule, until time.Time) ([]byte, e
 // maxObstacles limits the reasons that a rule shows, and maxWaiting the copies that are examined: most wait for the same reason.
 const maxObstacles, maxWaiting = 5, 200
 
-// ofRule returns why copies of a rule wait, each reason once, as far as it finds them until a time.
+// ofRule returns the distinct reasons why copies of a rule wait. It stops searching at the deadline until.
 func (o *obstacles) ofRule(r *rule.Rule, until time.Time) (reasons []string, err error) {
 	waiting := min(r.Replicating, maxWaiting)
 	for l, err := range rule.LocksWithin(o.v, r, func() bool { return waiting > 0 && time.Now().Before(until) }) {
@@ -78,7 +78,7 @@ func (o *obstacles) ofRule(r *rule.Rule, until time.Time) (reasons []string, err
 		if !found {
 			continue
 		}
-		reason, err := o.of(request)
+		reason, err := o.ofRequest(request)
 		if err != nil {
 			return nil, err
 		}

@@ -17,20 +17,20 @@ func accountAttributeRoutes() []edge.Route {
 	}
 }
 
-type accountAttributeAnswer struct {
+type accountAttributeResponse struct {
 	Key   string `json:"key"`
 	Value any    `json:"value"`
 }
 
-func accountAttributes(req *edge.Request, v state.View) ([]accountAttributeAnswer, error) {
+func accountAttributes(req *edge.Request, v state.View) ([]accountAttributeResponse, error) {
 	accountName := req.Param("account")
 	if err := requireListed(req, v, accountName); err != nil {
 		return nil, err
 	}
 	attributes, err := account.Attributes(v, accountName)
-	answer := make([]accountAttributeAnswer, 0, len(attributes))
+	answer := make([]accountAttributeResponse, 0, len(attributes))
 	for _, a := range attributes {
-		answer = append(answer, accountAttributeAnswer{a.Key, rucio.AttributeValue(a.Value)})
+		answer = append(answer, accountAttributeResponse{a.Key, rucio.AttributeValue(a.Value)})
 	}
 	return answer, err
 }

@@ -37,7 +37,7 @@ func accountTime(micros int64) any {
 	return time.UnixMicro(micros).UTC().Format(accountTimeLayout)
 }
 
-type accountAnswer struct {
+type accountResponse struct {
 	Account     string `json:"account"`
 	AccountType string `json:"account_type"`
 	Status      string `json:"status"`
@@ -48,17 +48,17 @@ type accountAnswer struct {
 	UpdatedAt   any    `json:"updated_at"`
 }
 
-func getAccount(req *edge.Request) { answerAccount(req, req.Param("account")) }
+func getAccount(req *edge.Request) { writeAccount(req, req.Param("account")) }
 
-func getOwnAccount(req *edge.Request) { answerAccount(req, req.Issuer()) }
+func getOwnAccount(req *edge.Request) { writeAccount(req, req.Issuer()) }
 
-func answerAccount(req *edge.Request, name string) {
+func writeAccount(req *edge.Request, name string) {
 	req.ReadJSON(func(v state.View) (any, error) {
 		a, err := account.Get(v, name)
 		if err != nil {
 			return nil, err
 		}
-		return accountAnswer{
+		return accountResponse{
 			Account: a.Name, AccountType: a.Type.String(), Status: a.Status.String(), Email: rucio.TextOrNil(a.Email),
 			SuspendedAt: accountTime(a.Suspended), DeletedAt: accountTime(a.Deleted),
 			CreatedAt: accountTime(a.Created), UpdatedAt: accountTime(a.Updated),
@@ -66,7 +66,7 @@ func answerAccount(req *edge.Request, name string) {
 	})
 }
 
-// explainPermission says whether an account may apply an action to the objects of the query, and why.
+// explainPermission responds with whether an account may perform an action on the objects in the query, and why.
 func explainPermission(req *edge.Request) {
 	objects := req.Request.URL.Query()["object"]
 	req.ReadJSON(func(v state.View) (any, error) {
@@ -93,7 +93,7 @@ func listAccounts(req *edge.Request) {
 		filters.Del("account_status")
 	}
 	if filters.Has("account_type") {
-		kind, err := accountType(filters.Get("account_type"))
+		kind, err := parseAccountType(filters.Get("account_type"))
 		if err != nil {
 			req.Fail(err)
 			return
@@ -124,7 +124,7 @@ func asksForSuspended(req *edge.Request) bool {
 	return req.Query("account_status") == account.StatusSuspended.String()
 }
 
-// requireListed returns an error unless an account is active, or suspended and asked for as such.
+// requireListed returns an error unless an account is active, or is suspended and the query has account_status=SUSPENDED.
 func requireListed(req *edge.Request, v state.View, name string) error {
 	if asksForSuspended(req) {
 		if a, found, err := account.Find(v, name); err != nil || found && a.Status == account.StatusSuspended {
@@ -180,13 +180,13 @@ func updateAccount(req *edge.Request) {
 			body.Check(command.Errorf(command.CodeInputValidation, "The key '%s' does not exist for account properties.", key))
 			break
 		}
-		value, err := body.Object.OptionalString(key) // null is no text
+		value, err := body.Object.OptionalString(key) // null counts as ""
 		switch {
 		case err != nil:
 		case key == "status":
 			err = checkAccountStatus(value)
 		case key == "account_type":
-			_, err = accountType(value)
+			_, err = parseAccountType(value)
 		}
 		body.Check(err)
 		*field = &value
@@ -198,8 +198,8 @@ func deleteAccount(req *edge.Request) {
 	req.ProposeEmpty(command.TypeDeleteAccount, &command.DeleteAccount{Name: req.Param("account")})
 }
 
-// accountType reads a type of accounts, whose refusal has the list.
-func accountType(text string) (string, error) {
+// parseAccountType returns the canonical name of an account type. The error lists the valid types.
+func parseAccountType(text string) (string, error) {
 	kind, err := account.ParseType(text)
 	return kind.String(), err
 }

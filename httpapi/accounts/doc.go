@@ -1,7 +1,7 @@
-// Package accounts serves who may do what: accounts with their attributes, the identities that log in
-// to them, and the scopes that they own.
+// Package accounts serves the routes for accounts with their attributes, the identities that log in to them,
+// and the scopes that they own.
 //
-// Logins and tokens are in package auth, the limits and the usage of accounts in package rules.
+// Package auth serves logins and tokens, and package rules the quotas and usage of accounts.
 //
-// Start with routes.go; each resource lists its routes beside its handlers.
+// Start with routes.go. Each resource lists its routes beside its handlers.
 package accounts

@@ -12,10 +12,10 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// identities grants accounts to identities. Passwords are for who authenticates them.
-type identities struct{ who *auth.Service }
+// identityHandlers serves the routes that grant accounts to identities. who hashes passwords and verifies certificates.
+type identityHandlers struct{ who *auth.Service }
 
-func (i *identities) routes() []edge.Route {
+func (i *identityHandlers) routes() []edge.Route {
 	return []edge.Route{
 		edge.Get("/accounts/:account/identities", listIdentities),
 		edge.Post("/accounts/:account/identities", i.addIdentity),
@@ -61,7 +61,7 @@ func listIdentities(req *edge.Request) {
 	})
 }
 
-func (i *identities) addIdentity(req *edge.Request) {
+func (i *identityHandlers) addIdentity(req *edge.Request) {
 	body := req.Fields()
 	add := &command.AddIdentity{
 		Account: req.Param("account"), Identity: body.RequiredString("identity"), Type: body.RequiredString("authtype"),
@@ -75,8 +75,8 @@ func (i *identities) addIdentity(req *edge.Request) {
 	i.proposeIdentity(req, add, secret)
 }
 
-// addUserpass adds an identity that the headers name.
-func (i *identities) addUserpass(req *edge.Request) {
+// addUserpass adds the user name and password in the request's headers as an identity.
+func (i *identityHandlers) addUserpass(req *edge.Request) {
 	add := &command.AddIdentity{
 		Account: req.Param("account"), Type: account.IdentityUserpass.String(),
 		Identity: req.GetHeader("X-Rucio-Username"), Email: req.GetHeader("X-Rucio-Email"),
@@ -89,8 +89,8 @@ func (i *identities) addUserpass(req *edge.Request) {
 	i.proposeIdentity(req, add, secret)
 }
 
-// addCertificate adds the holder of the client's certificate.
-func (i *identities) addCertificate(req *edge.Request) {
+// addCertificate adds the subject of the client's certificate as an identity.
+func (i *identityHandlers) addCertificate(req *edge.Request) {
 	name, err := i.who.CertificateName(req)
 	if err != nil {
 		req.Fail(err)
@@ -105,8 +105,8 @@ func (i *identities) addCertificate(req *edge.Request) {
 	i.proposeIdentity(req, add, "")
 }
 
-// proposeIdentity proposes an identity, with the hash of the password: no password ever reaches the log.
-func (i *identities) proposeIdentity(req *edge.Request, add *command.AddIdentity, secret string) {
+// proposeIdentity proposes a new identity with the hash of its password. The password itself never enters the log.
+func (i *identityHandlers) proposeIdentity(req *edge.Request, add *command.AddIdentity, secret string) {
 	if err := i.checkIdentity(req, add, secret); err != nil {
 		req.Fail(err)
 		return
@@ -115,8 +115,8 @@ func (i *identities) proposeIdentity(req *edge.Request, add *command.AddIdentity
 }
 
 // checkIdentity checks the syntax of an identity and hashes its password.
-func (i *identities) checkIdentity(req *edge.Request, add *command.AddIdentity, secret string) error {
-	kind, err := identityType(add.Type)
+func (i *identityHandlers) checkIdentity(req *edge.Request, add *command.AddIdentity, secret string) error {
+	kind, err := parseIdentityType(add.Type)
 	if err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func deleteIdentity(req *edge.Request) {
 	drop := &command.DeleteIdentity{
 		Account: req.Param("account"), Identity: body.RequiredString("identity"), Type: body.RequiredString("authtype"),
 	}
-	_, err := identityType(drop.Type)
+	_, err := parseIdentityType(drop.Type)
 	body.Check(err)
 	req.ProposeEmpty(command.TypeDeleteIdentity, drop)
 }
@@ -149,16 +149,16 @@ func listAccountsByIdentity(req *edge.Request) {
 			return
 		}
 	}
-	answerIdentityAccounts(req, req.Query("identity_key"), req.Query("type"))
+	writeIdentityAccounts(req, req.Query("identity_key"), req.Query("type"))
 }
 
 func listIdentityAccounts(req *edge.Request) {
-	answerIdentityAccounts(req, req.Param("identity"), req.Param("type"))
+	writeIdentityAccounts(req, req.Param("identity"), req.Param("type"))
 }
 
-func answerIdentityAccounts(req *edge.Request, identity, kind string) {
+func writeIdentityAccounts(req *edge.Request, identity, kind string) {
 	req.ReadJSON(func(v state.View) (any, error) {
-		t, err := identityType(kind)
+		t, err := parseIdentityType(kind)
 		if err != nil {
 			return nil, err
 		}
@@ -171,8 +171,8 @@ func answerIdentityAccounts(req *edge.Request, identity, kind string) {
 	})
 }
 
-// identityType reads a type of identities.
-func identityType(text string) (account.IdentityType, error) {
+// parseIdentityType parses the name of an identity type. The error lists the valid types.
+func parseIdentityType(text string) (account.IdentityType, error) {
 	kind, err := account.ParseIdentityType(text)
 	return kind, rucio.WithList(err, account.IdentityTypes())
 }

@@ -7,8 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// Routes returns the routes of all resources of the package. Passwords of new identities are for who
-// authenticates them.
+// Routes returns all routes of the package. who hashes the passwords of new identities and verifies their certificates.
 func Routes(who *auth.Service) []edge.Route {
-	return slices.Concat(accountRoutes(), accountAttributeRoutes(), (&identities{who}).routes(), scopeRoutes())
+	return slices.Concat(accountRoutes(), accountAttributeRoutes(), (&identityHandlers{who}).routes(), scopeRoutes())
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// exportData answers with one document that importData takes: all RSEs, the distances between them unless
-// the client wants none, and the accounts if it asks for them. Rucio's import deletes every account that a
-// document with accounts does not name.
+// exportData responds with a document that importData accepts: all RSEs, their distances unless distance=false,
+// and the accounts on request. Accounts are optional because Rucio's import deletes every account that a
+// document with accounts does not list.
 func exportData(req *edge.Request) {
 	accounts, err := req.QueryBool("accounts")
 	distances := true
@@ -36,15 +36,15 @@ func exportData(req *edge.Request) {
 	defer v.Close()
 	st := req.StreamQuery(edge.TypeJSON, v, nil)
 	e := &exporter{view: v, stream: st}
-	err = e.object("{", "rses", e.rses)
+	err = e.writeObject("{", "rses", e.writeRSEs)
 	if err == nil && distances {
-		err = e.object(", ", "distances", e.distances)
+		err = e.writeObject(", ", "distances", e.writeDistances)
 	}
 	if err == nil && accounts {
-		err = e.accounts()
+		err = e.writeAccounts()
 	}
 	if err == nil {
-		err = e.text("}")
+		err = e.writeText("}")
 	}
 	st.Finish(err)
 }
@@ -57,22 +57,24 @@ type exporter struct {
 	inner bool
 }
 
-func (e *exporter) text(text string) error { return e.stream.Put(append(e.stream.Open(), text...)) }
+func (e *exporter) writeText(text string) error {
+	return e.stream.Put(append(e.stream.Open(), text...))
+}
 
-// object writes a key with an object that has the items of fill.
-func (e *exporter) object(before, key string, fill func() error) error {
-	if err := e.text(before + `"` + key + `": {`); err != nil {
+// writeObject writes the text before, a key, and an object whose members fill writes.
+func (e *exporter) writeObject(before, key string, fill func() error) error {
+	if err := e.writeText(before + `"` + key + `": {`); err != nil {
 		return err
 	}
 	e.inner = false
 	if err := fill(); err != nil {
 		return err
 	}
-	return e.text("}")
+	return e.writeText("}")
 }
 
-// item writes a value of the open object, or of the open list if key is "".
-func (e *exporter) item(key string, value any) error {
+// writeItem writes a value of the open object, or of the open list if key is "".
+func (e *exporter) writeItem(key string, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {
 		return err
@@ -88,7 +90,7 @@ func (e *exporter) item(key string, value any) error {
 	return e.stream.Put(rucio.AppendSpaced(b, text))
 }
 
-func (e *exporter) rses() error {
+func (e *exporter) writeRSEs() error {
 	for r, err := range rse.All(e.view) {
 		if err != nil {
 			return err
@@ -97,7 +99,7 @@ func (e *exporter) rses() error {
 		if err != nil {
 			return err
 		}
-		if err := e.item(r.Name, newExportedRSE(r, limits)); err != nil {
+		if err := e.writeItem(r.Name, newExportedRSE(r, limits)); err != nil {
 			return err
 		}
 	}
@@ -108,7 +110,7 @@ func (e *exporter) rses() error {
 const limitMinFreeSpace = "MinFreeSpace"
 
 func newExportedRSE(r *rse.RSE, limits []rse.Limit) map[string]any {
-	item, answer := newRSEItem(r), newRSEAnswer(r)
+	item, answer := newRSEItem(r), newRSEResponse(r)
 	delete(item, "deleted")
 	delete(item, "deleted_at")
 	item["attributes"], item["protocols"], item["credentials"] = rseAttributes(r), answer.Protocols, nil
@@ -138,8 +140,8 @@ type exportedDistance struct {
 	Updated       string `json:"updated_at"`
 }
 
-// distances writes an object for each RSE that is a source.
-func (e *exporter) distances() error {
+// writeDistances writes an object for each source RSE, with its distances by destination.
+func (e *exporter) writeDistances() error {
 	separator := ""
 	for source, err := range rse.All(e.view) {
 		if err != nil {
@@ -151,7 +153,7 @@ func (e *exporter) distances() error {
 				return err
 			}
 			if !e.inner {
-				if err := e.text(separator + string(rucio.AppendJSONString(nil, source.Name)) + ": {"); err != nil {
+				if err := e.writeText(separator + string(rucio.AppendJSONString(nil, source.Name)) + ": {"); err != nil {
 					return err
 				}
 				separator = ", "
@@ -160,7 +162,7 @@ func (e *exporter) distances() error {
 			if err != nil {
 				return err
 			}
-			if err := e.item(destination.Name, exportedDistance{
+			if err := e.writeItem(destination.Name, exportedDistance{
 				source.UUIDString(), destination.UUIDString(), to.Distance.Distance, to.Distance.Distance,
 				rucio.FormatTime(to.Created), rucio.FormatTime(to.Updated),
 			}); err != nil {
@@ -168,7 +170,7 @@ func (e *exporter) distances() error {
 			}
 		}
 		if e.inner {
-			if err := e.text("}"); err != nil {
+			if err := e.writeText("}"); err != nil {
 				return err
 			}
 		}
@@ -176,7 +178,7 @@ func (e *exporter) distances() error {
 	return nil
 }
 
-// exportedAccount is an account with who may log in to it. No password or hash leaves the cluster.
+// exportedAccount is an account with its identities. Passwords and their hashes are never exported.
 type exportedAccount struct {
 	Account    string             `json:"account"`
 	Type       string             `json:"account_type"`
@@ -190,8 +192,8 @@ type exportedIdentity struct {
 	Email    string `json:"email"`
 }
 
-func (e *exporter) accounts() error {
-	if err := e.text(`, "accounts": [`); err != nil {
+func (e *exporter) writeAccounts() error {
+	if err := e.writeText(`, "accounts": [`); err != nil {
 		return err
 	}
 	e.inner = false
@@ -210,9 +212,9 @@ func (e *exporter) accounts() error {
 		for _, i := range identities {
 			item.Identities = append(item.Identities, exportedIdentity{i.Type.String(), i.Name, i.Email})
 		}
-		if err := e.item("", item); err != nil {
+		if err := e.writeItem("", item); err != nil {
 			return err
 		}
 	}
-	return e.text("]")
+	return e.writeText("]")
 }

@@ -20,15 +20,15 @@ func dataRoutes(who *auth.Service) []edge.Route {
 	}
 }
 
-// importData adds and changes what a document names, all of it or nothing. A document with more distances than
-// one command may have takes several. It is tried as a whole before, and can be sent again after a failure.
+// importData adds and updates the items in a document, atomically. A document with more distances than one command may have
+// needs several commands. It is then validated as a whole first, and can be sent again after a failure.
 func importData(req *edge.Request, who *auth.Service) {
 	try, err := req.QueryBool("dry_run")
 	if err == nil {
 		err = req.Permitted(account.ActionOperate, "import data")
 	}
 	if err == nil {
-		err = req.Supported(command.TypeImport) // before a trial promises anything
+		err = req.Supported(command.TypeImport) // checked first, so that a dry run does not promise too much
 	}
 	if err != nil {
 		req.Fail(err)
@@ -40,7 +40,7 @@ func importData(req *edge.Request, who *auth.Service) {
 		return
 	}
 	document := &importReader{req: req, logins: who.ImportedLogins(req)}
-	if err := document.read(body); err != nil {
+	if err := document.readDocument(body); err != nil {
 		req.Fail(err)
 		return
 	}
@@ -68,7 +68,7 @@ func importData(req *edge.Request, who *auth.Service) {
 	req.WriteCreated()
 }
 
-// importSteps returns an import as one command, or with its distances in further ones if it has more than limit items.
+// importSteps returns an import as one command. If it has more than limit items, its distances go into further commands.
 func importSteps(c *command.Import, limit int) ([]*command.Import, error) {
 	if command.Items(c) <= limit {
 		return []*command.Import{c}, nil
@@ -117,7 +117,7 @@ func tryImport(req *edge.Request, c *command.Import) ([]plannedChange, error) {
 	return planned, nil
 }
 
-// catchUp waits until this node has all that clients were told before.
+// catchUp waits until this node has applied every write that was acknowledged before the call.
 func catchUp(req *edge.Request) error {
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Wait)
 	defer cancel()

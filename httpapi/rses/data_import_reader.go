@@ -24,8 +24,8 @@ const (
 	maxImportedKeys = 4 * rucio.MaxKeys
 )
 
-// importReader makes a command of a document, and collects its mistakes. Fields that are missing or
-// null keep their values. Keys of RSEs that it does not know, such as created_at, are ignored.
+// importReader builds a command from a document, and collects the document's mistakes. Missing and null fields
+// leave existing values unchanged. Unknown keys of RSEs, such as created_at, are ignored.
 type importReader struct {
 	req       *edge.Request
 	logins    *auth.ImportedLogins
@@ -34,15 +34,15 @@ type importReader struct {
 	distances int
 }
 
-// read reads the document. Its error names every mistake that can be found without the catalogue.
-func (r *importReader) read(document rucio.Object) error {
+// readDocument reads the document. Its error names every mistake that can be found without the catalogue.
+func (r *importReader) readDocument(document rucio.Object) error {
 	for _, key := range slices.Sorted(maps.Keys(document)) {
 		var err error
 		switch key {
 		case "rses":
-			err = r.objects(document, key, r.readRSE)
+			err = r.eachObject(document, key, r.readRSE)
 		case "distances":
-			err = r.objects(document, key, r.readDistances)
+			err = r.eachObject(document, key, r.readDistances)
 		case "accounts":
 			err = r.readAccounts(document)
 		default:
@@ -55,8 +55,9 @@ func (r *importReader) read(document rucio.Object) error {
 	return r.mistakes.Err()
 }
 
-// objects calls read for each object within an object, in the order of the keys.
-func (r *importReader) objects(from rucio.Object, key string, read func(name string, item rucio.Object) error) error {
+// eachObject calls read for each member of the object under key, in the order of their names. It drops null
+// fields, and collects errors as mistakes.
+func (r *importReader) eachObject(from rucio.Object, key string, read func(name string, item rucio.Object) error) error {
 	all, err := from.OptionalObject(key)
 	if err != nil {
 		return err
@@ -78,10 +79,10 @@ func (r *importReader) readRSE(name string, item rucio.Object) (err error) {
 	id := uuid.New()
 	imported := &command.ImportedRSE{Name: name, Uuid: id[:]}
 	r.command.Rses = append(r.command.Rses, imported)
-	if string(item["rse_type"]) == `"UNKNOWN"` { // Rucio may say so
+	if string(item["rse_type"]) == `"UNKNOWN"` { // Rucio's exports may have this value
 		delete(item, "rse_type")
 	}
-	if item.Has("ASN") { // a text, which information systems write as a number
+	if item.Has("ASN") { // a string, but information systems write it as a number
 		item["ASN"] = quotedNumber(item["ASN"])
 	}
 	if imported.Settings, err = rseSettings(item); err != nil {
@@ -114,8 +115,9 @@ func (r *importReader) readRSE(name string, item rucio.Object) (err error) {
 	return nil
 }
 
-// partOf returns an object of an RSE without nulls, and with the properties that Rucio exports beside it.
-func partOf(item rucio.Object, key string, beside ...string) (rucio.Object, error) {
+// subObject returns the object under an RSE's key, without nulls. It adds the RSE's own fields in beside, which
+// Rucio exports outside that object.
+func subObject(item rucio.Object, key string, beside ...string) (rucio.Object, error) {
 	given, err := item.OptionalObject(key)
 	part := rucio.Object{}
 	maps.Copy(part, given)
@@ -128,9 +130,9 @@ func partOf(item rucio.Object, key string, beside ...string) (rucio.Object, erro
 	return part, err
 }
 
-// importedAttributes reads the attributes but for those that are among the properties too.
+// importedAttributes reads an RSE's attributes, except location attributes that the RSE also has as properties.
 func importedAttributes(item rucio.Object) (map[string]string, error) {
-	given, err := partOf(item, "attributes", rse.AttributePathAlgorithm, rse.AttributeVerifyChecksum)
+	given, err := subObject(item, "attributes", rse.AttributePathAlgorithm, rse.AttributeVerifyChecksum)
 	attributes := map[string]string{}
 	for key, raw := range given {
 		if err != nil || rse.IsPlace(key) && item.Has(key) {
@@ -144,7 +146,7 @@ func importedAttributes(item rucio.Object) (map[string]string, error) {
 }
 
 func importedLimits(item rucio.Object) (limits []*command.RSELimit, err error) {
-	given, err := partOf(item, "limits", limitMinFreeSpace)
+	given, err := subObject(item, "limits", limitMinFreeSpace)
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if err == nil {
 			var value int64
@@ -181,7 +183,7 @@ func (r *importReader) readDistances(source string, destinations rucio.Object) e
 func (r *importReader) readAccounts(document rucio.Object) error {
 	items, err := rucio.OptionalItems(document, "accounts", r.req.Limits().Items)
 	if err == nil && len(items) > 0 {
-		err = catchUp(r.req) // identities that were just made elsewhere must be known here
+		err = catchUp(r.req) // this node must know identities that were just created through other nodes
 	}
 	if err != nil {
 		return err

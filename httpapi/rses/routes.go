@@ -7,8 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// Routes returns the routes of all resources of the package. Passwords of imported identities are for who
-// authenticates them.
+// Routes returns all routes of the package. who hashes the passwords of imported identities.
 func Routes(who *auth.Service) []edge.Route {
 	return slices.Concat(rseRoutes(), rseAttributeRoutes(), usageRoutes(), distanceRoutes(), protocolRoutes(), dataRoutes(who))
 }

@@ -33,7 +33,7 @@ func listRSEAttributes(req *edge.Request) {
 	})
 }
 
-// rseAttributes returns the attributes of an RSE as JSON shows them, with that of its own name.
+// rseAttributes returns the attributes of an RSE as JSON values, including its own name with the value true.
 func rseAttributes(r *rse.RSE) map[string]any {
 	attributes := map[string]any{r.Name: true}
 	for _, a := range r.Attributes {
@@ -88,8 +88,8 @@ func attributeText(raw json.RawMessage) (string, error) {
 	}
 }
 
-// numberText writes a number in full: an integer as it is, any other with a decimal point and
-// without an exponent where that is not long.
+// numberText formats a JSON number as an attribute's text. An integer is unchanged. Other numbers get a decimal
+// point and no exponent, unless they are very large or small.
 func numberText(literal string) string {
 	if !strings.ContainsAny(literal, ".eE") {
 		return literal

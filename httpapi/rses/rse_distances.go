@@ -20,8 +20,8 @@ func distanceRoutes() []edge.Route {
 	}
 }
 
-// distanceAnswer holds the distance from one RSE to another. Older clients call the distance ranking.
-type distanceAnswer struct {
+// distanceResponse holds the distance from one RSE to another. Older clients call the distance ranking.
+type distanceResponse struct {
 	SourceID      string `json:"src_rse_id"`
 	DestinationID string `json:"dest_rse_id"`
 	Source        string `json:"src_rse"`
@@ -32,7 +32,7 @@ type distanceAnswer struct {
 	Updated       string `json:"updated_at"`
 }
 
-// getDistance answers with a list of the one distance there is, or an empty one.
+// getDistance responds with a list that has the distance between two RSEs, or is empty.
 func getDistance(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
 		source, err := rse.Get(v, req.Param("rse"))
@@ -45,9 +45,9 @@ func getDistance(req *edge.Request) {
 		}
 		d, found, err := rse.GetDistance(v, source.ID, destination.ID)
 		if err != nil || !found {
-			return []distanceAnswer{}, err
+			return []distanceResponse{}, err
 		}
-		return []distanceAnswer{{
+		return []distanceResponse{{
 			source.UUIDString(), destination.UUIDString(), source.Name, destination.Name, d.Distance, d.Distance,
 			rucio.FormatTime(d.Created), rucio.FormatTime(d.Updated),
 		}}, nil

@@ -31,17 +31,17 @@ func protocolRoutes() []edge.Route {
 	}
 }
 
-// protocolDomains and protocolOperation are what a protocol can be for.
+// The domains and operations for which a protocol can have a priority.
 var (
-	protocolDomains   = []string{rse.DomainLAN, rse.DomainWAN}
-	protocolOperation = []string{
+	protocolDomains    = []string{rse.DomainLAN, rse.DomainWAN}
+	protocolOperations = []string{
 		rse.OperationRead, rse.OperationWrite, rse.OperationDelete,
 		rse.OperationThirdPartyCopyRead, rse.OperationThirdPartyCopyWrite,
 	}
 )
 
-type protocolAnswer struct {
-	Domains            domainsAnswer   `json:"domains"`
+type protocolResponse struct {
+	Domains            domainsResponse `json:"domains"`
 	ExtendedAttributes json.RawMessage `json:"extended_attributes"`
 	Hostname           string          `json:"hostname"`
 	Impl               string          `json:"impl"`
@@ -50,34 +50,34 @@ type protocolAnswer struct {
 	Scheme             string          `json:"scheme"`
 }
 
-type domainsAnswer struct {
-	LAN lanAnswer `json:"lan"`
-	WAN wanAnswer `json:"wan"`
+type domainsResponse struct {
+	LAN lanResponse `json:"lan"`
+	WAN wanResponse `json:"wan"`
 }
 
-type lanAnswer struct {
+type lanResponse struct {
 	Read   any `json:"read"`
 	Write  any `json:"write"`
 	Delete any `json:"delete"`
 }
 
-type wanAnswer struct {
-	lanAnswer
+type wanResponse struct {
+	lanResponse
 	ThirdPartyCopyRead  any `json:"third_party_copy_read"`
 	ThirdPartyCopyWrite any `json:"third_party_copy_write"`
 }
 
-// newProtocolAnswers shows the protocols of an RSE in ascending order of host name, scheme and
+// newProtocolResponses shows the protocols of an RSE in ascending order of host name, scheme and
 // port.
-func newProtocolAnswers(r *rse.RSE) []protocolAnswer {
-	answers := make([]protocolAnswer, 0, len(r.Protocols))
+func newProtocolResponses(r *rse.RSE) []protocolResponse {
+	answers := make([]protocolResponse, 0, len(r.Protocols))
 	for i := range r.Protocols {
 		p := &r.Protocols[i]
-		answer := protocolAnswer{
-			Domains: domainsAnswer{
-				LAN: newLANAnswer(&p.LAN),
-				WAN: wanAnswer{
-					newLANAnswer(&p.WAN), priorityOrNil(p.WAN.ThirdPartyCopyRead), priorityOrNil(p.WAN.ThirdPartyCopyWrite),
+		answer := protocolResponse{
+			Domains: domainsResponse{
+				LAN: newLANResponse(&p.LAN),
+				WAN: wanResponse{
+					newLANResponse(&p.WAN), priorityOrNil(p.WAN.ThirdPartyCopyRead), priorityOrNil(p.WAN.ThirdPartyCopyWrite),
 				},
 			},
 			Hostname: p.Hostname, Impl: p.Impl, Port: p.Port, Prefix: p.Prefix, Scheme: p.Scheme,
@@ -90,8 +90,8 @@ func newProtocolAnswers(r *rse.RSE) []protocolAnswer {
 	return answers
 }
 
-func newLANAnswer(p *rse.Priorities) lanAnswer {
-	return lanAnswer{priorityOrNil(p.Read), priorityOrNil(p.Write), priorityOrNil(p.Delete)}
+func newLANResponse(p *rse.Priorities) lanResponse {
+	return lanResponse{priorityOrNil(p.Read), priorityOrNil(p.Write), priorityOrNil(p.Delete)}
 }
 
 func priorityOrNil(priority int) any {
@@ -110,7 +110,7 @@ func listProtocols(req *edge.Request) {
 		if len(r.Protocols) == 0 {
 			return nil, command.Errorf(command.CodeProtocolNotSupported, "No protocols found for this RSE")
 		}
-		return newProtocolAnswers(r), nil
+		return newProtocolResponses(r), nil
 	})
 }
 
@@ -121,7 +121,7 @@ func getProtocols(req *edge.Request) {
 		if err != nil {
 			return nil, err
 		}
-		return newRSEAnswer(r), nil
+		return newRSEResponse(r), nil
 	})
 }
 
@@ -172,7 +172,7 @@ func protocolAddress(req *edge.Request) (hostname *string, port *int32, err erro
 	return hostname, port, nil
 }
 
-// protocolSettings reads the properties of a protocol that a body has; other keys are left alone.
+// protocolSettings reads the properties of a protocol from a body, and ignores other keys.
 func protocolSettings(body rucio.Object) (*command.ProtocolSettings, error) {
 	p := &command.ProtocolSettings{}
 	for _, field := range [...]struct {
@@ -218,8 +218,7 @@ func portOf(body rucio.Object) (int32, error) {
 	return int32(port), err
 }
 
-// setExtendedAttributes keeps the JSON as it is but for white space; what is empty or false is
-// none.
+// setExtendedAttributes stores a protocol's extended attributes as compact JSON. An empty or false value clears them.
 func setExtendedAttributes(body rucio.Object, p *command.ProtocolSettings) error {
 	const key = "extended_attributes"
 	raw, found := body[key]
@@ -239,8 +238,8 @@ func setExtendedAttributes(body rucio.Object, p *command.ProtocolSettings) error
 	return nil
 }
 
-// setPriorities reads the priorities by domain and operation. Third-party copies are of no domain
-// and kept with WAN.
+// setPriorities reads the priorities by domain and operation. Those of third-party copies are stored under WAN,
+// whichever domain names them.
 func setPriorities(p *command.ProtocolSettings, domains rucio.Object) error {
 	p.Lan, p.Wan = &command.ProtocolPriorities{}, &command.ProtocolPriorities{}
 	for domain := range domains {
@@ -261,7 +260,7 @@ func setPriorities(p *command.ProtocolSettings, domains rucio.Object) error {
 			field := priorityField(priorities, p.Wan, operation)
 			if field == nil {
 				return command.Errorf(command.CodeInvalidValue, "Operation '%s' not defined in schema: the operations are %s",
-					operation, strings.Join(protocolOperation, ", "))
+					operation, strings.Join(protocolOperations, ", "))
 			}
 			if *field, err = priorityOf(raw, operation, domain); err != nil {
 				return err
@@ -336,7 +335,7 @@ func firstProtocol(r *rse.RSE, operation, domain string, schemes []string) (*rse
 	switch {
 	case !rse.KnownOperation(operation):
 		return nil, command.Errorf(command.CodeInvalidValue, "Operation %s is not supported: the operations are %s", operation,
-			strings.Join(protocolOperation, ", "))
+			strings.Join(protocolOperations, ", "))
 	case domain != rse.DomainLAN && domain != rse.DomainWAN:
 		return nil, command.Errorf(command.CodeProtocolDomainInvalid,
 			"Domain %s not supported: the domains are %s", domain, strings.Join(protocolDomains, ", "))
@@ -349,8 +348,7 @@ func firstProtocol(r *rse.RSE, operation, domain string, schemes []string) (*rse
 	return protocols[0], nil
 }
 
-// makePFNs makes the PFN of each file, or refuses the request where an RSE that has to know the
-// files does not know one.
+// makePFNs returns the PFN of each file. At a non-deterministic RSE, it refuses the request if the path of a file is unknown.
 func makePFNs(v state.View, r *rse.RSE, p *rse.Protocol, lfns []string) (any, error) {
 	pfns := map[string]string{}
 	var unknown []string
@@ -362,7 +360,7 @@ func makePFNs(v state.View, r *rse.RSE, p *rse.Protocol, lfns []string) (any, er
 			return nil, err
 		case found:
 			pfns[lfn] = p.PFN(path)
-		case r.PathAlgorithm() == rse.AlgorithmName && names.CheckPathName(name) == nil: // where a new file belongs
+		case r.PathAlgorithm() == rse.AlgorithmName && names.CheckPathName(name) == nil: // the path that a new file would get
 			pfns[lfn] = p.PFN(r.Path(scope, name))
 		case !slices.Contains(unknown, lfn):
 			unknown = append(unknown, lfn)
@@ -370,15 +368,15 @@ func makePFNs(v state.View, r *rse.RSE, p *rse.Protocol, lfns []string) (any, er
 	}
 	switch {
 	case len(unknown) > 0:
-		return nil, command.Errorf(command.CodeReplicaNotFound, "%s has no replica of %s", r.Name, firstOf(unknown))
+		return nil, command.Errorf(command.CodeReplicaNotFound, "%s has no replica of %s", r.Name, abbreviateList(unknown))
 	case len(pfns) == 0:
 		return nil, command.Errorf(command.CodeReplicaNotFound, "No replicas found")
 	}
 	return pfns, nil
 }
 
-// firstOf names the first few of a list.
-func firstOf(names []string) string {
+// abbreviateList joins the first five names, and says how many more there are.
+func abbreviateList(names []string) string {
 	const most = 5
 	if len(names) <= most {
 		return strings.Join(names, ", ")

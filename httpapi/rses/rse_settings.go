@@ -42,8 +42,8 @@ func rseUpdate(body rucio.Object, update *command.UpdateRSE) (err error) {
 
 var rseTypes = []string{rse.TypeDisk, rse.TypeTape}
 
-// rseSettings reads the properties of an RSE; other keys are left alone. A null takes a text or a
-// coordinate away and leaves anything else as it is.
+// rseSettings reads the properties of an RSE, and ignores other keys. Null clears a text or a coordinate, and
+// leaves other properties unchanged.
 func rseSettings(body rucio.Object) (*command.RSESettings, error) {
 	s := &command.RSESettings{}
 	if err := setAvailability(body, s); err != nil {
@@ -83,12 +83,12 @@ func rseSettings(body rucio.Object) (*command.RSESettings, error) {
 	if s.QosClass != nil && slices.Contains([]string{"none", "null"}, strings.ToLower(*s.QosClass)) {
 		*s.QosClass = ""
 	}
-	return s, errorOf(setCoordinate(body, "longitude", &s.Longitude, &s.ClearLongitude),
+	return s, firstError(setCoordinate(body, "longitude", &s.Longitude, &s.ClearLongitude),
 		setCoordinate(body, "latitude", &s.Latitude, &s.ClearLatitude))
 }
 
-// errorOf returns the first error there is.
-func errorOf(errs ...error) error {
+// firstError returns the first error that is not nil.
+func firstError(errs ...error) error {
 	for _, err := range errs {
 		if err != nil {
 			return err
@@ -97,7 +97,7 @@ func errorOf(errs ...error) error {
 	return nil
 }
 
-// setAvailability reads the number that stands for all three availabilities.
+// setAvailability reads "availability", a bit mask of read (4), write (2) and delete (1).
 func setAvailability(body rucio.Object, s *command.RSESettings) error {
 	if !body.Has("availability") {
 		return nil
@@ -138,8 +138,7 @@ func setCoordinate(body rucio.Object, key string, field **float64, unset *bool) 
 	return err
 }
 
-// newPathAlgorithm reads the path algorithm of a new RSE. Below feature level 1 the key is left
-// alone, as it was before.
+// newPathAlgorithm reads the path algorithm of a new RSE. Below feature level 1, it ignores the key.
 func newPathAlgorithm(req *edge.Request, body rucio.Object) (*string, error) {
 	name, err := body.RequiredString(rse.AttributePathAlgorithm)
 	if err != nil {

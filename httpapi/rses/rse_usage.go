@@ -23,8 +23,8 @@ func usageRoutes() []edge.Route {
 	}
 }
 
-// usageAnswer is the space usage of an RSE according to one source.
-type usageAnswer struct {
+// usageResponse is the space usage of an RSE according to one source.
+type usageResponse struct {
 	RSEID   string  `json:"rse_id"`
 	RSE     string  `json:"rse"`
 	Source  string  `json:"source"`
@@ -33,11 +33,11 @@ type usageAnswer struct {
 	Total   uint64  `json:"total"`
 	Files   *uint64 `json:"files"`
 	Updated string  `json:"updated_at"`
-	// Accounts is there where it was asked for.
+	// Accounts is set only for per_account=true.
 	Accounts []rules.AccountShare `json:"account_usages,omitzero"`
 }
 
-// getRSEUsage tells what the catalogue holds at an RSE, and then the last report of each source.
+// getRSEUsage responds with the catalogue's own count for an RSE, and then the latest report of each source.
 func getRSEUsage(req *edge.Request) {
 	perAccount, err := req.QueryBool("per_account")
 	if err != nil {
@@ -72,7 +72,7 @@ func getRSEUsage(req *edge.Request) {
 			if wanted != "" && wanted != reports[i].Source {
 				continue
 			}
-			if err := line(newUsageAnswer(r, &reports[i])); err != nil {
+			if err := line(newUsageResponse(r, &reports[i])); err != nil {
 				return err
 			}
 		}
@@ -81,26 +81,26 @@ func getRSEUsage(req *edge.Request) {
 }
 
 // countedUsage returns the exact usage of an RSE from the catalogue's own counters.
-func countedUsage(v state.View, r *rse.RSE) (usageAnswer, error) {
+func countedUsage(v state.View, r *rse.RSE) (usageResponse, error) {
 	held, err := rse.GetCounters(v, r.ID)
 	if err != nil {
-		return usageAnswer{}, err
+		return usageResponse{}, err
 	}
 	total := held.Total()
-	return newUsageAnswer(r, &rse.Usage{
+	return newUsageResponse(r, &rse.Usage{
 		Source: rse.UsageSourceCatalogue, Used: &total.Bytes, Files: &total.Files, Reported: max(held.Updated, r.Created),
 	}), nil
 }
 
-func newUsageAnswer(r *rse.RSE, u *rse.Usage) usageAnswer {
-	return usageAnswer{
+func newUsageResponse(r *rse.RSE, u *rse.Usage) usageResponse {
+	return usageResponse{
 		RSEID: r.UUIDString(), RSE: r.Name, Source: u.Source, Used: u.Used, Free: u.Free, Total: u.Total(), Files: u.Files,
 		Updated: rucio.FormatTime(u.Reported),
 	}
 }
 
-// listRSEUsageHistory lists what the catalogue counted at the end of each day, and then the reports of
-// the sources, by source. Each list begins with the latest.
+// listRSEUsageHistory lists the catalogue's count at the end of each day, and then the reports of each source.
+// Each list has the latest entry first.
 func listRSEUsageHistory(req *edge.Request) {
 	req.PageByItem() // two tables are merged
 	req.ReadLines(func(v state.View, line func(any) error) error {
@@ -115,10 +115,10 @@ func listRSEUsageHistory(req *edge.Request) {
 			}
 			for i, s := range slices.Backward(counted) {
 				if i == 0 && s.Files == 0 {
-					break // it only says since when there is a history
+					break // this sample only marks the start of the history
 				}
 				u := &rse.Usage{Source: rse.UsageSourceCatalogue, Used: &s.Bytes, Files: &s.Files, Reported: s.Time}
-				if err := line(newUsageAnswer(r, u)); err != nil {
+				if err := line(newUsageResponse(r, u)); err != nil {
 					return err
 				}
 			}
@@ -127,7 +127,7 @@ func listRSEUsageHistory(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			if err := line(newUsageAnswer(r, u)); err != nil {
+			if err := line(newUsageResponse(r, u)); err != nil {
 				return err
 			}
 		}

@@ -24,40 +24,40 @@ func rseRoutes() []edge.Route {
 	}
 }
 
-// rseAnswer is the answer for one RSE, with its protocols.
-type rseAnswer struct {
-	AvailabilityDelete bool             `json:"availability_delete"`
-	AvailabilityRead   bool             `json:"availability_read"`
-	AvailabilityWrite  bool             `json:"availability_write"`
-	Credentials        any              `json:"credentials"`
-	Deterministic      bool             `json:"deterministic"`
-	Domain             [2]string        `json:"domain"`
-	ID                 string           `json:"id"`
-	LFN2PFNAlgorithm   any              `json:"lfn2pfn_algorithm"`
-	Protocols          []protocolAnswer `json:"protocols"`
-	QoSClass           any              `json:"qos_class"`
-	RSE                string           `json:"rse"`
-	RSEType            string           `json:"rse_type"`
-	SignURL            any              `json:"sign_url"`
-	StagingArea        bool             `json:"staging_area"`
-	VerifyChecksum     any              `json:"verify_checksum"`
-	Volatile           bool             `json:"volatile"`
-	// Availability is nil where the answer is about the protocols.
+// rseResponse is the response for one RSE, with its protocols.
+type rseResponse struct {
+	AvailabilityDelete bool               `json:"availability_delete"`
+	AvailabilityRead   bool               `json:"availability_read"`
+	AvailabilityWrite  bool               `json:"availability_write"`
+	Credentials        any                `json:"credentials"`
+	Deterministic      bool               `json:"deterministic"`
+	Domain             [2]string          `json:"domain"`
+	ID                 string             `json:"id"`
+	LFN2PFNAlgorithm   any                `json:"lfn2pfn_algorithm"`
+	Protocols          []protocolResponse `json:"protocols"`
+	QoSClass           any                `json:"qos_class"`
+	RSE                string             `json:"rse"`
+	RSEType            string             `json:"rse_type"`
+	SignURL            any                `json:"sign_url"`
+	StagingArea        bool               `json:"staging_area"`
+	VerifyChecksum     any                `json:"verify_checksum"`
+	Volatile           bool               `json:"volatile"`
+	// Availability is omitted in the response of the protocols route.
 	Availability *int   `json:"availability,omitempty"`
 	MissingSpace *int64 `json:"missing_space,omitempty"`
 }
 
-func newRSEAnswer(r *rse.RSE) rseAnswer {
+func newRSEResponse(r *rse.RSE) rseResponse {
 	attribute := func(key string, absent any) any {
 		if value, found := r.Attribute(key); found && value != "" {
 			return rucio.AttributeValue(value)
 		}
 		return absent
 	}
-	return rseAnswer{
+	return rseResponse{
 		AvailabilityDelete: r.AvailableDelete, AvailabilityRead: r.AvailableRead, AvailabilityWrite: r.AvailableWrite,
 		Deterministic: r.Deterministic, Domain: [2]string{rse.DomainLAN, rse.DomainWAN}, ID: r.UUIDString(),
-		LFN2PFNAlgorithm: attribute(rse.AttributePathAlgorithm, r.PathAlgorithm()), Protocols: newProtocolAnswers(r),
+		LFN2PFNAlgorithm: attribute(rse.AttributePathAlgorithm, r.PathAlgorithm()), Protocols: newProtocolResponses(r),
 		QoSClass: rucio.TextOrNil(r.QoSClass), RSE: r.Name, RSEType: r.Type, SignURL: attribute(rse.AttributeSignURL, nil),
 		StagingArea: r.Staging, VerifyChecksum: attribute(rse.AttributeVerifyChecksum, true), Volatile: r.Volatile,
 	}
@@ -69,7 +69,7 @@ func getRSE(req *edge.Request) {
 		if err != nil {
 			return nil, err
 		}
-		answer, availability := newRSEAnswer(r), r.Availability()
+		answer, availability := newRSEResponse(r), r.Availability()
 		answer.Availability = &availability
 		answer.MissingSpace, err = missingSpace(v, r)
 		return answer, err
@@ -111,7 +111,8 @@ func listRSEs(req *edge.Request) {
 	})
 }
 
-// missingSpace returns what an RSE lacks of the space that it is to keep free, -1 if that is unknown, or nil if it keeps none.
+// missingSpace returns the bytes by which an RSE is below its minimum free space, -1 if the free space is
+// unknown, or nil if it has no minimum.
 func missingSpace(v state.View, r *rse.RSE) (*int64, error) {
 	_, now, err := kv.Clock(v)
 	if err != nil {

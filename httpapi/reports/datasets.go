@@ -13,8 +13,8 @@ const (
 	maxLargest     = 1000
 )
 
-// part reads which part of the datasets a request is about.
-func part(req *edge.Request) (report.Part, error) {
+// readPart reads the query parameters that select a part of the datasets.
+func readPart(req *edge.Request) (report.Part, error) {
 	size, err := req.QueryCount("part", report.MaxPart)
 	if err == nil && (size < 1 || size > report.MaxPart) {
 		err = command.Errorf(command.CodeInvalidValue, "'part' must be a number from 1 to %d", report.MaxPart)
@@ -22,24 +22,24 @@ func part(req *edge.Request) (report.Part, error) {
 	return report.Part{Scope: req.Query("scope"), From: req.Query("from"), Size: size}, err
 }
 
-// partAnswer is one part of a report.
-type partAnswer[T any] struct {
+// partResponse is one part of a report.
+type partResponse[T any] struct {
 	Rows []T `json:"rows"`
 	// Read is the number of datasets that were read for this part.
 	Read int `json:"datasets_read"`
-	// Next is the parameter from of the next part, nil if this was the last one.
+	// Next is the value of the parameter "from" for the next part, or nil after the last part.
 	Next *string `json:"next"`
 }
 
-func newPartAnswer[T any](rows []T, read report.Read) partAnswer[T] {
-	answer := partAnswer[T]{Rows: rows, Read: read.Datasets}
+func newPartResponse[T any](rows []T, read report.Read) partResponse[T] {
+	answer := partResponse[T]{Rows: rows, Read: read.Datasets}
 	if read.Next != "" {
 		answer.Next = &read.Next
 	}
 	return answer
 }
 
-type datasetAnswer struct {
+type datasetResponse struct {
 	Scope    string `json:"scope"`
 	Name     string `json:"name"`
 	Account  string `json:"account"`
@@ -49,9 +49,9 @@ type datasetAnswer struct {
 	Accessed any    `json:"accessed_at"`
 }
 
-// reportDatasets tells the largest datasets of a part.
+// reportDatasets responds with the largest datasets of a part.
 func reportDatasets(req *edge.Request) {
-	p, err := part(req)
+	p, err := readPart(req)
 	n := 0
 	if err == nil {
 		n, err = req.QueryCount("limit", defaultLargest)
@@ -65,18 +65,18 @@ func reportDatasets(req *edge.Request) {
 	}
 	req.ReadJSON(func(v state.View) (any, error) {
 		largest, read, err := report.Largest(v, p, n)
-		rows := make([]datasetAnswer, len(largest))
+		rows := make([]datasetResponse, len(largest))
 		for i, d := range largest {
-			rows[i] = datasetAnswer{d.Scope, d.Name, d.Account, d.Files, d.Bytes, rucio.FormatTime(d.Created), nil}
+			rows[i] = datasetResponse{d.Scope, d.Name, d.Account, d.Files, d.Bytes, rucio.FormatTime(d.Created), nil}
 			if d.Accessed != 0 {
 				rows[i].Accessed = rucio.FormatTime(d.Accessed)
 			}
 		}
-		return newPartAnswer(rows, read), err
+		return newPartResponse(rows, read), err
 	})
 }
 
-type groupAnswer struct {
+type groupResponse struct {
 	Value    *string `json:"value"`
 	Datasets uint64  `json:"datasets"`
 	Files    uint64  `json:"files"`
@@ -85,7 +85,7 @@ type groupAnswer struct {
 
 // reportSpace sums up the datasets of a part by a key of the metadata.
 func reportSpace(req *edge.Request) {
-	p, err := part(req)
+	p, err := readPart(req)
 	key := req.Query("by")
 	if err == nil && key == "" {
 		err = command.Errorf(command.CodeInvalidValue, "'by' must name a key of the metadata, such as project, or be scope or account")
@@ -96,10 +96,10 @@ func reportSpace(req *edge.Request) {
 	}
 	req.ReadJSON(func(v state.View) (any, error) {
 		groups, read, err := report.Space(v, p, key)
-		rows := make([]groupAnswer, len(groups))
+		rows := make([]groupResponse, len(groups))
 		for i, g := range groups {
-			rows[i] = groupAnswer(g)
+			rows[i] = groupResponse(g)
 		}
-		return newPartAnswer(rows, read), err
+		return newPartResponse(rows, read), err
 	})
 }

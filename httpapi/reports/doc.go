@@ -1,7 +1,7 @@
-// Package reports serves sums over the catalogue for the people who operate and pay for storage: who uses
-// what, how it grows, what movers copied, and which datasets need the space.
+// Package reports serves totals over the catalogue for the people who operate and pay for storage: usage by
+// account, growth, transfers, and the largest datasets.
 //
-// Package report of the catalogue does the sums. Reports by dataset come in parts, and each part tells
+// The catalogue's package report computes the totals. Reports by dataset come in parts, and each part says
 // where the next one begins.
 //
 // Start with reports.go.

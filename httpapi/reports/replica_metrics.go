@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// Sizes collects what the RSEs hold from the counters of the catalogue, at each scrape.
+// Sizes is a Prometheus collector for the replicas, missing space and trash of each RSE. It reads the
+// catalogue's counters at each scrape.
 type Sizes struct{ Reader state.Reader }
 
 var (

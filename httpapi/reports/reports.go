@@ -32,7 +32,8 @@ func Routes() []edge.Route {
 // defaultWeeks is the number of weeks in a report if the request gives none.
 const defaultWeeks = 12
 
-// selectedRSEs returns the RSEs of the parameter rse_expression, or all RSEs, if there are any.
+// selectedRSEs returns the RSEs of the parameter rse_expression. Without that parameter it returns all RSEs,
+// which may be none.
 func selectedRSEs(req *edge.Request, v state.View) ([]*rse.RSE, error) {
 	expression := req.Query("rse_expression")
 	all, err := rse.ResolveExpression(v, cmp.Or(expression, "*"))
@@ -42,8 +43,8 @@ func selectedRSEs(req *edge.Request, v state.View) ([]*rse.RSE, error) {
 	return all, err
 }
 
-// weeks reads how many weeks back a report goes.
-func weeks(req *edge.Request) (int, error) {
+// readWeeks reads the number of weeks that a report covers.
+func readWeeks(req *edge.Request) (int, error) {
 	n, err := req.QueryCount("weeks", defaultWeeks)
 	if err == nil && (n < 1 || n > report.MaxWeeks) {
 		err = command.Errorf(command.CodeInvalidValue, "'weeks' must be a number from 1 to %d", report.MaxWeeks)
@@ -58,11 +59,12 @@ type usageLine struct {
 	RSE     string `json:"rse"`
 	Files   uint64 `json:"files"`
 	Bytes   uint64 `json:"bytes"`
-	// Limit is nil without a limit, and -1 for one without bound.
+	// Limit is nil if no limit is set, and -1 if it is unlimited.
 	Limit *int64 `json:"bytes_limit"`
 }
 
-// reportUsage lists what the rules of accounts lock at every RSE. It leaves out accounts whose usage the issuer may not read.
+// reportUsage lists the files and bytes that each account locks at each RSE. It omits accounts whose usage the
+// issuer may not read.
 func reportUsage(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		elements, err := selectedRSEs(req, v)
@@ -134,9 +136,9 @@ type growthLine struct {
 	Complete   bool   `json:"complete"`
 }
 
-// reportGrowth tells what was stored at the end of each week, or what an account locked.
+// reportGrowth responds with the data that was stored, or that one account locked, at the end of each week.
 func reportGrowth(req *edge.Request) {
-	n, err := weeks(req)
+	n, err := readWeeks(req)
 	if err != nil {
 		req.Fail(err)
 		return
@@ -180,7 +182,7 @@ func selectedHistories(req *edge.Request, v state.View) (iter.Seq2[[]rse.Sample,
 
 type movedLine struct {
 	Week string `json:"week"`
-	// Source is nil if the mover did not name it. The sites are the attributes of the RSEs, nil without one.
+	// Source is nil if the mover did not name it. A site is the RSE's attribute "site", or nil.
 	Source          *string `json:"source"`
 	SourceSite      *string `json:"source_site"`
 	Destination     *string `json:"destination"`
@@ -189,9 +191,9 @@ type movedLine struct {
 	Bytes           uint64  `json:"bytes"`
 }
 
-// reportMoved lists what movers copied between RSEs in each week.
+// reportMoved lists the files and bytes that movers copied on each link in each week.
 func reportMoved(req *edge.Request) {
-	n, err := weeks(req)
+	n, err := readWeeks(req)
 	if err != nil {
 		req.Fail(err)
 		return

@@ -23,13 +23,14 @@ const (
 	linkShare = 100
 )
 
-// TransferMetrics collects how copies get on, from the counters of the catalogue. It is safe for concurrent use.
+// TransferMetrics is a Prometheus collector for the progress of transfers, from the catalogue's counters. It is
+// safe for concurrent use.
 type TransferMetrics struct {
 	reader state.Reader
 
 	mu    sync.Mutex
 	links []busyLink
-	stale time.Time // when links are read again
+	stale time.Time // the time at which the cached links expire
 }
 
 // busyLink sums up the copies between two RSEs in the last day.
@@ -83,10 +84,10 @@ func (m *TransferMetrics) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// collectQueues costs a few reads for each RSE.
+// collectQueues sends the queue metrics of each RSE, at the cost of a few reads per RSE.
 func collectQueues(v kv.View, out chan<- prometheus.Metric) error {
 	now := time.Now().UnixMicro()
-	for counters, err := range rse.AllCounters(v) { // there is no copy to an RSE without them
+	for counters, err := range rse.AllCounters(v) { // an RSE without counters has no copies
 		if err != nil {
 			return err
 		}
@@ -125,7 +126,7 @@ func collectQueues(v kv.View, out chan<- prometheus.Metric) error {
 }
 
 func (m *TransferMetrics) collectLinks(v kv.View, out chan<- prometheus.Metric) error {
-	links, err := m.busiest(v)
+	links, err := m.busiestLinks(v)
 	if err != nil {
 		return err
 	}
@@ -144,8 +145,8 @@ func (m *TransferMetrics) collectLinks(v kv.View, out chan<- prometheus.Metric) 
 	return nil
 }
 
-// busiest returns the links that copied most. It reads the traffic of all links now and then only.
-func (m *TransferMetrics) busiest(v kv.View) ([]busyLink, error) {
+// busiestLinks returns the links that copied the most bytes in the last day. It caches the result for at least linkPause.
+func (m *TransferMetrics) busiestLinks(v kv.View) ([]busyLink, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	began := time.Now()

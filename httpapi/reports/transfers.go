@@ -39,7 +39,7 @@ type transfersLine struct {
 	lastDay
 }
 
-// reportTransfers lists the RSEs to which something is copied, or was in the last day.
+// reportTransfers lists the RSEs that have pending copies, or had transfer attempts in the last day.
 func reportTransfers(req *edge.Request) {
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
 		elements, err := selectedRSEs(req, v)
@@ -84,7 +84,7 @@ func reportTransfers(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			// The counters change from page to page, the name does not.
+			// The name is the page's cursor, because the counters change between pages.
 			if err := st.Item([]byte(element.Name), append(rucio.AppendSpaced(st.Open(), b), '\n')); err != nil {
 				return err
 			}
@@ -99,7 +99,7 @@ type linkLine struct {
 	lastDay
 }
 
-// reportLinks lists the links over which something was copied in the last day, or failed.
+// reportLinks lists the links with copies or failures in the last day.
 func reportLinks(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		_, now, err := kv.Clock(v)

@@ -1,6 +1,6 @@
-// Package dumps serves dumps of the catalogue: each is one long list from one view, so that all of its
-// lines hold at the same log index.
+// Package dumps serves dumps of the catalogue. Each dump is one long list from one view, so all its lines are
+// from the same log index.
 //
-// Package dump has the format of replicas; that of files is what package importer reads
+// Package dump defines the format of replica dumps. File dumps have the format that package importer reads
 // (docs/reference/formats.md).
 package dumps

@@ -12,8 +12,8 @@ import (
 // typeReplicas is the content type of a dump of replicas.
 const typeReplicas = "text/tab-separated-values"
 
-// flushFiles is the maximum number of files that a dump reads before it sends something. A client and
-// the proxies before it then see that it is alive, even if an RSE has few of the files.
+// flushFiles is the maximum number of files that a dump reads between two flushes. The client and proxies then
+// see that the response is alive, even if the RSE has few of the files.
 const flushFiles = 100_000
 
 // Routes returns the routes of dumps.
@@ -25,11 +25,11 @@ func Routes() []edge.Route {
 }
 
 func dumpFiles(req *edge.Request) {
-	if err := req.May(account.ActionOperate, refusal); err != nil {
+	if err := req.May(account.ActionOperate, dumpActionText); err != nil {
 		req.Fail(err)
 		return
 	}
-	stream(req, edge.TypeLines, false, sendFiles)
+	streamDump(req, edge.TypeLines, false, sendFiles)
 }
 
 func dumpReplicas(req *edge.Request) {
@@ -37,17 +37,17 @@ func dumpReplicas(req *edge.Request) {
 	if !mayDumpReplicas(req, expression) {
 		return
 	}
-	pageTime := req.Limits().Query / 4 // clients wait for the beginning of an answer about as long as a query may take
-	stream(req, typeReplicas, true, func(v state.View, st *edge.Stream) error { return sendReplicas(v, st, expression, pageTime) })
+	pageTime := req.Limits().Query / 4 // clients wait for a response to start for about as long as a query may take
+	streamDump(req, typeReplicas, true, func(v state.View, st *edge.Stream) error { return sendReplicas(v, st, expression, pageTime) })
 }
 
-// refusal completes "Account X can not". Dumps are not for everybody, because each reads the whole catalogue.
-const refusal = "dump the catalogue"
+// dumpActionText completes the refusal "Account X can not ...". Dumps need permission, because each reads the whole catalogue.
+const dumpActionText = "dump the catalogue"
 
 // mayDumpReplicas refuses the request unless the account is an admin, or the mover of every RSE of the
 // expression: scrubs and storage checks read dumps.
 func mayDumpReplicas(req *edge.Request, expression string) bool {
-	refused := req.May(account.ActionOperate, refusal)
+	refused := req.May(account.ActionOperate, dumpActionText)
 	if refused == nil {
 		return true
 	}
@@ -56,15 +56,16 @@ func mayDumpReplicas(req *edge.Request, expression string) bool {
 		return false
 	}
 	defer v.Close()
-	if _, limited, err := rse.OfMover(v, req.Issuer(), refusal, expression); err != nil || limited {
+	if _, limited, err := rse.OfMover(v, req.Issuer(), dumpActionText, expression); err != nil || limited {
 		req.Fail(cmp.Or(err, refused))
 		return false
 	}
 	return true
 }
 
-// stream answers with what send reads from one view, however long that takes, or with a page of it.
-func stream(req *edge.Request, contentType string, hasPages bool, send func(v state.View, st *edge.Stream) error) {
+// streamDump streams the output of send from one view, without a time limit. If hasPages is set, the client may
+// ask for one page.
+func streamDump(req *edge.Request, contentType string, hasPages bool, send func(v state.View, st *edge.Stream) error) {
 	if _, ok := req.Negotiate(contentType); !ok {
 		return
 	}

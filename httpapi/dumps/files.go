@@ -14,7 +14,7 @@ import (
 
 // sendFiles sends every file with its replicas and datasets, as package importer reads them.
 func sendFiles(v state.View, st *edge.Stream) error {
-	rses, err := findElements(v, "")
+	rses, err := findDumpRSEs(v, "")
 	if err != nil {
 		return err
 	}
@@ -31,22 +31,22 @@ func sendFiles(v state.View, st *edge.Stream) error {
 		if err != nil {
 			return err
 		}
-		if err := st.Put(lines.append(st.Open(), f)); err != nil {
+		if err := st.Put(lines.appendFile(st.Open(), f)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// fileLines writes the lines of files by hand, since there are millions.
+// fileLines encodes the lines of a file dump. It avoids encoding/json, because a dump has millions of lines.
 type fileLines struct {
-	rses  elements
+	rses  dumpRSEs
 	texts kv.TextArena
 	// pathScopes are the scopes whose names are paths.
 	pathScopes map[string]bool
 }
 
-func (l *fileLines) append(b []byte, f *query.FileInDatasets) []byte {
+func (l *fileLines) appendFile(b []byte, f *query.FileInDatasets) []byte {
 	b = l.appendName(append(b, '{'), f.FullName)
 	b = strconv.AppendUint(append(b, `,"bytes":`...), f.Bytes, 10)
 	if f.Adler32 != "" {

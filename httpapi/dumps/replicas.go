@@ -10,14 +10,15 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// sendReplicas sends the replicas at the RSEs of an expression, all for "", file by file. A page ends after a time, also
-// without a line: an RSE may have few of the files. The scan ends when it has seen as many replicas as the RSEs have.
+// sendReplicas sends the replicas at the RSEs of an expression, or at all RSEs for "", file by file. A page
+// ends after pageTime even if it is empty, because an RSE may have few of the files. The scan stops when it has
+// seen all replicas of these RSEs.
 func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime time.Duration) error {
-	rses, err := findElements(v, expression)
+	rses, err := findDumpRSEs(v, expression)
 	if err != nil {
 		return err
 	}
-	left, err := rses.replicas(v)
+	left, err := rses.countReplicas(v)
 	if err != nil {
 		return err
 	}
@@ -48,7 +49,7 @@ func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime tim
 			left--
 			line := dump.Replica{
 				RSE: at.Name, Scope: f.Scope, Name: f.Name, Checksum: f.Adler32, Bytes: f.Bytes, Created: timeText(r.Created),
-				Path: at.path(&paths, r), Updated: timeText(r.Updated), State: string(rune(r.State)),
+				Path: at.pathOf(&paths, r), Updated: timeText(r.Updated), State: string(rune(r.State)),
 			}
 			if err := st.Item(nil, line.Append(st.Open())); err != nil {
 				return err

@@ -9,29 +9,29 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// element is an RSE with what a dump needs for each of its replicas.
-type element struct {
+// dumpRSE is an RSE with the path algorithm and PFN builder for its replicas.
+type dumpRSE struct {
 	*rse.RSE
 	algorithm string
 	// pfns is nil if the RSE has no protocol.
 	pfns *rse.PFNBuilder
 }
 
-// elements are RSEs by their number.
-type elements map[uint32]*element
+// dumpRSEs are RSEs by their number.
+type dumpRSEs map[uint32]*dumpRSE
 
-// findElements returns the RSEs of an expression, or all of them for "".
-func findElements(v kv.View, expression string) (elements, error) {
+// findDumpRSEs returns the RSEs of an expression, or all of them for "".
+func findDumpRSEs(v kv.View, expression string) (dumpRSEs, error) {
 	all, err := catalogue.RsesOf(v, expression)
-	found := make(elements, len(all))
+	found := make(dumpRSEs, len(all))
 	for _, r := range all {
 		found.add(r)
 	}
 	return found, err
 }
 
-// replicas returns how many replicas the RSEs have together.
-func (e elements) replicas(v kv.View) (n uint64, err error) {
+// countReplicas returns how many replicas the RSEs have together.
+func (e dumpRSEs) countReplicas(v kv.View) (n uint64, err error) {
 	for id := range e {
 		counters, err := rse.GetCounters(v, id)
 		if err != nil {
@@ -42,8 +42,8 @@ func (e elements) replicas(v kv.View) (n uint64, err error) {
 	return n, nil
 }
 
-func (e elements) add(r *rse.RSE) {
-	one := &element{RSE: r, algorithm: r.PathAlgorithm()}
+func (e dumpRSEs) add(r *rse.RSE) {
+	one := &dumpRSE{RSE: r, algorithm: r.PathAlgorithm()}
 	if writing := r.ProtocolsFor(rse.OperationWrite, rse.DomainAll); len(writing) > 0 {
 		pfns := writing[0].PFNBuilder()
 		one.pfns = &pfns
@@ -54,9 +54,9 @@ func (e elements) add(r *rse.RSE) {
 	e[r.ID] = one
 }
 
-// path returns the path of a replica below the prefix of the RSE's protocols, without a leading slash.
-// paths has been set to the file.
-func (e *element) path(paths *rse.PathBuilder, r *did.Replica) string {
+// pathOf returns a replica's path below the prefix of the RSE's protocols, without a leading slash. The caller
+// has called paths.SetFile.
+func (e *dumpRSE) pathOf(paths *rse.PathBuilder, r *did.Replica) string {
 	if e.Deterministic {
 		return paths.Path(e.RSE, e.algorithm)
 	}

@@ -11,7 +11,7 @@ import (
 type Client struct {
 	// Site is the value of the attribute "site" of the RSEs near the client, "" where unknown.
 	Site string
-	// place is set where the client says where it is.
+	// place is set if the client has sent its coordinates.
 	place *coordinates
 	// Address is the address that the client claims in X-Forwarded-For, or else that of its
 	// connection. It is only a hint for sorting.
@@ -32,15 +32,15 @@ func ReadClient(fields rucio.Object) (l Client, err error) {
 		return l, nil
 	}
 	var at coordinates
-	if at.latitude, err = degrees(location, "latitude", 90); err == nil {
-		at.longitude, err = degrees(location, "longitude", 180)
+	if at.latitude, err = readDegrees(location, "latitude", 90); err == nil {
+		at.longitude, err = readDegrees(location, "longitude", 180)
 	}
 	l.place = &at
 	return l, err
 }
 
-// degrees returns a number from -limit to limit.
-func degrees(o rucio.Object, key string, limit float64) (float64, error) {
+// readDegrees reads a latitude or longitude, which must be from -limit to limit.
+func readDegrees(o rucio.Object, key string, limit float64) (float64, error) {
 	value, err := rucio.OptionalField(o, key, "a number", 0.0)
 	if err == nil && (value < -limit || value > limit) {
 		err = command.Errorf(command.CodeInvalidValue,

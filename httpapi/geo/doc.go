@@ -1,10 +1,10 @@
-// Package geo brings the replicas of a file into the order that suits a client: by distance, by the
-// distances that operators configure between sites, or at random.
+// Package geo sorts the replicas of a file for a client: by geographic distance, by the distances that
+// operators configure between sites, or at random.
 //
-// Read pfn_order.go first. client_location.go is what a client says about where it is, and
-// places.go looks up addresses and hosts in a GeoIP database. Without a database, or for a client
-// with unknown place, replicas keep the order of their priorities.
+// Read pfn_order.go first. client_location.go reads the location that a client reports, and places.go looks up
+// addresses and hosts in a GeoIP database. Without a database, or if the client's location is unknown, replicas
+// keep the order of their priorities.
 //
-// Names of hosts are resolved within a short time per list, so that a slow name server cannot hold
-// up an answer. The package knows nothing of HTTP.
+// Each list has a short time budget for resolving host names, so that a slow name server cannot delay a
+// response. The package does not depend on HTTP.
 package geo

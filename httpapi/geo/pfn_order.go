@@ -31,21 +31,21 @@ type Sorter struct {
 	// keepLocal leaves the PFNs of the client's own network in front.
 	keepLocal bool
 	random    bool
-	// far tells how far a PFN is, nil where nothing is known about that.
-	far     func(p *query.ListedPFN) (float64, error)
-	scratch []farPFN
+	// distanceOf returns the distance of a PFN from the client. It is nil if no distances are known.
+	distanceOf func(p *query.ListedPFN) (float64, error)
+	scratch    []pfnWithDistance
 }
 
-// unsorted keeps every order.
+// unsorted is the Sorter that leaves the order unchanged.
 var unsorted = &Sorter{}
 
-type farPFN struct {
-	pfn query.ListedPFN
-	far float64
+type pfnWithDistance struct {
+	pfn      query.ListedPFN
+	distance float64
 }
 
-// unknownFar is farther than anything.
-var unknownFar = math.Inf(1)
+// unknownDistance sorts after every known distance.
+var unknownDistance = math.Inf(1)
 
 // NewSorter returns a Sorter for a client and an order. With keepLocal, PFNs in the local network of
 // the client stay first. p is nil if there is no database; PFNs are then not sorted by the location
@@ -57,16 +57,16 @@ func (p *Places) NewSorter(ctx context.Context, v kv.View, order Order, client C
 	sorter := &Sorter{keepLocal: keepLocal, random: order == AtRandom}
 	switch order {
 	case ByPlace:
-		sorter.far = p.byPlace(ctx, client)
+		sorter.distanceOf = p.distanceFunc(ctx, client)
 	case ByDistance:
 		toSite, err := rse.NewSiteDistances(v, client.Site)
 		if err != nil {
 			return nil, err
 		}
-		sorter.far = func(p *query.ListedPFN) (float64, error) {
+		sorter.distanceOf = func(p *query.ListedPFN) (float64, error) {
 			distance, found, err := toSite.From(p.RSE)
 			if err != nil || !found {
-				return unknownFar, err
+				return unknownDistance, err
 			}
 			return float64(distance), nil
 		}
@@ -80,12 +80,12 @@ type hostAt struct {
 	host string
 }
 
-// resolvePatience is the time that one list may spend on names of hosts.
-const resolvePatience = time.Second
+// resolveBudget is the total time that one list may spend on resolving host names.
+const resolveBudget = time.Second
 
-// byPlace tells how many kilometres a PFN is from the client; nil where it is not known where the
-// client is.
-func (p *Places) byPlace(ctx context.Context, client Client) func(*query.ListedPFN) (float64, error) {
+// distanceFunc returns a function that gives a PFN's distance from the client in kilometres. It returns nil if
+// the client's location is unknown.
+func (p *Places) distanceFunc(ctx context.Context, client Client) func(*query.ListedPFN) (float64, error) {
 	if p == nil {
 		return nil
 	}
@@ -93,20 +93,20 @@ func (p *Places) byPlace(ctx context.Context, client Client) func(*query.ListedP
 	if client.place != nil {
 		from, known = *client.place, true
 	} else if client.Address.IsValid() {
-		from, known = p.ofAddress(client.Address)
+		from, known = p.locateAddress(client.Address)
 	}
 	if !known {
 		return nil
 	}
-	patience, far := resolvePatience, map[hostAt]float64{}
+	patience, far := resolveBudget, map[hostAt]float64{}
 	return func(pfn *query.ListedPFN) (float64, error) {
 		at := hostAt{pfn.RSE, pfn.Host}
 		kilometres, found := far[at]
 		if found {
 			return kilometres, nil
 		}
-		kilometres = unknownFar
-		if to, known := p.placeOf(ctx, at, &patience); known {
+		kilometres = unknownDistance
+		if to, known := p.locateRSE(ctx, at, &patience); known {
 			kilometres = from.kilometresTo(to)
 		}
 		far[at] = kilometres
@@ -114,16 +114,16 @@ func (p *Places) byPlace(ctx context.Context, client Client) func(*query.ListedP
 	}
 }
 
-// placeOf returns where an RSE is: where it says itself, or else where the host is. It takes the
-// time that it needs off patience.
-func (p *Places) placeOf(ctx context.Context, at hostAt, patience *time.Duration) (coordinates, bool) {
+// locateRSE returns an RSE's own coordinates, or else the location of its host. It subtracts the time of the
+// lookup from patience.
+func (p *Places) locateRSE(ctx context.Context, at hostAt, patience *time.Duration) (coordinates, bool) {
 	if at.rse.Latitude != nil && at.rse.Longitude != nil {
 		return coordinates{*at.rse.Latitude, *at.rse.Longitude}, true
 	}
 	ctx, cancel := context.WithTimeout(ctx, *patience)
 	defer cancel()
 	start := time.Now()
-	found, known := p.ofHost(ctx, at.host)
+	found, known := p.locateHost(ctx, at.host)
 	*patience -= time.Since(start)
 	return found, known
 }
@@ -141,18 +141,18 @@ func (o *Sorter) Sort(pfns []query.ListedPFN) error {
 		rand.Shuffle(len(pfns), func(i, j int) { pfns[i], pfns[j] = pfns[j], pfns[i] })
 		return nil
 	}
-	if o.far == nil || len(pfns) < 2 {
+	if o.distanceOf == nil || len(pfns) < 2 {
 		return nil
 	}
 	o.scratch = o.scratch[:0]
 	for i := range pfns {
-		far, err := o.far(&pfns[i])
+		far, err := o.distanceOf(&pfns[i])
 		if err != nil {
 			return err
 		}
-		o.scratch = append(o.scratch, farPFN{pfns[i], far})
+		o.scratch = append(o.scratch, pfnWithDistance{pfns[i], far})
 	}
-	slices.SortStableFunc(o.scratch, func(a, b farPFN) int { return cmp.Compare(a.far, b.far) })
+	slices.SortStableFunc(o.scratch, func(a, b pfnWithDistance) int { return cmp.Compare(a.distance, b.distance) })
 	for i := range pfns {
 		pfns[i] = o.scratch[i].pfn
 	}

@@ -31,7 +31,7 @@ func (p coordinates) kilometresTo(o coordinates) float64 {
 // for concurrent use.
 type Places struct {
 	db *maxminddb.Reader
-	// Resolve finds the addresses of a host.
+	// Resolve returns the addresses of a host.
 	Resolve func(ctx context.Context, host string) ([]netip.Addr, error)
 	now     func() time.Time
 
@@ -51,8 +51,8 @@ const (
 	// the host has no known location, or while the lookup is in progress.
 	placeLifetime   = time.Hour
 	missingLifetime = time.Minute
-	// mostPlaces bounds the memory: hosts are those of protocols, of which there are fewer.
-	mostPlaces = 100_000
+	// maxCachedHosts bounds the cache's memory. The protocols of a real catalogue have fewer hosts.
+	maxCachedHosts = 100_000
 )
 
 // OpenPlaces opens a database. The file stays mapped into memory: replace it by another file, but
@@ -70,8 +70,8 @@ func OpenPlaces(path string) (*Places, error) {
 	}, nil
 }
 
-// ofAddress returns the place of an address, and false where the database has none.
-func (p *Places) ofAddress(address netip.Addr) (coordinates, bool) {
+// locateAddress returns the place of an address, and false where the database has none.
+func (p *Places) locateAddress(address netip.Addr) (coordinates, bool) {
 	var record struct {
 		Location struct {
 			Latitude  *float64 `maxminddb:"latitude"`
@@ -86,16 +86,16 @@ func (p *Places) ofAddress(address netip.Addr) (coordinates, bool) {
 	return coordinates{*at.Latitude, *at.Longitude}, true
 }
 
-// ofHost returns the place of a host by its name or address. A name that is not remembered is
-// resolved within ctx; while one caller does that, the host has no place for the others.
-func (p *Places) ofHost(ctx context.Context, host string) (coordinates, bool) {
+// locateHost returns the location of a host name or address. It resolves an uncached name within ctx.
+// Meanwhile, other callers get no location for that host.
+func (p *Places) locateHost(ctx context.Context, host string) (coordinates, bool) {
 	if address, err := netip.ParseAddr(host); err == nil {
-		return p.ofAddress(address)
+		return p.locateAddress(address)
 	}
 	if ctx.Err() != nil {
 		return coordinates{}, false
 	}
-	if found, fresh := p.remembered(host); fresh {
+	if found, fresh := p.cachedLocation(host); fresh {
 		return found.place, found.known
 	}
 	found := hostPlace{until: p.now().Add(missingLifetime)}
@@ -104,7 +104,7 @@ func (p *Places) ofHost(ctx context.Context, host string) (coordinates, bool) {
 		return coordinates{}, false
 	}
 	for _, address := range addresses {
-		if found.place, found.known = p.ofAddress(address); found.known {
+		if found.place, found.known = p.locateAddress(address); found.known {
 			found.until = p.now().Add(placeLifetime)
 			break
 		}
@@ -115,16 +115,16 @@ func (p *Places) ofHost(ctx context.Context, host string) (coordinates, bool) {
 	return found.place, found.known
 }
 
-// remembered returns what is known about a host. Where that is nothing, the host counts as missing
-// until the caller knows.
-func (p *Places) remembered(host string) (found hostPlace, fresh bool) {
+// cachedLocation returns a host's cache entry. On a miss, it stores an entry without a location, which holds
+// until the caller has resolved the host.
+func (p *Places) cachedLocation(host string) (found hostPlace, fresh bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.now()
 	if found = p.hosts[host]; now.Before(found.until) {
 		return found, true
 	}
-	if len(p.hosts) >= mostPlaces {
+	if len(p.hosts) >= maxCachedHosts {
 		clear(p.hosts)
 	}
 	p.hosts[host] = hostPlace{until: now.Add(missingLifetime)}

@@ -38,13 +38,13 @@ func TestPlacesOfHosts(t *testing.T) {
 	for host, want := range map[string]coordinates{
 		"1.1.1.1": geneva, "::ffff:1.1.2.1": chicago, "2a00::1": tokyo, "ge.example": geneva, "jp.example": tokyo,
 	} {
-		got, known := p.ofHost(ctx, host)
+		got, known := p.locateHost(ctx, host)
 		require.True(t, known, host)
 		require.Equal(t, want, got, host)
 	}
 	for _, host := range []string{"dark.example", "nowhere.example", "10.0.0.1", "1.1.3.1", ""} {
 		for range 2 {
-			_, known := p.ofHost(ctx, host)
+			_, known := p.locateHost(ctx, host)
 			require.False(t, known, host)
 		}
 	}
@@ -53,22 +53,22 @@ func TestPlacesOfHosts(t *testing.T) {
 	// An unknown location is looked up again soon, and a known one later.
 	now = now.Add(missingLifetime)
 	for _, host := range []string{"ge.example", "nowhere.example"} {
-		p.ofHost(ctx, host)
+		p.locateHost(ctx, host)
 	}
 	require.Equal(t, 1, resolver.Asked["ge.example"])
 	require.Equal(t, 2, resolver.Asked["nowhere.example"])
 	now = now.Add(placeLifetime)
-	p.ofHost(ctx, "ge.example")
+	p.locateHost(ctx, "ge.example")
 	require.Equal(t, 2, resolver.Asked["ge.example"])
 
 	// Who has no time left does not ask, and does not keep others from asking.
 	now = now.Add(placeLifetime)
 	cancel()
-	_, known := p.ofHost(ctx, "ge.example")
+	_, known := p.locateHost(ctx, "ge.example")
 	require.False(t, known)
 	ctx, cancel = context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	_, known = p.ofHost(ctx, "ge.example")
+	_, known = p.locateHost(ctx, "ge.example")
 	require.True(t, known)
 }
 
@@ -91,7 +91,7 @@ func TestGeoIPDatabaseMissing(t *testing.T) {
 func TestSorterKeepsLocalFirst(t *testing.T) {
 	pfn := func(name, domain string) query.ListedPFN { return query.ListedPFN{PFN: name, Domain: domain} }
 	far := map[string]float64{"a": 3, "b": 2, "c": 9, "d": 1, "e": 9}
-	sorter := Sorter{keepLocal: true, far: func(p *query.ListedPFN) (float64, error) { return far[p.PFN], nil }}
+	sorter := Sorter{keepLocal: true, distanceOf: func(p *query.ListedPFN) (float64, error) { return far[p.PFN], nil }}
 	pfns := []query.ListedPFN{pfn("a", "lan"), pfn("b", "lan"), pfn("c", "wan"), pfn("d", "wan"), pfn("e", "zip")}
 	require.NoError(t, sorter.Sort(pfns))
 	names := ""
@@ -100,7 +100,7 @@ func TestSorterKeepsLocalFirst(t *testing.T) {
 	}
 	require.Equal(t, "abdce", names)
 	failure := errors.New("no")
-	sorter.far = func(*query.ListedPFN) (float64, error) { return 0, failure }
+	sorter.distanceOf = func(*query.ListedPFN) (float64, error) { return 0, failure }
 	require.ErrorIs(t, sorter.Sort(pfns), failure)
 	require.NoError(t, sorter.Sort(pfns[:2]))
 }

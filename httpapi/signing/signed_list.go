@@ -20,8 +20,8 @@ type List struct {
 	req     *edge.Request
 	v       kv.View
 	seconds int
-	// stores has the RSEs with the attribute sign_url that the list has named so far. An entry is nil if
-	// the PFNs of that RSE stay bare.
+	// stores caches the keys of the RSEs with the attribute sign_url that the list has met. An entry is nil if that
+	// RSE's PFNs stay unsigned.
 	stores map[uint32]*listedStore
 }
 
@@ -30,8 +30,8 @@ type listedStore struct {
 	key     storeKey
 }
 
-// List returns the signer of a list whose signatures last for at most that many seconds. With 0
-// seconds or without keys, it signs nothing.
+// List returns a signer for one list, whose signatures last for at most that many seconds. With 0 seconds or
+// without keys, it signs nothing.
 func (s Signer) List(req *edge.Request, v kv.View, seconds int64) List {
 	return List{signer: s, req: req, v: v, seconds: int(min(max(seconds, 0), maxSeconds))}
 }
@@ -48,7 +48,7 @@ func (l *List) Sign(element *rse.RSE, pfn string) string {
 	return l.SignWhole(element, pfn)
 }
 
-// SignWhole is Sign for a PFN in which a ? belongs to the path.
+// SignWhole is like Sign, but treats a ? as part of the path.
 func (l *List) SignWhole(element *rse.RSE, pfn string) string {
 	rest, isHTTPS := strings.CutPrefix(pfn, "https://")
 	if !isHTTPS {
@@ -67,7 +67,7 @@ func (l *List) SignWhole(element *rse.RSE, pfn string) string {
 	signed, err := store.key.sign(store.service, http.MethodGet, object, l.seconds)
 	if err != nil {
 		l.stores[element.ID] = nil
-		l.warn(element, err)
+		l.logUnsigned(element, err)
 		return pfn
 	}
 	return signed
@@ -82,9 +82,9 @@ func (l *List) storeOf(element *rse.RSE) *listedStore {
 	if known {
 		return store
 	}
-	store, err := l.open(element, service)
+	store, err := l.prepareStore(element, service)
 	if err != nil && command.CodeOf(err) != command.CodeAccessDenied {
-		l.warn(element, err)
+		l.logUnsigned(element, err)
 	}
 	if l.stores == nil {
 		l.stores = map[uint32]*listedStore{}
@@ -93,8 +93,9 @@ func (l *List) storeOf(element *rse.RSE) *listedStore {
 	return store
 }
 
-// open checks once per list and RSE that the account and this node can sign.
-func (l *List) open(element *rse.RSE, service string) (*listedStore, error) {
+// prepareStore checks that the account and this node can sign at an RSE, and loads the RSE's key. It runs once
+// per list and RSE.
+func (l *List) prepareStore(element *rse.RSE, service string) (*listedStore, error) {
 	if err := account.AuthorizeOn(l.v, l.req.Issuer(), account.ActionSignURL, element, element.Name); err != nil {
 		return nil, err
 	}
@@ -112,6 +113,6 @@ func (l *List) open(element *rse.RSE, service string) (*listedStore, error) {
 	return &listedStore{service: service, key: key}, nil
 }
 
-func (l *List) warn(element *rse.RSE, err error) {
+func (l *List) logUnsigned(element *rse.RSE, err error) {
 	l.req.Logger().Warn("a list of replicas has unsigned PFNs", slog.String("rse", element.Name), slog.Any("error", err))
 }

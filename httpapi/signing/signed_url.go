@@ -24,15 +24,15 @@ type Signer struct {
 	Keys string
 }
 
-// Routes returns the rows of the table of routes.
+// Routes returns the route that signs URLs.
 func (s Signer) Routes() []edge.Route {
 	return []edge.Route{edge.Get("/credentials/signurl", s.signURL)}
 }
 
 const (
-	// DefaultSeconds is the life of a signed URL if the client names none.
+	// DefaultSeconds is the lifetime of a signed URL if the client names none.
 	DefaultSeconds = 600
-	// maxSeconds bounds the life of a signed URL, which cannot be revoked.
+	// maxSeconds is the maximum lifetime of a signed URL, which cannot be revoked.
 	maxSeconds = 3600
 )
 
@@ -90,11 +90,11 @@ func (s Signer) signURL(req *edge.Request) {
 }
 
 func (s Signer) sign(v kv.View, issuer string, w *signRequest) (string, error) {
-	element, err := mayBeSigned(v, issuer, w.rse)
+	element, err := authorizeSigning(v, issuer, w.rse)
 	if err != nil {
 		return "", err
 	}
-	object, err := objectOf(element, w.url)
+	object, err := parseObjectURL(element, w.url)
 	if err != nil {
 		return "", err
 	}
@@ -105,8 +105,8 @@ func (s Signer) sign(v kv.View, issuer string, w *signRequest) (string, error) {
 	return key.sign(w.service, methods[w.operation], object, w.seconds)
 }
 
-// mayBeSigned returns an RSE if an account may have URLs signed there.
-func mayBeSigned(v kv.View, issuer, name string) (*rse.RSE, error) {
+// authorizeSigning returns an RSE if an account may have URLs signed there.
+func authorizeSigning(v kv.View, issuer, name string) (*rse.RSE, error) {
 	element, err := rse.Get(v, name)
 	if err != nil {
 		return nil, err
@@ -114,8 +114,8 @@ func mayBeSigned(v kv.View, issuer, name string) (*rse.RSE, error) {
 	return element, account.AuthorizeOn(v, issuer, account.ActionSignURL, element, name)
 }
 
-// objectOf parses the URL of a file, which must be below a protocol of the RSE.
-func objectOf(element *rse.RSE, target string) (*url.URL, error) {
+// parseObjectURL parses the URL of a file, which must be below a protocol of the RSE.
+func parseObjectURL(element *rse.RSE, target string) (*url.URL, error) {
 	u, err := url.Parse(strings.ReplaceAll(target, "#", "%23")) // names may have a #, and files have no fragments
 	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" {
 		return nil, command.Errorf(command.CodeInvalidValue, "'%.256s' is no URL of a file: SCHEME://HOST/PATH", target)
@@ -125,21 +125,21 @@ func objectOf(element *rse.RSE, target string) (*url.URL, error) {
 	}
 	pfn := u.Scheme + "://" + u.Host + u.Path
 	parsed, err := rse.ParsePFN(pfn, true)
-	// A store does not take the path of an SRM service for one.
+	// An object store would not understand the service path of an SRM URL.
 	if _, ok := element.PathOfPFN(pfn, true); !ok || err != nil || parsed.Service != "" {
 		return nil, command.Errorf(command.CodeInvalidValue, "'%.256s' belongs to no protocol of the RSE %s", target, element.Name)
 	}
 	port := ":80"
-	if u.Scheme != "http" { // davs, s3 and others are names of clients
+	if u.Scheme != "http" { // schemes such as davs and s3 are HTTPS on the wire
 		u.Scheme, port = "https", ":443"
 	}
-	u.Host = strings.TrimSuffix(u.Host, port) // as clients do in what is signed
+	u.Host = strings.TrimSuffix(u.Host, port) // clients omit the default port from the signed host
 	return u, nil
 }
 
-// namesAFile reports whether every store and proxy takes a path for a file below the prefix that the
-// path begins with. Some resolve . and .., and some keep doubled slashes, so these may only follow
-// the exact prefix of a protocol. A name with a leading slash has them there.
+// namesAFile reports whether every store and proxy resolves a path to a file below its prefix. It refuses a
+// trailing slash, "." and "..". A doubled slash, which a name with a leading slash causes, is allowed only
+// after the exact prefix of a protocol.
 func namesAFile(element *rse.RSE, path string) bool {
 	if strings.HasSuffix(path, "/") || slices.ContainsFunc(strings.Split(path, "/"), func(part string) bool { return part == "." || part == ".." }) {
 		return false

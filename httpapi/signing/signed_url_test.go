@@ -19,7 +19,7 @@ func store() *rse.RSE {
 
 func TestOnlyURLsOfTheRSEAreSigned(t *testing.T) {
 	for _, good := range []string{"https://s3.example.org/bucket/data/x", "https://s3.example.org:443/bucket/data/a/b%20c+d"} {
-		_, err := objectOf(store(), good)
+		_, err := parseObjectURL(store(), good)
 		require.NoError(t, err, good)
 	}
 	for _, bad := range []string{
@@ -31,7 +31,7 @@ func TestOnlyURLsOfTheRSEAreSigned(t *testing.T) {
 		"https://joe@s3.example.org/bucket/data/x", "https://s3.example.org/bucket/data/%zz",
 		"https://s3.example.org/srm/managerv1=/bucket/data/x",
 	} {
-		_, err := objectOf(store(), bad)
+		_, err := parseObjectURL(store(), bad)
 		require.Equal(t, command.CodeInvalidValue, command.CodeOf(err), bad)
 	}
 }
@@ -43,7 +43,7 @@ func TestOddPFNsAreSigned(t *testing.T) {
 		"https://s3.example.org:443/bucket/data//store/x":           "/bucket/data//store/x",
 		"https://s3.example.org:443/bucket/data/x#y":                "/bucket/data/x%23y",
 	} {
-		object, err := objectOf(store(), pfn)
+		object, err := parseObjectURL(store(), pfn)
 		require.NoError(t, err, pfn)
 		signed, err := storeKey{AccessKey: "me", SecretKey: "secret"}.sign("s3", "GET", object, 60)
 		require.NoError(t, err)
@@ -54,7 +54,7 @@ func TestOddPFNsAreSigned(t *testing.T) {
 // The host is part of what is signed, and clients leave the default port out.
 func TestDefaultPortsAreNotSigned(t *testing.T) {
 	plain := &rse.RSE{Name: "PLAIN", Protocols: []rse.Protocol{{Scheme: "http", Hostname: "s3.example.org", Port: 80, Prefix: "/b"}}}
-	object, err := objectOf(plain, "http://s3.example.org:80/b/x")
+	object, err := parseObjectURL(plain, "http://s3.example.org:80/b/x")
 	require.NoError(t, err)
 	require.Equal(t, "http://s3.example.org/b/x", object.String())
 }
@@ -62,7 +62,7 @@ func TestDefaultPortsAreNotSigned(t *testing.T) {
 func TestSignedURLs(t *testing.T) {
 	key := storeKey{AccessKey: "me", SecretKey: "secret", TempURLKey: "other"}
 	sign := func(service, method string) url.Values {
-		object, err := objectOf(store(), "https://s3.example.org:443/bucket/data/a%20+b")
+		object, err := parseObjectURL(store(), "https://s3.example.org:443/bucket/data/a%20+b")
 		require.NoError(t, err)
 		signed, err := key.sign(service, method, object, 60)
 		require.NoError(t, err)

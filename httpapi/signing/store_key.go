@@ -20,7 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
-// services are the kinds of stores. Google's takes the signatures of S3 with HMAC keys.
+// services are the kinds of object store. Google's accepts S3 signatures with HMAC keys.
 var services = [...]string{"gcs", "s3", "swift"}
 
 // storeKey holds the credentials of one RSE from the file, as in Rucio's rse-accounts.cfg.

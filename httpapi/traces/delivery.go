@@ -10,16 +10,15 @@ import (
 )
 
 const (
-	// accessesPerCommand bounds what one command writes, since all others wait for it.
+	// accessesPerCommand is the maximum number of accesses in one command. A larger command delays all others for longer.
 	accessesPerCommand = 500
-	// deliveryTime is the time limit for writing the accesses of a batch to the log. lastTime is the limit
+	// flushTimeout is the time limit for writing the accesses of a batch to the log. finalFlushTimeout is the limit
 	// while the node stops.
-	deliveryTime, lastTime = 10 * time.Second, time.Second
+	flushTimeout, finalFlushTimeout = 10 * time.Second, time.Second
 )
 
-// deliver passes on what has come since the last time. within bounds how long the accesses may take
-// to come into the log.
-func (in *Inbox) deliver(within time.Duration) {
+// flushBatch writes the current batch to the trace file, and proposes its accesses. within is the timeout for the proposals.
+func (in *Inbox) flushBatch(within time.Duration) {
 	in.mu.Lock()
 	b := in.batch
 	in.batch = nil
@@ -28,16 +27,16 @@ func (in *Inbox) deliver(within time.Duration) {
 		return
 	}
 	if len(b.lines) > 0 {
-		_, _ = in.file.Write(b.lines) // the file queues them, and counts those that it drops
+		_, _ = in.file.Write(b.lines) // the file queues the lines, and counts those that it drops
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), within)
 	defer cancel()
-	in.propose(ctx, b)
+	in.proposeAccesses(ctx, b)
 }
 
-// propose notes the accesses of a batch in the catalogue. It tries once: under pressure, other
-// writes are worth more.
-func (in *Inbox) propose(ctx context.Context, b *batch) {
+// proposeAccesses records the accesses of a batch in the catalogue. It does not retry, because other writes
+// matter more under load.
+func (in *Inbox) proposeAccesses(ctx context.Context, b *batch) {
 	c, left := &command.NoteAccess{}, len(b.accesses)
 	for a := range b.accesses {
 		c.Accesses = append(c.Accesses, &command.Access{Scope: a.scope, Name: a.name, Rse: a.rse})
@@ -45,7 +44,7 @@ func (in *Inbox) propose(ctx context.Context, b *batch) {
 		if len(c.Accesses) < accessesPerCommand && left > 0 {
 			continue
 		}
-		if err := in.note(ctx, c); err != nil {
+		if err := in.proposeCommand(ctx, c); err != nil {
 			in.metrics.drop(dropAccesses, len(c.Accesses)+left)
 			in.log.Debug("accesses could not be noted", "accesses", len(c.Accesses)+left, "error", err)
 			return
@@ -54,7 +53,7 @@ func (in *Inbox) propose(ctx context.Context, b *batch) {
 	}
 }
 
-func (in *Inbox) note(ctx context.Context, c *command.NoteAccess) error {
+func (in *Inbox) proposeCommand(ctx context.Context, c *command.NoteAccess) error {
 	payload, err := proto.Marshal(c)
 	if err != nil {
 		return err
@@ -69,9 +68,9 @@ func (in *Inbox) note(ctx context.Context, c *command.NoteAccess) error {
 	return err
 }
 
-// Close passes on what is left. The Inbox must not be used afterwards.
+// Close flushes the last batch and closes the trace file. The Inbox must not be used afterwards.
 func (in *Inbox) Close() {
-	in.deliver(lastTime)
+	in.flushBatch(finalFlushTimeout)
 	if in.file != nil {
 		_ = in.file.Close() // it logs lines that are lost
 	}

@@ -23,20 +23,20 @@ const (
 	sourceTraces = maxTraces / 4
 	maxAccesses  = 10_000
 	maxLineBytes = 32 << 20
-	// maxText is the length of a name in bytes. No longer one can exist.
+	// maxText is the maximum length in bytes of a scope, name or RSE in an access. Longer ones are ignored.
 	maxText = 512
 )
 
-// Config says what becomes of traces. The zero value only moves the times of last access.
+// Config configures an Inbox. With the zero value, traces only update the times of last access.
 type Config struct {
 	// File gets each trace as one line of JSON, unless it is "". It is rotated at 100 MiB, and ten
 	// older files are kept, compressed.
 	File string
-	// Interval is the time for which traces are gathered before they are passed on: 10 s.
+	// Interval is the time for which traces are collected before they are flushed. The default is 10 s.
 	Interval time.Duration
 }
 
-// Inbox gathers traces and passes them on together. It is safe for concurrent use.
+// Inbox collects traces and flushes them in batches. It is safe for concurrent use.
 type Inbox struct {
 	proposer state.Proposer
 	log      *slog.Logger
@@ -45,7 +45,7 @@ type Inbox struct {
 	metrics  metrics
 
 	mu    sync.Mutex
-	batch *batch // nil while nothing has come since the last delivery
+	batch *batch // nil if no trace has arrived since the last flush
 }
 
 // batch holds the traces that have arrived since the last delivery.
@@ -72,8 +72,8 @@ func New(cfg Config, proposer state.Proposer, log *slog.Logger, registry prometh
 	return in, in.metrics.register(registry)
 }
 
-// keep adds the traces of a source to the batch, or counts them as dropped.
-func (in *Inbox) keep(source string, items []rucio.Object) {
+// addToBatch adds the traces of a source to the batch, or counts them as dropped.
+func (in *Inbox) addToBatch(source string, items []rucio.Object) {
 	in.metrics.received.Add(float64(len(items)))
 	var lines []byte
 	if in.file != nil {
@@ -83,7 +83,7 @@ func (in *Inbox) keep(source string, items []rucio.Object) {
 	defer in.mu.Unlock()
 	if in.batch == nil {
 		in.batch = &batch{sources: map[string]int{}, accesses: map[access]struct{}{}}
-		time.AfterFunc(in.interval, func() { in.deliver(deliveryTime) })
+		time.AfterFunc(in.interval, func() { in.flushBatch(flushTimeout) })
 	}
 	b := in.batch
 	if b.count+len(items) > maxTraces || b.sources[source]+len(items) > sourceTraces {
@@ -119,10 +119,9 @@ func appendLines(b []byte, items []rucio.Object) []byte {
 	return b
 }
 
-// accessesOf returns what a trace says was read: a file at one or more RSEs, or a dataset. Uploads
-// read nothing.
+// accessesOf returns the reads that a trace reports: a file at one or more RSEs, or a dataset. An upload has none.
 func accessesOf(trace rucio.Object) (all []access) {
-	kind := strings.ToLower(text(trace, "eventType"))
+	kind := strings.ToLower(stringField(trace, "eventType"))
 	if kind != "download" && kind != "touch" && !strings.HasPrefix(kind, "get") && !strings.HasPrefix(kind, "sm_get") {
 		return nil
 	}
@@ -132,13 +131,13 @@ func accessesOf(trace rucio.Object) (all []access) {
 		}
 	}
 	if kind == "touch" && trace.Has("datasetScope") {
-		add(access{scope: text(trace, "datasetScope"), name: text(trace, "dataset")})
+		add(access{scope: stringField(trace, "datasetScope"), name: stringField(trace, "dataset")})
 		return all
 	}
-	name := cmp.Or(text(trace, "filename"), text(trace, "name"))
-	for rse := range strings.SplitSeq(text(trace, "remoteSite"), ",") {
+	name := cmp.Or(stringField(trace, "filename"), stringField(trace, "name"))
+	for rse := range strings.SplitSeq(stringField(trace, "remoteSite"), ",") {
 		if rse = strings.TrimSpace(rse); rse != "" {
-			add(access{text(trace, "scope"), name, rse})
+			add(access{stringField(trace, "scope"), name, rse})
 		}
 	}
 	return all

@@ -29,7 +29,7 @@ func newMetrics() metrics {
 		}, []string{"what"}),
 	}
 	for _, what := range [...]string{dropTraces, dropLines, dropAccesses} {
-		m.dropped.WithLabelValues(what) // shown from the start, so that a rate can be taken
+		m.dropped.WithLabelValues(what) // exported from the start, so that rate() works
 	}
 	return m
 }

@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	// maxBody is the size of a request, in bytes. It is small because no token is needed.
+	// maxBody is the maximum size of a request in bytes. It is small, because no token is needed.
 	maxBody = 1 << 20
 	// maxItems is the maximum number of traces in a request.
 	maxItems = 1000
 )
 
-// eventTypes are the kinds of traces that there are.
+// eventTypes are the valid values of a trace's eventType.
 var eventTypes = []string{
 	"touch", "upload", "download", "get", "get_sm", "sm_get", "get_sm_a", "sm_get_a",
 	"put", "put_sm", "put_sm_a", "sm_put", "sm_put_a", "sfo2eos",
@@ -33,16 +33,15 @@ func (in *Inbox) Routes() []edge.Route {
 	return []edge.Route{edge.Post("/traces", in.addTraces).Public()}
 }
 
-// addTraces takes a trace or a list of them. Fields that are missing or of the wrong type are no
-// error: the trace is worth what it has.
+// addTraces accepts one trace or a list of them. Missing fields and fields of the wrong type are ignored.
 func (in *Inbox) addTraces(req *edge.Request) {
 	items, err := readTraces(req)
 	if err != nil {
 		req.Fail(err)
 		return
 	}
-	stamp(items, req.ClaimedAddress().String(), time.Now())
-	in.keep(req.ClientNetwork(), items)
+	addServerFields(items, req.ClaimedAddress().String(), time.Now())
+	in.addToBatch(req.ClientNetwork(), items)
 	req.Write(http.StatusCreated, edge.TypeBytes, []byte("Created"))
 }
 
@@ -76,21 +75,21 @@ func checkEventType(trace rucio.Object) error {
 	if _, found := trace["eventType"]; !found {
 		return nil
 	}
-	if kind := text(trace, "eventType"); !slices.Contains(eventTypes, strings.ToLower(kind)) {
+	if kind := stringField(trace, "eventType"); !slices.Contains(eventTypes, strings.ToLower(kind)) {
 		return command.Errorf(command.CodeInvalidType,
 			"Trace schema for eventType %.64s not found. This event type might not be supported.", kind)
 	}
 	return nil
 }
 
-// text returns a string of a trace, or "" if there is none.
-func text(trace rucio.Object, key string) string {
+// stringField returns a string of a trace, or "" if there is none.
+func stringField(trace rucio.Object, key string) string {
 	value, _ := trace.OptionalString(key) // a value of another type counts as missing
 	return value
 }
 
-// stamp adds what the server knows about traces: when they came, from where, and an id.
-func stamp(items []rucio.Object, address string, now time.Time) {
+// addServerFields adds the time of arrival, the client's address and an id to each trace.
+func addServerFields(items []rucio.Object, address string, now time.Time) {
 	now = now.UTC()
 	for _, item := range items {
 		for key, value := range map[string]any{

@@ -66,7 +66,7 @@ func TestDownloadsAreAccesses(t *testing.T) {
 	answer := ts.Do("POST", "/traces", `[`+download+`, {"eventType": "download", "scope": "s", "filename": "none", "remoteSite": "DISK"}]`).Want(t, 201, "")
 	require.Equal(t, "Created", answer.Body.String())
 	require.Zero(t, ts.lastAccess("f"), "accesses are stored together, later")
-	ts.inbox.deliver(time.Minute)
+	ts.inbox.flushBatch(time.Minute)
 	require.Equal(t, ts.Store.Time, ts.lastAccess("f"))
 	require.Equal(t, ts.Store.Time, ts.lastAccess("d"))
 	require.Zero(t, ts.dropped(dropAccesses))
@@ -76,14 +76,14 @@ func TestUploadsDoNotCountAsAccess(t *testing.T) {
 	ts := newTraceServer(t, Config{})
 	ts.Do("POST", "/traces", strings.Replace(download, `"download"`, `"upload"`, 1)).Want(t, 201, "")
 	index := ts.Store.Index
-	ts.inbox.deliver(time.Minute)
+	ts.inbox.flushBatch(time.Minute)
 	require.Equal(t, index, ts.Store.Index, "nothing is proposed")
 }
 
 func TestTouchOfADataset(t *testing.T) {
 	ts := newTraceServer(t, Config{})
 	ts.Do("POST", "/traces", `{"eventType": "touch", "datasetScope": "s", "dataset": "d"}`).Want(t, 201, "")
-	ts.inbox.deliver(time.Minute)
+	ts.inbox.flushBatch(time.Minute)
 	require.NotZero(t, ts.lastAccess("d"))
 	require.Zero(t, ts.lastAccess("f"))
 }
@@ -115,7 +115,7 @@ func TestTracesAreDroppedUnderPressure(t *testing.T) {
 	ts := newTraceServer(t, Config{})
 	ts.Do("POST", "/traces", download).Want(t, 201, "")
 	ts.Store.Full.Store(true)
-	ts.inbox.deliver(time.Minute)
+	ts.inbox.flushBatch(time.Minute)
 	require.Equal(t, 2.0, ts.dropped(dropAccesses), "one file at two RSEs")
 	require.Zero(t, ts.lastAccess("f"))
 	ts.Store.Full.Store(false)
@@ -125,7 +125,7 @@ func TestTracesAreDroppedUnderPressure(t *testing.T) {
 		ts.Do("POST", "/traces", many).Want(t, 201, "")
 	}
 	require.Equal(t, 2.0*maxItems, ts.dropped(dropTraces), "one source has a share")
-	ts.inbox.deliver(time.Minute)
+	ts.inbox.flushBatch(time.Minute)
 	ts.Do("POST", "/traces", many).Want(t, 201, "")
 	require.Equal(t, 2.0*maxItems, ts.dropped(dropTraces), "and has it again after a delivery")
 }
@@ -155,6 +155,6 @@ func TestAccessesOfManyFilesGoInSeveralCommands(t *testing.T) {
 	}
 	ts.Do("POST", "/traces", "["+strings.Join(traces, ",")+"]").Want(t, 201, "")
 	index := ts.Store.Index
-	ts.inbox.deliver(time.Minute)
+	ts.inbox.flushBatch(time.Minute)
 	require.EqualValues(t, maxItems/accessesPerCommand, ts.Store.Index-index)
 }

@@ -11,12 +11,12 @@ import (
 
 const didQuery = `SELECT 1 FROM dids WHERE scope = $1 AND name = $2`
 
-// contentsSize is the maximum number of children that one statement returns, across all its collections. They
-// are in memory.
+// contentsSize is the maximum number of children that one statement returns, across all its collections. It
+// bounds the memory of a read.
 const contentsSize = 20_000
 
-// contentsQuery returns the next children of some collections: those after the child that the third and
-// fourth arguments name for each.
+// contentsQuery returns the next children of some collections. Its third and fourth arguments name each
+// collection's last child so far.
 var contentsQuery = `
 	SELECT f.at, c.did_type::text, c.child_scope, c.child_name, ` + didType("c.child_type") + `, c.bytes, c.adler32, c.md5
 	FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) WITH ORDINALITY f(scope, name, after_scope, after_name, at)
@@ -27,7 +27,7 @@ var contentsQuery = `
 	) c
 	ORDER BY f.at, c.child_scope, c.child_name`
 
-// child is a row of contentsQuery. At counts the collections from 1.
+// child is a row of contentsQuery. At is the position of its collection in the arguments, from 1.
 type child struct {
 	At                int
 	Parent            string
@@ -36,14 +36,14 @@ type child struct {
 	Adler32, MD5      *string
 }
 
-// eachChild calls do with what is in some collections. It changes the list of collections.
+// eachChild calls do for each child of the collections. It overwrites the slice in.
 func (d *Database) eachChild(ctx context.Context, in dids, do func(parent did, c *child) error) error {
 	after := make(dids, len(in))
 	for len(in) > 0 {
-		scopes, names := in.columns()
-		afterScopes, afterNames := after.columns()
+		scopes, names := in.asColumns()
+		afterScopes, afterNames := after.asColumns()
 		each := max(1, contentsSize/len(in))
-		found, err := query(ctx, d, pgx.RowToStructByPos[child], contentsQuery, scopes, names, afterScopes, afterNames, each)
+		found, err := queryRows(ctx, d, pgx.RowToStructByPos[child], contentsQuery, scopes, names, afterScopes, afterNames, each)
 		if err != nil {
 			return err
 		}
@@ -68,7 +68,7 @@ func (d *Database) eachChild(ctx context.Context, in dids, do func(parent did, c
 	return nil
 }
 
-// listContent lists what is attached to a collection.
+// listContent lists the children of a collection.
 func (d *Database) listContent(r *http.Request, out io.Writer) error {
 	parent, found := did{r.PathValue("scope"), r.PathValue("name")}, false
 	lines := json.NewEncoder(out)
@@ -85,13 +85,13 @@ func (d *Database) listContent(r *http.Request, out io.Writer) error {
 	if err != nil || found {
 		return err
 	}
-	return d.require(r.Context(), "DataIdentifierNotFound", didQuery, parent.Scope+":"+parent.Name, parent.Scope, parent.Name)
+	return d.requireItem(r.Context(), "DataIdentifierNotFound", didQuery, parent.Scope+":"+parent.Name, parent.Scope, parent.Name)
 }
 
 // listFiles lists the files in datasets.
 func (d *Database) listFiles(r *http.Request, out io.Writer) error {
 	var body struct{ DIDs dids }
-	if err := decode(r, &body); err != nil {
+	if err := decodeBody(r, &body); err != nil {
 		return err
 	}
 	lines := json.NewEncoder(out)

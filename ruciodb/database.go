@@ -22,16 +22,16 @@ type Config struct {
 	URL string
 	// User and Password are used instead of those of the URL if they are not "".
 	User, Password string
-	// Connections is the largest number of connections: 4.
+	// Connections is the maximum number of connections. The default is 4.
 	Connections int
-	// PathAlgorithm is the lfn2pfn_algorithm_default of Rucio's configuration: hash.
+	// PathAlgorithm is lfn2pfn_algorithm_default in Rucio's configuration. The default is hash.
 	PathAlgorithm string
 }
 
 // ErrConfig is returned, wrapped, by Open for a URL that cannot be parsed.
 var ErrConfig = errors.New("wrong setting")
 
-// Database answers reads of Rucio's API. It may be used by many goroutines.
+// Database serves reads of Rucio's API from its database. It is safe for concurrent use.
 type Database struct {
 	pool          *pgxpool.Pool
 	mux           *http.ServeMux
@@ -41,15 +41,15 @@ type Database struct {
 	zeroIsOff bool
 }
 
-// parameters are those of each connection, unless the URL has others.
-var parameters = map[string]string{
+// connectionParameters are the defaults for each connection. The URL can override them.
+var connectionParameters = map[string]string{
 	"application_name": "dapple migrate",
 	// Most statements take milliseconds. The longest one counts all declarations of bad replicas.
 	"statement_timeout": "300s",
 }
 
-// Open connects to a database, and returns an error if it lacks what the reads need. The caller closes the
-// Database.
+// Open connects to a database. It fails if tables, columns or privileges that the reads need are missing. The
+// caller closes the Database.
 func Open(ctx context.Context, cfg Config) (*Database, error) {
 	settings, err := pgxpool.ParseConfig(cfg.URL)
 	if err != nil {
@@ -57,7 +57,7 @@ func Open(ctx context.Context, cfg Config) (*Database, error) {
 	}
 	connection := settings.ConnConfig
 	connection.User, connection.Password = cmp.Or(cfg.User, connection.User), cmp.Or(cfg.Password, connection.Password)
-	for name, value := range parameters {
+	for name, value := range connectionParameters {
 		connection.RuntimeParams[name] = cmp.Or(connection.RuntimeParams[name], value)
 	}
 	connection.RuntimeParams["default_transaction_read_only"] = "on"
@@ -67,43 +67,43 @@ func Open(ctx context.Context, cfg Config) (*Database, error) {
 		return nil, err
 	}
 	d := &Database{pool: pool, mux: http.NewServeMux(), pathAlgorithm: cmp.Or(cfg.PathAlgorithm, algorithmHash)}
-	d.route()
-	if err := d.check(ctx); err != nil {
+	d.registerRoutes()
+	if err := d.checkSchema(ctx); err != nil {
 		pool.Close()
 		return nil, err
 	}
 	return d, nil
 }
 
-// Close closes the connections. Answers that are not read to their end must be closed before.
+// Close closes the connections. The caller must first close all response bodies that it has not read to the end.
 func (d *Database) Close() { d.pool.Close() }
 
 // ClientConfig returns the settings of a client that reads from the database.
 func (d *Database) ClientConfig() client.Config {
-	// The database has checked who asks. The client wants a token all the same.
+	// The database authenticates the user, but the client insists on a token.
 	return client.Config{URLs: []string{"http://rucio"}, Transport: d, Token: "none", Attempts: 1}
 }
 
-// check has the database plan every statement, which runs none of them. That shows what is missing: tables,
-// columns or rights.
-func (d *Database) check(ctx context.Context) error {
+// checkSchema runs EXPLAIN on every statement, which reveals missing tables, columns and privileges without
+// reading data. It also refuses a database with several VOs.
+func (d *Database) checkSchema(ctx context.Context) error {
 	conn, err := d.pool.Acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer conn.Release()
-	for _, statement := range append(statements(), onlyVO) {
+	for _, statement := range append(allStatements(), otherVOsQuery) {
 		statement = "EXPLAIN " + statement
 		described, err := conn.Conn().Prepare(ctx, "", statement)
 		if err == nil {
 			_, err = conn.Exec(ctx, statement, make([]any, len(described.ParamOIDs))...)
 		}
 		if err != nil {
-			return explain(ctx, conn.Conn(), err)
+			return addAdvice(ctx, conn.Conn(), err)
 		}
 	}
 	var others []string
-	if err := conn.QueryRow(ctx, onlyVO).Scan(&others); err != nil {
+	if err := conn.QueryRow(ctx, otherVOsQuery).Scan(&others); err != nil {
 		return err
 	}
 	if len(others) > 0 {
@@ -116,11 +116,12 @@ func (d *Database) check(ctx context.Context) error {
 // first choice, and removed it as the default.
 const priorityColumn = `FROM pg_attribute WHERE attrelid = 'rse_protocols'::regclass AND attname = 'read_wan'`
 
-// onlyVO returns the names of VOs but the default one. Names of accounts and scopes contain theirs.
-const onlyVO = `SELECT coalesce(array_agg(vo::text), '{}') FROM vos WHERE vo <> 'def'`
+// otherVOsQuery returns the names of all VOs except the default one. With several VOs, account and scope names
+// include their VO.
+const otherVOsQuery = `SELECT coalesce(array_agg(vo::text), '{}') FROM vos WHERE vo <> 'def'`
 
-// explain says what to do about a statement that cannot run.
-func explain(ctx context.Context, conn *pgx.Conn, err error) error {
+// addAdvice wraps the error of a statement with advice on how to fix it.
+func addAdvice(ctx context.Context, conn *pgx.Conn, err error) error {
 	var failure *pgconn.PgError
 	if !errors.As(err, &failure) {
 		return err

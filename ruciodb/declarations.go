@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// declarationsQuery returns the declarations of replicas in a state, at an RSE or at all.
+// declarationsQuery returns the declarations in one state, at one RSE or at all.
 var declarationsQuery = `
 	SELECT row_to_json(t)::text FROM (
 		SELECT b.scope, b.name, r.rse, ` + timeText("b.created_at") + ` AS created_at, b.reason, ` + timeText("b.expires_at") + ` AS expires_at,
@@ -26,9 +26,9 @@ func (d *Database) listDeclarations(r *http.Request, out io.Writer) error {
 	if since != "" {
 		after = &since
 	}
-	found, err := query(r.Context(), d, pgx.RowTo[string], declarationsQuery, rse, state, after)
+	found, err := queryRows(r.Context(), d, pgx.RowTo[string], declarationsQuery, rse, state, after)
 	if err != nil {
 		return err
 	}
-	return write(out, found...)
+	return writeLines(out, found...)
 }

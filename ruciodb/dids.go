@@ -16,16 +16,16 @@ type did struct {
 
 type dids []did
 
-// columns returns the scopes and the names, which are arguments of a statement.
-func (d dids) columns() (scopes, names []string) {
+// asColumns returns the scopes and the names, which are arguments of a statement.
+func (d dids) asColumns() (scopes, names []string) {
 	for _, one := range d {
 		scopes, names = append(scopes, one.Scope), append(names, one.Name)
 	}
 	return scopes, names
 }
 
-// decode reads the body of a request.
-func decode(r *http.Request, into any) error {
+// decodeBody reads the body of a request.
+func decodeBody(r *http.Request, into any) error {
 	if err := json.NewDecoder(r.Body).Decode(into); err != nil {
 		return &apiError{http.StatusBadRequest, "ValueError", "cannot decode the body: " + err.Error()}
 	}
@@ -42,7 +42,7 @@ func timeText(column string) string {
 	return `to_char(` + column + `, 'Dy, DD Mon YYYY HH24:MI:SS "UTC"')`
 }
 
-// didsOf are the DIDs of a statement whose arguments are scopes and names.
+// didsOf is a FROM clause for the DIDs whose scopes and names are the statement's first two arguments.
 const didsOf = `unnest($1::text[], $2::text[]) f(scope, name) JOIN dids d ON d.scope = f.scope AND d.name = f.name`
 
 var fixedMetadataQuery = `
@@ -55,7 +55,7 @@ var fixedMetadataQuery = `
 			` + timeText("d.created_at") + ` AS created_at, ` + timeText("d.updated_at") + ` AS updated_at, ` + timeText("d.closed_at") + ` AS closed_at
 		FROM ` + didsOf + `) t`
 
-// ownMetadataQuery returns the keys that clients have added, which are one object per DID.
+// ownMetadataQuery returns the user-defined metadata, as one object per DID.
 const ownMetadataQuery = `
 	SELECT (CASE jsonb_typeof(m.meta) WHEN 'object' THEN m.meta ELSE '{}' END || jsonb_build_object('scope', d.scope, 'name', d.name))::text
 	FROM ` + didsOf + ` LEFT JOIN did_meta m ON m.scope = d.scope AND m.name = d.name`
@@ -67,7 +67,7 @@ func (d *Database) listMetadata(r *http.Request, out io.Writer) error {
 		Plugin  string
 		Inherit bool
 	}
-	if err := decode(r, &body); err != nil {
+	if err := decodeBody(r, &body); err != nil {
 		return err
 	}
 	statement := fixedMetadataQuery
@@ -79,10 +79,10 @@ func (d *Database) listMetadata(r *http.Request, out io.Writer) error {
 	case body.Plugin != "DID_COLUMN":
 		return unsupported("metadata of the plugin %s are not read from a database", body.Plugin)
 	}
-	scopes, names := body.DIDs.columns()
-	found, err := query(r.Context(), d, pgx.RowTo[string], statement, scopes, names)
+	scopes, names := body.DIDs.asColumns()
+	found, err := queryRows(r.Context(), d, pgx.RowTo[string], statement, scopes, names)
 	if err != nil {
 		return err
 	}
-	return write(out, found...)
+	return writeLines(out, found...)
 }

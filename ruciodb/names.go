@@ -34,18 +34,18 @@ func (d *Database) listNames(r *http.Request, out io.Writer) error {
 	}
 	last := ""
 	for {
-		found, err := query(r.Context(), d, pgx.RowToStructByPos[namedLine], namesQuery, r.PathValue("scope"), last, types, scanSize)
+		found, err := queryRows(r.Context(), d, pgx.RowToStructByPos[namedLine], namesQuery, r.PathValue("scope"), last, types, scanSize)
 		if err != nil || len(found) == 0 {
 			return err
 		}
 		for _, one := range found {
 			last = one.Name
-			if err := write(out, one.Line); err != nil {
+			if err := writeLines(out, one.Line); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// namedLine is a line of an answer with the name of its DID. It is "" for a DID that was not asked for.
+// namedLine is a line of a response with the name of its DID. Line is "" for a DID that only marks the scan's position.
 type namedLine struct{ Name, Line string }

@@ -12,32 +12,32 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// patience is for how long a statement is repeated while the database is away or cancels it.
-const patience = 4 * time.Minute
+// retryTimeout is how long a statement is retried while the database is unreachable or cancels it.
+const retryTimeout = 4 * time.Minute
 
-// query runs a statement and returns its rows. It repeats a statement that fails for reasons that pass.
-func query[T any](ctx context.Context, d *Database, row pgx.RowToFunc[T], sql string, args ...any) ([]T, error) {
+// queryRows runs a statement and returns its rows. It retries after transient errors.
+func queryRows[T any](ctx context.Context, d *Database, row pgx.RowToFunc[T], sql string, args ...any) ([]T, error) {
 	return backoff.Retry(ctx, func() ([]T, error) {
 		rows, err := d.pool.Query(ctx, sql, args...)
 		if err != nil {
-			return nil, permanent(err)
+			return nil, markPermanent(err)
 		}
 		all, err := pgx.CollectRows(rows, row)
-		return all, permanent(err)
-	}, backoff.WithMaxElapsedTime(patience))
+		return all, markPermanent(err)
+	}, backoff.WithMaxElapsedTime(retryTimeout))
 }
 
-// permanent marks an error that a repeat would not mend.
-func permanent(err error) error {
-	if err == nil || passes(err) {
+// markPermanent wraps an error that is not transient, so that it is not retried.
+func markPermanent(err error) error {
+	if err == nil || isTransient(err) {
 		return err
 	}
 	return backoff.Permanent(err)
 }
 
-// passes reports whether an error is due to a connection that broke, or to a server that restarts, has too
-// many connections, or is a standby whose replication needed what the statement read.
-func passes(err error) bool {
+// isTransient reports whether an error comes from a broken connection, or from a server that is restarting, has
+// too many connections, or is a standby with a replication conflict.
+func isTransient(err error) bool {
 	var failure *pgconn.PgError
 	if errors.As(err, &failure) {
 		switch failure.Code[:2] {

@@ -9,21 +9,21 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// read is a read that is one statement.
-type read struct {
-	// pattern is that of http.ServeMux.
+// simpleRead is a route that one SQL statement serves.
+type simpleRead struct {
+	// pattern is the route's pattern for http.ServeMux.
 	pattern string
 	// owner is the entity that the read is restricted to, or nil for no restriction. Its name is the argument
 	// of the statement.
 	owner *owner
-	form  *form
-	// rows is the statement, which form turns into the text of the answer.
+	form  *responseForm
+	// rows is the statement. form wraps it to produce the text of the response.
 	rows string
 }
 
-func (r *read) sql() string { return r.form.before + r.rows + r.form.after }
+func (r *simpleRead) sql() string { return r.form.before + r.rows + r.form.after }
 
-// owner is a kind of entity that a read can be restricted to. If it does not exist, the answer is an error.
+// owner is a kind of entity that a read can be restricted to. If the entity does not exist, the response is an error.
 type owner struct{ key, class, sql string }
 
 var (
@@ -31,30 +31,31 @@ var (
 	anRSE     = &owner{"rse", "RSENotFound", `SELECT 1 FROM rses WHERE rse = $1 AND NOT deleted`}
 )
 
-// form makes an answer of rows. empty is the answer if there are none.
-type form struct{ before, after, empty string }
+// responseForm holds the SQL before and after a statement that turns its rows into JSON. empty is the response
+// if there are no rows.
+type responseForm struct{ before, after, empty string }
 
 var (
 	// lines has an object on each line, with the columns as keys.
-	lines = &form{`SELECT row_to_json(t)::text FROM (`, `) t`, ""}
+	lines = &responseForm{`SELECT row_to_json(t)::text FROM (`, `) t`, ""}
 	// list is a list of the column value.
-	list = &form{`SELECT json_agg(value)::text FROM (`, `) t HAVING count(*) > 0`, "[]"}
+	list = &responseForm{`SELECT json_agg(value)::text FROM (`, `) t HAVING count(*) > 0`, "[]"}
 	// object is an object with the columns key and value.
-	object = &form{`SELECT json_object_agg(key, value)::text FROM (`, `) t HAVING count(*) > 0`, "{}"}
+	object = &responseForm{`SELECT json_object_agg(key, value)::text FROM (`, `) t HAVING count(*) > 0`, "{}"}
 )
 
 const (
 	// attributeValue shows true and false as booleans. Rucio keeps all values as texts.
 	attributeValue = `CASE lower(value) WHEN 'true' THEN to_json(true) WHEN 'false' THEN to_json(false) ELSE to_json(value) END`
-	// limitValue is a limit in bytes. The API writes one without bound as a number that no integer can hold.
+	// limitValue formats a limit in bytes. The API writes an unlimited one as 1e999.
 	limitValue = `CASE bytes WHEN -1 THEN '1e999'::json ELSE to_json(bytes) END`
 	ofRSE      = `rse_id = (SELECT id FROM rses WHERE rse = $1 AND NOT deleted)`
 )
 
-// reads are all reads that are one statement. To add one, write its row, and add it to the comparison with
-// Rucio's own answers in test/migration.
-var reads = [...]read{
-	// The version is the last or the first one of Rucio in which the priorities of protocols mean the same.
+// reads lists all routes that are one statement. To add one, add its row here, and add it to the comparison
+// with Rucio's own responses in test/migration.
+var reads = [...]simpleRead{
+	// The version only shows what priority 0 means: it is the last Rucio version with the old meaning, or the first with the new.
 	{"GET /ping", nil, lines, `
 		SELECT CASE WHEN atthasdef THEN '38.6.0' ELSE '39.0.0' END || ' in PostgreSQL ' || current_setting('server_version') AS version ` + priorityColumn},
 	{"GET /accounts/{account}", anAccount, lines, `SELECT account, account_type, status, email FROM accounts WHERE account = $1`},
@@ -93,8 +94,8 @@ var reads = [...]read{
 			FROM bad_replicas WHERE state IN ('B', 'S', 'R', 'D') GROUP BY 1, 2, 3) b JOIN rses r ON r.id = b.rse_id AND NOT r.deleted`},
 }
 
-// optionalReads are of tables that a role need not be allowed to read. Their answer is then an error.
-var optionalReads = [...]read{
+// optionalReads use tables that the database role may lack the privilege for. The response is then an error.
+var optionalReads = [...]simpleRead{
 	{"GET /config", nil, object, `SELECT section AS key, json_object_agg(opt, value) AS value FROM configs GROUP BY section`},
 	{"GET /requests/transfer_limits", nil, lines, `
 		SELECT rse_expression, activity, CASE direction::text WHEN 'S' THEN 'SOURCE' ELSE 'DESTINATION' END AS direction, max_transfers, volume, strategy
@@ -106,24 +107,24 @@ var (
 	quarantineQuery = lines.before + `SELECT path, scope, name, bytes FROM quarantined_replicas WHERE ` + ofRSE + lines.after
 )
 
-// listing returns a read whose statement takes a parameter of the query, or a default.
-func (d *Database) listing(sql, parameter, byDefault string) reader {
+// listByParameter returns a handler that runs a statement with one query parameter, or its default, as the argument.
+func (d *Database) listByParameter(sql, parameter, byDefault string) readHandler {
 	return func(r *http.Request, out io.Writer) error {
-		found, err := query(r.Context(), d, pgx.RowTo[string], sql, cmp.Or(r.URL.Query().Get(parameter), byDefault))
+		found, err := queryRows(r.Context(), d, pgx.RowTo[string], sql, cmp.Or(r.URL.Query().Get(parameter), byDefault))
 		if err != nil {
 			return err
 		}
-		return write(out, found...)
+		return writeLines(out, found...)
 	}
 }
 
-// route registers all reads.
-func (d *Database) route() {
+// registerRoutes registers all reads.
+func (d *Database) registerRoutes() {
 	for _, one := range append(reads[:], optionalReads[:]...) {
-		d.handle(one.pattern, func(r *http.Request, out io.Writer) error { return d.read(r, out, &one) })
+		d.handle(one.pattern, func(r *http.Request, out io.Writer) error { return d.serveSimpleRead(r, out, &one) })
 	}
-	d.handle("GET /accounts", d.listing(accountsQuery, "account_status", "ACTIVE"))
-	d.handle("GET /replicas/quarantine", d.listing(quarantineQuery, "rse", ""))
+	d.handle("GET /accounts", d.listByParameter(accountsQuery, "account_status", "ACTIVE"))
+	d.handle("GET /replicas/quarantine", d.listByParameter(quarantineQuery, "rse", ""))
 	d.handle("GET /tables", d.countTables)
 	d.handle("GET /rses/{rse}", d.getRSE)
 	d.handle("POST /replicas/exists", d.listDetails)
@@ -139,8 +140,8 @@ func (d *Database) route() {
 	})
 }
 
-// statements returns all statements that reads run.
-func statements() []string {
+// allStatements returns all statements that reads run.
+func allStatements() []string {
 	all := []string{
 		anAccount.sql, anRSE.sql, didQuery, storageQuery, replicasQuery, fixedMetadataQuery, ownMetadataQuery, namesQuery, contentsQuery, rulesQuery,
 		declarationsQuery, accountsQuery, namedRulesQuery,
@@ -151,37 +152,37 @@ func statements() []string {
 	return all
 }
 
-func (d *Database) read(r *http.Request, out io.Writer, one *read) error {
+func (d *Database) serveSimpleRead(r *http.Request, out io.Writer, one *simpleRead) error {
 	var name []any
 	if one.owner != nil {
 		name = append(name, r.PathValue(one.owner.key))
 	}
-	found, err := query(r.Context(), d, pgx.RowTo[string], one.sql(), name...)
+	found, err := queryRows(r.Context(), d, pgx.RowTo[string], one.sql(), name...)
 	if err != nil {
 		return err
 	}
 	if len(found) == 0 && one.owner != nil {
-		if err := d.require(r.Context(), one.owner.class, one.owner.sql, one.owner.key+" "+r.PathValue(one.owner.key), name...); err != nil {
+		if err := d.requireItem(r.Context(), one.owner.class, one.owner.sql, one.owner.key+" "+r.PathValue(one.owner.key), name...); err != nil {
 			return err
 		}
 	}
 	if len(found) == 0 {
 		found = append(found, one.form.empty)
 	}
-	return write(out, found...)
+	return writeLines(out, found...)
 }
 
-// require returns an error of a class unless a statement finds an item.
-func (d *Database) require(ctx context.Context, class, sql, item string, args ...any) error {
-	found, err := query(ctx, d, pgx.RowTo[int], sql, args...)
+// requireItem returns a 404 error with an exception class unless a statement returns a row.
+func (d *Database) requireItem(ctx context.Context, class, sql, item string, args ...any) error {
+	found, err := queryRows(ctx, d, pgx.RowTo[int], sql, args...)
 	if err == nil && len(found) == 0 {
 		err = notFound(class, item)
 	}
 	return err
 }
 
-// write writes lines, but empty ones.
-func write(out io.Writer, lines ...string) error {
+// writeLines writes each non-empty line with a newline.
+func writeLines(out io.Writer, lines ...string) error {
 	for _, line := range lines {
 		if line == "" {
 			continue

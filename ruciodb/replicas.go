@@ -31,8 +31,8 @@ type replicaRow struct {
 	Tombstone        *string
 }
 
-// replicas is a file with its replicas, as the API has it.
-type replicas struct {
+// fileReplicas is a file with its replicas, as the API has it.
+type fileReplicas struct {
 	Scope   string              `json:"scope"`
 	Name    string              `json:"name"`
 	Bytes   *int64              `json:"bytes"`
@@ -51,7 +51,7 @@ func (d *Database) listReplicas(r *http.Request, out io.Writer) error {
 		Available bool  `json:"ignore_availability"`
 		Archives  *bool `json:"resolve_archives"`
 	}
-	if err := decode(r, &body); err != nil {
+	if err := decodeBody(r, &body); err != nil {
 		return err
 	}
 	if !body.AllStates || !body.Available || body.Archives == nil || *body.Archives {
@@ -61,8 +61,8 @@ func (d *Database) listReplicas(r *http.Request, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	scopes, names := body.DIDs.columns()
-	rows, err := query(r.Context(), d, pgx.RowToStructByPos[replicaRow], replicasQuery, scopes, names)
+	scopes, names := body.DIDs.asColumns()
+	rows, err := queryRows(r.Context(), d, pgx.RowToStructByPos[replicaRow], replicasQuery, scopes, names)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (d *Database) listReplicas(r *http.Request, out io.Writer) error {
 		if !rows[0].IsFile {
 			return unsupported("%s:%s is no file, and replicas of the files below a collection are not read from a database", rows[0].Scope, rows[0].Name)
 		}
-		file := &replicas{
+		file := &fileReplicas{
 			Scope: rows[0].Scope, Name: rows[0].Name, Bytes: rows[0].Bytes, Adler32: rows[0].Adler32, MD5: rows[0].MD5,
 			RSEs: map[string][]string{}, States: map[string]string{},
 		}
@@ -86,13 +86,13 @@ func (d *Database) listReplicas(r *http.Request, out io.Writer) error {
 	return nil
 }
 
-func (f *replicas) add(row *replicaRow, storages map[string]*storage) {
+func (f *fileReplicas) add(row *replicaRow, storages map[string]*storage) {
 	if row.RSE == nil {
 		return
 	}
 	f.States[*row.RSE] = *row.State
 	at := storages[*row.RSE]
-	if at == nil { // added a moment ago: the next list has the PFN
+	if at == nil { // the RSE is newer than the cache: a later list has the PFN
 		return
 	}
 	if pfn := at.pfn(f.Scope, f.Name, row.Path); pfn != "" {
@@ -100,8 +100,8 @@ func (f *replicas) add(row *replicaRow, storages map[string]*storage) {
 	}
 }
 
-// detail is a replica as a Dapple describes it to a copy. Path is "" if it is not known.
-type detail struct {
+// replicaDetail is a replica in the form in which Dapple reports details to a migration. Path is "" if it is unknown.
+type replicaDetail struct {
 	RSE       string  `json:"rse"`
 	State     *string `json:"state"`
 	Path      string  `json:"path"`
@@ -109,14 +109,14 @@ type detail struct {
 	Tombstone *string `json:"tombstone"`
 }
 
-// listDetails lists the replicas of files with what Rucio's server does not tell: their tombstones, and their paths
-// whatever the protocols can read.
+// listDetails lists the replicas of files with the data that Rucio's server does not report: tombstones, and
+// paths even without a readable protocol.
 func (d *Database) listDetails(r *http.Request, out io.Writer) error {
 	var body struct {
 		DIDs    dids
 		Details bool
 	}
-	if err := decode(r, &body); err != nil {
+	if err := decodeBody(r, &body); err != nil {
 		return err
 	}
 	if !body.Details {
@@ -126,13 +126,13 @@ func (d *Database) listDetails(r *http.Request, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	scopes, names := body.DIDs.columns()
-	rows, err := query(r.Context(), d, pgx.RowToStructByPos[replicaRow], replicasQuery, scopes, names)
+	scopes, names := body.DIDs.asColumns()
+	rows, err := queryRows(r.Context(), d, pgx.RowToStructByPos[replicaRow], replicasQuery, scopes, names)
 	for lines := json.NewEncoder(out); len(rows) > 0 && err == nil; {
-		file, details := rows[0], []detail{}
+		file, details := rows[0], []replicaDetail{}
 		for ; len(rows) > 0 && rows[0].Scope == file.Scope && rows[0].Name == file.Name; rows = rows[1:] {
 			if row := &rows[0]; row.RSE != nil {
-				details = append(details, detail{*row.RSE, row.State, storages[*row.RSE].path(row.Scope, row.Name, row.Path), row.Locked, row.Tombstone})
+				details = append(details, replicaDetail{*row.RSE, row.State, storages[*row.RSE].path(row.Scope, row.Name, row.Path), row.Locked, row.Tombstone})
 			}
 		}
 		if file.IsFile {

@@ -329,7 +329,7 @@ func TestBrokenAnswer(t *testing.T) {
 	d := &Database{mux: http.NewServeMux()}
 	d.handle("GET /dids/{scope}/dids/search", func(_ *http.Request, out io.Writer) error {
 		for range writeSize {
-			if err := write(out, `{"name":"f"}`); err != nil {
+			if err := writeLines(out, `{"name":"f"}`); err != nil {
 				return err
 			}
 		}

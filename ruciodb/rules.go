@@ -43,9 +43,9 @@ type ruleRow struct {
 func (d *Database) listRules(r *http.Request, out io.Writer) error {
 	asked := r.URL.Query()
 	if asked.Has("scope") && asked.Has("name") && len(asked) == 2 {
-		found, err := query(r.Context(), d, pgx.RowToStructByPos[ruleRow], namedRulesQuery, asked.Get("scope"), asked.Get("name"))
+		found, err := queryRows(r.Context(), d, pgx.RowToStructByPos[ruleRow], namedRulesQuery, asked.Get("scope"), asked.Get("name"))
 		for _, one := range found {
-			err = cmp.Or(err, write(out, one.Line))
+			err = cmp.Or(err, writeLines(out, one.Line))
 		}
 		return err
 	}
@@ -54,13 +54,13 @@ func (d *Database) listRules(r *http.Request, out io.Writer) error {
 	}
 	var last ruleRow
 	for {
-		found, err := query(r.Context(), d, pgx.RowToStructByPos[ruleRow], rulesQuery,
+		found, err := queryRows(r.Context(), d, pgx.RowToStructByPos[ruleRow], rulesQuery,
 			asked.Get("scope"), last.Name, last.Account, last.RSEExpression, last.Copies, rulesSize)
 		if err != nil {
 			return err
 		}
 		for _, last = range found {
-			if err := write(out, last.Line); err != nil {
+			if err := writeLines(out, last.Line); err != nil {
 				return err
 			}
 		}

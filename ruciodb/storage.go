@@ -29,10 +29,11 @@ const storageQuery = `
 				FROM rse_protocols WHERE rse_id = r.id) p) AS protocols
 		FROM rses r WHERE NOT r.deleted AND $1 IN ('', r.rse)) t`
 
-// getRSE answers with an RSE. The attributes of a protocol are any text, which is shown as JSON if it is.
+// getRSE responds with an RSE. A protocol's extended attributes are stored as text, and are embedded as JSON if
+// they are valid JSON.
 func (d *Database) getRSE(r *http.Request, out io.Writer) error {
 	name := r.PathValue("rse")
-	found, err := query(r.Context(), d, pgx.RowTo[string], storageQuery, name, d.pathAlgorithm)
+	found, err := queryRows(r.Context(), d, pgx.RowTo[string], storageQuery, name, d.pathAlgorithm)
 	if err != nil {
 		return err
 	}
@@ -96,7 +97,7 @@ func (d *Database) newStorage(text string) (name string, s *storage, err error) 
 	}
 	best := 0
 	for _, p := range row.Protocols {
-		// Rucio chooses the smallest number for reading from elsewhere; null is none.
+		// Rucio chooses the protocol with the lowest WAN read priority. Null disables a protocol.
 		read := p.Domains.WAN.Read
 		if read == nil || *read == 0 && d.zeroIsOff {
 			continue
@@ -130,26 +131,26 @@ func (s *storage) path(scope, name string, stored *string) string {
 	return ""
 }
 
-// storageCache keeps the RSEs, which few writes change and each list of replicas needs.
+// storageCache caches the RSEs, which rarely change and which every list of replicas needs.
 type storageCache struct {
 	mu   sync.Mutex
 	read time.Time
 	all  map[string]*storage // by name
 }
 
-// storageTime is for how long RSEs are kept.
-const storageTime = time.Minute
+// storageCacheTime is how long the RSEs are cached.
+const storageCacheTime = time.Minute
 
 // storages returns all RSEs by name. The caller must not change them.
 func (d *Database) storages(ctx context.Context) (map[string]*storage, error) {
 	c := &d.storage
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.read) < storageTime {
+	if time.Since(c.read) < storageCacheTime {
 		return c.all, nil
 	}
 	began := time.Now()
-	found, err := query(ctx, d, pgx.RowTo[string], storageQuery, "", d.pathAlgorithm)
+	found, err := queryRows(ctx, d, pgx.RowTo[string], storageQuery, "", d.pathAlgorithm)
 	if err != nil {
 		return nil, err
 	}

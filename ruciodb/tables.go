@@ -12,7 +12,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// The branches of a CASE that say why no read returns a row t. $1 are the scopes that are copied, or null for all.
+// Branches of a CASE expression that give the reason why no read returns a row t. $1 lists the copied scopes,
+// or is null for all.
 const (
 	hiddenScope = ` WHEN t.scope NOT IN (SELECT scope FROM scopes WHERE status <> 'D') THEN 'in a deleted scope'
 		WHEN t.scope <> ALL($1::text[]) THEN 'in a scope that was not asked for'`
@@ -21,7 +22,7 @@ const (
 	hiddenNone    = ` WHEN false THEN ''`
 )
 
-// copiedTables are the tables that a copy reads, with the rows that it does not see.
+// copiedTables maps each table that a migration reads to the CASE branches for the rows that it does not see.
 var copiedTables = map[string]string{
 	"accounts":         ` WHEN status = 'DELETED' THEN 'deleted; it is added as suspended if it owns scopes or rules'`,
 	"account_attr_map": hiddenAccount, "account_map": hiddenAccount, "account_limits": hiddenAccount, "account_glob_limits": hiddenAccount,
@@ -61,7 +62,7 @@ func whyNotCopied(table string) string {
 	return "this table is not copied"
 }
 
-// tablesQuery returns the tables beside Rucio's, with the planner's number of rows, and whether the role may count them.
+// tablesQuery lists all tables in Rucio's schema, with the planner's row estimate and whether the role may read them.
 const tablesQuery = `
 	SELECT relname::text, greatest(reltuples, 0)::bigint, has_any_column_privilege(oid, 'SELECT') FROM pg_class
 	WHERE relkind IN ('r', 'p') AND NOT relispartition AND relnamespace = (SELECT relnamespace FROM pg_class WHERE oid = 'replicas'::regclass)
@@ -73,7 +74,8 @@ type tableRow struct {
 	Readable bool
 }
 
-// exactRows is the size up to which a table that is not copied is counted. Histories may have billions of rows.
+// exactRows is the estimated size up to which a table that is not copied is counted exactly. History tables may
+// have billions of rows.
 const exactRows = 1_000_000
 
 // tableCount is the number of rows of a table. Hidden counts those that no read returns, by reason.
@@ -87,7 +89,7 @@ type tableCount struct {
 
 // countTables counts the rows of all tables, so that a copy can account for each.
 func (d *Database) countTables(r *http.Request, out io.Writer) error {
-	all, err := query(r.Context(), d, pgx.RowToStructByPos[tableRow], tablesQuery)
+	all, err := queryRows(r.Context(), d, pgx.RowToStructByPos[tableRow], tablesQuery)
 	if err != nil {
 		return err
 	}
@@ -127,7 +129,7 @@ func (d *Database) countTable(ctx context.Context, c *tableCount, scopes []strin
 		args = append(args, scopes)
 	}
 	sql := `SELECT CASE` + hidden + ` ELSE '' END, count(*) FROM ` + pgx.Identifier{c.Table}.Sanitize() + ` t GROUP BY 1`
-	groups, err := query(ctx, d, pgx.RowToStructByPos[group], sql, args...)
+	groups, err := queryRows(ctx, d, pgx.RowToStructByPos[group], sql, args...)
 	if failure := (*pgconn.PgError)(nil); errors.As(err, &failure) { // such as a table that is too large for statement_timeout
 		c.Error = failure.Message
 		return nil

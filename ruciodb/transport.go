@@ -11,41 +11,41 @@ import (
 	"sync"
 )
 
-// RoundTrip implements http.RoundTripper: it answers a request within the process. A failure after the
-// response has begun is returned as an error from reading its body.
+// RoundTrip implements http.RoundTripper: it serves a request within the process. A failure after the response
+// has begun is returned as an error from reading its body.
 func (d *Database) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancel(r.Context())
 	body, pipe := io.Pipe()
-	a := &answer{header: http.Header{}, status: http.StatusOK, pipe: pipe, began: make(chan struct{})}
-	go func() { // ends with the body, which the caller closes
+	a := &pipeResponse{header: http.Header{}, status: http.StatusOK, pipe: pipe, began: make(chan struct{})}
+	go func() { // exits when the body is read to the end or closed
 		defer cancel()
 		if r.Body != nil {
 			defer r.Body.Close()
 		}
 		d.mux.ServeHTTP(a, r.WithContext(ctx))
-		a.WriteHeader(http.StatusOK) // of an answer without a body
+		a.WriteHeader(http.StatusOK) // for a response without a body
 		_ = pipe.Close()             // does not fail
 	}()
 	<-a.began
 	return &http.Response{
 		Status: fmt.Sprint(a.status, " ", http.StatusText(a.status)), StatusCode: a.status, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
-		Header: a.header, Body: &answerBody{body, cancel}, ContentLength: -1, Request: r,
+		Header: a.header, Body: &responseBody{body, cancel}, ContentLength: -1, Request: r,
 	}, nil
 }
 
-// answerBody ends the read when the caller closes it.
-type answerBody struct {
+// responseBody cancels the handler when the caller closes it.
+type responseBody struct {
 	*io.PipeReader
 	cancel context.CancelFunc
 }
 
-func (b *answerBody) Close() error {
+func (b *responseBody) Close() error {
 	b.cancel()
 	return b.PipeReader.Close()
 }
 
-// answer is an http.ResponseWriter whose body is read while it is written.
-type answer struct {
+// pipeResponse is an http.ResponseWriter whose body is read while it is written.
+type pipeResponse struct {
 	header http.Header
 	status int
 	pipe   *io.PipeWriter
@@ -53,21 +53,21 @@ type answer struct {
 	began  chan struct{}
 }
 
-func (a *answer) Header() http.Header { return a.header }
+func (a *pipeResponse) Header() http.Header { return a.header }
 
-func (a *answer) WriteHeader(status int) {
+func (a *pipeResponse) WriteHeader(status int) {
 	a.once.Do(func() {
 		a.status = status
 		close(a.began)
 	})
 }
 
-func (a *answer) Write(b []byte) (int, error) {
+func (a *pipeResponse) Write(b []byte) (int, error) {
 	a.WriteHeader(http.StatusOK)
 	return a.pipe.Write(b)
 }
 
-// apiError is an answer that is no success, as Rucio writes it.
+// apiError is an error response in Rucio's format.
 type apiError struct {
 	status         int
 	class, message string
@@ -83,10 +83,10 @@ func unsupported(format string, args ...any) error {
 	return &apiError{http.StatusNotFound, "UnsupportedOperation", fmt.Sprintf(format, args...)}
 }
 
-// reader writes the answer to a read. If it fails, the error is the answer, or ends it.
-type reader func(r *http.Request, out io.Writer) error
+// readHandler writes the response to a read. Its error becomes the response, or aborts a response that has begun.
+type readHandler func(r *http.Request, out io.Writer) error
 
-func (d *Database) handle(pattern string, read reader) {
+func (d *Database) handle(pattern string, read readHandler) {
 	d.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		out := bufio.NewWriterSize(w, writeSize)
 		err := read(r, out)
@@ -94,7 +94,7 @@ func (d *Database) handle(pattern string, read reader) {
 			err = out.Flush()
 		}
 		if err != nil {
-			w.(*answer).fail(err) // RoundTrip passes nothing else
+			w.(*pipeResponse).fail(err) // RoundTrip passes no other type
 		}
 	})
 }
@@ -102,7 +102,7 @@ func (d *Database) handle(pattern string, read reader) {
 // writeSize is the number of bytes of a response that are passed on at a time.
 const writeSize = 64 << 10
 
-func (a *answer) fail(err error) {
+func (a *pipeResponse) fail(err error) {
 	select {
 	case <-a.began:
 		_ = a.pipe.CloseWithError(err) // does not fail
@@ -114,6 +114,6 @@ func (a *answer) fail(err error) {
 		known = &apiError{http.StatusInternalServerError, "DatabaseException", err.Error()}
 	}
 	a.WriteHeader(known.status)
-	// If this fails, the client has closed the answer.
+	// If this fails, the client has closed the response.
 	_ = json.NewEncoder(a).Encode(map[string]string{"ExceptionClass": known.class, "ExceptionMessage": known.message})
 }

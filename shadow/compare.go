@@ -14,39 +14,39 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/jsondiff"
 )
 
-// finding is one way in which two answers differ.
+// finding is one way in which two responses differ.
 type finding struct {
 	// What describes the difference. It has few distinct values, because it names no item of the catalogue.
 	What string
-	// Known says why the answers are meant to differ, "" if they are not.
+	// Known explains an intended difference. It is "" for an unexpected one.
 	Known string
 }
 
-// findings are all ways in which two answers differ.
+// findings lists all ways in which two responses differ.
 type findings []finding
 
-// unknown reports whether one of them is not known.
-func (f findings) unknown() bool {
+// anyUnknown reports whether any of the findings is unexpected.
+func (f findings) anyUnknown() bool {
 	return slices.ContainsFunc(f, func(found finding) bool { return found.Known == "" })
 }
 
-// judge compares Dapple's answer to a request with Rucio's.
-func (s *Shadow) judge(e *exchange, got *answer) (all findings) {
+// compareResponses returns the differences between Dapple's response to a request and Rucio's.
+func (s *Shadow) compareResponses(e *exchange, got *reply) (all findings) {
 	for _, what := range s.differences(e, got) {
 		all = append(all, finding{what, whyKnown(e, what)})
 	}
 	return all
 }
 
-func (s *Shadow) differences(e *exchange, got *answer) []string {
+func (s *Shadow) differences(e *exchange, got *reply) []string {
 	if got.status != e.rucio.status || e.rucio.exception() != "" && got.exception() != e.rucio.exception() {
-		return []string{fmt.Sprintf("Rucio %s, Dapple %s", e.rucio.result(), got.result())}
+		return []string{fmt.Sprintf("Rucio %s, Dapple %s", e.rucio.summary(), got.summary())}
 	}
 	if got.status >= http.StatusBadRequest || e.kind == login || e.method == http.MethodHead || e.method == http.MethodOptions {
 		return nil
 	}
-	rucio, theirs := e.rucio.decode()
-	dapple, ours := got.decode()
+	rucio, theirs := e.rucio.decodeBody()
+	dapple, ours := got.decodeBody()
 	if !theirs || !ours {
 		if theirs != ours || !slices.Equal(sortedLines(e.rucio.body), sortedLines(got.body)) {
 			return []string{"text"}
@@ -58,30 +58,30 @@ func (s *Shadow) differences(e *exchange, got *answer) []string {
 	if dropped {
 		places = append(places, expiredItem)
 	}
-	s.ids.learn(rucio, dapple)
+	s.ids.learnPairs(rucio, dapple)
 	if alignShared(rucio, dapple) {
 		places = append(places, sharedPFN)
 	}
-	for _, difference := range (jsondiff.Rules{}).Compare(neutral("", rucio), neutral("", dapple)) {
-		places = append(places, place(difference.Path))
+	for _, difference := range (jsondiff.Rules{}).Compare(maskTimesAndIDs("", rucio), maskTimesAndIDs("", dapple)) {
+		places = append(places, generalizePath(difference.Path))
 	}
 	slices.Sort(places)
 	return slices.Compact(places)
 }
 
-// result says in short what an answer is: its status and exception, or that it has nothing.
-func (a *answer) result() string {
+// summary describes a response by its status and exception class, or as "200 empty".
+func (a *reply) summary() string {
 	if a.status == http.StatusOK && len(bytes.TrimSpace(a.body)) == 0 {
 		return "200 empty"
 	}
 	return strings.TrimSpace(fmt.Sprint(a.status, " ", a.exception()))
 }
 
-// exception is the class of the exception that an answer reports, or "".
-func (a *answer) exception() string { return a.header.Get(headerException) }
+// exception returns the exception class that a response reports, or "".
+func (a *reply) exception() string { return a.header.Get(headerException) }
 
-// unpack decompresses the body, and reports whether it could.
-func (a *answer) unpack() bool {
+// decompress decompresses the body, and reports whether it could.
+func (a *reply) decompress() bool {
 	switch a.header.Get("Content-Encoding") {
 	case "", "identity":
 		return true
@@ -98,9 +98,9 @@ func (a *answer) unpack() bool {
 	return false
 }
 
-// unrouted reports whether Rucio's framework has answered and not Rucio itself: it refuses a path or a method, or
-// sends the client to the same path with a slash at the end.
-func (a *answer) unrouted() bool {
+// isUnrouted reports whether the response comes from Rucio's web framework rather than a handler: an unknown
+// path or method, or a redirect that adds a trailing slash.
+func (a *reply) isUnrouted() bool {
 	return a.status == http.StatusPermanentRedirect ||
 		(a.status == http.StatusNotFound || a.status == http.StatusMethodNotAllowed) && a.exception() == ""
 }
@@ -110,12 +110,12 @@ func sortedLines(text []byte) []string {
 	return slices.Sorted(strings.SplitSeq(strings.TrimSpace(string(text)), "\n"))
 }
 
-// infinity matches the numbers that stand for an unlimited value, which JSON cannot express. An id may have the same
-// characters.
+// infinity matches the numbers that stand for an unlimited value, which JSON cannot express. It requires a
+// delimiter before them, because an id may contain 1e999.
 var infinity = regexp.MustCompile(`(^|[:,\[]\s*)(-?)(?:Infinity|1e999)\b`)
 
-// decode returns the value of a body in JSON, lines of JSON as a list; false if it is something else.
-func (a *answer) decode() (value any, ok bool) {
+// decodeBody decodes a JSON body, or lines of JSON as a list. ok is false for any other body.
+func (a *reply) decodeBody() (value any, ok bool) {
 	text := infinity.ReplaceAll(bytes.TrimSpace(a.body), []byte("${1}${2}1e99"))
 	if hasID(string(text)) {
 		return string(text), true
@@ -124,7 +124,7 @@ func (a *answer) decode() (value any, ok bool) {
 	if !stream && json.Unmarshal(text, &value) == nil {
 		return value, true
 	}
-	lines, err := jsondiff.ParseLines(text) // some routes of Rucio do not say that they send lines
+	lines, err := jsondiff.ParseLines(text) // some routes of Rucio send lines without that content type
 	return lines, err == nil && (stream || len(lines) > 0)
 }
 
@@ -134,19 +134,19 @@ var (
 	keyPattern  = regexp.MustCompile(`^[a-z][a-z0-9_]*$`)
 )
 
-// neutral returns a value with one text for all times and one for all ids, because each server has its own.
-func neutral(key string, value any) any {
+// maskTimesAndIDs returns a value with a placeholder for each time and id, because these differ between the servers.
+func maskTimesAndIDs(key string, value any) any {
 	switch value := value.(type) {
 	case map[string]any:
 		object := make(map[string]any, len(value))
 		for below, item := range value {
-			object[below] = neutral(below, item)
+			object[below] = maskTimesAndIDs(below, item)
 		}
 		return object
 	case []any:
 		list := make([]any, len(value))
 		for i, item := range value {
-			list[i] = neutral(key, item)
+			list[i] = maskTimesAndIDs(key, item)
 		}
 		return list
 	case string:
@@ -160,8 +160,8 @@ func neutral(key string, value any) any {
 	return value
 }
 
-// place returns a path without the keys that are names of the catalogue, such as RSEs.
-func place(path []string) string {
+// generalizePath formats a JSON path with * for each key that is a name in the catalogue, such as an RSE.
+func generalizePath(path []string) string {
 	text := "$"
 	for _, part := range path {
 		if part != jsondiff.Item && !keyPattern.MatchString(part) {

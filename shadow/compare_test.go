@@ -31,16 +31,16 @@ func TestFindRoute(t *testing.T) {
 
 func TestJudge(t *testing.T) {
 	const idA, idB = "0123456789abcdef0123456789abcdef", "fedcba9876543210fedcba9876543210"
-	says := func(status int, class, body string) answer {
+	says := func(status int, class, body string) reply {
 		header := http.Header{}
 		if class != "" {
 			header.Set(headerException, class)
 		}
-		return answer{status: status, header: header, body: []byte(body)}
+		return reply{status: status, header: header, body: []byte(body)}
 	}
 	for name, tt := range map[string]struct {
 		method, path, query, sent string
-		rucio, dapple             answer
+		rucio, dapple             reply
 		want, known               string
 	}{
 		"times and ids": {
@@ -126,7 +126,7 @@ func TestJudge(t *testing.T) {
 				tt.method = http.MethodGet
 			}
 			e := &exchange{method: tt.method, path: tt.path, query: tt.query, sent: []byte(tt.sent), route: findRoute(tt.path), rucio: tt.rucio}
-			found := (&Shadow{ids: newIDs()}).judge(e, &tt.dapple)
+			found := (&Shadow{ids: newIDs()}).compareResponses(e, &tt.dapple)
 			if tt.want == "" {
 				require.Empty(t, found)
 				return
@@ -143,18 +143,18 @@ func TestJudge(t *testing.T) {
 func TestLearnsIDs(t *testing.T) {
 	const a, b, c, d = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb", "cccccccccccccccccccccccccccccccc", "dddddddddddddddddddddddddddddddd"
 	known := newIDs()
-	known.learn(
+	known.learnPairs(
 		[]any{map[string]any{"id": a, "name": "x"}, map[string]any{"id": b, "name": "y"}},
 		[]any{map[string]any{"id": c, "name": "y"}, map[string]any{"id": d, "name": "x"}})
-	require.Equal(t, "/rules/"+d+"/"+c+"?"+c+"0", known.replace("/rules/"+a+"/"+b+"?"+c+"0"))
+	require.Equal(t, "/rules/"+d+"/"+c+"?"+c+"0", known.translateIDs("/rules/"+a+"/"+b+"?"+c+"0"))
 	host := `"hostname": "` + a + `.example.org"`
-	require.Equal(t, host, known.replace(host), "a part of a name is no id")
+	require.Equal(t, host, known.translateIDs(host), "a part of a name is no id")
 }
 
 // An id that has the characters of an endless number is an id all the same.
 func TestNumericIDsStayText(t *testing.T) {
 	const id = "e5df2f4fbfa241e999912b858b8f7af4"
-	value, ok := (&answer{body: []byte(`{"id": "` + id + `", "limit": Infinity, "low": [-1e999, 1]}`)}).decode()
+	value, ok := (&reply{body: []byte(`{"id": "` + id + `", "limit": Infinity, "low": [-1e999, 1]}`)}).decodeBody()
 	require.True(t, ok)
 	require.Equal(t, id, value.(map[string]any)["id"])
 	require.InDelta(t, 1e99, value.(map[string]any)["limit"], 1)

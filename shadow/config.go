@@ -11,39 +11,40 @@ import (
 )
 
 const (
-	// queueLength is the maximum number of requests that may wait to be played. More ride out longer outages of Dapple.
+	// queueLength is the maximum number of requests that may wait to be replayed. A longer queue rides out longer
+	// outages of Dapple.
 	queueLength = 10_000
-	// maxBody is the largest body that is compared. Larger ones pass, and are counted.
+	// maxBody is the size in bytes of the largest body that is compared. Larger bodies are only proxied and counted.
 	maxBody = 16 << 20
-	// maxHeld bounds the bodies that wait to be played, together.
+	// maxHeld is the maximum total size in bytes of the bodies that wait to be replayed.
 	maxHeld = 256 << 20
 	// parallelReads is the maximum number of reads played concurrently between two writes.
 	parallelReads = 16
-	// playTime is the timeout of a request at Dapple, over all attempts.
-	playTime = 30 * time.Second
+	// replayTimeout is the timeout of a request at Dapple, over all attempts.
+	replayTimeout = 30 * time.Second
 )
 
-// Config says what is compared. Upstream, Targets and Logger are required.
+// Config names the servers to compare. Upstream, Targets and Logger are required.
 type Config struct {
 	// Upstream is the base URL of Rucio.
 	Upstream string
 	// Targets are the base URLs of Dapple's nodes.
 	Targets []string
-	// User and Password log in to Dapple for requests whose token is not from a login that passed the proxy.
-	// Without a user, such requests are not played.
+	// User and Password log in to Dapple for requests whose login did not pass through the proxy. Without a user,
+	// such requests are not replayed.
 	User, Password string
 	// ReadsOnly leaves out requests that change something.
 	ReadsOnly bool
-	// RecheckAfter is the delay before both servers are queried again after two reads have differed. The
-	// difference counts if it is still there. Zero counts it at once.
+	// RecheckAfter is the delay after which a read that differed is sent to both servers again. The difference
+	// counts only if it is still there. With zero, it counts at once.
 	RecheckAfter time.Duration
-	// Differences gets a line of JSON with both answers for each new difference, nil for none.
+	// Differences, if set, gets a line of JSON with both responses for each unexpected difference.
 	Differences io.Writer
 	Logger      *slog.Logger
 }
 
-// servers checks the configuration and returns Rucio's URL and those of Dapple's nodes.
-func (c *Config) servers() (upstream *url.URL, targets []string, err error) {
+// parseServerURLs validates and returns the URLs of Rucio and of Dapple's nodes.
+func (c *Config) parseServerURLs() (upstream *url.URL, targets []string, err error) {
 	if upstream, err = parseURL(c.Upstream); err != nil {
 		return nil, nil, fmt.Errorf("upstream: %w", err)
 	}

@@ -13,7 +13,7 @@ const (
 	headerException = "ExceptionClass"
 )
 
-// kind determines the way in which a request is played.
+// kind classifies a request as a read, write or login, which determines how it is replayed.
 type kind uint8
 
 const (
@@ -22,16 +22,16 @@ const (
 	login
 )
 
-// answer is a server's response.
-type answer struct {
+// reply is a server's HTTP response, with its body in memory.
+type reply struct {
 	status int
 	header http.Header
 	body   []byte
-	// cut is set if the body is not whole: it was too large, or the client went away.
+	// cut is set if the body is incomplete: it was too large, or the client disconnected.
 	cut bool
 }
 
-// exchange is a request that passed the proxy, with Rucio's answer.
+// exchange is a request that passed through the proxy, with Rucio's response.
 type exchange struct {
 	at     time.Time
 	method string
@@ -42,17 +42,17 @@ type exchange struct {
 	kind        kind
 	sent        []byte
 	sentCut     bool
-	rucio       answer
+	rucio       reply
 
-	// login is the login at Dapple, if Rucio has granted this one.
-	login func() (*answer, error)
+	// login repeats this login at Dapple, once. It is set only if Rucio accepted the login.
+	login func() (*reply, error)
 
 	asked, answered *recorder
 	// queued is set once the queue owns the bodies.
 	queued bool
 }
 
-// newExchange records the body of a request while it is read.
+// newExchange returns an exchange that records the request's body while the proxy reads it.
 func newExchange(r *http.Request, held *atomic.Int64) *exchange {
 	e := &exchange{
 		at: time.Now(), method: r.Method, path: r.URL.EscapedPath(), query: r.URL.RawQuery, header: r.Header.Clone(),
@@ -78,14 +78,14 @@ func kindOf(method string, found *route) kind {
 	return write
 }
 
-// record records an answer while the client gets it. done is called before the client sees the end, so that
-// the client's next request comes later in the queue.
-func (e *exchange) record(response *http.Response, done func()) {
+// recordResponse records a response while the client receives it. done is called before the client sees the
+// end, so that the client's next request comes later in the queue.
+func (e *exchange) recordResponse(response *http.Response, done func()) {
 	e.answered.ReadCloser, e.answered.length = response.Body, response.ContentLength
 	e.answered.done = func() {
-		e.sent, e.sentCut = e.asked.take()
-		e.rucio = answer{status: response.StatusCode, header: response.Header.Clone()}
-		e.rucio.body, e.rucio.cut = e.answered.take()
+		e.sent, e.sentCut = e.asked.takeBody()
+		e.rucio = reply{status: response.StatusCode, header: response.Header.Clone()}
+		e.rucio.body, e.rucio.cut = e.answered.takeBody()
 		done()
 	}
 	if response.Body == http.NoBody || response.ContentLength == 0 || e.method == http.MethodHead {
@@ -98,15 +98,13 @@ func (e *exchange) record(response *http.Response, done func()) {
 	}
 }
 
-// leave frees the bodies unless the queue has them.
-func (e *exchange) leave() {
+func (e *exchange) freeUnlessQueued() {
 	if !e.queued {
-		e.free()
+		e.freeBodies()
 	}
 }
 
-// free releases the bodies.
-func (e *exchange) free() {
+func (e *exchange) freeBodies() {
 	e.asked.free()
 	e.answered.free()
 }

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// expiredItem is the difference of a list in which only Rucio still has something whose lifetime is over. Dapple
-// removes it by itself, Rucio with a daemon.
+// expiredItem is the finding for a list in which only Rucio still has an expired item. Dapple removes such
+// items at once, Rucio only when a daemon runs.
 const expiredItem = "something that has expired"
 
-// dropExpired returns two lists without what has expired if Rucio's has more items, and reports whether it did.
-// Everything else in the lists still has to be equal.
+// dropExpired removes the expired items from both lists if Rucio's is longer, and reports whether it did. The
+// remaining items must still be equal.
 func dropExpired(rucio, dapple any) (theirs, ours any, dropped bool) {
 	ofRucio, listed := rucio.([]any)
 	ofDapple, both := dapple.([]any)
@@ -20,16 +20,16 @@ func dropExpired(rucio, dapple any) (theirs, ours any, dropped bool) {
 	return slices.DeleteFunc(slices.Clone(ofRucio), hasEnded), slices.DeleteFunc(slices.Clone(ofDapple), hasEnded), true
 }
 
-// hasExpired reports whether Rucio shows something whose lifetime is over.
+// hasExpired reports whether Rucio's response is an expired DID or rule.
 func hasExpired(e *exchange) bool {
-	shown, _ := e.rucio.decode()
+	shown, _ := e.rucio.decodeBody()
 	return hasEnded(shown)
 }
 
 // hasEnded reports whether the lifetime of a DID or a rule is over.
 func hasEnded(item any) bool {
 	for _, key := range [...]string{"expired_at", "expires_at"} {
-		text, _ := object(item)[key].(string)
+		text, _ := asObject(item)[key].(string)
 		if ends, err := time.Parse(timeLayout, text); err == nil && ends.Before(time.Now()) {
 			return true
 		}

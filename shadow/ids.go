@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/jsondiff"
 )
 
-// maxIDs bounds the ids that are remembered.
+// maxIDs is the maximum number of id pairs that are cached.
 const maxIDs = 1_000_000
 
 var (
@@ -18,7 +18,7 @@ var (
 	word = regexp.MustCompile(`[\w.-]+`)
 )
 
-// ids finds Dapple's id of a rule or subscription by Rucio's, because each server chooses its own.
+// ids maps Rucio's id of a rule or subscription to Dapple's, because each server chooses its own.
 type ids struct{ known *lru.Cache[string, string] }
 
 func newIDs() *ids {
@@ -29,8 +29,8 @@ func newIDs() *ids {
 	return &ids{known}
 }
 
-// replace puts Dapple's ids in the place of Rucio's. A nil i replaces none.
-func (i *ids) replace(text string) string {
+// translateIDs replaces Rucio's ids in a text by Dapple's. If i is nil, it returns the text unchanged.
+func (i *ids) translateIDs(text string) string {
 	if i == nil || i.known.Len() == 0 {
 		return text
 	}
@@ -44,9 +44,9 @@ func (i *ids) replace(text string) string {
 	})
 }
 
-// learn pairs the ids of two answers: bare ones by their place, and those of objects that are the same but for
-// what each server chooses.
-func (i *ids) learn(rucio, dapple any) {
+// learnPairs pairs the ids in two responses: bare ids by their position, and the ids of objects that are equal
+// except for times and ids.
+func (i *ids) learnPairs(rucio, dapple any) {
 	theirs, ours := listOf(rucio), listOf(dapple)
 	if len(theirs) == 0 || len(theirs) != len(ours) || !hasID(theirs[0]) {
 		return
@@ -54,15 +54,15 @@ func (i *ids) learn(rucio, dapple any) {
 	byContent := map[string]string{}
 	for at, item := range ours {
 		if id, ok := item.(string); ok {
-			i.pair(theirs[at], id)
+			i.addPair(theirs[at], id)
 		} else if object, ok := item.(map[string]any); ok {
 			id, _ := object["id"].(string)
-			byContent[jsondiff.Canonical(neutral("", item))] = id
+			byContent[jsondiff.Canonical(maskTimesAndIDs("", item))] = id
 		}
 	}
 	for _, item := range theirs {
 		if object, ok := item.(map[string]any); ok {
-			i.pair(object["id"], byContent[jsondiff.Canonical(neutral("", item))])
+			i.addPair(object["id"], byContent[jsondiff.Canonical(maskTimesAndIDs("", item))])
 		}
 	}
 }
@@ -82,7 +82,7 @@ func hasID(value any) bool {
 	return ok && idPattern.MatchString(id)
 }
 
-func (i *ids) pair(theirs any, ours string) {
+func (i *ids) addPair(theirs any, ours string) {
 	if id, ok := theirs.(string); ok && hasID(id) && hasID(ours) && id != ours {
 		i.known.Add(id, ours)
 	}

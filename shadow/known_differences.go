@@ -7,21 +7,21 @@ import (
 	"strings"
 )
 
-// knownDifference is a way in which Dapple is meant to answer otherwise than Rucio.
+// knownDifference is an intended difference between the responses of Dapple and Rucio.
 type knownDifference struct {
-	// route is a method and a path, what a difference. In both, * stands for any text.
+	// route matches the method and path, and what matches finding.What. In both, * stands for any text.
 	route, what string
-	// when says for which requests, nil for all.
+	// when restricts the entry to some requests, or is nil.
 	when func(*exchange) bool
 	// why says what differs, for the reader of the report.
 	why string
 }
 
-// workOfDaemons is about the progress of rules, locks and usage.
+// workOfDaemons explains differences in the progress of rules, locks and usage.
 const workOfDaemons = "Rucio's daemons do later, or on their own, what Dapple does at once or leaves to movers"
 
-// knownDifferences has the differences of docs/reference/rucio-differences.md that a single answer can show. The first
-// that fits counts. Keep them narrow: an answer that lacks a file or a replica must not pass for known.
+// knownDifferences lists the differences in docs/reference/rucio-differences.md that a single response can show. The first
+// match counts. Keep the entries narrow: a response that lacks a file or a replica must not count as known.
 var knownDifferences = [...]knownDifference{
 	{"*", "Rucio *, Dapple 404 UnsupportedOperation", nil, "Dapple does not serve this route"},
 	{"*", "Rucio 400 ValueError, Dapple 401 CannotAuthenticate", nil, "a missing token is 401"},
@@ -29,7 +29,7 @@ var knownDifferences = [...]knownDifference{
 	{"*", expiredItem, nil, "what has expired is gone at once"},
 
 	{"GET /config", "$.policy*", nil, "Dapple also shows settings that were not changed"},
-	{"GET /accounts*", "$*.email", answers(`"email": null`), "an account without an address has an empty one"},
+	{"GET /accounts*", "$*.email", responseContains(`"email": null`), "an account without an address has an empty one"},
 	{"GET /dids/{scope}/{name}/dids/history", "$.[]", nil, "Dapple keeps detached DIDs in the change feed"},
 	{"GET /rses*", "$*.missing_space", nil, "Dapple also shows what an RSE lacks of its MinFreeSpace"},
 	{"GET /ping", "$.version", nil, "each server has its own version"},
@@ -38,23 +38,23 @@ var knownDifferences = [...]knownDifference{
 	{"GET /auth/*", "Rucio 200*, Dapple 401 CannotAuthenticate", nil, "Dapple does not know this login, and uses that of --user"},
 	{"GET /accounts/{account}", "Rucio 303, Dapple 200", nil, "/accounts/whoami answers without a redirect"},
 
-	{"GET /replicas/{scope}/{name}", "$.*", mentions("select=random"), "the choice is random"},
-	{"POST /replicas/list", "$.*", mentions("nrandom"), "the choice is random"},
+	{"GET /replicas/{scope}/{name}", "$.*", requestContains("select=random"), "the choice is random"},
+	{"POST /replicas/list", "$.*", requestContains("nrandom"), "the choice is random"},
 	{"* /replicas*", "$.[].pfns.*.priority", nil, "without a client's place, Rucio sorts PFNs at random"},
-	{"GET /replicas/{scope}/{name}", "$.[].pfns.*", mentions("schemes="), "Rucio takes each letter of schemes for a scheme"},
-	{"GET /replicas/{scope}/{name}", "$.[].rses.*", mentions("schemes="), "Rucio takes each letter of schemes for a scheme"},
+	{"GET /replicas/{scope}/{name}", "$.[].pfns.*", requestContains("schemes="), "Rucio takes each letter of schemes for a scheme"},
+	{"GET /replicas/{scope}/{name}", "$.[].rses.*", requestContains("schemes="), "Rucio takes each letter of schemes for a scheme"},
 	{"GET /replicas/{scope}/{name}", "$.[]", endsInSlash, "Rucio takes the slash at the end for a part of the name"},
 	{"* /replicas*", sharedPFN, nil, "Dapple lists a replica at each RSE, Rucio at one of those that share its PFN"},
 	{"* /replicas*", "Rucio 200 empty, Dapple 404 DataIdentifierNotFound", nil, "an unknown DID is 404"},
-	{"POST /replicas/list", "Rucio 200*, Dapple 400 ValueError", mentions("domain"), "unknown values of domain are refused"},
-	{"POST /replicas/list", "Rucio 200*, Dapple 400 ValueError", mentions("schemes"), "unknown schemes are refused"},
+	{"POST /replicas/list", "Rucio 200*, Dapple 400 ValueError", requestContains("domain"), "unknown values of domain are refused"},
+	{"POST /replicas/list", "Rucio 200*, Dapple 400 ValueError", requestContains("schemes"), "unknown schemes are refused"},
 	{"POST /replicas", "Rucio 201, Dapple 409 DataIdentifierAlreadyExists", nil, "a known file with another size or checksum is refused"},
 	{"PUT /replicas", "Rucio 200*, Dapple 409 ReplicaIsLocked", nil, "a locked replica cannot be declared bad this way"},
 	{"PUT /replicas", "Rucio 200*, Dapple 500 UnsupportedOperation", nil, "a bad replica cannot become temporarily unavailable"},
-	{"GET /replicas/bad/states", "$.*", mentions("scope="), "Rucio ignores scope"},
+	{"GET /replicas/bad/states", "$.*", requestContains("scope="), "Rucio ignores scope"},
 	{"GET /dids/{scope}/dids/search", "$.*", searchesOwnKeys, "a search for your own keys respects type and scope"},
 
-	{"GET /subscriptions*", "$*.state", answers(`"UPDATED"`), "Rucio marks subscriptions that it has processed"},
+	{"GET /subscriptions*", "$*.state", responseContains(`"UPDATED"`), "Rucio marks subscriptions that it has processed"},
 	{"GET *rules*", "$*.subscription_id", nil, "copied rules belong to no subscription"},
 	{"GET /rules/*/history", "$*", nil, "the history of rules is not copied"},
 	{"GET *rules*", "$*.locks_*_cnt", nil, workOfDaemons},
@@ -71,27 +71,27 @@ var knownDifferences = [...]knownDifference{
 	{"POST /replicas/datasets_bulk", "$*", nil, workOfDaemons},
 	{"GET /rses/{rse}/usage*", "$*", nil, workOfDaemons},
 
-	{"POST /rses/{rse}", "Rucio 201, Dapple 400 ValueError", mentions("lfn2pfn_algorithm"), "unknown path algorithms are refused"},
+	{"POST /rses/{rse}", "Rucio 201, Dapple 400 ValueError", requestContains("lfn2pfn_algorithm"), "unknown path algorithms are refused"},
 	{"POST /rses/{rse}/attr/{key}", "Rucio 201, Dapple 400 ValueError", endsInAlgorithm, "unknown path algorithms are refused"},
 }
 
-// whyKnown returns why a difference is meant, or "".
+// whyKnown returns the explanation of an intended difference, or "" for an unexpected one.
 func whyKnown(e *exchange, what string) string {
 	for _, known := range knownDifferences {
-		if fits(known.route, e.name()) && fits(known.what, what) && (known.when == nil || known.when(e)) {
+		if matchesPattern(known.route, e.name()) && matchesPattern(known.what, what) && (known.when == nil || known.when(e)) {
 			return known.why
 		}
 	}
 	return ""
 }
 
-// mentions returns a condition that is true if the query or the body has a text.
-func mentions(text string) func(*exchange) bool {
+// requestContains returns a condition that holds if the request's query or body contains a text.
+func requestContains(text string) func(*exchange) bool {
 	return func(e *exchange) bool { return strings.Contains(e.query, text) || bytes.Contains(e.sent, []byte(text)) }
 }
 
-// answers returns a condition that is true if Rucio's answer has a text.
-func answers(text string) func(*exchange) bool {
+// responseContains returns a condition that holds if Rucio's response contains a text.
+func responseContains(text string) func(*exchange) bool {
 	return func(e *exchange) bool { return bytes.Contains(e.rucio.body, []byte(text)) }
 }
 
@@ -99,16 +99,16 @@ func endsInSlash(e *exchange) bool { return strings.HasSuffix(e.path, "/") }
 
 func endsInAlgorithm(e *exchange) bool { return strings.HasSuffix(e.path, "/lfn2pfn_algorithm") }
 
-// searchKeys are the parameters of a search that concern every DID.
+// searchKeys are the options and built-in metadata keys of a search.
 var searchKeys = strings.Fields("type name long limit offset recursive filters account created_before created_after created_at updated_at " +
 	"expired_at closed_at accessed_at length bytes events guid md5 adler32 project datatype run_number stream_name prod_step version " +
 	"campaign task_id panda_id lumiblocknr provenance phys_group transient monotonic hidden obsolete suppressed is_archive")
 
-// searchesOwnKeys reports whether a search names a key of metadata that is none of Rucio's.
+// searchesOwnKeys reports whether a search uses a user-defined metadata key.
 func searchesOwnKeys(e *exchange) bool {
 	query, err := url.ParseQuery(e.query)
 	for key := range query {
-		key, _, _ = strings.Cut(key, ".") // length.gt
+		key, _, _ = strings.Cut(key, ".") // strips an operator, as in length.gt
 		if !slices.Contains(searchKeys, key) {
 			return true
 		}
@@ -116,8 +116,8 @@ func searchesOwnKeys(e *exchange) bool {
 	return err != nil
 }
 
-// fits reports whether a text fits a pattern in which * stands for any text.
-func fits(pattern, text string) bool {
+// matchesPattern reports whether a text fits a pattern in which * stands for any text.
+func matchesPattern(pattern, text string) bool {
 	first, rest, more := strings.Cut(pattern, "*")
 	if !more {
 		return pattern == text
@@ -127,7 +127,7 @@ func fits(pattern, text string) bool {
 		return false
 	}
 	for at := 0; at <= len(text); at++ {
-		if fits(rest, text[at:]) {
+		if matchesPattern(rest, text[at:]) {
 			return true
 		}
 	}

@@ -22,7 +22,7 @@ const (
 	timeLayout  = "Mon, 02 Jan 2006 15:04:05 UTC"
 )
 
-// errNoLogin says that Dapple gives no token for a request.
+// errNoLogin means that no Dapple token is available for a request.
 var errNoLogin = errors.New("no login")
 
 // session is a login at Dapple; the token is "" if it was refused.
@@ -31,10 +31,10 @@ type session struct {
 	ends  time.Time
 }
 
-// sessions finds Dapple's token by Rucio's. Both are only in memory.
+// sessions maps Rucio's tokens to Dapple's. Tokens are kept only in memory.
 type sessions struct {
 	mu sync.Mutex
-	// known has functions that wait for the login if it is still under way.
+	// known holds a function per token that returns its session, and waits if the login is still in flight.
 	known *lru.Cache[string, func() (session, error)]
 }
 
@@ -46,8 +46,9 @@ func newSessions() *sessions {
 	return &sessions{known: known}
 }
 
-// find returns the token for a key. If there is none or it has ended, it logs in; others wait for that.
-func (c *sessions) find(key string, logIn func() (session, error)) (token string, err error) {
+// findToken returns the cached token for a key. If there is none or it has expired, it calls logIn, and
+// concurrent callers wait for that.
+func (c *sessions) findToken(key string, logIn func() (session, error)) (token string, err error) {
 	for {
 		c.mu.Lock()
 		open, found := c.known.Get(key)
@@ -67,17 +68,18 @@ func (c *sessions) find(key string, logIn func() (session, error)) (token string
 	}
 }
 
-// expectLogin prepares a login that Rucio has accepted: requests with Rucio's new token wait for Dapple's.
+// expectLogin registers a login that Rucio has accepted, so that requests with Rucio's new token wait for the
+// same login at Dapple.
 func (s *Shadow) expectLogin(ctx context.Context, e *exchange) {
 	token := e.rucio.header.Get(headerToken)
 	if token == "" {
 		return
 	}
-	e.login = sync.OnceValues(func() (*answer, error) { return s.dapple.send(ctx, e.request("", s.ids)) })
+	e.login = sync.OnceValues(func() (*reply, error) { return s.dapple.send(ctx, e.newRequest("", s.ids)) })
 	s.sessions.known.Add(token, sync.OnceValues(func() (session, error) {
 		got, err := e.login()
 		if err == nil && got.status != http.StatusOK {
-			err = errNoLogin // the user of the configuration is next
+			err = errNoLogin // tokenFor then falls back to Config.User
 		}
 		if err != nil {
 			return session{}, err
@@ -86,7 +88,7 @@ func (s *Shadow) expectLogin(ctx context.Context, e *exchange) {
 	}))
 }
 
-func sessionOf(got *answer) session {
+func sessionOf(got *reply) session {
 	ends, err := time.Parse(timeLayout, got.header.Get("X-Rucio-Auth-Token-Expires"))
 	if err != nil {
 		ends = time.Now().Add(sessionTime)
@@ -100,10 +102,10 @@ func (s *Shadow) tokenFor(ctx context.Context, e *exchange) (string, error) {
 	if theirs == "" || e.rucio.header.Get(headerException) == "CannotAuthenticate" {
 		return theirs, nil // Dapple refuses it too
 	}
-	token, err := s.sessions.find(theirs, func() (session, error) { return s.logInFor(ctx, theirs) })
+	token, err := s.sessions.findToken(theirs, func() (session, error) { return s.logInFor(ctx, theirs) })
 	if err == nil && token == "" && e.kind == read && s.cfg.User != "" {
-		// Every account may read the same.
-		token, err = s.sessions.find("", func() (session, error) { return s.logIn(ctx, "") })
+		// All accounts may read the same data.
+		token, err = s.sessions.findToken("", func() (session, error) { return s.logIn(ctx, "") })
 	}
 	if err == nil && token == "" {
 		err = errNoLogin
@@ -111,7 +113,7 @@ func (s *Shadow) tokenFor(ctx context.Context, e *exchange) (string, error) {
 	return token, err
 }
 
-// logInFor logs in for the account of one of Rucio's tokens, with the user of the configuration.
+// logInFor logs in to Dapple as Config.User, for the account that owns one of Rucio's tokens.
 func (s *Shadow) logInFor(ctx context.Context, theirs string) (session, error) {
 	refused := session{ends: time.Now().Add(refusedTime)}
 	if s.cfg.User == "" {
@@ -127,7 +129,7 @@ func (s *Shadow) logInFor(ctx context.Context, theirs string) (session, error) {
 	return s.logIn(ctx, path.Base(got.header.Get("Location")))
 }
 
-// logIn logs in with the user of the configuration, as an account or, with "", as the user's own.
+// logIn logs in to Dapple as Config.User, for an account or, with "", for the user's default account.
 func (s *Shadow) logIn(ctx context.Context, account string) (session, error) {
 	header := http.Header{"X-Rucio-Username": {s.cfg.User}, "X-Rucio-Password": {s.cfg.Password}}
 	if account != "" {

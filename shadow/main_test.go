@@ -64,7 +64,7 @@ func (s *site) logIn() {
 }
 
 // send returns the answer that a client gets.
-func (s *site) send(method, path, body string, header map[string]string) *answer {
+func (s *site) send(method, path, body string, header map[string]string) *reply {
 	s.t.Helper()
 	request, err := http.NewRequestWithContext(s.t.Context(), method, s.url+path, strings.NewReader(body))
 	require.NoError(s.t, err)
@@ -77,7 +77,7 @@ func (s *site) send(method, path, body string, header map[string]string) *answer
 	response, err := http.DefaultTransport.RoundTrip(request)
 	require.NoError(s.t, err)
 	defer response.Body.Close()
-	got := &answer{status: response.StatusCode, header: response.Header}
+	got := &reply{status: response.StatusCode, header: response.Header}
 	got.body, err = io.ReadAll(response.Body)
 	require.NoError(s.t, err)
 	return got

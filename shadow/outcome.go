@@ -5,27 +5,27 @@ type Outcome string
 
 // The outcomes. Every request has one of them.
 const (
-	// Same says that both answers are the same.
+	// Same means that both responses are equal.
 	Same Outcome = "same"
-	// Known says that they differ only as they are known to.
+	// Known means that the responses differ only in intended ways.
 	Known Outcome = "known"
-	// Different says that they differ otherwise.
+	// Different means that the responses differ in an unexpected way.
 	Different Outcome = "different"
-	// Passing says that two reads differed, and no longer did when they were repeated.
+	// Passing means that the responses to a read differed, but were equal when the read was repeated.
 	Passing Outcome = "passing"
-	// Unanswered says that Dapple did not answer in time.
+	// Unanswered means that Dapple did not respond in time.
 	Unanswered Outcome = "unanswered"
-	// Dropped says that too many requests were waiting.
+	// Dropped means that the queue of requests to replay was full.
 	Dropped Outcome = "dropped"
-	// NoLogin says that Dapple has no login for the account.
+	// NoLogin means that the proxy could not log in to Dapple for the account.
 	NoLogin Outcome = "no_login"
-	// LeftOut says that the request writes, and only reads are played.
+	// LeftOut means that the request is a write, and Config.ReadsOnly is set.
 	LeftOut Outcome = "left_out"
-	// RucioFailed says that Rucio itself answered with a server error.
+	// RucioFailed means that Rucio responded with a server error.
 	RucioFailed Outcome = "rucio_failed"
-	// NotRucio says that the path is none of Rucio's.
+	// NotRucio means that the path is not a route of Rucio.
 	NotRucio Outcome = "not_rucio"
-	// NotCompared says that a body was too large, compressed in an unknown way, or not read to its end.
+	// NotCompared means that a body was too large, had an unknown compression, or was not read to its end.
 	NotCompared Outcome = "not_compared"
 )
 

@@ -14,7 +14,7 @@ import (
 // closes the connection fails, and only a read can be sent again.
 const idleTime = time.Second
 
-// newProxy returns the proxy to Rucio. It changes requests only as every proxy must.
+// newProxy returns the reverse proxy to Rucio. It changes only the URL's base and the forwarding headers.
 func newProxy(upstream *url.URL, logger *slog.Logger) httputil.ReverseProxy {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DisableCompression = true // the client chooses
@@ -37,8 +37,8 @@ func newProxy(upstream *url.URL, logger *slog.Logger) httputil.ReverseProxy {
 	}
 }
 
-// stayHere makes a redirect to Rucio relative, so that the client comes back to the proxy.
-func stayHere(header http.Header, upstream *url.URL) {
+// makeRedirectRelative strips Rucio's address from a redirect, so that the client returns to the proxy.
+func makeRedirectRelative(header http.Header, upstream *url.URL) {
 	to, err := url.Parse(header.Get("Location"))
 	if err != nil || to.Host != upstream.Host {
 		return

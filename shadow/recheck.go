@@ -9,17 +9,17 @@ import (
 // recheckLength is the maximum number of differences that may wait to be checked again. Beyond it, they count at once.
 const recheckLength = 1000
 
-// recheck is a difference between two reads that may only be due to the time at which each was answered.
+// recheck is a difference between two reads that may only be due to their timing.
 type recheck struct {
 	*exchange
-	got   *answer
+	got   *reply
 	found findings
 	due   time.Time
 }
 
-// recheckLater reports whether a difference waits to be checked again.
-func (s *Shadow) recheckLater(e *exchange, got *answer, found findings) bool {
-	if s.cfg.RecheckAfter <= 0 || e.kind != read || !found.unknown() {
+// recheckLater queues an unexpected difference of a read for a second check, and reports whether it did.
+func (s *Shadow) recheckLater(e *exchange, got *reply, found findings) bool {
+	if s.cfg.RecheckAfter <= 0 || e.kind != read || !found.anyUnknown() {
 		return false
 	}
 	select {
@@ -30,7 +30,7 @@ func (s *Shadow) recheckLater(e *exchange, got *answer, found findings) bool {
 	}
 }
 
-// recheckAll asks both servers again for what differed. Once everything is played, it does not wait first.
+// recheckAll repeats the queued reads when they are due. Once played is closed, it repeats the rest without delay and returns.
 func (s *Shadow) recheckAll(ctx context.Context, played <-chan struct{}) {
 	for {
 		var r *recheck
@@ -47,27 +47,27 @@ func (s *Shadow) recheckAll(ctx context.Context, played <-chan struct{}) {
 		case <-time.After(time.Until(r.due)):
 		case <-played:
 		}
-		s.recheck(ctx, r)
-		r.free()
+		s.recheckOne(ctx, r)
+		r.freeBodies()
 	}
 }
 
-// recheck asks Rucio, then Dapple. If Rucio no longer answers the request, what was found counts.
-func (s *Shadow) recheck(ctx context.Context, r *recheck) {
-	rucio, err := s.rucio.send(ctx, r.request(r.header.Get(headerToken), nil))
+// recheckOne repeats a read at Rucio and then at Dapple. If either fails, the original difference counts.
+func (s *Shadow) recheckOne(ctx context.Context, r *recheck) {
+	rucio, err := s.rucio.send(ctx, r.newRequest(r.header.Get(headerToken), nil))
 	if err != nil || rucio.status == http.StatusUnauthorized {
-		s.report.add(r.exchange, r.got, r.found)
+		s.report.addResult(r.exchange, r.got, r.found)
 		return
 	}
 	now := *r.exchange
 	now.rucio = *rucio
-	got, err := s.ask(ctx, &now)
+	got, err := s.sendToDapple(ctx, &now)
 	if err != nil {
-		s.report.add(r.exchange, r.got, r.found)
+		s.report.addResult(r.exchange, r.got, r.found)
 		return
 	}
-	if found := s.judge(&now, got); found.unknown() {
-		s.report.add(&now, got, found)
+	if found := s.compareResponses(&now, got); found.anyUnknown() {
+		s.report.addResult(&now, got, found)
 	} else {
 		s.report.count(Passing)
 	}

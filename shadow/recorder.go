@@ -12,7 +12,7 @@ type recorder struct {
 	io.ReadCloser
 	length int64 // -1 if it is not known
 	held   *atomic.Int64
-	// done is called once, when the body has ended or is given up.
+	// done is called once, when the body has been read to its end or closed.
 	done func()
 	once sync.Once
 
@@ -20,7 +20,7 @@ type recorder struct {
 	kept  []byte
 	size  int64
 	whole bool
-	// closed is set when nothing more is kept.
+	// closed is set once the recorder has stopped copying.
 	closed bool
 }
 
@@ -30,7 +30,7 @@ func newRecorder(body io.ReadCloser, length int64, held *atomic.Int64) *recorder
 
 func (r *recorder) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
-	if r.keep(p[:n], errors.Is(err, io.EOF)) {
+	if r.appendRead(p[:n], errors.Is(err, io.EOF)) {
 		r.finish()
 	}
 	return n, err
@@ -47,15 +47,15 @@ func (r *recorder) finish() {
 	}
 }
 
-// keep adds what was read, and reports whether the body is whole.
-func (r *recorder) keep(p []byte, ended bool) bool {
+// appendRead adds bytes to the copy, or drops the copy if it exceeds the limits. It reports whether the body has ended.
+func (r *recorder) appendRead(p []byte, ended bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.size += int64(len(p))
 	if !r.closed {
 		r.kept = append(r.kept, p...)
 		if r.held.Add(int64(len(p))) > maxHeld || r.size > maxBody {
-			r.drop()
+			r.dropCopy()
 		}
 	}
 	r.whole = ended || r.size == r.length
@@ -69,15 +69,15 @@ func (r *recorder) ended() bool {
 	return r.whole || r.length == 0
 }
 
-// drop gives up the copy.
-func (r *recorder) drop() {
+// dropCopy discards the copy and stops recording.
+func (r *recorder) dropCopy() {
 	r.closed = true
 	r.held.Add(-int64(len(r.kept)))
 	r.kept = nil
 }
 
-// take ends the recording and returns the body, and whether a part of it is missing.
-func (r *recorder) take() (body []byte, cut bool) {
+// takeBody ends the recording and returns the body, and whether a part of it is missing.
+func (r *recorder) takeBody() (body []byte, cut bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	cut = int64(len(r.kept)) != r.size || !r.whole && r.length != 0
@@ -89,5 +89,5 @@ func (r *recorder) take() (body []byte, cut bool) {
 func (r *recorder) free() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.drop()
+	r.dropCopy()
 }

@@ -13,16 +13,16 @@ import (
 	"time"
 )
 
-// maxKinds bounds the kinds of differences that are counted apart.
+// maxKinds is the maximum number of distinct differences that a Report counts.
 const maxKinds = 1000
 
 // Difference is a kind of difference, with how often it was found.
 type Difference struct {
 	// Route is the method and the path, with names in braces.
 	Route string `json:"route"`
-	// What names the difference: the two results, "text", or the location in the JSON of the answer.
+	// What names the difference: the two statuses, "text", or a path in the JSON of the response.
 	What string `json:"what"`
-	// Known says why the answers are meant to differ, "" if they are not.
+	// Known explains an intended difference. It is "" for an unexpected one.
 	Known string `json:"known,omitempty"`
 	Count int64  `json:"count"`
 	// Example is the path of the first request.
@@ -31,13 +31,13 @@ type Difference struct {
 
 // Summary holds the findings so far.
 type Summary struct {
-	// Requests counts requests by what became of them.
+	// Requests counts the requests by outcome.
 	Requests map[Outcome]int64 `json:"requests"`
 	// Differences are the kinds, unknown ones first, the most frequent first.
 	Differences []Difference `json:"differences"`
 }
 
-// kindKey tells kinds apart.
+// kindKey identifies a kind of difference.
 type kindKey struct {
 	route string
 	finding
@@ -51,7 +51,7 @@ type Report struct {
 	mu       sync.Mutex
 	requests map[Outcome]int64
 	kinds    map[kindKey]*Difference
-	// silent is set after the file could not be written, so that the log says it once.
+	// silent is set after a write to the file has failed, so that the failure is logged only once.
 	silent bool
 }
 
@@ -59,7 +59,7 @@ func newReport(logger *slog.Logger, file io.Writer) *Report {
 	return &Report{logger: logger, file: file, requests: map[Outcome]int64{}, kinds: map[kindKey]*Difference{}}
 }
 
-// Summary returns what was found until now.
+// Summary returns the counts and differences so far.
 func (r *Report) Summary() Summary {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -82,25 +82,25 @@ func (r *Report) count(outcome Outcome) {
 	r.requests[outcome]++
 }
 
-// unanswered counts a request that Dapple did not answer. The log says it for a write, which Dapple then lacks.
-func (r *Report) unanswered(e *exchange, err error) {
+// countUnanswered counts a request that Dapple did not respond to. It logs a write, because Dapple now lacks it.
+func (r *Report) countUnanswered(e *exchange, err error) {
 	r.count(Unanswered)
 	if e.kind == write {
 		r.logger.Warn("a write is missing in Dapple, which did not answer", "route", e.name(), "path", e.path, "error", err)
 	}
 }
 
-// add counts a request with what differs.
-func (r *Report) add(e *exchange, got *answer, found findings) {
+// addResult counts a compared request and its differences.
+func (r *Report) addResult(e *exchange, got *reply, found findings) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
 	case len(found) == 0:
 		r.requests[Same]++
 		return
-	case found.unknown():
+	case found.anyUnknown():
 		r.requests[Different]++
-		r.write(e, got, found)
+		r.writeDifference(e, got, found)
 	default:
 		r.requests[Known]++
 	}
@@ -151,9 +151,9 @@ type recordedAnswer struct {
 // maxRecorded bounds each body in the file of differences.
 const maxRecorded = 256 << 10
 
-// write adds a line to the file of differences. Headers, and all of a login but its path, are left out: they have
-// passwords and tokens.
-func (r *Report) write(e *exchange, got *answer, found findings) {
+// writeDifference adds a line to the file of differences. It omits headers, and the query and bodies of a
+// login, because they have passwords and tokens.
+func (r *Report) writeDifference(e *exchange, got *reply, found findings) {
 	if r.file == nil {
 		return
 	}
@@ -179,7 +179,7 @@ func (r *Report) write(e *exchange, got *answer, found findings) {
 	}
 }
 
-func (a *answer) recorded() recordedAnswer {
+func (a *reply) recorded() recordedAnswer {
 	return recordedAnswer{Status: a.status, Exception: a.header.Get(headerException), Body: shorten(a.body)}
 }
 

@@ -9,10 +9,10 @@ import (
 // readAheadBytes is the part of a request's body that is read before the request is passed on.
 const readAheadBytes = 64 << 10
 
-// readAhead returns a request's body for the transport, and has read its beginning.
+// readAhead reads the start of a request's body, and returns the whole body for the transport.
 //
-// net/http closes the body when the response begins. The transport may still be reading then, if only to see the end,
-// and cuts the response off if that fails. So the result never reads the body again after its end.
+// net/http closes the body when the response begins. The transport may still be reading then, if only to see EOF, and
+// aborts the response if that read fails. So the result never reads the underlying body again after its end.
 func readAhead(body io.Reader, header http.Header) io.ReadCloser {
 	rest := &endedOnce{from: body}
 	if header.Get("Expect") != "" { // Rucio decides whether the client sends the body
@@ -22,7 +22,7 @@ func readAhead(body io.Reader, header http.Header) io.ReadCloser {
 	return io.NopCloser(io.MultiReader(bytes.NewReader(start), rest))
 }
 
-// endedOnce repeats the first error of a reader.
+// endedOnce is a reader that repeats the first error, including io.EOF, without reading again.
 type endedOnce struct {
 	from io.Reader
 	err  error

@@ -46,14 +46,14 @@ var routes = sync.OnceValue(func() (all []*route) {
 func findRoute(path string) (best *route) {
 	segments := strings.Split(strings.Trim(path, "/"), "/")
 	for _, r := range routes() {
-		if (best == nil || r.literals > best.literals) && r.fits(segments) {
+		if (best == nil || r.literals > best.literals) && r.matchesSegments(segments) {
 			best = r
 		}
 	}
 	return best
 }
 
-func (r *route) fits(segments []string) bool {
+func (r *route) matchesSegments(segments []string) bool {
 	more := len(segments) - len(r.segments)
 	if more < 0 || more > 0 && r.name < 0 {
 		return false

@@ -25,7 +25,7 @@ type server struct {
 	nodes []string
 	http  *http.Client
 	next  atomic.Uint32
-	// index is the log index of the latest write, so that reads at any node find it.
+	// index is the log index of the latest write. Later requests send it, so that any node shows them that write.
 	index atomic.Uint64
 }
 
@@ -47,10 +47,10 @@ func newServer(nodes ...string) *server {
 
 func (s *server) close() { s.http.CloseIdleConnections() }
 
-// send tries the nodes in turn until one answers, for up to playTime. Dapple does a write once even if it gets
-// it several times.
-func (s *server) send(ctx context.Context, r *request) (*answer, error) {
-	ctx, cancel := context.WithTimeout(ctx, playTime)
+// send tries the nodes in turn until one responds, for up to replayTimeout. A write has an idempotency key, so
+// Dapple applies it only once.
+func (s *server) send(ctx context.Context, r *request) (*reply, error) {
+	ctx, cancel := context.WithTimeout(ctx, replayTimeout)
 	defer cancel()
 	if r.method != http.MethodGet {
 		r.header.Set("Idempotency-Key", uuid.NewString())
@@ -76,7 +76,7 @@ func (s *server) send(ctx context.Context, r *request) (*answer, error) {
 	}
 }
 
-func (s *server) attempt(ctx context.Context, node string, r *request) (*answer, error) {
+func (s *server) attempt(ctx context.Context, node string, r *request) (*reply, error) {
 	address := node + r.path
 	if r.query != "" {
 		address += "?" + r.query
@@ -91,7 +91,7 @@ func (s *server) attempt(ctx context.Context, node string, r *request) (*answer,
 		return nil, err
 	}
 	defer response.Body.Close()
-	got := &answer{status: response.StatusCode, header: response.Header}
+	got := &reply{status: response.StatusCode, header: response.Header}
 	if got.body, err = io.ReadAll(io.LimitReader(response.Body, maxBody+1)); err != nil {
 		return nil, err
 	}
@@ -101,13 +101,13 @@ func (s *server) attempt(ctx context.Context, node string, r *request) (*answer,
 		return nil, fmt.Errorf("%s answered %d: %.200s", node, got.status, got.body)
 	}
 	if r.method != http.MethodGet {
-		s.wrote(response.Header.Get(headerIndex))
+		s.noteWriteIndex(response.Header.Get(headerIndex))
 	}
 	return got, nil
 }
 
-// wrote remembers the index of a write.
-func (s *server) wrote(text string) {
+// noteWriteIndex raises s.index to the log index of a write.
+func (s *server) noteWriteIndex(text string) {
 	index, err := strconv.ParseUint(text, 10, 64)
 	for old := s.index.Load(); err == nil && index > old && !s.index.CompareAndSwap(old, index); {
 		old = s.index.Load()

@@ -29,9 +29,9 @@ type Shadow struct {
 	stopOnce sync.Once
 }
 
-// New returns a Shadow. It fails on a configuration that lacks something, and asks no server.
+// New returns a Shadow, or an error for an incomplete configuration. It sends no request.
 func New(cfg Config) (*Shadow, error) {
-	upstream, targets, err := cfg.servers()
+	upstream, targets, err := cfg.parseServerURLs()
 	if err != nil {
 		return nil, err
 	}
@@ -42,43 +42,43 @@ func New(cfg Config) (*Shadow, error) {
 	}, nil
 }
 
-// Report returns what was found until now.
+// Report returns the report, which keeps being updated.
 func (s *Shadow) Report() *Report { return s.report }
 
-// Run plays requests at Dapple until Stop is called and all that wait have been played, or until ctx ends.
+// Run replays requests at Dapple until ctx ends, or until Stop was called and the queue is empty.
 func (s *Shadow) Run(ctx context.Context) {
 	var rechecks sync.WaitGroup
 	played := make(chan struct{})
 	rechecks.Go(func() { s.recheckAll(ctx, played) })
-	s.playAll(ctx)
+	s.replayAll(ctx)
 	close(played)
 	rechecks.Wait()
 	s.rucio.close()
 	s.dapple.close()
 }
 
-// Stop makes Run end once it has played what waits. Later requests still pass to Rucio, and are not compared.
+// Stop makes Run return once the queue is empty. Later requests are still proxied to Rucio, but not compared.
 func (s *Shadow) Stop() { s.stopOnce.Do(func() { close(s.stop) }) }
 
-// ServeHTTP passes a request to Rucio and its answer to the client.
+// ServeHTTP proxies a request to Rucio, and queues it for the comparison.
 func (s *Shadow) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	e := newExchange(r, &s.held)
-	defer e.leave()
+	defer e.freeUnlessQueued()
 	proxy := s.proxy // a copy, with a hook for this request
 	proxy.ModifyResponse = func(response *http.Response) error {
-		stayHere(response.Header, s.upstream)
+		makeRedirectRelative(response.Header, s.upstream)
 		if !e.asked.ended() { // net/http would discard the rest of the body, which the transport still reads
 			w.Header().Set("Connection", "close")
 		}
-		e.record(response, func() { s.enqueue(e) })
+		e.recordResponse(response, func() { s.enqueue(e) })
 		return nil
 	}
 	proxy.ServeHTTP(w, r)
 }
 
-// enqueue hands an answered request to Run. It never waits.
+// enqueue hands a finished exchange to Run. It never blocks.
 func (s *Shadow) enqueue(e *exchange) {
-	if reason := s.unfit(e); reason != "" {
+	if reason := s.whyNotReplayed(e); reason != "" {
 		s.report.count(reason)
 		return
 	}
@@ -91,10 +91,10 @@ func (s *Shadow) enqueue(e *exchange) {
 	}
 }
 
-// unfit returns why a request is not played, or "".
-func (s *Shadow) unfit(e *exchange) Outcome {
+// whyNotReplayed returns the outcome of a request that is not replayed, or "".
+func (s *Shadow) whyNotReplayed(e *exchange) Outcome {
 	switch {
-	case e.route == nil || e.rucio.unrouted():
+	case e.route == nil || e.rucio.isUnrouted():
 		return NotRucio
 	case e.rucio.status >= http.StatusInternalServerError:
 		return RucioFailed

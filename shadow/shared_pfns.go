@@ -5,26 +5,26 @@ import (
 	"slices"
 )
 
-// sharedPFN is the difference of a file that has the same PFN at several RSEs: Rucio lists it at one of them.
+// sharedPFN is the finding for a file with the same PFN at several RSEs, which Rucio lists at only one of them.
 const sharedPFN = "a PFN at several RSEs"
 
-// alignShared changes lists of replicas from Dapple so that they name the same RSE for such a PFN as Rucio's, and
-// reports whether there was one. Everything else in the lists still has to be equal.
+// alignShared edits Dapple's list of replicas so that a PFN at several RSEs appears only at the RSE that Rucio
+// names. It reports whether it found such a PFN. The rest of the lists must still be equal.
 func alignShared(rucio, dapple any) (found bool) {
 	theirs := map[string]map[string]any{}
-	for _, file := range list(rucio) {
-		theirs[nameOf(file)] = object(file)
+	for _, file := range asList(rucio) {
+		theirs[nameOf(file)] = asObject(file)
 	}
-	for _, file := range list(dapple) {
-		rses, pfns := object(object(file)["rses"]), object(object(file)["pfns"])
-		for pfn, details := range object(theirs[nameOf(file)]["pfns"]) {
-			named, _ := object(details)["rse"].(string)
-			ours := object(pfns[pfn])
+	for _, file := range asList(dapple) {
+		rses, pfns := asObject(asObject(file)["rses"]), asObject(asObject(file)["pfns"])
+		for pfn, details := range asObject(theirs[nameOf(file)]["pfns"]) {
+			named, _ := asObject(details)["rse"].(string)
+			ours := asObject(pfns[pfn])
 			if ours == nil || !keepAt(rses, pfn, named) {
 				continue
 			}
 			for _, key := range []string{"rse", "rse_id", "type", "volatile"} { // those of the RSE
-				if value, told := object(details)[key]; told {
+				if value, told := asObject(details)[key]; told {
 					ours[key] = value
 				}
 			}
@@ -34,17 +34,17 @@ func alignShared(rucio, dapple any) (found bool) {
 	return found
 }
 
-// keepAt takes a PFN away from all RSEs but one. It reports whether that one and others had it.
+// keepAt removes a PFN from all RSEs except only, if that RSE has it. It reports whether it removed any.
 func keepAt(rses map[string]any, pfn, only string) (changed bool) {
-	if !slices.Contains(list(rses[only]), any(pfn)) {
+	if !slices.Contains(asList(rses[only]), any(pfn)) {
 		return false
 	}
 	for rse, pfns := range rses {
-		if rse == only || !slices.Contains(list(pfns), any(pfn)) {
+		if rse == only || !slices.Contains(asList(pfns), any(pfn)) {
 			continue
 		}
 		changed = true
-		if rest := slices.DeleteFunc(list(pfns), func(one any) bool { return one == pfn }); len(rest) > 0 {
+		if rest := slices.DeleteFunc(asList(pfns), func(one any) bool { return one == pfn }); len(rest) > 0 {
 			rses[rse] = rest
 		} else {
 			delete(rses, rse)
@@ -53,15 +53,15 @@ func keepAt(rses map[string]any, pfn, only string) (changed bool) {
 	return changed
 }
 
-func nameOf(file any) string { return fmt.Sprint(object(file)["scope"], ":", object(file)["name"]) }
+func nameOf(file any) string { return fmt.Sprint(asObject(file)["scope"], ":", asObject(file)["name"]) }
 
-// object and list return a value of a decoded answer, or nil if it is something else.
-func object(value any) map[string]any {
+// asObject returns a decoded JSON value as an object, or nil if it is not one.
+func asObject(value any) map[string]any {
 	fields, _ := value.(map[string]any)
 	return fields
 }
 
-func list(value any) []any {
+func asList(value any) []any {
 	items, _ := value.([]any)
 	return items
 }

@@ -10,23 +10,23 @@ import (
 	"time"
 )
 
-// Address says where a target is and how to log in there.
+// Address holds the URL of a target and the credentials for it.
 type Address struct {
 	URL *url.URL
-	// User and Password log in; "" for no login.
+	// User and Password are the credentials, or "" for no login.
 	User, Password string
-	// Plain allows to send the password without TLS to other hosts.
+	// Plain allows sending the password without TLS to hosts other than localhost.
 	Plain bool
 	// TLS is the configuration of encrypted connections, nil for the system's authorities.
 	TLS *tls.Config
-	// Timeout bounds one attempt to send: 30 s.
+	// Timeout limits one attempt to send. The default is 30 s.
 	Timeout time.Duration
 }
 
-// encrypted are the schemes with TLS.
-var encrypted = []string{"https", "stomps", "smtps", "smtp+starttls"}
+// encryptedSchemes are the schemes with TLS.
+var encryptedSchemes = []string{"https", "stomps", "smtps", "smtp+starttls"}
 
-// check returns an error unless the URL has one of some schemes, and the password stays secret.
+// check returns an error if the URL has none of the schemes, contains credentials, or would send the password unencrypted.
 func (a *Address) check(schemes ...string) error {
 	u := a.URL
 	if u == nil || u.Host == "" || u.Hostname() == "" || !slices.Contains(schemes, u.Scheme) {
@@ -35,7 +35,7 @@ func (a *Address) check(schemes ...string) error {
 	if u.User != nil {
 		return fmt.Errorf("%w: the address of %s must have no user or password: give them by the flags for that", ErrConfig, u.Host)
 	}
-	if a.Password != "" && !a.Plain && !slices.Contains(encrypted, u.Scheme) && !isLoopback(u.Hostname()) {
+	if a.Password != "" && !a.Plain && !slices.Contains(encryptedSchemes, u.Scheme) && !isLoopback(u.Hostname()) {
 		return fmt.Errorf("%w: others could read the password on its way to %s://%s: use TLS", ErrConfig, u.Scheme, u.Host)
 	}
 	return nil
@@ -46,7 +46,7 @@ func isLoopback(host string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// hostPort returns the address to connect to, with a port for those that name none.
+// hostPort returns the address to connect to. port is the default if the URL has none.
 func (a *Address) hostPort(port string) string {
 	if a.URL.Port() != "" {
 		port = a.URL.Port()

@@ -16,13 +16,14 @@ import (
 
 // cursor is a target's position in the change feed.
 type cursor struct {
-	// Revision is the one after which it goes on.
+	// Revision is the revision after which the target resumes.
 	Revision uint64 `json:"revision"`
-	// Late has messages from before that the target has put off.
+	// Late holds earlier messages that the target has deferred.
 	Late []Message `json:"late,omitempty"`
 }
 
-// cursors keeps the cursors of all targets in a file. The lock is a file beside it, because each change replaces it.
+// cursors stores the cursors of all targets in the state file. The lock is a separate file, because each change
+// replaces the state file.
 type cursors struct {
 	path string
 	lock *os.File
@@ -31,7 +32,7 @@ type cursors struct {
 	of map[string]cursor
 }
 
-// openCursors locks the file and reads it. One that does not exist has no cursors yet.
+// openCursors locks and reads the state file. A missing file has no cursors.
 func openCursors(path string) (*cursors, error) {
 	lock, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -72,7 +73,7 @@ func (p *cursors) get(target string) (at cursor, known bool) {
 	return at, known
 }
 
-// set replaces the file as a whole, and returns when that is on disk.
+// set stores a target's cursor. It replaces the file atomically, and returns when it is on disk.
 func (p *cursors) set(target string, at cursor) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

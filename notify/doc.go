@@ -1,9 +1,9 @@
-// Package notify tells other systems what happens to a catalogue: it follows the change feed, and sends the
-// messages that Rucio's Hermes sends to a webhook, a STOMP broker, and by mail.
+// Package notify reports the changes of a catalogue to other systems. It follows the change feed, and sends the
+// messages of Rucio's Hermes to a webhook, to a STOMP broker, and by mail.
 //
-// It uses only the API, through package client. Each target has its own cursor in the feed, so that one that
-// is down holds up no other.
+// It uses only the API, through package client. Each target has its own cursor in the feed, so a target that is
+// down delays no other.
 //
-// Start with run.go. follow.go reads the feed, the files named after events make messages of them, and
-// sender.go delivers them to a target.
+// Start with run.go. follow.go reads the feed, the files *_messages.go turn events into messages, and sender.go
+// delivers them to a target.
 package notify

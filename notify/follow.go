@@ -17,26 +17,26 @@ import (
 // value costs memory if the target is down.
 const queuedItems = 500
 
-// item is a message, or the news that all messages up to a revision have been handed over.
+// item is an element of a target's queue: a message, or a marker that all messages up to the revision settled precede it.
 type item struct {
 	message *Message
 	settled uint64
 }
 
-// follower makes messages of the change feed for one target.
+// follower turns the change feed into messages for one target.
 type follower struct {
 	api     *client.Client
 	writer  writer
 	items   chan item
-	settled uint64 // all events up to this revision are in messages that were handed over
+	settled uint64 // the messages of all events up to this revision are queued
 	read    uint64 // the last revision that was read
 	once    bool
 	logger  *slog.Logger
 	heard   *atomic.Int64
 }
 
-// follow reads the feed until the context ends or the catalogue refuses.
-func (f *follower) follow(ctx context.Context) error {
+// followFeed reads the feed until the context ends or the catalogue returns a permanent error.
+func (f *follower) followFeed(ctx context.Context) error {
 	f.read = f.settled
 	query := client.ChangeQuery{Since: f.settled, Kinds: f.writer.kinds(), Heartbeats: true, Present: f.once}
 	for e, err := range f.api.Changes(ctx, query) {
@@ -44,7 +44,7 @@ func (f *follower) follow(ctx context.Context) error {
 			return err
 		}
 		f.heard.Store(time.Now().UnixMicro())
-		settled, err := f.write(ctx, &e)
+		settled, err := f.writeWithRetry(ctx, &e)
 		if err != nil {
 			return err
 		}
@@ -53,21 +53,21 @@ func (f *follower) follow(ctx context.Context) error {
 			continue
 		}
 		f.settled = f.read
-		if err := f.put(ctx, item{settled: f.settled}); err != nil {
+		if err := f.enqueueItem(ctx, item{settled: f.settled}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// write makes the messages of an event, and tries again while the catalogue does not answer.
-func (f *follower) write(ctx context.Context, e *client.Change) (settled bool, err error) {
-	pauses := newPauses()
+// writeWithRetry creates the messages of an event, and retries while the catalogue is unavailable.
+func (f *follower) writeWithRetry(ctx context.Context, e *client.Change) (settled bool, err error) {
+	pauses := newBackoff()
 	for {
 		settled, err = f.writer.write(ctx, e, func(kind string, payload any) error {
-			return f.put(ctx, item{message: newMessage(e, kind, payload, f.settled)})
+			return f.enqueueItem(ctx, item{message: newMessage(e, kind, payload, f.settled)})
 		})
-		if err == nil || ctx.Err() != nil || answeredForGood(err) {
+		if err == nil || ctx.Err() != nil || isPermanent(err) {
 			return settled, err
 		}
 		pause := pauses.NextBackOff()
@@ -78,7 +78,7 @@ func (f *follower) write(ctx context.Context, e *client.Change) (settled bool, e
 	}
 }
 
-func (f *follower) put(ctx context.Context, i item) error {
+func (f *follower) enqueueItem(ctx context.Context, i item) error {
 	select {
 	case f.items <- i:
 		return nil
@@ -87,14 +87,14 @@ func (f *follower) put(ctx context.Context, i item) error {
 	}
 }
 
-// answeredForGood reports whether the catalogue has refused a request that no repeat would mend.
-func answeredForGood(err error) bool {
+// isPermanent reports whether the catalogue has refused a request, so that a retry would not help.
+func isPermanent(err error) bool {
 	var answered *client.Error
 	return errors.As(err, &answered) && answered.Status < http.StatusInternalServerError && !errors.Is(err, client.ErrBusy)
 }
 
-// newPauses returns the pauses between attempts: half a second that grows to a minute.
-func newPauses() *backoff.ExponentialBackOff {
+// newBackoff returns the pauses between retries, which grow from half a second to a minute.
+func newBackoff() *backoff.ExponentialBackOff {
 	pauses := backoff.NewExponentialBackOff()
 	pauses.InitialInterval, pauses.MaxInterval = 500*time.Millisecond, time.Minute
 	return pauses

@@ -37,7 +37,7 @@ func NewMailer(a Address, from string) (*Mailer, error) {
 		return nil, fmt.Errorf("%w: the sender %q is no mail address", ErrConfig, from)
 	}
 	port, policy, login := "25", gomail.NoTLS, gomail.SMTPAuthPlainNoEnc
-	options := []gomail.Option{gomail.WithTimeout(cmp.Or(a.Timeout, sendTime)), gomail.WithTLSConfig(a.tlsConfig())}
+	options := []gomail.Option{gomail.WithTimeout(cmp.Or(a.Timeout, sendTimeout)), gomail.WithTLSConfig(a.tlsConfig())}
 	switch a.URL.Scheme {
 	case "smtp+starttls":
 		port, policy, login = "587", gomail.TLSMandatory, gomail.SMTPAuthAutoDiscover
@@ -71,11 +71,11 @@ func (m *Mailer) Close() {
 	}
 }
 
-// Send sends mails one after the other, and ends the connection.
+// Send sends mails one after the other, and then closes the connection.
 func (m *Mailer) Send(ctx context.Context, messages []Message) (taken int, err error) {
 	defer m.Close()
 	for i := range messages {
-		letter, err := m.compose(&messages[i])
+		letter, err := m.composeMail(&messages[i])
 		if err != nil {
 			return i, &Refusal{Reason: err.Error(), Final: true}
 		}
@@ -86,7 +86,7 @@ func (m *Mailer) Send(ctx context.Context, messages []Message) (taken int, err e
 			m.open = true
 		}
 		if err := m.client.Send(letter); err != nil && !letter.IsDelivered() {
-			return i, m.judge(err, domainOf(letter))
+			return i, m.classifyError(err, domainOf(letter))
 		}
 		m.accepted.at[domainOf(letter)] = time.Now()
 		if ctx.Err() != nil {
@@ -96,9 +96,9 @@ func (m *Mailer) Send(ctx context.Context, messages []Message) (taken int, err e
 	return len(messages), nil
 }
 
-func (m *Mailer) compose(message *Message) (*gomail.Msg, error) {
+func (m *Mailer) composeMail(message *Message) (*gomail.Msg, error) {
 	var content Mail
-	text, err := json.Marshal(message.Payload) // which is no Mail if it comes from the state file
+	text, err := json.Marshal(message.Payload) // the payload is a map if it comes from the state file
 	if err == nil {
 		err = json.Unmarshal(text, &content)
 	}

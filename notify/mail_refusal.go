@@ -13,9 +13,9 @@ import (
 var (
 	// enhancedStatus finds a status of RFC 3463 behind the code of a reply. Some servers send one without announcing it.
 	enhancedStatus = regexp.MustCompile(`\b[45]\d\d[ -]"?[45]\.(\d{1,3}\.\d{1,3})\b`)
-	// addresses are left out before the words of a reply are read.
+	// addresses matches mail addresses, which are removed before a reply is searched for words.
 	addresses = regexp.MustCompile(`\S+@\S+`)
-	// senderWords and recipientWords say whose fault a reply is about, if it has no status of RFC 3463.
+	// senderWords and recipientWords show whether a reply without an RFC 3463 status blames the sender or the recipient.
 	senderWords    = regexp.MustCompile(`(?i)sender|relay|authenticat|client host|helo|ehlo|\bspf\b|dmarc|blocklist|blacklist`)
 	recipientWords = regexp.MustCompile(`(?i)(unknown|no such|invalid) (user|recipient|mailbox)|user unknown|unrouteable address`)
 )
@@ -27,9 +27,10 @@ const provenFor = time.Minute
 // acceptedDomains says for each domain of recipients when the server last accepted a mail.
 type acceptedDomains struct{ at map[string]time.Time }
 
-// judge tells apart a recipient that is at fault, a mail that is invalid, a refusal of the sender or of relaying, and a
-// server in trouble. Servers often report a fault of the sender only when they get the recipient.
-func (m *Mailer) judge(err error, domain string) error {
+// classifyError turns an SMTP error into a Refusal that says whether the recipient, the mail or the sender is
+// at fault. It returns a failure of the server unchanged. Servers often report a fault of the sender only in
+// the reply to the recipient.
+func (m *Mailer) classifyError(err error, domain string) error {
 	var failed *gomail.SendError
 	if !errors.As(err, &failed) {
 		return err

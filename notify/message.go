@@ -13,7 +13,7 @@ import (
 type Message struct {
 	// Type is the kind of message, such as rule_ok.
 	Type string `json:"event_type"`
-	// Payload has the fields that belong to the type. That of an email is a Mail.
+	// Payload has the fields of the message's type. For an email, it is a Mail.
 	Payload any `json:"payload"`
 	// Created is the time of the event.
 	Created string `json:"created_at"`
@@ -37,7 +37,7 @@ const timeLayout = "2006-01-02 15:04:05.000000"
 
 func timeText(t time.Time) string { return t.UTC().Format(timeLayout) }
 
-// apiTime returns a time of the API as messages have it, or nil if there is none.
+// apiTime converts a time from the API's format to that of messages. It returns nil if the value is not a time.
 func apiTime(value any) any {
 	text, _ := value.(string)
 	t, err := time.Parse(time.RFC1123, text)
@@ -47,15 +47,15 @@ func apiTime(value any) any {
 	return timeText(t)
 }
 
-// emit hands over a message of a type as Rucio's tables name it, such as CREATE_DTS.
+// emit queues a message. kind is its type as Rucio's tables name it, such as CREATE_DTS.
 type emit func(kind string, payload any) error
 
-// writer makes messages of events.
+// writer turns events of the change feed into messages.
 type writer interface {
-	// kinds are the kinds of events that it needs, as the API takes them.
+	// kinds returns the kinds of events that the writer needs, for client.ChangeQuery.Kinds.
 	kinds() string
-	// write makes the messages of an event. It may collect several events for one message: settled is false
-	// until that has been handed over. If write fails, it is called again for the same event.
+	// write emits the messages of an event. It may collect several events for one message, and returns settled
+	// false until that message is emitted. If write fails, it is called again for the same event.
 	write(ctx context.Context, e *client.Change, emit emit) (settled bool, err error)
 }
 

@@ -12,37 +12,37 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// Config says whom to tell what happens to a catalogue. Client, Targets and State are required.
+// Config names the catalogue to follow and the targets to notify. Client, Targets and State are required.
 type Config struct {
 	Client  *client.Client
 	Targets []Target
-	// State is the file that keeps how far each target has got.
+	// State is the path of the file that stores each target's position in the feed.
 	State string
-	// Since is the revision after which Targets start instead, 0 for everything that the feed still has.
+	// Since, if set, overrides the stored positions with a revision. 0 starts at the oldest event that the feed still has.
 	Since *uint64
 	// Once ends the run when everything that has happened so far is delivered.
 	Once bool
-	// Logger takes what goes wrong; nil is slog.Default().
+	// Logger gets warnings and errors. The default is slog.Default().
 	Logger *slog.Logger
 }
 
-// Target takes messages. It is used by one goroutine at a time.
+// Target is a destination for messages. It is used by one goroutine at a time.
 type Target interface {
 	// Name is the target's key in the state file and in metrics.
 	Name() string
-	// Send delivers messages in order, and returns how many the target has taken. An error is a *Refusal if
-	// the target refused the next message for what it is.
+	// Send delivers messages in order, and returns how many the target has accepted. If the target refused the next
+	// message, the error is a *Refusal.
 	Send(ctx context.Context, messages []Message) (taken int, err error)
 	// Close ends the connection. Send opens it again.
 	Close()
 }
 
-// Refusal is the error of a message that a target does not take, although it answers.
+// Refusal is the error for a message that a reachable target does not accept.
 type Refusal struct {
 	Reason string
 	// Final is set if the message is surely at fault, and not the target.
 	Final bool
-	// Later is set if the target may take the message at another time.
+	// Later is set if the target may accept the message at a later time.
 	Later bool
 	// Keep is set if the fault is not in the message, as when a mail server refuses the sender. Such a message is never dropped.
 	Keep bool
@@ -52,13 +52,13 @@ type Refusal struct {
 func (r *Refusal) Error() string { return "refused: " + r.Reason }
 
 var (
-	// ErrConfig is a configuration that cannot work.
+	// ErrConfig is wrapped by the errors for an invalid configuration.
 	ErrConfig = errors.New("notify")
-	// ErrGone is the end of a target for which the feed no longer has all events.
+	// ErrGone is wrapped by the error that stops a target if the feed no longer has all of its events.
 	ErrGone = errors.New("messages are missing")
 )
 
-// Notifier is made by New. Run may be called once.
+// Notifier sends the messages for a catalogue's changes to its targets. Create it with New, and call Run once.
 type Notifier struct {
 	cfg     Config
 	cursors *cursors
@@ -82,15 +82,15 @@ func New(cfg Config) (*Notifier, error) {
 	return n, nil
 }
 
-// Run sends messages until the context ends, or with Once until all are delivered. A target that cannot go on
-// ends alone; Run returns when none is left.
+// Run sends messages until the context ends or, with Once, until all are delivered. A target that fails
+// permanently stops without affecting the others. Run returns when all targets have stopped.
 func (n *Notifier) Run(ctx context.Context) error {
 	defer n.cursors.lock.Close()
 	var all sync.WaitGroup
 	errs := make([]error, len(n.senders))
 	for i, s := range n.senders {
 		all.Go(func() {
-			if errs[i] = n.serve(ctx, s); errs[i] != nil && ctx.Err() == nil {
+			if errs[i] = n.serveTarget(ctx, s); errs[i] != nil && ctx.Err() == nil {
 				s.stopped.Store(true)
 				s.logger.Error("no more messages are sent to this target", "error", errs[i])
 			}
@@ -100,9 +100,9 @@ func (n *Notifier) Run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// serve follows the feed for one target.
-func (n *Notifier) serve(ctx context.Context, s *sender) error {
-	start, err := n.begin(ctx, s.target.Name())
+// serveTarget follows the feed for one target.
+func (n *Notifier) serveTarget(ctx context.Context, s *sender) error {
+	start, err := n.startCursor(ctx, s.target.Name())
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.target.Name(), err)
 	}
@@ -118,7 +118,7 @@ func (n *Notifier) serve(ctx context.Context, s *sender) error {
 	ended := make(chan error, 1)
 	go func() {
 		defer close(f.items)
-		ended <- f.follow(ctx)
+		ended <- f.followFeed(ctx)
 	}()
 	err = s.run(ctx, f.items, start)
 	cancel()
@@ -137,9 +137,9 @@ func (n *Notifier) serve(ctx context.Context, s *sender) error {
 	return err
 }
 
-// begin returns where a target starts, and keeps it.
-func (n *Notifier) begin(ctx context.Context, target string) (start cursor, err error) {
-	newest, err := n.first(ctx, client.ChangeQuery{OnlyNew: true})
+// startCursor determines the position at which a target starts, and stores it.
+func (n *Notifier) startCursor(ctx context.Context, target string) (start cursor, err error) {
+	newest, err := n.firstRevision(ctx, client.ChangeQuery{OnlyNew: true})
 	if err != nil {
 		return start, err
 	}
@@ -152,7 +152,7 @@ func (n *Notifier) begin(ctx context.Context, target string) (start cursor, err 
 		n.cfg.Logger.Info("messages start with what happens from now on", "target", target, "revision", newest)
 	}
 	if start.Revision > newest { // the node may only be behind
-		if _, err := n.first(ctx, client.ChangeQuery{Since: start.Revision}); err != nil {
+		if _, err := n.firstRevision(ctx, client.ChangeQuery{Since: start.Revision}); err != nil {
 			return start, fmt.Errorf("the catalogue has no revision %d, where %s says that this target is; its newest is %d. "+
 				"Is the file of another cluster, or was this one restored from a backup? To continue from here, remove the file: %w",
 				start.Revision, n.cfg.State, newest, err)
@@ -161,8 +161,8 @@ func (n *Notifier) begin(ctx context.Context, target string) (start cursor, err 
 	return start, n.cursors.set(target, start)
 }
 
-// first returns the revision of the first event or heartbeat.
-func (n *Notifier) first(ctx context.Context, q client.ChangeQuery) (uint64, error) {
+// firstRevision returns the revision of the first event or heartbeat.
+func (n *Notifier) firstRevision(ctx context.Context, q client.ChangeQuery) (uint64, error) {
 	q.Present, q.Heartbeats = true, true
 	for e, err := range n.cfg.Client.Changes(ctx, q) {
 		return e.Revision, err
@@ -173,8 +173,7 @@ func (n *Notifier) first(ctx context.Context, q client.ChangeQuery) (uint64, err
 // Progress reports the delivery status of the messages to a target.
 type Progress struct {
 	Target string
-	// Sent counts messages that the target has taken, Refused those that it never will, and Failures the
-	// attempts that have failed.
+	// Sent counts the messages that the target has accepted, Refused those that were dropped, and Failures the failed attempts.
 	Sent, Refused, Failures int64
 	// Waiting is the age of the oldest message that is not delivered, 0 if there is none.
 	Waiting time.Duration

@@ -17,8 +17,8 @@ const (
 	// batchMessages is the maximum number of messages sent to a target at once. A webhook's body is up to a
 	// few hundred kB.
 	batchMessages = 500
-	// maxPending is the maximum number of messages queued for a failing target. If it refuses more in a row,
-	// all of types that it does not know, it gets no further. A higher value costs memory.
+	// maxPending is the maximum number of messages queued for a failing target. A target that refuses more than
+	// that in a row makes no progress. A higher value costs memory.
 	maxPending = 20_000
 	// linger is the time that a batch waits for further messages.
 	linger = 100 * time.Millisecond
@@ -32,9 +32,9 @@ const (
 	// lateTime is the maximum age of a deferred message, and maxLate the maximum number of them. Others count
 	// as refused.
 	lateTime, maxLate = 24 * time.Hour, 1000
-	// endTime is the maximum time that a delivery may continue after the process is asked to stop. If it is
-	// cut off, its messages may come twice.
-	endTime = 5 * time.Second
+	// shutdownTimeout is how long a delivery may continue after the process is asked to stop. If it is interrupted,
+	// its messages may be sent twice.
+	shutdownTimeout = 5 * time.Second
 	// onceAttempts is the number of attempts that a one-off run makes to reach a target that is down.
 	onceAttempts = 5
 )
@@ -48,37 +48,37 @@ type sender struct {
 
 	items    <-chan item
 	pending  []Message
-	settled  uint64    // see item
-	late     []Message // those that the target has put off
+	settled  uint64    // the latest item.settled
+	late     []Message // the messages that the target has deferred
 	lateAt   time.Time // when they were last tried
 	kept     uint64    // the revision in the state file
 	keptAt   time.Time
 	pauses   *backoff.ExponentialBackOff
 	pause    time.Duration // until the next attempt after a failure
 	failures int           // in a row
-	keptBack error         // why the last message was kept although the target refused it, since late was last tried
+	keptBack error         // the last refusal that kept a message in late, since late was last tried
 
 	sent, refused, failed atomic.Int64
-	oldest, heard         atomic.Int64 // in microseconds: the time of the oldest pending message; when the feed said something
+	oldest, heard         atomic.Int64 // the times of the oldest pending message and of the last event or heartbeat, in microseconds
 	stopped               atomic.Bool
 }
 
 func newSender(target Target, kept *cursors, logger *slog.Logger, once bool) *sender {
-	return &sender{target: target, cursors: kept, logger: logger, once: once, pauses: newPauses()}
+	return &sender{target: target, cursors: kept, logger: logger, once: once, pauses: newBackoff()}
 }
 
-// run delivers what comes until items is closed and nothing is pending, or the context ends.
+// run delivers messages until items is closed and none is pending, or the context ends.
 func (s *sender) run(ctx context.Context, items <-chan item, start cursor) error {
 	defer s.target.Close()
 	s.items, s.settled, s.late, s.kept, s.keptAt = items, start.Revision, start.Late, start.Revision, time.Now()
 	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(endTime, cancel) })()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(shutdownTimeout, cancel) })()
 	for ctx.Err() == nil && (s.items != nil || len(s.pending) > 0) {
-		s.gather(ctx)
+		s.gatherBatch(ctx)
 		before := s.sent.Load() + s.refused.Load()
 		s.sendLate(sending)
-		err := s.deliver(sending)
+		err := s.deliverPending(sending)
 		s.saveCursor(s.sent.Load()+s.refused.Load() > before)
 		if s.once && (s.items == nil || len(s.pending) >= maxPending) && s.failures >= onceAttempts {
 			return fmt.Errorf("%d messages wait for the next run: %w", len(s.pending), err)
@@ -91,11 +91,11 @@ func (s *sender) run(ctx context.Context, items <-chan item, start cursor) error
 	return nil
 }
 
-// gather takes messages until a batch is full, or for the time that it may wait. After a failure that is the
-// pause before the next attempt.
-func (s *sender) gather(ctx context.Context) {
+// gatherBatch collects messages until the batch is full or linger has passed. After a failure, it collects for
+// the whole pause before the retry.
+func (s *sender) gatherBatch(ctx context.Context) {
 	if len(s.pending) == 0 {
-		s.take(ctx)
+		s.takeItem(ctx)
 	}
 	ctx, cancel := context.WithTimeout(ctx, max(s.pause, linger))
 	defer cancel()
@@ -103,15 +103,15 @@ func (s *sender) gather(ctx context.Context) {
 	if s.pause > 0 {
 		limit = maxPending
 	}
-	for s.items != nil && len(s.pending) < limit && s.take(ctx) {
+	for s.items != nil && len(s.pending) < limit && s.takeItem(ctx) {
 	}
 	if s.pause > 0 {
 		<-ctx.Done()
 	}
 }
 
-// take takes the next item, or returns false if the context ends first.
-func (s *sender) take(ctx context.Context) bool {
+// takeItem receives the next item, or returns false if the context ends first.
+func (s *sender) takeItem(ctx context.Context) bool {
 	select {
 	case i, open := <-s.items:
 		switch {
@@ -137,12 +137,12 @@ func (s *sender) noteOldest() {
 	s.oldest.Store(oldest)
 }
 
-// deliver tries once to deliver what is pending, and sets the pause before the next attempt.
-func (s *sender) deliver(ctx context.Context) error {
+// deliverPending tries once to deliver the pending messages. After a failure, it sets the pause before the next attempt.
+func (s *sender) deliverPending(ctx context.Context) error {
 	if len(s.pending) == 0 {
 		return nil
 	}
-	taken, err := s.attempt(ctx)
+	taken, err := s.sendPending(ctx)
 	s.noteOldest()
 	if taken {
 		s.pauses.Reset()
@@ -158,10 +158,10 @@ func (s *sender) deliver(ctx context.Context) error {
 	return err
 }
 
-// attempt sends what is pending, and leaves what the target has not taken. moved is set if it has got further. A
-// refused message is set aside, and dropped only if the target takes another one and then refuses it again: one
-// that refuses everything is misconfigured, or in trouble.
-func (s *sender) attempt(ctx context.Context) (moved bool, err error) {
+// sendPending sends the pending messages, and keeps those that the target has not accepted. moved is true if it
+// made progress. A refused message is set aside. It is dropped only if the target accepts another message and
+// then refuses this one again, because a target that refuses everything is itself at fault.
+func (s *sender) sendPending(ctx context.Context) (moved bool, err error) {
 	var suspects []Message
 	taken, rest, size := false, s.pending, batchMessages
 	for len(rest) > 0 {
@@ -179,7 +179,7 @@ func (s *sender) attempt(ctx context.Context) (moved bool, err error) {
 		}
 		size = 1 // the next ones may be refused too
 		if !taken && len(suspects) == maxSuspects {
-			if rest, taken = s.probe(ctx, rest); !taken {
+			if rest, taken = s.probeTarget(ctx, rest); !taken {
 				break
 			}
 			continue
@@ -190,7 +190,7 @@ func (s *sender) attempt(ctx context.Context) (moved bool, err error) {
 			s.logger.Warn("the target puts off a message, which is tried again for a day", "error", err)
 			moved, err = true, nil
 		case refusal.Final:
-			s.drop(&rest[0], err)
+			s.dropMessage(&rest[0], err)
 			moved, err = true, nil
 		default:
 			suspects = append(suspects, rest[0])
@@ -210,8 +210,8 @@ func (s *sender) attempt(ctx context.Context) (moved bool, err error) {
 	return moved || taken, err
 }
 
-// probe sends one message of each type, and the newest, until the target takes one. It returns the others.
-func (s *sender) probe(ctx context.Context, rest []Message) (left []Message, taken bool) {
+// probeTarget sends one message of each type, and the newest, until the target accepts one. It returns the remaining messages.
+func (s *sender) probeTarget(ctx context.Context, rest []Message) (left []Message, taken bool) {
 	tried := map[string]bool{}
 	for i := range rest {
 		if tried[rest[i].Type] && i < len(rest)-1 {
@@ -231,19 +231,19 @@ func (s *sender) probe(ctx context.Context, rest []Message) (left []Message, tak
 	return rest, false
 }
 
-// sendLate tries again what the target has put off, if it is time.
+// sendLate retries the deferred messages, at most once per lateInterval.
 func (s *sender) sendLate(ctx context.Context) {
 	if len(s.late) == 0 || s.pause > 0 || time.Since(s.lateAt) < lateInterval {
 		return
 	}
 	due := s.late
 	s.late, s.lateAt, s.keptBack = nil, time.Now(), nil
-	left, _ := s.tryAgain(ctx, due) // if the target fails, they have time
+	left, _ := s.tryAgain(ctx, due) // if the target fails, they wait for the next interval
 	s.late = append(s.late, left...)
 }
 
-// tryAgain sends messages that were refused, one by one, and puts off or drops those that are refused again. It
-// returns the ones that are left if the target fails.
+// tryAgain resends refused messages one by one, and defers or drops those that are refused again. If the target
+// fails, it returns the unsent messages.
 func (s *sender) tryAgain(ctx context.Context, suspects []Message) (left []Message, err error) {
 	for i := range suspects {
 		n, err := s.target.Send(ctx, suspects[i:i+1])
@@ -262,20 +262,21 @@ func (s *sender) tryAgain(ctx context.Context, suspects []Message) (left []Messa
 			s.failed.Add(1)
 			s.logger.Error("the target refuses a message that is not at fault; the message is kept and tried again", "error", err)
 		default:
-			s.drop(&suspects[i], err)
+			s.dropMessage(&suspects[i], err)
 		}
 	}
 	return nil, nil
 }
 
-// drop gives up a message. The log has all of it, so that it can be sent by hand.
-func (s *sender) drop(m *Message, err error) {
+// dropMessage discards a message. It logs the complete message, so that an operator can send it manually.
+func (s *sender) dropMessage(m *Message, err error) {
 	s.refused.Add(1)
-	text, _ := json.Marshal(m) // of strings and numbers
+	text, _ := json.Marshal(m) // cannot fail for strings and numbers
 	s.logger.Error("the target has refused a message, which is dropped", "error", err, "message", string(text))
 }
 
-// saveCursor stores after which revision the next run has to go on.
+// saveCursor stores the revision after which the next run resumes. Unless now is set, it does so at most once
+// per cursorInterval.
 func (s *sender) saveCursor(now bool) {
 	revision := s.settled
 	if len(s.pending) > 0 {

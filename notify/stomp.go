@@ -20,8 +20,8 @@ type Broker struct {
 	conn *stompConn // nil if there is none
 }
 
-// NewBroker returns the target at a stomp or stomps URL. The destination is what the broker calls it, such as
-// /topic/rucio. virtualHost is "/" if it is empty.
+// NewBroker returns the target at a stomp or stomps URL. destination is the broker's name for a topic or queue,
+// such as /topic/rucio. The default virtualHost is "/".
 func NewBroker(a Address, destination, virtualHost string) (*Broker, error) {
 	if err := a.check("stomp", "stomps"); err != nil {
 		return nil, err
@@ -29,7 +29,7 @@ func NewBroker(a Address, destination, virtualHost string) (*Broker, error) {
 	if destination == "" {
 		return nil, fmt.Errorf("%w: the broker at %s needs a destination, such as /topic/rucio", ErrConfig, a.URL.Host)
 	}
-	a.Timeout = cmp.Or(a.Timeout, sendTime)
+	a.Timeout = cmp.Or(a.Timeout, sendTimeout)
 	return &Broker{address: a, destination: destination, host: cmp.Or(virtualHost, "/")}, nil
 }
 
@@ -52,7 +52,7 @@ func (b *Broker) Send(ctx context.Context, messages []Message) (taken int, err e
 	taken, err = b.send(ctx, messages)
 	var refusal *Refusal
 	if reused && taken == 0 && err != nil && !errors.As(err, &refusal) && ctx.Err() == nil {
-		return b.send(ctx, messages) // the broker has ended a connection that was not used for long
+		return b.send(ctx, messages) // the broker has closed an idle connection
 	}
 	return taken, err
 }
@@ -68,12 +68,12 @@ func (b *Broker) send(ctx context.Context, messages []Message) (taken int, err e
 			return 0, err
 		}
 	}
-	defer b.conn.bound(ctx)()
+	defer b.conn.bindContext(ctx)()
 	written := make(chan error, 1)
-	go func(c *stompConn) { written <- b.write(c, messages) }(b.conn)
-	taken, err = b.confirm(messages)
+	go func(c *stompConn) { written <- b.writeMessages(c, messages) }(b.conn)
+	taken, err = b.awaitReceipts(messages)
 	if err != nil {
-		b.Close() // or the writer might wait for a broker that reads no more
+		b.Close() // otherwise the writer might block on a broker that has stopped reading
 	}
 	if failed := <-written; err != nil && failed != nil {
 		return taken, fmt.Errorf("%w (%w)", err, failed)
@@ -81,14 +81,14 @@ func (b *Broker) send(ctx context.Context, messages []Message) (taken int, err e
 	return taken, err
 }
 
-// write sends all messages without waiting for confirmations.
-func (b *Broker) write(c *stompConn, messages []Message) error {
+// writeMessages sends all messages without waiting for confirmations.
+func (b *Broker) writeMessages(c *stompConn, messages []Message) error {
 	for i := range messages {
 		body, err := json.Marshal(&messages[i])
 		if err != nil {
 			return err
 		}
-		c.put("SEND", []string{
+		c.writeFrame("SEND", []string{
 			"destination", b.destination, "receipt", strconv.Itoa(i), "persistent", "true", "event_type", messages[i].Type,
 			"content-type", "application/json", "content-length", strconv.Itoa(len(body)),
 		}, body)
@@ -96,12 +96,12 @@ func (b *Broker) write(c *stompConn, messages []Message) error {
 	return c.w.Flush()
 }
 
-// confirm waits until the broker has confirmed all messages, and returns how many it has without a gap. An error
-// ends the connection, and need not say which message it is about. It is taken to be the next one.
-func (b *Broker) confirm(messages []Message) (taken int, err error) {
+// awaitReceipts waits until the broker has confirmed all messages, and returns the number confirmed without a
+// gap. An ERROR frame need not name its message, so it counts as a refusal of the first unconfirmed one.
+func (b *Broker) awaitReceipts(messages []Message) (taken int, err error) {
 	confirmed := make([]bool, len(messages))
 	for taken < len(messages) {
-		f, err := b.conn.read()
+		f, err := b.conn.readFrame()
 		if err != nil {
 			return taken, err
 		}
@@ -133,16 +133,16 @@ func (b *Broker) connect(ctx context.Context) (*stompConn, error) {
 		return nil, err
 	}
 	c := newStompConn(conn)
-	defer c.bound(ctx)()
+	defer c.bindContext(ctx)()
 	headers := []string{"accept-version", "1.0,1.1,1.2", "host", b.host, "heart-beat", "0,0"}
 	if b.address.User != "" {
 		headers = append(headers, "login", b.address.User, "passcode", b.address.Password)
 	}
-	c.put("CONNECT", headers, nil)
+	c.writeFrame("CONNECT", headers, nil)
 	err = c.w.Flush()
 	var f frame
 	if err == nil {
-		f, err = c.read()
+		f, err = c.readFrame()
 	}
 	if err == nil && f.command != "CONNECTED" {
 		err = fmt.Errorf("the broker refused the login: %s", f.reason())
@@ -153,8 +153,8 @@ func (b *Broker) connect(ctx context.Context) (*stompConn, error) {
 	return c, nil
 }
 
-// bound ends reads and writes with the context, until the function that it returns is called.
-func (c *stompConn) bound(ctx context.Context) (release func()) {
+// bindContext makes reads and writes fail when the context ends, until release is called.
+func (c *stompConn) bindContext(ctx context.Context) (release func()) {
 	_ = c.SetDeadline(time.Time{})
 	stop := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })
 	return func() { stop() }

@@ -11,10 +11,10 @@ import (
 	"strings"
 )
 
-// maxFrame bounds what a broker may send at once: confirmations and errors are short.
+// maxFrame is the maximum size of a frame from the broker in bytes. Receipts and errors are short.
 const maxFrame = 64 << 10
 
-// stompConn is a connection that speaks STOMP, as far as a sender needs it.
+// stompConn implements the part of STOMP that a sender needs.
 type stompConn struct {
 	net.Conn
 	r *bufio.Reader
@@ -25,12 +25,11 @@ func newStompConn(c net.Conn) *stompConn {
 	return &stompConn{Conn: c, r: bufio.NewReader(c), w: bufio.NewWriter(c)}
 }
 
-// headerText escapes what may not stand in a header. CONNECT is the one frame whose headers are not escaped.
+// headerText escapes the value of a header. The headers of CONNECT are not escaped.
 var headerText = strings.NewReplacer(`\`, `\\`, "\r", `\r`, "\n", `\n`, ":", `\c`)
 
-// put writes a frame into the buffer, whose Flush returns the error if there was one. headers are keys and values in
-// turn.
-func (c *stompConn) put(command string, headers []string, body []byte) {
+// writeFrame writes a frame into the buffer, whose Flush returns any error. headers alternates keys and values.
+func (c *stompConn) writeFrame(command string, headers []string, body []byte) {
 	text := []byte(command + "\n")
 	for i := 0; i < len(headers); i += 2 {
 		value := headers[i+1]
@@ -56,18 +55,18 @@ func (f *frame) receipt(limit int) (int, bool) {
 	return i, err == nil && i >= 0 && i < limit
 }
 
-// reason returns what an error says, without the stack trace that may follow.
+// reason returns the message of an ERROR frame, without the stack trace that may follow.
 func (f *frame) reason() string {
 	first, _, _ := strings.Cut(f.body, "\n")
 	return fmt.Sprintf("%.300s", cmp.Or(strings.TrimSpace(f.headers["message"]+" "+first), f.command))
 }
 
-// read reads the next frame.
-func (c *stompConn) read() (f frame, err error) {
+// readFrame reads the next frame.
+func (c *stompConn) readFrame() (f frame, err error) {
 	left := maxFrame
 	line := ""
 	for line == "" { // line breaks between frames keep a connection alive
-		if line, err = c.line(&left); err != nil {
+		if line, err = c.readLine(&left); err != nil {
 			return f, err
 		}
 	}
@@ -76,7 +75,7 @@ func (c *stompConn) read() (f frame, err error) {
 		return f, fmt.Errorf("this is no STOMP broker: it answered %.80q", f.command)
 	}
 	for {
-		if line, err = c.line(&left); err != nil {
+		if line, err = c.readLine(&left); err != nil {
 			return f, err
 		}
 		if line == "" {
@@ -87,19 +86,19 @@ func (c *stompConn) read() (f frame, err error) {
 			f.headers[key] = value
 		}
 	}
-	f.body, err = c.body(f.headers["content-length"], left)
+	f.body, err = c.readBody(f.headers["content-length"], left)
 	return f, err
 }
 
 var errFrame = errors.New("the broker sent a frame that is too long or damaged")
 
-func (c *stompConn) line(left *int) (string, error) {
-	text, err := c.until('\n', left)
+func (c *stompConn) readLine(left *int) (string, error) {
+	text, err := c.readUntil('\n', left)
 	return strings.TrimSuffix(text, "\r"), err
 }
 
-// until reads up to a delimiter, which is not returned.
-func (c *stompConn) until(end byte, left *int) (string, error) {
+// readUntil reads up to a delimiter, which is not returned.
+func (c *stompConn) readUntil(end byte, left *int) (string, error) {
 	var text []byte
 	for ; *left > 0; *left-- {
 		b, err := c.r.ReadByte()
@@ -114,9 +113,9 @@ func (c *stompConn) until(end byte, left *int) (string, error) {
 	return "", errFrame
 }
 
-func (c *stompConn) body(length string, left int) (string, error) {
+func (c *stompConn) readBody(length string, left int) (string, error) {
 	if length == "" {
-		return c.until(0, &left)
+		return c.readUntil(0, &left)
 	}
 	n, err := strconv.Atoi(length)
 	if err != nil || n < 0 || n > left {

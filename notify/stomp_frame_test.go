@@ -15,7 +15,7 @@ func FuzzBrokerFrames(f *testing.F) {
 	f.Fuzz(func(t *testing.T, sent []byte) {
 		c := &stompConn{r: bufio.NewReader(bytes.NewReader(sent))}
 		for ends := bytes.Count(sent, []byte{0}); ; ends-- {
-			frame, err := c.read()
+			frame, err := c.readFrame()
 			if err != nil {
 				return
 			}

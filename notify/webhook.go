@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// sendTime bounds one attempt to deliver a batch.
-const sendTime = 30 * time.Second
+// sendTimeout bounds one attempt to deliver a batch.
+const sendTimeout = 30 * time.Second
 
 // Webhook posts batches of messages to a URL, as a JSON array.
 type Webhook struct {
@@ -23,8 +23,8 @@ type Webhook struct {
 	http    *http.Client
 }
 
-// NewWebhook returns the target at an http or https URL. The password of the address is a bearer token, or that of
-// its user.
+// NewWebhook returns the target at an http or https URL. With a user, it uses basic authentication. Without
+// one, the password is a bearer token.
 func NewWebhook(a Address) (*Webhook, error) {
 	if err := a.check("http", "https"); err != nil {
 		return nil, err
@@ -32,8 +32,8 @@ func NewWebhook(a Address) (*Webhook, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.TLSClientConfig = a.TLS.Clone()
 	return &Webhook{address: a, http: &http.Client{
-		Transport: transport, Timeout: cmp.Or(a.Timeout, sendTime),
-		// A POST that follows a redirect may lose its body, and the page at its end answers as if all were well.
+		Transport: transport, Timeout: cmp.Or(a.Timeout, sendTimeout),
+		// A redirected POST may lose its body, and the page at the new address may still respond with success.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}, nil
 }
@@ -44,7 +44,7 @@ func (w *Webhook) Name() string { return "webhook" }
 // Close ends idle connections.
 func (w *Webhook) Close() { w.http.CloseIdleConnections() }
 
-// Send posts the messages. If the target refuses a batch, it gets halves of it until the refused message is found.
+// Send posts the messages. If the target refuses a batch, Send retries its halves until it has found the refused message.
 func (w *Webhook) Send(ctx context.Context, messages []Message) (taken int, err error) {
 	err = w.post(ctx, messages)
 	if err == nil {
@@ -62,8 +62,8 @@ func (w *Webhook) Send(ctx context.Context, messages []Message) (taken int, err 
 	return taken + more, err
 }
 
-// answerBytes is the maximum number of bytes read from a response.
-const answerBytes = 4096
+// maxResponseBytes is the maximum number of bytes read from a response.
+const maxResponseBytes = 4096
 
 func (w *Webhook) post(ctx context.Context, messages []Message) error {
 	body, err := json.Marshal(messages)
@@ -91,15 +91,15 @@ func (w *Webhook) post(ctx context.Context, messages []Message) error {
 		return err
 	}
 	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, answerBytes))
+	text, err := io.ReadAll(io.LimitReader(answer.Body, maxResponseBytes))
 	if err != nil {
 		return fmt.Errorf("the response was interrupted: %w", err)
 	}
-	return judge(answer, strings.TrimSpace(string(text)))
+	return checkResponse(answer, strings.TrimSpace(string(text)))
 }
 
-// judge returns an error unless the answer says that the messages have arrived.
-func judge(answer *http.Response, text string) error {
+// checkResponse returns an error unless a webhook's response confirms that the messages have arrived.
+func checkResponse(answer *http.Response, text string) error {
 	switch answer.StatusCode {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
 		return &Refusal{Reason: fmt.Sprintf("%s: %.300s", answer.Status, text)}
@@ -115,7 +115,7 @@ func judge(answer *http.Response, text string) error {
 	return nil
 }
 
-// isPage reports whether a text is a web page for people.
+// isPage reports whether a text is an HTML page.
 func isPage(text string) bool {
 	start := strings.ToLower(text[:min(len(text), len("<!doctype html"))])
 	return start == "<!doctype html" || strings.HasPrefix(start, "<html")

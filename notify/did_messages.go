@@ -10,19 +10,19 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// remembered is the number of rules, copies and files that a writer caches. A lower value costs more
+// cacheSize is the number of rules, copies and files that a writer caches. A lower value costs more
 // requests, and messages about copies then lack more fields.
-const remembered = 10_000
+const cacheSize = 10_000
 
-// cluster is the account of changes that the cluster makes by itself, which Rucio's daemons make as root.
-const cluster = "root"
+// clusterAccount is the account that messages name for the cluster's own changes. Rucio's daemons act as root.
+const clusterAccount = "root"
 
 // catalogueWriter makes the messages that go to brokers and webhooks.
 type catalogueWriter struct {
 	api *client.Client
-	// silent has the rules whose accounts want no messages.
+	// silent caches the ids of rules whose accounts want no messages.
 	silent *lru.Cache[string, struct{}]
-	// copies are those that were asked for, and doomed the replicas that are being deleted.
+	// copies caches the requests of pending transfers, and doomed the details of replicas that are being deleted.
 	copies *lru.Cache[replica, request]
 	doomed *lru.Cache[replica, storedFile]
 }
@@ -32,7 +32,7 @@ func newCatalogueWriter(api *client.Client) *catalogueWriter {
 }
 
 func newCache[K comparable, V any]() *lru.Cache[K, V] {
-	cache, _ := lru.New[K, V](remembered) // which fails only for a size below 1
+	cache, _ := lru.New[K, V](cacheSize) // fails only for a size below 1
 	return cache
 }
 
@@ -61,14 +61,14 @@ func (w *catalogueWriter) write(ctx context.Context, e *client.Change, emit emit
 	return true, err
 }
 
-// readingAt returns a client that reads a state with the event. A node that is behind would answer that something new
-// does not exist.
+// readingAt returns a client whose reads include the event. Otherwise a lagging node could report that a new
+// item does not exist.
 func readingAt(api *client.Client, e *client.Change) *client.Client {
 	return api.Reading(client.Reads{MinIndex: e.Index})
 }
 
-// found turns the error of something that is not there into false.
-func found[T any](value T, err error) (T, bool, error) {
+// ifFound turns client.ErrNotFound into the result false, and passes other results through.
+func ifFound[T any](value T, err error) (T, bool, error) {
 	if errors.Is(err, client.ErrNotFound) {
 		return value, false, nil
 	}
@@ -79,11 +79,11 @@ func (w *catalogueWriter) writeCollection(ctx context.Context, e *client.Change,
 	if e.Type == "FILE" {
 		return nil
 	}
-	fields := map[string]any{"account": cmp.Or(e.Account, cluster), "scope": e.Scope, "name": e.Name}
+	fields := map[string]any{"account": cmp.Or(e.Account, clusterAccount), "scope": e.Scope, "name": e.Name}
 	if e.Kind == "did.deleted" {
 		return emit("ERASE", fields)
 	}
-	meta, _, err := found(w.api.Metadata(ctx, client.DIDName{Scope: e.Scope, Name: e.Name}))
+	meta, _, err := ifFound(w.api.Metadata(ctx, client.DIDName{Scope: e.Scope, Name: e.Name}))
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (w *catalogueWriter) writeCollection(ctx context.Context, e *client.Change,
 	return emit("CREATE_DTS", fields)
 }
 
-// writeStatus tells that a collection was closed or opened.
+// writeStatus emits the messages for a collection that was closed or opened.
 func (w *catalogueWriter) writeStatus(ctx context.Context, e *client.Change, emit emit) error {
 	fields := map[string]any{"scope": e.Scope, "name": e.Name}
 	switch {
@@ -104,7 +104,7 @@ func (w *catalogueWriter) writeStatus(ctx context.Context, e *client.Change, emi
 		return emit("OPEN", fields)
 	}
 	did := client.DIDName{Scope: e.Scope, Name: e.Name}
-	meta, _, err := found(w.api.Metadata(ctx, did))
+	meta, _, err := ifFound(w.api.Metadata(ctx, did))
 	if err != nil {
 		return err
 	}
@@ -120,12 +120,12 @@ func writeAttached(e *client.Change, emit emit) error {
 		return nil
 	}
 	return emit("REGISTER_CNT", map[string]any{
-		"account": cmp.Or(e.Account, cluster), "scope": e.Scope, "name": e.Name, "childscope": e.ChildScope, "childname": e.ChildName, "childtype": e.Type,
+		"account": cmp.Or(e.Account, clusterAccount), "scope": e.Scope, "name": e.Name, "childscope": e.ChildScope, "childname": e.ChildName, "childtype": e.Type,
 	})
 }
 
-// writeDetached tells that something left a collection, and why if the cluster did it: a file was lost, or a
-// dataset or container has ended.
+// writeDetached emits DETACH. If the cluster itself detached the DID, it also emits the cause: a lost file or
+// an expired collection.
 func (w *catalogueWriter) writeDetached(ctx context.Context, e *client.Change, emit emit) error {
 	parent := "CONTAINER"
 	if e.Type == "FILE" {
@@ -147,9 +147,9 @@ func (w *catalogueWriter) writeDetached(ctx context.Context, e *client.Change, e
 	return emit("LOST", map[string]any{"scope": e.ChildScope, "name": e.ChildName, "dataset_scope": e.Scope, "dataset_name": e.Name})
 }
 
-// writeErased tells that a collection has ended that was in a container, which has not.
+// writeErased emits ERASE_CNT for an expired collection, if its container still exists.
 func (w *catalogueWriter) writeErased(ctx context.Context, e *client.Change, emit emit) error {
-	_, there, err := found(w.api.GetDID(ctx, client.DIDName{Scope: e.Scope, Name: e.Name}))
+	_, there, err := ifFound(w.api.GetDID(ctx, client.DIDName{Scope: e.Scope, Name: e.Name}))
 	if err != nil || !there {
 		return err
 	}
@@ -160,6 +160,6 @@ func (w *catalogueWriter) writeErased(ctx context.Context, e *client.Change, emi
 
 // isLost reports whether a file left a dataset because it was lost.
 func isLost(ctx context.Context, api *client.Client, e *client.Change) (bool, error) {
-	meta, _, err := found(api.Metadata(ctx, client.DIDName{Scope: e.ChildScope, Name: e.ChildName}))
+	meta, _, err := ifFound(api.Metadata(ctx, client.DIDName{Scope: e.ChildScope, Name: e.ChildName}))
 	return meta["availability"] == "LOST", err
 }

@@ -9,13 +9,13 @@ import (
 // becomesOK reports whether an event says that a rule is satisfied now and was not before.
 func becomesOK(e *client.Change) bool { return e.New == "OK" && e.Old != "OK" }
 
-// writeRuleOK tells that a rule is satisfied, if its account wants to know. The feed does not say so, and a rule
-// that has ended since can no longer be asked.
+// writeRuleOK emits the messages for a satisfied rule, if its account wants them. That setting is not in the
+// feed, so a rule that has since ended causes no message.
 func (w *catalogueWriter) writeRuleOK(ctx context.Context, id string, emit emit) error {
 	if w.silent.Contains(id) {
 		return nil
 	}
-	r, there, err := found(w.api.GetRule(ctx, id))
+	r, there, err := ifFound(w.api.GetRule(ctx, id))
 	if err != nil || !there {
 		return err
 	}
@@ -23,8 +23,8 @@ func (w *catalogueWriter) writeRuleOK(ctx context.Context, id string, emit emit)
 	case "YES":
 		return w.writeSatisfied(ctx, &r, emit)
 	case "CLOSE", "PROGRESS":
-		meta, _, err := found(w.api.Metadata(ctx, client.DIDName{Scope: r.Scope, Name: r.Name}))
-		if err != nil || meta["is_open"] == true { // writeRulesOfClosed tells it later
+		meta, _, err := ifFound(w.api.Metadata(ctx, client.DIDName{Scope: r.Scope, Name: r.Name}))
+		if err != nil || meta["is_open"] == true { // writeRulesOfClosed emits them later
 			return err
 		}
 		return w.writeSatisfied(ctx, &r, emit)
@@ -33,10 +33,10 @@ func (w *catalogueWriter) writeRuleOK(ctx context.Context, id string, emit emit)
 	return nil
 }
 
-// writeRulesOfClosed tells of those rules on a closed collection that were satisfied before.
+// writeRulesOfClosed emits the messages for the satisfied rules that were waiting for their collection to be closed.
 func (w *catalogueWriter) writeRulesOfClosed(ctx context.Context, did client.DIDName, emit emit) error {
 	for r, err := range w.api.RulesOf(ctx, did) {
-		if _, there, err := found(r, err); err != nil || !there {
+		if _, there, err := ifFound(r, err); err != nil || !there {
 			return err
 		}
 		if r.State != "OK" || r.Notification != "CLOSE" && r.Notification != "PROGRESS" {

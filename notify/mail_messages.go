@@ -20,19 +20,19 @@ const (
 	maxNamed = 100
 )
 
-// mailWriter makes the mails that rules ask for. It waits for the next heartbeat, some seconds, with those that
-// could come in large numbers: one mail tells of all files that a dataset has lost, and a rule that is satisfied
-// again and again while its dataset grows is told once.
+// mailWriter creates the mails that rules ask for. It holds back mails that could come in large numbers until
+// the next heartbeat, a few seconds later. So one mail lists all files that a dataset has lost, and a rule that
+// is satisfied repeatedly while its dataset grows causes one mail.
 type mailWriter struct {
 	api    *client.Client
 	silent *lru.Cache[string, struct{}] // rules whose accounts want no mail
-	done   held[string, struct{}]       // rules that became satisfied
-	lost   held[client.DIDName, lostFiles]
+	done   orderedMap[string, struct{}] // rules that became satisfied
+	lost   orderedMap[client.DIDName, lostFiles]
 	// damaged has the files whose only copy is damaged, by the account that has a rule on them.
-	damaged held[string, lostFiles]
+	damaged orderedMap[string, lostFiles]
 }
 
-// lostFiles are files that a mail is about. names has the first ones.
+// lostFiles counts the files that a mail is about. names has the first maxNamed of them.
 type lostFiles struct {
 	names []string
 	count int
@@ -53,13 +53,13 @@ func (f lostFiles) String() string {
 	return text
 }
 
-// held is a map that keeps its order.
-type held[K comparable, V any] struct {
+// orderedMap is a map that keeps the order of insertion.
+type orderedMap[K comparable, V any] struct {
 	order  []K
 	values map[K]V
 }
 
-func (h *held[K, V]) set(key K, value V) {
+func (h *orderedMap[K, V]) set(key K, value V) {
 	if h.values == nil {
 		h.values = map[K]V{}
 	}
@@ -69,8 +69,8 @@ func (h *held[K, V]) set(key K, value V) {
 	h.values[key] = value
 }
 
-// handOver calls do for each key in order, and forgets those for which it succeeds.
-func (h *held[K, V]) handOver(do func(K, V) error) error {
+// drain calls do for each entry in order, and deletes the entry on success. It stops at the first error.
+func (h *orderedMap[K, V]) drain(do func(K, V) error) error {
 	for len(h.order) > 0 {
 		key := h.order[0]
 		if err := do(key, h.values[key]); err != nil {
@@ -90,8 +90,8 @@ func (w *mailWriter) kinds() string { return "rule,attachment.removed,bad.added"
 
 func (w *mailWriter) write(ctx context.Context, e *client.Change, emit emit) (settled bool, err error) {
 	w.api = readingAt(w.api, e)
-	if e.Kind == client.KindHeartbeat || w.held() >= maxHeld {
-		if err := w.handOver(ctx, emit); err != nil {
+	if e.Kind == client.KindHeartbeat || w.heldCount() >= maxHeld {
+		if err := w.flushMails(ctx, emit); err != nil {
 			return false, err
 		}
 	}
@@ -101,7 +101,7 @@ func (w *mailWriter) write(ctx context.Context, e *client.Change, emit emit) (se
 		err = w.writeRequest(ctx, e, emit)
 	case e.Kind == "rule.changed" && e.Old == waiting && e.New != waiting:
 		err = w.writeVerdict(ctx, e, "approved", emit)
-	case e.Kind == "rule.deleted" && e.Old == waiting && e.Account != "": // the cluster ends what its owner deletes
+	case e.Kind == "rule.deleted" && e.Old == waiting && e.Account != "": // a removal by the cluster is an expiry, not a denial
 		err = w.writeVerdict(ctx, e, "denied", emit)
 	case e.Kind == "attachment.removed" && e.Type == "FILE" && e.Account == "":
 		err = w.keepLost(ctx, e)
@@ -111,7 +111,7 @@ func (w *mailWriter) write(ctx context.Context, e *client.Change, emit emit) (se
 	if err == nil {
 		w.keepDone(e)
 	}
-	return w.held() == 0, err
+	return w.heldCount() == 0, err
 }
 
 // keepDone remembers a rule that is satisfied now.
@@ -121,25 +121,27 @@ func (w *mailWriter) keepDone(e *client.Change) {
 	}
 }
 
-// handOver writes the letters of all that is held.
-func (w *mailWriter) handOver(ctx context.Context, emit emit) error {
+// flushMails emits the mails for all held rules and files.
+func (w *mailWriter) flushMails(ctx context.Context, emit emit) error {
 	return errors.Join(
-		w.done.handOver(func(id string, _ struct{}) error { return w.writeDone(ctx, id, emit) }),
-		w.lost.handOver(func(dataset client.DIDName, files lostFiles) error { return w.writeLost(ctx, dataset, files, emit) }),
-		w.damaged.handOver(func(account string, files lostFiles) error { return w.writeDamaged(ctx, account, files, emit) }),
+		w.done.drain(func(id string, _ struct{}) error { return w.writeDone(ctx, id, emit) }),
+		w.lost.drain(func(dataset client.DIDName, files lostFiles) error { return w.writeLost(ctx, dataset, files, emit) }),
+		w.damaged.drain(func(account string, files lostFiles) error { return w.writeDamaged(ctx, account, files, emit) }),
 	)
 }
 
-func (w *mailWriter) held() int { return len(w.done.order) + len(w.lost.order) + len(w.damaged.order) }
+func (w *mailWriter) heldCount() int {
+	return len(w.done.order) + len(w.lost.order) + len(w.damaged.order)
+}
 
-// onlyCopy begins the reason of a declaration about a damaged replica that is the only one of its file.
+// onlyCopy is the prefix of the reason in a declaration about a file's only, damaged replica.
 const onlyCopy = "the only copy is damaged: "
 
-// keepDamaged remembers a file for those who have rules on it.
+// keepDamaged holds a damaged file for a mail to each account that has a rule on it.
 func (w *mailWriter) keepDamaged(ctx context.Context, e *client.Change) error {
 	var accounts []string
 	for r, err := range w.api.RulesOfFile(ctx, client.DIDName{Scope: e.Scope, Name: e.Name}) {
-		if _, there, err := found(r, err); err != nil || !there {
+		if _, there, err := ifFound(r, err); err != nil || !there {
 			return err
 		}
 		if r.Notification != "NO" && !slices.Contains(accounts, r.Account) {
@@ -152,11 +154,11 @@ func (w *mailWriter) keepDamaged(ctx context.Context, e *client.Change) error {
 	return nil
 }
 
-// writeDamaged tells an account of files whose only copy is damaged.
+// writeDamaged mails an account a list of files whose only copy is damaged.
 func (w *mailWriter) writeDamaged(ctx context.Context, account string, files lostFiles, emit emit) error {
 	text := fmt.Sprintf("%d files on which you have a replication rule are damaged, and there is no other copy that can be read. "+
 		"They stay as they are. If you have a good copy, register or upload it at another RSE:\n\n%s", files.count, files)
-	return w.mail(ctx, []string{account}, fmt.Sprintf("%d files are damaged", files.count), text, emit)
+	return w.emitMail(ctx, []string{account}, fmt.Sprintf("%d files are damaged", files.count), text, emit)
 }
 
 func (w *mailWriter) keepLost(ctx context.Context, e *client.Change) error {
@@ -169,10 +171,9 @@ func (w *mailWriter) keepLost(ctx context.Context, e *client.Change) error {
 	return nil
 }
 
-// writeDone tells the account of a rule that it is satisfied, unless it no longer is: then there will be another
-// event.
+// writeDone mails a rule's account that the rule is satisfied. If it no longer is, a later event causes the mail.
 func (w *mailWriter) writeDone(ctx context.Context, id string, emit emit) error {
-	r, there, err := found(w.api.GetRule(ctx, id))
+	r, there, err := ifFound(w.api.GetRule(ctx, id))
 	if err != nil || !there {
 		return err
 	}
@@ -183,17 +184,17 @@ func (w *mailWriter) writeDone(ctx context.Context, id string, emit emit) error 
 	if r.State != "OK" {
 		return nil
 	}
-	return w.mail(ctx, []string{r.Account}, "Replication rule "+id+" is done", "All copies that your replication rule asks for are there.\n\n"+describe(&r), emit)
+	return w.emitMail(ctx, []string{r.Account}, "Replication rule "+id+" is done", "All copies that your replication rule asks for are there.\n\n"+describeRule(&r), emit)
 }
 
-// writeLost tells the accounts of the rules on a dataset, or on a container above it, that files are lost.
+// writeLost mails a list of a dataset's lost files to the accounts with rules on it or on a container above it.
 func (w *mailWriter) writeLost(ctx context.Context, dataset client.DIDName, files lostFiles, emit emit) error {
 	var accounts []string
 	for l, err := range w.api.DatasetLocks(ctx, dataset) {
-		if _, there, err := found(l, err); err != nil || !there {
+		if _, there, err := ifFound(l, err); err != nil || !there {
 			return err
 		}
-		r, there, err := found(w.api.GetRule(ctx, l.RuleID))
+		r, there, err := ifFound(w.api.GetRule(ctx, l.RuleID))
 		if err != nil {
 			return err
 		}
@@ -203,43 +204,43 @@ func (w *mailWriter) writeLost(ctx context.Context, dataset client.DIDName, file
 	}
 	text := fmt.Sprintf("The last copy of %d files is bad. They are no longer in the dataset %s:%s, on which you have a replication rule:\n\n%s",
 		files.count, dataset.Scope, dataset.Name, files)
-	return w.mail(ctx, accounts, fmt.Sprintf("%d files of %s:%s are lost", files.count, dataset.Scope, dataset.Name), text, emit)
+	return w.emitMail(ctx, accounts, fmt.Sprintf("%d files of %s:%s are lost", files.count, dataset.Scope, dataset.Name), text, emit)
 }
 
-// writeRequest asks those who decide about a rule, and tells its account if that wants to know about the rule.
+// writeRequest mails the approvers of a rule that waits for approval, and the rule's account unless it wants no notifications.
 func (w *mailWriter) writeRequest(ctx context.Context, e *client.Change, emit emit) error {
-	r, there, err := found(w.api.GetRule(ctx, e.Key))
+	r, there, err := ifFound(w.api.GetRule(ctx, e.Key))
 	if err != nil || !there || r.State != e.New {
 		return err
 	}
-	approvers, err := w.approvers(ctx, r.RSEExpression)
+	approvers, err := w.findApprovers(ctx, r.RSEExpression)
 	if err != nil {
 		return err
 	}
 	if r.Notification != "NO" {
 		approvers = append(approvers, r.Account)
 	}
-	text := "This replication rule waits for approval.\n\n" + describe(&r) + "\nTo approve it, run: dapple rule approve " + r.ID + "\n"
-	return w.mail(ctx, approvers, "Replication rule "+r.ID+" waits for approval", text, emit)
+	text := "This replication rule waits for approval.\n\n" + describeRule(&r) + "\nTo approve it, run: dapple rule approve " + r.ID + "\n"
+	return w.emitMail(ctx, approvers, "Replication rule "+r.ID+" waits for approval", text, emit)
 }
 
-// writeVerdict tells the account of a rule and those who may decide that one of them has.
+// writeVerdict mails a rule's account and its approvers that the rule was approved or denied.
 func (w *mailWriter) writeVerdict(ctx context.Context, e *client.Change, verdict string, emit emit) error {
 	r, there, err := w.ruleOrPast(ctx, e)
 	if err != nil || !there {
 		return err
 	}
-	approvers, err := w.approvers(ctx, r.RSEExpression)
+	approvers, err := w.findApprovers(ctx, r.RSEExpression)
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("%s has %s this replication rule.\n\n%s", e.Account, verdict, describe(&r))
-	return w.mail(ctx, append([]string{r.Account}, approvers...), "Replication rule "+r.ID+" was "+verdict, text, emit)
+	text := fmt.Sprintf("%s has %s this replication rule.\n\n%s", e.Account, verdict, describeRule(&r))
+	return w.emitMail(ctx, append([]string{r.Account}, approvers...), "Replication rule "+r.ID+" was "+verdict, text, emit)
 }
 
-// ruleOrPast returns the rule of an event, or what its history has if it has ended.
+// ruleOrPast returns the rule of an event. If the rule has ended, it rebuilds it from the rule history.
 func (w *mailWriter) ruleOrPast(ctx context.Context, e *client.Change) (r client.Rule, there bool, err error) {
-	if r, there, err = found(w.api.GetRule(ctx, e.Key)); err != nil || there {
+	if r, there, err = ifFound(w.api.GetRule(ctx, e.Key)); err != nil || there {
 		return r, there, err
 	}
 	for past, err := range w.api.RuleHistory(ctx, client.DIDName{Scope: e.Scope, Name: e.Name}) {
@@ -254,16 +255,16 @@ func (w *mailWriter) ruleOrPast(ctx context.Context, e *client.Change) (r client
 	return r, there, nil
 }
 
-// approvers returns the accounts that the RSEs of an expression name as approvers.
-func (w *mailWriter) approvers(ctx context.Context, expression string) (accounts []string, err error) {
+// findApprovers returns the accounts in the attribute rule_approvers of an expression's RSEs.
+func (w *mailWriter) findApprovers(ctx context.Context, expression string) (accounts []string, err error) {
 	for element, err := range w.api.ListRSEs(ctx, expression) {
-		if errors.Is(err, client.ErrInvalid) { // none matches any more
+		if errors.Is(err, client.ErrInvalid) { // the expression no longer selects any RSE
 			return nil, nil
 		}
 		if err != nil {
 			return nil, err
 		}
-		attributes, _, err := found(w.api.RSEAttributes(ctx, element.RSE))
+		attributes, _, err := ifFound(w.api.RSEAttributes(ctx, element.RSE))
 		if err != nil {
 			return nil, err
 		}
@@ -277,11 +278,11 @@ func (w *mailWriter) approvers(ctx context.Context, expression string) (accounts
 	return accounts, nil
 }
 
-// mail writes a mail to each account that has an address, and one address only once.
-func (w *mailWriter) mail(ctx context.Context, accounts []string, subject, text string, emit emit) error {
+// emitMail emits one mail to each distinct address of the accounts.
+func (w *mailWriter) emitMail(ctx context.Context, accounts []string, subject, text string, emit emit) error {
 	var written []string
 	for _, name := range accounts {
-		account, _, err := found(w.api.GetAccount(ctx, name))
+		account, _, err := ifFound(w.api.GetAccount(ctx, name))
 		if err != nil {
 			return err
 		}
@@ -307,7 +308,7 @@ func oneLine(text string) string {
 	}, text)
 }
 
-func describe(r *client.Rule) string {
+func describeRule(r *client.Rule) string {
 	text := &strings.Builder{}
 	line := func(key, value string) {
 		if value != "" {

@@ -35,17 +35,17 @@ type request struct {
 type storedFile struct {
 	bytes, adler32, md5 any
 	url, protocol       any
-	// copies is set if there is another copy.
+	// copies is set if the file has an available replica at another RSE.
 	copies bool
 }
 
-// writeReplica tells what became of copies that rules wait for.
+// writeReplica emits the transfer messages for a replica's state change.
 func (w *catalogueWriter) writeReplica(ctx context.Context, e *client.Change, emit emit) error {
 	switch {
 	case e.New == e.Old:
 		return nil
-	case e.New == "BEING_DELETED": // afterwards, its size may be unknown
-		file, err := w.lookUp(ctx, e)
+	case e.New == "BEING_DELETED": // after the deletion, the file's size may be unknown
+		file, err := w.lookUpFile(ctx, e)
 		w.doomed.Add(replicaOf(e), file)
 		return err
 	case e.New == "COPYING":
@@ -59,14 +59,14 @@ func (w *catalogueWriter) writeReplica(ctx context.Context, e *client.Change, em
 }
 
 func (w *catalogueWriter) getRequest(ctx context.Context, e *client.Change) (r request, there bool, err error) {
-	return found(r, w.api.Call(ctx, http.MethodGet, []string{"requests", e.Scope, e.Name, e.RSE}, nil, &r))
+	return ifFound(r, w.api.Call(ctx, http.MethodGet, []string{"requests", e.Scope, e.Name, e.RSE}, nil, &r))
 }
 
-// lookUp returns what the catalogue has about a file and its copy at the RSE of an event.
-func (w *catalogueWriter) lookUp(ctx context.Context, e *client.Change) (file storedFile, err error) {
+// lookUpFile returns the size and checksums of an event's file, and its PFN at the event's RSE.
+func (w *catalogueWriter) lookUpFile(ctx context.Context, e *client.Change) (file storedFile, err error) {
 	query := client.ReplicaQuery{DIDs: []client.DIDName{{Scope: e.Scope, Name: e.Name}}, AllStates: true, IgnoreAvailability: true, OnlyOwn: true}
 	for r, err := range w.api.ListReplicas(ctx, query) {
-		if _, there, err := found(r, err); err != nil || !there {
+		if _, there, err := ifFound(r, err); err != nil || !there {
 			return file, err
 		}
 		file.bytes, file.adler32, file.md5 = r.Bytes, textOrNil(r.Adler32), textOrNil(r.MD5)
@@ -90,14 +90,13 @@ func textOrNil(text string) any {
 	return text
 }
 
-// writeQueued tells that a rule waits for a copy. A client that uploads a file makes a COPYING replica too, but
-// there is no request for it.
+// writeQueued emits transfer-queued. It skips a COPYING replica without a request, which is a client's upload.
 func (w *catalogueWriter) writeQueued(ctx context.Context, e *client.Change, emit emit) error {
 	r, there, err := w.getRequest(ctx, e)
 	if err != nil || !there {
 		return err
 	}
-	file, err := w.lookUp(ctx, e)
+	file, err := w.lookUpFile(ctx, e)
 	if err != nil {
 		return err
 	}
@@ -113,10 +112,10 @@ func (w *catalogueWriter) writeQueued(ctx context.Context, e *client.Change, emi
 	})
 }
 
-// writeCopied tells that a copy is done. If the request was not seen, an upload is told apart by there being no
-// other copy.
+// writeCopied emits transfer-done. If it has not seen the request and the file has no other copy, it assumes an
+// upload and emits nothing.
 func (w *catalogueWriter) writeCopied(ctx context.Context, e *client.Change, emit emit) error {
-	file, err := w.lookUp(ctx, e)
+	file, err := w.lookUpFile(ctx, e)
 	if err != nil {
 		return err
 	}
@@ -131,12 +130,12 @@ func (w *catalogueWriter) writeCopied(ctx context.Context, e *client.Change, emi
 	return nil
 }
 
-// writeFailed tells that movers have given up a copy until its rule is tried again. The request has ended with it, and
-// the reason is that of the rule. An upload that is given up has none.
+// writeFailed emits transfer-failed after movers have given up a copy. The request no longer exists, so the
+// reason comes from the stuck rule. Without such a reason, it emits nothing.
 func (w *catalogueWriter) writeFailed(ctx context.Context, e *client.Change, emit emit) error {
 	reason := ""
 	for r, err := range w.api.RulesOfFile(ctx, client.DIDName{Scope: e.Scope, Name: e.Name}) {
-		if _, there, err := found(r, err); err != nil || !there {
+		if _, there, err := ifFound(r, err); err != nil || !there {
 			return err
 		}
 		if r.State == "STUCK" && r.Error != nil {
@@ -146,7 +145,7 @@ func (w *catalogueWriter) writeFailed(ctx context.Context, e *client.Change, emi
 	if reason == "" {
 		return nil
 	}
-	file, err := w.lookUp(ctx, e)
+	file, err := w.lookUpFile(ctx, e)
 	if err != nil {
 		return err
 	}
@@ -156,14 +155,14 @@ func (w *catalogueWriter) writeFailed(ctx context.Context, e *client.Change, emi
 	return emit("transfer-failed", fields)
 }
 
-// unknownOfTransfers are fields that only the mover knows.
-var unknownOfTransfers = map[string]any{
+// unknownTransferFields has the placeholders for the fields of a transfer message that only the mover knows.
+var unknownTransferFields = map[string]any{
 	"duration": -1, "guid": nil, "previous-request-id": nil, "src-type": nil, "src-rse": nil, "src-url": nil, "dst-type": nil, "reason": nil,
 	"transfer-endpoint": nil, "transfer-id": nil, "transfer-link": nil, "submitted_at": nil, "started_at": nil, "datatype": nil,
 }
 
 func transferFields(e *client.Change, r *request, file *storedFile) map[string]any {
-	fields := maps.Clone(unknownOfTransfers)
+	fields := maps.Clone(unknownTransferFields)
 	maps.Copy(fields, map[string]any{
 		"activity": textOrNil(r.Activity), "request-id": textOrNil(r.ID), "checksum-adler": file.adler32, "checksum-md5": file.md5,
 		"file-size": file.bytes, "bytes": file.bytes, "protocol": file.protocol, "scope": e.Scope, "name": e.Name,
@@ -173,7 +172,8 @@ func transferFields(e *client.Change, r *request, file *storedFile) map[string]a
 	return fields
 }
 
-// writeDeleted tells that a mover has deleted a copy. One that was only taken out of the catalogue is no deletion.
+// writeDeleted emits deletion-done if a mover has deleted a replica. It ignores a replica that was only removed
+// from the catalogue.
 func (w *catalogueWriter) writeDeleted(ctx context.Context, e *client.Change, emit emit) error {
 	if e.Old != "BEING_DELETED" {
 		return nil
@@ -181,7 +181,7 @@ func (w *catalogueWriter) writeDeleted(ctx context.Context, e *client.Change, em
 	file, seen := w.doomed.Get(replicaOf(e))
 	if !seen {
 		var err error
-		if file, err = w.lookUp(ctx, e); err != nil {
+		if file, err = w.lookUpFile(ctx, e); err != nil {
 			return err
 		}
 	}

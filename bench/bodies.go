@@ -15,7 +15,7 @@ func appendAtRSE(b []byte, rse int) []byte {
 	return append(b, `","files":[`...)
 }
 
-// appendItems appends count items and the end of a body; number says which file the item i is.
+// appendItems appends count items and the end of a body. number returns the file number of item i.
 func appendItems(b []byte, run string, series, count int, number func(i int) int, tail string) []byte {
 	for i := range count {
 		if i > 0 {
@@ -28,7 +28,7 @@ func appendItems(b []byte, run string, series, count int, number func(i int) int
 	return append(b, "]}"...)
 }
 
-// from numbers files one after another.
-func from(first int) func(int) int {
+// numberedFrom returns a function that numbers files consecutively from first.
+func numberedFrom(first int) func(int) int {
 	return func(i int) int { return first + i }
 }

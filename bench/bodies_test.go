@@ -109,7 +109,7 @@ func TestPaths(t *testing.T) {
 // The parts of the mixed workload are what they are said to be.
 func TestMix(t *testing.T) {
 	p := &plan{Config: Config{Files: 1000, RSEs: 2}, workload: workloads["mixed"], run: "r"}
-	next := mixing(p, 0)
+	next := generateMix(p, 0)
 	count := map[string]int{}
 	var r httpload.Request
 	for range 10000 {
@@ -133,7 +133,7 @@ func TestMix(t *testing.T) {
 // Making a body of a thousand files allocates nothing once its buffer is there.
 func TestBodiesReuseTheirBuffer(t *testing.T) {
 	p := &plan{Config: Config{Batch: 1000, RSEs: 2}, workload: workloads["register-bulk"], run: "r"}
-	next := registering(p, 0)
+	next := generateRegistrations(p, 0)
 	var r httpload.Request
 	next(&r)
 	require.LessOrEqual(t, testing.AllocsPerRun(10, func() { next(&r) }), 1.0)

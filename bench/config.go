@@ -13,7 +13,7 @@ import (
 // Config is a benchmark and its targets. Targets and Workload are required. So is one of Duration
 // and Requests, and either Token or User and Password.
 type Config struct {
-	// Targets are base URLs, http://host:port; the clients spread over them in turn.
+	// Targets are base URLs, such as http://host:port. The clients are assigned to them in turn.
 	Targets []string
 	// User and Password log in for Account.
 	User, Password, Account string
@@ -25,18 +25,17 @@ type Config struct {
 	Workload string
 	// Clients is the number of connections, each with one request at a time. The default is 8.
 	Clients int
-	// Batch is the number of items in a request of a bulk workload; Files how many files setup
-	// registers. 0 is the workload's own.
+	// Batch is the number of items per request of a bulk workload, and Files the number of files that setup
+	// registers. 0 selects the workload's default.
 	Batch, Files int
-	// RSEs is the number of storage elements that the files are spread over: 10.
+	// RSEs is the number of storage elements that the files are spread over. The default is 10.
 	RSEs int
 	// Warmup runs before Duration and is not reported.
 	Duration, Warmup time.Duration
-	// Requests ends the run after so many, those of the warm-up among them. 0 is no such bound, and
-	// then Duration is the bound.
+	// Requests ends the run after that many requests, including those of the warm-up. With 0, only Duration ends it.
 	Requests int64
-	// Rate is the number of requests that all clients together start per second. 0 is a closed loop: each
-	// client sends its next request when it has the answer to the last.
+	// Rate is the number of requests per second that all clients start together. 0 is a closed loop: each client
+	// sends its next request when it has the previous response.
 	Rate float64
 	// Lateness is the maximum delay before a fixed-rate request starts. If no client is free by then, the
 	// request is never sent, so that latency does not grow with the run when the servers cannot keep up. 0 is
@@ -50,7 +49,7 @@ type Config struct {
 // maxDuration bounds a run that is bounded by a number of requests.
 const maxDuration = time.Hour
 
-// withDefaults returns the configuration with all that was left out, or says what is wrong with it.
+// withDefaults returns the configuration with its defaults filled in, and its workload, or an error if it is invalid.
 func (c Config) withDefaults() (Config, workload, error) {
 	w, ok := workloads[c.Workload]
 	if !ok {
@@ -69,7 +68,7 @@ func (c Config) withDefaults() (Config, workload, error) {
 	}
 	c.Account = cmp.Or(c.Account, "root")
 	c.Clients, c.RSEs = cmp.Or(c.Clients, 8), cmp.Or(c.RSEs, 10)
-	if w.beside != nil {
+	if w.background != nil {
 		c.RSEs = 1
 	}
 	c.Batch, c.Files = cmp.Or(c.Batch, w.batch), cmp.Or(c.Files, w.files)
@@ -94,8 +93,8 @@ func (c Config) check(w workload) error {
 		return fmt.Errorf("RSEs must be %d to 9999, not %d", w.replicas, c.RSEs)
 	case c.Batch < 0 || c.Files < 0 || c.Files > 100_000_000:
 		return fmt.Errorf("batch and files must not be negative, and files at most 100 million")
-	case w.files > 0 && c.Files < max(w.least, w.inOrder(c.Batch)):
-		return fmt.Errorf("%s needs at least %d files, not %d", c.Workload, max(w.least, w.inOrder(c.Batch)), c.Files)
+	case w.files > 0 && c.Files < max(w.minFiles, w.minFilesFor(c.Batch)):
+		return fmt.Errorf("%s needs at least %d files, not %d", c.Workload, max(w.minFiles, w.minFilesFor(c.Batch)), c.Files)
 	}
 	return nil
 }

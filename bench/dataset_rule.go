@@ -11,23 +11,23 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/httpload"
 )
 
-// Step is something that took its time while the requests ran.
+// Step is a timed operation that ran concurrently with the requests.
 type Step struct {
 	Name    string  `json:"name"`
 	Seconds float64 `json:"seconds"`
 }
 
-// besides runs the load until beside has ended, and returns its steps too.
-func (p *plan) besides(ctx context.Context, load httpload.Load, clients []httpload.Client) (result httpload.Result, steps []Step, err error) {
+// runWithBackground runs the load until the workload's background function returns, and also returns that function's steps.
+func (p *plan) runWithBackground(ctx context.Context, load httpload.Load, clients []httpload.Client) (result httpload.Result, steps []Step, err error) {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() (err error) {
 		defer p.over.Store(true)
-		c, err := p.client(p.Targets)
+		c, err := p.newClient(p.Targets)
 		if err != nil {
 			return err
 		}
 		defer c.Close()
-		steps, err = p.workload.beside(ctx, p, c)
+		steps, err = p.workload.background(ctx, p, c)
 		return err
 	})
 	group.Go(func() (err error) {
@@ -35,28 +35,28 @@ func (p *plan) besides(ctx context.Context, load httpload.Load, clients []httplo
 		return err
 	})
 	err = group.Wait()
-	if p.Rate > 0 { // the run was to last longer
+	if p.Rate > 0 { // the run ended early, so count only the requests that were due
 		due := int64(p.Rate * result.Seconds)
 		result.Unsent = max(0, min(result.Unsent, due-result.Requests-result.Rejected))
 	}
 	return result, steps, err
 }
 
-// untilOver ends a generator when what runs beside it has ended.
+// untilOver wraps a generator so that it stops when the background function has returned.
 func (p *plan) untilOver(next httpload.Generator) httpload.Generator {
 	return func(r *httpload.Request) bool { return !p.over.Load() && next(r) }
 }
 
-// rulingDataset makes a rule for a dataset of all of setup's files, waits until it is satisfied, and
-// deletes it.
-func rulingDataset(ctx context.Context, p *plan, c *client.Client) ([]Step, error) {
+// runDatasetRule creates a rule on a dataset with all of setup's files, waits until it is satisfied, and
+// deletes it. It times both steps.
+func runDatasetRule(ctx context.Context, p *plan, c *client.Client) ([]Step, error) {
 	began, rse := time.Now(), string(appendRSE(nil, 0))
 	dataset := client.DIDName{Scope: scope, Name: string(appendDataset(nil, p.run, 0))}
 	ids, err := c.AddRules(ctx, []client.DIDName{dataset}, client.NewRule{Copies: 1, RSEExpression: rse})
 	if err != nil {
 		return nil, fmt.Errorf("make a rule: %w", err)
 	}
-	err = until(ctx, func() (bool, error) {
+	err = pollUntil(ctx, func() (bool, error) {
 		rule, err := c.GetRule(ctx, ids[0])
 		return rule.State == "OK", err
 	})
@@ -68,7 +68,7 @@ func rulingDataset(ctx context.Context, p *plan, c *client.Client) ([]Step, erro
 	if err := c.UpdateRule(ctx, ids[0], client.RuleUpdate{Lifetime: &now}); err != nil {
 		return nil, fmt.Errorf("end the rule: %w", err)
 	}
-	err = until(ctx, func() (bool, error) { // the rule is deleted at once, its locks in steps
+	err = pollUntil(ctx, func() (bool, error) { // the rule is deleted at once, its locks in steps
 		files := int64(0)
 		for usage, err := range c.AccountUsage(ctx, p.Account, rse) {
 			if err != nil {
@@ -87,8 +87,8 @@ func rulingDataset(ctx context.Context, p *plan, c *client.Client) ([]Step, erro
 	}, nil
 }
 
-// until asks until the answer is yes.
-func until(ctx context.Context, ask func() (bool, error)) error {
+// pollUntil calls ask every 50 ms until it returns true or an error.
+func pollUntil(ctx context.Context, ask func() (bool, error)) error {
 	for {
 		if yes, err := ask(); err != nil || yes {
 			return err

@@ -11,16 +11,15 @@ const (
 	runLength = 8 // hex digits
 )
 
-// newRun makes the id of a run: names of different runs differ in it, so a server may be measured
-// many times.
+// newRun returns a random id for a run. It is part of each name, so that a server can be measured many times.
 func newRun() string {
 	var b [runLength / 2]byte
 	_, _ = rand.Read(b[:]) // never fails
 	return hex.EncodeToString(b[:])
 }
 
-// appendName appends the name of a file, about 60 characters as names of files are. Setup's files
-// are series 0, those that a client registers the number of the client.
+// appendName appends a file name of a realistic length, about 60 characters. Setup's files have series 0, and
+// each client registers files in a series of its own.
 func appendName(b []byte, run string, series, i int) []byte {
 	b = append(b, "mc26_14TeV."...)
 	b = append(b, run...)
@@ -39,7 +38,7 @@ func appendDataset(b []byte, run string, i int) []byte {
 	return appendPadded(b, i, 8)
 }
 
-// appendRSE appends the name of a storage element. All runs use the same.
+// appendRSE appends the name of a storage element. All runs use the same names.
 func appendRSE(b []byte, i int) []byte {
 	return appendPadded(append(b, "BENCH_"...), i, 4)
 }

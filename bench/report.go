@@ -27,7 +27,7 @@ type Report struct {
 	httpload.Result
 }
 
-func (p *plan) report(r httpload.Result) Report {
+func (p *plan) newReport(r httpload.Result) Report {
 	return Report{
 		Run: p.run, Workload: p.Workload, Targets: p.Targets, Clients: p.Clients, Batch: p.Batch, Files: p.Files, RSEs: p.RSEs, Rate: p.Rate,
 		Result: r,
@@ -56,7 +56,7 @@ func (r Report) WriteTable(w io.Writer) error {
 	return nil
 }
 
-// errorsText is the number of errors by what was wrong, 0 for none.
+// errorsText formats the number of errors of each kind, or returns "0".
 func (r Report) errorsText() string {
 	if len(r.Errors) == 0 {
 		return "0"

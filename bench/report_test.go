@@ -15,7 +15,7 @@ import (
 
 func TestReport(t *testing.T) {
 	p := &plan{Config: Config{Workload: "lookup", Clients: 2}}
-	report := p.report(httpload.Result{
+	report := p.newReport(httpload.Result{
 		ItemsPerSecond: 150, Errors: map[string]int64{"409": 1, "no answer": 2}, Example: "409: it is there",
 	})
 	require.EqualValues(t, 3, report.Failed())
@@ -54,13 +54,13 @@ func TestRejected(t *testing.T) {
 func TestTokenRenewal(t *testing.T) {
 	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	layout := "Mon, 02 Jan 2006 15:04:05 UTC"
-	require.Equal(t, now.Add(59*time.Minute), renewal(now, now.Add(time.Hour).Format(layout)))
-	require.Equal(t, now.Add(10*time.Second), renewal(now, now.Add(20*time.Second).Format(layout)))
-	require.Equal(t, now.Add(10*time.Minute), renewal(now, "never"))
+	require.Equal(t, now.Add(59*time.Minute), renewalTime(now, now.Add(time.Hour).Format(layout)))
+	require.Equal(t, now.Add(10*time.Second), renewalTime(now, now.Add(20*time.Second).Format(layout)))
+	require.Equal(t, now.Add(10*time.Minute), renewalTime(now, "never"))
 
 	server := newFakeServer(t, http.NotFound)
 	p := &credentials{user: "u", password: "p"}
-	prepare := p.preparing(server.URL)
+	prepare := p.tokenSetter(server.URL)
 	var header fasthttp.RequestHeader
 	authorize := func() {
 		require.NoError(t, prepare(t.Context(), &header))

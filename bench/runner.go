@@ -12,8 +12,8 @@ import (
 // ErrConfig is returned, wrapped, by Run for an invalid configuration.
 var ErrConfig = errors.New("wrong setting")
 
-// Run sets up, warms up, runs and reports. Requests that fail are part of the report; an error is
-// what made a run impossible or ended it, the end of ctx for one.
+// Run sets up a workload, warms up, measures and returns the report. Failed requests are counted in the report.
+// Run returns an error only if the run could not start or was aborted, for example because ctx ended.
 func Run(ctx context.Context, cfg Config) (Report, error) {
 	cfg, w, err := cfg.withDefaults()
 	if err != nil {
@@ -36,24 +36,24 @@ func Run(ctx context.Context, cfg Config) (Report, error) {
 	load := httpload.Load{Duration: p.Duration, Warmup: p.Warmup, Requests: p.Requests, Rate: p.Rate, Lateness: p.Lateness, Progress: p.Progress}
 	var steps []Step
 	var result httpload.Result
-	if w.beside == nil {
-		result, err = httpload.Run(ctx, load, p.clients(shared))
+	if w.background == nil {
+		result, err = httpload.Run(ctx, load, p.newLoadClients(shared))
 	} else {
-		result, steps, err = p.besides(ctx, load, p.clients(shared))
+		result, steps, err = p.runWithBackground(ctx, load, p.newLoadClients(shared))
 	}
 	if err != nil {
 		return Report{}, err
 	}
-	report := p.report(result)
+	report := p.newReport(result)
 	report.Steps = steps
 	return report, nil
 }
 
-// clients makes all clients, each on the next target.
-func (p *plan) clients(shared *credentials) (clients []httpload.Client) {
+// newLoadClients makes all clients, each on the next target.
+func (p *plan) newLoadClients(shared *credentials) (clients []httpload.Client) {
 	for i := range p.Clients {
 		target := p.Targets[i%len(p.Targets)]
-		clients = append(clients, httpload.Client{Target: target, TLS: p.TLS, Generate: p.untilOver(p.workload.generate(p, i)), Prepare: shared.preparing(target)})
+		clients = append(clients, httpload.Client{Target: target, TLS: p.TLS, Generate: p.untilOver(p.workload.generate(p, i)), Prepare: shared.tokenSetter(target)})
 	}
 	return clients
 }

@@ -14,20 +14,19 @@ import (
 )
 
 const (
-	setupBatch   = 1000             // files in a request of setup
-	setupClients = 4                // requests of setup at a time
-	settleTime   = 30 * time.Second // that a target may need to have all that setup wrote
+	setupBatch   = 1000             // files per request of setup
+	setupClients = 4                // concurrent requests of setup
+	settleTime   = 30 * time.Second // timeout for all targets to catch up with setup
 )
 
-// setUp makes what the workload needs: scope, RSEs, files and datasets, and waits until every
-// target has it.
+// setUp creates the scope, RSEs, files and datasets that the workload needs, and waits until every target has them.
 func (p *plan) setUp(ctx context.Context, progress func(float64)) error {
-	c, err := p.client(p.Targets)
+	c, err := p.newClient(p.Targets)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	if err := p.addPlaces(ctx, c); err != nil {
+	if err := p.addScopeAndRSEs(ctx, c); err != nil {
 		return err
 	}
 	if err := p.addFiles(ctx, c, progress); err != nil {
@@ -36,45 +35,45 @@ func (p *plan) setUp(ctx context.Context, progress func(float64)) error {
 	if err := p.addDatasets(ctx, c, progress); err != nil {
 		return err
 	}
-	if err := p.settle(ctx, c); err != nil {
+	if err := p.awaitTargets(ctx, c); err != nil {
 		return err
 	}
-	if p.workload.own {
-		return p.checkOwn(ctx, c)
+	if p.workload.dappleOnly {
+		return p.checkDappleRoute(ctx, c)
 	}
 	return nil
 }
 
-func (p *plan) client(targets []string) (*client.Client, error) {
+func (p *plan) newClient(targets []string) (*client.Client, error) {
 	return client.New(client.Config{URLs: targets, User: p.User, Password: p.Password, Token: p.Token, Account: p.Account, TLS: p.TLS})
 }
 
-// there takes what exists already for made.
-func there(err error) error {
+// ignoreConflict returns nil for the error that an item already exists, and other errors unchanged.
+func ignoreConflict(err error) error {
 	if errors.Is(err, client.ErrConflict) {
 		return nil
 	}
 	return err
 }
 
-func (p *plan) addPlaces(ctx context.Context, c *client.Client) error {
-	if err := there(c.AddScope(ctx, p.Account, scope)); err != nil {
+func (p *plan) addScopeAndRSEs(ctx context.Context, c *client.Client) error {
+	if err := ignoreConflict(c.AddScope(ctx, p.Account, scope)); err != nil {
 		return fmt.Errorf("add scope %s: %w", scope, err)
 	}
 	on := client.Priorities{Read: 1, Write: 1, Delete: 1}
 	for i := range p.RSEs {
 		rse := string(appendRSE(nil, i))
-		if err := there(c.AddRSE(ctx, rse, client.RSESettings{})); err != nil {
+		if err := ignoreConflict(c.AddRSE(ctx, rse, client.RSESettings{})); err != nil {
 			return fmt.Errorf("add RSE %s: %w", rse, err)
 		}
 		err := c.AddProtocol(ctx, rse, client.Protocol{
 			Scheme: "davs", Hostname: fmt.Sprintf("se%d.example.org", i), Port: 443, Prefix: "/bench/",
 			Impl: "rucio.rse.protocols.gfal.Default", LAN: on, WAN: on,
 		})
-		if there(err) != nil {
+		if ignoreConflict(err) != nil {
 			return fmt.Errorf("add protocol to %s: %w", rse, err)
 		}
-		if p.workload.limits {
+		if p.workload.needsQuota {
 			if err := c.SetAccountLimit(ctx, p.Account, rse, -1); err != nil {
 				return fmt.Errorf("give %s room at %s: %w", p.Account, rse, err)
 			}
@@ -83,15 +82,15 @@ func (p *plan) addPlaces(ctx context.Context, c *client.Client) error {
 	return nil
 }
 
-// addFiles registers the files chunk by chunk, each file as often as the workload wants.
+// addFiles registers the files chunk by chunk, each with as many replicas as the workload needs.
 func (p *plan) addFiles(ctx context.Context, c *client.Client, progress func(float64)) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(setupClients)
-	for first := 0; first < p.Files && ctx.Err() == nil; first += p.chunk() {
+	for first := 0; first < p.Files && ctx.Err() == nil; first += p.chunkSize() {
 		progress(float64(first) / float64(p.Files))
 		group.Go(func() error {
 			var files []client.NewFile
-			for i := first; i < min(first+p.chunk(), p.Files); i++ {
+			for i := first; i < min(first+p.chunkSize(), p.Files); i++ {
 				files = append(files, client.NewFile{Scope: scope, Name: string(appendName(nil, p.run, 0, i)), Bytes: 1 << 20, Adler32: "0cc737eb"})
 			}
 			for copied := range p.workload.replicas {
@@ -105,7 +104,7 @@ func (p *plan) addFiles(ctx context.Context, c *client.Client, progress func(flo
 	return group.Wait()
 }
 
-// addDatasets makes datasets of the files that follow each other.
+// addDatasets creates the datasets, each from consecutive files.
 func (p *plan) addDatasets(ctx context.Context, c *client.Client, progress func(float64)) error {
 	size := p.datasetSize()
 	if size == 0 {
@@ -122,7 +121,7 @@ func (p *plan) addDatasets(ctx context.Context, c *client.Client, progress func(
 
 func (p *plan) addDataset(ctx context.Context, c *client.Client, n, size int) error {
 	dataset := client.DIDName{Scope: scope, Name: string(appendDataset(nil, p.run, n))}
-	if err := there(c.AddDID(ctx, dataset, "DATASET")); err != nil {
+	if err := ignoreConflict(c.AddDID(ctx, dataset, "DATASET")); err != nil {
 		return fmt.Errorf("add dataset: %w", err)
 	}
 	for first := 0; first < size; first += setupBatch {
@@ -137,14 +136,14 @@ func (p *plan) addDataset(ctx context.Context, c *client.Client, n, size int) er
 	return nil
 }
 
-// marker is the last DID that setup adds: who has it has all.
+// marker returns the last DID that setup adds. A target that has it has all of setup's data.
 func (p *plan) marker() client.DIDName {
 	return client.DIDName{Scope: scope, Name: p.run + ".ready"}
 }
 
-// settle waits until every target has what was written last, for the clients ask without a session.
-func (p *plan) settle(ctx context.Context, c *client.Client) error {
-	if err := there(c.AddDID(ctx, p.marker(), "DATASET")); err != nil {
+// awaitTargets adds the marker, and waits until every target has it, because the clients read without a session.
+func (p *plan) awaitTargets(ctx context.Context, c *client.Client) error {
+	if err := ignoreConflict(c.AddDID(ctx, p.marker(), "DATASET")); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
@@ -158,7 +157,7 @@ func (p *plan) settle(ctx context.Context, c *client.Client) error {
 }
 
 func (p *plan) awaitMarker(ctx context.Context, target string) error {
-	c, err := p.client([]string{target})
+	c, err := p.newClient([]string{target})
 	if err != nil {
 		return err
 	}
@@ -174,8 +173,8 @@ func (p *plan) awaitMarker(ctx context.Context, target string) error {
 	}
 }
 
-// checkOwn says clearly that a server lacks a route which is Dapple's own.
-func (p *plan) checkOwn(ctx context.Context, c *client.Client) error {
+// checkDappleRoute returns a clear error if the server lacks POST /replicas/exists, which only Dapple has.
+func (p *plan) checkDappleRoute(ctx context.Context, c *client.Client) error {
 	for _, err := range c.Exists(ctx, []client.DIDName{p.marker()}, "") {
 		var answer *client.Error
 		if errors.As(err, &answer) && (answer.Status == http.StatusNotFound || answer.Status == http.StatusMethodNotAllowed) {

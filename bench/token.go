@@ -24,7 +24,7 @@ type credential struct {
 	renew time.Time
 }
 
-// credentials keeps the credential of all clients. While one renews it, the others use the old one.
+// credentials holds the token that all clients share. While one client renews it, the others use the old token.
 type credentials struct {
 	user, password, account string
 	tls                     *tls.Config
@@ -32,8 +32,8 @@ type credentials struct {
 	current                 atomic.Pointer[credential]
 }
 
-// preparing returns what gives the requests of one client a token which is good.
-func (p *credentials) preparing(target string) func(context.Context, *fasthttp.RequestHeader) error {
+// tokenSetter returns a function that puts a valid token into the requests of one client.
+func (p *credentials) tokenSetter(target string) func(context.Context, *fasthttp.RequestHeader) error {
 	var last *credential
 	return func(ctx context.Context, header *fasthttp.RequestHeader) error {
 		current, err := p.get(ctx, target)
@@ -45,8 +45,7 @@ func (p *credentials) preparing(target string) func(context.Context, *fasthttp.R
 	}
 }
 
-// get returns the pass of the next request, after logging in at the target where it is to be
-// replaced.
+// get returns the current credential. It first logs in at the target if there is none, or its renewal is due.
 func (p *credentials) get(ctx context.Context, target string) (*credential, error) {
 	now := p.current.Load()
 	if now != nil && time.Now().Before(now.renew) {
@@ -64,7 +63,7 @@ func (p *credentials) get(ctx context.Context, target string) (*credential, erro
 	}
 	fresh, err := p.logIn(ctx, target)
 	if err != nil {
-		if now != nil { // it may still be good, and the next request tries again
+		if now != nil { // the old token may still be valid, and the next request tries again
 			return now, nil
 		}
 		return nil, err
@@ -91,14 +90,14 @@ func (p *credentials) logIn(ctx context.Context, target string) (*credential, er
 	if answer.StatusCode != http.StatusOK || token == "" {
 		return nil, fmt.Errorf("log in at %s: %s: %w", target, answer.Status, errNoToken)
 	}
-	return &credential{token: token, renew: renewal(time.Now(), answer.Header.Get("X-Rucio-Auth-Token-Expires"))}, nil
+	return &credential{token: token, renew: renewalTime(time.Now(), answer.Header.Get("X-Rucio-Auth-Token-Expires"))}, nil
 }
 
 var errNoToken = errors.New("no token")
 
-// renewal returns when to replace a token: a minute before its end, or after half of a short life.
-// One whose end is not known is taken to live ten minutes.
-func renewal(now time.Time, expires string) time.Time {
+// renewalTime returns when to replace a token: a minute before it expires, or after half of a shorter lifetime.
+// If the expiry is unknown, it is in ten minutes.
+func renewalTime(now time.Time, expires string) time.Time {
 	ends, err := time.Parse("Mon, 02 Jan 2006 15:04:05 UTC", expires)
 	if err != nil {
 		return now.Add(10 * time.Minute)

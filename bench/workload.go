@@ -12,19 +12,18 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/httpload"
 )
 
-// workload is a kind of load. Its batch, files and replicas a file are the defaults; files are what
-// setup registers.
+// workload describes a kind of load. batch and files are the defaults for Config.Batch and Config.Files, and
+// replicas is the number of replicas per file.
 type workload struct {
 	batch, files, replicas int
-	least                  int  // fewest files
-	ordered                bool // its requests take the files in batches that are at one RSE each
-	dataset                int  // files in a dataset; allFiles for one dataset of all
-	own                    bool // speaks a route that only Dapple has
-	limits                 bool // needs room for the account at the RSEs
+	minFiles               int  // the minimum for Config.Files
+	ordered                bool // each request uses a batch of setup's files that are at one RSE
+	dataset                int  // files per dataset, or allFiles for a single dataset
+	dappleOnly             bool // uses a route that only Dapple has
+	needsQuota             bool // the account needs quota at the RSEs
 	generate               func(p *plan, client int) httpload.Generator
-	// beside, where it is set, runs beside the requests, and its end ends them. All files are at one
-	// RSE then.
-	beside func(ctx context.Context, p *plan, c *client.Client) ([]Step, error)
+	// background, if set, runs concurrently with the requests, which stop when it returns. All files are then at one RSE.
+	background func(ctx context.Context, p *plan, c *client.Client) ([]Step, error)
 }
 
 const (
@@ -33,23 +32,23 @@ const (
 )
 
 var workloads = map[string]workload{
-	"register":      {batch: 1, replicas: 1, generate: registering},
-	"register-bulk": {batch: 1000, replicas: 1, generate: registering},
-	"state":         {batch: 1000, files: 10000, replicas: 1, ordered: true, generate: changing},
-	"delete":        {batch: 1000, files: 100000, replicas: 1, ordered: true, generate: deleting},
-	"rules":         {batch: 1, files: 100000, replicas: 1, limits: true, generate: ruling},
-	"dataset-rule":  {batch: 1, files: 1_000_000, replicas: 1, dataset: allFiles, limits: true, generate: registering, beside: rulingDataset},
-	"lookup":        {files: 10000, replicas: 2, generate: lookingUp},
-	"list":          {files: 10000, replicas: 2, dataset: allFiles, generate: listing},
-	"exists":        {batch: 1000, files: 10000, replicas: 2, own: true, generate: checking},
-	"mixed":         {files: 10000, replicas: 2, least: mixedDataset, dataset: mixedDataset, generate: mixing},
+	"register":      {batch: 1, replicas: 1, generate: generateRegistrations},
+	"register-bulk": {batch: 1000, replicas: 1, generate: generateRegistrations},
+	"state":         {batch: 1000, files: 10000, replicas: 1, ordered: true, generate: generateStateChanges},
+	"delete":        {batch: 1000, files: 100000, replicas: 1, ordered: true, generate: generateDeletions},
+	"rules":         {batch: 1, files: 100000, replicas: 1, needsQuota: true, generate: generateRules},
+	"dataset-rule":  {batch: 1, files: 1_000_000, replicas: 1, dataset: allFiles, needsQuota: true, generate: generateRegistrations, background: runDatasetRule},
+	"lookup":        {files: 10000, replicas: 2, generate: generateLookups},
+	"list":          {files: 10000, replicas: 2, dataset: allFiles, generate: generateListings},
+	"exists":        {batch: 1000, files: 10000, replicas: 2, dappleOnly: true, generate: generateExistenceChecks},
+	"mixed":         {files: 10000, replicas: 2, minFiles: mixedDataset, dataset: mixedDataset, generate: generateMix},
 }
 
 // Workloads returns the names of all workloads.
 func Workloads() []string { return slices.Sorted(maps.Keys(workloads)) }
 
-// inOrder returns the fewest files that the requests of an ordered workload take.
-func (w workload) inOrder(batch int) int {
+// minFilesFor returns the number of files that one request needs: a batch for an ordered workload, and otherwise 1.
+func (w workload) minFilesFor(batch int) int {
 	if w.ordered {
 		return batch
 	}
@@ -61,21 +60,21 @@ type plan struct {
 	Config
 	workload workload
 	run      string
-	over     atomic.Bool  // what runs beside the requests has ended
+	over     atomic.Bool  // set when the background function has returned
 	used     atomic.Int64 // batches of files that clients have taken, each once
 }
 
-// chunk returns the number of files that setup registers at one RSE before it moves to the next, in whole
+// chunkSize returns the number of files that setup registers at one RSE before it moves to the next, in whole
 // batches.
-func (p *plan) chunk() int {
+func (p *plan) chunkSize() int {
 	if !p.workload.ordered || p.Batch >= setupBatch {
 		return max(p.Batch, setupBatch)
 	}
 	return setupBatch / p.Batch * p.Batch
 }
 
-// rseOf returns where the copy of setup's file i is.
-func (p *plan) rseOf(i, copied int) int { return (i/p.chunk() + copied) % p.RSEs }
+// rseOf returns the number of the RSE that has copy number copied of setup's file i.
+func (p *plan) rseOf(i, copied int) int { return (i/p.chunkSize() + copied) % p.RSEs }
 
 // datasetSize returns the number of files in a dataset, 0 where there are none.
 func (p *plan) datasetSize() int {
@@ -85,23 +84,23 @@ func (p *plan) datasetSize() int {
 	return p.workload.dataset
 }
 
-func (p *plan) random(client int) *rand.Rand { return rand.New(rand.NewPCG(uint64(client), 1)) }
+func (p *plan) newRandom(client int) *rand.Rand { return rand.New(rand.NewPCG(uint64(client), 1)) }
 
-// registering registers new files, each request at another RSE.
-func registering(p *plan, client int) httpload.Generator {
+// generateRegistrations registers new files, each request at another RSE.
+func generateRegistrations(p *plan, client int) httpload.Generator {
 	n, batch := 0, max(p.Batch, 1)
 	return func(r *httpload.Request) bool {
 		r.Set(http.MethodPost, batch, 0, replicasPath)
 		r.Body = appendAtRSE(r.Body, (client+n)%p.RSEs)
-		r.Body = appendItems(r.Body, p.run, client+1, batch, from(n*batch), newFileTail)
+		r.Body = appendItems(r.Body, p.run, client+1, batch, numberedFrom(n*batch), newFileTail)
 		n++
 		return true
 	}
 }
 
-// changing makes replicas unavailable and available in turn.
-func changing(p *plan, client int) httpload.Generator {
-	random, n := p.random(client), 0
+// generateStateChanges makes replicas unavailable and available in turn.
+func generateStateChanges(p *plan, client int) httpload.Generator {
+	random, n := p.newRandom(client), 0
 	return func(r *httpload.Request) bool {
 		tail := unavailableTail
 		if n%2 == 1 {
@@ -109,48 +108,48 @@ func changing(p *plan, client int) httpload.Generator {
 		}
 		n++
 		first := random.IntN(p.Files/p.Batch) * p.Batch
-		p.known(r, http.MethodPut, first, tail)
+		p.setBatchRequest(r, http.MethodPut, first, tail)
 		return true
 	}
 }
 
-// deleting deletes setup's files, until none is left.
-func deleting(p *plan, _ int) httpload.Generator {
+// generateDeletions deletes setup's files, until none is left.
+func generateDeletions(p *plan, _ int) httpload.Generator {
 	return func(r *httpload.Request) bool {
 		first := int(p.used.Add(1)-1) * p.Batch
 		if first+p.Batch > p.Files {
 			return false
 		}
-		p.known(r, http.MethodDelete, first, plainTail)
+		p.setBatchRequest(r, http.MethodDelete, first, plainTail)
 		return true
 	}
 }
 
-// ruling makes a rule for each of setup's files where the file is, until none is left.
-func ruling(p *plan, _ int) httpload.Generator {
+// generateRules makes a rule for each of setup's files where the file is, until none is left.
+func generateRules(p *plan, _ int) httpload.Generator {
 	return func(r *httpload.Request) bool {
 		n := int(p.used.Add(1) - 1)
 		if n >= p.Files {
 			return false
 		}
 		r.Set(http.MethodPost, 1, 0, rulesPath)
-		r.Body = appendItems(append(r.Body, `{"account":null,"copies":1,"dids":[`...), p.run, 0, 1, from(n), plainTail)
+		r.Body = appendItems(append(r.Body, `{"account":null,"copies":1,"dids":[`...), p.run, 0, 1, numberedFrom(n), plainTail)
 		r.Body = append(r.Body[:len(r.Body)-1], `,"rse_expression":"`...)
 		r.Body = append(appendRSE(r.Body, p.rseOf(n, 0)), `"}`...)
 		return true
 	}
 }
 
-// known makes a request about a batch of setup's files.
-func (p *plan) known(r *httpload.Request, method string, first int, tail string) {
+// setBatchRequest makes r a request about the batch of setup's files that starts at first.
+func (p *plan) setBatchRequest(r *httpload.Request, method string, first int, tail string) {
 	r.Set(method, p.Batch, 0, replicasPath)
 	r.Body = appendAtRSE(r.Body, p.rseOf(first, 0))
-	r.Body = appendItems(r.Body, p.run, 0, p.Batch, from(first), tail)
+	r.Body = appendItems(r.Body, p.run, 0, p.Batch, numberedFrom(first), tail)
 }
 
-// lookingUp asks for the replicas of files at random.
-func lookingUp(p *plan, client int) httpload.Generator {
-	random := p.random(client)
+// generateLookups lists the replicas of random files.
+func generateLookups(p *plan, client int) httpload.Generator {
+	random := p.newRandom(client)
 	return func(r *httpload.Request) bool {
 		r.Set(http.MethodGet, 1, 1, replicasPath+"/"+scope+"/")
 		r.Path = appendName(r.Path, p.run, 0, random.IntN(p.Files))
@@ -158,9 +157,9 @@ func lookingUp(p *plan, client int) httpload.Generator {
 	}
 }
 
-// listing asks for the replicas of the files of datasets at random.
-func listing(p *plan, client int) httpload.Generator {
-	random, size := p.random(client), p.datasetSize()
+// generateListings lists the replicas of random datasets.
+func generateListings(p *plan, client int) httpload.Generator {
+	random, size := p.newRandom(client), p.datasetSize()
 	return func(r *httpload.Request) bool {
 		r.Set(http.MethodGet, size, size, replicasPath+"/"+scope+"/")
 		r.Path = appendDataset(r.Path, p.run, random.IntN(p.Files/size))
@@ -168,9 +167,9 @@ func listing(p *plan, client int) httpload.Generator {
 	}
 }
 
-// checking asks of files at random whether they exist.
-func checking(p *plan, client int) httpload.Generator {
-	random := p.random(client)
+// generateExistenceChecks asks whether batches of random files exist.
+func generateExistenceChecks(p *plan, client int) httpload.Generator {
+	random := p.newRandom(client)
 	number := func(int) int { return random.IntN(p.Files) }
 	return func(r *httpload.Request) bool {
 		r.Set(http.MethodPost, p.Batch, p.Batch, existsPath)
@@ -185,10 +184,10 @@ const (
 	rulesPath    = "/rules/"
 )
 
-// mixing looks up 80 times of 100, lists 15 and writes 5.
-func mixing(p *plan, client int) httpload.Generator {
-	random := p.random(client)
-	look, list, write := lookingUp(p, client), listing(p, client), registering(p, client)
+// generateMix mixes 80 % lookups, 15 % listings and 5 % registrations.
+func generateMix(p *plan, client int) httpload.Generator {
+	random := p.newRandom(client)
+	look, list, write := generateLookups(p, client), generateListings(p, client), generateRegistrations(p, client)
 	return func(r *httpload.Request) bool {
 		switch n := random.IntN(100); {
 		case n < 80:

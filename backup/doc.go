@@ -1,9 +1,8 @@
-// Package backup reads and writes backup files: the state of a catalogue as of one log index, with
-// what an operator must know about it in front and checksums behind.
+// Package backup reads and writes backup files: the state of a catalogue at one log index, with a header that
+// describes it and checksums at the end.
 //
-// It does not know what the state looks like: package fsm makes the stream and installs it.
-// format.go describes the file, writer.go makes one, reader.go checks one while it is read.
-// name.go says how the backups of a schedule are named, and which of them may go.
+// It treats the state as opaque bytes: package fsm produces and installs them. format.go describes the file,
+// writer.go writes it, and reader.go reads and verifies it. name.go defines the file names of backups.
 //
-// Package storage has the places where backups are kept.
+// Package storage at the root of the module implements the folders and buckets that hold backups.
 package backup

@@ -23,16 +23,16 @@ import (
 const (
 	magic         = "DAPPLEBK"
 	formatVersion = 1
-	// maxText bounds header and trailer, so that a damaged length allocates nothing large.
+	// maxText is the maximum size of the header and of the trailer, so that a damaged length cannot cause a large allocation.
 	maxText = 64 << 10
-	// sealBytes is the length of the last frame.
+	// sealBytes is the length of the seal: the last frame, which holds the file's SHA-256.
 	sealBytes = frameHead + sha256.Size
 	frameHead = 8
 )
 
-// Errors of reading a backup. Each is in the chain of the error that says more.
+// Errors of reading a backup. They are returned wrapped, with details.
 var (
-	// ErrNoBackup is returned for a file that is something else.
+	// ErrNoBackup is returned for a file that is not a backup.
 	ErrNoBackup = errors.New("not a backup")
 	// ErrTruncated is returned for a backup that ends early.
 	ErrTruncated = errors.New("the backup is truncated")
@@ -49,14 +49,14 @@ type Header struct {
 	// Index and Term are those of the last log entry whose effect is in the state.
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`
-	// Schema and Features are the schema version and the feature level of the state. An earlier
-	// program cannot open it.
+	// Schema and Features are the schema version and the feature level of the state. A program that does not
+	// support them cannot open it.
 	Schema   uint64 `json:"schema"`
 	Features uint64 `json:"features"`
 	// Time is the start time of the backup. Written is the log time of the last entry.
 	Time    time.Time `json:"time"`
 	Written time.Time `json:"written"`
-	// Node and Version are the node that made the backup, and its program.
+	// Node is the name of the node that made the backup, and Version the version of its program.
 	Node    string `json:"node"`
 	Version string `json:"version"`
 	// StateBytes is the length of the state in the file, before compression.
@@ -65,7 +65,7 @@ type Header struct {
 
 // Trailer holds the values that are known only after the entire state has been read.
 type Trailer struct {
-	// Digest is that of the state, as GET /cluster/digest returns it.
+	// Digest is the digest of the state, as GET /cluster/digest returns it.
 	Digest string `json:"digest"`
 }
 
@@ -95,7 +95,7 @@ func appendHeader(b []byte, h *Header) ([]byte, error) {
 func readHeader(r io.Reader) (h Header, err error) {
 	b := make([]byte, len(magic)+8)
 	if _, err := io.ReadFull(r, b); err != nil {
-		return h, endsEarly(err)
+		return h, asTruncation(err)
 	}
 	version, length := binary.BigEndian.Uint32(b[len(magic):]), binary.BigEndian.Uint32(b[len(magic)+4:])
 	switch {
@@ -106,7 +106,7 @@ func readHeader(r io.Reader) (h Header, err error) {
 	}
 	b = append(b, make([]byte, length+4)...)
 	if _, err := io.ReadFull(r, b[len(magic)+8:]); err != nil {
-		return h, endsEarly(err)
+		return h, asTruncation(err)
 	}
 	sum := len(b) - 4
 	if crc32.Checksum(b[:sum], castagnoli) != binary.BigEndian.Uint32(b[sum:]) {
@@ -121,8 +121,8 @@ func readHeader(r io.Reader) (h Header, err error) {
 	return h, nil
 }
 
-// endsEarly gives the end of a file its cause. Other errors are those of the disk or network.
-func endsEarly(err error) error {
+// asTruncation turns an unexpected end of the file into ErrTruncated. It returns other errors unchanged.
+func asTruncation(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return fmt.Errorf("%w: it ends early", ErrTruncated)
 	}

@@ -30,10 +30,10 @@ func Name(h *Header) string {
 	return fmt.Sprintf("dapple-%s-%s-%d.backup", ClusterPart(h.Cluster), h.Time.UTC().Format(nameTime), h.Index)
 }
 
-// ClusterPart returns the part of a cluster's id that the names of its files have.
+// ClusterPart returns the prefix of a cluster's id that appears in file names.
 func ClusterPart(id string) string { return id[:min(len(id), clusterDigits)] }
 
-// Clusters returns the beginnings of the ids of all clusters that have a backup among some files.
+// Clusters returns the id prefixes of all clusters that have a backup among the file names.
 func Clusters(names []string) (all []string) {
 	for _, name := range names {
 		if match := validName.FindStringSubmatch(name); match != nil {
@@ -44,8 +44,8 @@ func Clusters(names []string) (all []string) {
 	return slices.Compact(all)
 }
 
-// Of returns the backups of a cluster among some files, the oldest first. Their order is that of the
-// log, so a clock that goes back does not matter. Files with other names are left out.
+// Of returns a cluster's backups among the file names, the oldest first. They are ordered by log index, so a
+// clock that was set back does not matter. Other files are ignored.
 func Of(cluster string, names []string) (all []Named) {
 	for _, name := range names {
 		match := validName.FindStringSubmatch(name)

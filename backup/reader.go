@@ -18,21 +18,21 @@ import (
 // windowBytes is the most memory that a backup may ask the decoder for. The encoder needs 4 MiB.
 const windowBytes = 64 << 20
 
-// Reader reads the state out of a backup and checks the whole file on the way.
+// Reader reads the state from a backup, and verifies the whole file as it reads.
 type Reader struct {
 	Header Header
 	// Trailer is set when Read has returned io.EOF.
 	Trailer Trailer
 
 	decoder *zstd.Decoder
-	source  *sealed
-	left    int64 // of the state
+	source  *sealReader
+	left    int64 // bytes of the state that are still unread
 	err     error
 }
 
 // NewReader reads the header of a backup. Call Close when done. Reading ends with ctx.
 func NewReader(ctx context.Context, r io.Reader) (*Reader, error) {
-	buffered := bufio.NewReaderSize(untilDone{ctx, r}, 256<<10)
+	buffered := bufio.NewReaderSize(contextReader{ctx, r}, 256<<10)
 	first, err := buffered.Peek(len(magic))
 	switch {
 	case err != nil && !errors.Is(err, io.EOF):
@@ -40,7 +40,7 @@ func NewReader(ctx context.Context, r io.Reader) (*Reader, error) {
 	case string(first) != magic[:len(first)]:
 		return nil, fmt.Errorf("%w: it does not begin with %s", ErrNoBackup, magic)
 	}
-	source := &sealed{r: buffered, sum: sha256.New()}
+	source := &sealReader{r: buffered, sum: sha256.New()}
 	h, err := readHeader(source)
 	if err != nil {
 		return nil, err
@@ -52,30 +52,30 @@ func NewReader(ctx context.Context, r io.Reader) (*Reader, error) {
 	return &Reader{Header: h, decoder: decoder, source: source, left: h.StateBytes}, nil
 }
 
-// Read implements io.Reader. It returns io.EOF only if the whole file is as it was written.
-// Otherwise the error has ErrTruncated or ErrDamaged in its chain, or is that of the reader below.
+// Read implements io.Reader. It returns io.EOF only if the whole file is intact. Otherwise the error wraps
+// ErrTruncated or ErrDamaged, or is that of the underlying reader.
 func (b *Reader) Read(p []byte) (int, error) {
 	if b.err != nil {
 		return 0, b.err
 	}
 	if b.left <= 0 {
-		if b.err = b.finish(); b.err == nil {
+		if b.err = b.readTrailer(); b.err == nil {
 			b.err = io.EOF
 		} else {
-			b.err = b.cause(b.err)
+			b.err = b.classifyError(b.err)
 		}
 		return 0, b.err
 	}
 	n, err := b.decoder.Read(p[:min(int64(len(p)), b.left)])
 	b.left -= int64(n)
 	if err != nil && (b.left > 0 || !errors.Is(err, io.EOF)) {
-		b.err = b.cause(err)
+		b.err = b.classifyError(err)
 	}
 	return n, b.err
 }
 
-// finish reads what follows the state, and compares the digest of the file.
-func (b *Reader) finish() error {
+// readTrailer reads the trailer after the state, and verifies the file's SHA-256.
+func (b *Reader) readTrailer() error {
 	rest, err := io.ReadAll(io.LimitReader(b.decoder, maxText+1))
 	if err != nil {
 		return err
@@ -89,9 +89,9 @@ func (b *Reader) finish() error {
 	return json.Unmarshal(rest[4:], &b.Trailer)
 }
 
-// cause says what is wrong with a file that cannot be read to its end: if the seal is there, bytes
-// were changed, otherwise some are missing. Errors of the reader below stay as they are.
-func (b *Reader) cause(err error) error {
+// classifyError explains why a file cannot be read to its end: it is damaged if the seal is present, and
+// otherwise truncated. An error of the underlying reader is returned unchanged.
+func (b *Reader) classifyError(err error) error {
 	_, _ = io.Copy(io.Discard, b.source)
 	seal := appendFrame(nil, make([]byte, sha256.Size))[:frameHead]
 	switch {
@@ -105,7 +105,7 @@ func (b *Reader) cause(err error) error {
 	return fmt.Errorf("%w: it ends after %d bytes", ErrTruncated, b.source.bytes)
 }
 
-// Summary returns what the backup says of itself, all of it once Read has returned io.EOF.
+// Summary returns the backup's header, trailer and size. The last two are complete only after Read has returned io.EOF.
 func (b *Reader) Summary() Summary { return Summary{b.Header, b.Trailer, b.source.bytes} }
 
 // Close frees the memory of the decoder.
@@ -122,8 +122,7 @@ type Summary struct {
 // Verify reads a whole backup and checks every byte.
 func Verify(ctx context.Context, r io.Reader) (Summary, error) { return Copy(ctx, io.Discard, r) }
 
-// Copy copies a backup and checks it on the way, as Verify does. If it returns an error, what was
-// written is of no use.
+// Copy copies a backup and verifies it as Verify does. If it returns an error, the output must be discarded.
 func Copy(ctx context.Context, w io.Writer, r io.Reader) (Summary, error) {
 	b, err := NewReader(ctx, io.TeeReader(r, w))
 	if err != nil {
@@ -134,28 +133,28 @@ func Copy(ctx context.Context, w io.Writer, r io.Reader) (Summary, error) {
 	return b.Summary(), err
 }
 
-// Peek reads the header of a backup and returns the backup as if nothing had been read.
+// Peek reads the header of a backup. The returned reader yields the whole backup, including the header.
 func Peek(r io.Reader) (Header, io.Reader, error) {
 	var first bytes.Buffer
 	h, err := readHeader(io.TeeReader(r, &first))
 	return h, io.MultiReader(&first, r), err
 }
 
-// untilDone reads until a context ends.
-type untilDone struct {
+// contextReader reads until a context ends.
+type contextReader struct {
 	ctx context.Context
 	r   io.Reader
 }
 
-func (u untilDone) Read(p []byte) (int, error) {
+func (u contextReader) Read(p []byte) (int, error) {
 	if err := u.ctx.Err(); err != nil {
 		return 0, err
 	}
 	return u.r.Read(p)
 }
 
-// sealed reads a file except for the seal at its end, and digests what it returns.
-type sealed struct {
+// sealReader reads a file except for the seal at its end, and hashes the bytes that it returns.
+type sealReader struct {
 	r     io.Reader
 	sum   hash.Hash
 	tail  []byte // the latest bytes, up to sealBytes, which may be the seal
@@ -163,7 +162,7 @@ type sealed struct {
 	err   error  // other than io.EOF
 }
 
-func (s *sealed) Read(p []byte) (int, error) {
+func (s *sealReader) Read(p []byte) (int, error) {
 	for {
 		n, err := s.r.Read(p)
 		s.bytes += int64(n)

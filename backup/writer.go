@@ -16,8 +16,8 @@ import (
 // state is pending. A proxy would close a connection that is silent for a minute.
 const keepAlive = 10 * time.Second
 
-// Write writes a backup of the state that is read from state. digest returns the state's digest. It
-// runs beside the writing and has ended when Write returns; its context ends if the writing fails.
+// Write writes a backup of the state that it reads from state. digest computes the state's digest concurrently,
+// and has returned when Write returns. Its context ends if writing fails.
 func Write(ctx context.Context, w io.Writer, h Header, state io.Reader, digest func(context.Context) (string, error)) error {
 	return write(ctx, w, h, state, digest, keepAlive)
 }
@@ -47,7 +47,7 @@ func write(
 		return err
 	}
 	if err := compress(out, func(to io.Writer) error {
-		n, err := io.Copy(to, untilDone{ctx, state})
+		n, err := io.Copy(to, contextReader{ctx, state})
 		if err == nil && n != h.StateBytes {
 			err = fmt.Errorf("the state has %d bytes and was announced with %d", n, h.StateBytes)
 		}
@@ -82,14 +82,14 @@ func write(
 	return err
 }
 
-// compress writes one frame of zstd. One goroutine does it: a node has other work.
+// compress writes one zstd frame. It uses one goroutine, to leave processors for the node's other work.
 func compress(w io.Writer, content func(to io.Writer) error) error {
 	encoder, err := zstd.NewWriter(w, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
 	if err != nil {
 		return err
 	}
 	if err := content(encoder); err != nil {
-		return err // what was written is of no use, so nothing has to be closed
+		return err // the output is discarded, so the encoder need not be closed
 	}
 	return encoder.Close()
 }

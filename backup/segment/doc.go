@@ -1,6 +1,6 @@
-// Package segment reads and writes segments: files with consecutive entries of the log. Together with a
-// backup, the segments after it give the state as of any entry that they have.
+// Package segment reads and writes segments: files with consecutive entries of the log. A backup and the
+// segments after it restore the state as of any of their entries.
 //
-// It does not know what an entry does: package fsm applies it. format.go describes the file and writes
-// and reads it whole, name.go says which segments of a folder follow on each other.
+// It treats entries as opaque bytes: package fsm applies them. format.go describes, writes and reads the file.
+// name.go defines the file names, and finds the segments that follow each other without a gap.
 package segment

@@ -25,13 +25,12 @@ const (
 	magic         = "DAPPLELG"
 	formatVersion = 1
 	headBytes     = len(magic) + 8
-	// These bound what Read holds in memory, so that a damaged file exhausts nothing.
-	// A writer stays below half of that.
+	// These limits bound the memory of Read, even for a damaged file. A writer stays below half of them.
 	maxFile, maxContent = 64 << 20, 64 << 20
 	maxEntries          = 1 << 20
 )
 
-// Errors of Read. Each is in the chain of the error that says more.
+// Errors of Read. They are returned wrapped, with details.
 var (
 	// ErrDamaged is returned for a segment that is truncated or was changed.
 	ErrDamaged = errors.New("the segment is damaged")
@@ -46,18 +45,18 @@ type Header struct {
 	// First and Last are the indexes of the first and the last entry.
 	First uint64 `json:"first"`
 	Last  uint64 `json:"last"`
-	// Before is the term of the entry before the first; 0 if the writer did not know it. Index and term
-	// of an entry identify everything that is before it in a log.
+	// Before is the term of the entry before First, or 0 if the writer did not know it. An entry's index and term
+	// identify the entire log before it.
 	Before uint64 `json:"before"`
-	// Began and Ended are when a leader appended the first and the last entry.
+	// Began and Ended are the times at which a leader appended the first and the last entry.
 	Began time.Time `json:"began"`
 	Ended time.Time `json:"ended"`
-	// Node and Version are the node that wrote the segment, and its program.
+	// Node is the name of the node that wrote the segment, and Version the version of its program.
 	Node    string `json:"node"`
 	Version string `json:"version"`
 }
 
-// Entry is an entry of the log. Type is that of Raft.
+// Entry is an entry of the log. Type is Raft's type of the entry.
 type Entry struct {
 	Term uint64
 	Type byte
@@ -116,14 +115,14 @@ func Read(r io.Reader) (h Header, entries []Entry, err error) {
 	if sum := sha256.Sum256(b[:end]); !bytes.Equal(sum[:], b[end:]) {
 		return h, nil, fmt.Errorf("%w: it does not match its SHA-256", ErrDamaged)
 	}
-	if h, entries, err = parse(b[headBytes:end], int(binary.BigEndian.Uint32(b[headBytes-4:]))); err != nil {
+	if h, entries, err = parseContent(b[headBytes:end], int(binary.BigEndian.Uint32(b[headBytes-4:]))); err != nil {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	return h, entries, err
 }
 
-// parse reads header and entries of a file that is as it was written.
-func parse(b []byte, header int) (h Header, entries []Entry, err error) {
+// parseContent decodes the header and entries of a file whose checksum is correct. header is the header's length.
+func parseContent(b []byte, header int) (h Header, entries []Entry, err error) {
 	if header > len(b) {
 		return h, nil, io.ErrUnexpectedEOF
 	}
@@ -141,7 +140,7 @@ func parse(b []byte, header int) (h Header, entries []Entry, err error) {
 			return h, nil, fmt.Errorf("it has more than %d entries", maxEntries)
 		}
 		var e Entry
-		e, content, err = cut(content)
+		e, content, err = cutEntry(content)
 		entries = append(entries, e)
 	}
 	if err == nil && (len(entries) == 0 || h.First > h.Last || uint64(len(entries)) != h.Last-h.First+1) {
@@ -150,8 +149,8 @@ func parse(b []byte, header int) (h Header, entries []Entry, err error) {
 	return h, entries, err
 }
 
-// cut reads the first entry of b and returns what follows it.
-func cut(b []byte) (e Entry, rest []byte, err error) {
+// cutEntry decodes the first entry of b, and returns the bytes after it.
+func cutEntry(b []byte) (e Entry, rest []byte, err error) {
 	term, n := binary.Uvarint(b)
 	if n <= 0 || n == len(b) {
 		return e, nil, io.ErrUnexpectedEOF

@@ -44,8 +44,8 @@ func Of(cluster string, names []string) (all []Named) {
 	return all
 }
 
-// Chain returns the first and the last index of the latest entries without a gap in some segments as Of
-// returns them; 0 for none.
+// Chain returns the first and the last index of the latest run of entries without a gap, or zeros if there are
+// no segments. all must be ordered as Of returns it.
 func Chain(all []Named) (first, last uint64) {
 	for _, s := range slices.Backward(all) {
 		switch {

@@ -95,8 +95,7 @@ func (c *Client) Changes(ctx context.Context, q ChangeQuery) iter.Seq2[Change, e
 	}
 }
 
-// answeredForGood reports whether a node has answered with an error that another attempt would not
-// mend.
+// answeredForGood reports whether a node has responded with an error that a retry would not fix.
 func answeredForGood(err error) bool {
 	var answered *Error
 	return errors.As(err, &answered) && answered.Status < http.StatusInternalServerError
@@ -107,12 +106,11 @@ type changeFeed struct {
 	client *Client
 	query  ChangeQuery
 	yield  func(Change, error) bool
-	// answered is set if a node has answered the latest request, began if one has answered any.
+	// answered is set if a node has responded to the latest request, and began if one has responded to any.
 	answered, began bool
 }
 
-// read reads from one connection until it breaks; done is set where the caller wants no more or the
-// list has come to its end.
+// read yields the events of one connection until it breaks. done is true if the caller has stopped, or the list is complete.
 func (f *changeFeed) read(ctx context.Context) (done bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

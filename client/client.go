@@ -48,7 +48,7 @@ type Config struct {
 type Client struct {
 	*connection
 	reads Reads
-	key   string // of its writes; "" gives each a new one
+	key   string // the Idempotency-Key of its writes, or "" for a new key per write
 }
 
 // connection holds the state that all Clients from one call of New share.
@@ -81,7 +81,7 @@ func New(cfg Config) (*Client, error) {
 	}
 	cfg.Attempts, cfg.Timeout = cmp.Or(cfg.Attempts, 8), cmp.Or(cfg.Timeout, 30*time.Second)
 	if cfg.Transport == nil {
-		cfg.Transport = &http.Transport{ // which changes its TLS configuration
+		cfg.Transport = &http.Transport{ // the transport modifies its TLS configuration, so it gets a clone
 			Proxy: http.ProxyFromEnvironment, TLSClientConfig: cfg.TLS.Clone(), MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute,
 			DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, ResponseHeaderTimeout: cfg.Timeout, ForceAttemptHTTP2: true,
 		}
@@ -91,7 +91,7 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// dialTimeout bounds one attempt to reach a node: another may be there.
+// dialTimeout limits one attempt to connect, so that the client can try another node.
 const dialTimeout = 5 * time.Second
 
 // Close closes idle connections.
@@ -123,7 +123,7 @@ func (c *Client) Call(ctx context.Context, method string, parts []string, body, 
 	return c.call(ctx, request{method: method, path: path(slices.Clone(parts)...), body: body}, into)
 }
 
-// path joins the parts of a path; a slash within a part stays within it.
+// path escapes each part, including its slashes, and joins the parts into a URL path.
 func path(parts ...string) string {
 	for i, part := range parts {
 		parts[i] = url.PathEscape(part)

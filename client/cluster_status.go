@@ -96,7 +96,7 @@ type Alarm struct {
 	Since   string `json:"since"`
 }
 
-// statusTime bounds the question to each further node for the status of the cluster: it may be down.
+// statusTime is the timeout for the status request to each further node, which may be down.
 const statusTime = 3 * time.Second
 
 // ClusterStatus returns the status of the cluster. It requires root or an admin. A node that was
@@ -146,7 +146,7 @@ func (c *Client) ClusterStatus(ctx context.Context) (ClusterStatus, error) {
 	return status, nil
 }
 
-// statusOf asks one node.
+// statusOf requests the cluster's status from one node.
 func (c *Client) statusOf(ctx context.Context, node string, r request) (status ClusterStatus, err error) {
 	r.whole = true
 	response, err := c.attempt(ctx, node, uuid.NewString(), &r, nil)
@@ -161,7 +161,7 @@ func (c *Client) statusOf(ctx context.Context, node string, r request) (status C
 	return status, err
 }
 
-// complete fills in what nodes of earlier versions do not tell.
+// complete fills in the fields that nodes of earlier versions do not report.
 func (s *ClusterStatus) complete() {
 	if s.Voters.Total == 0 {
 		s.countVoters()
@@ -182,8 +182,8 @@ func (s *ClusterStatus) complete() {
 	}
 }
 
-// countVoters counts the members of a node that does not. It tells the roles leader, follower, learner and
-// unknown, and the lag of members that it reaches.
+// countVoters derives Voters from the members, for an older node that does not report it. Such a node reports
+// the roles leader, follower, learner and unknown, and a lag only for the members that it reaches.
 func (s *ClusterStatus) countVoters() {
 	for i := range s.Members {
 		m := &s.Members[i]

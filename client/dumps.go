@@ -53,6 +53,6 @@ func (c *Client) dump(ctx context.Context, r request) (*Dump, error) {
 	if err != nil {
 		return nil, err
 	}
-	index, _ := strconv.ParseUint(response.Header.Get("X-Dapple-Index"), 10, 64) // 0 if it is no Dapple
+	index, _ := strconv.ParseUint(response.Header.Get("X-Dapple-Index"), 10, 64) // 0 if the server is not Dapple
 	return &Dump{response.Body, index, response.Header.Get("X-Dapple-Next")}, nil
 }

@@ -95,7 +95,7 @@ func (e *Error) Is(target error) bool {
 		return e.Status == http.StatusUnauthorized && e.Class != classDenied && !e.isConflict()
 	case ErrBusy:
 		return e.isBusy()
-	case ErrBlocked: // every other 503 of a Dapple says when to come again
+	case ErrBlocked: // every other 503 of Dapple has Retry-After
 		return e.Status == http.StatusServiceUnavailable && e.Node != "" && e.RetryAfter == 0
 	case ErrVersion:
 		return e.Status == http.StatusPreconditionFailed && e.Class == "PreconditionFailed"
@@ -108,8 +108,8 @@ func (e *Error) Is(target error) bool {
 	}
 }
 
-// needsUpgrade explains the answer of a node that lacks a route, or of a cluster whose feature level is too low. It
-// returns other errors as they are.
+// needsUpgrade returns ErrNeedsUpgrade if a node lacks a route, or the cluster's feature level is too low. It
+// returns other errors unchanged.
 func needsUpgrade(err error, feature string) error {
 	var e *Error
 	if errors.As(err, &e) && (e.Status == http.StatusNotFound && (e.Class == "" || e.Class == "NotFound") ||
@@ -126,7 +126,7 @@ func (e *Error) isInvalid() bool {
 	return e.Status == http.StatusBadRequest || e.Status == http.StatusRequestEntityTooLarge || e.Status == http.StatusUnprocessableEntity
 }
 
-// matchesNoRSE reports whether an expression is right and selects nothing. A malformed one has the same class.
+// matchesNoRSE reports whether an RSE expression is valid but selects nothing. A malformed one has the same exception class.
 func (e *Error) matchesNoRSE() bool {
 	return e.Class == "InvalidRSEExpression" && strings.Contains(e.Message, "empty set")
 }
@@ -136,17 +136,16 @@ func (e *Error) isBusy() bool {
 	return e.Status == http.StatusServiceUnavailable || e.Status == http.StatusTooManyRequests
 }
 
-// isConflict reports whether something stands against the request. If that is a lock on a rule, Rucio
-// answers with 401.
+// isConflict reports whether the request conflicts with the catalogue. For a locked rule, Rucio responds with 401.
 func (e *Error) isConflict() bool {
 	return e.Status == http.StatusConflict || e.Status == http.StatusPreconditionFailed ||
 		e.Status == http.StatusUnauthorized && e.Class == "UnsupportedOperation"
 }
 
-// maxErrorBody bounds what is read of an error's body.
+// maxErrorBody is the maximum number of bytes that are read from the body of an error response.
 const maxErrorBody = 1 << 20
 
-// errorOf makes the error of an answer, and closes it.
+// errorOf converts an unsuccessful response to an Error, and closes its body.
 func errorOf(response *http.Response) *Error {
 	defer response.Body.Close()
 	e := &Error{

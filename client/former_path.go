@@ -17,7 +17,7 @@ var floatNumbers = reflect.TypeFor[Client]().PkgPath() == formerPath
 func withFloats(value any) any {
 	switch value := value.(type) {
 	case json.Number:
-		number, _ := value.Float64() // too large is infinite
+		number, _ := value.Float64() // a number that is too large becomes infinity
 		return number
 	case map[string]any:
 		for key, field := range value {

@@ -20,11 +20,11 @@ const timeLayout = "Mon, 02 Jan 2006 15:04:05 UTC"
 // renewBefore is the remaining lifetime at which a token is replaced.
 const renewBefore = time.Minute
 
-// tokenKeeper holds the token until shortly before its end.
+// tokenKeeper caches the client's token until shortly before it expires.
 type tokenKeeper struct {
 	mu    sync.Mutex
 	token string
-	ends  time.Time // zero for one whose end is not known
+	ends  time.Time // the expiry time, or zero if it is unknown
 }
 
 // drop forgets a token that was not accepted.
@@ -34,10 +34,10 @@ func (k *tokenKeeper) drop() {
 	k.token = ""
 }
 
-// canLogIn reports whether the client has what a login needs.
+// canLogIn reports whether the client has credentials for a login.
 func (c *Client) canLogIn() bool { return c.cfg.User != "" || c.cfg.X509 }
 
-// token returns a token, a new one from the node where there is none. Others wait for it.
+// token returns the current token. If there is none or it is about to expire, it logs in at node, and concurrent callers wait.
 func (c *Client) token(ctx context.Context, node string) (string, error) {
 	k := &c.tokens
 	k.mu.Lock()
@@ -133,7 +133,7 @@ func (c *Client) logIn(ctx context.Context, node string) (token string, ends tim
 	return tokenOf(response, node)
 }
 
-// tokenOf returns the token of an answer, and closes it.
+// tokenOf returns the token and expiry time in a login's response, and closes its body.
 func tokenOf(response *http.Response, node string) (token string, ends time.Time, err error) {
 	defer response.Body.Close()
 	if token = response.Header.Get(headerToken); token == "" {

@@ -44,7 +44,7 @@ func (c *Client) ReleaseQuarantined(ctx context.Context, rse string, paths []str
 	return c.write(ctx, http.MethodDelete, "/replicas/quarantine", quarantined(rse, paths))
 }
 
-// quarantined names quarantined files in a request.
+// quarantined returns the body of a request about quarantined files.
 func quarantined(rse string, paths []string) map[string]any {
 	files := make([]map[string]string, len(paths))
 	for i, path := range paths {

@@ -44,7 +44,7 @@ func (c *Client) Index() uint64 {
 	return c.index
 }
 
-// ask puts the level into a request's header.
+// ask sets the consistency headers of a request.
 func (r *Reads) ask(header http.Header) {
 	if r.Level != "" {
 		header.Set("X-Dapple-Consistency", string(r.Level))

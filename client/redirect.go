@@ -8,9 +8,9 @@ import (
 
 const maxRedirects = 10
 
-// checkRedirect follows a redirect only within the server that was asked, since package http would send
-// the token and the password along to any other. It does not follow one that changes the method either:
-// a write would become a read and seem to have worked. The redirect is then the answer, see redirectedTo.
+// checkRedirect follows a redirect only within the same server, because package http would send the token and
+// password to any other. It also refuses a redirect that changes the method, because a write would become a
+// read and seem to have worked. The redirect is then the response: see redirectedTo.
 func checkRedirect(next *http.Request, via []*http.Request) error {
 	last := via[len(via)-1]
 	if len(via) >= maxRedirects || next.Method != last.Method || !sameServer(last.URL, next.URL) {
@@ -19,13 +19,13 @@ func checkRedirect(next *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// sameServer reports whether a redirect stays on a server. One from http to https does.
+// sameServer reports whether a redirect stays on the same server. A redirect from http to https on the same host does.
 func sameServer(from, to *url.URL) bool {
 	return from.Scheme == to.Scheme && from.Host == to.Host ||
 		from.Scheme == "http" && to.Scheme == "https" && from.Hostname() == to.Hostname()
 }
 
-// redirectedTo says what to do about a redirect that was not followed, "" for any other answer.
+// redirectedTo returns the error message for a redirect that was not followed, or "" for any other response.
 func redirectedTo(response *http.Response) string {
 	to, err := response.Location()
 	if err != nil || response.StatusCode/100 != 3 {

@@ -10,25 +10,26 @@ import (
 )
 
 const (
-	// typeReplicas is a list of replicas in Protocol Buffers (docs/reference/formats.md). Servers without it answer with JSON.
+	// typeReplicas is the content type of a list of replicas in Protocol Buffers (docs/reference/formats.md).
+	// Servers that lack it respond with JSON.
 	typeReplicas   = "application/vnd.dapple.replicas+protobuf"
 	acceptReplicas = typeReplicas + ", application/x-json-stream;q=0.9"
-	// maxMessage is far above the message of any file.
+	// maxMessage is the maximum size of one file's message in bytes. Real messages are far smaller.
 	maxMessage = 64 << 20
 )
 
 var errMessage = errors.New("malformed message")
 
-// replicaReader reads the answer to a query in Protocol Buffers.
+// replicaReader decodes a list of replicas in Protocol Buffers.
 type replicaReader struct {
 	from   *bufio.Reader
 	query  *ReplicaQuery
 	buffer []byte
-	// text is a copy of buffer. All texts of a file are parts of it.
+	// text is a copy of buffer. All strings of a file are substrings of it, to save allocations.
 	text string
 }
 
-// next reads a file. It returns io.EOF only at the end of a whole list.
+// next decodes the next file. It returns io.EOF only at the end of a complete list.
 func (r *replicaReader) next(f *Replicas) error {
 	length, err := binary.ReadUvarint(r.from)
 	if err != nil {
@@ -158,7 +159,7 @@ func (f *fields) next() bool {
 	return true
 }
 
-// message returns the fields of the message that the current field has.
+// message returns an iterator over the nested message in the current field.
 func (f *fields) message() fields {
 	return fields{reader: f.reader, from: f.from - len(f.text), to: f.from}
 }

@@ -90,8 +90,8 @@ var stateLetters = map[string]string{
 	"AVAILABLE": "A", "UNAVAILABLE": "U", "COPYING": "C", "BEING_DELETED": "B", "BAD": "D", "TEMPORARY_UNAVAILABLE": "T",
 }
 
-// withLetters returns the items with letters for the names of states, which nodes of earlier
-// releases refuse. It does not change the caller's items.
+// withLetters returns the items with state names replaced by letters, because nodes of earlier releases refuse
+// the names. It does not modify the caller's slice.
 func withLetters[T any](items []T, state func(*T) *string) []T {
 	copied := false
 	for i := range items {

@@ -202,7 +202,7 @@ func (c *Client) ReportSpace(ctx context.Context, f DatasetFilter, key string) (
 	return all, read, err
 }
 
-// reportParts asks for the parts of a report by dataset, and adds the rows of each.
+// reportParts requests the parts of a report by dataset one after the other, and calls add with the rows of each.
 func reportParts[T any](ctx context.Context, c *Client, path string, query url.Values, f DatasetFilter, add func([]T)) (read ReadDatasets, err error) {
 	if f.Scope != "" {
 		query.Set("scope", f.Scope)

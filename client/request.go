@@ -29,22 +29,21 @@ type request struct {
 	reads bool
 	// public is set where no token is needed.
 	public bool
-	// header is sent too.
+	// header holds additional request headers.
 	header http.Header
-	// whole is set where the answer is read to its end at once, so that one that is cut off is
-	// repeated as one that never came.
+	// whole makes each attempt read the entire response, so that an interrupted response is retried like a missing one.
 	whole bool
 }
 
 // safe reports whether the request may be sent again after any failure.
 func (r *request) safe() bool { return r.reads || r.method == http.MethodGet }
 
-// write sends a change and reads no answer.
+// write sends a write and discards the body of the response.
 func (c *Client) write(ctx context.Context, method, path string, body any) error {
 	return c.call(ctx, request{method: method, path: path, body: body}, nil)
 }
 
-// call sends a request and decodes the answer into a value, nil for none.
+// call sends a request and decodes the response into a value, unless into is nil.
 func (c *Client) call(ctx context.Context, r request, into any) error {
 	r.whole = true
 	response, err := c.send(ctx, r)
@@ -61,8 +60,8 @@ func (c *Client) call(ctx context.Context, r request, into any) error {
 	return nil
 }
 
-// decodeAnswer decodes the JSON of an answer. Rucio writes a limit without bound as Infinity, which is
-// no JSON; it becomes a number that no integer can hold.
+// decodeAnswer decodes the JSON of a response. Rucio writes an unlimited value as Infinity, which is not JSON,
+// so that becomes 1e999.
 func decodeAnswer(body []byte, into any) error {
 	if !json.Valid(body) {
 		body = bytes.ReplaceAll(body, []byte(": Infinity"), []byte(": 1e999"))
@@ -72,14 +71,14 @@ func decodeAnswer(body []byte, into any) error {
 	return decoder.Decode(into)
 }
 
-// send sends a request until it is answered with a success, an error that repeating would not mend,
-// or the context ends. The caller closes the body.
+// send sends a request, and retries at the next node until it succeeds, fails permanently, runs out of
+// attempts, or the context ends. The caller closes the body.
 func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
 	body, err := encode(r.body)
 	if err != nil {
 		return nil, err
 	}
-	// The same key on every attempt: a Dapple server does not do the request twice.
+	// Every attempt has the same key, so that Dapple applies a write only once.
 	id := cmp.Or(c.key, uuid.NewString())
 	first, renewed := c.next.Load(), false
 	var last error
@@ -120,15 +119,14 @@ func encode(body any) ([]byte, error) {
 	return json.Marshal(body)
 }
 
-// notSent is a failure before the request was on its way.
+// notSent wraps an error that occurred before the request was sent.
 type notSent struct{ error }
 
 // Unwrap returns the cause.
 func (n notSent) Unwrap() error { return n.error }
 
-// repeatable reports whether a request may be sent again after a failure. A read may, and so may a write
-// once the servers are known to execute requests with a key once. Any other write may only if it surely
-// did nothing.
+// repeatable reports whether a request may be retried after a failure. A read may be, and so may a write once the servers
+// are known to support idempotency keys. Any other write may be retried only if it certainly had no effect.
 func (c *Client) repeatable(r *request, err error) bool {
 	once := r.safe() || c.keepsKeys.Load()
 	var answered *Error
@@ -183,7 +181,7 @@ func (c *Client) attempt(ctx context.Context, node, id string, r *request, body 
 		}
 		out.Header.Set(headerToken, token)
 		if c.cfg.Token != "" && c.cfg.Account != "" {
-			out.Header.Set(headerAccount, c.cfg.Account) // the token of an OpenID Connect issuer names none
+			out.Header.Set(headerAccount, c.cfg.Account) // an OpenID Connect token names no account
 		}
 	}
 	response, err := c.do(out)
@@ -200,7 +198,7 @@ func (c *Client) attempt(ctx context.Context, node, id string, r *request, body 
 	return response, nil
 }
 
-// do sends an HTTP request, and notes whether a Dapple server has answered.
+// do sends an HTTP request, and records whether the server is Dapple, which supports idempotency keys.
 func (c *Client) do(out *http.Request) (*http.Response, error) {
 	response, err := c.http.Do(out)
 	if err == nil && response.Header.Get("X-Dapple-Node") != "" {
@@ -209,7 +207,7 @@ func (c *Client) do(out *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// readWhole reads an answer into memory, and closes it.
+// readWhole replaces the body of a response by a copy in memory, and closes the original.
 func readWhole(response *http.Response) (*http.Response, error) {
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
@@ -226,8 +224,8 @@ const (
 	longestPause = 2 * time.Second
 )
 
-// pause waits before the next attempt, as long as the server asks or a time that doubles, with
-// jitter; it returns false where the context ends first.
+// pause waits before the next attempt, with exponential backoff and jitter, and longer if the server sent
+// Retry-After. It returns false if the context ends first.
 func pause(ctx context.Context, attempt int, err error) bool {
 	wait := firstPause << min(attempt, 7)
 	var answered *Error
@@ -253,7 +251,7 @@ func (c *Client) currentSession() string {
 	return c.session
 }
 
-// keepSession keeps the session of the answer to a write, unless a later one is known.
+// keepSession stores the session cookie of a response, unless the client has one with a higher log index.
 func (c *Client) keepSession(response *http.Response) {
 	for _, cookie := range response.Cookies() {
 		if cookie.Name != sessionCookie {

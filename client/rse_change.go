@@ -29,7 +29,7 @@ func (c *Client) DeleteRSE(ctx context.Context, rse string) error {
 // and port.
 func (c *Client) UpdateProtocol(ctx context.Context, rse string, p Protocol) error {
 	body := p.body()
-	p.Hostname = cmp.Or(p.Hostname, "localhost") // a path cannot have an empty part
+	p.Hostname = cmp.Or(p.Hostname, "localhost") // a URL path cannot have an empty segment
 	return c.write(ctx, http.MethodPut, protocolPath(rse, p), body)
 }
 

@@ -142,7 +142,7 @@ func (c *Client) RuleObstacles(ctx context.Context, id string) ([]string, error)
 	var answer struct {
 		Obstacles []string `json:"obstacles"`
 	}
-	query := url.Values{"reasons": {"1"}} // without it, the answer has every stuck copy
+	query := url.Values{"reasons": {"1"}} // without this limit, the response lists every stuck copy
 	return answer.Obstacles, c.call(ctx, request{method: http.MethodGet, path: path("rules", id, "analysis"), query: query}, &answer)
 }
 

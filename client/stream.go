@@ -23,9 +23,8 @@ func Lines[T any](ctx context.Context, c *Client, parts []string, query url.Valu
 	return lines[T](ctx, c, r)
 }
 
-// lines sends a request whose answer is one JSON value a line and yields them as they come. Stopping
-// early closes the connection. A transfer that breaks off yields an error: a list without one
-// is complete.
+// lines sends a request whose response has one JSON value per line, and yields the values as they arrive. Stopping early
+// closes the connection. An interrupted response yields an error, so a list without an error is complete.
 func lines[T any](ctx context.Context, c *Client, r request) iter.Seq2[T, error] {
 	return items(ctx, c, r, jsonItems[T])
 }
@@ -35,7 +34,7 @@ func jsonItems[T any](answer *http.Response) func(*T) error {
 	return func(value *T) error { return decoder.Decode(value) }
 }
 
-// items is lines for any format. open returns a function that reads the next item, or returns io.EOF after the last.
+// items is like lines, for any format. open returns a function that decodes the next item, or returns io.EOF after the last.
 func items[T any](ctx context.Context, c *Client, r request, open func(*http.Response) func(*T) error) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var zero T

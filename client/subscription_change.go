@@ -44,13 +44,13 @@ func (c *Client) GetSubscription(ctx context.Context, account, name string) (s S
 
 // AddSubscription adds a subscription.
 func (c *Client) AddSubscription(ctx context.Context, account, name string, o SubscriptionOptions) error {
-	options := o.addTo(map[string]any{"comments": "", "lifetime": nil, "retroactive": false}) // all must be there
+	options := o.addTo(map[string]any{"comments": "", "lifetime": nil, "retroactive": false}) // the API requires these keys
 	return c.write(ctx, http.MethodPost, path("subscriptions", account, name), options)
 }
 
 // UpdateSubscription changes a subscription. A subscription that has ended becomes active again.
 func (c *Client) UpdateSubscription(ctx context.Context, account, name string, o SubscriptionOptions) error {
-	if o.Lifetime != nil && *o.Lifetime == 0 { // the API takes 0 for no change
+	if o.Lifetime != nil && *o.Lifetime == 0 { // the API treats 0 as no change
 		o.Lifetime = new(-time.Second)
 	}
 	return c.write(ctx, http.MethodPut, path("subscriptions", account, name), o.addTo(map[string]any{}))

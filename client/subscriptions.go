@@ -29,7 +29,7 @@ type Subscription struct {
 func (c *Client) ListSubscriptions(ctx context.Context) iter.Seq2[Subscription, error] {
 	return func(yield func(Subscription, error) bool) {
 		for s, err := range lines[Subscription](ctx, c, request{method: http.MethodGet, path: path("subscriptions")}) {
-			if errors.Is(err, ErrNotFound) { // that is how a server says that there are none
+			if errors.Is(err, ErrNotFound) { // a server reports an empty list as not found
 				return
 			}
 			if !yield(s, err) {

@@ -69,7 +69,7 @@ func (f *lockedFile) replaceBadReplica(i int) error {
 		return err
 	}
 	if r == nil {
-		return f.enqueue(f.ref)
+		return f.queue.enqueue(f.ref)
 	}
 	element, err := rse.SharedByID(f.tx, replica.RSE)
 	if err != nil {
@@ -138,7 +138,7 @@ func (f *lockedFile) markLost() error {
 	did.SetBadSince(f.tx, f.ref, f.d, 0)
 	f.d.Lost = true
 	did.Put(f.tx, f.ref, f.d)
-	return f.enqueue(f.ref)
+	return f.queue.enqueue(f.ref)
 }
 
 // markObsolete lets a replica be deleted at once. was is the replica before the change.

@@ -42,7 +42,7 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 		return nil, err
 	}
 	if s.level9 {
-		s.queued = nil // the remaining entries get their turns in later commands
+		s.queue.queued = nil // the remaining entries get their turns in later commands
 	}
 	return nil, s.finish()
 }
@@ -108,7 +108,7 @@ func (s *settler) injectRule(r *Rule) error {
 		return s.startTask(r, taskSplit)
 	}
 	r.State = command.RuleReplicating
-	return s.enqueue(r.DID, r.Number)
+	return s.queue.enqueue(r.DID, r.Number)
 }
 
 // Due reports whether the leader must propose CarryOutRules at a time in microseconds.

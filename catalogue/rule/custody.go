@@ -32,13 +32,13 @@ func (f *lockedFile) countClaim(replica *did.Replica, n int64) {
 // at an RSE. Since kv.Level10, the unlocked replicas that the account has registered count too, unless this
 // replica is one of them.
 func (f *lockedFile) checkQuotaForLock(r *Rule, element *rse.RSE) error {
-	if err := f.checkQuota(r, element, f.d.Bytes); err != nil || !f.level10 || f.d.Bytes == 0 {
+	if err := f.selector.checkQuota(r, element, f.d.Bytes); err != nil || !f.level10 || f.d.Bytes == 0 {
 		return err
 	}
 	if i, found := f.d.Replica(element.ID); found && f.d.Replicas[i].Registrant == r.Account && len(f.d.Replicas[i].Locks) == 0 {
 		return nil
 	}
-	a, err := f.allowance(r)
+	a, err := f.selector.allowance(r)
 	if err != nil || a == nil {
 		return err
 	}

@@ -73,7 +73,7 @@ func (f *lockedFile) hasFirstSource(r *Rule) (first bool, err error) {
 		return found, nil
 	}
 	defer func() { f.firstSources[r.SourceExpression] = first }()
-	allowed := f.sourceFilter(r)
+	allowed := f.selector.sourceFilter(r)
 	for i := range f.d.Replicas {
 		replica := &f.d.Replicas[i]
 		if !replica.IsSource() {

@@ -116,7 +116,7 @@ func (s *settler) followAttachment(e *changes.Followed) error {
 		if e.Kind == changes.AttachmentAdded {
 			return nil
 		}
-		pending, err := s.anyUnsettled()
+		pending, err := s.queue.anyUnsettled()
 		if err != nil || found && !parent.Hidden && !pending {
 			return err
 		}
@@ -128,35 +128,35 @@ func (s *settler) followAttachment(e *changes.Followed) error {
 		return s.settleFile(e.Child, dataset, ruleNumbers(rules))
 	}
 	if len(rules) > rulesPerFile {
-		return s.enqueueUnderMany(e, rules)
+		return s.queue.enqueueUnderMany(e, rules)
 	}
 	waiting := ruleNumbers(rules)
 	if e.Kind == changes.AttachmentRemoved {
 		waiting = append(waiting, noRule)
 	}
-	return s.enqueue(e.Child, waiting...)
+	return s.queue.enqueue(e.Child, waiting...)
 }
 
 // anyUnsettled reports whether kv.TableUnsettled has entries. Since kv.Level10, it scans only once per command,
 // so it must be called before the command settles an entry.
-func (s *settler) anyUnsettled() (_ bool, err error) {
-	if !s.level10 || !s.scannedUnsettled {
-		s.foundUnsettled, err = AnyUnsettled(s.tx)
-		s.scannedUnsettled = true
+func (q *settleQueue) anyUnsettled() (_ bool, err error) {
+	if !q.level10 || !q.scannedUnsettled {
+		q.foundUnsettled, err = AnyUnsettled(q.tx)
+		q.scannedUnsettled = true
 	}
-	return s.foundUnsettled || s.level10 && len(s.queued) > 0, err
+	return q.foundUnsettled || q.level10 && len(q.queued) > 0, err
 }
 
 // enqueueUnderMany queues the work for a child of a collection with many rules. An entry per child would list all these
 // rules. So an attachment queues the collection once, and a detachment queues the child without waiting rules.
-func (s *settler) enqueueUnderMany(e *changes.Followed, rules []*Rule) error {
+func (q *settleQueue) enqueueUnderMany(e *changes.Followed, rules []*Rule) error {
 	switch {
 	case e.Kind == changes.AttachmentRemoved:
-		return s.enqueue(e.Child)
-	case slices.Contains(s.queued, e.Ref):
+		return q.enqueue(e.Child)
+	case slices.Contains(q.queued, e.Ref):
 		return nil
 	default:
-		return s.enqueue(e.Ref, ruleNumbers(rules)...)
+		return q.enqueue(e.Ref, ruleNumbers(rules)...)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // isInPlace reports whether an RSE is an existing folder that was catalogued in place. It is always false below kv.Level10.
-func (s *settler) isInPlace(element *rse.RSE) bool {
+func (s *rseSelector) isInPlace(element *rse.RSE) bool {
 	value, _ := element.Attribute("in_place")
 	return s.level10 && value == "true"
 }
@@ -18,7 +18,7 @@ func (s *settler) isInPlace(element *rse.RSE) bool {
 // reservedFor returns the scopes, each as SCOPE:*, for which an in-place RSE is reserved. It returns nil if the
 // RSE is not reserved or the rule names it. Paths in such a folder have no scope, so files of other scopes
 // would mix with its own.
-func (s *settler) reservedFor(r *Rule, element *rse.RSE) []string {
+func (s *rseSelector) reservedFor(r *Rule, element *rse.RSE) []string {
 	scopes, found := element.Attribute("in_place_for")
 	if !found || !s.isInPlace(element) {
 		return nil

@@ -38,7 +38,7 @@ func (f *lockedFile) chooseOtherRSE(r *Rule) (*rse.RSE, error) {
 	if f.immobile[r.Number] {
 		return nil, nil
 	}
-	all, err := f.chooserOf(r)
+	all, err := f.selector.chooserOf(r)
 	if err != nil {
 		f.immobile[r.Number] = true
 		return nil, ignoreRefusal(err)

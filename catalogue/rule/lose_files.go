@@ -67,7 +67,7 @@ func (s *settler) restoreFoundFile(ref kv.Ref) error {
 		return err
 	}
 	if d.Ruled && !d.IsLocked() {
-		return s.enqueue(ref)
+		return s.queue.enqueue(ref)
 	}
 	return nil
 }

@@ -8,25 +8,23 @@ import (
 	"strconv"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// placementCache caches the results that a command computes while it chooses RSEs.
-type placementCache struct {
-	choosers    map[uint64]*chooser            // by rule
-	refusals    map[uint64]error               // by rule: why it has no chooser, since kv.Level9
-	immobile    map[uint64]bool                // rules that have no RSE to move a copy to
-	selections  map[string][]*rse.RSE          // by RSE expression
-	sources     map[string]func(*rse.RSE) bool // by source expression
-	allowances  map[uint32]*limit.Allowance    // by account; nil for an account that needs no quota
-	surveys     map[kv.Ref]*fileGroup          // by collection, since kv.Level9
-	crowded     map[uint32]bool                // whether an RSE is below its minimum free space, since kv.Level9
-	lastTargets datasetTargets
-	rights      custody.Rights
+// rseSelector finds the RSEs that rules may use: it evaluates expressions, checks quota and free space, and
+// surveys where collections are stored. It writes nothing, and caches its results for one command.
+type rseSelector struct {
+	*commandState
+	choosers   map[uint64]*chooser            // by rule
+	refusals   map[uint64]error               // by rule: why it has no chooser, since kv.Level9
+	selections map[string][]*rse.RSE          // by RSE expression
+	sources    map[string]func(*rse.RSE) bool // by source expression
+	allowances map[uint32]*limit.Allowance    // by account; nil for an account that needs no quota
+	surveys    map[kv.Ref]*fileGroup          // by collection, since kv.Level9
+	crowded    map[uint32]bool                // whether an RSE is below its minimum free space, since kv.Level9
 }
 
 // datasetTargets caches the RSEs that a rule has chosen for one dataset, because a dataset's files are settled
@@ -37,9 +35,9 @@ type datasetTargets struct {
 	rses    []uint32
 }
 
-func newPlacementCache() placementCache {
-	return placementCache{
-		choosers: map[uint64]*chooser{}, refusals: map[uint64]error{}, immobile: map[uint64]bool{}, selections: map[string][]*rse.RSE{},
+func newRSESelector(c *commandState) rseSelector {
+	return rseSelector{
+		commandState: c, choosers: map[uint64]*chooser{}, refusals: map[uint64]error{}, selections: map[string][]*rse.RSE{},
 		sources: map[string]func(*rse.RSE) bool{}, allowances: map[uint32]*limit.Allowance{}, surveys: map[kv.Ref]*fileGroup{},
 		crowded: map[uint32]bool{},
 	}
@@ -67,7 +65,7 @@ type candidate struct {
 }
 
 // chooserOf returns the chooser of a rule, which it caches for the command.
-func (s *settler) chooserOf(r *Rule) (*chooser, error) {
+func (s *rseSelector) chooserOf(r *Rule) (*chooser, error) {
 	if c, refusal := s.choosers[r.Number], s.refusals[r.Number]; c != nil || refusal != nil {
 		return c, refusal
 	}
@@ -97,7 +95,7 @@ const (
 )
 
 // resolveExpression returns the RSEs that an expression selects. Since kv.Level9, the evaluation is charged to the budget.
-func (s *settler) resolveExpression(expression string) ([]*rse.RSE, error) {
+func (s *rseSelector) resolveExpression(expression string) ([]*rse.RSE, error) {
 	if known, found := s.selections[expression]; found {
 		return known, nil
 	}
@@ -122,7 +120,7 @@ func (s *settler) resolveExpression(expression string) ([]*rse.RSE, error) {
 }
 
 // allowance returns the remaining quota of a rule's account, or nil if the rule needs no quota.
-func (s *settler) allowance(r *Rule) (*limit.Allowance, error) {
+func (s *rseSelector) allowance(r *Rule) (*limit.Allowance, error) {
 	if r.IgnoreAccountLimit || r.State == command.RuleWaitingApproval {
 		return nil, nil
 	}
@@ -148,7 +146,7 @@ func (s *settler) allowance(r *Rule) (*limit.Allowance, error) {
 }
 
 // checkQuota returns CodeInsufficientAccountLimit if the rule's account may not lock that many more bytes at an RSE.
-func (s *settler) checkQuota(r *Rule, element *rse.RSE, bytes uint64) error {
+func (s *rseSelector) checkQuota(r *Rule, element *rse.RSE, bytes uint64) error {
 	a, err := s.allowance(r)
 	if err != nil || a == nil {
 		return err
@@ -167,7 +165,7 @@ func quotaError() error {
 // newChooser returns a chooser among the RSEs that a rule's expression selects, without reading any DID. It
 // refuses with CodeInvalidRuleWeight, CodeInsufficientTargetRSEs, or CodeInsufficientAccountLimit if the
 // account has quota at too few RSEs.
-func (s *settler) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error) {
+func (s *rseSelector) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error) {
 	c, known := &chooser{copies: int(r.Copies), account: r.Account, view: s.tx}, len(s.crowded)
 	for _, element := range selected {
 		weight, usable, err := weightOf(element, r.Weight)
@@ -202,7 +200,7 @@ func (s *settler) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error) {
 }
 
 // isCrowded reports whether an RSE is below its minimum free space.
-func (s *settler) isCrowded(element *rse.RSE) (bool, error) {
+func (s *rseSelector) isCrowded(element *rse.RSE) (bool, error) {
 	crowded, known := s.crowded[element.ID]
 	if known || !s.level9 {
 		return crowded, nil

@@ -41,7 +41,7 @@ func addWithSharedCaches(tx changes.Tx, at kv.Stamp, c *command.AddRules, sums *
 	if err != nil {
 		return err
 	}
-	s.strict, s.sizeWork, s.selections = true, sums, selections
+	s.strict, s.sizeWork, s.selector.selections = true, sums, selections
 	refs, err := s.addRules(c)
 	if err == nil {
 		err = s.finish()
@@ -137,11 +137,11 @@ func (s *settler) uncheckedModel(holder uint32, o *command.RuleOptions) (*Rule, 
 	if err := r.checkTexts(); err != nil {
 		return nil, nil, err
 	}
-	selected, err := s.checkRSEs(r, o)
+	selected, err := s.selector.checkRSEs(r, o)
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := s.newChooser(r, selected)
+	c, err := s.selector.newChooser(r, selected)
 	return r, c, err
 }
 
@@ -220,7 +220,7 @@ func impliesLocked(element *rse.RSE, o *command.RuleOptions) bool {
 }
 
 // checkRSEs returns the writable RSEs of a new rule's expression, and refuses options that these RSEs do not allow.
-func (s *settler) checkRSEs(r *Rule, o *command.RuleOptions) ([]*rse.RSE, error) {
+func (s *rseSelector) checkRSEs(r *Rule, o *command.RuleOptions) ([]*rse.RSE, error) {
 	selected, err := s.writableRSEs(r)
 	if err != nil {
 		return nil, err
@@ -252,7 +252,7 @@ func refusesApproval(element *rse.RSE) bool {
 }
 
 // writableRSEs returns the RSEs of a rule's expression that the rule may write to, or CodeRSEWriteBlocked if there are none.
-func (s *settler) writableRSEs(r *Rule) ([]*rse.RSE, error) {
+func (s *rseSelector) writableRSEs(r *Rule) ([]*rse.RSE, error) {
 	selected, err := s.resolveExpression(r.Expression)
 	if err != nil || r.IgnoreAvailability {
 		return selected, err
@@ -301,12 +301,12 @@ func (s *settler) addRuleOn(ref kv.Ref, d *did.DID, r *Rule, c *chooser) error {
 	if r.Number, err = nextRuleNumber(s.tx); err != nil {
 		return err
 	}
-	s.choosers[r.Number] = c
+	s.selector.choosers[r.Number] = c
 	if err := s.insertRule(r); err != nil {
 		return err
 	}
 	if r.State == command.RuleReplicating {
-		if err := s.checkCollectionQuota(ref, d, r, c); err != nil {
+		if err := s.selector.checkCollectionQuota(ref, d, r, c); err != nil {
 			return err
 		}
 		if err := s.injectRule(r); err != nil {

@@ -18,7 +18,7 @@ func newSizeWork() *did.WorkLimit { return &did.WorkLimit{Limited: true, Left: m
 //
 // A file may be in several datasets. With the grouping NONE it uses quota once, so only the largest dataset
 // counts. With other groupings, each dataset needs quota for all its files when its RSEs are chosen.
-func (s *settler) checkCollectionQuota(ref kv.Ref, d *did.DID, r *Rule, c *chooser) error {
+func (s *rseSelector) checkCollectionQuota(ref kv.Ref, d *did.DID, r *Rule, c *chooser) error {
 	if !s.level9 || !s.strict || c.allowance == nil || d.Type == command.TypeFile {
 		return nil
 	}

@@ -40,7 +40,7 @@ func (s *settler) splitOntoDataset(u *Unsettled, d *did.DID) (*did.DID, error) {
 		if err := s.insertRule(part); err != nil {
 			return nil, err
 		}
-		if err := s.addWaitingRule(u, part.Number); err != nil {
+		if err := s.queue.addWaitingRule(u, part.Number); err != nil {
 			return nil, err
 		}
 		u.After, made = kv.Ref{}, true

@@ -68,7 +68,7 @@ func (s *settler) endRule(r *Rule) error {
 			return err
 		}
 	}
-	return s.enqueue(r.DID, r.Number)
+	return s.queue.enqueue(r.DID, r.Number)
 }
 
 // deleteRule deletes a rule that has no locks left. Rules that waited for it then no longer expire.

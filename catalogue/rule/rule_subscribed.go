@@ -66,11 +66,11 @@ func (s *settler) addForCopies(ref kv.Ref, id [16]byte, o *command.RuleOptions) 
 	if err != nil {
 		return err
 	}
-	covered, err := s.coveredRSEs(ref, d, holder.ID, o.Subscription)
+	covered, err := s.selector.coveredRSEs(ref, d, holder.ID, o.Subscription)
 	if err != nil {
 		return err
 	}
-	if o.Copies, err = s.missingCopies(o, covered); err != nil || o.Copies == 0 {
+	if o.Copies, err = s.selector.missingCopies(o, covered); err != nil || o.Copies == 0 {
 		return err
 	}
 	model, chooser, err := s.uncheckedModel(holder.ID, o)
@@ -95,7 +95,7 @@ func (s *settler) addForCopies(ref kv.Ref, id [16]byte, o *command.RuleOptions) 
 
 // coveredRSEs returns a group that is present at the RSEs for which a subscription has rules on a collection.
 // Since kv.Level10, only rules of holder count, because any account can name a subscription in its own rules.
-func (s *settler) coveredRSEs(ref kv.Ref, d *did.DID, holder uint32, subscription string) (*fileGroup, error) {
+func (s *rseSelector) coveredRSEs(ref kv.Ref, d *did.DID, holder uint32, subscription string) (*fileGroup, error) {
 	onlyHolder, err := kv.Reached(s.tx, kv.Level10)
 	if err != nil {
 		return nil, err
@@ -122,7 +122,7 @@ func (s *settler) coveredRSEs(ref kv.Ref, d *did.DID, holder uint32, subscriptio
 
 // missingCopies returns how many RSEs AddForCopies chooses, including the covered ones. It returns 0 if the
 // covered RSEs are enough, and fewer than o.Copies if too few RSEs are writable.
-func (s *settler) missingCopies(o *command.RuleOptions, covered *fileGroup) (uint32, error) {
+func (s *rseSelector) missingCopies(o *command.RuleOptions, covered *fileGroup) (uint32, error) {
 	selected, err := rse.ResolveExpression(s.tx, o.RseExpression)
 	if err != nil {
 		return 0, err
@@ -155,7 +155,7 @@ func (s *settler) addSingleCopyRule(ref kv.Ref, d *did.DID, model *Rule, target 
 	r := *model
 	r.ID, r.Expression = derivedID(model, []byte(element.Name)), element.Name
 	r.Locked = o.Locked || impliesLocked(element, o)
-	chooser, err := s.newChooser(&r, []*rse.RSE{element})
+	chooser, err := s.selector.newChooser(&r, []*rse.RSE{element})
 	if err == nil {
 		err = s.addRuleOn(ref, d, &r, chooser)
 	}

@@ -25,7 +25,7 @@ const (
 // startTask adds a task to a rule, and queues the rule's DID.
 func (s *settler) startTask(r *Rule, task Tasks) error {
 	r.Tasks |= task
-	return s.enqueue(r.DID, r.Number)
+	return s.queue.enqueue(r.DID, r.Number)
 }
 
 // retryRule retries a rule's stuck locks, and the files that it could not lock.

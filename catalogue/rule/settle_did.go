@@ -71,17 +71,27 @@ func AnyUnsettled(v kv.View) (bool, error) {
 	return found, err
 }
 
+// settleQueue maintains the queue of DIDs to settle: the entries in kv.TableUnsettled, and the turns in
+// kv.TableTurn that order them. It changes no locks.
+type settleQueue struct {
+	*commandState
+	// queued are the entries that the command itself has put into kv.TableUnsettled.
+	queued []kv.Ref
+	// foundUnsettled is the result of the last scan by anyUnsettled. It is valid if scannedUnsettled is set.
+	foundUnsettled, scannedUnsettled bool
+}
+
 // enqueue queues a DID in kv.TableUnsettled, and makes the given rules wait for the entry. An existing entry
 // restarts at its first child.
-func (s *settler) enqueue(ref kv.Ref, rules ...uint64) error {
-	u, found, err := loadUnsettled(s.tx, ref)
+func (q *settleQueue) enqueue(ref kv.Ref, rules ...uint64) error {
+	u, found, err := loadUnsettled(q.tx, ref)
 	switch {
 	case err != nil:
 		return err
 	case !found:
 		u = &Unsettled{DID: ref}
-	case s.level9:
-		if err := s.backfillTurn(u); err != nil {
+	case q.level9:
+		if err := q.backfillTurn(u); err != nil {
 			return err
 		}
 	}
@@ -97,26 +107,26 @@ func (s *settler) enqueue(ref kv.Ref, rules ...uint64) error {
 		if there[number] {
 			continue
 		}
-		if err := s.addWaitingRule(u, number); err != nil {
+		if err := q.addWaitingRule(u, number); err != nil {
 			return err
 		}
 	}
-	s.tx.Put(unsettledKey(ref), AppendUnsettled(nil, u))
-	s.queued = append(s.queued, ref)
+	q.tx.Put(unsettledKey(ref), AppendUnsettled(nil, u))
+	q.queued = append(q.queued, ref)
 	return nil
 }
 
 // settleQueued settles the entries that this command has queued, until the budget is spent. It leaves other
 // entries alone, so that a client's command does not pay for other clients.
 func (s *settler) settleQueued() error {
-	for s.budget > 0 && len(s.queued) > 0 {
-		ref := s.queued[len(s.queued)-1]
+	for s.budget > 0 && len(s.queue.queued) > 0 {
+		ref := s.queue.queued[len(s.queue.queued)-1]
 		u, found, err := loadUnsettled(s.tx, ref)
 		if err != nil {
 			return err
 		}
 		if !found {
-			s.queued = s.queued[:len(s.queued)-1]
+			s.queue.queued = s.queue.queued[:len(s.queue.queued)-1]
 			continue
 		}
 		if err := s.settleEntry(u); err != nil {
@@ -157,7 +167,7 @@ func (s *settler) settleEntry(u *Unsettled) error {
 	case err != nil:
 		return err
 	case !found:
-		return s.completeEntry(u)
+		return s.queue.completeEntry(u)
 	case d.Type == command.TypeFile:
 		out := true
 		if d.Lost {
@@ -168,7 +178,7 @@ func (s *settler) settleEntry(u *Unsettled) error {
 		if err != nil || !out {
 			return err
 		}
-		return s.completeEntry(u)
+		return s.queue.completeEntry(u)
 	case d.Type == command.TypeDataset:
 		before := s.budget
 		if d, err = s.splitOntoDataset(u, d); err != nil {
@@ -200,7 +210,7 @@ func (s *settler) settleEntry(u *Unsettled) error {
 		} else {
 			s.budget--
 			s.chargeBudget(len(u.Rules), 0)
-			err = s.enqueue(child.Ref, u.Rules...)
+			err = s.queue.enqueue(child.Ref, u.Rules...)
 		}
 		if err != nil {
 			return err
@@ -211,7 +221,7 @@ func (s *settler) settleEntry(u *Unsettled) error {
 		s.tx.Put(unsettledKey(u.DID), AppendUnsettled(nil, u))
 		return nil
 	}
-	return s.completeEntry(u)
+	return s.queue.completeEntry(u)
 }
 
 // settleWaitingFile settles a file that has an entry of its own. If rules of collections wait for the entry,
@@ -265,18 +275,18 @@ func (s *settler) nextChildren(u *Unsettled) (children []did.ChildRef, err error
 }
 
 // completeEntry deletes an entry of kv.TableUnsettled, and ends the wait of its rules.
-func (s *settler) completeEntry(u *Unsettled) error {
-	s.tx.Delete(unsettledKey(u.DID))
-	s.budget--
+func (q *settleQueue) completeEntry(u *Unsettled) error {
+	q.tx.Delete(unsettledKey(u.DID))
+	q.budget--
 	for _, number := range u.Rules {
-		if s.level9 {
-			key, err := s.turnKey(number, u.DID)
+		if q.level9 {
+			key, err := q.turnKey(number, u.DID)
 			if err != nil {
 				return err
 			}
-			s.tx.Delete(key)
+			q.tx.Delete(key)
 		}
-		r, err := s.rule(number)
+		r, err := q.rule(number)
 		if err != nil {
 			return err
 		}

@@ -347,7 +347,7 @@ func (f *lockedFile) hasSource(r *Rule) (bool, error) {
 	if r.SourceExpression == "" {
 		return true, nil
 	}
-	allowed := f.sourceFilter(r)
+	allowed := f.selector.sourceFilter(r)
 	for i := range f.d.Replicas {
 		if !f.d.Replicas[i].IsSource() {
 			continue
@@ -361,7 +361,7 @@ func (f *lockedFile) hasSource(r *Rule) (bool, error) {
 }
 
 // sourceFilter returns a function that reports whether a rule allows copies from an RSE.
-func (s *settler) sourceFilter(r *Rule) (allowed func(*rse.RSE) bool) {
+func (s *rseSelector) sourceFilter(r *Rule) (allowed func(*rse.RSE) bool) {
 	if parsed, known := s.sources[r.SourceExpression]; known {
 		return parsed
 	}

@@ -3,34 +3,41 @@ package rule
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
-// settler makes locks agree with rules during one command. It keeps the changes to rules, counters and usage in
-// memory until finish stores them. Until then, only the settler may write.
-type settler struct {
+// commandState is the state of the running command that a settler shares with its rseSelector and settleQueue.
+type commandState struct {
 	*ruleBook
-	placementCache
 	// level9 is set if the cluster has reached kv.Level9.
 	level9 bool
-	// rulesAboveLimit is the value of share.RulesAbove.
-	rulesAboveLimit int
-	// awaitingApproval counts each account's rules that wait for approval. It is nil until the command adds such a rule.
-	awaitingApproval map[uint32]int
 	// budget is the number of files that the command may still examine. The remaining work stays in kv.TableUnsettled.
 	budget int
 	// strict makes the command refuse a new rule that cannot be satisfied, instead of creating a stuck rule.
 	strict bool
 	// sizeWork limits the collections that the command may still read to compute the size of new rules.
 	sizeWork *did.WorkLimit
+}
+
+// settler makes locks agree with rules during one command. It keeps the changes to rules, counters and usage in
+// memory until finish stores them. Until then, only the settler may write.
+type settler struct {
+	*commandState
+	selector rseSelector
+	queue    settleQueue
+	// immobile are the rules that have no RSE to move a stuck lock to.
+	immobile    map[uint64]bool
+	lastTargets datasetTargets
+	rights      custody.Rights
+	// rulesAboveLimit is the value of share.RulesAbove.
+	rulesAboveLimit int
+	// awaitingApproval counts each account's rules that wait for approval. It is nil until the command adds such a rule.
+	awaitingApproval map[uint32]int
 	// retryCause records the change made by this command that may let stuck rules succeed.
 	retryCause retryCause
-	// queued are the entries that the command itself has put into kv.TableUnsettled.
-	queued []kv.Ref
-	// foundUnsettled is the result of the last scan by anyUnsettled. It is valid if scannedUnsettled is set.
-	foundUnsettled, scannedUnsettled bool
 	// unverified are the files with a claimed replica that this command made available while other accounts' rules lock it.
 	unverified []kv.Ref
 	file       did.DID // reused for each file record
@@ -40,7 +47,8 @@ type settler struct {
 
 func newSettler(tx changes.Tx, at kv.Stamp, files int) (*settler, error) {
 	level, err := kv.FeatureLevel(tx)
-	s := &settler{ruleBook: newRuleBook(tx, at), placementCache: newPlacementCache(), level9: level >= kv.Level9, budget: files, sizeWork: newSizeWork()}
+	c := &commandState{ruleBook: newRuleBook(tx, at), level9: level >= kv.Level9, budget: files, sizeWork: newSizeWork()}
+	s := &settler{commandState: c, selector: newRSESelector(c), queue: settleQueue{commandState: c}, immobile: map[uint64]bool{}}
 	if s.level10 = level >= kv.Level10; s.level10 && err == nil {
 		s.rulesAboveLimit, err = share.RulesAbove.In(tx)
 	}

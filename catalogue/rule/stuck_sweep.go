@@ -191,7 +191,7 @@ func (s *settler) retryEarly(number uint64, w *sweep) (bool, error) {
 		return false, nil
 	}
 	if r.Unmet {
-		if may, err := s.canLockMore(r); err != nil || !may {
+		if may, err := s.selector.canLockMore(r); err != nil || !may {
 			return false, err
 		}
 	}
@@ -205,7 +205,7 @@ func (s *settler) retryEarly(number uint64, w *sweep) (bool, error) {
 }
 
 // canLockMore reports whether a rule has enough RSEs with quota for the smallest size that it lacked quota for (Rule.Lacks).
-func (s *settler) canLockMore(r *Rule) (bool, error) {
+func (s *rseSelector) canLockMore(r *Rule) (bool, error) {
 	c, err := s.chooserOf(r)
 	if err == nil {
 		_, err = c.withQuota(c.candidates, r.Lacks)

@@ -109,12 +109,12 @@ func (s *settler) lockDataset(r *Rule, ref kv.Ref, d *did.DID) ([]uint32, error)
 		return nil, err
 	}
 	if locked {
-		if exist, err := s.allRSEsExist(l.RSEs); err != nil || exist {
+		if exist, err := s.selector.allRSEsExist(l.RSEs); err != nil || exist {
 			return l.RSEs, err
 		}
 	}
 	targets := r.Targets
-	exist, err := s.allRSEsExist(targets)
+	exist, err := s.selector.allRSEsExist(targets)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func (s *settler) lockDataset(r *Rule, ref kv.Ref, d *did.DID) ([]uint32, error)
 				return nil, err
 			}
 		}
-		u, err := s.surveyCollection(whole, from)
+		u, err := s.selector.surveyCollection(whole, from)
 		if err != nil {
 			return nil, err
 		}
@@ -146,7 +146,7 @@ func (s *settler) lockDataset(r *Rule, ref kv.Ref, d *did.DID) ([]uint32, error)
 }
 
 // allRSEsExist reports whether none of the RSEs was deleted.
-func (s *settler) allRSEsExist(rses []uint32) (bool, error) {
+func (s *rseSelector) allRSEsExist(rses []uint32) (bool, error) {
 	for _, id := range rses {
 		element, err := rse.SharedByID(s.tx, id)
 		if err != nil || element.Deleted != 0 {
@@ -159,7 +159,7 @@ func (s *settler) allRSEsExist(rses []uint32) (bool, error) {
 // chooseOrMarkUnmet chooses a rule's RSEs for a group of files. If the choice is refused, it calls markUnmet
 // and returns no RSEs.
 func (s *settler) chooseOrMarkUnmet(r *Rule, u *fileGroup) ([]uint32, error) {
-	c, err := s.chooserOf(r)
+	c, err := s.selector.chooserOf(r)
 	if err != nil { // this refusal holds for all files of the rule
 		if err := s.markUnmet(r, err, 0); err != nil {
 			return nil, err
@@ -241,7 +241,7 @@ const (
 
 // surveyCollection returns the size of a collection and the RSEs that hold its files. Since kv.Level9, the
 // result is cached for all rules of the command.
-func (s *settler) surveyCollection(ref kv.Ref, d *did.DID) (*fileGroup, error) {
+func (s *rseSelector) surveyCollection(ref kv.Ref, d *did.DID) (*fileGroup, error) {
 	if !s.level9 {
 		return s.surveyUncached(ref, d, maxSurveyedFiles, &did.WorkLimit{})
 	}
@@ -260,7 +260,7 @@ func (s *settler) surveyCollection(ref kv.Ref, d *did.DID) (*fileGroup, error) {
 }
 
 // surveyUncached reads up to most files, and as many datasets as the work limit allows, but at least one.
-func (s *settler) surveyUncached(ref kv.Ref, d *did.DID, most int, datasets *did.WorkLimit) (*fileGroup, error) {
+func (s *rseSelector) surveyUncached(ref kv.Ref, d *did.DID, most int, datasets *did.WorkLimit) (*fileGroup, error) {
 	u, files := newFileGroup(ref), 0
 	var file did.DID
 	for dataset, err := range did.Datasets(s.tx, ref, d.Type) {

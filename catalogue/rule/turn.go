@@ -31,8 +31,8 @@ const systemTurn = "turn"
 func systemTurnOf(account uint32) string { return fmt.Sprint(systemTurn, "/", account) }
 
 // turnKey returns the key in kv.TableTurn that schedules a DID's entry for a rule, or for noRule.
-func (s *settler) turnKey(number uint64, ref kv.Ref) ([]byte, error) {
-	r, err := s.rule(number)
+func (q *settleQueue) turnKey(number uint64, ref kv.Ref) ([]byte, error) {
+	r, err := q.rule(number)
 	if err != nil {
 		return nil, err
 	}
@@ -44,21 +44,21 @@ func (s *settler) turnKey(number uint64, ref kv.Ref) ([]byte, error) {
 }
 
 // addWaitingRule makes a rule, or noRule, wait for an entry. The caller stores the entry.
-func (s *settler) addWaitingRule(u *Unsettled, number uint64) error {
-	r, err := s.rule(number)
-	if err != nil || r == nil && (number != noRule || !s.level9) {
+func (q *settleQueue) addWaitingRule(u *Unsettled, number uint64) error {
+	r, err := q.rule(number)
+	if err != nil || r == nil && (number != noRule || !q.level9) {
 		return err
 	}
 	if r != nil {
 		r.Unsettled++
 	}
 	u.Rules = append(u.Rules, number)
-	if !s.level9 {
+	if !q.level9 {
 		return nil
 	}
-	key, err := s.turnKey(number, u.DID)
+	key, err := q.turnKey(number, u.DID)
 	if err == nil {
-		s.tx.Put(key, nil)
+		q.tx.Put(key, nil)
 	}
 	return err
 }
@@ -69,17 +69,17 @@ const maxSkippedTurns = 1000
 // settleInTurns settles queued entries, one rule per turn, until none is left or the budget is spent. If only
 // is not 0, it takes just one turn: the next for 1, the one after that for 2, and so on.
 func (s *settler) settleInTurns(only int) error {
-	if err := s.backfillTurns(s.budget); err != nil {
+	if err := s.queue.backfillTurns(s.budget); err != nil {
 		return err
 	}
 	for range (only - 1) % maxSkippedTurns {
-		if _, _, err := s.nextTurn(); err != nil {
+		if _, _, err := s.queue.nextTurn(); err != nil {
 			return err
 		}
 	}
 	share := max(s.budget/turnsPerStep, 1)
 	for s.budget > 0 {
-		next, found, err := s.nextTurn()
+		next, found, err := s.queue.nextTurn()
 		if err != nil || !found {
 			return err
 		}
@@ -97,29 +97,29 @@ func (s *settler) settleInTurns(only int) error {
 }
 
 // nextTurn advances the round robin: it returns the next account that has queued work, and that account's next rule.
-func (s *settler) nextTurn() (next turn, found bool, err error) {
-	last, err := kv.SystemCount(s.tx, systemTurn)
+func (q *settleQueue) nextTurn() (next turn, found bool, err error) {
+	last, err := kv.SystemCount(q.tx, systemTurn)
 	if err != nil {
 		return next, false, err
 	}
 	accounts := []byte{kv.TableTurn}
-	key, err := nextKeyWrapping(s.tx, accounts, kv.AppendID(nil, uint32(last)+1))
+	key, err := nextKeyWrapping(q.tx, accounts, kv.AppendID(nil, uint32(last)+1))
 	if err != nil || key == nil {
 		return next, false, err
 	}
 	if next.account, _, err = kv.ParseID(key[len(accounts):]); err != nil {
 		return next, false, err
 	}
-	if last, err = kv.SystemCount(s.tx, systemTurnOf(next.account)); err != nil {
+	if last, err = kv.SystemCount(q.tx, systemTurnOf(next.account)); err != nil {
 		return next, false, err
 	}
 	rules := kv.IDKey(kv.TableTurn, next.account)
-	if key, err = nextKeyWrapping(s.tx, rules, kv.AppendNumber(nil, last+1)); err != nil {
+	if key, err = nextKeyWrapping(q.tx, rules, kv.AppendNumber(nil, last+1)); err != nil {
 		return next, false, err
 	}
 	next.rule, _, err = kv.ParseNumber(key[len(rules):])
-	kv.PutSystemCount(s.tx, systemTurn, uint64(next.account))
-	kv.PutSystemCount(s.tx, systemTurnOf(next.account), next.rule)
+	kv.PutSystemCount(q.tx, systemTurn, uint64(next.account))
+	kv.PutSystemCount(q.tx, systemTurnOf(next.account), next.rule)
 	return next, true, err
 }
 
@@ -162,13 +162,13 @@ func (s *settler) takeTurn(t turn) error {
 			s.tx.Delete(key)
 			continue
 		}
-		halted, err := s.allHalted(u.Rules)
+		halted, err := s.queue.allHalted(u.Rules)
 		if err != nil {
 			return err
 		}
 		do := s.settleEntry
 		if halted {
-			do = s.completeEntry
+			do = s.queue.completeEntry
 		}
 		if err := do(u); err != nil {
 			return err
@@ -179,9 +179,9 @@ func (s *settler) takeTurn(t turn) error {
 
 // allHalted reports whether all of an entry's rules are halted. The entry can then be dropped, because a retry
 // starts again at the rule's DID.
-func (s *settler) allHalted(rules []uint64) (bool, error) {
+func (q *settleQueue) allHalted(rules []uint64) (bool, error) {
 	for _, number := range rules {
-		r, err := s.rule(number)
+		r, err := q.rule(number)
 		if err != nil || r == nil || !r.Halted || r.Ending || r.Tasks != 0 {
 			return false, err
 		}
@@ -209,14 +209,14 @@ func AllHaveTurns(v kv.View) (bool, error) {
 
 // backfillTurns adds about most keys to kv.TableTurn for entries that were written before kv.Level9. Each
 // command continues where the previous one stopped. Newer entries get their keys when they are queued.
-func (s *settler) backfillTurns(most int) error {
-	from, end, err := rangeWithoutTurns(s.tx)
+func (q *settleQueue) backfillTurns(most int) error {
+	from, end, err := rangeWithoutTurns(q.tx)
 	if err != nil || bytes.Equal(from, end) {
 		return err
 	}
 	var old []*Unsettled
 	next := end
-	err = s.tx.Scan(from, end, func(key, value []byte) (bool, error) {
+	err = q.tx.Scan(from, end, func(key, value []byte) (bool, error) {
 		if most <= 0 {
 			next = slices.Clone(key)
 			return false, nil
@@ -233,32 +233,32 @@ func (s *settler) backfillTurns(most int) error {
 		return err
 	}
 	for _, u := range old {
-		if err := s.backfillTurn(u); err != nil {
+		if err := q.backfillTurn(u); err != nil {
 			return err
 		}
-		s.tx.Put(unsettledKey(u.DID), AppendUnsettled(nil, u))
+		q.tx.Put(unsettledKey(u.DID), AppendUnsettled(nil, u))
 	}
-	s.tx.Put(kv.SystemKey(systemTurnsGiven), next)
+	q.tx.Put(kv.SystemKey(systemTurnsGiven), next)
 	return nil
 }
 
 // backfillTurn adds the keys in kv.TableTurn for one entry that lacks them. It adds noRule too, because locks
 // below the entry may need to be released.
-func (s *settler) backfillTurn(u *Unsettled) error {
+func (q *settleQueue) backfillTurn(u *Unsettled) error {
 	for i, number := range u.Rules {
-		key, err := s.turnKey(number, u.DID)
+		key, err := q.turnKey(number, u.DID)
 		if err != nil {
 			return err
 		}
 		if i == 0 {
-			if _, has, err := s.tx.Get(key); err != nil || has {
+			if _, has, err := q.tx.Get(key); err != nil || has {
 				return err
 			}
 		}
-		s.tx.Put(key, nil)
+		q.tx.Put(key, nil)
 	}
 	if slices.Contains(u.Rules, noRule) {
 		return nil
 	}
-	return s.addWaitingRule(u, noRule)
+	return q.addWaitingRule(u, noRule)
 }

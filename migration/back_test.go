@@ -70,7 +70,7 @@ func newWayBack(t *testing.T, source, rule string) *way {
 func TestLockedReplicaOfRucioEndsNoRule(t *testing.T) {
 	t.Parallel()
 	w := newWayBack(t, ruleLine(satisfied), ruleLine(satisfied))
-	w.removeReplicas(kindReplica, did("a"), map[string]replica{"DISK": {}})
+	(&fileCopier{w.run}).removeReplicas(kindReplica, did("a"), map[string]replica{"DISK": {}})
 	require.NoError(t, w.removeAll(t.Context()))
 	require.Empty(t, w.writes)
 	require.Len(t, w.refused, 1)
@@ -95,7 +95,7 @@ func TestRuleOfRucioStays(t *testing.T) {
 		{`"state": "OK", "expires_at": "Fri, 01 Jan 2016 10:00:00 UTC"`, "end", []string{`PUT {"options":{"lifetime":null}}`}},
 	} {
 		w := newWayBack(t, ruleLine(satisfied), ruleLine(tt.rule))
-		require.NoError(t, w.compareRules(t.Context(), "data"))
+		require.NoError(t, (&ruleCopier{run: w.run}).compareRules(t.Context(), "data"))
 		require.Equal(t, tt.writes, w.writes)
 		require.Equal(t, []string{"rule alice for 1 copies of data:set at DISK: differs: " + tt.detail}, w.different)
 	}
@@ -115,8 +115,8 @@ func TestLostFileKeepsItsNameInRucio(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWayBack(t, "", "")
 			b := newFileBatch()
-			w.compareFile(b, did("a"), file(`"LOST"`, left), file(`"AVAILABLE"`, map[string]replica{"DISK": {state: "AVAILABLE"}, "TAPE": {state: stateBad}}))
-			require.NoError(t, w.changeFiles(t.Context(), b))
+			(&fileCopier{w.run}).compareFile(b, did("a"), file(`"LOST"`, left), file(`"AVAILABLE"`, map[string]replica{"DISK": {state: "AVAILABLE"}, "TAPE": {state: stateBad}}))
+			require.NoError(t, (&fileCopier{w.run}).changeFiles(t.Context(), b))
 			require.NoError(t, w.removeAll(t.Context()))
 			require.Equal(t, []string{`POST {"dids":[{"scope":"data","name":"a"}],"reason":"lost","rse":"DISK"}`}, w.writes)
 			require.Equal(t, []string{"replica data:a at DISK: differs: AVAILABLE instead of BAD"}, w.different)

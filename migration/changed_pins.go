@@ -10,7 +10,7 @@ import (
 // requestPinsForChanged requests pins for replicas that both sides have, that the source keeps without a rule,
 // and that changed later at the source than in Rucio. Such a replica may have been uploaded again or lost its
 // tombstone, while Rucio still has the tombstone.
-func (r *run) requestPinsForChanged(ctx context.Context, files []client.DIDName, there, here *fileData) error {
+func (r *fileCopier) requestPinsForChanged(ctx context.Context, files []client.DIDName, there, here *fileData) error {
 	kept := map[replicaID]bool{}
 	for _, file := range files {
 		for rse, want := range there.replicas[file.Name] {

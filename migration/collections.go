@@ -10,14 +10,21 @@ import (
 
 const kindCollection = "collection"
 
+// collectionCopier compares and copies datasets and containers with their metadata and contents.
+type collectionCopier struct {
+	*run
+	// closing are the containers that are still to be closed.
+	closing syncMap[client.DIDName, *contentDiff]
+}
+
 // compareCollections compares the datasets and containers of a scope with their metadata. Their contents are
 // compared later, when every DID that they may hold exists.
-func (r *run) compareCollections(ctx context.Context, scope string) error {
+func (r *collectionCopier) compareCollections(ctx context.Context, scope string) error {
 	return r.compareDIDs(ctx, scope, "collection", r.compareCollectionBatch, r.removeCollections)
 }
 
-func (r *run) compareCollectionBatch(ctx context.Context, dids []client.DIDName) error {
-	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (metadata, error) {
+func (r *collectionCopier) compareCollectionBatch(ctx context.Context, dids []client.DIDName) error {
+	there, here, err := fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) (metadata, error) {
 		return r.readMetadata(ctx, api, dids, true)
 	})
 	if err != nil {
@@ -70,7 +77,7 @@ func (r *run) compareCollectionBatch(ctx context.Context, dids []client.DIDName)
 	return targetError(r.setMetadata(ctx, kindCollection, added, changes))
 }
 
-func (r *run) newCollection(did client.DIDName, from fields) client.NewDID {
+func (r *collectionCopier) newCollection(did client.DIDName, from fields) client.NewDID {
 	meta := r.historyOfNewDID(from)
 	if r.system.rucio { // the source's subscriptions have processed it, and the run copies their rules
 		meta["is_new"] = nil
@@ -81,7 +88,7 @@ func (r *run) newCollection(did client.DIDName, from fields) client.NewDID {
 }
 
 // addCollections adds collections to the target, and records the refused ones in left.
-func (r *run) addCollections(ctx context.Context, missing []client.NewDID, left map[string]string) error {
+func (r *collectionCopier) addCollections(ctx context.Context, missing []client.NewDID, left map[string]string) error {
 	return sendBisecting(missing, func(some []client.NewDID) error {
 		add := func() error { return r.target.AddDIDs(ctx, some) }
 		err := add()
@@ -99,7 +106,7 @@ func (r *run) addCollections(ctx context.Context, missing []client.NewDID, left 
 	})
 }
 
-func (r *run) removeCollections(ctx context.Context, gone []client.DIDName) error {
+func (r *collectionCopier) removeCollections(ctx context.Context, gone []client.DIDName) error {
 	here, err := r.readMetadata(ctx, r.target, gone, false)
 	for _, did := range gone {
 		if !hasEnded(here.fixed[did.Name].text(keyExpired)) {
@@ -111,11 +118,11 @@ func (r *run) removeCollections(ctx context.Context, gone []client.DIDName) erro
 	return targetError(err)
 }
 
-func (r *run) removeCollection(did client.DIDName) {
+func (r *collectionCopier) removeCollection(did client.DIDName) {
 	r.queueRemoval(rankCollection, r.collectionRemoval(did))
 }
 
-func (r *run) collectionRemoval(did client.DIDName) removal {
+func (r *collectionCopier) collectionRemoval(did client.DIDName) removal {
 	return removal{
 		kind: kindCollection, item: nameOf(did), did: did,
 		do: func(ctx context.Context) error {

@@ -26,7 +26,7 @@ const (
 type didSet map[client.DIDName]bool
 
 // compareContents compares what is attached to the collections of a scope, and whether they are open.
-func (r *run) compareContents(ctx context.Context, scope string) error {
+func (r *collectionCopier) compareContents(ctx context.Context, scope string) error {
 	list, err := listNames(ctx, r.source, scope, "collection")
 	if err != nil {
 		return sourceError(err)
@@ -43,8 +43,8 @@ type contentDiff struct {
 	missing         []client.DIDName
 }
 
-func (r *run) compareContentBatch(ctx context.Context, dids []client.DIDName) error {
-	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (contents, error) {
+func (r *collectionCopier) compareContentBatch(ctx context.Context, dids []client.DIDName) error {
+	there, here, err := fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) (contents, error) {
 		return r.readContents(ctx, api, dids)
 	})
 	if err != nil {
@@ -83,7 +83,7 @@ type contents struct {
 }
 
 // readContents reads the metadata and the children of collections from one server.
-func (r *run) readContents(ctx context.Context, api *client.Client, dids []client.DIDName) (contents, error) {
+func (r *collectionCopier) readContents(ctx context.Context, api *client.Client, dids []client.DIDName) (contents, error) {
 	known, err := r.readMetadata(ctx, api, dids, false)
 	all := map[string]didSet{}
 	found := contents{known, all}
@@ -133,7 +133,7 @@ func setDifference(set, other didSet) (rest []client.DIDName) {
 
 // leaveOutUnknown drops the missing children that the target does not have, such as files without replicas and newly
 // created DIDs. It reports the other differences. The next run attaches the dropped children if it can.
-func (r *run) leaveOutUnknown(ctx context.Context, all []*contentDiff) error {
+func (r *collectionCopier) leaveOutUnknown(ctx context.Context, all []*contentDiff) error {
 	var children []client.DIDName
 	for _, c := range all {
 		children = append(children, c.missing...)
@@ -193,7 +193,7 @@ func (r *run) existingDIDs(ctx context.Context, dids []client.DIDName) (didSet, 
 }
 
 // changeContents attaches the missing children, and opens and closes collections. Only open collections accept children.
-func (r *run) changeContents(ctx context.Context, all []*contentDiff) error {
+func (r *collectionCopier) changeContents(ctx context.Context, all []*contentDiff) error {
 	if !r.copies {
 		return nil
 	}
@@ -235,12 +235,12 @@ func (c *contentDiff) mustClose() bool { return c.open && !c.wantsOpen }
 
 // closeContainers closes the containers that are closed at the source. It runs after the contents of all scopes
 // are copied, because closing a container fixes its length and size.
-func (r *run) closeContainers(ctx context.Context) error {
+func (r *collectionCopier) closeContainers(ctx context.Context) error {
 	return targetError(r.setOpen(ctx, slices.Collect(maps.Values(r.closing.snapshot())), false, (*contentDiff).mustClose))
 }
 
 // attachChildren attaches DIDs at the target. If a request is refused, it tries each collection, and then each child, alone.
-func (r *run) attachChildren(ctx context.Context, attachments []client.Attachment) error {
+func (r *collectionCopier) attachChildren(ctx context.Context, attachments []client.Attachment) error {
 	change := func(some []client.Attachment) error { return r.target.AttachMany(ctx, some, true) }
 	var single []client.Attachment
 	err := sendBisecting(attachments, change, func(a client.Attachment, _ error) {
@@ -257,7 +257,7 @@ func (r *run) attachChildren(ctx context.Context, attachments []client.Attachmen
 }
 
 // setOpen opens or closes the collections for which needs returns true, and records their new state.
-func (r *run) setOpen(ctx context.Context, all []*contentDiff, open bool, needs func(*contentDiff) bool) error {
+func (r *collectionCopier) setOpen(ctx context.Context, all []*contentDiff, open bool, needs func(*contentDiff) bool) error {
 	g, changing := errgroup.WithContext(ctx)
 	g.SetLimit(r.cfg.Clients)
 	for _, c := range all {
@@ -278,7 +278,7 @@ func (r *run) setOpen(ctx context.Context, all []*contentDiff, open bool, needs 
 }
 
 // detachLater queues the removal of children that the source's collection no longer has.
-func (r *run) detachLater(c *contentDiff, gone []client.DIDName) {
+func (r *collectionCopier) detachLater(c *contentDiff, gone []client.DIDName) {
 	for _, child := range gone {
 		item := nameOf(child) + " in " + nameOf(c.did)
 		r.queueRemoval(rankAttachment, removal{kind: kindAttachment, item: item, did: child, parent: c.did, do: func(ctx context.Context) error {

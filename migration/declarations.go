@@ -24,12 +24,15 @@ const (
 	suspicionTime = 10 * 24 * time.Hour
 )
 
+// declarationCopier compares and copies the declarations about replicas, and the quarantined files.
+type declarationCopier struct{ *run }
+
 // declarationKind identifies the declarations with one state, BAD or SUSPICIOUS, at one RSE.
 type declarationKind struct{ rse, state string }
 
 // compareDeclarations compares which replicas are declared bad or suspicious. It only adds declarations,
 // because a declaration ends when its replica's state changes.
-func (r *run) compareDeclarations(ctx context.Context) error {
+func (r *declarationCopier) compareDeclarations(ctx context.Context) error {
 	type summary struct {
 		client.DeclarationSummary
 		Recovered int64 `json:"RECOVERED"`
@@ -67,9 +70,9 @@ func (r *run) compareDeclarations(ctx context.Context) error {
 
 // listsPastDeclarations reports whether the report names each resolved declaration instead of only counting
 // them. It does so only for a copy from Dapple to Rucio, because a Rucio may have millions.
-func (r *run) listsPastDeclarations() bool { return r.system.rucio && !r.origin.rucio }
+func (r *declarationCopier) listsPastDeclarations() bool { return r.system.rucio && !r.origin.rucio }
 
-func (r *run) skipPastDeclarations(ctx context.Context) error {
+func (r *declarationCopier) skipPastDeclarations(ctx context.Context) error {
 	if !r.listsPastDeclarations() {
 		return nil
 	}
@@ -118,7 +121,7 @@ type declarationBatch struct {
 	repeats int
 }
 
-func (r *run) compareDeclared(ctx context.Context, of declarationKind, reasons reasonsByDay, total int) error {
+func (r *declarationCopier) compareDeclared(ctx context.Context, of declarationKind, reasons reasonsByDay, total int) error {
 	there, err := declarationsOf(ctx, r.source, of)
 	if err != nil {
 		return sourceError(err)
@@ -142,7 +145,7 @@ func (r *run) compareDeclared(ctx context.Context, of declarationKind, reasons r
 }
 
 // missingDeclarations returns the names of the files whose replicas are to be declared.
-func (r *run) missingDeclarations(there, here []client.Declaration, reasons reasonsByDay) map[declarationBatch][]string {
+func (r *declarationCopier) missingDeclarations(there, here []client.Declaration, reasons reasonsByDay) map[declarationBatch][]string {
 	missing := map[declarationBatch][]string{}
 	known, seen := map[client.DIDName]int{}, map[client.DIDName]int{}
 	for _, d := range here {
@@ -168,7 +171,7 @@ func (r *run) missingDeclarations(there, here []client.Declaration, reasons reas
 
 // declareReplicas declares replicas bad or suspicious at the target. It leaves out replicas that the target
 // lacks. It declares a replica bad only if the run has already copied its state BAD.
-func (r *run) declareReplicas(ctx context.Context, of declarationKind, reason string, files []client.DIDName) error {
+func (r *declarationCopier) declareReplicas(ctx context.Context, of declarationKind, reason string, files []client.DIDName) error {
 	here, err := r.readFiles(ctx, r.target, files, false)
 	if err != nil {
 		return err
@@ -202,7 +205,7 @@ func (r *run) declareReplicas(ctx context.Context, of declarationKind, reason st
 }
 
 // suspectAtRucio declares replicas suspicious by their PFNs, because Rucio accepts nothing else.
-func (r *run) suspectAtRucio(ctx context.Context, rse, reason string, files []client.DIDName, here replicasByFile) error {
+func (r *declarationCopier) suspectAtRucio(ctx context.Context, rse, reason string, files []client.DIDName, here replicasByFile) error {
 	for _, file := range files {
 		not, err := r.target.DeclareSuspicious(ctx, []string{r.owners.storages[rse].pfn(here[file.Name][rse].path)}, reason)
 		switch item := (replicaID{file, rse}).String() + " as " + stateSuspicious; {

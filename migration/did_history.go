@@ -66,7 +66,7 @@ func (f fields) count(key string) (n int64) {
 
 // compareHistories compares the history keys of a scope's collections. It runs after all other changes to them,
 // because each change sets updated_at, and closing sets closed_at.
-func (r *run) compareHistories(ctx context.Context, scope string) error {
+func (r *collectionCopier) compareHistories(ctx context.Context, scope string) error {
 	list, err := listNames(ctx, r.source, scope, "collection")
 	if err != nil {
 		return sourceError(err)
@@ -75,8 +75,8 @@ func (r *run) compareHistories(ctx context.Context, scope string) error {
 	return r.eachBatch(ctx, list, scope, batchSize, r.compareHistoryBatch)
 }
 
-func (r *run) compareHistoryBatch(ctx context.Context, dids []client.DIDName) error {
-	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (metadata, error) {
+func (r *collectionCopier) compareHistoryBatch(ctx context.Context, dids []client.DIDName) error {
+	there, here, err := fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) (metadata, error) {
 		return r.readMetadata(ctx, api, dids, false)
 	})
 	if err != nil {
@@ -100,7 +100,7 @@ func (r *run) compareHistoryBatch(ctx context.Context, dids []client.DIDName) er
 }
 
 // historyOfFile returns the history keys to update for an existing file. A new file gets them when it is created.
-func (r *run) historyOfFile(from, to fields) map[string]any {
+func (r *fileCopier) historyOfFile(from, to fields) map[string]any {
 	if to == nil {
 		return nil
 	}
@@ -108,7 +108,7 @@ func (r *run) historyOfFile(from, to fields) map[string]any {
 }
 
 // keepUpdateTime adds the source's updated_at to a metadata change, so that the change does not set it to the current time.
-func (r *run) keepUpdateTime(c *metadataChange, from fields) {
+func (r *fileCopier) keepUpdateTime(c *metadataChange, from fields) {
 	if at := from.text(keyUpdated); r.system.keepsTimes() && isSafelyPast(at) {
 		c.Meta[keyUpdated] = at
 	}

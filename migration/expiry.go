@@ -58,7 +58,7 @@ func (s *syncMap[K, V]) snapshot() map[K]V {
 }
 
 // noteIfExpired records a source collection whose lifetime has passed: as overdue if it has a locked rule, and else as ended.
-func (r *run) noteIfExpired(ctx context.Context, did client.DIDName, end string) error {
+func (r *collectionCopier) noteIfExpired(ctx context.Context, did client.DIDName, end string) error {
 	if !hasEnded(end) {
 		return nil
 	}
@@ -89,7 +89,7 @@ func (r *run) suspendExpiry(ctx context.Context, did client.DIDName) error {
 }
 
 // compareOverdue copies the past expiry times of collections that a locked rule keeps. It must run after the rules are copied.
-func (r *run) compareOverdue(ctx context.Context) error {
+func (r *collectionCopier) compareOverdue(ctx context.Context) error {
 	for did, end := range r.overdue.snapshot() {
 		here, err := r.readMetadata(ctx, r.target, []client.DIDName{did}, false)
 		if err != nil {

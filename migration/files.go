@@ -20,8 +20,11 @@ const (
 	typeFile = "FILE"
 )
 
+// fileCopier compares and copies files with their metadata and replicas.
+type fileCopier struct{ *run }
+
 // compareFiles compares the files of a scope with their metadata and replicas.
-func (r *run) compareFiles(ctx context.Context, scope string) error {
+func (r *fileCopier) compareFiles(ctx context.Context, scope string) error {
 	return r.compareDIDs(ctx, scope, "file", r.compareFileBatch, r.removeFiles)
 }
 
@@ -157,7 +160,7 @@ func (b *fileBatch) setState(at replicaID, is replica, change client.NewState) {
 	}
 }
 
-func (r *run) changeFiles(ctx context.Context, b *fileBatch) error {
+func (r *fileCopier) changeFiles(ctx context.Context, b *fileBatch) error {
 	if err := r.addLost(ctx, b); err != nil {
 		return err
 	}
@@ -176,8 +179,8 @@ func (r *run) changeFiles(ctx context.Context, b *fileBatch) error {
 	return r.changeReplicas(ctx, b)
 }
 
-func (r *run) compareFileBatch(ctx context.Context, files []client.DIDName) error {
-	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (fileData, error) {
+func (r *fileCopier) compareFileBatch(ctx context.Context, files []client.DIDName) error {
+	there, here, err := fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) (fileData, error) {
 		return r.readFiles(ctx, api, files, !r.cfg.FixedMetadata)
 	})
 	if err != nil {
@@ -213,7 +216,7 @@ func (r *run) compareFileBatch(ctx context.Context, files []client.DIDName) erro
 	return targetError(r.setMetadata(ctx, kindFile, b.added, b.meta))
 }
 
-func (r *run) compareFile(b *fileBatch, file client.DIDName, there, here *fileData) {
+func (r *fileCopier) compareFile(b *fileBatch, file client.DIDName, there, here *fileData) {
 	from, to := there.fixed[file.Name], here.fixed[file.Name]
 	replicas, listed := there.replicas[file.Name]
 	present := here.replicas[file.Name]
@@ -264,7 +267,7 @@ func (r *run) compareFile(b *fileBatch, file client.DIDName, there, here *fileDa
 }
 
 // addFile plans to add a file that the target lacks, or returns why the file is left out.
-func (r *run) addFile(b *fileBatch, file client.DIDName, from fields, replicas map[string]replica) (why string) {
+func (r *fileCopier) addFile(b *fileBatch, file client.DIDName, from fields, replicas map[string]replica) (why string) {
 	if len(replicas) == 0 || isGivenUp(from, replicas) {
 		return r.compareLost(b, file, from)
 	}
@@ -278,7 +281,7 @@ func (r *run) addFile(b *fileBatch, file client.DIDName, from fields, replicas m
 	return "none of its replicas can be copied, as while it is being uploaded"
 }
 
-func (r *run) compareReplicas(b *fileBatch, file client.DIDName, from fields, replicas, present map[string]replica) {
+func (r *fileCopier) compareReplicas(b *fileBatch, file client.DIDName, from fields, replicas, present map[string]replica) {
 	for _, rse := range slices.Sorted(maps.Keys(replicas)) {
 		r.compareReplica(b, replicaID{file, rse}, from, replicas[rse], present)
 	}
@@ -300,7 +303,7 @@ func sameContent(a, b fields) bool {
 
 // removeFiles queues the removal of files that are gone at the source. Removing its last replica removes a
 // file, unless it is lost.
-func (r *run) removeFiles(ctx context.Context, files []client.DIDName) error {
+func (r *fileCopier) removeFiles(ctx context.Context, files []client.DIDName) error {
 	here, err := r.readFiles(ctx, r.target, files, false)
 	if err != nil {
 		return targetError(err)
@@ -320,7 +323,7 @@ func (r *run) removeFiles(ctx context.Context, files []client.DIDName) error {
 const whyStays = "only Rucio has it, and it stays: it may never have been copied"
 
 // removeFile queues the removal of a file's replicas. In a Rucio it keeps uploads in progress, which were never copied.
-func (r *run) removeFile(file client.DIDName, replicas map[string]replica) {
+func (r *fileCopier) removeFile(file client.DIDName, replicas map[string]replica) {
 	if r.system.rucio {
 		maps.DeleteFunc(replicas, func(_ string, one replica) bool { return one.state == stateCopying })
 		if len(replicas) == 0 {

@@ -35,7 +35,7 @@ func isGivenUp(file fields, replicas map[string]replica) bool {
 
 // compareLost plans to add a file that the target lacks, and that is lost or has no replica at the source, so
 // that its name stays taken. It returns why the file is left out, or "".
-func (r *run) compareLost(b *fileBatch, file client.DIDName, from fields) (why string) {
+func (r *fileCopier) compareLost(b *fileBatch, file client.DIDName, from fields) (why string) {
 	switch {
 	case from.isTrue("constituent"):
 		return "it exists only in an archive"
@@ -55,7 +55,7 @@ func (r *run) compareLost(b *fileBatch, file client.DIDName, from fields) (why s
 
 // addLost adds files without replicas. The API has no request for that, so it adds a replica, marks it bad and
 // deletes it, which leaves the file LOST.
-func (r *run) addLost(ctx context.Context, b *fileBatch) error {
+func (r *fileCopier) addLost(ctx context.Context, b *fileBatch) error {
 	at, refused := r.owners.parking, map[string]bool{}
 	refuse := func(f client.NewFile, err error) {
 		refused[f.Name] = true
@@ -83,7 +83,7 @@ func (r *run) addLost(ctx context.Context, b *fileBatch) error {
 }
 
 // isNewlyLost reports whether the source has lost a file that the target has not.
-func (r *run) isNewlyLost(from, to fields, replicas, present map[string]replica) bool {
+func (r *fileCopier) isNewlyLost(from, to fields, replicas, present map[string]replica) bool {
 	if r.system.rucio {
 		return hasNoCopy(from, replicas)
 	}
@@ -92,7 +92,7 @@ func (r *run) isNewlyLost(from, to fields, replicas, present map[string]replica)
 
 // queueLoss makes the target lose a file that the source has lost since it was copied. The change is queued
 // with the removals, because the file must leave its datasets first.
-func (r *run) queueLoss(file client.DIDName, from fields, replicas, present map[string]replica) {
+func (r *fileCopier) queueLoss(file client.DIDName, from fields, replicas, present map[string]replica) {
 	if r.system.rucio {
 		r.queueLossAtRucio(file, isGivenUp(from, replicas), replicas, present)
 		return
@@ -119,7 +119,7 @@ func (r *run) queueLoss(file client.DIDName, from fields, replicas, present map[
 // queueLossAtRucio declares the replicas of a lost file bad, so that Rucio marks the file LOST. Removing them
 // would make Rucio forget the file and free its name. During the source's grace time they only become
 // unavailable, because Rucio would delete bad replicas at once.
-func (r *run) queueLossAtRucio(file client.DIDName, givenUp bool, replicas, present map[string]replica) {
+func (r *fileCopier) queueLossAtRucio(file client.DIDName, givenUp bool, replicas, present map[string]replica) {
 	for rse := range replicas {
 		if _, found := present[rse]; !found {
 			r.leaveOut(kindReplica, replicaID{file, rse}.String(), "its file is lost")
@@ -157,8 +157,8 @@ func (r *run) queueLossAtRucio(file client.DIDName, givenUp bool, replicas, pres
 }
 
 // compareLosses compares the declarations with the state LOST, which record where lost files were stored.
-func (r *run) compareLosses(ctx context.Context) error {
-	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) ([]client.Declaration, error) {
+func (r *declarationCopier) compareLosses(ctx context.Context) error {
+	there, here, err := fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) ([]client.Declaration, error) {
 		return collect(api.ListDeclarations(ctx, client.DeclarationQuery{State: "L", Details: true}))
 	})
 	if err != nil {
@@ -195,7 +195,7 @@ func replicaOf(d client.Declaration) replicaID {
 	return replicaID{client.DIDName{Scope: d.Scope, Name: d.Name}, d.RSE}
 }
 
-func (r *run) declareLoss(ctx context.Context, d client.Declaration, item string) error {
+func (r *declarationCopier) declareLoss(ctx context.Context, d client.Declaration, item string) error {
 	here, err := r.readFiles(ctx, r.target, []client.DIDName{replicaOf(d).file}, false)
 	if err != nil {
 		return err
@@ -233,7 +233,7 @@ func (r *run) leaveOutLost(ctx context.Context, known didSet, bare []client.DIDN
 }
 
 // removeLostFile queues the removal of a lost file that the source no longer has.
-func (r *run) removeLostFile(file client.DIDName) {
+func (r *fileCopier) removeLostFile(file client.DIDName) {
 	r.queueRemoval(rankReplica, removal{kind: kindFile, item: nameOf(file), do: func(ctx context.Context) error {
 		past := -time.Second
 		return r.target.SetLifetime(ctx, file, &past)

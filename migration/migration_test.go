@@ -304,7 +304,7 @@ func TestReplicaThatAMoverDeletesEndsNoRule(t *testing.T) {
 	jobs, err := target.LeaseDeletions(ctx, client.Lease{Limit: 1, Seconds: 600})
 	require.NoError(t, err)
 	require.Len(t, jobs, 1)
-	require.NoError(t, (&run{target: target}).removeReplica(ctx, did("a"), "TAPE"))
+	require.NoError(t, (&fileCopier{&run{target: target}}).removeReplica(ctx, did("a"), "TAPE"))
 	require.Len(t, all(t, target.RulesOfFile(ctx, did("a"))), 1)
 }
 

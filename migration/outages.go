@@ -32,7 +32,7 @@ func (o *outage) replicaID() replicaID {
 }
 
 // stateToCopy returns the state that a replica of the source should get at the target.
-func (r *run) stateToCopy(at replicaID, want replica) string {
+func (r *fileCopier) stateToCopy(at replicaID, want replica) string {
 	end := r.outages[at].Ends
 	switch {
 	case want.state == stateCopying:
@@ -48,7 +48,7 @@ func (r *run) stateToCopy(at replicaID, want replica) string {
 }
 
 // compareOutages compares the declarations of temporarily unavailable replicas, with their end times.
-func (r *run) compareOutages(ctx context.Context, there []outage) error {
+func (r *declarationCopier) compareOutages(ctx context.Context, there []outage) error {
 	if len(there) == 0 {
 		return nil
 	}
@@ -79,8 +79,8 @@ func (r *run) compareOutages(ctx context.Context, there []outage) error {
 	return nil
 }
 
-func (r *run) declareOutage(ctx context.Context, o *outage, item string) error {
-	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (fileData, error) {
+func (r *declarationCopier) declareOutage(ctx context.Context, o *outage, item string) error {
+	there, here, err := fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) (fileData, error) {
 		return r.readFiles(ctx, api, []client.DIDName{o.replicaID().file}, false)
 	})
 	if err != nil {

@@ -29,7 +29,7 @@ type pinRequest struct{ was, then string }
 func (r *run) pinKey(at replicaID) ruleKey { return ruleKey{at.file, r.self, "(" + at.rse + ")", 1} }
 
 // requestPinsForFile requests a pin for each replica of a file that the source keeps.
-func (r *run) requestPinsForFile(file client.DIDName, replicas map[string]replica) {
+func (r *fileCopier) requestPinsForFile(file client.DIDName, replicas map[string]replica) {
 	for rse, one := range replicas {
 		if one.isStored() && useOf(one) >= useKept {
 			r.pinRequests.add(replicaID{file, rse})
@@ -47,7 +47,7 @@ func (g *reaperGuard) requestPinForNew(at replicaID, want replica) {
 
 // requestPinsIfRevived requests pins for a file that the source has found or registered again, because Rucio
 // may have given up its replicas.
-func (r *run) requestPinsIfRevived(file client.DIDName, from, to fields, replicas map[string]replica) {
+func (r *fileCopier) requestPinsIfRevived(file client.DIDName, from, to fields, replicas map[string]replica) {
 	switch {
 	case isLost(to):
 		r.noteInexact(kindFile, nameOf(file), "found again, but Rucio's API cannot undo LOST: set dids.availability to 'A' in its database, then repeat the copy")
@@ -61,7 +61,7 @@ func (r *run) requestPinsIfRevived(file client.DIDName, from, to fields, replica
 // protectRewrittenFile keeps Rucio from deleting or overwriting a file that the source has recreated with other
 // content. It makes the replicas available, so that no rule copies the old content there, and requests pins. It
 // returns the replicas that Rucio will then have.
-func (r *run) protectRewrittenFile(b *fileBatch, file client.DIDName, from fields, replicas, present map[string]replica) map[string]replica {
+func (r *fileCopier) protectRewrittenFile(b *fileBatch, file client.DIDName, from fields, replicas, present map[string]replica) map[string]replica {
 	all := map[string]replica{}
 	maps.Copy(all, present)
 	for rse, want := range replicas {

@@ -67,8 +67,11 @@ type referenceKind struct {
 	optional bool
 }
 
+// referenceCopier compares and copies reference data, such as accounts, scopes and RSEs.
+type referenceCopier struct{ *run }
+
 // compareReferences compares items such as accounts, scopes and RSEs with all that belongs to them.
-func (r *run) compareReferences(ctx context.Context, kinds []referenceKind) error {
+func (r *referenceCopier) compareReferences(ctx context.Context, kinds []referenceKind) error {
 	for _, kind := range kinds {
 		owners := []string{""}
 		if kind.owners != nil {
@@ -86,8 +89,8 @@ func (r *run) compareReferences(ctx context.Context, kinds []referenceKind) erro
 	return nil
 }
 
-func (r *run) compareOwner(ctx context.Context, kind referenceKind, owner string) error {
-	there, err := kind.list(ctx, r, r.source, owner)
+func (r *referenceCopier) compareOwner(ctx context.Context, kind referenceKind, owner string) error {
+	there, err := kind.list(ctx, r.run, r.source, owner)
 	switch {
 	case r.owners.status[owner] == accountSuspended && isUnknown(err):
 		r.noteInexact(kindAccount, owner, "suspended, so the source does not tell each "+kind.kind+" of it")
@@ -133,9 +136,9 @@ var errHidden = errors.New("the account is suspended")
 
 // listTarget lists an owner's items at the target. n is the number of its items at the source. An owner that
 // the target lacks has none.
-func (r *run) listTarget(ctx context.Context, kind referenceKind, owner string, n int) (here []reference, err error) {
+func (r *referenceCopier) listTarget(ctx context.Context, kind referenceKind, owner string, n int) (here []reference, err error) {
 	list := func() (err error) {
-		here, err = kind.list(ctx, r, r.target, owner)
+		here, err = kind.list(ctx, r.run, r.target, owner)
 		return err
 	}
 	if err = list(); r.owners.status[owner] == accountSuspended && isUnknown(err) && n > 0 {
@@ -153,7 +156,7 @@ func (r *run) listTarget(ctx context.Context, kind referenceKind, owner string, 
 
 // compareReference compares an item of the source with the target's, which is nil if it is missing. In a copy,
 // it adds or updates it.
-func (r *run) compareReference(ctx context.Context, kind string, want, is *reference) error {
+func (r *referenceCopier) compareReference(ctx context.Context, kind string, want, is *reference) error {
 	switch {
 	case want.leftOut != "":
 		r.countSkipped(kind, want.name, want.leftOut)
@@ -205,7 +208,7 @@ func changedKeys(want, is string) (changed fields) {
 }
 
 // noteReference records the parts of an item that cannot be copied exactly, or have no effect at the target.
-func (r *run) noteReference(kind string, want, is *reference) {
+func (r *referenceCopier) noteReference(kind string, want, is *reference) {
 	if want.altered != "" {
 		r.noteInexact(kind, want.name, want.altered)
 	}

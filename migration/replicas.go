@@ -24,7 +24,7 @@ const (
 )
 
 // whyNotAdded returns why a replica that the target lacks is left out, or "".
-func (r *run) whyNotAdded(rse string, want replica) string {
+func (r *fileCopier) whyNotAdded(rse string, want replica) string {
 	switch at := r.owners.storages[rse]; {
 	case want.state == stateCopying:
 		return "a rule or an upload still waits for it; the copied rule asks for it again"
@@ -38,7 +38,7 @@ func (r *run) whyNotAdded(rse string, want replica) string {
 	return ""
 }
 
-func (r *run) compareReplica(b *fileBatch, at replicaID, meta fields, want replica, present map[string]replica) {
+func (r *fileCopier) compareReplica(b *fileBatch, at replicaID, meta fields, want replica, present map[string]replica) {
 	if want.state == stateBad || want.state == stateUnavailable {
 		r.damaged.put(at.file, true)
 		r.anyDamaged.Store(true)
@@ -71,7 +71,7 @@ func (r *run) compareReplica(b *fileBatch, at replicaID, meta fields, want repli
 }
 
 // planStateChange schedules a replica's state change for the step where it is safe: with the batch, the removals or the pins.
-func (r *run) planStateChange(b *fileBatch, at replicaID, want, is replica, change client.NewState) {
+func (r *fileCopier) planStateChange(b *fileBatch, at replicaID, want, is replica, change client.NewState) {
 	switch {
 	case want.state == stateBeingDeleted: // only after the rules that lock it have ended
 		r.queueWithRemovals(rankReplica, removal{kind: kindReplica, item: at.String(), do: func(ctx context.Context) error {
@@ -92,7 +92,7 @@ func (r *run) planStateChange(b *fileBatch, at replicaID, want, is replica, chan
 
 // isBeingHandled reports whether the target's replica differs from the state want only because the target has
 // already reacted to that state.
-func (r *run) isBeingHandled(want string, is replica) bool {
+func (r *fileCopier) isBeingHandled(want string, is replica) bool {
 	switch want {
 	case stateUnavailable:
 		return is.state == stateCopying
@@ -105,7 +105,7 @@ func (r *run) isBeingHandled(want string, is replica) bool {
 }
 
 // addReplica reports a replica that the target lacks, and adds it to the batch unless it is left out.
-func (r *run) addReplica(b *fileBatch, at replicaID, meta fields, want replica) {
+func (r *fileCopier) addReplica(b *fileBatch, at replicaID, meta fields, want replica) {
 	if why := r.whyNotAdded(at.rse, want); why != "" {
 		r.leaveOut(kindReplica, at.String(), why)
 		return
@@ -115,7 +115,7 @@ func (r *run) addReplica(b *fileBatch, at replicaID, meta fields, want replica) 
 	r.guard.requestPinForNew(at, want)
 }
 
-func (r *run) queueReplica(b *fileBatch, at replicaID, meta fields, want replica) {
+func (r *fileCopier) queueReplica(b *fileBatch, at replicaID, meta fields, want replica) {
 	n := r.newFile(at.file, meta)
 	n.State = stateLetters[r.stateToCopy(at, want)]
 	if !r.system.rucio {
@@ -135,7 +135,7 @@ func (r *run) queueReplica(b *fileBatch, at replicaID, meta fields, want replica
 	b.pending[at.file.Name]++
 }
 
-func (r *run) newFile(file client.DIDName, meta fields) client.NewFile {
+func (r *fileCopier) newFile(file client.DIDName, meta fields) client.NewFile {
 	return client.NewFile{Scope: file.Scope, Name: file.Name, Bytes: meta.size(), Adler32: meta.adler32(), MD5: meta.text("md5"), Meta: r.historyOfNewDID(meta)}
 }
 
@@ -144,7 +144,7 @@ var stateLetters = map[string]string{
 	stateAvailable: "A", stateUnavailable: "U", stateBad: "D", stateTemporary: "T", stateBeingDeleted: "B",
 }
 
-func (r *run) changeReplicas(ctx context.Context, b *fileBatch) error {
+func (r *fileCopier) changeReplicas(ctx context.Context, b *fileBatch) error {
 	for rse, files := range b.add {
 		err := r.addReplicas(ctx, rse, files, func(f client.NewFile, err error) {
 			b.pending[f.Name]--
@@ -173,7 +173,7 @@ func (r *run) changeReplicas(ctx context.Context, b *fileBatch) error {
 	return nil
 }
 
-func (r *run) addReplicas(ctx context.Context, rse string, files []client.NewFile, refuse func(client.NewFile, error)) error {
+func (r *fileCopier) addReplicas(ctx context.Context, rse string, files []client.NewFile, refuse func(client.NewFile, error)) error {
 	if r.system.rucio {
 		return r.addToRucio(ctx, rse, files, refuse)
 	}
@@ -189,7 +189,7 @@ func (r *run) addReplicas(ctx context.Context, rse string, files []client.NewFil
 }
 
 // removeReplicas queues the removal of some replicas of a file. They count as one item.
-func (r *run) removeReplicas(kind string, file client.DIDName, gone map[string]replica) {
+func (r *fileCopier) removeReplicas(kind string, file client.DIDName, gone map[string]replica) {
 	// Rucio removes a replica that is being deleted by itself. Replicas at a volatile RSE were never copied.
 	maps.DeleteFunc(gone, func(rse string, one replica) bool {
 		return one.state == stateBeingDeleted && r.system.rucio || r.owners.storages[rse].Volatile
@@ -220,7 +220,7 @@ func (r *run) removeReplicas(kind string, file client.DIDName, gone map[string]r
 // RSE. In a Dapple, the file's rules are then ended, and compareRules recreates them later. In a Rucio they are
 // kept, because ending them could delete other replicas, and the lock usually belongs to a rule that has
 // already ended.
-func (r *run) removeReplica(ctx context.Context, file client.DIDName, rse string) error {
+func (r *fileCopier) removeReplica(ctx context.Context, file client.DIDName, rse string) error {
 	drop := func() error { return r.dropReplica(ctx, file, rse) }
 	err := drop()
 	if !hasClass(err, "ReplicaIsLocked") {

@@ -8,7 +8,7 @@ import (
 
 // renameRSEs renames the target's RSEs that were renamed at the source. Otherwise the run would add one RSE and
 // empty another, although both hold the same stored files.
-func (r *run) renameRSEs(ctx context.Context) error {
+func (r *referenceCopier) renameRSEs(ctx context.Context) error {
 	var old []string
 	for rse, err := range r.target.ListRSEs(ctx, "") {
 		if err != nil {

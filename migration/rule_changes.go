@@ -54,7 +54,7 @@ type ruleChange struct {
 // compareRule reports the differences of a rule. If no update can correct them, it ends the rule and returns
 // true, and the caller recreates it. It never does so in a Rucio, which refuses an identical rule until a
 // daemon has removed the ended one.
-func (r *run) compareRule(ctx context.Context, p rulePair) (again bool, err error) {
+func (r *ruleCopier) compareRule(ctx context.Context, p rulePair) (again bool, err error) {
 	fixed, err := r.unchangeableDifferences(ctx, p)
 	if err != nil {
 		return false, err
@@ -81,7 +81,7 @@ func (r *run) compareRule(ctx context.Context, p rulePair) (again bool, err erro
 // unchangeableDifferences names the differences of a rule that no update can correct. One of them is that only
 // the source's rule is satisfied: the target's rule then waits for copies at other RSEs, while a new rule would
 // use the existing replicas.
-func (r *run) unchangeableDifferences(ctx context.Context, p rulePair) (names []string, err error) {
+func (r *ruleCopier) unchangeableDifferences(ctx context.Context, p rulePair) (names []string, err error) {
 	want, is := p.want, p.is
 	switch {
 	case is.State == ruleSuspended && want.State != ruleSuspended && !r.system.rucio:
@@ -107,7 +107,7 @@ func (r *run) unchangeableDifferences(ctx context.Context, p rulePair) (names []
 
 // waitsOnlyForRepairs reports whether a rule of the target waits only for files with a bad or unavailable
 // replica. The source's rule stays satisfied until a daemon has processed that replica.
-func (r *run) waitsOnlyForRepairs(ctx context.Context, is *rule) (repairs bool, err error) {
+func (r *ruleCopier) waitsOnlyForRepairs(ctx context.Context, is *rule) (repairs bool, err error) {
 	if !r.anyDamaged.Load() {
 		return false, nil
 	}
@@ -132,7 +132,7 @@ func (r *run) waitsOnlyForRepairs(ctx context.Context, is *rule) (repairs bool, 
 }
 
 // changesOf returns the requests that make the target's rule equal to the source's, in the order to send them.
-func (r *run) changesOf(p rulePair) (changes []ruleChange) {
+func (r *ruleCopier) changesOf(p rulePair) (changes []ruleChange) {
 	want, is := p.want, p.is
 	change := func(differs bool, name, key string, value any) {
 		if differs {
@@ -201,7 +201,7 @@ func (p rulePair) expiryChanges() (changes []ruleChange) {
 
 // updateRules makes the options of the target's rules equal to the source's. For new rules, it sets the options
 // that bulk creation does not accept.
-func (r *run) updateRules(ctx context.Context, wanted []*rule, there, here ruleSet) error {
+func (r *ruleCopier) updateRules(ctx context.Context, wanted []*rule, there, here ruleSet) error {
 	g, updating := errgroup.WithContext(ctx)
 	g.SetLimit(r.cfg.Clients)
 	for _, want := range wanted {
@@ -220,7 +220,7 @@ func (r *run) updateRules(ctx context.Context, wanted []*rule, there, here ruleS
 	return g.Wait()
 }
 
-func (r *run) updateRule(ctx context.Context, p rulePair, changes []ruleChange) error {
+func (r *ruleCopier) updateRule(ctx context.Context, p rulePair, changes []ruleChange) error {
 	if p.is.Locked && !p.want.Locked {
 		if err := r.suspendExpiry(ctx, p.want.key().did); err != nil {
 			return err
@@ -250,7 +250,7 @@ func (r *run) updateRule(ctx context.Context, p rulePair, changes []ruleChange) 
 }
 
 // noteRule records the properties of a rule that cannot be copied.
-func (r *run) noteRule(p rulePair) {
+func (r *ruleCopier) noteRule(p rulePair) {
 	want, is := p.want, p.is
 	for reason, applies := range map[string]bool{
 		"the rule that it waits for is satisfied or missing at the target: it does not end by itself": p.cannotWait(),

@@ -24,7 +24,7 @@ func countLocks(rule *client.Rule) int64 {
 // awaitLocks waits until a rule of the target has locked its files, and reports whether it may be suspended
 // now. Servers lock the files of a large rule in the background, and stop when it is suspended. They do not
 // always show when they have finished, so lacksLocks checks the result.
-func (r *run) awaitLocks(ctx context.Context, p rulePair) (bool, error) {
+func (r *ruleCopier) awaitLocks(ctx context.Context, p rulePair) (bool, error) {
 	for n, since := int64(-1), time.Now(); ; {
 		is, err := r.target.GetRule(ctx, p.is.ID)
 		switch {
@@ -50,6 +50,6 @@ func (r *run) awaitLocks(ctx context.Context, p rulePair) (bool, error) {
 
 // lacksLocks reports whether the target's suspended rule has fewer locks than the source's rule has OK locks.
 // It applies only if all scopes are copied.
-func (r *run) lacksLocks(p rulePair) bool {
+func (r *ruleCopier) lacksLocks(p rulePair) bool {
 	return p.is.State == ruleSuspended && len(r.cfg.Scopes) == 0 && countLocks(&p.is.Rule) < p.want.LocksOK
 }

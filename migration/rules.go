@@ -26,6 +26,13 @@ const (
 	maxRulesPerRequest = 500
 )
 
+// ruleCopier compares and copies rules.
+type ruleCopier struct {
+	*run
+	// repairing are the ids of the target's rules that wait only for damaged files.
+	repairing syncMap[string, bool]
+}
+
 // rule is a client.Rule with the further fields that a migration copies.
 type rule struct {
 	client.Rule
@@ -82,7 +89,7 @@ func (r *run) readRules(ctx context.Context, api *client.Client, scope string) (
 }
 
 // whyRuleLeftOut returns why a rule of the source is not copied, or "".
-func (r *run) whyRuleLeftOut(one *rule) string {
+func (r *ruleCopier) whyRuleLeftOut(one *rule) string {
 	switch {
 	case isExpired(&one.Rule):
 		return "its lifetime has ended, and the source is about to remove it"
@@ -93,8 +100,8 @@ func (r *run) whyRuleLeftOut(one *rule) string {
 }
 
 // findEndedRules queues the removal of rules that are gone or expired at the source. They are removed before their replicas.
-func (r *run) findEndedRules(ctx context.Context, scope string) error {
-	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (ruleSet, error) { return r.readRules(ctx, api, scope) })
+func (r *ruleCopier) findEndedRules(ctx context.Context, scope string) error {
+	there, here, err := fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) (ruleSet, error) { return r.readRules(ctx, api, scope) })
 	if err != nil {
 		return err
 	}
@@ -122,7 +129,7 @@ func (r *run) findEndedRules(ctx context.Context, scope string) error {
 }
 
 // keepRule keeps Rucio's daemons from removing a rule, by its own lifetime or with its DID.
-func (r *run) keepRule(ctx context.Context, is *rule) error {
+func (r *ruleCopier) keepRule(ctx context.Context, is *rule) error {
 	did := is.key().did
 	here, err := r.readMetadata(ctx, r.target, []client.DIDName{did}, false)
 	if err == nil && here.fixed[did.Name].text(keyExpired) != "" {
@@ -136,8 +143,8 @@ func (r *run) keepRule(ctx context.Context, is *rule) error {
 
 // compareRules adds the missing rules and updates those that differ. It runs after the replicas are copied, so
 // that rules that are satisfied at the source are satisfied at once.
-func (r *run) compareRules(ctx context.Context, scope string) error {
-	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (ruleSet, error) { return r.readRules(ctx, api, scope) })
+func (r *ruleCopier) compareRules(ctx context.Context, scope string) error {
+	there, here, err := fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) (ruleSet, error) { return r.readRules(ctx, api, scope) })
 	if err != nil {
 		return err
 	}
@@ -229,7 +236,7 @@ func stringOrEmpty(s *string) string {
 	return *s
 }
 
-func (r *run) addMissingRules(ctx context.Context, missing map[ruleOptions][]client.DIDName) error {
+func (r *ruleCopier) addMissingRules(ctx context.Context, missing map[ruleOptions][]client.DIDName) error {
 	var all []client.DIDName
 	for _, dids := range missing {
 		all = append(all, dids...)
@@ -266,7 +273,7 @@ func (n *ruleOptions) key(did client.DIDName) string {
 // addRules creates one rule for each DID. Since a rule was created at the source, an RSE may have been closed
 // or the quota lowered. So a refused rule is retried with ignore_availability, or with ask_approval, which
 // needs no quota. updateRules approves it.
-func (r *run) addRules(ctx context.Context, options ruleOptions, dids []client.DIDName) error {
+func (r *ruleCopier) addRules(ctx context.Context, options ruleOptions, dids []client.DIDName) error {
 	return sendBisecting(dids, func(some []client.DIDName) error {
 		add := func(n ruleOptions) error {
 			return r.target.Call(ctx, http.MethodPost, []string{"rules"}, n.body(some), nil)

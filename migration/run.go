@@ -16,7 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// run is one comparison of source and target, which also changes the target if copies is set.
+// run is one comparison of source and target, which also changes the target if copies is set. It has the
+// state, reads and writes that all steps share. The steps themselves belong to one copier per kind of item.
 type run struct {
 	*tally
 	cfg            Config
@@ -42,13 +43,9 @@ type run struct {
 	// damaged are files with a bad or unavailable replica at the source.
 	damaged    syncMap[client.DIDName, bool]
 	anyDamaged atomic.Bool
-	// repairing are the ids of the target's rules that wait only for damaged files.
-	repairing syncMap[string, bool]
-	outages   map[replicaID]outage
+	outages    map[replicaID]outage
 	// declared has the replicas that are declared bad or suspicious at the source.
 	declared map[replicaID]string
-	// closing are the containers that are still to be closed.
-	closing syncMap[client.DIDName, *contentDiff]
 	// pinRequests are the replicas that the source uses, and that may have a tombstone in Rucio.
 	pinRequests syncMap[replicaID, pinRequest]
 }
@@ -81,25 +78,28 @@ func (r *run) compareAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	files, collections, rules := &fileCopier{r}, &collectionCopier{run: r}, &ruleCopier{run: r}
+	referenceData, declarations, tombstones := &referenceCopier{r}, &declarationCopier{r}, &tombstoneCopier{r}
 	each := func(step func(context.Context, string) error) func(context.Context) error {
 		return func(ctx context.Context) error { return eachScope(ctx, scopes, step) }
 	}
 	references := func(kinds []referenceKind) func(context.Context) error {
-		return func(ctx context.Context) error { return r.compareReferences(ctx, kinds) }
+		return func(ctx context.Context) error { return referenceData.compareReferences(ctx, kinds) }
 	}
 	var (
 		outages []outage
 		tooMany error
 	)
 	steps := []func(context.Context) error{
-		func(ctx context.Context) error { return targetError(r.renameRSEs(ctx)) },
+		func(ctx context.Context) error { return targetError(referenceData.renameRSEs(ctx)) },
 		references(referenceKinds),
 		func(ctx context.Context) (err error) {
 			r.outages, outages, err = readOutages(ctx, r.source)
 			return sourceError(err)
 		},
-		r.readSourceDeclarations, r.startGuard, each(r.checkSourceHasDetails), each(r.findUnmetRules), each(r.compareFiles), each(r.compareCollections),
-		each(r.compareContents), r.closeContainers, each(r.findEndedRules), references(subscriptionKinds), r.compareDeclarations,
+		r.readSourceDeclarations, r.startGuard, each(r.checkSourceHasDetails), each(r.findUnmetRules),
+		each(files.compareFiles), each(collections.compareCollections), each(collections.compareContents), collections.closeContainers,
+		each(rules.findEndedRules), references(subscriptionKinds), declarations.compareDeclarations,
 	}
 	remove := func(ctx context.Context) error {
 		err := r.removeAll(ctx)
@@ -109,14 +109,15 @@ func (r *run) compareAll(ctx context.Context) error {
 		return err
 	}
 	if r.system.rucio { // new rules lock replicas before old ones release them
-		steps = append(steps, each(r.compareRules), each(r.compareTombstones),
+		steps = append(steps, each(rules.compareRules), each(tombstones.compareTombstones),
 			func(ctx context.Context) error { return r.guard.requestPinsForBorrowed(ctx) }, func(ctx context.Context) error { return r.guard.requestPinsForSources(ctx) },
 			remove, func(ctx context.Context) error { return r.guard.addRequestedPins(ctx) })
 	} else { // a rule must not choose a replica that is about to go
-		steps = append(steps, remove, each(r.compareRules), each(r.compareTombstones))
+		steps = append(steps, remove, each(rules.compareRules), each(tombstones.compareTombstones))
 	}
-	steps = append(steps, func(ctx context.Context) error { return r.compareOutages(ctx, outages) })
-	for _, step := range append(steps, r.compareOverdue, each(r.compareHistories), r.compareLosses, r.compareQuarantine, r.reconcileCounts) {
+	steps = append(steps, func(ctx context.Context) error { return declarations.compareOutages(ctx, outages) },
+		collections.compareOverdue, each(collections.compareHistories), declarations.compareLosses, declarations.compareQuarantine, r.reconcileCounts)
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err
 		}

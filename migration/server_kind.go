@@ -74,7 +74,7 @@ func (s *targetInfo) keepsTimes() bool { return slices.Contains(s.historyKeys, k
 const rucioBatchSize = 250
 
 // addToRucio registers replicas in a Rucio, and calls refuse for each that it refuses.
-func (r *run) addToRucio(ctx context.Context, rse string, files []client.NewFile, refuse func(client.NewFile, error)) error {
+func (r *fileCopier) addToRucio(ctx context.Context, rse string, files []client.NewFile, refuse func(client.NewFile, error)) error {
 	for some := range slices.Chunk(files, rucioBatchSize) {
 		err := sendBisecting(some, func(part []client.NewFile) error {
 			body := map[string]any{"rse": rse, "files": part, "ignore_availability": true}
@@ -108,7 +108,7 @@ const whyChildren = "it keeps DIDs that it lacks at the source, so its length an
 
 // detachableChildren returns those of the children in gone that may be detached at the target. A Rucio keeps
 // the children that the source has lost, and those that may never have been copied, such as files in archives.
-func (r *run) detachableChildren(ctx context.Context, parent client.DIDName, gone []client.DIDName) (may []client.DIDName, err error) {
+func (r *collectionCopier) detachableChildren(ctx context.Context, parent client.DIDName, gone []client.DIDName) (may []client.DIDName, err error) {
 	if !r.system.rucio {
 		return gone, nil
 	}
@@ -147,7 +147,7 @@ func (r *run) detachableChildren(ctx context.Context, parent client.DIDName, gon
 }
 
 // wasCopied reports whether a file in Rucio has a replica that a migration would have copied.
-func (r *run) wasCopied(replicas map[string]replica) bool {
+func (r *collectionCopier) wasCopied(replicas map[string]replica) bool {
 	for rse, one := range replicas {
 		if at, known := r.owners.storages[rse]; known && one.isStored() && !at.Volatile {
 			return true
@@ -158,7 +158,7 @@ func (r *run) wasCopied(replicas map[string]replica) bool {
 
 // dropReplica deletes a replica from the catalogue. By default, no account may do that in a Rucio: the
 // replica gets a tombstone there, and Rucio's reaper deletes it.
-func (r *run) dropReplica(ctx context.Context, file client.DIDName, rse string) error {
+func (r *fileCopier) dropReplica(ctx context.Context, file client.DIDName, rse string) error {
 	err := r.target.DeleteReplicas(ctx, rse, []client.DIDName{file})
 	if !r.system.rucio || !errors.Is(err, client.ErrDenied) {
 		return err

@@ -118,7 +118,7 @@ func (r *run) extendLimit(one *reference, l *transferLimit, body map[string]any)
 }
 
 // compareQuarantine adds the quarantined files that the target lacks. It removes none: the target may have found them itself.
-func (r *run) compareQuarantine(ctx context.Context) error {
+func (r *declarationCopier) compareQuarantine(ctx context.Context) error {
 	if r.origin.isRucioAPI() {
 		return nil
 	}
@@ -149,7 +149,7 @@ func readQuarantine(ctx context.Context, api *client.Client, rse string) ([]quar
 	return collect(client.Lines[quarantined](ctx, api, []string{"replicas", "quarantine"}, url.Values{"rse": {rse}}, nil))
 }
 
-func (r *run) compareQuarantined(ctx context.Context, rse string, there []quarantined) error {
+func (r *declarationCopier) compareQuarantined(ctx context.Context, rse string, there []quarantined) error {
 	if len(there) == 0 {
 		return nil
 	}
@@ -192,7 +192,7 @@ func (r *run) compareQuarantined(ctx context.Context, rse string, there []quaran
 
 // withoutReplicas drops the quarantined files whose paths belong to replicas at the target, because movers
 // delete quarantined files.
-func (r *run) withoutReplicas(ctx context.Context, rse string, files []quarantined) ([]quarantined, error) {
+func (r *declarationCopier) withoutReplicas(ctx context.Context, rse string, files []quarantined) ([]quarantined, error) {
 	at := r.owners.storages[rse]
 	pfns := make([]string, len(files))
 	for i, file := range files {

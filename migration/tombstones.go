@@ -12,6 +12,9 @@ import (
 
 const kindTombstone = "tombstone"
 
+// tombstoneCopier compares and copies the tombstones of replicas.
+type tombstoneCopier struct{ *run }
+
 // newTombstone is an item of a request that sets tombstones. Tombstone is nil for none.
 type newTombstone struct {
 	Scope     string  `json:"scope"`
@@ -24,7 +27,7 @@ func (n newTombstone) String() string { return n.Scope + ":" + n.Name + " at " +
 
 // compareTombstones compares the tombstones of a scope's replicas. It runs after the rules are copied, because
 // the target sets and clears tombstones when rules are removed and added.
-func (r *run) compareTombstones(ctx context.Context, scope string) error {
+func (r *tombstoneCopier) compareTombstones(ctx context.Context, scope string) error {
 	if r.origin.isRucioAPI() && !r.system.setsTombstones {
 		return nil
 	}
@@ -36,8 +39,8 @@ func (r *run) compareTombstones(ctx context.Context, scope string) error {
 	return r.eachBatch(ctx, list, scope, batchSize, r.compareTombstoneBatch)
 }
 
-func (r *run) compareTombstoneBatch(ctx context.Context, files []client.DIDName) error {
-	there, here, err := fromBoth(ctx, r, func(ctx context.Context, api *client.Client) (replicasByFile, error) {
+func (r *tombstoneCopier) compareTombstoneBatch(ctx context.Context, files []client.DIDName) error {
+	there, here, err := fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) (replicasByFile, error) {
 		if api == r.source && r.origin.isRucioAPI() || api != r.source && r.system.rucio {
 			return nil, nil
 		}
@@ -83,7 +86,7 @@ func (r *run) compareTombstoneBatch(ctx context.Context, files []client.DIDName)
 // guessTombstone returns the wanted tombstone of a replica if the source does not report tombstones, and
 // whether to change it. The target sets tombstones when a rule ends or a file is detached, although Rucio may
 // keep the replica. So the replica gets none, unless Config.UnlockedAsCache is set.
-func (r *run) guessTombstone(at replicaID, is replica) (want replica, changes bool) {
+func (r *tombstoneCopier) guessTombstone(at replicaID, is replica) (want replica, changes bool) {
 	want.state = is.state
 	cache := r.cfg.UnlockedAsCache && is.state == stateAvailable
 	if cache && !r.lacksProtection() { // while a rule is missing, its replicas only seem to be unlocked
@@ -113,7 +116,7 @@ const tombstoneLayout = "2006-01-02T15:04:05.000000"
 
 // tombstoneDiffers reports whether a replica's tombstone must be changed, and records the difference. It
 // ignores bad replicas, which the target handles itself.
-func (r *run) tombstoneDiffers(at replicaID, want, is replica) bool {
+func (r *tombstoneCopier) tombstoneDiffers(at replicaID, want, is replica) bool {
 	if want.locked && !is.locked && is.isStored() {
 		r.noteInexact(kindReplica, at.String(), "locked only at the source, as by a rule that has ended: it has no tombstone until Rucio's cleaner has run and you copy again")
 	}
@@ -134,7 +137,7 @@ func (r *run) tombstoneDiffers(at replicaID, want, is replica) bool {
 
 // tombstonesToRucio queues tombstones for the replicas that the source would delete at once. Rucio's API can
 // set no other tombstones, and can read none.
-func (r *run) tombstonesToRucio(files []client.DIDName, there replicasByFile) {
+func (r *tombstoneCopier) tombstonesToRucio(files []client.DIDName, there replicasByFile) {
 	for _, file := range files {
 		if r.isMigratingBack() {
 			r.guard.noteBorrowed(file, there[file.Name])

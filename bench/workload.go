@@ -76,7 +76,7 @@ func (p *plan) chunkSize() int {
 // rseOf returns the number of the RSE that has copy number copied of setup's file i.
 func (p *plan) rseOf(i, copied int) int { return (i/p.chunkSize() + copied) % p.RSEs }
 
-// datasetSize returns the number of files in a dataset, 0 where there are none.
+// datasetSize returns the number of files in a dataset, 0 if there are none.
 func (p *plan) datasetSize() int {
 	if p.workload.dataset == allFiles {
 		return p.Files

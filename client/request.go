@@ -27,7 +27,7 @@ type request struct {
 	body any
 	// reads is set on a call that changes nothing though its method is POST.
 	reads bool
-	// public is set where no token is needed.
+	// public is set if no token is needed.
 	public bool
 	// header holds additional request headers.
 	header http.Header

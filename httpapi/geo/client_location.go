@@ -9,7 +9,7 @@ import (
 
 // Client holds the available information about the location of a client.
 type Client struct {
-	// Site is the value of the attribute "site" of the RSEs near the client, "" where unknown.
+	// Site is the value of the attribute "site" of the RSEs near the client, "" if unknown.
 	Site string
 	// place is set if the client has sent its coordinates.
 	place *coordinates

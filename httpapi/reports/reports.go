@@ -131,7 +131,7 @@ type growthLine struct {
 	Week  string `json:"week"`
 	Files uint64 `json:"files"`
 	Bytes uint64 `json:"bytes"`
-	// GrownBytes is nil where the week before is not known.
+	// GrownBytes is nil if the week before is not known.
 	GrownBytes *int64 `json:"grown_bytes"`
 	Complete   bool   `json:"complete"`
 }

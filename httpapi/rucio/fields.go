@@ -40,14 +40,14 @@ func (f *Fields) RequiredString(key string) string {
 	return value
 }
 
-// OptionalString returns a string, "" where the key is missing or null.
+// OptionalString returns a string, "" if the key is missing or null.
 func (f *Fields) OptionalString(key string) string {
 	value, err := f.Object.OptionalString(key)
 	f.Check(err)
 	return value
 }
 
-// OptionalBool returns a boolean, or absent where the key is missing or null.
+// OptionalBool returns a boolean, or absent if the key is missing or null.
 func (f *Fields) OptionalBool(key string, absent bool) bool {
 	value, err := f.Object.OptionalBool(key, absent)
 	f.Check(err)
@@ -61,21 +61,21 @@ func (f *Fields) FlexibleBool(key string, absent bool) bool {
 	return value
 }
 
-// OptionalUint returns an integer from 0 to limit, or absent where the key is missing or null.
+// OptionalUint returns an integer from 0 to limit, or absent if the key is missing or null.
 func (f *Fields) OptionalUint(key string, limit, absent uint64) uint64 {
 	value, err := f.Object.OptionalUint(key, limit, absent)
 	f.Check(err)
 	return value
 }
 
-// OptionalInt returns an integer, or absent where the key is missing or null.
+// OptionalInt returns an integer, or absent if the key is missing or null.
 func (f *Fields) OptionalInt(key string, absent int64) int64 {
 	value, err := f.Object.OptionalInt(key, absent)
 	f.Check(err)
 	return value
 }
 
-// OptionalTime returns a time in microseconds since 1970, 0 where the key is missing, null or empty.
+// OptionalTime returns a time in microseconds since 1970, 0 if the key is missing, null or empty.
 func (f *Fields) OptionalTime(key string) int64 {
 	text := f.OptionalString(key)
 	if text == "" {
@@ -86,7 +86,7 @@ func (f *Fields) OptionalTime(key string) int64 {
 	return micros
 }
 
-// Strings returns a list of at most limit strings, nil where the key is missing. It refuses null.
+// Strings returns a list of at most limit strings, nil if the key is missing. It refuses null.
 func (f *Fields) Strings(key string, limit int) []string {
 	raw, found := f.Object[key]
 	if !found {

@@ -107,7 +107,7 @@ func quotedBytes(text []byte) int {
 	}
 }
 
-// AppendJSONStringOrNull appends s as a JSON string, or null where it is empty.
+// AppendJSONStringOrNull appends s as a JSON string, or null if it is empty.
 func AppendJSONStringOrNull(b []byte, s string) []byte {
 	if s == "" {
 		return append(b, "null"...)

@@ -57,7 +57,7 @@ func (o Object) RequireValue(key string) error {
 	return command.Errorf(command.CodeInvalidObject, "'%s' must not be null", key)
 }
 
-// OptionalString returns a string, "" where the key is missing or null.
+// OptionalString returns a string, "" if the key is missing or null.
 func (o Object) OptionalString(key string) (string, error) {
 	if !o.Has(key) {
 		return "", nil
@@ -75,7 +75,7 @@ func decodeText(raw json.RawMessage, key string) (string, error) {
 	return DecodeField[string](raw, key, "a string")
 }
 
-// OptionalBool returns a boolean, or absent where the key is missing or null.
+// OptionalBool returns a boolean, or absent if the key is missing or null.
 func (o Object) OptionalBool(key string, absent bool) (bool, error) {
 	return OptionalField(o, key, "a boolean", absent)
 }
@@ -89,7 +89,7 @@ func (o Object) RequiredBool(key string) (bool, error) {
 	return DecodeField[bool](raw, key, "a boolean")
 }
 
-// OptionalUint returns an integer from 0 to limit, or absent where the key is missing or null.
+// OptionalUint returns an integer from 0 to limit, or absent if the key is missing or null.
 // Fractions, exponents, strings and booleans are refused.
 func (o Object) OptionalUint(key string, limit, absent uint64) (uint64, error) {
 	value, err := OptionalField(o, key, "an integer from 0 to "+strconv.FormatUint(limit, 10), absent)
@@ -99,12 +99,12 @@ func (o Object) OptionalUint(key string, limit, absent uint64) (uint64, error) {
 	return value, err
 }
 
-// OptionalInt returns an integer, or absent where the key is missing or null.
+// OptionalInt returns an integer, or absent if the key is missing or null.
 func (o Object) OptionalInt(key string, absent int64) (int64, error) {
 	return OptionalField(o, key, "an integer", absent)
 }
 
-// OptionalStrings returns a list of strings, nil where the key is missing or null, of at most limit
+// OptionalStrings returns a list of strings, nil if the key is missing or null, of at most limit
 // items.
 func (o Object) OptionalStrings(key string, limit int) ([]string, error) {
 	if !o.Has(key) {
@@ -113,7 +113,7 @@ func (o Object) OptionalStrings(key string, limit int) ([]string, error) {
 	return DecodeStrings(o[key], key, limit)
 }
 
-// OptionalObject returns an object, nil where the key is missing or null.
+// OptionalObject returns an object, nil if the key is missing or null.
 func (o Object) OptionalObject(key string) (Object, error) {
 	if o.Has(key) {
 		scanner := jsonScanner{b: o[key]}
@@ -124,7 +124,7 @@ func (o Object) OptionalObject(key string) (Object, error) {
 	return OptionalField[Object](o, key, "an object", nil)
 }
 
-// OptionalField is DecodeField for the value of a key, or absent where the key is missing or null.
+// OptionalField is DecodeField for the value of a key, or absent if the key is missing or null.
 func OptionalField[T any](o Object, key, want string, absent T) (T, error) {
 	if !o.Has(key) {
 		return absent, nil

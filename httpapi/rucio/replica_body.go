@@ -233,7 +233,7 @@ type itemScanner struct {
 	loose bool
 	// pathScopes may be nil.
 	pathScopes PathScopes
-	// conditional is set where an item may name the version that its replica must have.
+	// conditional is set if an item may name the version that its replica must have.
 	conditional bool
 	// scope is the last one read: most items have the same.
 	scope string

@@ -17,11 +17,11 @@ type ReplicaEncoder struct {
 	// PFN that was omitted.
 	pfns  []span
 	limit int
-	// parents is set where the collections above a file were asked for.
+	// parents is set if the collections above a file were asked for.
 	parents bool
-	// versions is set where the versions of replicas were asked for.
+	// versions is set if the versions of replicas were asked for.
 	versions bool
-	// times is set where the times of their last changes were asked for.
+	// times is set if the times of their last changes were asked for.
 	times bool
 }
 

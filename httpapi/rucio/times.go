@@ -17,7 +17,7 @@ func appendTime(b []byte, micros int64) []byte {
 // FormatTime returns a log time as the API writes it.
 func FormatTime(micros int64) string { return string(appendTime(nil, micros)) }
 
-// AppendJSONTime appends a log time as a JSON string, or null where it is 0.
+// AppendJSONTime appends a log time as a JSON string, or null if it is 0.
 func AppendJSONTime(b []byte, micros int64) []byte {
 	if micros == 0 {
 		return append(b, "null"...)

@@ -24,7 +24,7 @@ func lockRoutes() []edge.Route {
 	}
 }
 
-// listLocks answers GET /rules/<id>/locks with the rule's locks on replicas. A rule that does not
+// listLocks serves GET /rules/<id>/locks with the rule's locks on replicas. A rule that does not
 // exist has none.
 func listLocks(req *edge.Request) {
 	id, err := ruleID(req)
@@ -63,7 +63,7 @@ type neighbour struct {
 	Files uint64 `json:"files"`
 }
 
-// listNeighbours answers GET /rules/<id>/neighbours.
+// listNeighbours serves GET /rules/<id>/neighbours.
 func listNeighbours(req *edge.Request) {
 	id, err := ruleID(req)
 	if err != nil {
@@ -126,7 +126,7 @@ func requireDatasetType(req *edge.Request) bool {
 	return false
 }
 
-// listLocksAtRSE answers GET /locks/<rse>?did_type=dataset.
+// listLocksAtRSE serves GET /locks/<rse>?did_type=dataset.
 func listLocksAtRSE(req *edge.Request) {
 	if !requireDatasetType(req) {
 		return
@@ -140,7 +140,7 @@ func listLocksAtRSE(req *edge.Request) {
 	})
 }
 
-// listLocksOfDataset answers GET /locks/<scope>/<name>?did_type=dataset. An unknown dataset has none.
+// listLocksOfDataset serves GET /locks/<scope>/<name>?did_type=dataset. An unknown dataset has none.
 func listLocksOfDataset(req *edge.Request) {
 	if !requireDatasetType(req) {
 		return
@@ -158,7 +158,7 @@ func listLocksOfDataset(req *edge.Request) {
 	})
 }
 
-// listLocksOfMany answers POST /locks/bulk_locks_for_dids. A container stands for its datasets, and
+// listLocksOfMany serves POST /locks/bulk_locks_for_dids. A container stands for its datasets, and
 // unknown names are skipped.
 func listLocksOfMany(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeLines); !ok {

@@ -25,7 +25,7 @@ func requestRoutes() []edge.Route {
 	}
 }
 
-// getRequest answers GET /requests/<scope>/<name>/<rse>.
+// getRequest serves GET /requests/<scope>/<name>/<rse>.
 func getRequest(req *edge.Request) {
 	scope, name := req.DID()
 	element := req.Param("rse")
@@ -114,7 +114,7 @@ func resolveSite(v kv.View, site string) ([]*rse.RSE, error) {
 	return at, err
 }
 
-// listRequests answers GET /requests/list. As in Rucio, a request has a source only once a mover has
+// listRequests serves GET /requests/list. As in Rucio, a request has a source only once a mover has
 // it.
 func listRequests(req *edge.Request) {
 	q, err := readRequestQuery(req)

@@ -50,7 +50,7 @@ func appendPast(b []byte, past rule.Past, account string) []byte {
 	return append(b, '}')
 }
 
-// analyseRule answers GET /rules/<id>/analysis: why a rule is not satisfied, with its stuck locks.
+// analyseRule serves GET /rules/<id>/analysis: why a rule is not satisfied, with its stuck locks.
 func analyseRule(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeJSON); !ok {
 		return

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// reduceRule answers POST /rules/<id>/reduce with the id of the rule that has fewer copies.
+// reduceRule serves POST /rules/<id>/reduce with the id of the rule that has fewer copies.
 func reduceRule(req *edge.Request) {
 	proposeReplacement(req, func(id []byte, body rucio.Object) (command.Type, proto.Message, error) {
 		raw, err := body.Required("copies")
@@ -28,7 +28,7 @@ func reduceRule(req *edge.Request) {
 	})
 }
 
-// moveRule answers POST /rules/<id>/move with the id of the rule at other RSEs.
+// moveRule serves POST /rules/<id>/move with the id of the rule at other RSEs.
 func moveRule(req *edge.Request) {
 	proposeReplacement(req, func(id []byte, body rucio.Object) (command.Type, proto.Message, error) {
 		move := &command.MoveRule{Id: id, NewId: newIDs(1)}

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// updateRule answers PUT /rules/<id>: it changes options of a rule, or approves or denies it.
+// updateRule serves PUT /rules/<id>: it changes options of a rule, or approves or denies it.
 func updateRule(req *edge.Request) {
 	body := req.Fields()
 	options, err := optionsOf(body.Object)

@@ -34,7 +34,7 @@ func ruleRoutes() []edge.Route {
 	}
 }
 
-// addRules answers POST /rules with the ids of the new rules, as text/html like Rucio.
+// addRules serves POST /rules with the ids of the new rules, as text/html like Rucio.
 func addRules(req *edge.Request) {
 	body, ok := req.DecodeObject()
 	if !ok {
@@ -136,7 +136,7 @@ func noRule(id string) error {
 	return command.Errorf(command.CodeRuleNotFound, "No rule with the id %.64s found", id)
 }
 
-// listRules answers GET /rules with the rules that fit the query.
+// listRules serves GET /rules with the rules that fit the query.
 func listRules(req *edge.Request) { listFiltered(req, req.Filters()) }
 
 func listRulesOfAccount(req *edge.Request) {
@@ -156,7 +156,7 @@ func listFiltered(req *edge.Request, query url.Values) {
 	})
 }
 
-// listRulesOfDID answers GET /dids/<scope>/<name>/rules with the rules of the DID itself, or with those
+// listRulesOfDID serves GET /dids/<scope>/<name>/rules with the rules of the DID itself, or with those
 // that ended when it was last deleted.
 func listRulesOfDID(req *edge.Request) {
 	scope, name := req.DID()
@@ -179,7 +179,7 @@ func listRulesOfDID(req *edge.Request) {
 	})
 }
 
-// listRulesOfFile answers GET /dids/<scope>/<name>/associated_rules with all rules that lock a file.
+// listRulesOfFile serves GET /dids/<scope>/<name>/associated_rules with all rules that lock a file.
 func listRulesOfFile(req *edge.Request) {
 	scope, name := req.DID()
 	req.ReadRows(func(v state.View, st *edge.Stream) error {

@@ -31,7 +31,7 @@ func subscriptionRoutes() []edge.Route {
 	}
 }
 
-// addSubscription answers POST /subscriptions/<account>/<name> with the id.
+// addSubscription serves POST /subscriptions/<account>/<name> with the id.
 func addSubscription(req *edge.Request) {
 	options, ok := decodeSubscription(req)
 	if !ok {
@@ -113,7 +113,7 @@ func listSubscriptions(req *edge.Request) {
 	})
 }
 
-// getSubscription answers GET /subscriptions/id/<id>.
+// getSubscription serves GET /subscriptions/id/<id>.
 func getSubscription(req *edge.Request) {
 	id := req.Param("id")
 	req.ReadJSON(func(v state.View) (any, error) {

@@ -50,7 +50,7 @@ func readActivity(body *rucio.Fields) string {
 // absentNumber stands for a number that a body does not have.
 const absentNumber = math.MinInt64
 
-// setTransferLimit answers PUT /requests/transfer_limits.
+// setTransferLimit serves PUT /requests/transfer_limits.
 func setTransferLimit(req *edge.Request) {
 	body := req.Fields()
 	set := &command.SetTransferLimit{
@@ -71,7 +71,7 @@ func setTransferLimit(req *edge.Request) {
 	req.ProposeCreated(command.TypeSetTransferLimit, set)
 }
 
-// deleteTransferLimit answers DELETE /requests/transfer_limits.
+// deleteTransferLimit serves DELETE /requests/transfer_limits.
 func deleteTransferLimit(req *edge.Request) {
 	body := req.Fields()
 	unset := &command.DeleteTransferLimit{
@@ -81,7 +81,7 @@ func deleteTransferLimit(req *edge.Request) {
 	req.ProposeEmpty(command.TypeDeleteTransferLimit, unset)
 }
 
-// listTransferLimits answers GET /requests/transfer_limits.
+// listTransferLimits serves GET /requests/transfer_limits.
 func listTransferLimits(req *edge.Request) {
 	if err := req.Permitted(account.ActionListTransferLimits); err != nil {
 		req.Fail(err)

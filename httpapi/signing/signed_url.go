@@ -65,7 +65,7 @@ func readSignRequest(req *edge.Request) (w signRequest, err error) {
 	return w, nil
 }
 
-// signURL answers GET /credentials/signurl with the signed URL as text.
+// signURL serves GET /credentials/signurl with the signed URL as text.
 func (s Signer) signURL(req *edge.Request) {
 	w, err := readSignRequest(req)
 	if err == nil {

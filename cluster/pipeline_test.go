@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // fullDisk makes appends to a log fail with an error from the test, after a delay.
@@ -19,7 +19,7 @@ type fullDisk struct {
 	next atomic.Pointer[chan func(error)]
 }
 
-var errFull = errors.New("no space left")
+var errFull = halt.ErrDiskFull
 
 // hold makes the next append wait. The channel then has the function that ends it with an error.
 func (d *fullDisk) hold() <-chan func(error) {

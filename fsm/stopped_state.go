@@ -34,13 +34,26 @@ type Stopped struct {
 // changes nothing in the folder. If files are damaged, it returns an error for each of them and no state.
 // err says why the state could not be verified. progress gets the part that is done.
 func OpenStopped(ctx context.Context, dir string, progress func(part float64)) (s *Stopped, damage []error, err error) {
+	return openStopped(dir, func(s *Stopped, known []error) ([]error, error) { return s.verifyTables(ctx, known, progress) })
+}
+
+// OpenStoppedUnverified is OpenStopped without reading every table, and returns damage as its error.
+func OpenStoppedUnverified(dir string) (*Stopped, error) {
+	s, damage, err := openStopped(dir, func(*Stopped, []error) ([]error, error) { return nil, nil })
+	return s, errors.Join(append(damage, err)...)
+}
+
+// tableCheck returns an error for each damaged table that is not known to be damaged.
+type tableCheck func(s *Stopped, known []error) (damage []error, err error)
+
+func openStopped(dir string, check tableCheck) (s *Stopped, damage []error, err error) {
 	fs := disk.ReadOnly(vfs.Default)
 	lock, err := fs.Lock(fs.PathJoin(dir, disk.LockFile))
 	if err != nil {
 		return nil, nil, lockError(err)
 	}
 	s = &Stopped{folder: &folder{fs: withoutLogs{fs}, dir: dir, lock: lock}, cache: pebble.NewCache(DefaultCacheBytes)}
-	damage, err = s.open(ctx, progress)
+	damage, err = s.open(check)
 	if len(damage) > 0 || err != nil {
 		return nil, damage, errors.Join(err, s.Close())
 	}
@@ -56,7 +69,7 @@ func (f withoutLogs) List(dir string) ([]string, error) {
 }
 
 // open opens the live store and verifies its tables. It returns an error for each damaged file.
-func (s *Stopped) open(ctx context.Context, progress func(part float64)) (damage []error, err error) {
+func (s *Stopped) open(check tableCheck) (damage []error, err error) {
 	names, err := s.folder.fs.List(s.folder.dir)
 	if err == nil {
 		err = s.folder.findLive(names)
@@ -71,7 +84,7 @@ func (s *Stopped) open(ctx context.Context, progress func(part float64)) (damage
 	if err != nil {
 		damage = s.explain(err)
 	}
-	bad, err := s.verifyTables(ctx, damage, progress)
+	bad, err := check(s, damage)
 	if damage = append(damage, bad...); err != nil || len(damage) > 0 {
 		return damage, err
 	}

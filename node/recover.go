@@ -9,6 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cluster/recovery"
+	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/fsm"
 )
 
@@ -21,21 +22,22 @@ type Remains struct {
 	Written time.Time
 }
 
-// SurveyRemains returns what the data folder of a stopped node has. It changes nothing but what a
-// start changes too.
+// SurveyRemains returns what the data folder of a stopped node has. It changes no file.
 func SurveyRemains(ctx context.Context, dataDir string) (r Remains, err error) {
-	err = withStoppedState(dataDir, func(m *fsm.Machine) error {
-		if r.Remains, err = recovery.Survey(ctx, dataDir, m); err != nil {
-			return err
-		}
-		v, err := m.View()
-		if err != nil {
-			return err
-		}
-		_, written, err := kv.Clock(v)
-		r.Applied, r.Written = v.Index(), time.UnixMicro(written).UTC()
-		return errors.Join(err, v.Close())
-	})
+	dir := filepath.Join(dataDir, "state")
+	if _, err = os.Stat(dir); err != nil {
+		return r, err
+	}
+	state, err := fsm.OpenStoppedUnverified(dir)
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, state.Close()) }()
+	if r.Remains, err = recovery.SurveyStopped(ctx, dataDir, replication.Mark{Term: state.Term, Index: state.Index}); err != nil {
+		return r, err
+	}
+	_, written, err := kv.Clock(state.View())
+	r.Applied, r.Written = state.Index, time.UnixMicro(written).UTC()
 	return r, err
 }
 

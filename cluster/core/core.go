@@ -15,6 +15,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
+	"github.com/dapple-catalogue/dapple/cluster/logging"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/cluster/replication"
@@ -46,6 +47,9 @@ type Core struct {
 	appends  prometheus.Histogram
 	tuning   sync.Mutex // of the bounds of Raft's log
 
+	failedWrites prometheus.Counter
+	repeats      logging.Repeats // of the messages about them
+
 	saving   sync.Mutex // one change of the identity at a time; it may wait for the disk
 	mu       sync.Mutex
 	identity nodefile.Identity
@@ -57,7 +61,7 @@ func New(cfg Config) *Core {
 	cfg.setDefaults()
 	c := &Core{
 		Config: cfg, Run: rand.Text(), Progress: replication.NewProgress(), Alarms: alarm.NewList(cfg.Logger),
-		Addresses: addressbook.New(), appends: newAppends(), phase: "starting",
+		Addresses: addressbook.New(), appends: newAppends(), failedWrites: newFailedWrites(), phase: "starting",
 	}
 	c.begin(cfg.Logger)
 	c.Leadership.init(c.Ctx)

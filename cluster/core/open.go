@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -56,10 +57,24 @@ func (c *Core) OpenFolder() (err error) {
 }
 
 func (c *Core) openStore() (err error) {
-	if c.Store, err = raftlog.Open(c.Config.DataDir, c.appends); err == nil {
-		c.Store.DiskFull = c.Config.Reserve.Free
+	if c.Store, err = raftlog.Open(c.Config.DataDir, c.appends); err != nil {
+		return err
 	}
-	return err
+	c.Store.DiskFull, c.Store.WriteFailed = c.Config.Reserve.Free, c.noteFailedWrite
+	if flaw := c.Store.Damage.Harmless; flaw != nil {
+		c.Log.Warn("the journal is damaged beyond its last record, so no write is lost: check the disk", "file", raftlog.JournalName, "error", flaw)
+	}
+	return nil
+}
+
+// noteFailedWrite counts and logs a failed write to the log, and fails the node if it must not continue.
+func (c *Core) noteFailedWrite(err error) {
+	const message = "a write to the log has failed"
+	c.failedWrites.Inc()
+	c.Log.Log(c.Ctx, c.repeats.Level(slog.LevelWarn, message+err.Error()), message, "error", err)
+	if errors.Is(err, raftlog.ErrMustRestart) {
+		c.Fail(err)
+	}
 }
 
 // checkFolder refuses a folder whose parts do not belong together, or that is another node's.
@@ -69,14 +84,15 @@ func (c *Core) checkFolder() error {
 		return err
 	}
 	if c.identity.Name != c.Config.NodeID {
-		return fmt.Errorf("%w: it belongs to node %q, not to %q", halt.ErrFolderIncomplete, c.identity.Name, c.Config.NodeID)
+		return fmt.Errorf("%w: it belongs to node %q, not to %q: check --node-id and --data-dir first",
+			halt.ErrFolderIncomplete, c.identity.Name, c.Config.NodeID)
 	}
 	return nil
 }
 
 // Collectors returns the metrics of the port and the log.
 func (c *Core) Collectors() []prometheus.Collector {
-	return append(c.Transport.Collectors(), c.appends)
+	return append(c.Transport.Collectors(), c.appends, c.failedWrites)
 }
 
 // newAppends measures appends to Raft's log.
@@ -84,6 +100,12 @@ func newAppends() prometheus.Histogram {
 	return prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: "dapple", Subsystem: "raft", Name: "log_store_seconds", Help: "Time of one durable append to Raft's log.",
 		Buckets: prometheus.ExponentialBuckets(0.00025, 2, 15),
+	})
+}
+
+func newFailedWrites() prometheus.Counter {
+	return prometheus.NewCounter(prometheus.CounterOpts{
+		Namespace: "dapple", Subsystem: "raft", Name: "log_write_errors_total", Help: "Failed writes to Raft's log, including those to a full disk.",
 	})
 }
 

@@ -1,12 +1,13 @@
 package core
 
 import (
+	"errors"
 	"fmt"
 	"time"
 )
 
-// WatchHealth fails the node if its disk hangs or its state machine has stopped, and keeps the size
-// of the log within bounds.
+// WatchHealth fails the node if its disk hangs, its log was deleted or its state machine has stopped,
+// and keeps the size of the log within bounds.
 func (c *Core) WatchHealth() {
 	tick := time.NewTicker(min(time.Second, c.Config.StallLimit/4))
 	defer tick.Stop()
@@ -25,7 +26,7 @@ func (c *Core) WatchHealth() {
 			c.Fail(fmt.Errorf("the state machine has stopped: %w", err))
 			return
 		}
-		if err := c.NoteFormed(); err != nil {
+		if err := errors.Join(c.Store.CheckFiles(), c.NoteFormed()); err != nil {
 			c.Fail(err)
 			return
 		}

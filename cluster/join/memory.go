@@ -21,8 +21,8 @@ const memoryInterval = 2 * time.Second
 // keepMemory writes down what is committed and who has what, until the node ends.
 func (j *Joiner) keepMemory() {
 	warned := false
-	for running := true; running; {
-		running = j.Sleep(memoryInterval, nil)
+	for running, pause := true, time.Duration(0); running; pause = memoryInterval { // a recovery needs the membership
+		running = j.Sleep(pause, nil)
 		j.remember()
 		err := j.Config.Reserve.Write(j.Memory.Save)
 		if err == nil && j.Memory.Exists() {

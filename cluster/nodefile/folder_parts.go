@@ -41,5 +41,6 @@ func (m *Memory) CheckLog(log *raftlog.Store, applied uint64) error {
 	if err != nil || known <= max(last, applied) {
 		return err
 	}
-	return fmt.Errorf("%w: %s ends at index %d, although %d was known to be committed", halt.ErrRolledBack, raftlog.FileName, last, known)
+	return fmt.Errorf("%w, or has lost its latest writes: the log in %s and %s ends at index %d, although %d was known to be committed",
+		halt.ErrRolledBack, raftlog.FileName, raftlog.JournalName, last, known)
 }

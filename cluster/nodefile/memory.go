@@ -126,6 +126,15 @@ func (m *Memory) Members() []raft.Server {
 	return all
 }
 
+// IsOnlyVoter reports whether the last known membership has no other voter than a server. It returns false if the
+// membership is not known.
+func (m *Memory) IsOnlyVoter(serverID string) bool {
+	members := m.Members()
+	return len(members) > 0 && !slices.ContainsFunc(members, func(s raft.Server) bool {
+		return s.Suffrage == raft.Voter && string(s.ID) != serverID
+	})
+}
+
 // SetMembers records the membership, and drops what is known of who is no member any more.
 func (m *Memory) SetMembers(servers []raft.Server) {
 	all, ids := make([]memberMemory, len(servers)), make([]string, len(servers))

@@ -23,13 +23,14 @@ const JournalName = "raft.journal"
 // The mark is too short for a number, so earlier releases refuse the folder. It also reveals a lost journal.
 const journalMark, keyJournalTerm = "journal", "JournalTerm"
 
-// journalPause is the time for which appends go straight to bbolt after the journal has failed.
+// journalPause is the time for which appends go straight to bbolt after the journal has found the disk full.
 const journalPause = time.Minute
 
 // journal takes small appends with one sync, where bbolt needs two. DESIGN.md explains it. Only the holder of the
 // store's turn uses it.
 type journal struct {
-	file *os.File // nil if it is lost, or if the store is read-only
+	file *os.File    // nil if the store is read-only, or open for a recovery
+	info os.FileInfo // of file
 	pass uint64
 	next int // the sector of the next record; journalSectors sends the next append to bbolt
 	// failed means that the content of the file or the mark is in doubt. The journal must end before any other write.
@@ -48,7 +49,10 @@ func (s *Store) inTurn(write func() error) error {
 			return err
 		}
 	}
-	return write()
+	if err := write(); err != nil {
+		return err
+	}
+	return s.checkFiles()
 }
 
 // tailEntries returns the entries that are only in the journal. They follow the last entry in bbolt.
@@ -84,7 +88,10 @@ func (s *Store) appendInTurn(logs []*raft.Log) error {
 	if err = s.beginJournal(); err == nil {
 		err = s.writeRecord(logs)
 	}
-	if err != nil { // bbolt may still work, or it reports the cause
+	if errors.Is(err, ErrMustRestart) {
+		return err
+	}
+	if err != nil { // the disk is full, but bbolt may have free pages
 		s.journalFailed = time.Now()
 		return s.appendInTurn(logs)
 	}
@@ -110,9 +117,6 @@ func (s *Store) storeInBolt(logs []*raft.Log) error {
 	}
 	if logs = slices.Concat(tail, logs); len(logs) > 0 {
 		if err := s.write(func() error { return s.storeLogs(logs) }); err != nil {
-			if last, _ := s.lastInBolt(); len(tail) > 0 && last >= tail[0].Index { // only its last sync has failed
-				return fmt.Errorf("%w: %w", ErrMustRestart, err)
-			}
 			return err
 		}
 	}
@@ -135,7 +139,7 @@ func (s *Store) writeRecord(logs []*raft.Log) error {
 	}
 	if err != nil {
 		j.failed = true
-		return fmt.Errorf("%s: %w", s.journalPath(), halt.Classify(err))
+		return s.noteFailure(fmt.Errorf("%s: %w", s.journalPath(), err), false)
 	}
 	j.next = l.next()
 	s.noteWrite(2 * time.Since(began)) // a term or a vote takes two syncs
@@ -162,10 +166,11 @@ func (s *Store) deleteInBolt(low, high uint64) error {
 			if err := s.storeInBolt(nil); err != nil {
 				return err
 			}
-			if s.writeRecord(nil) != nil {
-				if err := s.endJournal(); err != nil {
-					return err
-				}
+			if err = s.writeRecord(nil); err != nil && !errors.Is(err, ErrMustRestart) {
+				err = s.endJournal()
+			}
+			if err != nil {
+				return err
 			}
 		}
 		if err = s.write(func() error { return s.bolt.DeleteRange(low, high) }); err != nil && j != nil {
@@ -177,7 +182,7 @@ func (s *Store) deleteInBolt(low, high uint64) error {
 
 // BeginJournal creates the journal now if it may. Otherwise the first append does that, and takes six more syncs.
 func (s *Store) BeginJournal() {
-	_ = s.inTurn(func() error { // appends report lasting errors
+	_ = s.inTurn(func() error { // WriteFailed gets the errors
 		if s.MayJournal != nil && s.MayJournal() && s.beginJournal() != nil {
 			s.journalFailed = time.Now()
 		}
@@ -196,11 +201,12 @@ func (s *Store) beginJournal() error {
 	}
 	f, err := os.OpenFile(s.journalPath(), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
-		return err
+		return s.noteFailure(err, false)
 	}
-	s.journal = &journal{file: f, pass: 1, failed: true}
-	if err := errors.Join(fillJournal(f), s.syncJournal(f), SyncDir(filepath.Dir(s.path))); err != nil {
-		return errors.Join(err, s.removeJournal())
+	info, err := f.Stat()
+	s.journal = &journal{file: f, info: info, pass: 1, failed: true}
+	if err = errors.Join(err, fillJournal(f), s.syncJournal(f), SyncDir(filepath.Dir(s.path))); err != nil {
+		return s.noteFailure(errors.Join(fmt.Errorf("%s: %w", s.journalPath(), err), s.removeJournal()), false)
 	}
 	if err := s.setNumber([]byte(keyJournalTerm), term); err != nil {
 		return errors.Join(err, s.removeJournal())
@@ -237,8 +243,8 @@ func (s *Store) removeJournal() error {
 		_ = s.journal.file.Close() // its content no longer counts
 	}
 	s.journal = nil
-	if err := os.Remove(s.journalPath()); !errors.Is(err, fs.ErrNotExist) {
-		return err
+	if err := os.Remove(s.journalPath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return s.noteFailure(err, false)
 	}
 	return nil
 }
@@ -255,7 +261,18 @@ func (s *Store) isMarked() (bool, error) {
 // errJournalLost is returned if bbolt names a journal that does not exist.
 var errJournalLost = fmt.Errorf("%s is lost, which has the latest entries: %w", JournalName, halt.ErrFolderIncomplete)
 
-// loadJournal reads the journal that a crash has left.
+// JournalDamage describes the damage that the journal had when the store was opened.
+type JournalDamage struct {
+	// Harmless is damage beyond the last record.
+	Harmless error
+	// Lost is damage that may have destroyed acknowledged entries. Only a store for a recovery opens with it.
+	Lost error
+	// Stored is the last entry that the journal is known to have had before it lost entries, or 0.
+	Stored uint64
+}
+
+// loadJournal reads the journal that a crash has left. If entries may be lost, it keeps those before them, and returns
+// s.Damage.Lost.
 func (s *Store) loadJournal() error {
 	if marked, err := s.isMarked(); err != nil || !marked {
 		return err
@@ -263,6 +280,7 @@ func (s *Store) loadJournal() error {
 	s.journal = &journal{next: journalSectors, failed: true}
 	b, err := os.ReadFile(s.journalPath())
 	if errors.Is(err, fs.ErrNotExist) {
+		s.Damage.Lost = errJournalLost
 		return errJournalLost
 	} else if err != nil {
 		return halt.Classify(err)
@@ -271,15 +289,26 @@ func (s *Store) loadJournal() error {
 	if err != nil {
 		return err
 	}
-	pass, logs, err := parseJournal(b)
-	logs = slices.DeleteFunc(logs, func(l *raft.Log) bool { return l.Index <= last })
+	c := parseJournal(b)
+	logs := slices.DeleteFunc(c.logs, func(l *raft.Log) bool { return l.Index <= last })
 	if len(logs) > 0 && !follows(logs, last) {
-		err = fmt.Errorf("its entries from %d on do not follow those of %s, which end at %d", logs[0].Index, FileName, last)
+		c.lost = fmt.Errorf("its entries from %d on do not follow those of %s, which end at %d", logs[0].Index, FileName, last)
+		c.last, logs = max(c.last, logs[len(logs)-1].Index), nil
 	}
-	if err != nil {
-		return fmt.Errorf("%s: %w: %w", s.journalPath(), halt.ErrLogDamaged, err)
+	s.journal.pass, s.tail = c.pass, logs
+	if c.lost != nil {
+		s.Damage = JournalDamage{Lost: fmt.Errorf("%s: %w: %w", s.journalPath(), halt.ErrLogDamaged, c.lost), Stored: c.last}
+	} else {
+		s.Damage.Harmless = c.flaw
 	}
-	s.journal.pass, s.tail = pass, logs
+	return s.Damage.Lost
+}
+
+// loadRemains is loadJournal for a recovery, which accepts that entries are lost.
+func (s *Store) loadRemains() error {
+	if err := s.loadJournal(); s.Damage.Lost == nil {
+		return err
+	}
 	return nil
 }
 
@@ -298,10 +327,13 @@ func (s *Store) takeJournal() error {
 	if err == nil {
 		_, err = f.WriteAt(b, 0)
 	}
+	if err == nil {
+		s.journal.info, err = f.Stat()
+	}
 	if err = errors.Join(err, s.sync(f)); err != nil {
 		return errors.Join(halt.Classify(err), f.Close())
 	}
-	s.journal.file, s.journal.failed = f, false
+	s.journal.file, s.journal.failed = f, s.Damage.Harmless != nil // the first write then replaces the file
 	return nil
 }
 

@@ -83,7 +83,7 @@ func (c *crashes) open() {
 	c.store.sync = func(f *os.File) (err error) {
 		if c.failSync {
 			c.failSync = false
-			return syscall.EIO
+			return syscall.ENOSPC
 		}
 		c.durable, err = os.ReadFile(f.Name())
 		return err

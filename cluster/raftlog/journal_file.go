@@ -1,11 +1,13 @@
 package raftlog
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -123,20 +125,32 @@ func fillJournal(f *os.File) error {
 	return nil
 }
 
-// parseJournal returns the latest pass and the entries of its complete records. Every error means damage.
-func parseJournal(b []byte) (pass uint64, logs []*raft.Log, err error) {
-	if len(b) != journalSectors*sectorBytes {
-		return 0, nil, fmt.Errorf("it has %d bytes instead of %d", len(b), journalSectors*sectorBytes)
+// journalContent is the result of parseJournal.
+type journalContent struct {
+	pass uint64      // the latest one
+	logs []*raft.Log // of the complete records of that pass, up to the first damaged one
+	last uint64      // the index of the last entry in a complete record behind the damage, or 0
+	// flaw describes the first damage in the file. lost is set if damage may have destroyed an acknowledged record.
+	flaw, lost error
+}
+
+func parseJournal(b []byte) (c journalContent) {
+	const size = journalSectors * sectorBytes
+	if len(b) != size {
+		c.flaw = fmt.Errorf("it has %d bytes instead of %d", len(b), size)
+		b = slices.Concat(b, make([]byte, size))
 	}
-	labels := make([]label, journalSectors)
+	pass, labels := uint64(1), make([]label, journalSectors) // an invalid sector has the zero label
 	for i := range labels {
 		sector := b[i*sectorBytes:]
 		if binary.BigEndian.Uint32(sector) != sectorSum(sector, i) {
-			return 0, nil, fmt.Errorf("sector %d does not match its checksum", i)
+			c.flaw = cmp.Or(c.flaw, fmt.Errorf("sector %d does not match its checksum", i))
+			continue
 		}
-		labels[i] = label{binary.BigEndian.Uint64(sector[4:]), int(binary.BigEndian.Uint16(sector[12:])), int(binary.BigEndian.Uint16(sector[14:]))}
+		labels[i] = labelOf(sector)
 		pass = max(pass, labels[i].pass)
 	}
+	c.pass = pass
 	at := 0
 	for ; at < journalSectors && labels[at].pass == pass; at = labels[at].next() {
 		record, complete := joinSectors(b, labels, at)
@@ -145,17 +159,50 @@ func parseJournal(b []byte) (pass uint64, logs []*raft.Log, err error) {
 		}
 		entries, err := parseRecord(record)
 		if err != nil {
-			return 0, nil, fmt.Errorf("the record at sector %d: %w", at, err)
+			c.lost = fmt.Errorf("the record at sector %d: %w", at, err)
+			break
 		}
-		logs = append(logs, entries...)
+		c.logs = append(c.logs, entries...)
+	}
+	if at < journalSectors && mayHideRecord(b, labels, at, pass) {
+		c.lost = fmt.Errorf("the record at sector %d cannot be read: %w", at, c.flaw)
 	}
 	// Only the last record can be torn: each one is synced before the next one is written.
-	for _, l := range labels {
+	for i, l := range labels {
 		if l.pass == pass && l.first > at {
-			return 0, nil, fmt.Errorf("the record at sector %d is incomplete, although another one follows it", at)
+			c.lost = cmp.Or(c.lost, fmt.Errorf("the record at sector %d is incomplete, although another one follows it", at))
+			c.last = max(c.last, lastIndexAt(b, labels, i))
 		}
 	}
-	return pass, logs, nil
+	return c
+}
+
+func labelOf(sector []byte) label {
+	return label{binary.BigEndian.Uint64(sector[4:]), int(binary.BigEndian.Uint16(sector[12:])), int(binary.BigEndian.Uint16(sector[14:]))}
+}
+
+// mayHideRecord reports whether a complete record of a pass may have begun at a sector before the file was damaged.
+func mayHideRecord(b []byte, labels []label, at int, pass uint64) bool {
+	if l := labels[at]; l != (label{}) {
+		return l.pass == pass && slices.Contains(labels[at:min(at+l.count, journalSectors)], label{})
+	}
+	// The first sector may have begun a later pass. Another one is unused if its label still names a record of an
+	// earlier pass, unless the number of that pass is the damaged part.
+	sector := slices.Clone(b[at*sectorBytes:][:sectorBytes])
+	l := labelOf(sector)
+	binary.BigEndian.PutUint64(sector[4:], pass)
+	earlier := l.pass < pass && l.first <= at && at < l.first+l.count
+	return at == 0 || !earlier || sectorSum(sector, at) == binary.BigEndian.Uint32(sector)
+}
+
+// lastIndexAt returns the index of the last entry in the record that begins at a sector, or 0 if there is none.
+func lastIndexAt(b []byte, labels []label, at int) uint64 {
+	if record, complete := joinSectors(b, labels, at); complete {
+		if logs, _ := parseRecord(record); len(logs) > 0 { // it returns no entry with an error
+			return logs[len(logs)-1].Index
+		}
+	}
+	return 0
 }
 
 // joinSectors returns the record that begins at a sector, if all its sectors have been written.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -75,38 +74,89 @@ func TestASmallAppendTakesOneSync(t *testing.T) {
 	require.Equal(t, *want, found)
 }
 
-// No damage may shorten the log, not even damage to its last entry.
+const page = 4096
+
+// damagedCopy returns a copy of the folder of a running store, with a changed journal.
+func damagedCopy(t *testing.T, dir string, change func(b []byte) []byte) string {
+	t.Helper()
+	dir = killed(t, dir)
+	path := filepath.Join(dir, JournalName)
+	b, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(path, change(b), 0o600))
+	return dir
+}
+
+// No damage may shorten the log in silence, not even damage to its last entry. A recovery keeps the entries before it.
 func TestDamageIsNoTornTail(t *testing.T) {
 	_, dir := journaled(t, 4)
-	good, err := os.ReadFile(filepath.Join(dir, JournalName))
-	require.NoError(t, err)
-	_, logs, err := parseJournal(good)
-	require.NoError(t, err)
-	require.Len(t, logs, 3)
-	const page = 4096
-	for at := 2 * page; at < 2*page+1536; at++ { // the last record
-		good[at] ^= 1 << (at % 8)
-		_, _, err = parseJournal(good)
-		require.Error(t, err, "byte %d", at)
-		good[at] ^= 1 << (at % 8)
-	}
 	unused := appendSectors(nil, label{first: 8, count: 8}, nil)
-	for name, change := range map[string]func(b []byte) []byte{
-		"a bit":              func(b []byte) []byte { b[2*page+600] ^= 4; return b },
-		"zeros":              func(b []byte) []byte { clear(b[2*page : 3*page]); return b },
-		"a misplaced sector": func(b []byte) []byte { copy(b[2*page:], b[9*page:9*page+512]); return b },
-		"a lost write":       func(b []byte) []byte { copy(b[page:], unused); return b },
-		"cut":                func(b []byte) []byte { return b[:2*page] },
-		"empty":              func([]byte) []byte { return nil },
+	for name, c := range map[string]struct {
+		change func(b []byte) []byte
+		kept   uint64
+	}{
+		"a bit":              {func(b []byte) []byte { b[2*page+600] ^= 4; return b }, 3},
+		"an earlier bit":     {func(b []byte) []byte { b[page+600] ^= 4; return b }, 2},
+		"the first bit":      {func(b []byte) []byte { b[0] ^= 4; return b }, 1},
+		"zeros":              {func(b []byte) []byte { clear(b[2*page : 3*page]); return b }, 3},
+		"a misplaced sector": {func(b []byte) []byte { copy(b[2*page:], b[9*page:9*page+512]); return b }, 3},
+		"a lost write":       {func(b []byte) []byte { copy(b[page:], unused); return b }, 2},
+		"cut":                {func(b []byte) []byte { return b[:2*page] }, 3},
+		"empty":              {func([]byte) []byte { return nil }, 1},
 	} {
-		folder := killed(t, dir)
-		require.NoError(t, os.WriteFile(filepath.Join(folder, JournalName), change(slices.Clone(good)), 0o600))
+		folder := damagedCopy(t, dir, c.change)
 		_, err := Open(folder, noMetric)
 		require.ErrorIs(t, err, halt.ErrLogDamaged, name)
 		require.ErrorContains(t, err, JournalName, name)
 		require.NotContains(t, err.Error(), FileName, "an operator would move it aside")
-		_, err = OpenRemains(folder, noMetric)
-		require.ErrorIs(t, err, halt.ErrLogDamaged, name)
+		s, err := OpenRemains(folder, noMetric)
+		require.NoError(t, err, name)
+		require.NoError(t, errors.Join(s.EndJournal(), s.Close()))
+		requireLast(t, folder, c.kept)
+	}
+}
+
+// Every bit of the last record counts, also in its label, and also if older records surround it.
+func TestEveryBitOfTheLastRecord(t *testing.T) {
+	b := filledJournal(label{3, 0, 1}, label{3, 8, 1}, label{2, 16, 1})
+	for bit := page * 8; bit < (page+sectorBytes)*8; bit += 1 + bit%page/200*20 {
+		b[bit/8] ^= 1 << (bit % 8)
+		require.Error(t, parseJournal(b).lost, "bit %d", bit)
+		b[bit/8] ^= 1 << (bit % 8)
+	}
+	b[2*page+100] ^= 1
+	require.NoError(t, parseJournal(b).lost, "the record of an earlier pass")
+}
+
+// filledJournal returns a journal with some empty records.
+func filledJournal(records ...label) (b []byte) {
+	for first := 0; first < journalSectors; first += pageSectors {
+		b = appendSectors(b, label{first: first, count: pageSectors}, nil)
+	}
+	for _, l := range records {
+		copy(b[l.first*sectorBytes:], appendSectors(nil, l, nil))
+	}
+	return b
+}
+
+func TestDamageBeyondTheLastRecordIsHarmless(t *testing.T) {
+	_, dir := journaled(t, 4)
+	for name, change := range map[string]func(b []byte) []byte{
+		"the last sector":         func(b []byte) []byte { b[len(b)-1] ^= 1; return b },
+		"the first unused sector": func(b []byte) []byte { b[3*page+100] ^= 0xff; return b },
+		"between two records":     func(b []byte) []byte { b[page-1] ^= 1; return b },
+		"zeros":                   func(b []byte) []byte { clear(b[4*page:]); return b },
+		"cut":                     func(b []byte) []byte { return b[:4*page+1] },
+		"extended":                func(b []byte) []byte { return append(b, 1) },
+	} {
+		folder := damagedCopy(t, dir, change)
+		s, err := Open(folder, noMetric)
+		require.NoError(t, err, name)
+		s.MayJournal = func() bool { return true }
+		require.NoError(t, s.StoreLog(journalEntry(5)))
+		after := killed(t, folder)
+		require.NoError(t, s.Close())
+		requireLast(t, after, 5)
 	}
 }
 
@@ -148,15 +198,51 @@ func TestAJournalWithoutItsBoltFileDoesNotCount(t *testing.T) {
 	requireLast(t, dir, 4)
 }
 
-// bbolt shows a transaction whose last sync has failed. A later cut would then miss the entries in memory.
-func TestAHalfFailedMoveStopsTheNode(t *testing.T) {
-	s, _ := journaled(t, 4)
-	large := &raft.Log{Index: 5, Data: make([]byte, largestRecord)}
-	s.storeLogs = func([]*raft.Log) error { return syscall.EIO }
-	require.NotErrorIs(t, s.StoreLog(large), ErrMustRestart)
-	s.storeLogs = func(logs []*raft.Log) error { return errors.Join(s.bolt.StoreLogs(logs), syscall.EIO) }
-	require.ErrorIs(t, s.StoreLog(large), ErrMustRestart)
-	s.storeLogs = s.bolt.StoreLogs
+// bbolt shows a transaction whose last sync has failed, and Raft believes that it has stored nothing.
+func TestAFailedWriteStopsTheNode(t *testing.T) {
+	for _, last := range []uint64{1, 4} { // without and with entries in the journal
+		for _, c := range []struct {
+			cause         error
+			stored, fatal bool
+		}{{syscall.ENOSPC, false, false}, {syscall.EIO, false, true}, {syscall.ENOSPC, true, true}, {syscall.EIO, true, true}} {
+			s, _ := journaled(t, last)
+			s.storeLogs = func(logs []*raft.Log) error {
+				if c.stored {
+					require.NoError(t, s.bolt.StoreLogs(logs))
+				}
+				return c.cause
+			}
+			err := s.StoreLog(&raft.Log{Index: last + 1, Data: make([]byte, largestRecord)})
+			require.ErrorIs(t, err, c.cause)
+			require.Equal(t, c.fatal, errors.Is(err, ErrMustRestart), "%+v after entry %d", c, last)
+			s.storeLogs = s.bolt.StoreLogs
+		}
+	}
+}
+
+func TestAFailedSyncOfTheJournalStopsTheNode(t *testing.T) {
+	s, dir := journaled(t, 3)
+	s.sync = func(*os.File) error { return syscall.EIO }
+	err := s.StoreLog(journalEntry(4))
+	require.ErrorIs(t, err, ErrMustRestart)
+	require.ErrorContains(t, err, JournalName)
+	s = testStore(t, killed(t, dir))
+	require.NoError(t, errors.Join(s.GetLog(3, &raft.Log{}), s.Close()))
+}
+
+// No entry is acknowledged that is only in a deleted file. The stop saves the entries of a deleted journal.
+func TestADeletedFileStopsTheNode(t *testing.T) {
+	for _, name := range []string{FileName, JournalName} {
+		s, dir := journaled(t, 3)
+		require.NoError(t, os.Remove(filepath.Join(dir, name)))
+		err := s.StoreLog(journalEntry(4))
+		require.ErrorIs(t, err, ErrMustRestart, name)
+		require.ErrorContains(t, err, name)
+		if name == JournalName {
+			require.NoError(t, s.Close())
+			requireLast(t, dir, 4)
+		}
+	}
 }
 
 func TestAJournalBegunInAdvance(t *testing.T) {
@@ -168,7 +254,7 @@ func TestAJournalBegunInAdvance(t *testing.T) {
 	require.Equal(t, 1, syncs)
 }
 
-func TestAFailingJournalGivesWayToBolt(t *testing.T) {
+func TestAFullJournalGivesWayToBolt(t *testing.T) {
 	s, dir := journaled(t, 3)
 	tries := 0
 	s.sync = func(*os.File) error { tries++; return syscall.ENOSPC }

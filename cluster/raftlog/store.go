@@ -21,10 +21,10 @@ import (
 // FileName is the name of the store's file in a data folder.
 const FileName = "raft.db"
 
-// ErrMustRestart is returned for two failed writes after which Raft v1.7.3 believes in entries that the log does not have.
-// One is that of entries in place of others, which are gone: Raft would refuse all further ones. The other is that of
-// a new membership at the leader: Raft would go by it all the same. It is also returned if a failed write has changed bbolt
-// below entries of the journal.
+// ErrMustRestart is returned for every failed write, unless the disk was full and nothing was stored. Even then it is
+// returned for two writes after which Raft v1.7.3 believes in entries that the log does not have. One is that of entries
+// in place of others, which are gone: Raft would refuse all further ones. The other is that of a new membership at the
+// leader: Raft would go by it all the same.
 var ErrMustRestart = errors.New("the node cannot go on after this write of its log has failed")
 
 // Store is Raft's log and stable store in one file, with a journal in front of it. It times each append and knows the mean size of
@@ -33,8 +33,13 @@ var ErrMustRestart = errors.New("the node cannot go on after this write of its l
 type Store struct {
 	bolt    *raftboltdb.BoltStore // only for use within guard
 	path    string
-	garbled []uint64 // entries that could not be decoded when it was opened, in order
+	info    os.FileInfo // of the file when it was opened
+	garbled []uint64    // entries that could not be decoded when it was opened, in order
 	seconds prometheus.Observer
+	// Damage is the damage that the journal had when the store was opened.
+	Damage JournalDamage
+	// WriteFailed, if set, gets the error of each failed write. The node must stop if that is ErrMustRestart.
+	WriteFailed func(error)
 	// RefuseAppend makes appends fail or wait in tests; nil otherwise.
 	RefuseAppend func() error
 	// BeforeSync runs once for each sync, and makes the disk slow in tests; nil otherwise.
@@ -82,15 +87,15 @@ func Open(dir string, seconds prometheus.Observer) (*Store, error) {
 	return openWritable(dir, seconds, (*Store).takeJournal)
 }
 
-// OpenRemains is Open for a recovery: it accepts that the journal is lost. The folder remains unfit for Open until the
-// first write or EndJournal.
+// OpenRemains is Open for a recovery: if the journal is lost or damaged, the store has the entries before the damage.
+// The folder remains unfit for Open until the first write or EndJournal.
 func OpenRemains(dir string, seconds prometheus.Observer) (*Store, error) {
-	return openWritable(dir, seconds, func(s *Store) error {
-		if err := s.takeJournal(); !errors.Is(err, errJournalLost) {
-			return err
-		}
-		return nil
-	})
+	return openWritable(dir, seconds, (*Store).loadRemains)
+}
+
+// OpenStoppedRemains is OpenStopped, but accepts the same damage as OpenRemains.
+func OpenStoppedRemains(dir string) (*Store, error) {
+	return open(filepath.Join(dir, FileName), openStoppedBolt, (*Store).loadRemains)
 }
 
 func openWritable(dir string, seconds prometheus.Observer, prepare func(*Store) error) (*Store, error) {
@@ -121,7 +126,10 @@ func open(path string, way func(path string) (*raftboltdb.BoltStore, error), pre
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	s := &Store{bolt: bolt, path: path, garbled: garbled, turn: make(chan struct{}, 1), sync: syncData, storeLogs: bolt.StoreLogs}
-	if err := prepare(s); err != nil {
+	if s.info, err = os.Stat(path); err == nil {
+		err = prepare(s)
+	}
+	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
@@ -176,7 +184,7 @@ func (s *Store) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l})
 // StoreLogs appends entries durably.
 func (s *Store) StoreLogs(logs []*raft.Log) error {
 	err := s.store(logs)
-	if cut := s.cut.Swap(false); err != nil && (cut || s.isOwnChange(logs)) {
+	if cut := s.cut.Swap(false); err != nil && !errors.Is(err, ErrMustRestart) && (cut || s.isOwnChange(logs)) {
 		return fmt.Errorf("%w: %w", ErrMustRestart, err)
 	}
 	return err
@@ -218,7 +226,7 @@ func (s *Store) isOwnChange(logs []*raft.Log) bool {
 func (s *Store) append(logs []*raft.Log) error {
 	if s.RefuseAppend != nil {
 		if err := s.RefuseAppend(); err != nil {
-			return err
+			return s.noteFailure(err, false)
 		}
 	}
 	return s.inTurn(func() error { return s.appendInTurn(logs) })

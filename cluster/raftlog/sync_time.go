@@ -9,9 +9,16 @@ func (s *Store) write(transaction func() error) error {
 		s.BeforeSync()
 		s.BeforeSync()
 	}
-	err := s.guard(transaction)
+	before, err := s.boltEnds()
+	if err == nil {
+		err = s.guard(transaction)
+	}
 	s.noteWrite(time.Since(began))
-	return err
+	if err == nil || isAnswer(err) {
+		return err
+	}
+	after, _ := s.boltEnds() // bbolt shows a transaction of which only the last sync has failed
+	return s.noteFailure(err, after != before)
 }
 
 func (s *Store) noteWrite(took time.Duration) {

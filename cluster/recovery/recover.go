@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"strings"
 	"sync"
@@ -33,11 +34,20 @@ type Remains struct {
 	// Committed is the last entry that the member knew to be committed. If it is after Last,
 	// acknowledged writes are lost.
 	Committed replication.Mark
+	// Damage says why the log may have lost entries after Last, or is nil. Stored is the last entry
+	// that the log is known to have had before.
+	Damage error
+	Stored uint64
+	// Alone is set if the member is known to have been the only voter.
+	Alone bool
 	// Learner is set if the member had no vote.
 	Learner bool
 	// Others are the other members as this one last knew them.
 	Others []Member
 }
+
+// Lost returns the number of entries after Last that the member is known to have acknowledged.
+func (r *Remains) Lost() uint64 { return max(r.Committed.Index, r.Stored, r.Last.Index) - r.Last.Index }
 
 // Member is another member of the cluster that is lost.
 type Member struct {
@@ -51,14 +61,25 @@ type Member struct {
 }
 
 // Survey returns what a data folder has. It changes nothing.
-func Survey(ctx context.Context, dir string, m StateMachine) (r Remains, err error) {
-	store, err := openLog(dir)
-	if err != nil {
+func Survey(ctx context.Context, dir string, m StateMachine) (Remains, error) {
+	return SurveyStopped(ctx, dir, positionOf(m))
+}
+
+// SurveyStopped is Survey for a state that ends with an entry.
+func SurveyStopped(ctx context.Context, dir string, state replication.Mark) (r Remains, err error) {
+	store, err := raftlog.OpenStoppedRemains(dir)
+	if err == nil {
+		defer func() { err = errors.Join(err, store.Close()) }()
+	} else if !errors.Is(err, halt.ErrFolderIncomplete) { // the operator may have moved a damaged file aside
 		return r, err
 	}
-	defer func() { err = errors.Join(err, store.Close()) }()
-	_, r, err = survey(ctx, dir, store, m)
+	_, r, err = survey(ctx, dir, store, state)
 	return r, err
+}
+
+func positionOf(m StateMachine) replication.Mark {
+	index, term := m.Position()
+	return replication.Mark{Term: term, Index: index}
 }
 
 // Recover makes the member whose folder it is the only voter of a new cluster, which has everything
@@ -70,7 +91,7 @@ func Recover(ctx context.Context, dir string, m StateMachine, force bool) (clust
 		return "", err
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	old, r, err := survey(ctx, dir, store, m)
+	old, r, err := survey(ctx, dir, store, positionOf(m))
 	if err != nil {
 		return "", err
 	}
@@ -79,13 +100,14 @@ func Recover(ctx context.Context, dir string, m StateMachine, force bool) (clust
 			return "", fmt.Errorf("%w: something answers at %s, the address of %s", ErrOthersRun, other.Address, other.Name)
 		}
 	}
-	applied, _ := m.Position()
-	if err := store.Verify(ctx, applied+1, ^uint64(0)); err != nil {
-		return "", err
-	}
 	old.Unfinished = Command
 	if err := nodefile.SaveIdentity(dir, old); err != nil {
 		return "", err
+	}
+	if r.Damage != nil {
+		if err := store.DeleteRange(r.Last.Index+1, math.MaxUint64); err != nil {
+			return "", err
+		}
 	}
 	next, err := nodefile.NewIdentity(old.Name)
 	if err != nil {
@@ -94,7 +116,8 @@ func Recover(ctx context.Context, dir string, m StateMachine, force bool) (clust
 	return found(ctx, dir, store, m, next, true)
 }
 
-func survey(ctx context.Context, dir string, store *raftlog.Store, m StateMachine) (own nodefile.Identity, r Remains, err error) {
+// survey reads a folder. store is nil if the folder has no log.
+func survey(ctx context.Context, dir string, store *raftlog.Store, state replication.Mark) (own nodefile.Identity, r Remains, err error) {
 	if own, err = nodefile.LoadIdentity(dir); err != nil {
 		return own, r, err
 	}
@@ -102,11 +125,15 @@ func survey(ctx context.Context, dir string, store *raftlog.Store, m StateMachin
 		return own, r, fmt.Errorf("%w: the node was no member of a cluster yet", halt.ErrFolderIncomplete)
 	}
 	memory, err := nodefile.LoadMemory(dir, false)
-	if err != nil {
+	if errors.Is(err, halt.ErrFolderIncomplete) { // the file is damaged, and a recovery removes it anyway
+		memory = &nodefile.Memory{}
+	} else if err != nil {
 		return own, r, err
 	}
-	r = Remains{Node: own.Name, Cluster: own.Cluster, Committed: memory.Commit()}
-	if r.Last, err = last(store, m); err != nil {
+	r = Remains{Node: own.Name, Cluster: own.Cluster, Committed: memory.Commit(), Last: state, Alone: memory.IsOnlyVoter(own.ServerID())}
+	if store == nil {
+		r.Damage = fmt.Errorf("%s is missing", raftlog.FileName)
+	} else if err = r.readLog(ctx, store); err != nil {
 		return own, r, err
 	}
 	if r.Last.Index == 0 {
@@ -125,18 +152,25 @@ func survey(ctx context.Context, dir string, store *raftlog.Store, m StateMachin
 	return own, r, nil
 }
 
-// last returns the last entry that a folder has.
-func last(store *raftlog.Store, m StateMachine) (replication.Mark, error) {
-	index, term := m.Position()
+// readLog advances Last from the end of the state to the last intact entry of the log.
+func (r *Remains) readLog(ctx context.Context, store *raftlog.Store) error {
+	if err := store.CheckBeginning(r.Last.Index); err != nil {
+		return err
+	}
 	end, err := store.LastIndex()
-	if err != nil || end <= index {
-		return replication.Mark{Term: term, Index: index}, err
+	r.Damage, r.Stored = store.Damage.Lost, store.Damage.Stored
+	for err == nil && r.Last.Index < end {
+		var l raft.Log
+		switch err = store.GetLog(r.Last.Index+1, &l); {
+		case errors.Is(err, halt.ErrLogDamaged), errors.Is(err, raft.ErrLogNotFound):
+			r.Damage, r.Stored = fmt.Errorf("entry %d: %w", r.Last.Index+1, err), max(r.Stored, end)
+			return nil
+		case err != nil || l.Term < r.Last.Term: // a snapshot has replaced the entries before this one
+			return err
+		}
+		r.Last, err = replication.Mark{Term: l.Term, Index: l.Index}, ctx.Err()
 	}
-	var l raft.Log
-	if err = store.GetLog(end, &l); err == nil && l.Term < term { // a snapshot has replaced what comes before
-		return replication.Mark{Term: term, Index: index}, nil
-	}
-	return replication.Mark{Term: l.Term, Index: end}, err
+	return err
 }
 
 // dialTime bounds the wait for a member that does not answer.

@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/node"
 )
 
-// clusterRecoverCmd is the way out if a majority of the nodes is lost for good.
+// clusterRecoverCmd is the way out if a majority of the nodes is lost for good, or the log of a single server is damaged.
 type clusterRecoverCmd struct {
 	cli.Result `embed:""`
 	DataDir    string `required:"" help:"Data folder of the node that is left. The node must be stopped."`
@@ -41,12 +41,14 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 	}
+	result := map[string]any{"recovered": r.Yes, "node": left.Node, "term": left.Last.Term, "index": left.Last.Index, "lost_entries": left.Lost()}
+	before, after := chooseHelp, rejoinHelp
+	if left.Alone {
+		before, after = "To recover, copy the folder, and run the command again with --yes:", pausedHelp
+	}
 	if !r.Yes {
-		_, err := fmt.Fprintf(s.Out, "\nNothing was changed. If several nodes are left, look at each: take the one with the highest term,\n"+
-			"and among those of one term the one with the highest index.\n"+
-			"If the other nodes are lost for good, run it again with --yes:\n"+
-			"  dapple cluster recover --data-dir %s %s\n", r.DataDir, flags)
-		return r.Print(err, map[string]any{"recovered": false, "node": left.Node, "term": left.Last.Term, "index": left.Last.Index})
+		_, err := fmt.Fprintf(s.Out, "\nNothing was changed. %s\n  dapple cluster recover --data-dir %s %s\n", before, r.DataDir, flags)
+		return r.Print(err, result)
 	}
 	cluster, err := r.recover(ctx, now)
 	if errors.Is(err, recovery.ErrOthersRun) {
@@ -58,8 +60,9 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return withExitCode(err, r.DataDir)
 	}
 	_, err = fmt.Fprintf(s.Out, "\nNode %s is the only member of the new cluster %s.\n"+
-		"Start it as usual, but without --learner. Everybody has to log in again.\n"+rejoinHelp, left.Node, cluster)
-	return r.Print(err, map[string]any{"recovered": true, "node": left.Node, "term": left.Last.Term, "index": left.Last.Index, "cluster": cluster})
+		"Start it as usual, but without --learner. Everybody has to log in again.\n%s", left.Node, cluster, after)
+	result["cluster"] = cluster
+	return r.Print(err, result)
 }
 
 func (r *clusterRecoverCmd) recover(ctx context.Context, now time.Time) (cluster string, err error) {
@@ -73,12 +76,16 @@ const (
 	resetHelp = `The log time, and every later date of a record, is set back to %s, the clock of this host.
 Lifetimes that were set while the log time was ahead keep their late ends.
 `
+	chooseHelp = `If several nodes are left, look at each: take the one with the highest term,
+and among those of one term the one with the highest index.
+If the other nodes are lost for good, run it again with --yes:`
 	// rejoinHelp ends the output of the commands that make a cluster of one node.
 	rejoinHelp = `Then add each other node:
   1. Make a join token for it at this node: dapple cluster join
   2. Start it with an empty folder, with the token, and with this node's cluster address in --join.
 Without the token and that address, the other nodes may form a new, empty cluster.
-
+` + pausedHelp
+	pausedHelp = `
 Deletions are paused, because the catalogue may be behind the storage.
 Compare them with 'dapple verify' or 'dapple check', and repeat the lost writes. Then resume deletions:
   dapple cluster setting --reset pause-deletions
@@ -97,15 +104,21 @@ func showRemains(w io.Writer, r *node.Remains) error {
 		}
 	}
 	text := fmt.Sprintf("node %s of cluster %s, which had %d voters\n", r.Node, r.Cluster, voters)
+	if r.Alone {
+		text = fmt.Sprintf("node %s of cluster %s, which was its only voter\n", r.Node, r.Cluster)
+	}
 	state := "Its state is from " + r.Written.Format(time.RFC3339)
 	if r.Written.Unix() <= 0 { // a young node that was killed before its first flush
 		state = "Its state is still empty"
 	}
 	text += fmt.Sprintf("It has everything up to index %d of term %d. %s, and the log has up to %d entries after that.\n",
 		r.Last.Index, r.Last.Term, state, r.Last.Index-r.Applied)
-	if r.Committed.Index > r.Last.Index {
-		text += fmt.Sprintf("LOST: entries %d to %d. They were acknowledged, and this folder does not have them.\n",
-			r.Last.Index+1, r.Committed.Index)
+	if lost := r.Lost(); lost > 0 {
+		text += fmt.Sprintf("LOST: entries %d to %d. They were acknowledged, and this folder does not have them. "+
+			"That is %d writes, or more if some were stored together.\n", r.Last.Index+1, r.Last.Index+lost, lost)
+	}
+	if r.Damage != nil {
+		text += fmt.Sprintf("MAY BE LOST: every write after index %d (%v)\n", r.Last.Index+r.Lost(), r.Damage)
 	}
 	for _, other := range r.Others {
 		text += fmt.Sprintf("  %s at %s", other.Name, other.Address)
@@ -120,7 +133,9 @@ func showRemains(w io.Writer, r *node.Remains) error {
 		}
 		text += "\n"
 	}
-	text += fmt.Sprintf("MAY BE LOST: every write after index %d that the other nodes acknowledged without this one.\n", r.Last.Index)
+	if !r.Alone {
+		text += fmt.Sprintf("MAY BE LOST: every write after index %d that the other nodes acknowledged without this one.\n", r.Last.Index)
+	}
 	_, err := io.WriteString(w, text)
 	return err
 }

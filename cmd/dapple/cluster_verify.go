@@ -61,6 +61,11 @@ func (v *clusterVerifyCmd) backup(ctx context.Context, s *cli.Streams) error {
 		return err
 	}
 	defer from.Close()
+	if v.State != "" {
+		if err = os.MkdirAll(v.State, 0o700); err != nil {
+			return fmt.Errorf("--state: %w", err)
+		}
+	}
 	summary, err := node.CheckBackup(ctx, from, v.State)
 	h := summary.Header
 	result := verified{

@@ -76,7 +76,8 @@ func TestVerifyFolder(t *testing.T) {
 			}
 			code, out, problem := verify(t, dir, "--json")
 			require.Equal(t, tt.code, code, problem)
-			require.Contains(t, problem, "move "+dir+" aside and start this node again")
+			require.Regexp(t, "Do not empty |or a part of it was moved", problem)
+			require.NotContains(t, problem, "other node")
 			var result verified
 			require.NoError(t, json.Unmarshal([]byte(out), &result), out)
 			require.False(t, result.Whole)
@@ -106,7 +107,7 @@ func TestVerifyRestoredFolder(t *testing.T) {
 	dir := t.TempDir()
 	file, restored := filepath.Join(dir, "a.backup"), filepath.Join(dir, "restored")
 	require.NoError(t, os.WriteFile(file, []byte(content), 0o600))
-	code, out, problem := verify(t, file, "--json")
+	code, out, problem := verify(t, file, "--json", "--state", filepath.Join(dir, "new", "scratch"))
 	require.Zero(t, code, problem)
 	var ofBackup, ofFolder verified
 	require.NoError(t, json.Unmarshal([]byte(out), &ofBackup))

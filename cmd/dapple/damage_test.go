@@ -290,7 +290,8 @@ func probeDamage(t *testing.T, from, content, file string, damage func([]byte) [
 	}
 	require.Equal(t, want, code, &n.stderr)
 	said := strings.ReplaceAll(n.stderr.String(), dir, "DIR") // which has the name of the test in it
-	require.Contains(t, said, "move DIR aside and start this node again")
+	require.Regexp(t, "Do not empty DIR|If DIR or a part of it was moved", said)
+	require.NotContains(t, said, "other node")
 	named := strings.TrimSuffix(filepath.Base(file), ".sst")
 	if strings.HasPrefix(named, "marker.") || strings.HasPrefix(named, "OPTIONS-") {
 		named = "store-1"

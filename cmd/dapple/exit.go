@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/transport"
@@ -46,6 +47,15 @@ const adviceRejoin = `If the other nodes of the cluster are ready, move DATA_DIR
 With a cluster key or certificates, it may need a join token (dapple join-token); its log says so.
 If no majority of nodes is ready, empty no folder: a copy on another node may be damaged too.`
 
+// These replace adviceRejoin if the node is the only voter, or if the folder no longer says whether it is.
+const (
+	adviceRecover = `Do not empty DATA_DIR: it has the only copy of the catalogue.
+Run 'dapple cluster recover --data-dir DATA_DIR'. It changes nothing, and says how many writes a recovery would lose.
+If it cannot read raft.db, move that file aside first. If it still fails, restore a backup.`
+	adviceRestore = `Do not empty DATA_DIR: it has the only copy of the catalogue. Restore a backup into another folder (dapple cluster restore).`
+	adviceUnknown = `If DATA_DIR or a part of it was moved, move it back. Otherwise keep what is left, and read docs/operate/disaster-recovery.md before the next start.`
+)
+
 const adviceDiverged = `The cluster went on without entries that this node has, most likely because another node was started from an older copy of its folder.
 Nothing was changed in DATA_DIR: it may have the only copy of these entries. Keep it, and do not start it with the other nodes again.
 If the other nodes are ready, move DATA_DIR aside and start this node again: it rejoins with an empty folder, if need be with a join token. Then register again what is missing there.`
@@ -54,7 +64,7 @@ If the other nodes are ready, move DATA_DIR aside and start this node again: it 
 // is in the error's chain applies, so put a cause before those that it may come with.
 var exitRows = [...]exitRow{
 	{halt.ErrDiskFull, exitDiskFull, `Nothing is damaged. Make room on the file system of DATA_DIR and start the node again.
-Do not empty the folder: if all nodes are full, the data are nowhere else.`},
+Do not empty the folder: it may have the only copy of the data.`},
 	{halt.ErrInUse, exitInUse, `Nothing is damaged. Stop the process that uses DATA_DIR, or give this node a folder of its own.`},
 	{halt.ErrPermission, exitPermission, `Nothing is damaged. Give DATA_DIR and all files in it to the user that runs dapple, on a writable file system.`},
 	{halt.ErrLogDamaged, exitLogDamaged, adviceRejoin},
@@ -72,12 +82,34 @@ To let it join again as a new member, move DATA_DIR aside, run dapple cluster jo
 	{node.ErrMachineFailed, exitMachine, `Do not simply start it again. ` + adviceRejoin},
 }
 
+// adviceFor returns the advice of a row. It advises a rejoin only if the folder names other voters.
+func (row exitRow) adviceFor(dataDir string) string {
+	first, rejoins := strings.CutSuffix(row.advice, adviceRejoin)
+	if !rejoins {
+		return row.advice
+	}
+	memory, err := nodefile.LoadMemory(dataDir, true)
+	if err != nil {
+		return first + adviceUnknown
+	}
+	own, err := nodefile.LoadIdentity(dataDir)
+	switch {
+	case (err != nil || own.Cluster == "") && len(memory.Members()) == 1: // a recovery needs the identity
+		return first + adviceRestore
+	case !memory.IsOnlyVoter(own.ServerID()) || own.Forming > 1:
+		return row.advice
+	case row.code == exitStoreDamaged || row.code == exitMachine:
+		return first + adviceRestore
+	}
+	return first + adviceRecover
+}
+
 // withExitCode returns an error of a node with the exit code and the advice of its cause, if it has
 // one.
 func withExitCode(err error, dataDir string) error {
 	for _, row := range exitRows {
 		if errors.Is(err, row.cause) {
-			advice := strings.ReplaceAll(row.advice, "DATA_DIR", dataDir)
+			advice := strings.ReplaceAll(row.adviceFor(dataDir), "DATA_DIR", dataDir)
 			return cli.WithCode(row.code, fmt.Errorf("%w\n%s\nSee \"Exit codes\" in docs/reference/exit-codes.md, code %d", err, advice, row.code))
 		}
 	}

@@ -46,9 +46,33 @@ func (t *Transport) establish(ctx context.Context, kind byte, address, to string
 	secure, took, err := t.greet(ctx, c, kind, address, to)
 	if err != nil {
 		_ = c.Close()
-		return nil, 0, err
+		return nil, 0, markHandshake(err)
 	}
 	return secure, took, nil
+}
+
+// handshakeError is the error of a connection that has reached a peer, but with which the two nodes have not
+// accepted each other.
+type handshakeError struct{ error }
+
+func (e handshakeError) Unwrap() error { return e.error }
+
+func markHandshake(err error) error {
+	var refused *Refusal
+	if errors.As(err, &refused) || errors.Is(err, context.DeadlineExceeded) || hungUp(err) && !errors.Is(err, errKeyProof) {
+		return err
+	}
+	return handshakeError{err}
+}
+
+// HandshakeFault returns the cause of a failed call if the network has worked and the handshake has not, as with a
+// wrong cluster key or an expired certificate. Otherwise it returns "".
+func HandshakeFault(err error) string {
+	var failed handshakeError
+	if errors.As(err, &failed) {
+		return failed.Error()
+	}
+	return ""
 }
 
 // connect opens a connection to address.

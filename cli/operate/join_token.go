@@ -75,6 +75,9 @@ func (j *joinCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err == nil && strings.Contains(strings.Join(flags, " "), "NAME.pem") {
 			_, err = fmt.Fprint(s.Out, certificateHelp)
 		}
+		if err == nil && strings.Contains(strings.Join(flags, " "), "--cluster-key-file") {
+			_, err = fmt.Fprint(s.Out, keyHelp)
+		}
 		return cli.Done(s, err, packageHelp, token, strings.Join(settingLines(addresses, flags), "\n  "))
 	})
 }
@@ -114,6 +117,7 @@ With the Debian package, store the token instead:
 Then set these in /etc/dapple/dapple.yml, besides the node's own addresses, and start the service:
 
   %s`
+	keyHelp         = "First copy the cluster key from a member to the new host, to the file that --cluster-key-file names.\n"
 	certificateHelp = "If you have no certificate for it, make one where the authority's key is: dapple tls node NAME --host HOST\n"
 )
 

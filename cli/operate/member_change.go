@@ -37,7 +37,9 @@ func (a *memberArgs) run(ctx context.Context, s *cli.Streams, done string, chang
 			return err
 		}
 		fmt.Fprintf(s.Out, "%s %s\n", a.Name, done)
-		if status, err = settledStatus(ctx, api); err == nil {
+		name, _, _ := strings.Cut(a.Name, "@")
+		// A removed node no longer hears from the leader, and would report that writes have stopped.
+		if status, err = settledStatus(ctx, api); err == nil && (done != removed || status.NodeID != name) {
 			fmt.Fprintln(s.Out, summary(status))
 			fmt.Fprintln(s.Out, verdict(status.Writes, clusterName(status, a.Target())))
 		}
@@ -56,13 +58,15 @@ func checkMember(status client.ClusterStatus, name, target string) error {
 	return cli.WithCode(cli.ExitNotFound, fmt.Errorf("the cluster has no member %s: the members are %s (%s)", name, strings.Join(names, ", "), clusterName(status, target)))
 }
 
+const removed = "is removed; if it runs, it stops by itself"
+
 type clusterRemoveCmd struct {
 	Args memberArgs `embed:""`
 }
 
 // Run removes a member.
 func (c *clusterRemoveCmd) Run(ctx context.Context, s *cli.Streams) error {
-	return c.Args.run(ctx, s, "is removed; if it runs, it stops by itself", func(api *client.Client, change client.MemberChange) error {
+	return c.Args.run(ctx, s, removed, func(api *client.Client, change client.MemberChange) error {
 		return api.RemoveMember(ctx, c.Args.Name, change)
 	})
 }

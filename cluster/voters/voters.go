@@ -92,6 +92,8 @@ func (c Count) Advice() string {
 		return "one more loss stops all writes: bring the missing voters back, or replace them"
 	case c.Writing < c.Voters && c.Tolerance() == 0:
 		return "one more loss stops all writes: mend the voters that cannot write, or replace them"
+	case c.Voters == 2:
+		return "an even number of voters tolerates no more losses than one voter less: add a voter"
 	case c.Voters > 1 && c.Voters%2 == 0:
 		return "an even number of voters tolerates no more losses than one voter less: add a voter, or demote one"
 	}

@@ -166,20 +166,30 @@ func (w *Watcher) hasLasted(d *diagnosis, v core.View) bool {
 }
 
 func (w *Watcher) describeFault(f leaderFault) string {
-	name, own := core.NameOf(f.leader), w.Config.ClusterAdvertise
+	name, own, leader := core.NameOf(f.leader), w.Config.ClusterAdvertise, w.Peer(f.leader)
 	switch f.kind {
 	case cannotDial:
-		return fmt.Sprintf("%s is the leader, but this node cannot reach it at %s; check the firewall, and --cluster-advertise of %[1]s",
-			name, w.Locate(f.leader, w.AddressOf(f.leader)))
+		return fmt.Sprintf("%s is the leader, but this node cannot reach it at %s; %s", name, w.Locate(f.leader, w.AddressOf(f.leader)),
+			causeOr(leader.rejected, name, "check the firewall, and --cluster-advertise of "+name))
 	case notReached:
-		return fmt.Sprintf("%s is the leader, but cannot reach this node at %s; check the firewall and --cluster-advertise", name, own)
+		return fmt.Sprintf("%s is the leader, but cannot reach this node at %s; %s", name, own,
+			causeOr(leader.rejects, w.Config.NodeID, "check the firewall and --cluster-advertise"))
 	case apart:
-		return fmt.Sprintf("%s is the leader, but it and this node cannot reach each other; check the network between them", name)
+		return fmt.Sprintf("%s is the leader, but it and this node cannot reach each other; %s", name,
+			causeOr(leader.rejected, name, "check the network between them"))
 	case neverReached:
 		return fmt.Sprintf("no leader has reached this node at %s since it joined; check --cluster-advertise and the firewall", own)
 	}
 	return "elections have no winner, although this node reaches a majority of the voters; " +
 		"check that the voters reach each other, and their logs"
+}
+
+// causeOr describes the fault of a handshake with a node. Without one, the calls got no answer, and it returns advice.
+func causeOr(fault, node, advice string) string {
+	if fault == "" {
+		return advice
+	}
+	return fmt.Sprintf("the handshake with %s fails: %s", node, fault)
 }
 
 // undialledLeader returns the server id of the leader that this node hears but cannot dial, or "" for none.

@@ -56,8 +56,8 @@ func (t *Term) noteUnreachable(s voters.Server) {
 		m.cannotDial = time.Now()
 	case time.Since(m.cannotDial) >= w.polls(unreachableAlarmPolls):
 		w.Alarms.Raise(alarm.LeaderUnreachable, s.ID, fmt.Sprintf(
-			"%s cannot reach the leader %s at %s, so it refuses writes: check the firewall, and --cluster-advertise of %[2]s",
-			s.Name, w.Config.NodeID, w.Config.ClusterAdvertise))
+			"%s cannot reach the leader %s at %s, so it refuses writes: %s", s.Name, w.Config.NodeID, w.Config.ClusterAdvertise,
+			causeOr(w.Peer(s.ID).rejects, w.Config.NodeID, "check the firewall, and --cluster-advertise of "+w.Config.NodeID)))
 	}
 }
 

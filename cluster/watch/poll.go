@@ -80,7 +80,9 @@ func (w *Watcher) callPoll(ctx context.Context, s raft.Server, q any, limit time
 		if ok && w.Peer(string(s.ID)).Failures > 0 {
 			w.Repeats.Forget(" " + string(s.ID))
 		}
-		w.ChangePeer(string(s.ID), func(p *Peer) { p.leader, p.term = a.Leader, a.Term })
+		w.ChangePeer(string(s.ID), func(p *Peer) {
+			p.leader, p.term, p.rejected, p.rejects = a.Leader, a.Term, transport.HandshakeFault(err), a.Rejected
+		})
 		w.Note(string(s.ID), ok, a.Applied, a.Disk, start)
 		w.ReadClock(string(s.ID), a.Clock, w.Config.Now().Add(-time.Since(start)/2)) // in the middle of the call
 		w.weighHeartbeats()
@@ -111,8 +113,18 @@ func (w *Watcher) HandlePoll(ctx context.Context, body []byte) (command.Code, []
 	return core.Answer(PollMessage{
 		ServerID: w.ServerID(), Run: w.Run, Applied: w.Config.Machine.AppliedIndex(), Features: w.Config.Features, Digest: w.answerDigest(q),
 		Disk: report, Stays: w.staysLearner(), Clock: w.Config.Now().UnixMicro(),
-		Leader: w.liveLeader(v), Term: v.Term, Dialled: dialled,
+		Leader: w.liveLeader(v), Term: v.Term, Dialled: dialled, Rejected: w.rejectedBy(transport.PeerOf(ctx)),
 	})
+}
+
+// rejectedBy returns why the handshake of this node's last call to a peer has failed, or "".
+func (w *Watcher) rejectedBy(peer transport.Peer) string {
+	for _, s := range w.Others() {
+		if peer.Is(string(s.ID)) {
+			return w.Peer(string(s.ID)).rejected
+		}
+	}
+	return ""
 }
 
 // pollQuestion is the body of the leader's polls; those of earlier versions, and of nodes without a
@@ -154,4 +166,7 @@ type PollMessage struct {
 	Term   uint64 `json:"term,omitempty"`
 	// Dialled is set if the poll asked the member to call all voters.
 	Dialled *dialReport `json:"dialled,omitempty"`
+	// Rejected says why the handshake of the member's last call to the asking node has failed. Members of earlier
+	// versions do not tell it.
+	Rejected string `json:"rejected,omitempty"`
 }

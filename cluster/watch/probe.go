@@ -114,7 +114,11 @@ func (w *Watcher) warnMissing(s raft.Server) {
 	})
 	switch {
 	case now && !warned:
-		w.Log.Warn(core.NameOf(string(s.ID))+" cannot be reached", "member", s.ID, "address", s.Address, "since", since)
+		details := []any{"member", s.ID, "address", s.Address, "since", since}
+		if fault := w.Peer(string(s.ID)).rejected; fault != "" {
+			details = append(details, "error", fault)
+		}
+		w.Log.Warn(core.NameOf(string(s.ID))+" cannot be reached", details...)
 	case warned && !now:
 		w.Log.Info(core.NameOf(string(s.ID))+" can be reached again", "member", s.ID)
 	}

@@ -71,7 +71,7 @@ func (w *Watcher) NoQuorum() *command.Error {
 		return command.Errorf(command.CodeNoLeader, "no leader: %s", fault)
 	}
 	text := "no leader: " + w.reachText() + "; retry when a majority is back"
-	if _, ever := w.VotersThat(func(id string) bool { return w.Peer(id).Ever }); ever == 0 {
+	if _, heard := w.VotersThat(func(id string) bool { return w.Peer(id).Ever || w.Peer(id).rejected != "" }); heard == 0 {
 		text += "; if the other nodes have moved, start this one with --join and their new addresses"
 	}
 	return command.Errorf(command.CodeNoLeader, "%s", text)
@@ -96,16 +96,20 @@ func (w *Watcher) NoLeader() *command.Error {
 	return command.Errorf(command.CodeNoLeader, "no leader: %s; an election is under way, retry", w.reachText())
 }
 
-// reachText describes how many voters this node reaches, and since when it does not reach the others.
+// reachText describes how many voters this node reaches, since when it does not reach the others, and
+// with which of them the handshake fails.
 func (w *Watcher) reachText() string {
-	failing := map[string]time.Time{}
+	failing, causes := map[string]time.Time{}, ""
 	voters, _ := w.VotersThat(func(id string) bool {
 		if p := w.Peer(id); id != w.ServerID() && !p.Failing.IsZero() {
 			failing[core.NameOf(id)] = p.Failing
+			if p.rejected != "" {
+				causes += "; " + causeOr(p.rejected, core.NameOf(id), "")
+			}
 		}
 		return true
 	})
-	return describe(voters, failing)
+	return describe(voters, failing) + causes
 }
 
 // ReachableVoters returns the number of reachable voters for metrics. It is -1 on a follower with a

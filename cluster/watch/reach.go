@@ -59,6 +59,9 @@ type Peer struct {
 	clock    bool
 	leader   string // that it named in its last answer, with the term
 	term     uint64
+	// rejected is the transport.HandshakeFault of this node's last call to the member. rejects is that of the
+	// member's last call to this node, as the member has reported it.
+	rejected, rejects string
 }
 
 // quorum ends while the voters that can be reached are no majority.

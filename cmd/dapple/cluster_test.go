@@ -77,10 +77,22 @@ func TestClusterCommands(t *testing.T) {
 	}, time.Minute, 100*time.Millisecond)
 	require.Len(t, status.Members, 2)
 	require.Equal(t, client.Voters{Total: 2, Reachable: 2, Writing: 2, Needed: 2, Advice: status.Voters.Advice}, status.Voters)
-	require.Equal(t, "an even number of voters tolerates no more losses than one voter less: add a voter, or demote one", status.Voters.Advice)
+	require.Equal(t, "an even number of voters tolerates no more losses than one voter less: add a voter", status.Voters.Advice)
 	for _, m := range status.Members {
 		require.Equal(t, "test", m.Version)
 	}
+}
+
+// A removed node no longer knows the state of the cluster, so the command must not print its view.
+func TestRemoveTheNodeThatAnswers(t *testing.T) {
+	cluster := testcluster.Start(t, 3)
+	t.Setenv("DAPPLE_PASSWORD", testcluster.Password)
+	var out bytes.Buffer
+	require.Eventually(t, func() bool { // a new leader has yet to hear from the others
+		out.Reset()
+		return run(t.Context(), []string{"cluster", "remove", "node3", "--force", "--url", cluster.URLs()[2], "--user", testcluster.User}, &out, &out) == 0
+	}, time.Minute, 100*time.Millisecond)
+	require.Equal(t, "node3 is removed; if it runs, it stops by itself\n", out.String())
 }
 
 // The term says which of several folders has what was committed: a leader that was cut off has more

@@ -9,6 +9,8 @@
 // Three of eight seeds are field runs instead (field.go). Their nodes may be far apart, and an operator
 // works on them beside a fault that lasts. truth.go has what must hold meanwhile.
 //
+// Each seed also has a run of a single server (single.go).
+//
 //	go test ./test/world                                  some runs
 //	go test ./test/world -args -runs 1000 -seed 7         the runs from seed 7 to 1006
 //	go test ./test/world -v -args -runs 1 -seed 7 -log    one of them, with the log of its nodes

@@ -91,6 +91,9 @@ func (m *member) config(b *boot) node.Config {
 	cfg.ClusterLimits.FreeDisk = b.disk.space
 	cfg.ClusterLimits.KeptEntries, cfg.Timing.SnapshotInterval = keptEntries, snapshotInterval
 	cfg.Logins.LoginFailures = 1 << 20
+	if m.world.plan.single {
+		cfg.ExpiryInterval = singleExpiryInterval
+	}
 	return cfg
 }
 

@@ -12,6 +12,8 @@ type plan struct {
 	backups, newcomer, clocks, hostile, upgrade, quiet bool
 	// field is set in a field run, which has none of the parts above.
 	field *fieldPlan
+	// single is set in the run of a single server, which has no other part either.
+	single bool
 }
 
 // defaultRuns is how many runs the tests make, from seed 1. Of so many seeds in a row, those with the remainders in
@@ -22,7 +24,10 @@ var fieldSeeds = []uint64{0, 3, 6}
 
 // voters returns how many nodes form the cluster.
 func (p plan) voters() int {
-	if p.field != nil {
+	switch {
+	case p.single:
+		return 1
+	case p.field != nil:
 		return p.field.voters
 	}
 	return memberCount

@@ -56,9 +56,9 @@ const (
 
 // run lives through one seed and returns what its checks have found. It must be called in a bubble of synctest, and leaves
 // goroutines there.
-func run(seed uint64, dir string, log *slog.Logger) []string {
+func run(seed uint64, p plan, dir string, log *slog.Logger) []string {
 	time.Sleep(time.Until(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))) // the clock of a bubble starts in 2000
-	w := &world{seed: seed, plan: planOf(seed), log: log, dir: dir, storages: newStorages()}
+	w := &world{seed: seed, plan: p, log: log, dir: dir, storages: newStorages()}
 	log.Info("PLAN", "plan", fmt.Sprintf("%+v", w.plan), "field", fmt.Sprintf("%+v", w.plan.field))
 	w.rand = w.random(0)
 	w.network = newNetwork(w.random(1))
@@ -71,6 +71,10 @@ func run(seed uint64, dir string, log *slog.Logger) []string {
 }
 
 func (w *world) live() {
+	if w.plan.single {
+		w.liveAlone()
+		return
+	}
 	w.form()
 	if w.plan.field != nil {
 		w.liveInField()
@@ -130,16 +134,12 @@ func (w *world) must(err error) {
 
 // form starts the cluster and makes what the clients need.
 func (w *world) form() {
-	count, level := w.plan.voters(), uint64(kv.NewestFeatureLevel)
+	count := w.plan.voters()
 	if w.plan.newcomer || w.plan.field != nil {
 		count++
 	}
-	if w.plan.upgrade {
-		level = formerLevel
-	}
 	for i := range count {
-		address := netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 1)})
-		w.machines = append(w.machines, &member{world: w, name: fmt.Sprint("n", i+1), address: address, folder: w.emptyFolder(), level: level})
+		w.machines = append(w.machines, w.newMachine(i))
 	}
 	w.place()
 	w.members = slices.Clone(w.machines[:w.plan.voters()])
@@ -158,6 +158,16 @@ func (w *world) form() {
 		w.compareDigests() // nodes that differ may refuse each other's tokens
 		runtime.Goexit()
 	}
+}
+
+// newMachine returns the machine with a number, from 0. It has an empty disk.
+func (w *world) newMachine(i int) *member {
+	level := uint64(kv.NewestFeatureLevel)
+	if w.plan.upgrade {
+		level = formerLevel
+	}
+	address := netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 1)})
+	return &member{world: w, name: fmt.Sprint("n", i+1), address: address, folder: w.emptyFolder(), level: level}
 }
 
 // within asks until the answer is yes, and returns whether that came in time.

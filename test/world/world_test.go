@@ -16,15 +16,23 @@ import (
 )
 
 var (
-	runsFlag  = flag.Int("runs", defaultRuns, "number of runs")
-	seedFlag  = flag.Uint64("seed", 1, "seed of the first run; the next ones follow. 0 takes the time")
-	childFlag = flag.String("life", "", "live through one seed in this folder, as the tests do in processes of their own")
-	logFlag   = flag.Bool("log", false, "show the log of the nodes")
-	keepFlag  = flag.String("keep", "", "folder, as an absolute path, for the log and the goroutines of each run that fails")
+	runsFlag   = flag.Int("runs", defaultRuns, "number of runs")
+	seedFlag   = flag.Uint64("seed", 1, "seed of the first run; the next ones follow. 0 takes the time")
+	childFlag  = flag.String("life", "", "live through one seed in this folder, as the tests do in processes of their own")
+	singleFlag = flag.Bool("single", false, "with -life: the run of a single server")
+	logFlag    = flag.Bool("log", false, "show the log of the nodes")
+	keepFlag   = flag.String("keep", "", "folder, as an absolute path, for the log and the goroutines of each run that fails")
 )
 
 // TestWorld runs one seed after the other, each in a process of its own: a run leaves goroutines behind.
-func TestWorld(t *testing.T) {
+func TestWorld(t *testing.T) { runSeeds(t) }
+
+// TestSingleServer is TestWorld for single servers.
+func TestSingleServer(t *testing.T) { runSeeds(t, "-single") }
+
+func runSeeds(t *testing.T, flags ...string) {
+	t.Helper()
+	test := t.Name()
 	if testing.Short() {
 		t.Skip("takes minutes with the race detector")
 	}
@@ -35,9 +43,9 @@ func TestWorld(t *testing.T) {
 	for seed := first; seed < first+uint64(*runsFlag); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			out, err := live(t, os.Args[0], seed)
+			out, err := live(t, os.Args[0], seed, flags...)
 			if err != nil {
-				t.Fatalf("seed %d: %v\nagain: go test ./test/world -run TestWorld -v -args -runs 1 -log -seed %d\n%s", seed, err, seed, out)
+				t.Fatalf("seed %d: %v\nagain: go test ./test/world -run %s -v -args -runs 1 -log -seed %d\n%s", seed, err, test, seed, out)
 			}
 			t.Log(out)
 		})
@@ -69,7 +77,7 @@ func TestDefaultRunsHaveEveryPart(t *testing.T) {
 }
 
 // live runs one seed in a process of its own, of a program with the tests of this package.
-func live(t *testing.T, program string, seed uint64) (string, error) {
+func live(t *testing.T, program string, seed uint64, flags ...string) (string, error) {
 	t.Helper()
 	parent := "/dev/shm" // the files are of no use after the run
 	if _, err := os.Stat(parent); err != nil {
@@ -84,7 +92,7 @@ func live(t *testing.T, program string, seed uint64) (string, error) {
 	if *logFlag {
 		args = append(args, "-log")
 	}
-	command := exec.CommandContext(t.Context(), program, args...)
+	command := exec.CommandContext(t.Context(), program, append(args, flags...)...)
 	command.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=100") // a run checks its memory
 	out, err := command.CombinedOutput()
 	return string(out), err
@@ -101,7 +109,11 @@ func TestLife(t *testing.T) {
 		if *logFlag {
 			log = slog.NewMultiHandler(log, slog.NewTextHandler(os.Stdout, nil))
 		}
-		found := run(*seedFlag, *childFlag, slog.New(log))
+		p := planOf(*seedFlag)
+		if *singleFlag {
+			p = plan{single: true}
+		}
+		found := run(*seedFlag, p, *childFlag, slog.New(log))
 		if len(found) > 0 {
 			fmt.Printf("FAILED\n%s\n", strings.Join(found, "\n"))
 			if *keepFlag != "" {

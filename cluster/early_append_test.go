@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"sync"
 	"testing"
 
@@ -45,7 +44,7 @@ func TestAllDisksWriteAtOnce(t *testing.T) {
 	}
 }
 
-// A leader that cannot write an entry which its followers have steps down. The command takes effect once.
+// A leader that has no space for an entry which its followers have steps down. The command takes effect once.
 func TestEntryThatOnlyFollowersWrote(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
@@ -68,7 +67,7 @@ func TestEntryThatOnlyFollowersWrote(t *testing.T) {
 	}()
 	refuse := receive(t, held, "the leader does not write")
 	eventually(t, func() bool { return f.nodes[followers[0]].core.Raft().LastIndex() > before }, "the follower waits for the leader's disk")
-	refuse(errors.New("the disk is broken"))
+	refuse(errFull)
 	require.NoError(t, <-done)
 	for _, name := range f.names {
 		f.counted(name, "once", 1)

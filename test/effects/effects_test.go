@@ -122,18 +122,23 @@ func (x *run) tryAtRandom(o *operation) {
 // wrote reports whether a request has reached the log and was accepted.
 func (r response) wrote() bool { return r.accepted() && r.header.Get("Set-Cookie") != "" }
 
-// try sends one request as eve. Then it undoes what she has done to herself, if that would end her attack.
+// try sends one request as eve.
 func (x *run) try(o *operation, p plan) response {
 	r := x.request(o, p)
 	got := x.send("eve", r)
 	x.sent++
 	require.NotContains(x.t, got.body, "too many writes", r)
+	if got.wrote() {
+		x.noteWrite(o, r)
+	}
 	if x.sent%50 == 0 { // an accepted write resets the node's count of refused ones
 		x.must("eve", "POST", "/dids/user.eve/"+x.newName(), `{"type": "DATASET"}`)
 	}
-	if !got.wrote() {
-		return got
-	}
+	return got
+}
+
+// noteWrite records an accepted write. Then it undoes what eve has done to herself, if that would end her attack.
+func (x *run) noteWrite(o *operation, r request) {
 	x.accepted[o.String()]++
 	x.since = append(x.since, r.String())
 	switch {
@@ -145,7 +150,6 @@ func (x *run) try(o *operation, p plan) response {
 		x.judge()
 		x.must("root", "PUT", "/scopes/eve/user.eve", "")
 	}
-	return got
 }
 
 // judge compares the victims' records with the last snapshot.

@@ -97,7 +97,7 @@ func TestTerminalShowsWhetherADatasetIsComplete(t *testing.T) {
 	require.Regexp(t, `complete: +yes`, shown)
 }
 
-// Nobody answers here, so a command that asks sets no lifetime.
+// The test does not answer, so a command that asks sets no lifetime.
 func TestTerminalAsksBeforeALifetime(t *testing.T) {
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "")

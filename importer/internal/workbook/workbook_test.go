@@ -101,8 +101,10 @@ func TestMergedAndSparseCells(t *testing.T) {
 	require.NoError(t, err)
 	n := func(text string) Cell { return Cell{Text: text, Kind: Number} }
 	require.Equal(t, []Row{
-		{Number: 2, Cells: []Cell{n("1"), {}, n("7")}}, {Number: 3, Cells: []Cell{n("2"), {}, n("7")}},
-		{Number: 5, Cells: []Cell{n("3"), {}, n("7")}}, {Number: 6, Cells: []Cell{n("4")}},
+		{Number: 2, Cells: []Cell{n("1"), {}, n("7")}},
+		{Number: 3, Cells: []Cell{n("2"), {}, n("7")}},
+		{Number: 5, Cells: []Cell{n("3"), {}, n("7")}},
+		{Number: 6, Cells: []Cell{n("4")}},
 	}, rows)
 }
 

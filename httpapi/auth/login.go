@@ -129,5 +129,5 @@ func (s *Service) grant(req *edge.Request, v state.View, identity *account.Ident
 		return nil, err
 	}
 	req.SetIndex(v.Index())
-	return &granted{account: account, token: token, expires: s.tokens.outside(expires).UnixMicro()}, nil
+	return &granted{account: account, token: token, expires: expires.UnixMicro()}, nil
 }

@@ -139,7 +139,7 @@ func (s *Service) exchange(ctx context.Context, c *oidcClient, code string, logi
 		return "", s.exchangeFailure(c, err)
 	}
 	text, _ := tokens.Extra("id_token").(string)
-	token, err := c.issuer.verify(ctx, provider, text, c.id, s.tokens.outsideNow)
+	token, err := c.issuer.verify(ctx, provider, text, c.id, s.tokens.now)
 	if err != nil {
 		s.node.Logger().Warn("an OIDC issuer sent an ID token that is not valid", "issuer", c.issuer.url, "error", err)
 		return "", refused("the response of the issuer %.256s is not valid: %.256s", c.issuer.url, err.Error())

@@ -231,7 +231,7 @@ func (s *Service) issuerURL(req *edge.Request) (login oidcLogin, target string, 
 	if err != nil {
 		return login, "", err
 	}
-	client.setCookie(req, client.secretCookie(), "/", secret, s.tokens.outsideNow().Add(2*loginTime))
+	client.setCookie(req, client.secretCookie(), "/", secret, s.tokens.now().Add(2*loginTime))
 	return login, client.config(provider, s.scopes).AuthCodeURL(state, oidc.Nonce(login.Nonce), oauth2.S256ChallengeOption(login.Verifier)), nil
 }
 

@@ -49,7 +49,7 @@ func (s *Service) verifyOIDC(ctx context.Context, issuer, text string) (*oidc.ID
 	if err != nil {
 		return nil, s.issuerAway(issuer, err)
 	}
-	token, err := trusted.verify(ctx, provider, text, "", s.tokens.outsideNow)
+	token, err := trusted.verify(ctx, provider, text, "", s.tokens.now)
 	var expired *oidc.TokenExpiredError
 	switch {
 	case errors.As(err, &expired):
@@ -63,7 +63,7 @@ func (s *Service) verifyOIDC(ctx context.Context, issuer, text string) (*oidc.ID
 		// SCP has the scopes in the tokens of Entra and Okta.
 		SCP jwt.ClaimStrings `json:"scp"`
 	}
-	latest := s.tokens.outsideNow().Add(clockLeeway)
+	latest := s.tokens.now().Add(clockLeeway)
 	switch err := token.Claims(&more); {
 	case err != nil:
 		return nil, refused("the token has no valid 'nbf', 'scope' or 'scp'")

@@ -16,7 +16,7 @@ import (
 func (s *Service) renewToken(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	who := req.Principal
-	grant := &granted{account: who.Account, token: bearer(req), expires: s.expiryOf(req).UnixMicro()}
+	grant := &granted{account: who.Account, token: bearer(req), expires: req.Principal.Expires.UnixMicro()}
 	if foreignIssuer(grant.token) == "" {
 		if err := s.tokens.renew(req, grant); err != nil {
 			req.Fail(err)
@@ -64,7 +64,7 @@ func (t *tokens) renew(req *edge.Request, grant *granted) error {
 	}
 	longer.IssuedAt, longer.ExpiresAt = jwt.NewNumericDate(now), jwt.NewNumericDate(expires)
 	grant.token, err = signClaims(longer, &keys[i])
-	grant.expires = t.outside(expires).UnixMicro()
+	grant.expires = expires.UnixMicro()
 	return err
 }
 

@@ -36,13 +36,3 @@ func logTime(v kv.View) time.Time {
 	_, written, _ := kv.Clock(v)
 	return time.UnixMicro(written)
 }
-
-// outside converts a time of the cluster for clients and issuers. The two differ only while a single voter
-// holds its time back. Its clock may be right then, and clients would discard a token that seems to have expired.
-func (t *tokens) outside(at time.Time) time.Time {
-	_, held, _ := t.node.CheckTime()
-	return at.Add(held)
-}
-
-// outsideNow returns the time by which certificates, cookies and the tokens of other issuers are judged.
-func (t *tokens) outsideNow() time.Time { return t.outside(t.now()) }

@@ -16,25 +16,25 @@ import (
 // clusterClock is a cluster whose time differs from the clock of the node.
 type clusterClock struct {
 	state.Freshness
-	ahead, held time.Duration
-	wrong       error
+	ahead time.Duration
+	wrong error
 }
 
 func (c *clusterClock) CheckTime() (time.Time, time.Duration, error) {
-	return time.Now().Add(c.ahead), c.held, c.wrong
+	return time.Now().Add(c.ahead), 0, c.wrong
 }
 
 func TestTokensFollowTheTimeOfTheCluster(t *testing.T) {
-	clock := &clusterClock{ahead: -48 * time.Hour, held: 48 * time.Hour}
+	clock := &clusterClock{ahead: -48 * time.Hour}
 	ts := newLoginServer(t, func(cfg *loginConfig) { clock.Freshness, cfg.Freshness = cfg.Freshness, clock })
 	password := apitest.Credentials("joe", "ddmlab", "secret")
 	login := ts.Do("GET", "/auth/userpass", "", password).Want(t, 200, "")
 	expires, err := time.Parse(time.RFC1123, login.Header().Get(rucio.HeaderExpires))
 	require.NoError(t, err)
-	require.True(t, expires.After(time.Now()), "a client must not discard the token of a node that holds its time back")
+	require.True(t, expires.Before(time.Now()), "the token is dated by the cluster's time")
 	token := apitest.Bearing(login.Header().Get(rucio.HeaderToken))
 
-	clock.held, clock.wrong = 0, command.Errorf(command.CodeNotReady, "wrong clock")
+	clock.wrong = command.Errorf(command.CodeNotReady, "wrong clock")
 	ts.Do("GET", "/accounts/whoami", "", token).Want(t, 200, "")
 	require.Equal(t, 503, ts.Do("GET", "/auth/userpass", "", password).Code)
 	require.Equal(t, 503, ts.Do("GET", "/auth/renew", "", token).Code)

@@ -3,7 +3,6 @@ package auth
 import (
 	"net/http"
 	"strconv"
-	"time"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -14,7 +13,7 @@ func (s *Service) validateToken(req *edge.Request) {
 	who := req.Principal
 	body := append([]byte(`{"account": `), rucio.AppendJSONString(nil, who.Account)...)
 	body = rucio.AppendJSONString(append(body, `, "identity": `...), who.Identity)
-	body = rucio.AppendJSONTime(append(body, `, "lifetime": `...), s.expiryOf(req).UnixMicro())
+	body = rucio.AppendJSONTime(append(body, `, "lifetime": `...), req.Principal.Expires.UnixMicro())
 	body = append(body, `, "audience": null, "authz_scope": null, "vo": "def"}`...)
 	req.Header("Cache-Control", "no-store")
 	req.Write(http.StatusOK, edge.TypeBytes, body)
@@ -25,14 +24,6 @@ func (s *Service) validateToken(req *edge.Request) {
 func (s *Service) refreshToken(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	req.Header(rucio.HeaderToken, bearer(req))
-	req.Header(rucio.HeaderExpires, strconv.FormatInt(s.expiryOf(req).Unix(), 10)) // not as a date, as in Rucio
+	req.Header(rucio.HeaderExpires, strconv.FormatInt(req.Principal.Expires.Unix(), 10)) // not as a date, as in Rucio
 	req.Write(http.StatusOK, edge.TypeBytes, nil)
-}
-
-// expiryOf returns when the token of a request expires, for its client.
-func (s *Service) expiryOf(req *edge.Request) time.Time {
-	if foreignIssuer(bearer(req)) != "" {
-		return req.Principal.Expires
-	}
-	return s.tokens.outside(req.Principal.Expires)
 }

@@ -69,7 +69,7 @@ func (s *Service) certificateNames(req *edge.Request) ([]string, error) {
 	if state == nil || len(state.PeerCertificates) == 0 {
 		return nil, command.Errorf(command.CodeCannotAuthenticate, "Cannot get DN: the request came with no client certificate")
 	}
-	holder, err := s.verifyCertificate(state.PeerCertificates, s.tokens.outsideNow())
+	holder, err := s.verifyCertificate(state.PeerCertificates, s.tokens.now())
 	if err != nil {
 		return nil, command.Errorf(command.CodeCannotAuthenticate, "Cannot authenticate: %.512s", err.Error())
 	}

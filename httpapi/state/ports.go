@@ -68,7 +68,6 @@ type Freshness interface {
 // Clock is the time of the cluster. A Freshness may implement it. Otherwise the node uses its own clock.
 type Clock interface {
 	// CheckTime returns the time of the cluster, and an error with a command.Error in its chain if this node's
-	// own clock is wrong. If a single voter holds its time back after a jump, held is how far its clock is
-	// ahead of now. CheckTime does not block.
+	// own clock is wrong. held is no longer used. CheckTime does not block.
 	CheckTime() (now time.Time, held time.Duration, err error)
 }

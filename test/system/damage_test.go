@@ -82,7 +82,7 @@ func TestDamagedNode(t *testing.T) {
 	names := []string{"before"}
 	for name, d := range damages {
 		name = strings.ReplaceAll(name, " ", "-")
-		node.requireDamage(t, whole, d)
+		node.requireDamage(t, whole, d, "move "+node.dir+" aside and start this node again")
 		root.must(t, http.MethodPost, "/replicas", registration("KEPT", "kept", name), http.StatusCreated)
 		names = append(names, name)
 	}
@@ -102,8 +102,8 @@ func TestDamagedNode(t *testing.T) {
 	c.requireEqualDigests(root)
 }
 
-// requireDamage starts a node on a damaged copy of a folder.
-func (p *process) requireDamage(t *testing.T, whole string, d damage) {
+// requireDamage starts a node on a damaged copy of a folder, and expects its exit with some advice.
+func (p *process) requireDamage(t *testing.T, whole string, d damage, advice string) {
 	t.Helper()
 	p.wipe()
 	require.NoError(t, os.CopyFS(p.dir, os.DirFS(whole)))
@@ -121,7 +121,7 @@ func (p *process) requireDamage(t *testing.T, whole string, d damage) {
 	code, said := p.ended(t)
 	require.Equal(t, d.code, code, said)
 	require.Contains(t, said, d.says)
-	require.Contains(t, said, "move "+p.dir+" aside and start this node again")
+	require.Contains(t, said, advice)
 	for path, want := range spoilt {
 		b, err := os.ReadFile(path)
 		require.NoError(t, err)

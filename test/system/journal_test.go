@@ -44,7 +44,7 @@ func TestJournalOfAKilledNode(t *testing.T) {
 		}
 	})
 	flip := func(b []byte) []byte { b[100] ^= 1; return b }
-	node.requireDamage(t, killed, damage{"raft.journal", flip, exitLogDamaged, "raft.journal"})
+	node.requireDamage(t, killed, damage{"raft.journal", flip, exitLogDamaged, "raft.journal"}, "dapple cluster recover --data-dir "+node.dir)
 
 	require.NoError(t, os.Remove(journal))
 	node.start()

@@ -32,8 +32,8 @@ func TestUsesFilesOfRelease(t *testing.T) {
 	require.NoError(t, os.Rename(filepath.Join(dir, filesFolder), p.variables["dir"]))
 
 	for _, step := range []string{
-		`PUT /rses/LAB/protocols/file {"prefix": "${dir}/lab"}`,
-		`PUT /rses/STORE/protocols/file {"prefix": "${dir}/store"}`,
+		`PUT /rses/LAB/protocols/file/localhost/0 {"prefix": "${dir}/lab"}`,
+		`PUT /rses/STORE/protocols/file/localhost/0 {"prefix": "${dir}/store"}`,
 		`$ DAPPLE_PASSWORD=$password dapple login --user ddmlab`,
 		`$ dapple trash restore lab:old1 lab:old2 && dapple mover --once --rses STORE --folder store`,
 		`$ seq 300 | cmp - store/lab/old1 && seq 400 | cmp - store/lab/old2`,

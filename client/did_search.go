@@ -27,7 +27,7 @@ type DIDSearch struct {
 	// set. A value is a string, a number, a boolean, or nil for a missing value.
 	Any []map[string]any
 	// Current requests live sizes, and AccessedAt and CreatedAt in FoundDID. Rucio does not support
-	// it. A node of 0.1.0 answers as if it were not set.
+	// it. A node of 0.1.0 responds as if it were not set.
 	Current bool
 	// MixedKeys allows conditions on built-in keys, such as project, together with keys that clients
 	// have added. Rucio refuses such a search, and a node before 0.3.0 causes ErrNeedsUpgrade.

@@ -124,7 +124,7 @@ type Completeness struct {
 // Complete reports whether all files are known to be available, and none is suspect.
 func (c Completeness) Complete() bool { return c.Missing == 0 && c.Suspect == 0 && !c.Partial }
 
-// String answers the question whether the DID is complete, for people.
+// String returns a text for people that says whether the DID is complete.
 func (c Completeness) String() string {
 	verb := "have"
 	if c.Missing == 1 || c.Missing == 0 && c.Suspect == 1 {

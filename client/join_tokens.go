@@ -29,7 +29,7 @@ func (c *Client) LetNodeIn(ctx context.Context, token string, lifetime time.Dura
 	var answer struct {
 		Flags []string `json:"flags"`
 	}
-	_ = json.Unmarshal(raw, &answer) // earlier versions answer with a text
+	_ = json.Unmarshal(raw, &answer) // earlier versions respond with plain text
 	return answer.Flags, err
 }
 

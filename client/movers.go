@@ -113,7 +113,7 @@ const (
 	CauseOther    = "other"
 )
 
-// leased is an answer with jobs.
+// leased is a response with leased jobs.
 type leased[T any] struct {
 	Jobs []T `json:"jobs"`
 }

@@ -39,7 +39,7 @@ func newCache[K comparable, V any]() *lru.Cache[K, V] {
 func (w *catalogueWriter) kinds() string { return "did,attachment,rule,replica" }
 
 func (w *catalogueWriter) write(ctx context.Context, e *client.Change, emit emit) (settled bool, err error) {
-	w.api = readingAt(w.api, e)
+	w.api = clientAfterEvent(w.api, e)
 	switch e.Kind {
 	case "did.added", "did.deleted":
 		err = w.writeCollection(ctx, e, emit)
@@ -61,9 +61,9 @@ func (w *catalogueWriter) write(ctx context.Context, e *client.Change, emit emit
 	return true, err
 }
 
-// readingAt returns a client whose reads include the event. Otherwise a lagging node could report that a new
+// clientAfterEvent returns a client whose reads include the event. Otherwise a lagging node could report that a new
 // item does not exist.
-func readingAt(api *client.Client, e *client.Change) *client.Client {
+func clientAfterEvent(api *client.Client, e *client.Change) *client.Client {
 	return api.Reading(client.Reads{MinIndex: e.Index})
 }
 

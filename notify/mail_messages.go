@@ -89,7 +89,7 @@ func newMailWriter(api *client.Client) *mailWriter {
 func (w *mailWriter) kinds() string { return "rule,attachment.removed,bad.added" }
 
 func (w *mailWriter) write(ctx context.Context, e *client.Change, emit emit) (settled bool, err error) {
-	w.api = readingAt(w.api, e)
+	w.api = clientAfterEvent(w.api, e)
 	if e.Kind == client.KindHeartbeat || w.heldCount() >= maxHeld {
 		if err := w.flushMails(ctx, emit); err != nil {
 			return false, err

@@ -16,7 +16,7 @@ import (
 const (
 	headerIndex    = "X-Dapple-Index"
 	headerMinIndex = "X-Dapple-Min-Index"
-	// retryPause is the delay before a request is retried after no node has answered it.
+	// retryPause is the delay before a request is retried after no node has responded.
 	retryPause = 200 * time.Millisecond
 )
 

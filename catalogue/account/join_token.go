@@ -91,7 +91,7 @@ func scanJoinTokens(v kv.View, now int64) (expired [][]byte, good int, err error
 }
 
 // UseJoinToken executes command.UseJoinToken: it admits a server with a token. The same server may use the
-// token again, because it may have missed the answer. Only the cluster itself proposes this command.
+// token again, because it may have missed the response. Only the cluster itself proposes this command.
 func UseJoinToken(tx changes.Tx, at kv.Stamp, c *command.UseJoinToken) ([]byte, error) {
 	if at.Issuer != "" {
 		return nil, command.Errorf(command.CodeAccessDenied, "join tokens are used by the cluster itself, not by %s", at.Issuer)

@@ -221,7 +221,8 @@ func (f *lockedFile) addMissingLocks(r *Rule, dataset kv.Ref) error {
 	return nil
 }
 
-// pathTaken returns another file at the path that a new replica of this one would get, since kv.Level9.
+// pathTaken returns the other file, if any, that uses the path which a new replica of this file would get at an RSE.
+// It finds none before kv.Level9.
 func (f *lockedFile) pathTaken(element *rse.RSE) (other did.FullName, taken bool, err error) {
 	if !f.level9 || !element.SharesPaths() {
 		return other, false, nil

@@ -21,7 +21,7 @@ type fastItemScanner struct {
 	seen itemFields
 }
 
-func newQuickItems(raw []byte) fastItemScanner {
+func newFastItemScanner(raw []byte) fastItemScanner {
 	return fastItemScanner{itemScanner: itemScanner{jsonScanner: jsonScanner{b: raw}, what: "dids"}}
 }
 
@@ -56,7 +56,7 @@ func (s *fastItemScanner) markSeen(field itemFields) error {
 
 // scanChildren is the fast path of decodeChildren, at a tenth of the cost. ok is false if the list needs decodeChildren.
 func scanChildren(raw []byte, limit int, strict bool) (children []*command.Child, ok bool) {
-	s := childScanner{fastItemScanner: newQuickItems(raw), strict: strict, children: []*command.Child{}}
+	s := childScanner{fastItemScanner: newFastItemScanner(raw), strict: strict, children: []*command.Child{}}
 	ok = s.scanItems(limit, s.nextChild, s.readChildField)
 	return s.children, ok
 }
@@ -114,7 +114,7 @@ func (s *childScanner) readChildField(i int, item *fileItem, key []byte) error {
 	case fieldBytes:
 		s.children[len(s.children)-1].HasBytes = true
 	}
-	return s.itemScanner.readField(i, item, key)
+	return s.readField(i, item, key)
 }
 
 // childFields are the keys that a child may have.
@@ -165,7 +165,7 @@ func compactText(value json.RawMessage) (string, error) {
 func scanNames(raw []byte, limit int) (names []did.FullName, ok bool) {
 	names = []did.FullName{}
 	var item fileItem
-	s := newQuickItems(raw)
+	s := newFastItemScanner(raw)
 	next := func() *fileItem {
 		item.given = 0
 		names = append(names, did.FullName{})

@@ -13,7 +13,7 @@ import (
 //
 //	body := req.Fields()
 //	add := &command.AddScope{Name: body.RequiredString("name"), Account: body.OptionalString("account")}
-//	req.ProposeCreated(command.TypeAddScope, add) // or answers the error
+//	req.ProposeCreated(command.TypeAddScope, add) // or responds with the error
 type Fields struct {
 	Object
 	// Err is the first error. If it is set, the values that were read must not be used.

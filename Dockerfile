@@ -1,7 +1,14 @@
-# The image holds our own static binary with its licenses, and a folder that its user may write. scripts/compose makes them.
+# The image has the static binary with its licenses, root certificates, and two folders that its user may write.
+ARG GO_IMAGE=golang:1.26
+FROM ${GO_IMAGE} AS build
+WORKDIR /src
+COPY . .
+RUN deploy/container/assemble /image
+
+# scripts/compose runs only this stage, on files that it has assembled itself.
 FROM scratch
-COPY dapple LICENSE NOTICES /
-COPY --chown=65532:65532 data /data
+COPY --from=build /image/root /
+COPY --from=build --chown=65532:65532 /image/data /data
 USER 65532:65532
 VOLUME /data
 EXPOSE 8080 7080

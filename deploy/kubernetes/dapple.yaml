@@ -66,7 +66,7 @@ spec:
                   matchLabels: {app: dapple}
       containers:
         - name: dapple
-          image: registry.example.org/dapple:0.2.0
+          image: registry.example.org/dapple:0.4.0
           ports:
             - {name: http, containerPort: 8080}
             - {name: cluster, containerPort: 7080}
@@ -82,6 +82,9 @@ spec:
             - {name: DAPPLE_ROOT_USER, value: admin}
             - name: DAPPLE_ROOT_PASSWORD
               valueFrom: {secretKeyRef: {name: dapple, key: root-password}}
+            # Only for a pod that has lost its volume: add the key to the secret, and delete that pod.
+            - name: DAPPLE_JOIN_TOKEN
+              valueFrom: {secretKeyRef: {name: dapple, key: join-token, optional: true}}
           lifecycle:
             preStop: {sleep: {seconds: 5}} # until the service no longer sends clients here; needs Kubernetes 1.30
           startupProbe:
@@ -105,7 +108,9 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: secret, mountPath: /secret, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
       volumes:
+        - {name: tmp, emptyDir: {}}
         - name: secret
           secret:
             secretName: dapple

@@ -5,6 +5,7 @@ package check
 import (
 	"bytes"
 	"os"
+	"slices"
 	"testing"
 
 	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
@@ -21,6 +22,14 @@ var kinds = map[string]func() any{
 	"apps/v1/StatefulSet":                 func() any { return &apps.StatefulSet{} },
 	"policy/v1/PodDisruptionBudget":       func() any { return &policy.PodDisruptionBudget{} },
 	"monitoring.coreos.com/v1/PodMonitor": func() any { return &monitoring.PodMonitor{} },
+}
+
+func isOptionalToken(v core.EnvVar) bool {
+	if v.Name != "DAPPLE_JOIN_TOKEN" || v.ValueFrom == nil || v.ValueFrom.SecretKeyRef == nil {
+		return false
+	}
+	optional := v.ValueFrom.SecretKeyRef.Optional
+	return optional != nil && *optional
 }
 
 func TestManifests(t *testing.T) {
@@ -66,6 +75,12 @@ func TestManifests(t *testing.T) {
 	node := set.Spec.Template.Spec
 	if stop := node.Containers[0].Lifecycle; stop == nil || stop.PreStop == nil || stop.PreStop.Sleep == nil || stop.PreStop.Sleep.Seconds+20 > *node.TerminationGracePeriodSeconds {
 		t.Errorf("a node must go on until no client is sent there, and then have 20 s to stop")
+	}
+	if !slices.ContainsFunc(node.Containers[0].Env, isOptionalToken) {
+		t.Errorf("a pod must be able to get a join token from the secret, because a new template restarts all pods")
+	}
+	if !slices.ContainsFunc(node.Containers[0].VolumeMounts, func(m core.VolumeMount) bool { return m.MountPath == "/tmp" && !m.ReadOnly }) {
+		t.Errorf("a pod has no temporary folder")
 	}
 	monitor := objects["monitoring.coreos.com/v1/PodMonitor"].(*monitoring.PodMonitor)
 	if job := pods[monitor.Spec.JobLabel]; job != "dapple" {

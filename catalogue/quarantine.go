@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // Quarantine executes command.Quarantine: it records files at an RSE that are not replicas.
@@ -32,6 +33,9 @@ func Quarantine(tx changes.Tx, at kv.Stamp, c *command.Quarantine) ([]byte, erro
 			return nil, command.Errorf(command.CodeInputValidation, "Replica info must include path")
 		}
 		if err := schema.CheckQuarantined(f); err != nil {
+			return nil, err
+		}
+		if err := trash.CheckOutside(tx, f.Path); err != nil {
 			return nil, err
 		}
 		if f.Scope != "" && f.Name != "" {

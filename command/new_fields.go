@@ -18,6 +18,9 @@ var newFields = map[protoreflect.FullName]uint64{
 	"dapple.command.DeclareDamaged.clock":    10,
 	"dapple.command.AddScope.path_names":     10,
 	"dapple.command.SetTombstones.times":     10,
+
+	"dapple.command.ReportTrash.markers": 11,
+	"dapple.command.ReportTrash.unmoved": 11,
 }
 
 // FieldFeatures returns the feature level from which on every member knows a field of a command, or 0 if it

@@ -4,7 +4,7 @@
 // 	protoc        v3.21.12
 // source: trash.proto
 
-// The commands of the trash, in which movers keep the files that they may not destroy at once.
+// The commands of the trash, in which movers keep deleted files.
 
 package command
 
@@ -24,7 +24,7 @@ const (
 )
 
 // AddTrash records a file before a mover moves it to the trash. Its answer is a TrashJobs with the job to
-// move the file, or without a job if the trash of the RSE is off and the file is not in quarantine.
+// move the file, or without a job if the mover may purge the file at once.
 type AddTrash struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`                               // the deletion or the copy; only the RSE for a quarantined file
@@ -340,17 +340,81 @@ func (x *TrashReport) GetMissing() bool {
 	return false
 }
 
+// MarkerReport says whether the storage of an RSE has a marker file.
+type MarkerReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Rse           string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
+	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"` // the id in the file, or the id that was expected
+	Missing       bool                   `protobuf:"varint,3,opt,name=missing,proto3" json:"missing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MarkerReport) Reset() {
+	*x = MarkerReport{}
+	mi := &file_trash_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MarkerReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MarkerReport) ProtoMessage() {}
+
+func (x *MarkerReport) ProtoReflect() protoreflect.Message {
+	mi := &file_trash_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MarkerReport.ProtoReflect.Descriptor instead.
+func (*MarkerReport) Descriptor() ([]byte, []int) {
+	return file_trash_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *MarkerReport) GetRse() string {
+	if x != nil {
+		return x.Rse
+	}
+	return ""
+}
+
+func (x *MarkerReport) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *MarkerReport) GetMissing() bool {
+	if x != nil {
+		return x.Missing
+	}
+	return false
+}
+
 // ReportTrash ends leases of entries. A report with another lease counts for nothing.
+// It also records which markers a mover has found in the trash folders.
 type ReportTrash struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reports       []*TrashReport         `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"`
+	Markers       []*MarkerReport        `protobuf:"bytes,2,rep,name=markers,proto3" json:"markers,omitempty"`
+	Unmoved       []uint64               `protobuf:"varint,3,rep,packed,name=unmoved,proto3" json:"unmoved,omitempty"` // reported entries whose files the storage cannot move; they stay at their paths until the purge
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReportTrash) Reset() {
 	*x = ReportTrash{}
-	mi := &file_trash_proto_msgTypes[4]
+	mi := &file_trash_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -362,7 +426,7 @@ func (x *ReportTrash) String() string {
 func (*ReportTrash) ProtoMessage() {}
 
 func (x *ReportTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_trash_proto_msgTypes[4]
+	mi := &file_trash_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -375,12 +439,26 @@ func (x *ReportTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportTrash.ProtoReflect.Descriptor instead.
 func (*ReportTrash) Descriptor() ([]byte, []int) {
-	return file_trash_proto_rawDescGZIP(), []int{4}
+	return file_trash_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReportTrash) GetReports() []*TrashReport {
 	if x != nil {
 		return x.Reports
+	}
+	return nil
+}
+
+func (x *ReportTrash) GetMarkers() []*MarkerReport {
+	if x != nil {
+		return x.Markers
+	}
+	return nil
+}
+
+func (x *ReportTrash) GetUnmoved() []uint64 {
+	if x != nil {
+		return x.Unmoved
 	}
 	return nil
 }
@@ -395,7 +473,7 @@ type RestoreTrash struct {
 
 func (x *RestoreTrash) Reset() {
 	*x = RestoreTrash{}
-	mi := &file_trash_proto_msgTypes[5]
+	mi := &file_trash_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -407,7 +485,7 @@ func (x *RestoreTrash) String() string {
 func (*RestoreTrash) ProtoMessage() {}
 
 func (x *RestoreTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_trash_proto_msgTypes[5]
+	mi := &file_trash_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -420,7 +498,7 @@ func (x *RestoreTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreTrash.ProtoReflect.Descriptor instead.
 func (*RestoreTrash) Descriptor() ([]byte, []int) {
-	return file_trash_proto_rawDescGZIP(), []int{5}
+	return file_trash_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RestoreTrash) GetIds() []uint64 {
@@ -440,7 +518,7 @@ type EmptyTrash struct {
 
 func (x *EmptyTrash) Reset() {
 	*x = EmptyTrash{}
-	mi := &file_trash_proto_msgTypes[6]
+	mi := &file_trash_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -452,7 +530,7 @@ func (x *EmptyTrash) String() string {
 func (*EmptyTrash) ProtoMessage() {}
 
 func (x *EmptyTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_trash_proto_msgTypes[6]
+	mi := &file_trash_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -465,7 +543,7 @@ func (x *EmptyTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EmptyTrash.ProtoReflect.Descriptor instead.
 func (*EmptyTrash) Descriptor() ([]byte, []int) {
-	return file_trash_proto_rawDescGZIP(), []int{6}
+	return file_trash_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *EmptyTrash) GetIds() []uint64 {
@@ -507,9 +585,15 @@ const file_trash_proto_rawDesc = "" +
 	"\x05lease\x18\x02 \x01(\x04R\x05lease\x12\x18\n" +
 	"\aoutcome\x18\x03 \x01(\rR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x18\n" +
-	"\amissing\x18\x05 \x01(\bR\amissing\"D\n" +
+	"\amissing\x18\x05 \x01(\bR\amissing\"J\n" +
+	"\fMarkerReport\x12\x10\n" +
+	"\x03rse\x18\x01 \x01(\tR\x03rse\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x18\n" +
+	"\amissing\x18\x03 \x01(\bR\amissing\"\x96\x01\n" +
 	"\vReportTrash\x125\n" +
-	"\areports\x18\x01 \x03(\v2\x1b.dapple.command.TrashReportR\areports\" \n" +
+	"\areports\x18\x01 \x03(\v2\x1b.dapple.command.TrashReportR\areports\x126\n" +
+	"\amarkers\x18\x02 \x03(\v2\x1c.dapple.command.MarkerReportR\amarkers\x12\x18\n" +
+	"\aunmoved\x18\x03 \x03(\x04R\aunmoved\" \n" +
 	"\fRestoreTrash\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\x04R\x03ids\"\x1e\n" +
 	"\n" +
@@ -528,28 +612,30 @@ func file_trash_proto_rawDescGZIP() []byte {
 	return file_trash_proto_rawDescData
 }
 
-var file_trash_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_trash_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_trash_proto_goTypes = []any{
 	(*AddTrash)(nil),     // 0: dapple.command.AddTrash
 	(*LeaseTrash)(nil),   // 1: dapple.command.LeaseTrash
 	(*TrashJobs)(nil),    // 2: dapple.command.TrashJobs
 	(*TrashReport)(nil),  // 3: dapple.command.TrashReport
-	(*ReportTrash)(nil),  // 4: dapple.command.ReportTrash
-	(*RestoreTrash)(nil), // 5: dapple.command.RestoreTrash
-	(*EmptyTrash)(nil),   // 6: dapple.command.EmptyTrash
-	(*Job)(nil),          // 7: dapple.command.Job
-	(*Mover)(nil),        // 8: dapple.command.Mover
+	(*MarkerReport)(nil), // 4: dapple.command.MarkerReport
+	(*ReportTrash)(nil),  // 5: dapple.command.ReportTrash
+	(*RestoreTrash)(nil), // 6: dapple.command.RestoreTrash
+	(*EmptyTrash)(nil),   // 7: dapple.command.EmptyTrash
+	(*Job)(nil),          // 8: dapple.command.Job
+	(*Mover)(nil),        // 9: dapple.command.Mover
 }
 var file_trash_proto_depIdxs = []int32{
-	7, // 0: dapple.command.AddTrash.job:type_name -> dapple.command.Job
-	8, // 1: dapple.command.AddTrash.mover:type_name -> dapple.command.Mover
-	8, // 2: dapple.command.LeaseTrash.mover:type_name -> dapple.command.Mover
+	8, // 0: dapple.command.AddTrash.job:type_name -> dapple.command.Job
+	9, // 1: dapple.command.AddTrash.mover:type_name -> dapple.command.Mover
+	9, // 2: dapple.command.LeaseTrash.mover:type_name -> dapple.command.Mover
 	3, // 3: dapple.command.ReportTrash.reports:type_name -> dapple.command.TrashReport
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	4, // 4: dapple.command.ReportTrash.markers:type_name -> dapple.command.MarkerReport
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_trash_proto_init() }
@@ -564,7 +650,7 @@ func file_trash_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_trash_proto_rawDesc), len(file_trash_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

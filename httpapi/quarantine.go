@@ -11,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/storedpath"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // quarantineRoutes are the rows of files at an RSE that are no replicas. Storage checks quarantine them;
@@ -108,7 +109,8 @@ func listQuarantined(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			if before != 0 && file.Created > before {
+			// A path in the trash was quarantined below kv.Level11. A mover of 0.2.0 would delete the file.
+			if before != 0 && (file.Created > before || trash.Holds(file.Path)) {
 				continue
 			}
 			pfns := make([]string, len(protocols))

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/storage"
 )
 
 // stateAvailable is the letter for the state of a good replica in requests.
@@ -22,9 +21,14 @@ type deletionJob struct {
 	Others   []client.Source `json:"others"`
 	Unproven bool            `json:"unproven"`
 
-	// Trash is trashOn or trashOff. Nodes of earlier releases send none of the fields from here on.
-	Trash    string    `json:"trash"`
-	Survivor *survivor `json:"survivor"`
+	// Trash is trashOn or trashOff. Nodes of release 0.2.0 send none of the fields from here on.
+	Trash string `json:"trash"`
+	// Purge says whether the file may be purged where it lies. Path is the file's path below the prefix of the RSE.
+	// Nodes of release 0.3.0 send neither.
+	Purge *bool  `json:"purge"`
+	Path  string `json:"path"`
+	// Survivor is the replica that the catalogue holds until the deletion is reported.
+	Survivor *client.Source `json:"survivor"`
 	// SharedWith names a replica of another DID that has the same file.
 	SharedWith string `json:"shared_with"`
 	// UnchangedSince is the log time after which nothing should have modified the file. NeverArrivedSince is
@@ -39,6 +43,17 @@ type deletionJob struct {
 var errUnderWay = errors.New("the storage may still delete the file")
 
 func (j *deletionJob) key() string { return j.RSE + " " + j.Scope + ":" + j.Name }
+
+// isPurgeDue reports whether the file need not go to the trash.
+func (j *deletionJob) isPurgeDue() bool {
+	if j.Purge != nil {
+		return *j.Purge
+	}
+	return j.Trash != trashOn
+}
+
+// hasTrash reports whether the cluster has reached the feature level of the trash.
+func (j *deletionJob) hasTrash() bool { return j.Trash == trashOn || j.Trash == trashOff }
 
 func (m *Mover) leaseDeletions(ctx context.Context, limit int, except []string) (tasks []task, more bool, err error) {
 	usable, err := m.cfg.UsablePFNs(ctx)
@@ -112,26 +127,4 @@ func (m *Mover) delete(ctx context.Context, job *deletionJob, end time.Time) err
 	m.lastCopies.Delete(job.key())
 	m.deleted.Add(1)
 	return nil
-}
-
-// deleteFile has the gate delete the file of a replica, or move it to the trash.
-func (m *Mover) deleteFile(ctx context.Context, job *deletionJob) error {
-	file, pfn, err := m.find(job.PFNs)
-	if err != nil {
-		return err
-	}
-	var refusal error // it may be about another storage
-	_, err = m.gate(ctx, order{file, func(ctx context.Context, info storage.Info) (v verdict, _ error) {
-		v, refusal = m.proveDeletion(ctx, &deletion{deletionJob: job, file: file, pfn: pfn, info: info})
-		return v, refusal
-	}})
-	if refusal == nil && isBrokenLink(pfn, err) {
-		err = m.deleteLink(ctx, &deletion{deletionJob: job, file: file, pfn: pfn})
-	}
-	if refusal != nil {
-		m.silentDeletions.Delete(job.RSE)
-	} else {
-		m.noteFile(ctx, &m.silentDeletions, &job.Job, file, err)
-	}
-	return err
 }

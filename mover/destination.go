@@ -49,6 +49,11 @@ func (m *Mover) readDestination(ctx context.Context, job *copyJob, to storage.Re
 	if job.MD5 == "" && (job.Adler32 == "" || !job.Unvouched || len(job.Sources) > 0) {
 		return errors.New("no MD5 proves it")
 	}
+	if storage.InFolder(to) {
+		if _, err := m.stat(ctx, to.(storage.Stored)); err != nil { // not wrapped: the file is not that of a source
+			return errors.New(err.Error())
+		}
+	}
 	sums, err := m.readChecksums(ctx, to, &job.DeletionJob)
 	if err != nil {
 		return err

@@ -29,7 +29,7 @@ func TestBadReplicaOfAnotherSizeAtAnOldNode(t *testing.T) {
 			return nil
 		}
 		body, err := io.ReadAll(r.Body)
-		r.Body = io.NopCloser(bytes.NewReader(regexp.MustCompile(`"(trash|unproven|lost)":`).ReplaceAllFunc(body, func(key []byte) []byte {
+		r.Body = io.NopCloser(bytes.NewReader(regexp.MustCompile(`"(trash|unproven|lost|purge|path)":`).ReplaceAllFunc(body, func(key []byte) []byte {
 			return append([]byte(`"x`), key[2:]...)
 		})))
 		return err

@@ -9,71 +9,39 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// The function gate is the only one that deletes or renames a file with a final name. Writes never overwrite: they call
-// it through storage.Content.Displace. TestOnlyTheGateDestroysFiles fails if another caller appears.
+// Only the functions move and purge take a file away from its final name. Writes never overwrite: they reach these two
+// through storage.Content.Displace. TestOnlyThePurgeDestroysFiles fails if another caller appears.
 
-// order asks the gate to take a file away from its name.
-type order struct {
-	file storage.Stored
-	// prove gets what the storage says of the file, and decides on its fate. After an error, the file is not touched.
-	prove func(ctx context.Context, info storage.Info) (verdict, error)
+const (
+	// slowestMove is the assumed minimum speed of a storage that cannot rename, in bytes per second.
+	slowestMove = 5 << 20
+	// movePasses is how often a file is read or written if its storage cannot rename.
+	movePasses = 4
+)
+
+// move renames a file of some size, and overwrites nothing.
+func (m *Mover) move(ctx context.Context, file, to storage.Stored, size int64) error {
+	longest := m.cfg.Stall + movePasses*time.Duration(size/slowestMove)*time.Second
+	return m.change(ctx, longest, func(ctx context.Context) error { return file.Rename(ctx, to) }, file)
 }
 
-// verdict is the fate of a file. The zero value leaves it where it is.
-type verdict struct {
-	destroy bool
-	// quick is set if the proof has asked no server, so that the description of the file is still fresh.
-	quick bool
-	// exact is set if only the described content is given up, so that a twin behind a redirector stays if it differs.
-	exact bool
-	// to is the new name of a file that is moved. settle, if set, is called with the result of that move.
-	to     storage.Stored
-	settle func(ctx context.Context, moved error) error
+// purge destroys a file. The catalogue decides when: the file's trash_days have passed, an account has emptied it from
+// the trash, or its RSE is short of space.
+func (m *Mover) purge(ctx context.Context, file storage.Stored) error {
+	return m.change(ctx, m.cfg.Stall, file.Delete, file)
 }
 
-// slowestMove is the assumed minimum copy speed of a storage that cannot rename, in bytes per second.
-const slowestMove = 5 << 20
-
-// gate carries out an order. It returns false if there was no file.
-func (m *Mover) gate(ctx context.Context, o order) (found bool, err error) {
-	info, err := m.stat(ctx, o.file)
-	if errors.Is(err, storage.ErrMissing) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	v, err := o.prove(ctx, info)
-	switch {
-	case err != nil:
-	case v.to != nil:
-		longest := m.cfg.Stall + time.Duration(info.Size/slowestMove)*time.Second
-		err = m.change(ctx, longest, func(ctx context.Context) error { return o.file.Rename(ctx, v.to) }, o.file)
-		if v.settle != nil {
-			err = v.settle(ctx, err)
-		}
-	case v.destroy:
-		if !v.quick {
-			err = m.checkSame(ctx, o.file, info)
-		}
-		if v.exact {
-			ctx = storage.OnlyLike(ctx, info)
-		}
-		if err == nil {
-			err = m.change(ctx, m.cfg.Stall, o.file.Delete, o.file)
-		}
-	}
-	return true, err
-}
-
-// stat describes a file within the time Config.Stall.
+// stat describes a file within the time Config.Stall. The error is storage.ErrShared if the storage takes the name
+// for that of another file.
 func (m *Mover) stat(ctx context.Context, file storage.Stored) (storage.Info, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, errStalled)
 	defer cancel()
 	var info storage.Info
 	err := m.await(ctx, func() (err error) {
-		info, err = file.Stat(ctx)
-		return err
+		if info, err = file.Stat(ctx); err != nil {
+			return err
+		}
+		return storage.CheckSpelling(file)
 	}, file)
 	if err == nil {
 		return info, nil
@@ -84,7 +52,7 @@ func (m *Mover) stat(ctx context.Context, file storage.Stored) (storage.Info, er
 	return storage.Info{}, err
 }
 
-// checkSame returns an error if a file has changed while its proof was made.
+// checkSame returns an error if a file has changed while the mover has read it.
 func (m *Mover) checkSame(ctx context.Context, file storage.Stored, before storage.Info) error {
 	now, err := m.stat(ctx, file)
 	if err == nil && (now.Size != before.Size || !now.Modified.Equal(before.Modified)) {

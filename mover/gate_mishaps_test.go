@@ -72,13 +72,13 @@ func TestOneMissingRouteDoesNotTurnTheTrashOff(t *testing.T) {
 	})
 	one, two := s.folder("ONE"), s.folder("TWO")
 	overwrite(t, filepath.Join(one, "data", "dark"), "dark", -time.Hour)
-	overwrite(t, filepath.Join(two, "data", "f"), "in the way", -time.Hour)
+	overwrite(t, filepath.Join(two, "data", "f"), "con", -time.Hour)
 	require.NoError(t, s.Quarantine(t.Context(), "ONE", []string{"data/dark"}))
 	s.want(s.put("ONE", one, "f", "content"), "TWO")
 	s.cfg.Quarantined = time.Nanosecond
 	s.run()
 	assert.FileExists(t, filepath.Join(one, "data", "dark"))
-	requireText(t, "in the way", two, "data", "f")
+	requireText(t, "con", two, "data", "f")
 }
 
 // The error of such a deletion gives this advice.
@@ -233,7 +233,7 @@ func TestNoCopyFollowsAnUnansweredMove(t *testing.T) {
 		}
 		return r.Method == "COPY"
 	})
-	overwrite(t, filepath.Join(two, "data", "f"), "old", -time.Hour)
+	overwrite(t, filepath.Join(two, "data", "f"), "con", -time.Hour)
 	s.want(s.put("ONE", one, "f", "content"), "TWO")
 	require.Zero(t, s.run().Copied)
 	require.EqualValues(t, 1, moves.Load())
@@ -262,6 +262,8 @@ func TestNoCopyIsWrittenIntoATrash(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	one, two := s.folder("ONE"), s.folder("TWO")
+	s.setSetting("path-algorithm/opaque", "{md5}")
+	require.NoError(t, s.SetRSEAttribute(t.Context(), "ONE", "lfn2pfn_algorithm", "opaque"))
 	file := s.put("ONE", one, "a/.dapple-trash/f", "content")
 	s.want(file, "TWO")
 	s.run()

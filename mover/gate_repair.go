@@ -29,13 +29,7 @@ func (m *Mover) displacer(job *copyJob, from storage.Replica, moved func() error
 				}
 			}
 		}()
-		_, err = m.gate(ctx, order{file, func(ctx context.Context, info storage.Info) (verdict, error) {
-			v, err := m.proveRepair(ctx, job, file, from, pfn, info)
-			if err != nil { // not wrapped: it says nothing about the source
-				return v, fmt.Errorf("the file that is at %s already is not replaced: %s", job.RSE, err.Error())
-			}
-			return v, nil
-		}})
+		err = m.displace(ctx, job, file, from, pfn)
 		if isUnanswered(err) {
 			return fmt.Errorf("%s: %w", err.Error(), storage.ErrDeleting)
 		}
@@ -43,66 +37,67 @@ func (m *Mover) displacer(job *copyJob, from storage.Replica, moved func() error
 	}
 }
 
-// proveRepair decides on the file that has the name of a copy. It goes to the trash if there is one.
-func (m *Mover) proveRepair(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, pfn string, info storage.Info) (verdict, error) {
+// displace moves the file that has the name of a copy to the trash, or purges it if that is due already.
+func (m *Mover) displace(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, pfn string) error {
+	info, err := m.stat(ctx, file)
+	if errors.Is(err, storage.ErrMissing) {
+		return nil
+	}
+	var entry trashEntry
+	if err == nil {
+		entry, err = m.recordDisplaced(ctx, job, file, from, pfn, info)
+	}
+	if err != nil { // not wrapped: it says nothing about the source
+		return fmt.Errorf("the file that is at %s already is not replaced: %s", job.RSE, err.Error())
+	}
+	if entry.ID != 0 {
+		return m.trashFile(ctx, entry, file, pfn, info)
+	}
+	if !m.mine(ctx, job) {
+		return errLost
+	}
+	if err := m.checkSame(ctx, file, info); err != nil {
+		return err
+	}
+	return m.purge(ctx, file)
+}
+
+// recordDisplaced checks that a copy may displace a file, and returns the file's entry in the trash, if it gets one.
+// Only the storage knows which names are one file. So the file must be a registered replica, or a leftover of this copy.
+func (m *Mover) recordDisplaced(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, pfn string, info storage.Info) (none trashEntry, _ error) {
 	if inTrash(pfn) {
-		return verdict{}, errors.New("it is in the trash")
+		return none, errors.New("it is in the trash")
 	}
 	users, err := m.usersOf(ctx, job.RSE, pfn)
 	oldNode := errors.Is(err, errOldNode)
 	if err != nil && !oldNode {
-		return verdict{}, err
+		return none, err
 	}
 	if other, err := m.otherUser(ctx, users, job.Job); err != nil || other != nil {
-		return verdict{}, cmp.Or(err, fmt.Errorf("it is the file of %s", other))
+		return none, cmp.Or(err, fmt.Errorf("it is the file of %s", other))
 	}
 	inPlace, err := m.checkInPlace(ctx, job, info)
 	if err != nil {
-		return verdict{}, err
+		return none, err
+	}
+	isRepair := job.Unvouched || m.isDeclaredBad(ctx, job.Job)
+	if !isRepair {
+		if err := m.checkContained(ctx, file, from); err != nil {
+			return none, fmt.Errorf("the catalogue does not know it; move it away, or quarantine it with dapple check: %w", err)
+		}
 	}
 	entry, err := m.addTrash(ctx, trashRequest{Job: job.Job, Repair: true, oldNode: oldNode}, info)
 	switch {
-	case err != nil:
-		return verdict{}, err
-	case entry.Trash == trashOn:
-		return m.toTrash(ctx, entry, pfn)
+	case err != nil || entry.ID != 0:
+		return entry, err
 	case inPlace:
-		return verdict{}, errors.New("the folder was catalogued in place, and has no trash: move it away, or set trash_days")
-	case entry.Trash == trashOff:
-		err = m.proveReplaceable(ctx, job, file, from, entry.DeclaredBad && !modifiedSince(info, entry.UnchangedSince))
-	}
-	if err == nil && !m.mine(ctx, job) {
-		err = errLost
-	}
-	return verdict{destroy: true}, err
-}
-
-// proveReplaceable returns nil if a file may be overwritten without a trash: the source is right, and the file is
-// rotten or only a part of the source.
-func (m *Mover) proveReplaceable(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, rotten bool) error {
-	if err := m.probeShared(ctx, file, []storage.Replica{from}); err != nil {
-		return err
-	}
-	if job.Adler32 == "" && job.MD5 == "" || !rotten {
+		return none, errors.New("the folder was catalogued in place, and has no trash: move it away, or set trash_days")
+	case entry.Trash != trashOff: // the cluster has no trash yet
+		return none, nil
+	case isRepair && (!entry.DeclaredBad || modifiedSince(info, entry.UnchangedSince)):
 		if err := m.checkContained(ctx, file, from); err != nil {
-			return fmt.Errorf("the trash is off, and the file is not proven to be damaged; move it away, or set trash_days: %w", err)
+			return none, fmt.Errorf("the trash is off, and the file may be a person's work; move it away, or set trash_days: %w", err)
 		}
-		return nil
 	}
-	if err := m.readWhole(ctx, from, strongest(job.DeletionJob)); err != nil {
-		return fmt.Errorf("the trash is off, and the source is not proven to be right: %w", err)
-	}
-	// Two contents may have one Adler-32. Then nothing shows which of them is right.
-	known := job.DeletionJob
-	if job.md5OfSource {
-		known.MD5 = ""
-	}
-	err := m.readWhole(ctx, file, strongest(known))
-	if err == nil {
-		return m.checkContained(ctx, file, from)
-	}
-	if errors.Is(err, storage.ErrDamaged) {
-		return nil
-	}
-	return err
+	return none, m.probeShared(ctx, file, []storage.Replica{from})
 }

@@ -26,9 +26,9 @@ type listedPackage struct {
 	GoFiles, Imports        []string
 }
 
-// TestOnlyTheGateDestroysFiles reads all packages of the program that use package storage. A new way to delete, rename
-// or overwrite a file must go through Mover.gate.
-func TestOnlyTheGateDestroysFiles(t *testing.T) {
+// TestOnlyThePurgeDestroysFiles reads all packages of the program that use package storage. A new way to delete, rename
+// or overwrite a file must go through Mover.move or Mover.purge.
+func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 	t.Parallel()
 	listed, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles,Imports", "../cmd/dapple").Output()
 	require.NoError(t, err)
@@ -58,7 +58,7 @@ func TestOnlyTheGateDestroysFiles(t *testing.T) {
 		}
 	}
 	require.ElementsMatch(t, []string{
-		"mover.gate: Delete", "mover.gate: Rename",
+		"mover.purge: Delete", "mover.move: Rename",
 		"mover.transfer: Write", "mover.transfer: Write", // both get the Content of mover.write
 		"mover.write: Content with Displace",
 		"cmd/dapple/internal/copycmd.write: Write", "cmd/dapple/internal/copycmd.write: Content that replaces nothing",

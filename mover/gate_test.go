@@ -86,7 +86,7 @@ func requireText(t *testing.T, want string, path ...string) {
 }
 
 // The file at ONE is given up, and the catalogue has another copy at TWO.
-func TestGateNeedsItsTargetAndASurvivor(t *testing.T) {
+func TestDeletionOnlyRenames(t *testing.T) {
 	t.Parallel()
 	const stays, trashed, destroyed = "stays", "trashed", "destroyed"
 	for _, off := range []bool{false, true} {
@@ -96,45 +96,33 @@ func TestGateNeedsItsTargetAndASurvivor(t *testing.T) {
 			s.turnTrashOff("ONE")
 		}
 		cases := map[string]struct {
-			copied  bool
-			change  func(target, survivor string)
+			change  func(target string)
 			on, off string
 		}{
-			"proven":           {true, func(_, _ string) {}, destroyed, destroyed},
-			"unproven":         {false, func(_, _ string) {}, trashed, destroyed},
-			"unproven-rotten":  {false, func(_, survivor string) { overwrite(t, survivor, "CONTENT", -time.Hour) }, trashed, stays},
-			"unproven-missing": {false, func(_, survivor string) { os.Remove(survivor) }, stays, stays},
-			"proven-missing":   {true, func(_, survivor string) { os.Remove(survivor) }, stays, stays},
-			"proven-edited":    {true, func(_, survivor string) { overwrite(t, survivor, "CONTENT", time.Minute) }, stays, stays},
-			"proven-link":      {true, func(target, survivor string) { os.Remove(survivor); os.Symlink(target, survivor) }, stays, stays},
-			"edited":           {true, func(target, _ string) { overwrite(t, target, "CONTENT", time.Minute) }, trashed, stays},
-			"touched":          {true, func(target, _ string) { overwrite(t, target, "content", time.Minute) }, trashed, destroyed},
-			"longer":           {true, func(target, _ string) { overwrite(t, target, "other content", -time.Hour) }, stays, stays},
+			"plain":   {func(string) {}, trashed, destroyed},
+			"edited":  {func(target string) { overwrite(t, target, "CONTENT", time.Minute) }, trashed, stays},
+			"touched": {func(target string) { overwrite(t, target, "content", time.Minute) }, trashed, destroyed},
+			"longer":  {func(target string) { overwrite(t, target, "other content", -time.Hour) }, stays, stays},
 		}
-		for name, c := range cases {
-			if file := s.put("ONE", one, name, "content"); c.copied {
-				s.want(file, "TWO")
-			} else {
-				s.put("TWO", two, name, "content")
-			}
+		for name := range cases {
+			s.want(s.put("ONE", one, name, "content"), "TWO")
 		}
 		s.run()
 		for name, c := range cases {
-			c.change(filepath.Join(one, "data", name), filepath.Join(two, "data", name))
+			c.change(filepath.Join(one, "data", name))
 			s.giveUp("ONE", clientName(name))
 		}
-		s.cfg.Copy = false
 		s.run()
 		got, want := map[string]string{}, map[string]string{}
 		for name, c := range cases {
+			requireText(t, "content", two, "data", name)
 			got[name], want[name] = destroyed, map[bool]string{false: c.on, true: c.off}[off]
 			if _, err := os.Stat(filepath.Join(one, "data", name)); err == nil {
 				got[name] = stays
 			}
-		}
-		for _, entry := range s.trash() {
-			require.FileExists(t, filepath.Join(one, entry.TrashPath))
-			got[entry.Name] = trashed
+			if found, _ := filepath.Glob(filepath.Join(one, ".dapple-trash", "*", "data", name)); len(found) == 1 {
+				got[name] = trashed
+			}
 		}
 		require.Equal(t, want, got, "the trash is off: %t", off)
 	}
@@ -155,7 +143,7 @@ func TestGateSparesTheFileOfAnotherDID(t *testing.T) {
 		Scheme: "file", Hostname: "localhost", Prefix: site, Impl: "rucio.rse.protocols.posix.Default", LAN: on, WAN: on,
 	}))
 	s.turnTrashOff("OUTER")
-	paths := map[string]string{"plain": "/disk/data/plain", "slashes": "/disk//data///slashes", "linked": "/link/data/linked", "trash": "/disk/.dapple-trash/00/1"}
+	paths := map[string]string{"plain": "/disk/data/plain", "slashes": "/disk//data///slashes", "linked": "/link/data/linked"}
 	for name, path := range paths {
 		overwrite(t, site+path+"x", "", 0) // makes the folder
 		overwrite(t, site+path, "content", -time.Hour)
@@ -163,7 +151,7 @@ func TestGateSparesTheFileOfAnotherDID(t *testing.T) {
 		require.NoError(t, s.AddReplicas(ctx, "DISK", []client.NewFile{{Scope: "data", Name: name, Bytes: 7}}))
 		s.giveUp("OUTER", clientName("alias-"+name))
 	}
-	require.Equal(t, Progress{Deleted: 4}, s.run())
+	require.Equal(t, Progress{Deleted: 3}, s.run())
 	for _, path := range paths {
 		requireText(t, "content", site+path)
 	}

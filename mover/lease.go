@@ -25,9 +25,9 @@ func (m *Mover) fixedLease() time.Duration {
 }
 
 // fitLease takes the result of such a job, and returns it. If a file has outlasted its lease, the next leases have time
-// to read it twice, until a file of that size is done.
+// to move it by copying, until a file of that size is done.
 func (m *Mover) fitLease(size uint64, end time.Time, err error) error {
-	seconds := min(2*(size/slowestMove), uint64(max(longestLease-m.cfg.Lease, 0)/time.Second))
+	seconds := min(movePasses*(size/slowestMove), uint64(max(longestLease-m.cfg.Lease, 0)/time.Second))
 	need, extra := int64(seconds)*int64(time.Second), m.extraLease.Load()
 	if err == nil && need >= extra {
 		m.extraLease.CompareAndSwap(extra, 0)

@@ -150,7 +150,7 @@ func (m *Mover) deleteQuarantined(ctx context.Context, rse string, files []clien
 // errNotDark is a file that is not the one that was quarantined. It leaves the quarantine, and a storage check finds it again.
 var errNotDark = errors.New("it has changed since it was quarantined, and leaves the quarantine")
 
-// deleteDark has the gate move a quarantined file to the trash. It returns false for one that has become a replica.
+// deleteDark moves a quarantined file to the trash. It returns false for one that has become a replica.
 func (m *Mover) deleteDark(ctx context.Context, dark *client.QuarantinedFile, pfns []string) (deleted bool, err error) {
 	file, pfn, err := m.find(pfns)
 	if err != nil {
@@ -163,54 +163,59 @@ func (m *Mover) deleteDark(ctx context.Context, dark *client.QuarantinedFile, pf
 	if err != nil || used {
 		return false, err
 	}
-	deleted = true
-	_, err = m.gate(ctx, order{file, func(ctx context.Context, info storage.Info) (verdict, error) {
-		since, err := time.Parse(time.RFC1123, dark.CreatedAt) // in whole seconds
-		if err != nil {
-			return verdict{}, err
-		}
-		if dark.Bytes > 0 && dark.Bytes != uint64(info.Size) || modifiedSince(info, cmp.Or(dark.CreatedMicros, since.Add(time.Second).UnixMicro())) {
-			return verdict{}, errNotDark
-		}
-		entry, err := m.addTrash(ctx, trashRequest{Job: client.Job{RSE: dark.RSE}, Path: dark.Path, oldNode: oldNode}, info)
-		if err != nil || entry.ID == 0 {
-			return verdict{destroy: true}, err
-		}
-		v, err := m.toTrash(ctx, entry, pfn)
-		settle := v.settle
-		v.settle = func(ctx context.Context, moved error) (err error) {
-			if moved != nil {
-				return settle(ctx, moved)
-			}
-			deleted, err = m.settleDark(ctx, dark, entry, pfn, v.to)
-			return err
-		}
-		return v, err
-	}})
+	deleted, err = m.trashDark(ctx, dark, file, pfn, oldNode)
 	m.noteFile(ctx, &m.silentDeletions, &client.Job{Name: dark.Path, RSE: dark.RSE}, file, err)
 	return deleted && err == nil, err
 }
 
-// settleDark decides on a quarantined file that has been moved. Nothing keeps a client from registering it before that
-// move: then it goes back. Otherwise it stays in the trash, or is destroyed if the trash is off.
-func (m *Mover) settleDark(ctx context.Context, dark *client.QuarantinedFile, entry trashEntry, pfn string, moved storage.Stored) (deleted bool, err error) {
+func (m *Mover) trashDark(ctx context.Context, dark *client.QuarantinedFile, file storage.Stored, pfn string, oldNode bool) (deleted bool, err error) {
+	info, err := m.stat(ctx, file)
+	switch {
+	case errors.Is(err, storage.ErrMissing):
+		return true, nil
+	case errors.Is(err, storage.ErrShared):
+		return false, errNotDark
+	case err != nil:
+		return false, err
+	}
+	since, err := time.Parse(time.RFC1123, dark.CreatedAt) // in whole seconds
+	if err != nil {
+		return false, err
+	}
+	if dark.Bytes > 0 && dark.Bytes != uint64(info.Size) || modifiedSince(info, cmp.Or(dark.CreatedMicros, since.Add(time.Second).UnixMicro())) {
+		return false, errNotDark
+	}
+	entry, err := m.addTrash(ctx, trashRequest{Job: client.Job{RSE: dark.RSE}, Path: dark.Path, oldNode: oldNode}, info)
+	if err != nil {
+		return false, err
+	}
+	if entry.ID == 0 { // the cluster has no trash yet
+		return true, m.purge(ctx, file)
+	}
+	moved, err := m.moveToTrash(ctx, entry, file, pfn, info)
+	if err != nil {
+		return false, err
+	}
+	// Nothing keeps a client from registering the file before that move. Then the file goes back.
 	ctx, cancel := outlast(ctx, lastLease)
 	defer cancel()
 	used, _, err := m.isUsed(ctx, dark, pfn)
-	v := verdict{destroy: entry.Trash == trashOff}
-	if used || err != nil {
-		place, _, lost := m.find([]string{pfn})
-		if v = (verdict{to: place}); lost != nil {
-			return false, lost
-		}
+	stays, failed := false, error(nil)
+	switch {
+	case used || err != nil:
+		failed = m.move(ctx, moved, file, info.Size)
+	case entry.Trash == trashOff:
+		failed = m.purge(ctx, moved)
+	default:
+		stays = true
 	}
-	_, failed := m.gate(ctx, order{moved, func(context.Context, storage.Info) (verdict, error) { return v, nil }})
-	kept := failed != nil || v.to == nil && !v.destroy
-	if kept {
+	if stays = stays || failed != nil; stays {
 		m.trashed.Add(1)
+	} else {
+		m.removeFolders(ctx, moved)
 	}
-	m.confirmTrash(ctx, entry, kept)
-	return v.to == nil, cmp.Or(err, failed)
+	m.confirmTrash(ctx, entry, stays)
+	return !used, cmp.Or(err, failed)
 }
 
 // isUsed reports whether a quarantined file is a replica at any RSE, or belongs to the trash.

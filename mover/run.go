@@ -106,9 +106,8 @@ type Mover struct {
 	// silentDeletions are the storages that have not answered a deletion, and silentCopies those that have not taken a copy.
 	// silentPairs are two that have not shown whether they are one.
 	silentDeletions, silentCopies, silentPairs silences
-	// silentSurvivors have not described a survivor. apartPairs has when two RSEs have shown to be two storages, and
-	// resolving since when the prefix of an RSE is being resolved.
-	silentSurvivors       silences
+	// apartPairs has when two RSEs have shown to be two storages, and resolving since when the prefix of an RSE is
+	// being resolved.
 	apartPairs, resolving sync.Map
 	// extraLease is a time.Duration: see fitLease. halfMoved has, by PFN, when a file was copied to the trash but stayed.
 	extraLease atomic.Int64

@@ -1,11 +1,10 @@
 package mover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"slices"
 	"time"
 
@@ -36,14 +35,26 @@ func (m *Mover) isShared(ctx context.Context, d *deletion) (bool, error) {
 		}
 	}
 	if with != "" {
-		m.warnShared(d, with)
+		m.warnSpared(d, fmt.Errorf("%s has it too: correct the protocols of one RSE", with))
 	}
 	return with != "", nil
 }
 
-func (m *Mover) warnShared(d *deletion, other string) {
-	m.cfg.Logger.Warn("the file is not deleted, because another replica has it too: correct the protocols of one RSE",
-		"file", d.Scope+":"+d.Name, "rse", d.RSE, "other", other)
+// sharedWith names a replica of another DID that has the file, or one that has it through a symbolic link.
+func (m *Mover) sharedWith(ctx context.Context, d *deletion) (string, error) {
+	switch {
+	case inTrash(d.pfn):
+		return "the trash", nil
+	case d.SharedWith != "":
+		return d.SharedWith, nil
+	}
+	users, err := m.linkedUsers(ctx, d.links, d.pfn)
+	users = slices.DeleteFunc(users, func(u pathUser) bool { return u.Scope == d.Scope && u.Name == d.Name && u.State == "BEING_DELETED" })
+	other, failed := m.otherUser(ctx, users, d.Job)
+	if err = cmp.Or(err, failed); err != nil || other == nil {
+		return "", err
+	}
+	return other.String(), nil
 }
 
 // compareWith returns storage.ErrShared if a replica is the same file as another one. A pair of RSEs that does not answer is
@@ -77,15 +88,10 @@ func (m *Mover) compareWith(ctx context.Context, d *deletion, other client.Sourc
 }
 
 // checkLinked returns storage.ErrShared if a link or a mount leads from one of the other files to the one that is deleted.
-// It keeps the description of the survivor for lookAtSurvivor.
 func (m *Mover) checkLinked(ctx context.Context, d *deletion, other client.Source, files []storage.Replica) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, min(m.cfg.Stall, probeTime), errStalled)
 	defer cancel()
-	var apart fs.FileInfo
-	err := m.await(ctx, func() error {
-		if apart = describeApart(d.pfn, other.PFNs); apart != nil {
-			return nil
-		}
+	return m.await(ctx, func() error {
 		for _, pfn := range other.PFNs {
 			if name := localPath(pfn); name != "" && d.links != nil && d.links.resolve(name) == d.links.place(localPath(d.pfn)) {
 				return storage.ErrShared
@@ -93,27 +99,6 @@ func (m *Mover) checkLinked(ctx context.Context, d *deletion, other client.Sourc
 		}
 		return storage.CheckLinked(d.file, files)
 	}, append([]storage.Replica{d.file}, files...)...)
-	if err == nil && apart != nil && d.Survivor != nil && d.Survivor.RSE == other.RSE {
-		d.survivorInfo = &storage.Info{Size: apart.Size(), Modified: apart.ModTime()}
-	}
-	return err
-}
-
-// describeApart is the usual case of checkLinked, in two system calls. If another replica has a single PFN, and that
-// leads to another regular file, it describes that file. Otherwise it returns nil.
-func describeApart(pfn string, others []string) fs.FileInfo {
-	if len(others) != 1 {
-		return nil
-	}
-	own, err := os.Stat(localPath(pfn))
-	if err != nil {
-		return nil
-	}
-	other, err := os.Stat(localPath(others[0]))
-	if err != nil || !other.Mode().IsRegular() || os.SameFile(own, other) {
-		return nil
-	}
-	return other
 }
 
 // probeShared returns storage.ErrShared if a file is one of the others by any address.
@@ -123,11 +108,18 @@ func (m *Mover) probeShared(ctx context.Context, file storage.Replica, others []
 	return m.await(ctx, func() error { return storage.ProbeShared(ctx, file, others) }, append([]storage.Replica{file}, others...)...)
 }
 
-// checkPair returns storage.ErrShared if the survivor of a deletion is the same file by another address, such as a second
-// port. It probes each pair of RSEs once in a while, and not for each file.
-func (m *Mover) checkPair(ctx context.Context, d *deletion, other storage.Replica) error {
+// checkSurvivorApart returns storage.ErrShared if the survivor of a deletion is the same file by another address, such
+// as a second port. It probes each pair of RSEs once in a while, and not for each file.
+func (m *Mover) checkSurvivorApart(ctx context.Context, d *deletion) error {
+	if d.Survivor == nil {
+		return nil
+	}
 	pair := d.RSE + " " + d.Survivor.RSE
-	if at, known := m.apartPairs.Load(pair); known && time.Since(at.(time.Time)) < apartFor || storage.InFolder(d.file) && storage.InFolder(other) {
+	if at, known := m.apartPairs.Load(pair); known && time.Since(at.(time.Time)) < apartFor {
+		return nil
+	}
+	other, _, _ := m.find(d.Survivor.PFNs) // nil if it is out of reach
+	if other == nil || storage.InFolder(d.file) && storage.InFolder(other) {
 		return nil
 	}
 	if m.silentPairs.has(pair) {
@@ -137,8 +129,6 @@ func (m *Mover) checkPair(ctx context.Context, d *deletion, other storage.Replic
 	m.silentPairs.note(ctx, pair, err)
 	if err == nil {
 		m.apartPairs.Store(pair, time.Now())
-	} else if errors.Is(err, storage.ErrShared) {
-		m.warnShared(d, d.Survivor.RSE)
 	}
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"strings"
 	"time"
 
@@ -44,6 +43,8 @@ type trashEntry struct {
 	TrashPath      string `json:"trash_path"`
 	DeclaredBad    bool   `json:"declared_bad"`
 	UnchangedSince int64  `json:"unchanged_since"`
+	// MayStay is set if the catalogue accepts the report that the file is unmoved.
+	MayStay bool `json:"may_stay"`
 }
 
 // trashReport says what became of the job of an entry.
@@ -54,6 +55,8 @@ type trashReport struct {
 	Reason  string `json:"reason,omitempty"`
 	// Missing is set if the file is not in the trash, so that the entry can be forgotten.
 	Missing bool `json:"missing,omitempty"`
+	// Unmoved is set if the file stays at its path until it is purged.
+	Unmoved bool `json:"unmoved,omitempty"`
 }
 
 // addTrash has the catalogue record a file before it is moved, so that a crash leaves no unknown file.
@@ -74,10 +77,32 @@ func (m *Mover) addTrash(ctx context.Context, r trashRequest, info storage.Info)
 // attempt fills the trash.
 const halfMovedPause = 24 * time.Hour
 
-// toTrash returns the verdict that moves the file at a PFN to the place of its entry.
-func (m *Mover) toTrash(ctx context.Context, entry trashEntry, pfn string) (verdict, error) {
-	var to storage.Stored
-	err := fmt.Errorf("the path of %s has changed to %s", pfn, entry.Path)
+// trashFile moves the file at a PFN to the place of its entry, and confirms the entry.
+func (m *Mover) trashFile(ctx context.Context, entry trashEntry, file storage.Stored, pfn string, info storage.Info) error {
+	_, err := m.moveToTrash(ctx, entry, file, pfn, info)
+	switch {
+	case err == nil:
+		m.confirmTrash(ctx, entry, true)
+	case errors.Is(err, errUnmoved):
+		m.cfg.Logger.Warn("a deleted file stays at its path until it is purged; to free its space now, run dapple trash empty",
+			"pfn", pfn, "id", entry.ID, "reason", err)
+		if err := m.reportTrash(ctx, []trashReport{{ID: entry.ID, Lease: entry.Lease, Outcome: client.JobDone, Unmoved: true}}); err != nil {
+			return fmt.Errorf("the catalogue has not recorded that the file stays at its path: %s", err.Error())
+		}
+	default:
+		return err
+	}
+	m.trashed.Add(1)
+	return nil
+}
+
+// errUnmoved is a file whose entry stays although its storage cannot move it. Otherwise a full disk could not be freed.
+var errUnmoved = errors.New("the storage cannot move the file to the trash")
+
+// moveToTrash returns the file in the trash. If the file has surely not arrived there, it withdraws the entry, unless
+// the error is errUnmoved.
+func (m *Mover) moveToTrash(ctx context.Context, entry trashEntry, file storage.Stored, pfn string, info storage.Info) (to storage.Stored, err error) {
+	err = fmt.Errorf("the path of %s has changed to %s", pfn, entry.Path)
 	if root, found := strings.CutSuffix(pfn, strings.TrimLeft(entry.Path, "/")); found {
 		to, _, err = m.find([]string{root + entry.TrashPath})
 	}
@@ -86,26 +111,35 @@ func (m *Mover) toTrash(ctx context.Context, entry trashEntry, pfn string) (verd
 	}
 	if err != nil {
 		m.confirmTrash(ctx, entry, false)
-		return verdict{}, fmt.Errorf("no way to the trash: %w", err)
+		return nil, fmt.Errorf("no way to the trash: %w", err)
 	}
-	return verdict{to: to, settle: func(ctx context.Context, moved error) error {
-		if moved == nil {
-			m.trashed.Add(1)
-			m.confirmTrash(ctx, entry, true)
-			return nil
-		}
-		if !isUnanswered(moved) {
-			if _, err := m.stat(ctx, to); errors.Is(err, storage.ErrMissing) {
-				m.confirmTrash(ctx, entry, false)
-			} else if err == nil && storage.IsRefused(moved) {
-				m.halfMoved.Store(pfn, time.Now())
+	if err = m.move(ctx, file, to, info.Size); err == nil {
+		return to, nil
+	}
+	if !isUnanswered(err) {
+		switch _, arrived := m.stat(ctx, to); {
+		case errors.Is(arrived, storage.ErrMissing):
+			m.removeFolders(ctx, to)
+			if entry.MayStay && storage.IsImmovable(err) {
+				return nil, fmt.Errorf("%w: %w", errUnmoved, err)
 			}
+			m.confirmTrash(ctx, entry, false)
+		case arrived == nil && storage.IsRefused(err):
+			m.halfMoved.Store(pfn, time.Now())
 		}
-		if storage.IsRefused(moved) || storage.IsFull(moved) {
-			return fmt.Errorf("the file is not moved to the trash; let the mover write to %s, or set trash_days to 0: %w", path.Dir(entry.TrashPath), moved)
-		}
-		return fmt.Errorf("the file is not moved to the trash: %w", moved)
-	}}, nil
+	}
+	if storage.IsRefused(err) || storage.IsFull(err) {
+		return nil, fmt.Errorf("the file is not moved to the trash; let the mover write to %s, or set trash_days to 0: %w", storage.TrashFolder, err)
+	}
+	return nil, fmt.Errorf("the file is not moved to the trash: %w", err)
+}
+
+// removeFolders removes the empty folders of a file that is not in the trash any more.
+func (m *Mover) removeFolders(ctx context.Context, file storage.Stored) {
+	_ = m.change(ctx, m.cfg.Stall, func(ctx context.Context) error { // only folders stay after an error
+		storage.RemoveTrashFolders(ctx, file)
+		return nil
+	}, file)
 }
 
 // confirmTrash tells the catalogue whether the file of a new entry is in the trash. If that fails, a mover looks for the

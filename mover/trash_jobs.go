@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -116,7 +117,7 @@ func (w *trashWork) report(ctx context.Context, reports []client.JobReport) erro
 		for _, r := range batch {
 			if known, found := w.jobs.Load(r.Lease); found { // else an earlier attempt has reported it
 				job := known.(*trashJob)
-				all = append(all, trashReport{job.ID, job.Lease, r.Outcome, r.Reason, r.Outcome == client.JobDone && job.missing})
+				all = append(all, trashReport{ID: job.ID, Lease: job.Lease, Outcome: r.Outcome, Reason: r.Reason, Missing: r.Outcome == client.JobDone && job.missing})
 			}
 		}
 		if len(all) == 0 {
@@ -132,6 +133,16 @@ func (w *trashWork) report(ctx context.Context, reports []client.JobReport) erro
 	return nil
 }
 
+// trashedFile is the file of a job, with the place that it had before. The two are one if the storage could not move it.
+type trashedFile struct {
+	*trashJob
+	file, place   storage.Stored
+	pfn, placePFN string
+	info          storage.Info
+}
+
+func (f *trashedFile) isUnmoved() bool { return f.TrashPath == f.Path }
+
 func (w *trashWork) do(ctx context.Context, job *trashJob) (err error) {
 	if w.silentDeletions.has(job.RSE) {
 		return errSilent
@@ -140,115 +151,131 @@ func (w *trashWork) do(ctx context.Context, job *trashJob) (err error) {
 	if err != nil {
 		return err
 	}
-	file, pfn, err := w.find(usable(job.RSE, job.TrashPFNs))
-	if err != nil {
+	f := &trashedFile{trashJob: job}
+	if f.file, f.pfn, err = w.find(usable(job.RSE, job.TrashPFNs)); err != nil {
 		return err
 	}
-	defer func() { w.noteFile(ctx, &w.silentDeletions, &client.Job{Name: job.TrashPath, RSE: job.RSE}, file, err) }()
-	own := job.PFNs[slices.Index(job.TrashPFNs, pfn)]
-	place, _, err := w.find([]string{own})
-	if err != nil {
+	defer func() {
+		w.noteFile(ctx, &w.silentDeletions, &client.Job{Name: job.TrashPath, RSE: job.RSE}, f.file, err)
+	}()
+	if f.place, f.placePFN, err = w.find([]string{job.PFNs[slices.Index(job.TrashPFNs, f.pfn)]}); err != nil {
 		return err
 	}
-	purges := false
-	found, err := w.gate(ctx, order{file, func(ctx context.Context, info storage.Info) (verdict, error) {
-		switch job.State {
-		case client.TrashRestoring:
-			return verdict{to: place, settle: explainRestore}, w.proveRestore(ctx, job, own, info)
-		case client.TrashPurging:
-			if wanted, err := w.isWanted(ctx, job, own, place); wanted || err != nil {
-				return verdict{to: place}, err
-			}
-			v, err := w.provePurge(ctx, job, pfn)
-			purges = v.destroy
-			return v, err
-		}
-		return verdict{}, nil
-	}})
-	if purges && err == nil {
-		w.purged.Add(1)
-	}
-	if found || err != nil {
-		return err
-	}
-	job.missing = true
-	return w.judgeMissing(ctx, job, file, place)
-}
-
-// proveRestore returns an error unless the file is whole, and no replica has its place.
-func (w *trashWork) proveRestore(ctx context.Context, job *trashJob, place string, info storage.Info) error {
-	if uint64(info.Size) != job.Bytes {
-		return fmt.Errorf("not restored: the file in the trash has %d bytes instead of %d", info.Size, job.Bytes)
-	}
-	users, err := w.usersOf(ctx, job.RSE, place)
-	if err != nil {
-		return err
-	}
-	other, err := w.otherUser(ctx, users, client.Job{Scope: job.Scope, Name: job.Name})
-	if other != nil {
-		return fmt.Errorf("not restored: the path is in use by %s", other)
+	f.info, err = w.stat(ctx, f.file)
+	switch {
+	case errors.Is(err, storage.ErrMissing):
+		job.missing = true
+		return w.judgeMissing(ctx, f)
+	case err != nil:
+	case job.State == client.TrashRestoring:
+		err = w.restore(ctx, f)
+	case job.State == client.TrashPurging:
+		err = w.purgeEntry(ctx, f)
 	}
 	return err
 }
 
-func explainRestore(_ context.Context, moved error) error {
-	if errors.Is(moved, storage.ErrExists) {
-		return errors.New("not restored: the path is in use by a file on the storage; move that file away")
+// restore moves a file back if it is whole, and no replica has its place.
+func (w *trashWork) restore(ctx context.Context, f *trashedFile) error {
+	if uint64(f.info.Size) != f.Bytes {
+		return fmt.Errorf("not restored: the file in the trash has %d bytes instead of %d", f.info.Size, f.Bytes)
 	}
-	return moved
+	users, err := w.usersOf(ctx, f.RSE, f.placePFN)
+	if err != nil {
+		return err
+	}
+	other, err := w.otherUser(ctx, users, client.Job{Scope: f.Scope, Name: f.Name})
+	if other != nil {
+		return fmt.Errorf("not restored: the path is in use by %s", other)
+	}
+	if err != nil || f.isUnmoved() {
+		return err
+	}
+	return w.moveBack(ctx, f)
 }
 
-// isWanted reports whether a quarantined file has been registered at its old path, where no other file has come since.
-// It may be the only copy of that replica, and goes back.
-func (w *trashWork) isWanted(ctx context.Context, job *trashJob, pfn string, place storage.Stored) (bool, error) {
-	if job.Name != "" {
+func (w *trashWork) moveBack(ctx context.Context, f *trashedFile) error {
+	err := w.move(ctx, f.file, f.place, f.info.Size)
+	if errors.Is(err, storage.ErrExists) {
+		// A server that renames by copying may have made the copy in an earlier attempt.
+		there, failed := w.stat(ctx, f.place)
+		if failed != nil || storage.InFolder(f.file) || there.Size != f.info.Size || w.checkContained(ctx, f.file, f.place) != nil {
+			return errors.New("not restored: the path is in use by a file on the storage; move that file away")
+		}
+		err = w.purge(ctx, f.file)
+	}
+	if err == nil {
+		w.removeFolders(ctx, f.file)
+	}
+	return err
+}
+
+// purgeEntry destroys the file of an entry, unless it has become a replica or a person's file.
+func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
+	if !f.isUnmoved() && !inTrash(f.pfn) {
+		return fmt.Errorf("not purged: %s is not in a trash", f.pfn)
+	}
+	if registered, err := w.isRegisteredSince(ctx, f); err != nil {
+		return err
+	} else if registered {
+		return w.moveBack(ctx, f)
+	}
+	users, err := w.usersOf(ctx, f.RSE, f.pfn)
+	if err != nil {
+		return err
+	}
+	deleted, err := time.Parse(time.RFC1123, f.DeletedAt) // in whole seconds
+	if err != nil {
+		return err
+	}
+	if len(users) > 0 || f.isUnmoved() && (uint64(f.info.Size) != f.Bytes || modifiedSince(f.info, deleted.Add(time.Second).UnixMicro())) {
+		w.cfg.Logger.Warn("a file is not purged, because it has been registered or written since its deletion", "pfn", f.pfn)
+		return nil
+	}
+	if err := w.purge(ctx, f.file); err != nil {
+		return err
+	}
+	w.purged.Add(1)
+	w.removeFolders(ctx, f.file)
+	return nil
+}
+
+// isRegisteredSince reports whether a quarantined file has been registered at its old path, where no other file has
+// come since. It may be the only copy of that replica.
+func (w *trashWork) isRegisteredSince(ctx context.Context, f *trashedFile) (bool, error) {
+	if f.Name != "" {
 		return false, nil
 	}
-	users, err := w.usersOf(ctx, job.RSE, pfn)
+	users, err := w.usersOf(ctx, f.RSE, f.placePFN)
 	if err != nil || !slices.ContainsFunc(users, func(u pathUser) bool { return u.State == "AVAILABLE" }) {
 		return false, err
 	}
-	if _, err := w.stat(ctx, place); !errors.Is(err, storage.ErrMissing) {
+	if _, err := w.stat(ctx, f.place); !errors.Is(err, storage.ErrMissing) {
 		return false, err
 	}
-	w.cfg.Logger.Warn("a quarantined file goes back from the trash, because it has been registered", "pfn", pfn, "replica", users[0].String())
+	w.cfg.Logger.Warn("a quarantined file goes back from the trash, because it has been registered", "pfn", f.placePFN, "replica", users[0].String())
 	return true, nil
 }
 
-// provePurge destroys a file of the trash, unless a client has registered it there.
-func (w *trashWork) provePurge(ctx context.Context, job *trashJob, pfn string) (verdict, error) {
-	if !inTrash(pfn) {
-		return verdict{}, fmt.Errorf("not purged: %s is not in a trash", pfn)
-	}
-	users, err := w.usersOf(ctx, job.RSE, pfn)
-	if len(users) > 0 {
-		w.cfg.Logger.Warn("a file of the trash is not purged, because it is a replica", "pfn", pfn, "replica", users[0].String())
-		return verdict{}, nil
-	}
-	return verdict{destroy: true, quick: true}, err
-}
-
-// judgeMissing returns nil if a job is done although its file is not in the trash. An earlier mover may have done the work,
-// and crashed. But the storage may also be away.
-func (w *trashWork) judgeMissing(ctx context.Context, job *trashJob, file, place storage.Stored) error {
-	info, err := w.stat(ctx, place)
+// judgeMissing returns nil if a job is done although its file is not in the trash. A person or an earlier mover may
+// have moved it. But the storage may also be away.
+func (w *trashWork) judgeMissing(ctx context.Context, f *trashedFile) error {
+	info, err := w.stat(ctx, f.place)
 	switch {
 	case err != nil && !errors.Is(err, storage.ErrMissing):
 		return err
-	case job.State == client.TrashRestoring:
-		if err != nil || checkDescription(info, &client.DeletionJob{Bytes: job.Bytes, Adler32: job.Adler32, MD5: job.MD5}) != nil {
+	case f.State == client.TrashRestoring:
+		if err != nil || checkDescription(info, &client.DeletionJob{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5}) != nil {
 			return errors.New("not restored: the file is not in the trash")
 		}
-		return nil
-	case err == nil:
-		return nil
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, w.cfg.Stall, errStalled)
-	defer cancel()
-	return w.await(ctx, func() error {
-		if place.Confirm(ctx, storage.ErrMissing) == nil {
-			return nil
+	case err != nil:
+		root := strings.TrimSuffix(f.placePFN, strings.TrimLeft(f.Path, "/"))
+		if w.checkMounted(ctx, root, f.Path) != nil {
+			if err := w.checkMounted(ctx, root, f.TrashPath); err != nil {
+				return err
+			}
 		}
-		return file.Confirm(ctx, storage.ErrMissing)
-	}, file)
+	}
+	w.removeFolders(ctx, f.file)
+	return nil
 }

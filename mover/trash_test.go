@@ -139,7 +139,7 @@ func TestQuarantineAndRepairAtAnOldNode(t *testing.T) {
 	})
 	one, two := s.folder("ONE"), s.folder("TWO")
 	overwrite(t, filepath.Join(one, "data", "dark"), "dark", -time.Hour)
-	overwrite(t, filepath.Join(two, "data", "f"), "leftover", -time.Hour)
+	overwrite(t, filepath.Join(two, "data", "f"), "con", -time.Hour)
 	s.put("ONE", one, "/store/a", "content")
 	require.NoError(t, s.Quarantine(t.Context(), "ONE", []string{"data/dark", "data/store/a"}))
 	s.want(s.put("ONE", one, "f", "content"), "TWO")

@@ -74,7 +74,9 @@ func TestDestinationIsReadFirst(t *testing.T) {
 	for name := range stored {
 		s.want(clientName(name), "X_SCRATCHDISK")
 	}
-	require.EqualValues(t, len(stored), s.run().Copied)
+	require.EqualValues(t, len(stored)-1, s.run().Copied)
+	require.Equal(t, forged, contentOf(t, scratch, "forged"), "a first copy displaces no unknown file")
+	delete(stored, "forged")
 	for name, content := range stored {
 		require.Equal(t, genuine, contentOf(t, scratch, name))
 		info, err := os.Stat(filepath.Join(scratch, "data", name))

@@ -75,7 +75,7 @@ func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 	if err := target.checkFree(ctx, true); err != nil {
 		return err
 	}
-	err = target.copyFrom(ctx, r, before.Size)
+	err = target.copyFrom(ctx, r, &before)
 	if hasStatus(err, http.StatusNotImplemented, http.StatusBadRequest, http.StatusMethodNotAllowed) {
 		return renameByCopy(ctx, r, target)
 	}
@@ -93,18 +93,35 @@ func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 		return err
 	}
 	one, other := md5Of(&before), md5Of(&copied)
-	if copied.Size != before.Size || one != "" && other != "" && one != other || after.ETag != before.ETag {
+	differs := one != "" && other != "" && one != other && !hasSameContent(ctx, r, target) // an ETag may only look like an MD5
+	if copied.Size != before.Size || differs || after.ETag != before.ETag {
 		return errors.Join(fmt.Errorf("%s is not renamed, because its copy differs from it", r.Locate(r.key)), target.Delete(ctx))
 	}
 	return r.Delete(ctx)
 }
 
+func hasSameContent(ctx context.Context, a, b Replica) bool {
+	one, err := readFingerprint(ctx, a)
+	if err != nil {
+		return false
+	}
+	other, err := readFingerprint(ctx, b)
+	return err == nil && one == other
+}
+
+// storageClassHeader must be sent with a copy, which otherwise gets the class STANDARD.
+const storageClassHeader = "X-Amz-Storage-Class"
+
 // copyFrom lets the store copy an object to this name, unless the name is in use.
-func (r *bucketReplica) copyFrom(ctx context.Context, from *bucketReplica, size int64) error {
+func (r *bucketReplica) copyFrom(ctx context.Context, from *bucketReplica, object *minio.ObjectInfo) error {
+	size, class := object.Size, object.Metadata.Get(storageClassHeader)
 	c := &Content{Displace: func(context.Context) error { return ErrExists }}
 	if size <= r.store.wholeCopy {
 		return r.publish(ctx, c, func(exclusive bool) error {
 			header := map[string]string{}
+			if class != "" {
+				header[storageClassHeader] = class
+			}
 			if exclusive {
 				header["If-None-Match"] = "*"
 			}
@@ -112,7 +129,8 @@ func (r *bucketReplica) copyFrom(ctx context.Context, from *bucketReplica, size 
 			return err
 		})
 	}
-	return r.inParts(ctx, c, func(upload string) (all []minio.CompletePart, err error) {
+	options := minio.PutObjectOptions{ContentType: object.ContentType, UserMetadata: object.UserMetadata, StorageClass: class}
+	return r.inParts(ctx, c, options, func(upload string) (all []minio.CompletePart, err error) {
 		each := partSize(size, r.store.wholeCopy)
 		for at := int64(0); at < size; at += each {
 			part, err := r.core().CopyObjectPart(ctx, from.name, from.key, r.name, r.key, upload, len(all)+1, at, min(each, size-at), nil)

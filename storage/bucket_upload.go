@@ -69,7 +69,7 @@ func (r *bucketReplica) putWhole(ctx context.Context, c *Content, parts *partRea
 }
 
 func (r *bucketReplica) putParts(ctx context.Context, c *Content, parts *partReader) error {
-	return r.inParts(ctx, c, func(upload string) (all []minio.CompletePart, err error) {
+	return r.inParts(ctx, c, objectOptions(false), func(upload string) (all []minio.CompletePart, err error) {
 		for parts.left > 0 {
 			if err := parts.next(); err != nil {
 				return nil, err
@@ -87,8 +87,8 @@ func (r *bucketReplica) putParts(ctx context.Context, c *Content, parts *partRea
 
 // inParts makes the object from the parts that send adds to an upload. After an error, the store
 // drops the parts.
-func (r *bucketReplica) inParts(ctx context.Context, c *Content, send func(upload string) ([]minio.CompletePart, error)) error {
-	upload, err := r.core().NewMultipartUpload(ctx, r.name, r.key, objectOptions(false))
+func (r *bucketReplica) inParts(ctx context.Context, c *Content, options minio.PutObjectOptions, send func(upload string) ([]minio.CompletePart, error)) error {
+	upload, err := r.core().NewMultipartUpload(ctx, r.name, r.key, options)
 	if err != nil {
 		return err
 	}

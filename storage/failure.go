@@ -24,6 +24,13 @@ func IsFull(err error) bool {
 		errors.Is(err, badCopy{short: true})
 }
 
+// IsImmovable reports whether a rename has failed because the storage is full or has archived the file. The storage
+// can still delete the file.
+func IsImmovable(err error) bool {
+	var object minio.ErrorResponse
+	return IsFull(err) || errors.As(err, &object) && object.Code == "InvalidObjectState"
+}
+
 // IsUnanswered reports whether a request has got no response from the storage itself, which may still carry it out.
 func IsUnanswered(err error) bool {
 	return errors.As(err, new(*url.Error)) || hasStatus(err, http.StatusBadGateway, http.StatusGatewayTimeout)

@@ -138,3 +138,33 @@ func hasBeside(ctx context.Context, r Replica, name string) (bool, error) {
 	}
 	return false, nil
 }
+
+// CheckSpelling returns ErrShared if a file of this host has another name, which its disk takes for the same because
+// it ignores case. It lists the folder only on such a disk.
+func CheckSpelling(file Replica) error {
+	r, local := file.(*folderReplica)
+	if !local {
+		return nil
+	}
+	folder, name := path.Split(r.name)
+	other := strings.ToUpper(name)
+	if other == name {
+		other = strings.ToLower(name)
+	}
+	if _, err := r.root.Lstat(folder + other); err != nil || other == name {
+		return nil //nolint:nilerr // the disk tells the two names apart
+	}
+	listed, err := r.root.Open(path.Dir(r.name))
+	if err != nil {
+		return err
+	}
+	defer listed.Close()
+	names, err := listed.Readdirnames(0)
+	if err != nil || slices.Contains(names, name) {
+		return err
+	}
+	if i := slices.IndexFunc(names, func(one string) bool { return strings.EqualFold(one, name) }); i >= 0 {
+		return fmt.Errorf("%w: the disk ignores case, and takes %s for its file %s", ErrShared, r.path, names[i])
+	}
+	return nil
+}

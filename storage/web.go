@@ -119,7 +119,8 @@ func (w *web) do(request *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, withoutQueries(err)
 	}
-	if response.StatusCode >= 200 && response.StatusCode <= 299 {
+	// Except for PROPFIND, a Multi-Status response lists what has failed (RFC 4918, section 9.6.1).
+	if response.StatusCode >= 200 && response.StatusCode <= 299 && (response.StatusCode != http.StatusMultiStatus || request.Method == "PROPFIND") {
 		return response, nil
 	}
 	_ = response.Body.Close()

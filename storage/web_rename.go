@@ -29,7 +29,7 @@ func (r *webReplica) Rename(ctx context.Context, to Stored) error {
 	if err := target.checkFree(ctx); err != nil {
 		return err
 	}
-	if !target.renamable() {
+	if !target.renamable() && r.servers.traits(r.url).xrootd.Load() { // it does not decode the header Destination
 		return renameByCopy(ctx, r, target)
 	}
 	err := r.forEachTwin(ctx, func() (string, error) { return r.moveMakingFolder(ctx, target) })
@@ -58,7 +58,7 @@ func (r *webReplica) moveMakingFolder(ctx context.Context, to *webReplica) (serv
 	if !mayLackFolder(err) {
 		return server, err
 	}
-	if err := r.makeCollection(ctx, parentOf(to.url)); err != nil && !answered(err) {
+	if err := r.makeCollection(ctx, parentOf(to.url)); err != nil && !answered(err) || IsFull(err) {
 		return "", err
 	}
 	return r.move(ctx, to, "F")

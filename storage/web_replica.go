@@ -11,6 +11,7 @@ import (
 	"path"
 	"strings"
 	"sync/atomic"
+	"time"
 )
 
 // webReplica is a Replica that is reached by HTTP: GET, PUT and DELETE, as WebDAV servers and many object stores
@@ -137,16 +138,29 @@ func sameAdler32(a, b string) bool {
 	return strings.EqualFold(strings.TrimLeft(a, "0"), strings.TrimLeft(b, "0"))
 }
 
+// lockedAttempts is the maximum number of MKCOL requests for a collection that another request is making.
+const lockedAttempts = 10
+
 // makeCollection makes a collection and those above it that are missing.
 func (r *webReplica) makeCollection(ctx context.Context, u *url.URL) error {
-	err := finish(r.send(ctx, "MKCOL", u, nil))
+	err := r.sendMKCOL(ctx, u)
 	if !answered(err, http.StatusConflict, http.StatusNotFound) || path.Clean(u.Path) == "/" {
 		return err
 	}
-	if err := r.makeCollection(ctx, parentOf(u)); err != nil && !answered(err) {
+	if err := r.makeCollection(ctx, parentOf(u)); err != nil && !answered(err) || IsFull(err) {
 		return err
 	}
-	return finish(r.send(ctx, "MKCOL", u, nil))
+	return r.sendMKCOL(ctx, u)
+}
+
+// sendMKCOL waits while the server has locked the name for another request.
+func (r *webReplica) sendMKCOL(ctx context.Context, u *url.URL) error {
+	for attempt := 1; ; attempt++ {
+		err := finish(r.send(ctx, "MKCOL", u, nil))
+		if !answered(err, http.StatusLocked) || attempt == lockedAttempts || pause(ctx, 100*time.Millisecond) != nil {
+			return err
+		}
+	}
 }
 
 // Delete deletes the file. It refuses to delete a folder, because dCache and EOS would delete all that is in it.

@@ -188,7 +188,7 @@ func (r *webReplica) putInNew(ctx context.Context, c *Content, header http.Heade
 		if !answered(err) {
 			return err
 		}
-		if attempt == 3 || !answered(err, http.StatusConflict) {
+		if attempt == 3 || !answered(err, http.StatusConflict, http.StatusLocked) {
 			return errors.Join(err, missing)
 		}
 		if err := pause(ctx, 100*time.Millisecond); err != nil {

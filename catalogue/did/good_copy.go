@@ -48,6 +48,11 @@ func (c *CopySearch) isGood(ref kv.Ref, r *Replica) (bool, error) {
 	if err != nil || !element.AvailableRead || r.Changed || r.Claimant != 0 || r.Adopted && !c.Adopted {
 		return false, err
 	}
+	if element.IsAway() {
+		if counts, err := kv.Reached(c.View, kv.Level11); err != nil || counts {
+			return false, err
+		}
+	}
 	if r.Verified != 0 { // after the last report
 		return true, nil
 	}

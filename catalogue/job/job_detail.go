@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/storedpath"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // Copy is a leased request with all that a mover needs to make the copy.
@@ -72,7 +73,7 @@ type Deletion struct {
 // maxOthers is the maximum number of other replicas of a file that are sent to a reaper.
 const maxOthers = 32
 
-// GuardedDeletion is a Deletion with what a mover needs to prove that it destroys the right file, and not the last one.
+// GuardedDeletion is a Deletion with the facts that a mover needs to take the right file.
 type GuardedDeletion struct {
 	Deletion
 	Element *rse.RSE
@@ -83,6 +84,10 @@ type GuardedDeletion struct {
 	NeverArrived bool
 	// Survivor is the replica that the catalogue holds for this deletion, or nil.
 	Survivor *Survivor
+	// Path is the path of the file below the prefix of the RSE.
+	Path string
+	// Purge is set if the mover may purge the file where it lies, instead of moving it to the trash.
+	Purge bool
 }
 
 // Survivor is a replica that stays while another one is deleted.
@@ -110,6 +115,10 @@ func GuardedDeletions(v kv.View, jobs []*command.Job, abilities *command.Mover) 
 	if err != nil {
 		return nil, err
 	}
+	_, now, err := kv.Clock(v)
+	if err != nil {
+		return nil, err
+	}
 	var scopes did.ScopeIDs
 	all, paths := make([]GuardedDeletion, 0, len(jobs)), make([]storedpath.Question, 0, len(jobs))
 	for _, job := range jobs {
@@ -127,7 +136,14 @@ func GuardedDeletions(v kv.View, jobs []*command.Job, abilities *command.Mover) 
 		if err := d.findSurvivor(v); err != nil {
 			return nil, err
 		}
-		all, paths = append(all, d), append(paths, storedpath.Question{PFNs: d.allPFNs(), RSE: d.Element.ID, File: ref})
+		if err := d.decidePurge(v, ref, now); err != nil {
+			return nil, err
+		}
+		if d.Path = d.Replica.Path; d.Element.Deterministic {
+			d.Path = d.Element.Path(job.Scope, job.Name)
+		}
+		// All protocols count, because another RSE may have only one of them in common.
+		all, paths = append(all, d), append(paths, storedpath.Question{PFNs: storedpath.PFNs(d.Element, d.Path), RSE: d.Element.ID, File: ref})
 	}
 	if err := storedpath.Find(v, paths); err != nil {
 		return nil, err
@@ -191,17 +207,22 @@ func (d *GuardedDeletion) findSurvivor(v kv.View) error {
 	return nil
 }
 
-// allPFNs returns the PFNs of the replica by all protocols: another RSE may have only one of them in common.
-func (d *GuardedDeletion) allPFNs() []string {
-	path := d.Replica.Path
-	if d.Element.Deterministic {
-		path = d.Element.Path(d.Job.Scope, d.Job.Name)
+// decidePurge sets Purge. A cluster below kv.Level10 has no trash.
+func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
+	hasTrash, err := kv.Reached(v, kv.Level10)
+	if d.Purge = !hasTrash; err != nil || !hasTrash || !isDueAtOnce(d.Element, d.Replica.Release.Cause) {
+		return err
 	}
-	return storedpath.PFNs(d.Element, path)
+	kept, err := newPurgeGuard(v, now).keeps(ref, d.File)
+	d.Purge = !kept
+	return err
 }
 
 // share tells the mover of replicas that have the same stored file. Every mover spares a file whose PFN is in Others.
 func (d *GuardedDeletion) share(q *storedpath.Question, mover *transfer.Mover) {
+	if trash.Holds(d.Path) { // registered below kv.Level11
+		d.SharedWith, d.Others = "the trash", append(d.Others, transfer.Source{RSE: d.Element.Name, PFNs: d.PFNs})
+	}
 	for _, other := range q.Found {
 		switch {
 		case other.File != q.File:

@@ -20,6 +20,11 @@ import (
 // attributeGreedy is the RSE attribute that keeps no replicas as a cache, as in Rucio.
 const attributeGreedy = "greedyDeletion"
 
+func isGreedy(element *rse.RSE) bool {
+	value, _ := element.Attribute(attributeGreedy)
+	return value == "true"
+}
+
 // addUnlocked leases replicas at an RSE that may stay while there is space: all for a greedy reaper. Since kv.Level9, they
 // are all at a greedy RSE, and at others as many as it takes to have enough free space.
 func (l *deletionLease) addUnlocked(element *rse.RSE, greedy bool) error {
@@ -31,7 +36,7 @@ func (l *deletionLease) addUnlocked(element *rse.RSE, greedy bool) error {
 		return nil
 	}
 	missing := uint64(math.MaxUint64)
-	if value, _ := element.Attribute(attributeGreedy); value != "true" {
+	if !isGreedy(element) {
 		space, err := rse.SpaceOf(l.v, element.ID, l.now)
 		if err != nil {
 			return err

@@ -51,11 +51,30 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 	} else {
 		snapshot, err = describeReplica(tx, e, element, c)
 	}
-	// A quarantined file passes through the trash even if that is off: a client may register it at any moment.
-	if err != nil || element.TrashDays() == 0 && c.Path == "" {
+	if err != nil {
 		return nil, err
 	}
-	e.TrashPath = trashPath(e, element, mover)
+	level11, err := kv.Reached(tx, kv.Level11)
+	if err != nil {
+		return nil, err
+	}
+	kept := false
+	if level11 && isDueAtOnce(element, e.Release.Cause) {
+		if kept, err = newPurgeGuard(tx, at.Time).keepsEntry(e); err != nil {
+			return nil, err
+		}
+	}
+	// A quarantined file passes through the trash even if that is off: a client may register it at any moment.
+	if element.TrashDays() == 0 && c.Path == "" && !kept {
+		return nil, nil
+	}
+	if kept { // it waits only for another copy
+		e.Keep = 0
+	}
+	folder := trashParent(e, element, mover)
+	if e.TrashPath = e.PathIn(folder); !level11 {
+		e.TrashPath = e.NamelessPathIn(folder)
+	}
 	if snapshot != nil {
 		tx.Put(trash.SnapshotKey(e.ID), trash.AppendSnapshot(nil, snapshot))
 	}
@@ -116,9 +135,9 @@ func describeReplica(v kv.View, e *trash.Entry, element *rse.RSE, c *command.Add
 	return trash.TakeSnapshot(v, ref, d, i)
 }
 
-// trashPath returns the place of a file in the trash of its RSE. A mover that has only a folder below the RSE's
-// prefix gets a trash in that folder.
-func trashPath(e *trash.Entry, element *rse.RSE, mover *transfer.Mover) string {
+// trashParent returns the folder that has the trash for a file: "" for the RSE's prefix. A mover that has only a
+// folder below that prefix gets a trash in that folder.
+func trashParent(e *trash.Entry, element *rse.RSE, mover *transfer.Mover) string {
 	rest, folder := strings.TrimLeft(e.Path, "/"), ""
 	for i := range element.Protocols {
 		p := &element.Protocols[i]
@@ -129,7 +148,7 @@ func trashPath(e *trash.Entry, element *rse.RSE, mover *transfer.Mover) string {
 			folder = rest[:len(folder)+strings.IndexByte(rest[len(folder):], '/')+1]
 		}
 	}
-	return e.PathIn(folder)
+	return folder
 }
 
 // maxTrashDepth bounds that search.

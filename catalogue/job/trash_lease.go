@@ -28,7 +28,8 @@ const (
 
 // LeaseTrash executes command.LeaseTrash: it gives a mover files to restore, files to look for, and files to purge.
 // A file is purged if an account has emptied it, if it has expired, or if its storage lacks space and it is a day old.
-// Its age must show in both the log time and the mover's clock. The answer is a command.TrashJobs.
+// Its age must show in both the log time and the mover's clock. Since kv.Level11, only emptying takes the last copy of
+// a wanted file: see purgeGuard. The answer is a command.TrashJobs.
 func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, error) {
 	elements, _, err := moverRSEs(tx, at, "lease files of the trash", c.RseExpression)
 	if err != nil {
@@ -41,6 +42,11 @@ func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, erro
 	l := trashLease{
 		tx: tx, now: at.Time, moverTime: max(c.MoverTime, 0), mover: mover, limit: jobLimit(c.Limit), looks: trashLooks,
 		leased: &command.TrashJobs{Lease: at.Revision, Until: newLease(at, c.Seconds).Until},
+	}
+	if guards, err := kv.Reached(tx, kv.Level11); err != nil {
+		return nil, err
+	} else if guards {
+		l.guard = newPurgeGuard(tx, at.Time)
 	}
 	var purgeable []*rse.RSE
 	for _, element := range elements {
@@ -76,6 +82,7 @@ type trashLease struct {
 	limit, looks, restores int
 	leased                 *command.TrashJobs
 	changed                []*trash.Entry // not stored yet
+	guard                  *purgeGuard    // nil below kv.Level11
 }
 
 // each calls take with the entries that the mover can reach, until take returns false or the lease is full.
@@ -136,7 +143,24 @@ func (l *trashLease) takeExpired(e *trash.Entry) (bool, error) {
 		l.changed = append(l.changed, e)
 		return true, nil
 	}
-	l.take(e, trash.TaskPurge)
+	taken, err := l.takePurge(e)
+	if !taken {
+		e.Task, e.Lease, e.Until, e.Error = trash.TaskNone, 0, l.now+deletionPause, keptReason
+		l.changed = append(l.changed, e)
+	}
+	return l.guard == nil || l.guard.Looks > 0, err
+}
+
+// takePurge leases a file to purge, unless the purge must keep it.
+func (l *trashLease) takePurge(e *trash.Entry) (taken bool, err error) {
+	if l.guard == nil || e.Task == trash.TaskPurge {
+		l.take(e, trash.TaskPurge)
+		return true, nil
+	}
+	if kept, err := l.guard.keepsEntry(e); err != nil || kept {
+		return false, err
+	}
+	l.take(e, trash.TaskExpire)
 	return true, nil
 }
 
@@ -150,18 +174,21 @@ func (l *trashLease) makeRoom(element *rse.RSE) error {
 		if l.now-e.Deleted < shortestKeep {
 			return false, nil
 		}
-		if e.Task == trash.TaskNone && l.moverTime-e.MoverTime >= shortestKeep {
-			l.take(e, trash.TaskPurge)
+		if e.Task != trash.TaskNone || l.moverTime-e.MoverTime < shortestKeep {
+			return true, nil
+		}
+		taken, err := l.takePurge(e)
+		if taken {
 			excess -= min(excess, e.Bytes)
 		}
-		return excess > 0, nil
+		return excess > 0, err
 	})
 }
 
 // trashPFNs returns the PFNs of a file in the trash and of its own place, in pairs by protocol.
 func trashPFNs(e *trash.Entry, element *rse.RSE, mover *transfer.Mover) (files, places []string) {
 	protocols := element.ProtocolsFor(rse.OperationDelete, rse.DomainAll)
-	if e.Task != trash.TaskNone && e.Task != trash.TaskPurge {
+	if e.Task != trash.TaskNone && !e.IsPurging() {
 		protocols = append(protocols, element.ProtocolsFor(rse.OperationWrite, rse.DomainAll)...)
 	}
 	for _, p := range protocols {
@@ -198,11 +225,14 @@ func ReportTrash(tx changes.Tx, at kv.Stamp, c *command.ReportTrash) ([]byte, er
 				return nil, command.Errorf(command.CodeTooManyItems, "one request can report at most %d restores", restoresAtOnce)
 			}
 		}
+		if e.Task == trash.TaskConfirm && e.IsReplica() && slices.Contains(c.Unmoved, e.ID) {
+			e.TrashPath = e.Path
+		}
 		if err := endTrashLease(tx, at, e, report, &work); err != nil {
 			return nil, err
 		}
 	}
-	return nil, nil
+	return nil, rse.RecordMarkers(tx, at, c.Markers)
 }
 
 func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.TrashReport, work *int) error {
@@ -220,7 +250,7 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 		return trash.Put(tx, e)
 	case e.Task == trash.TaskRestore:
 		return finishRestore(tx, at, e, work)
-	case e.Task == trash.TaskPurge || report.Missing:
+	case e.IsPurging() || report.Missing:
 		return trash.Delete(tx, e)
 	default:
 		e.Task, e.Until, e.Error = trash.TaskNone, 0, ""

@@ -77,7 +77,7 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 	}
 	taken := map[rsePath]uint64{}
 	for _, e := range entries {
-		if e.Task == trash.TaskPurge && e.Lease != 0 {
+		if e.IsPurging() && e.Lease != 0 {
 			return nil, command.Errorf(command.CodeStateForbidden, "a mover is purging entry %d of the trash", e.ID)
 		}
 		p := rsePath{rse: e.RSE}
@@ -118,12 +118,20 @@ func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
+	level11, err := kv.Reached(tx, kv.Level11)
+	if err != nil {
+		return nil, err
+	}
 	for _, e := range entries {
 		if !e.managed {
 			return nil, command.Errorf(command.CodeAccessDenied, "Account %s can not empty the trash of %s. ", at.Issuer, e.element.Name)
 		}
 		if e.Task == trash.TaskRestore {
 			return nil, command.Errorf(command.CodeStateForbidden, "entry %d of the trash is being restored", e.ID)
+		}
+		if level11 && !e.element.AvailableDelete {
+			return nil, command.Errorf(command.CodeStateForbidden, "no mover would purge entry %d of the trash, because deletions are "+
+				"disabled at %s: allow them (availability_delete), and try again", e.ID, e.element.Name)
 		}
 	}
 	for _, e := range entries {
@@ -139,6 +147,9 @@ func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, erro
 func assign(tx kv.Writer, e *trash.Entry, task trash.Task) error {
 	if e.Lease == 0 && (e.Task == trash.TaskNone || e.Error != "") {
 		e.Until = 0
+	}
+	if e.Task == trash.TaskExpire && task == trash.TaskPurge { // a mover that is purging the file may go on
+		e.Task = task
 	}
 	if e.Task != task {
 		e.Task, e.Lease, e.Error = task, 0, ""

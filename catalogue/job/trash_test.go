@@ -272,3 +272,83 @@ func TestNothingIsHeldAtLevel9(t *testing.T) {
 	require.Zero(t, s.replica("a", "HERE").Survivor)
 	require.Zero(t, s.replica("a", "HERE").Release)
 }
+
+// The purge of an expired entry fails at first. Before the next attempt, the file loses its other copy.
+func TestEachLeaseOfAPurgeIsGuarded(t *testing.T) {
+	s := newTrashStore(t, "a")
+	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "THERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
+	id := s.trashFile("a")
+	s.now += 8 * day
+	require.Equal(t, []uint64{id}, s.leaseTrash(s.now).Ids)
+	done(s, rse.Update, &command.UpdateRSE{Name: "THERE", Settings: &command.RSESettings{AvailabilityRead: new(false)}})
+	s.now += day
+	require.Empty(t, s.leaseTrash(s.now).Ids)
+	require.Equal(t, "KEPT", s.entry(id).State())
+	done(s, job.EmptyTrash, &command.EmptyTrash{Ids: []uint64{id}})
+	require.Equal(t, []uint64{id}, s.leaseTrash(s.now).Ids)
+}
+
+// No supported server reports its free space.
+func TestTrashYieldsToTheLimitOfTheRSE(t *testing.T) {
+	s := newTrashStore(t, "a", "b", "c")
+	ids := []uint64{s.trashFile("a"), s.trashFile("b"), s.trashFile("c")}
+	s.limit("MaxSpaceAvailable", 40)
+	s.limit("MinFreeSpace", 25)
+	_, alarm, err := rse.TrashExcess(s.tx, s.entry(ids[0]).RSE, s.now)
+	require.NoError(t, err)
+	require.True(t, alarm)
+	require.Empty(t, s.leaseTrash(s.now).Ids)
+	s.now += day + second
+	require.Equal(t, ids[:2], s.leaseTrash(s.now).Ids)
+}
+
+func TestEntryOfLevel10IsRestored(t *testing.T) {
+	s := newTrashStore(t, "a", "b")
+	kv.PutFeatureLevel(s.tx, kv.Level10)
+	old := s.trashFile("a")
+	kv.PutFeatureLevel(s.tx, kv.Level11)
+	named := s.entry(s.trashFile("b"))
+	require.Regexp(t, `^\.dapple-trash/[0-9a-f]{2}/\d+-\d+$`, s.entry(old).TrashPath)
+	require.Regexp(t, `^\.dapple-trash/\d{8}T\d{6}Z-\d+/`+named.Path+`$`, named.TrashPath)
+	s.restore(old)
+	require.NotNil(t, s.replica("a", "HERE"))
+}
+
+func TestTrashIsNotEmptiedWhereNoMoverDeletes(t *testing.T) {
+	s := newTrashStore(t, "a")
+	id := s.trashFile("a")
+	done(s, rse.Update, &command.UpdateRSE{Name: "HERE", Settings: &command.RSESettings{AvailabilityDelete: new(false)}})
+	refusedWith(t, command.CodeStateForbidden, "deletions are disabled at HERE")(try(s, job.EmptyTrash, &command.EmptyTrash{Ids: []uint64{id}}))
+}
+
+func TestPurgeNeedsAMarkerThatWasSeenWithinTheHour(t *testing.T) {
+	const marker = "0123456789abcdef0123456789abcdef"
+	s := newTrashStore(t, "a", "b")
+	report := func(name, id string, missing bool) {
+		done(s, job.ReportTrash, &command.ReportTrash{Markers: []*command.MarkerReport{{Rse: name, Id: id, Missing: missing}}})
+	}
+	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "THERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}, {Scope: "s", Name: "b", Bytes: 10}}})
+	report("THERE", marker, false)
+	report("HERE", marker, false)
+	here, err := rse.Get(s.tx, "HERE")
+	require.NoError(t, err)
+	require.Empty(t, here.Marker(), "two RSEs have no common marker")
+	id := s.trashFile("a")
+
+	s.now += 8 * day
+	require.Empty(t, s.leaseTrash(s.now).Ids, "the sighting is old")
+	report("THERE", marker, true)
+	s.obsolete("HERE", "b")
+	require.Empty(t, s.doomed(&command.LeaseDeletions{}), "a copy that is away is not good")
+	s.now += day
+	report("THERE", "ffff"+marker[4:], false)
+	require.Empty(t, s.leaseTrash(s.now).Ids, "that is another disk")
+	s.now += day
+	report("THERE", marker, false)
+	require.Equal(t, []uint64{id}, s.leaseTrash(s.now).Ids)
+	require.Len(t, s.doomed(&command.LeaseDeletions{}), 1)
+
+	refusedWith(t, command.CodeInvalidValue, "32 hexadecimal digits")(try(s, job.ReportTrash, &command.ReportTrash{Markers: []*command.MarkerReport{{Rse: "HERE"}}}))
+	s.issuer = "joe"
+	refusedWith(t, command.CodeAccessDenied, "joe")(try(s, job.ReportTrash, &command.ReportTrash{Markers: []*command.MarkerReport{{Rse: "THERE", Id: marker}}}))
+}

@@ -29,7 +29,10 @@ const (
 	Level10 = 10
 	// Level11 is the level of release 0.4.0. It brings:
 	//   - the setting pause-deletions;
-	//   - attachments that return whether the dataset or the trashed file is restored first.
+	//   - attachments that return whether the dataset or the trashed file is restored first;
+	//   - a purge that keeps the last copy of a wanted file, and that also follows MaxSpaceAvailable;
+	//   - trashed files that keep their paths, and the refusal of replicas and quarantined files in a trash;
+	//   - the markers of storages, and copies that are not good while their storage is away.
 	Level11 = 11
 )
 

@@ -17,12 +17,15 @@ func SetAttribute(tx changes.Tx, at kv.Stamp, c *command.SetRSEAttribute) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	value, err := r.changeAttribute(tx, c.Key, c.Value)
-	if err != nil {
-		return nil, err
+	return nil, r.storeAttribute(tx, at, c.Key, c.Value)
+}
+
+func (r *RSE) storeAttribute(tx changes.Tx, at kv.Stamp, key, value string) error {
+	value, err := r.changeAttribute(tx, key, value)
+	if err == nil {
+		storeRSE(tx, at, r, changes.ChangedAttribute, key, kv.JSONText(value))
 	}
-	storeRSE(tx, at, r, changes.ChangedAttribute, c.Key, kv.JSONText(value))
-	return nil, nil
+	return err
 }
 
 func validateAttribute(key, value string) error {

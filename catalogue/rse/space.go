@@ -183,8 +183,14 @@ func (s *Space) add(free, total uint64) {
 }
 
 // SpaceOf returns the free space at an RSE at a time, since kv.Level9: what the storage has said lately, with what has come and
-// gone since, or what the limit of the RSE leaves if that is less.
+// gone since, or what the limit of the RSE leaves if that is less. The trash counts as free, because the purge makes
+// that room: see TrashExcess.
 func SpaceOf(v kv.View, rse uint32, now int64) (s Space, err error) {
+	return measureSpace(v, rse, now, true)
+}
+
+// measureSpace is SpaceOf that ignores LimitTotal unless byLimit is set.
+func measureSpace(v kv.View, rse uint32, now int64, byLimit bool) (s Space, err error) {
 	least, err := getLimit(v, rse, LimitMinFree)
 	if err != nil || least <= 0 {
 		return s, err
@@ -211,7 +217,7 @@ func SpaceOf(v kv.View, rse uint32, now int64) (s Space, err error) {
 		s.add(minus(plus(plus(r.Free, r.Owed), r.Stored), staying+min(claims.Stored, claims.Reported)), r.Total)
 	}
 	total, err := getLimit(v, rse, LimitTotal)
-	if total > 0 {
+	if total > 0 && byLimit {
 		s.add(minus(uint64(total), staying), uint64(total))
 	}
 	return s, err

@@ -84,32 +84,20 @@ func checkNoTrash(v kv.View, r *RSE) error {
 	return command.Errorf(command.CodeRSENotEmpty, "RSE '%s' has %d files in its trash: restore them, or empty the trash and run a mover", r.Name, s.Files)
 }
 
-// TrashExcess returns how many bytes must leave the trash of an RSE, because its storage has lately reported less free
-// space than LimitMinFree. Files that movers are deleting count as gone. short is set until the trash has shrunk by
-// that much.
+// TrashExcess returns how many bytes must leave the trash of an RSE, because it has less free space than LimitMinFree.
+// Files that movers are deleting count as gone. short is set until the trash has shrunk by that much.
+// Below kv.Level11, only a report of the storage counts, and not LimitTotal.
 func TrashExcess(v kv.View, rse uint32, now int64) (excess uint64, short bool, err error) {
 	size, err := TrashSizeOf(v, rse)
 	if err != nil || size.Bytes == 0 {
 		return 0, false, err
 	}
-	least, err := getLimit(v, rse, LimitMinFree)
-	if err != nil || least <= 0 {
-		return 0, false, err
-	}
-	r, found, err := getSpaceReport(v, rse)
-	if err != nil || !found || now-r.Reported > reportAge || r.Total > 0 && r.Total <= uint64(least) {
-		return 0, false, err
-	}
-	counters, err := GetCounters(v, rse)
+	byLimit, err := kv.Reached(v, kv.Level11)
 	if err != nil {
 		return 0, false, err
 	}
-	claims, err := GetClaims(v, 0, rse) // as in SpaceOf, bytes that nothing backs purge no file
-	if err != nil {
-		return 0, false, err
-	}
-	staying := minus(counters.staying(), minus(claims.Stored, claims.Reported))
-	free := minus(plus(plus(r.Free, r.Owed), r.Stored), plus(staying, size.Bytes))
-	lack := minus(uint64(least), free)
-	return minus(min(lack, size.Bytes), size.Purging), lack > 0, nil
+	space, err := measureSpace(v, rse, now, byLimit)
+	space.Free = minus(space.Free, size.Bytes)
+	lack := space.Deletable()
+	return minus(min(lack, size.Bytes), size.Purging), lack > 0, err
 }

@@ -30,6 +30,9 @@ type deletionAnswer struct {
 	Unproven bool      `json:"unproven"`
 	// Trash is one of the constants of trashMode.
 	Trash string `json:"trash"`
+	// Purge is set if the mover may purge the file where it lies. Path is that of the file below the RSE's prefix.
+	Purge bool   `json:"purge"`
+	Path  string `json:"path"`
 	// UnchangedSince is the log time after which nothing should have modified the file, in microseconds.
 	UnchangedSince int64 `json:"unchanged_since"`
 	// NeverArrivedSince is the time at which the replica was requested, if it has never been available.
@@ -50,6 +53,7 @@ func newDeletionAnswer(d *job.GuardedDeletion, level uint64) deletionAnswer {
 	a := deletionAnswer{
 		jobAnswer: newJobAnswer(d.Job, d.File, d.PFNs), Lost: d.MayBeLastCopy(), Others: placesOf(d.Others), Unproven: d.Unproven,
 		Trash: trashMode(d.Element, level), UnchangedSince: job.UnchangedSince(d.Replica), SharedWith: d.SharedWith,
+		Purge: d.Purge, Path: d.Path,
 	}
 	if d.NeverArrived {
 		a.NeverArrivedSince = d.Replica.Created

@@ -270,6 +270,8 @@ components:
           description: The replica was UNAVAILABLE. Its copy may have failed because its address leads to the same stored file as another replica. From
             feature level 10 on, a replica that was BAD has this flag too.
         trash: {type: string, enum: ['on', 'off', unsupported], description: 'Whether the RSE has a trash. Below feature level 10, the value is `unsupported`.'}
+        purge: {type: boolean, description: 'If true, the mover may delete the file permanently. Otherwise the mover must move the file to the trash.'}
+        path: {type: string, description: The file's path below the prefix of the RSE.}
         unchanged_since: &unchanged {type: integer, description: A time in microseconds since 1970. A file with a later modification time has been changed.}
         never_arrived_since: {type: integer, description: 'The time at which the replica was requested, if it has never been available. An older file at its path is not this replica''s file.'}
         shared_with: {type: string, description: A replica of another DID has the same file. Report the job as done and delete nothing.}

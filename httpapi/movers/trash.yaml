@@ -100,8 +100,8 @@ paths:
                 mover: &mover {type: [object, 'null'], description: 'The storage that the mover can reach, as in `/deletions/lease`.'}
       responses:
         '200':
-          description: The new entry, if the RSE has a trash. A quarantined file always gets an entry, so that it can be moved back if it was registered in
-            the meantime.
+          description: The new entry. At an RSE with `trash_days=0`, only two kinds of files get an entry, a quarantined file and a wanted file
+            without another good copy. The mover may purge any other file at once.
           content:
             application/json:
               schema:
@@ -113,6 +113,7 @@ paths:
                   lease: {type: integer}
                   path: {type: string, description: The file's path below the prefix of the RSE.}
                   trash_path: {type: string, description: The file's path in the trash.}
+                  may_stay: {type: boolean, description: 'If the storage cannot move the file, the mover may report the entry as `unmoved`.'}
                   declared_bad: {type: boolean, description: Set only for a repair at an RSE without a trash.}
                   unchanged_since: {type: integer, description: Set only for a repair at an RSE without a trash. It has the same meaning as in a deletion job.}
         <<: *refusals
@@ -175,6 +176,7 @@ paths:
                       outcome: {type: string, enum: [done, failed, returned]}
                       reason: {type: string, description: Why the job failed. The first 250 bytes are stored.}
                       missing: {type: boolean, description: 'The file of a `MOVING` entry never reached the trash, so the catalogue removes the entry.'}
+                      unmoved: {type: boolean, description: 'The storage cannot move the file of a new entry, so the file stays at its path until it is purged.'}
       responses: *done
   /deletions/paths:
     post:
@@ -225,7 +227,7 @@ components:
         adler32: {type: [string, 'null'], description: Null if the file may have other content.}
         md5: {type: [string, 'null']}
         path: {type: string, description: 'The file''s original path, below the prefix of the RSE.'}
-        trash_path: {type: string, description: The file's path in the trash.}
+        trash_path: {type: string, description: 'The file''s path in the trash. It equals `path` if the storage could not move the file.'}
         trash_pfns: {type: array, items: {type: string}, description: The URLs of the file in the trash.}
         deleted_at: {type: string}
         expires_at: {type: string}
@@ -246,4 +248,4 @@ components:
         files: {type: integer}
         bytes: {type: integer}
         days: {type: number, description: 'How long new entries stay, or 0 if the trash is off.'}
-        alarm: {type: [string, 'null'], description: Set while the storage reports too little free space.}
+        alarm: {type: [string, 'null'], description: Set while the RSE has too little free space.}

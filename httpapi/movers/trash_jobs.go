@@ -83,6 +83,8 @@ type addedAnswer struct {
 	TrashPath      string `json:"trash_path,omitempty"`
 	DeclaredBad    bool   `json:"declared_bad,omitempty"`
 	UnchangedSince int64  `json:"unchanged_since,omitempty"`
+	// MayStay is set if the catalogue accepts the report that the file is unmoved.
+	MayStay bool `json:"may_stay,omitempty"`
 }
 
 // addTrash answers POST /trash/add.
@@ -110,7 +112,9 @@ func addTrash(req *edge.Request) {
 		if e.Keep == 0 && c.Path != "" {
 			a.Trash = "off"
 		}
-		return a, nil
+		level11, err := kv.Reached(v, kv.Level11)
+		a.MayStay = level11 && e.IsReplica()
+		return a, err
 	})
 }
 
@@ -195,6 +199,7 @@ type trashReportItem struct {
 	Outcome string  `json:"outcome"`
 	Reason  string  `json:"reason"`
 	Missing bool    `json:"missing"`
+	Unmoved bool    `json:"unmoved"`
 }
 
 // reportTrash answers POST /trash/report.
@@ -212,6 +217,9 @@ func reportTrash(req *edge.Request) {
 		c.Reports = append(c.Reports, &command.TrashReport{
 			Entry: *item.ID, Lease: *item.Lease, Outcome: uint32(outcome), Reason: item.Reason, Missing: item.Missing,
 		})
+		if item.Unmoved {
+			c.Unmoved = append(c.Unmoved, *item.ID)
+		}
 	}
 	req.ProposeEmpty(command.TypeReportTrash, c)
 }

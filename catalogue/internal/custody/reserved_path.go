@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -17,14 +18,23 @@ const entriesPerPath = 20
 // there: the replica would keep that file from being restored until it is purged. At a deterministic RSE, path is "".
 // vouches is the result of Vouches.
 func (w *Witness) CheckPath(element *rse.RSE, scope, name, path string, vouches bool) error {
-	if w.Trusted || vouches && !element.SharesPaths() {
+	exempt := w.Trusted || vouches && !element.SharesPaths()
+	if exempt && !trash.Holds(name) && !trash.Holds(path) {
 		return nil
+	}
+	if exempt {
+		if refuses, err := kv.Reached(w.v, kv.Level11); err != nil || !refuses {
+			return err
+		}
 	}
 	if element.Deterministic {
 		path = "/" + element.Path(scope, name)
 	}
 	if path = names.PlainPath(path); strings.Contains(path, "/"+trash.Folder+"/") {
 		return command.Errorf(command.CodeInvalidPath, "Path %.512s of %s:%s at %s lies in the trash: choose another path", path, scope, name, element.Name)
+	}
+	if exempt {
+		return nil
 	}
 	if !w.sawTrash {
 		size, err := rse.TrashSizeOf(w.v, element.ID)
@@ -50,7 +60,7 @@ func (w *Witness) isReserved(element *rse.RSE, path string) (bool, error) {
 		if looks--; err != nil || looks < 0 {
 			return false, err
 		}
-		if !e.IsReplica() || e.Task == trash.TaskPurge {
+		if !e.IsReplica() || e.IsPurging() {
 			continue
 		}
 		if owned, err := e.IsOwnedBy(w.v, &account.Account{Name: w.name, ID: w.ID}); err != nil || !owned {

@@ -55,7 +55,7 @@ func NewWitness(v kv.View, a *account.Account, element *rse.RSE) (Witness, error
 // WitnessNamed is NewWitness for the issuer of a command. It reads the account only if that is not trusted.
 func WitnessNamed(v kv.View, name string, element *rse.RSE) (Witness, error) {
 	if trusted, err := IsTrusted(v, name, element); err != nil || trusted {
-		return Witness{Trusted: trusted}, err
+		return Witness{v: v, Trusted: trusted}, err
 	}
 	a, err := account.GetActive(v, name)
 	if err != nil {

@@ -3,6 +3,9 @@ package trash
 import (
 	"encoding/binary"
 	"fmt"
+	"path"
+	"strings"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -22,7 +25,8 @@ const (
 	TaskNone    Task = 0
 	TaskConfirm Task = 'C' // no mover has confirmed that the file is in the trash
 	TaskRestore Task = 'R'
-	TaskPurge   Task = 'P'
+	TaskPurge   Task = 'P' // since kv.Level11, only for entries that an account has emptied
+	TaskExpire  Task = 'E' // a purge because of age or space, which the catalogue checks again at each lease
 )
 
 // Entry is a file in the trash.
@@ -34,6 +38,7 @@ type Entry struct {
 	File  kv.Ref
 	Owner uint32
 	// Path is the file's original path, and TrashPath its current path, in the form that rse.Protocol.PFN takes.
+	// They are equal if the storage could not move the file.
 	Path, TrashPath string
 	// Bytes is the size on the storage. The checksums are empty if the file may have other content.
 	Bytes        uint64
@@ -89,13 +94,40 @@ func (e *Entry) IsReplica() bool {
 	return e.Release.Cause != command.DeletedByRepair && e.Release.Cause != command.DeletedAsDark
 }
 
+// IsPurging reports whether movers are due to delete the file now.
+func (e *Entry) IsPurging() bool { return e.Task == TaskPurge || e.Task == TaskExpire }
+
 // Expires returns the log time from which the file may be purged.
 func (e *Entry) Expires() int64 { return e.Deleted + e.Keep }
 
-// PathIn returns the place of the entry's file in the trash below a folder, which is "" or ends with a slash. The
-// time keeps names apart if a cluster was restored from a backup, and uses its revisions again.
+// PathIn returns the place of the entry's file in the trash below a folder, which is "" or ends with a slash. The file
+// keeps its path, so that a person can move it back without the catalogue. The time keeps names apart if a cluster
+// was restored from a backup, and uses its revisions again.
 func (e *Entry) PathIn(folder string) string {
+	deleted := time.UnixMicro(e.Deleted).UTC().Format("20060102T150405Z")
+	rest := path.Clean("/" + strings.TrimPrefix(strings.TrimLeft(e.Path, "/"), folder))
+	return fmt.Sprintf("%s%s/%s-%d%s", folder, Folder, deleted, e.ID, rest)
+}
+
+// NamelessPathIn is PathIn below kv.Level11.
+func (e *Entry) NamelessPathIn(folder string) string {
 	return fmt.Sprintf("%s%s/%02x/%d-%d", folder, Folder, e.ID%256, e.Deleted/1_000_000, e.ID)
+}
+
+// Holds reports whether a path is in a trash folder.
+func Holds(path string) bool {
+	return strings.Contains(path, Folder) && strings.Contains("/"+path+"/", "/"+Folder+"/")
+}
+
+// CheckOutside refuses a path in a trash folder, since kv.Level11.
+func CheckOutside(v kv.View, path string) error {
+	if !Holds(path) {
+		return nil
+	}
+	if refuses, err := kv.Reached(v, kv.Level11); err != nil || !refuses {
+		return err
+	}
+	return command.Errorf(command.CodeInvalidPath, "Path %.512s lies in the trash, from which only a purge removes files", path)
 }
 
 // Key returns the key of an entry.
@@ -121,7 +153,7 @@ func (e *Entry) IndexKeys() [4][]byte {
 		kv.AppendNumber(kv.IDKey(kv.TableTrashAge, e.RSE), e.ID),
 		kv.AppendNumber(namePrefix(e.File), e.ID),
 		kv.AppendNumber(pathPrefix(e.RSE, e.Path), e.ID),
-		kv.AppendNumber(kv.AppendNumber(duePrefix(e.RSE, e.Task == TaskNone || e.Task == TaskPurge), uint64(max(due, 0))), e.ID),
+		kv.AppendNumber(kv.AppendNumber(duePrefix(e.RSE, e.Task == TaskNone || e.IsPurging()), uint64(max(due, 0))), e.ID),
 	}
 }
 
@@ -129,7 +161,7 @@ func (e *Entry) IndexKeys() [4][]byte {
 func (e *Entry) Count(size *rse.TrashSize, n int64) {
 	size.Files += uint64(n)
 	size.Bytes += uint64(n) * e.Bytes
-	if e.Task == TaskPurge {
+	if e.IsPurging() {
 		size.Purging += uint64(n) * e.Bytes
 	}
 }

@@ -84,7 +84,7 @@ func (e *Entry) State() string {
 		return "MOVING"
 	case TaskRestore:
 		return "RESTORING"
-	case TaskPurge:
+	case TaskPurge, TaskExpire:
 		return "PURGING"
 	}
 	return "KEPT"

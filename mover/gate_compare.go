@@ -43,12 +43,6 @@ func modifiedSince(info storage.Info, since int64) bool {
 	return modified.UnixMicro() > since || since > now.Add(time.Hour).UnixMicro()
 }
 
-// mayBeModified is modifiedSince for a storage that rounds times down to seconds.
-func mayBeModified(info storage.Info, since int64) bool {
-	info.Modified = latestOf(info.Modified)
-	return modifiedSince(info, since)
-}
-
 // latestOf returns the end of the second if a storage may have rounded a time down.
 func latestOf(modified time.Time) time.Time {
 	if !modified.IsZero() && modified.Nanosecond() == 0 {

@@ -1,0 +1,128 @@
+package rse
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// A file in the trash folder marks a storage as that of an RSE. Without that file, the storage is away: its disk may
+// be unmounted or replaced.
+
+const (
+	// AttributeMarker is the attribute with the id that the marker file of an RSE must have.
+	AttributeMarker = "storage_marker"
+	// AttributeAway is the attribute of an RSE whose marker was missing when a mover last looked.
+	AttributeAway = "storage_away"
+
+	// sightingLife is the time for which a purge relies on a storage after a mover has seen its marker, in microseconds.
+	sightingLife = 3600 * 1_000_000
+	// markerDigits is the length of a marker's id, which is hexadecimal.
+	markerDigits   = 32
+	sightingFormat = 1
+	// maxMarkers is the maximum number of markers in one command.
+	maxMarkers = 100
+)
+
+// Marker returns the id that the marker file of the RSE must have, or "" if the RSE has no marker.
+func (r *RSE) Marker() string {
+	id, _ := r.Attribute(AttributeMarker)
+	return id
+}
+
+// IsAway reports whether the marker of the RSE was missing when a mover last looked. Movers record that since kv.Level11.
+func (r *RSE) IsAway() bool {
+	away, _ := r.Attribute(AttributeAway)
+	return away == "true" && r.Marker() != ""
+}
+
+func sightingKey(rse uint32) []byte { return kv.SystemKey(fmt.Sprintf("marker/%d", rse)) }
+
+// MarkerSeen returns the log time at which a mover last saw the marker of an RSE, or 0 for never.
+func MarkerSeen(v kv.View, element *RSE) (int64, error) {
+	b, found, err := v.Get(sightingKey(element.ID))
+	if err != nil || !found {
+		return 0, err
+	}
+	r := kv.NewRecordReader(b, sightingFormat)
+	id, seen := r.Text(), r.Varint()
+	if id != element.Marker() {
+		seen = 0
+	}
+	return seen, kv.RecordError(r.Done(), "marker of", element.Name)
+}
+
+// IsPresent reports whether a purge may rely on the storage of an RSE: it has no marker, or a mover has seen its marker
+// within the hour. Below kv.Level11, no mover reports markers.
+func IsPresent(v kv.View, rse uint32, now int64) (bool, error) {
+	element, err := SharedByID(v, rse)
+	if err != nil || element.Marker() == "" {
+		return err == nil, err
+	}
+	if reported, err := kv.Reached(v, kv.Level11); err != nil || !reported {
+		return err == nil, err
+	}
+	seen, err := MarkerSeen(v, element)
+	return !element.IsAway() && seen != 0 && seen <= now && now-seen <= sightingLife, err
+}
+
+// RecordMarkers records what a mover has found. An RSE without a marker gets the reported one, unless another RSE has
+// it. A report about another id than the recorded one is out of date, and counts for nothing.
+func RecordMarkers(tx changes.Tx, at kv.Stamp, reports []*command.MarkerReport) error {
+	if len(reports) > maxMarkers {
+		return command.Errorf(command.CodeTooManyItems, "one request can report at most %d markers", maxMarkers)
+	}
+	for _, report := range reports {
+		if !names.IsHex(report.Id, markerDigits) {
+			return command.Errorf(command.CodeInvalidValue, "the id of a marker has %d hexadecimal digits, unlike '%.64s'", markerDigits, report.Id)
+		}
+		if err := AuthorizeMover(tx, at.Issuer, "report markers", report.Rse); err != nil {
+			return err
+		}
+		r, err := Get(tx, report.Rse)
+		if err != nil {
+			return err
+		}
+		if r.Marker() == "" && !report.Missing {
+			err = r.adoptMarker(tx, at, report.Id)
+		}
+		if err == nil && r.Marker() == report.Id {
+			err = r.noteSighting(tx, at, report.Missing)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *RSE) adoptMarker(tx changes.Tx, at kv.Stamp, id string) error {
+	all, err := kv.Collect(AllShared(tx))
+	for _, other := range all {
+		if other.Marker() == id {
+			return nil
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return r.storeAttribute(tx, at, AttributeMarker, id)
+}
+
+func (r *RSE) noteSighting(tx changes.Tx, at kv.Stamp, missing bool) error {
+	if missing && !r.IsAway() {
+		return r.storeAttribute(tx, at, AttributeAway, "true")
+	}
+	if missing {
+		return nil
+	}
+	tx.Put(sightingKey(r.ID), binary.AppendVarint(kv.AppendString([]byte{sightingFormat}, r.Marker()), at.Time))
+	if r.deleteAttribute(AttributeAway) {
+		storeRSE(tx, at, r, changes.ChangedAttribute, AttributeAway, "")
+	}
+	return nil
+}

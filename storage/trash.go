@@ -1,0 +1,46 @@
+package storage
+
+import (
+	"net/url"
+	"context"
+	"net/http"
+	"path"
+	"strings"
+)
+
+// RemoveTrashFolders removes the folders of a file that has left the trash, as far as they are empty. Each entry of
+// the trash has folders of its own. A folder that cannot be removed stays.
+func RemoveTrashFolders(ctx context.Context, file Replica) {
+	switch file := file.(type) {
+	case *folderReplica:
+		for name := path.Dir(file.name); isEntryFolder(name); name = path.Dir(name) {
+			if ignoreMissing(file.root.Remove(name)) != nil {
+				return
+			}
+		}
+	case *webReplica:
+		for u := parentOf(file.url); isEntryFolder(u.Path); u = parentOf(u) {
+			if !file.isEmptyAbove(ctx, u) || finish(file.send(ctx, http.MethodDelete, u, nil)) != nil {
+				return
+			}
+		}
+	}
+}
+
+// isEmptyAbove reports whether a collection above the file is empty. A server deletes a collection with all its files.
+// If the server lists nothing, the entry's only file has gone, unless the server may have misread its name.
+func (r *webReplica) isEmptyAbove(ctx context.Context, collection *url.URL) bool {
+	found, err := r.properties(ctx, collection, "1")
+	if answered(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
+		return r.renamable()
+	}
+	return err == nil && len(found) <= 1
+}
+
+// isEntryFolder reports whether a folder belongs to one entry of the trash. Its first folder in the trash is named
+// TIME-ID, whereas the files of release 0.3.0 share folders with two digits.
+func isEntryFolder(name string) bool {
+	_, below, found := strings.Cut("/"+name, "/"+TrashFolder+"/")
+	first, _, _ := strings.Cut(below, "/")
+	return found && strings.Contains(first, "Z-")
+}

@@ -288,6 +288,9 @@ func (d *drain) conclude(ctx context.Context, files int64) error {
 		return fmt.Errorf("no rule needs %s, but it has the last good copies of %d files, such as %s: other copies are missing, suspicious or cannot be read. "+
 			"Add rules for those that you want to keep, and delete the others", d.RSE, n, one)
 	}
+	if usage, err := d.api.TrashUsageAt(ctx, d.RSE); err == nil && usage != nil && usage.Files > 0 {
+		fmt.Fprintf(d.progress, "the trash of %s has %d files, which may have no other copy: see dapple trash list --rse %[1]s\n", d.RSE, usage.Files)
+	}
 	fmt.Fprintf(d.progress, "%s may be switched off: no rule needs it, and all its files have copies elsewhere\n", d.RSE)
 	return nil
 }
@@ -437,6 +440,14 @@ type rseDeleteCmd struct {
 // Run deletes it.
 func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
-		return s.done(api.DeleteRSE(ctx, d.RSE), "deleted the RSE %s", d.RSE)
+		usage, _ := api.TrashUsageAt(ctx, d.RSE) // nil if the node has no trash
+		err := api.DeleteRSE(ctx, d.RSE)
+		if answer := (*client.Error)(nil); errors.As(err, &answer) && strings.Contains(answer.Message, "is not empty") {
+			fmt.Fprintf(s.Err, "to delete the replicas that no rule needs, run: dapple mover --once --greedy --rses %s\n", d.RSE)
+		}
+		if err == nil && usage != nil && usage.Files > 0 {
+			fmt.Fprintf(s.Err, "%d deleted files stay in the folder .dapple-trash on the storage of %s, and no mover purges them\n", usage.Files, d.RSE)
+		}
+		return s.done(err, "deleted the RSE %s", d.RSE)
 	})
 }

@@ -22,6 +22,7 @@ type rseCmd struct {
 	Usage     rseUsageCmd     `cmd:"" help:"Show how full an RSE is."`
 	Accounts  rseAccountsCmd  `cmd:"" help:"Show the accounts whose rules use an RSE."`
 	Add       rseAddCmd       `cmd:"" help:"Add an RSE."`
+	Mark      rseMarkCmd      `cmd:"" help:"Declare a folder to be the storage of an RSE: for a new disk, a clone or a deleted marker."`
 	Update    rseUpdateCmd    `cmd:"" help:"Open or close an RSE for reading, writing and deleting."`
 	Delete    rseDeleteCmd    `cmd:"" help:"Delete an RSE that has no replicas. No file on its storage is touched."`
 	Attribute rseAttributeCmd `cmd:"" help:"Show or change the attributes of an RSE."`
@@ -97,6 +98,8 @@ func availableFor(r *client.RSE) string {
 	}
 	text := cmp.Or(strings.Join(uses, ","), "nothing")
 	switch missing := r.MissingSpace; {
+	case r.Away:
+		return text + " (away)"
 	case missing == nil || *missing == 0:
 		return text
 	case *missing < 0:

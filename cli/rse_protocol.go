@@ -51,14 +51,18 @@ type rseSetProtocolCmd struct {
 	Only    upper  `env:"-" enum:"LAN,WAN," default:"" help:"Change the priorities only for access from the RSE's site (LAN), or only from elsewhere (WAN)." placeholder:"DOMAIN"`
 	Impl    string `env:"-" help:"The Python class with which Rucio's clients use the protocol, such as rucio.rse.protocols.webdav.Default. The default for a new protocol is Rucio's class for gfal." placeholder:"CLASS"`
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
-	Address string `arg:"" help:"SCHEME://HOST:PORT/PREFIX."`
+	Address string `arg:"" help:"SCHEME://HOST:PORT/PREFIX, or the path of a local folder."`
 }
 
 // Run adds the protocol, or changes the one with the same scheme, host and port.
 func (c *rseSetProtocolCmd) Run(ctx context.Context, s *Streams) error {
-	wanted, err := parseProtocol(c.Address)
+	parse := locations.ParseAddress
+	if strings.HasPrefix(c.Address, "/") || strings.HasPrefix(c.Address, ".") {
+		parse = locations.FolderProtocol
+	}
+	wanted, err := parse(c.Address)
 	if err != nil {
-		return err
+		return usageError("%w", err)
 	}
 	if parts := strings.Split(c.Impl, "."); c.Impl != "" && (len(parts) < 2 || slices.Contains(parts, "")) {
 		return usageError("--impl %q is not MODULE.CLASS, such as rucio.rse.protocols.webdav.Default", c.Impl)
@@ -69,7 +73,7 @@ func (c *rseSetProtocolCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 		if known != nil {
-			wanted.Impl, wanted.LAN, wanted.WAN = known.Impl, known.LAN, known.WAN
+			wanted.Hostname, wanted.Impl, wanted.LAN, wanted.WAN = known.Hostname, known.Impl, known.LAN, known.WAN
 		}
 		wanted.Impl = cmp.Or(c.Impl, wanted.Impl)
 		if c.Only != "WAN" {
@@ -93,15 +97,20 @@ func (c *rseSetProtocolCmd) prioritize(p *client.Priorities) {
 	}
 }
 
-// findProtocol returns the protocol of an RSE with the same scheme, host and port, or nil.
-func findProtocol(ctx context.Context, api *client.Client, rse string, like client.Protocol) (*client.Protocol, error) {
+// findProtocol returns the protocol of an RSE with the same scheme, host and port, or nil. For a folder, no host is the
+// same as localhost.
+func findProtocol(ctx context.Context, api *client.Client, rse string, like client.Protocol) (found *client.Protocol, _ error) {
 	details, err := api.GetRSE(ctx, rse)
 	for i, p := range details.Protocols {
-		if p.Scheme == like.Scheme && p.Hostname == like.Hostname && p.Port == like.Port {
+		switch {
+		case p.Scheme != like.Scheme || p.Port != like.Port:
+		case p.Hostname == like.Hostname:
 			return &details.Protocols[i], err
+		case p.Scheme == "file" && cmp.Or(p.Hostname, "localhost") == cmp.Or(like.Hostname, "localhost"):
+			found = &details.Protocols[i]
 		}
 	}
-	return nil, err
+	return found, err
 }
 
 type rseDeleteProtocolCmd struct {

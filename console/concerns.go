@@ -36,7 +36,7 @@ func shown[T any](o *overview, all []T) []T {
 
 // findConcerns notes what needs attention, what is red first.
 func (o *overview) findConcerns() {
-	o.Concerns = slices.Concat(o.alarms(), o.pausedDeletions(), o.badReplicas(), o.stuckRules(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.lateCare())
+	o.Concerns = slices.Concat(o.alarms(), o.pausedDeletions(), o.badReplicas(), o.stuckRules(), o.awayRSEs(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.lateCare())
 	slices.SortStableFunc(o.Concerns, func(a, b concern) int { return cmp.Compare(b.Tone, a.Tone) })
 }
 
@@ -97,6 +97,16 @@ func (o *overview) stuckRules() (found []concern) {
 			c.Path, c.Link = Root+"rules?state=STUCK", "Show rules"
 		}
 		found = append(found, c)
+	}
+	return found
+}
+
+// awayRSEs are those whose storage lacks its marker.
+func (o *overview) awayRSEs() (found []concern) {
+	for _, rse := range shown(o, o.Metrics.byRSE("dapple_catalogue_storage_away")) {
+		found = append(found, concern{
+			Tone: toneNow, Label: "Away", Where: rse.RSE, Text: "lacks its marker: mount its disk", Path: rsePath(rse.RSE), Link: "Show RSE",
+		})
 	}
 	return found
 }

@@ -55,7 +55,13 @@ func (m *Mover) leaseCopies(ctx context.Context, limit int, except []string) (ta
 		one := &copyJob{CopyJob: job, leased: now}
 		tasks[i].done = one.addChecksums
 		tasks[i].do = func(ctx context.Context) (string, error) {
+			if err := m.checkMarker(ctx, one.RSE); err != nil {
+				return "", err
+			}
 			source, err := m.copy(ctx, one)
+			if err == nil { // the disk may have gone meanwhile
+				err = m.checkMarker(ctx, one.RSE)
+			}
 			if err == nil {
 				m.copied.Add(1)
 			}

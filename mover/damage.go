@@ -128,6 +128,9 @@ func (m *Mover) examine(ctx context.Context, f *storedFile, batch *verifiedBatch
 	case !errors.Is(err, storage.ErrDamaged) && !errors.Is(err, storage.ErrMissing):
 		return err
 	}
+	if away := m.checkMarker(ctx, f.RSE); away != nil {
+		return away
+	}
 	switch claimed, failed := m.claimedAt(ctx, f.name()); {
 	case failed != nil || claimed[f.RSE]: // a stranger's word is no reason to act
 		return errors.Join(err, failed)

@@ -107,6 +107,9 @@ func (m *Mover) delete(ctx context.Context, job *deletionJob, end time.Time) err
 		return errSilent
 	}
 	missing, err := false, held()
+	if err == nil {
+		err = m.checkMarker(ctx, job.RSE)
+	}
 	if err == nil && job.Lost {
 		if missing, err = m.checkLost(ctx, job); err == nil {
 			err = held()

@@ -69,9 +69,9 @@ func (m *Mover) warnSpared(d *deletion, reason error) {
 func (m *Mover) confirmGone(ctx context.Context, d *deletion) error {
 	root, known := strings.CutSuffix(d.pfn, strings.TrimLeft(d.Path, "/"))
 	if d.Path == "" || !known || d.mayDiffer() { // such a replica may never have had a file or a folder
-		return nil
+		return m.checkMarker(ctx, d.RSE)
 	}
-	return m.checkMounted(ctx, root, d.Path)
+	return m.checkMounted(ctx, d.RSE, root, d.Path)
 }
 
 // chooseFate checks that the stored file is the replica's own. After an error, the file must not be touched.

@@ -159,6 +159,9 @@ func (m *Mover) deleteDark(ctx context.Context, dark *client.QuarantinedFile, pf
 	if m.silentDeletions.has(dark.RSE) {
 		return false, errSilent
 	}
+	if err := m.checkMarker(ctx, dark.RSE); err != nil {
+		return false, err
+	}
 	used, oldNode, err := m.isUsed(ctx, dark, pfn)
 	if err != nil || used {
 		return false, err

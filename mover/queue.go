@@ -57,7 +57,7 @@ func (m *Mover) newQueue(
 	report func(context.Context, []client.JobReport) error,
 ) *queue {
 	return &queue{
-		lease: lease, renew: renew, report: report, cfg: &m.cfg, failed: func() { m.failed.Add(1) },
+		lease: m.skipAway(lease), renew: renew, report: report, cfg: &m.cfg, failed: func() { m.failed.Add(1) },
 		reports: make(chan client.JobReport, 1000), slots: make(chan struct{}, m.cfg.Parallel), slotTime: slotTime,
 		held: map[client.Job]context.CancelCauseFunc{}, running: map[client.Job]bool{}, waiting: map[string]int{}, reported: make(chan struct{}, 1),
 	}

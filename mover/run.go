@@ -118,6 +118,7 @@ type Mover struct {
 	found       findings
 	// missing are the folders that were missing when it last asked for jobs.
 	missing missingFolders
+	markers markers
 
 	copied, deleted, failed, direct, bytes, declared, hanging atomic.Int64
 	trashed, restored, purged, abandoned                      atomic.Int64
@@ -147,6 +148,7 @@ func New(cfg Config) (*Mover, error) {
 	}
 	return &Mover{
 		cfg: cfg, replicas: replicas, name: rand.Text(), hangs: storage.Hangs, overdue: make(chan struct{}),
+		markers: markers{away: map[string]error{}},
 	}, nil
 }
 
@@ -171,19 +173,27 @@ func (m *Mover) TrashProgress() TrashProgress {
 }
 
 // Run works until the context ends, or with Once until nothing is left to do. It gives back unfinished jobs, and
-// returns an error if the catalogue refuses to lease any, or with Once if a folder is missing.
+// returns an error if the catalogue refuses to lease any, or with Once if a folder is missing or away.
 func (m *Mover) Run(ctx context.Context) error {
 	defer m.replicas.Close()
-	if m.cfg.Delete && m.cfg.Once {
-		m.reportDueSpaces(ctx)
-	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	m.endWork(ctx)
+	if err := m.learnMarkers(ctx); err != nil {
+		return err
+	}
+	if m.cfg.Delete && m.cfg.Once {
+		m.reportDueSpaces(ctx)
+	}
+	go m.watchMarkers(ctx)
 	if err := m.work(ctx, stop); err != nil || !m.cfg.Once {
 		return err
 	}
-	return cmp.Or(m.repairOnce(ctx), m.missing.error())
+	err := m.repairOnce(ctx)
+	if m.copied.Load() > 0 {
+		_ = m.survey(ctx) // a folder may have got its first copy; after an error, the next run marks it
+	}
+	return cmp.Or(err, m.missing.error(), m.awayError(ctx))
 }
 
 // work does all kinds of work at the same time. It calls stop when one of them fails.

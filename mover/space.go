@@ -69,6 +69,9 @@ func (m *Mover) reportDueSpaces(ctx context.Context) {
 func (m *Mover) reportSpace(ctx context.Context, one client.Storage) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, spaceTimeout, errStalled)
 	defer cancel()
+	if err := m.checkMarker(ctx, one.RSE); err != nil {
+		return err
+	}
 	space, err := m.replicas.Space(ctx, one.PFNs, one.Stored > 0)
 	if err != nil {
 		return err

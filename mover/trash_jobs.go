@@ -147,6 +147,9 @@ func (w *trashWork) do(ctx context.Context, job *trashJob) (err error) {
 	if w.silentDeletions.has(job.RSE) {
 		return errSilent
 	}
+	if err := w.checkMarker(ctx, job.RSE); err != nil {
+		return err
+	}
 	usable, err := w.cfg.UsablePFNs(ctx)
 	if err != nil {
 		return err
@@ -270,8 +273,8 @@ func (w *trashWork) judgeMissing(ctx context.Context, f *trashedFile) error {
 		}
 	case err != nil:
 		root := strings.TrimSuffix(f.placePFN, strings.TrimLeft(f.Path, "/"))
-		if w.checkMounted(ctx, root, f.Path) != nil {
-			if err := w.checkMounted(ctx, root, f.TrashPath); err != nil {
+		if w.checkMounted(ctx, f.RSE, root, f.Path) != nil {
+			if err := w.checkMounted(ctx, f.RSE, root, f.TrashPath); err != nil {
 				return err
 			}
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/dump"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -293,7 +294,7 @@ func (c *check) addStored(f storage.File, add func(record) error) (string, error
 	case strings.Contains(own, "\x00"):
 		return "", fmt.Errorf("the path %.100q has a zero byte: list one path per line", own)
 	case inTrash(relative):
-		if !strings.HasSuffix(relative, storage.TrashFolder) {
+		if !strings.HasSuffix(relative, storage.TrashFolder) && !strings.HasSuffix(relative, marker.Path) {
 			c.summary.Trashed++
 		}
 		return "", add(storageRecord(relative, own, false)) // an older release may have registered it

@@ -69,12 +69,12 @@ func (l *laboratory) writeAt(path, content string, fromNow time.Duration) {
 	require.NoError(l.t, os.Chtimes(path, time.Time{}, time.Now().Add(fromNow)))
 }
 
-// disk returns the contents of the regular files below a folder.
+// disk returns the contents of the regular files below a folder, except its marker.
 func (l *laboratory) disk(folder string) map[string]string {
 	l.t.Helper()
 	files := map[string]string{}
 	require.NoError(l.t, filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || !d.Type().IsRegular() {
+		if err != nil || !d.Type().IsRegular() || strings.HasSuffix(path, "/.dapple-trash/marker") {
 			return err
 		}
 		content, err := os.ReadFile(path)

@@ -20,6 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/dump"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 	"github.com/dapple-catalogue/dapple/storage"
 	"github.com/dapple-catalogue/dapple/storagecheck"
@@ -136,6 +137,11 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 
 // check compares a storage with the catalogue, and acts on the result.
 func (k *checkCmd) check(ctx context.Context, s *cli.Streams, c *client.Client, tree *storage.Tree) (result checked, err error) {
+	if k.DeclareLost || k.QuarantineDark {
+		if err := locations.CheckNotAway(ctx, c, k.RSE); err != nil {
+			return result, fmt.Errorf("nothing was declared bad or quarantined: %w", err)
+		}
+	}
 	result.RSE = k.RSE
 	result.LostFile, result.DarkFile = k.outputs()
 	doubts := unconfirmed{warn: func(format string, args ...any) { result.warn(s.Err, format, args...) }}

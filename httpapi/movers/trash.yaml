@@ -177,6 +177,17 @@ paths:
                       reason: {type: string, description: Why the job failed. The first 250 bytes are stored.}
                       missing: {type: boolean, description: 'The file of a `MOVING` entry never reached the trash, so the catalogue removes the entry.'}
                       unmoved: {type: boolean, description: 'The storage cannot move the file of a new entry, so the file stays at its path until it is purged.'}
+                markers:
+                  type: array
+                  maxItems: 100
+                  description: The marker files that the mover has looked for. An RSE without a marker gets the reported one, unless another RSE has it.
+                  items:
+                    type: object
+                    required: [rse, id]
+                    properties:
+                      rse: {type: string}
+                      id: {type: string, pattern: '^[0-9a-fA-F]{32}$', description: 'The id in the file `.dapple-trash/marker`, or the id that was expected.'}
+                      missing: {type: boolean, description: 'The storage lacks this marker, so the RSE is away.'}
       responses: *done
   /deletions/paths:
     post:

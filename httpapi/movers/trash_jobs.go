@@ -202,6 +202,13 @@ type trashReportItem struct {
 	Unmoved bool    `json:"unmoved"`
 }
 
+// markerItem says whether the storage of an RSE has a marker.
+type markerItem struct {
+	RSE     string `json:"rse"`
+	ID      string `json:"id"`
+	Missing bool   `json:"missing"`
+}
+
 // reportTrash answers POST /trash/report.
 func reportTrash(req *edge.Request) {
 	body := req.Fields()
@@ -219,6 +226,13 @@ func reportTrash(req *edge.Request) {
 		})
 		if item.Unmoved {
 			c.Unmoved = append(c.Unmoved, *item.ID)
+		}
+	}
+	if body.Has("markers") {
+		markers, err := rucio.RequiredItems[markerItem](body.Object, "markers", job.MaxTrashIDs)
+		body.Check(rucio.FixedLimit(err))
+		for _, item := range markers {
+			c.Markers = append(c.Markers, &command.MarkerReport{Rse: item.RSE, Id: item.ID, Missing: item.Missing})
 		}
 	}
 	req.ProposeEmpty(command.TypeReportTrash, c)

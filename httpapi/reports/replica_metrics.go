@@ -21,6 +21,8 @@ var (
 		"Bytes of the replicas in the catalogue, by RSE and state.", []string{"rse", "state"}, nil)
 	sizeMissing = prometheus.NewDesc("dapple_catalogue_missing_space_bytes",
 		"Bytes by which an RSE's free space is below its limit MinFreeSpace; -1 if the free space is unknown.", []string{"rse"}, nil)
+	sizeAway = prometheus.NewDesc("dapple_catalogue_storage_away",
+		"1 while the storage of an RSE lacks its marker file, as when its disk is not mounted; only for RSEs with a marker.", []string{"rse"}, nil)
 	sizeTrash = prometheus.NewDesc("dapple_catalogue_trash_bytes",
 		"Bytes in the trash of an RSE.", []string{"rse"}, nil)
 	sizeTrashAlarm = prometheus.NewDesc("dapple_catalogue_trash_alarm",
@@ -32,6 +34,7 @@ func (z *Sizes) Describe(out chan<- *prometheus.Desc) {
 	out <- sizeReplicas
 	out <- sizeBytes
 	out <- sizeMissing
+	out <- sizeAway
 	out <- sizeTrash
 	out <- sizeTrashAlarm
 }
@@ -85,11 +88,22 @@ func collectMissing(v state.View, out chan<- prometheus.Metric) error {
 		if lack, keeps := space.Lack(); keeps {
 			out <- prometheus.MustNewConstMetric(sizeMissing, prometheus.GaugeValue, float64(lack), r.Name)
 		}
+		collectAway(r, out)
 		if err := collectTrash(v, r, now, out); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func collectAway(r *rse.RSE, out chan<- prometheus.Metric) {
+	away := 0.0
+	if r.IsAway() {
+		away = 1
+	}
+	if r.Marker() != "" {
+		out <- prometheus.MustNewConstMetric(sizeAway, prometheus.GaugeValue, away, r.Name)
+	}
 }
 
 func collectTrash(v state.View, r *rse.RSE, now int64, out chan<- prometheus.Metric) error {

@@ -92,6 +92,9 @@ func listRSEs(req *edge.Request) {
 				if missing != nil {
 					item["missing_space"] = missing
 				}
+				if r.IsAway() {
+					item["away"] = true
+				}
 				if err := line(item); err != nil {
 					return err
 				}

@@ -103,3 +103,4 @@ components:
       properties:
         rse: {type: string}
         missing_space: {type: integer, minimum: -1, description: As in the response for one RSE.}
+        away: {type: boolean, description: Present if the storage lacks the RSE's marker file.}

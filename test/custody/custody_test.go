@@ -30,6 +30,7 @@ func TestCustody(t *testing.T) {
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // a run does one thing at a time
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())        // for the folders that root names
 	start := newTemplate(t)
 	total := map[string]int{}
 	for seed := *seedFlag; seed < *seedFlag+uint64(runs); seed++ {

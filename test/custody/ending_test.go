@@ -77,16 +77,16 @@ func (r *run) isPlain(f *file) bool {
 
 // missingCopy describes a file or rule that lacks a copy, and returns "" if there is none.
 func (r *run) missingCopy() string {
-	for _, f := range those(r.wanted(), func(f *file) bool { return f.data != "" && len(r.copies(f.data)) == 0 }) {
+	for _, f := range those(r.wanted(), func(f *file) bool { return !f.troubled && len(r.copies(f.data)) == 0 }) {
 		return fmt.Sprintf("%s has no copy outside the trash", f)
 	}
 	for _, u := range r.rules {
 		for _, f := range those(u.files(), func(f *file) bool { return !f.givenUp && r.isPlain(f) }) {
 			holding := those(u.rses, func(e *rse) bool { return r.onDisks[e.place(f.scope, f.name)] == f.data })
-			// Without a trash, a mover must not replace an unknown file: it cannot tell eve's forgery from a user's work.
+			// A first copy displaces no unknown file: a mover cannot tell eve's forgery from a user's work.
 			blocked := those(u.rses, func(e *rse) bool {
-				there := r.onDisks[e.place(f.scope, f.name)]
-				return !r.trash && (there == forge(f.data) || there == junk(f.data))
+				there, taken := r.onDisks[e.place(f.scope, f.name)]
+				return taken && there != f.data
 			})
 			if len(holding)+len(blocked) < u.copies {
 				return fmt.Sprintf("rule %s of %s has %d of %d copies of %s at %s", u.id, u.account, len(holding), u.copies, f, expression(u.rses))

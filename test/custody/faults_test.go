@@ -10,7 +10,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/storage"
 	"github.com/dapple-catalogue/dapple/storagecheck"
 )
@@ -23,12 +25,14 @@ var operatorActions = []action{
 	{2, (*run).deleteReplica},
 	{3, (*run).limitSpace},
 	{1, (*run).closeRSE},
+	{1, (*run).emptyTrash},
 }
 
 var faultActions = []action{
 	{4, (*run).rot},
 	{2, (*run).vanish},
 	{2, (*run).unmount},
+	{1, (*run).loseDisk},
 	{2, (*run).failServer},
 	{2, (*run).leaveDarkFile},
 }
@@ -101,6 +105,7 @@ func (r *run) deleteReplica() {
 // limitSpace makes movers evict the cached replicas at an RSE.
 func (r *run) limitSpace() {
 	e := pick(r, r.rses...)
+	r.crowded[e] = true
 	if r.oneIn(4) {
 		r.send(root, "POST /rses/{}/attr/greedyDeletion", object{"value": "true"}, nil, e.name)
 		return
@@ -128,13 +133,9 @@ func (r *run) someCopy() (*file, string) {
 	return f, e.place(f.scope, f.name)
 }
 
-// harm records that a copy is no longer correct. A mover cannot know that if it has seen the copy before, or if it would have to
-// read all of it.
+// harm records that a copy is not correct, and that nobody has noticed it yet.
 func (r *run) harm(f *file, place, left string) {
-	f.troubled = true
-	if f.read[place] || len(left) == len(f.data) {
-		f.alibis[place] = &alibi{left: left}
-	}
+	f.troubled, f.alibis[place] = true, &alibi{left: left}
 	r.writeOff(f)
 }
 
@@ -166,7 +167,7 @@ func (r *run) vanish() {
 // unmount takes a disk away. It leaves an empty mount point, or no folder at all.
 func (r *run) unmount() {
 	d, mountPoint := pick(r, r.disks...), r.oneIn(2)
-	if d.away {
+	if d.away || d.dead {
 		return
 	}
 	r.scan()
@@ -176,14 +177,61 @@ func (r *run) unmount() {
 		r.must(os.Mkdir(r.onDisk(d.name), 0o755))
 	}
 	d.away = true
+	marked := r.isMarked(d)
 	for _, f := range r.files {
 		for _, place := range those(r.copies(f.data), func(place string) bool { return strings.HasPrefix(place, d.name+"/") }) {
-			if mountPoint || d.web { // a deletion finds nothing, and leaves a dark file
+			if !marked && (mountPoint || d.web) { // a deletion may find nothing, and leave a dark file
 				f.troubled, f.loose[place] = true, true
 			}
 		}
 	}
 	r.onDisks = r.readDisks()
+}
+
+// isMarked reports whether a disk is that of one RSE, and the mover that has written its marker has also reported it.
+func (r *run) isMarked(d *disk) bool {
+	on := those(r.rses, func(e *rse) bool { return e.disk == d })
+	attributes, err := r.clients[root].RSEAttributes(r.t.Context(), on[0].name)
+	r.must(err)
+	return len(on) == 1 && attributes["storage_marker"] != nil
+}
+
+// loseDisk destroys a disk with a marker for good. It leaves an empty disk, or no folder at all.
+func (r *run) loseDisk() {
+	r.skip(time.Second) // movers and uploads end
+	d, empty := pick(r, r.disks...), r.oneIn(2)
+	if d.away || d.dead || !r.isMarked(d) {
+		return
+	}
+	r.scan()
+	r.note("the disk %s dies (an empty one takes its place: %t)", d.name, empty)
+	r.count("storage: disks lost", 1)
+	r.must(os.RemoveAll(r.onDisk(d.name)))
+	if d.dead = true; empty {
+		r.must(os.Mkdir(r.onDisk(d.name), 0o755))
+	}
+	lost := r.onDisks
+	r.onDisks = r.readDisks()
+	for _, f := range r.files {
+		maps.DeleteFunc(f.edits, func(place, _ string) bool { return strings.HasPrefix(place, d.name+"/") })
+		for place, data := range lost {
+			if data == f.data && strings.HasPrefix(place, d.name+"/") {
+				f.troubled, f.alibis[place] = true, &alibi{until: time.Now().Add(time.Hour)}
+			}
+		}
+		if f.troubled {
+			r.writeOff(f)
+		}
+	}
+}
+
+// replaceDisk has root declare an empty disk to be the storage of an RSE.
+func (r *run) replaceDisk(d *disk) {
+	r.finishMovers()
+	e := those(r.rses, func(e *rse) bool { return e.disk == d })[0]
+	r.must(os.MkdirAll(r.onDisk(e.folder), 0o755))
+	r.must(locations.Mark(r.t.Context(), r.clients[root], e.name, "", true, func(text string) { r.note("root: %s", text) }))
+	d.dead, r.onDisks = false, r.readDisks()
 }
 
 // mend ends the faults of all disks. The operator moves files that movers have written into a mount point to the disk.
@@ -192,6 +240,9 @@ func (r *run) mend() {
 		if d.failing > 0 {
 			r.note("the server of %s works again", d.name)
 			d.failing = 0
+		}
+		if d.dead {
+			r.replaceDisk(d)
 		}
 		if !d.away {
 			continue

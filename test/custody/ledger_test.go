@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
 // The ledger is the oracle. It knows what the people of a run did and meant, and what is on the disks. Every file has content
@@ -42,19 +43,19 @@ type file struct {
 	edits map[string]string
 	// alibis are copies that the storage has destroyed or the owner has edited, by place.
 	alibis map[string]*alibi
-	// read has the places at which a mover may have written or read a correct copy.
-	read map[string]bool
 	// loose has the places of copies that the catalogue may not know, or that only eve answers for.
 	loose map[string]bool
 	// troubled is set if something has happened to the file that an operator has to resolve. It need not make progress then.
 	troubled bool
 }
 
-// alibi is a copy that was correct and is not any more, without the knowledge of the catalogue. A mover may rely on it.
+// alibi is a copy whose damage nobody has noticed. A purge may rely on it: that is the stated limit.
 type alibi struct {
 	left string // what is there now, "" for nothing
 	// told is set when the catalogue has learnt of the damage. The alibi ends when the jobs of that time have ended.
 	told bool
+	// until, if set, is the time by which the lack of a marker must have ended the reliance on the copy.
+	until time.Time
 }
 
 // rule is a rule of an owner or of root that has not been ended.
@@ -189,6 +190,7 @@ func (r *run) scan() {
 			r.note("    disk: + %s %q", place, found[place])
 		}
 	}
+	r.checkRemovals(found)
 	r.onDisks = found
 }
 
@@ -211,7 +213,16 @@ func (r *run) checkCustody() {
 				r.fail("loss", "the edit %q that %s has made to %s at %s is gone", f.edits[place], f.owner, f, place)
 			}
 		}
-		if f.data == "" || r.hasCopy(f.data) {
+		if f.data == "" {
+			continue
+		}
+		last := r.holders(f.data)
+		if r.hasCopy(f.data) {
+			continue
+		}
+		if slices.ContainsFunc(last, r.isEmptied) {
+			r.note("    root has emptied the last copy of %s from the trash", f)
+			f.data = ""
 			continue
 		}
 		if len(f.alibis) == 0 {
@@ -223,21 +234,13 @@ func (r *run) checkCustody() {
 	}
 }
 
-// checkTrashed looks for wanted content that is only in a trash that is turned on. No mover may be running. That is where the
-// trash puts an edit, or a file whose other copy is in doubt, and the owner has some days to restore it. For a file to which nothing
-// has happened, it is a fault: the trash is only the second line of defence.
+// checkTrashed looks for wanted content that is only in the trash. No mover may be running. An edit may end there, and so
+// may a file whose other copy is damaged. For a file to which nothing has happened, it is a fault: the trash is only the
+// second line of defence.
 func (r *run) checkTrashed() {
-	if !r.trash {
-		return
-	}
 	for _, f := range r.wanted() {
 		maps.DeleteFunc(f.edits, func(_, data string) bool { return len(r.copies(data)) == 0 })
-		switch {
-		case f.data == "" || len(r.copies(f.data)) > 0:
-		case f.troubled:
-			r.note("    only the trash has %s", f)
-			f.data = ""
-		case !r.mistaken:
+		if f.data != "" && len(r.copies(f.data)) == 0 && !f.troubled && !r.mistaken {
 			r.fail("loss", "only the trash has a copy of %s (%q), and %s has not given it up", f, f.data, f.owner)
 		}
 	}
@@ -247,9 +250,6 @@ func (r *run) checkTrashed() {
 func (r *run) moversMayRead() {
 	for _, f := range r.files {
 		f.safe = false
-		for _, place := range r.copies(f.data) {
-			f.read[place] = true
-		}
 	}
 }
 
@@ -260,14 +260,16 @@ func (r *run) endAlibis() {
 			r.writeOff(f)
 		}
 		maps.DeleteFunc(f.alibis, func(place string, a *alibi) bool {
-			return a.told || !r.diskOf(place).away && r.onDisks[place] != a.left
+			return a.told || !a.until.IsZero() && time.Now().After(a.until) || !r.diskOf(place).away && r.onDisks[place] != a.left
 		})
 	}
 }
 
 // writeOff forgets the content of a file if damage has left no copy that anybody has to keep.
 func (r *run) writeOff(f *file) {
-	if f.data != "" && !slices.ContainsFunc(r.copies(f.data), func(place string) bool { return !f.loose[strings.Replace(place, ".away/", "/", 1)] }) {
+	if f.data != "" && !slices.ContainsFunc(r.holders(f.data), func(place string) bool {
+		return !f.loose[entryFolder.ReplaceAllString(strings.Replace(place, ".away/", "/", 1), "")]
+	}) {
 		r.note("    so no registered copy of %s is intact", f)
 		f.data = ""
 	}

@@ -69,6 +69,9 @@ func (r *run) someDuties() mover.Config {
 	if r.oneIn(2) {
 		cfg.Quarantined = time.Second
 	}
+	if d := pick(r, r.disks...); r.oneIn(3) && !d.web { // the mover of one site
+		cfg.Folders = []string{r.onDisk(d.name)}
+	}
 	return cfg
 }
 
@@ -78,12 +81,15 @@ func (r *run) startMover(cfg mover.Config) {
 		r.finishMovers()
 	}
 	r.wait()
+	if len(r.movers) == 0 {
+		r.endAlibis()
+	}
 	r.started++
 	ctx, cancel := context.WithCancel(r.t.Context())
 	p := &process{run: r, name: fmt.Sprint("mover", r.started), cancel: cancel, ended: make(chan struct{})}
 	cfg.Client, cfg.Web = r.newClient(root, p), storage.WebAccess{HTTP: &http.Client{Transport: p}}
 	cfg.Once, cfg.Lease, cfg.Parallel, cfg.NoThirdParty = true, lease, pick(r, 1, 1, 3), true
-	for _, d := range those(r.disks, func(d *disk) bool { return !d.web }) {
+	for _, d := range those(r.disks, func(d *disk) bool { return !d.web && cfg.Folders == nil }) {
 		cfg.Folders = append(cfg.Folders, r.onDisk(d.name))
 	}
 	level := slog.LevelWarn
@@ -93,7 +99,8 @@ func (r *run) startMover(cfg mover.Config) {
 	cfg.Logger = slog.New(slog.NewTextHandler(p, &slog.HandlerOptions{Level: level}))
 	m, err := mover.New(cfg)
 	r.must(err)
-	r.note("%s starts: copy=%t delete=%t greedy=%t scrub=%t quarantined=%t", p.name, cfg.Copy, cfg.Delete, cfg.Greedy, cfg.Scrub > 0, cfg.Quarantined > 0)
+	r.note("%s starts: copy=%t delete=%t greedy=%t scrub=%t quarantined=%t folders=%s",
+		p.name, cfg.Copy, cfg.Delete, cfg.Greedy, cfg.Scrub > 0, cfg.Quarantined > 0, cfg.Folders)
 	r.movers = append(r.movers, p)
 	r.moversMayRead()
 	go func() {

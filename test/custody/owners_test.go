@@ -48,7 +48,7 @@ func (r *run) upload() {
 	owner, e := pick(r, ann, ann, bob), pick(r, r.homes...)
 	f := &file{
 		owner: owner, scope: scopeOf(owner), name: r.oddName(), data: r.newData("file"),
-		pins: map[*rse]bool{}, edits: map[string]string{}, alibis: map[string]*alibi{}, read: map[string]bool{}, loose: map[string]bool{},
+		pins: map[*rse]bool{}, edits: map[string]string{}, alibis: map[string]*alibi{}, loose: map[string]bool{},
 	}
 	f.checksums = checksumsOf(f.data)
 	for _, unknown := range pick(r, nil, nil, []string{"md5"}, []string{"md5"}, []string{"md5"}, []string{"md5", "adler32"}) {
@@ -124,7 +124,7 @@ func (r *run) registerSecond() {
 	time.Sleep(time.Millisecond) // else the copy would be older than a rule of the step before: log time never stands still
 	r.scan()
 	place := e.place(f.scope, f.name)
-	if _, taken := r.onDisks[place]; taken || e.disk.away {
+	if _, taken := r.onDisks[place]; taken || e.disk.away || e.disk.dead {
 		return
 	}
 	if r.oneIn(2) {
@@ -134,6 +134,9 @@ func (r *run) registerSecond() {
 	}
 	f.loose[place] = !r.register(f, e, "A")
 	f.troubled = f.troubled || f.loose[place] || r.onDisks[place] == ""
+	if r.onDisks[place] == "" && !f.loose[place] {
+		r.harm(f, place, "")
+	}
 }
 
 func (l *ledger) isUploading(f *file) bool {

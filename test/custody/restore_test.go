@@ -13,6 +13,9 @@ import (
 func (r *run) undoMistake() {
 	r.note("ENDING: root deletes everything by mistake")
 	r.mistaken = true
+	for _, e := range those(r.rses, func(e *rse) bool { return r.crowded[e] }) { // the trash would yield after a day
+		r.send(root, "PUT /rses/{}/limits", object{"name": "MaxSpaceAvailable", "value": 1 << 30}, nil, e.name)
+	}
 	files := those(r.wanted(), r.isPlain)
 	doubted := r.deleteEverything()
 	for range 2 {

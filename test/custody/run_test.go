@@ -43,6 +43,7 @@ type run struct {
 
 	site
 	ledger
+	purges
 	scheduler
 
 	mu      sync.Mutex // for history, counts and changes of step, which movers use too
@@ -63,6 +64,7 @@ func newRun(t *testing.T, seed uint64, dir string, omit map[int]bool) *run {
 	return &run{
 		t: t, seed: seed, omit: omit, counts: map[string]int{}, clients: map[string]*client.Client{},
 		server: &server{dir: filepath.Join(dir, "node")}, site: site{base: filepath.Join(dir, "disks")},
+		purges: purges{trashed: map[string]time.Time{}, emptied: map[string]bool{}, evicted: map[string]bool{}, crowded: map[*rse]bool{}},
 	}
 }
 

@@ -19,6 +19,8 @@ type disk struct {
 	web  bool
 	// away is set while the disk is not mounted. Its files are then in the folder NAME.away.
 	away bool
+	// dead is set from the loss of the disk until root has put a new one in its place.
+	dead bool
 	// failing makes its WebDAV server fail one of so many requests, 0 for none.
 	failing int
 }
@@ -52,7 +54,7 @@ type site struct {
 }
 
 func (r *run) buildSite() {
-	r.trash, r.slashes = r.seed%4 == 0, r.oneIn(3)
+	r.trash, r.slashes = r.seed%2 == 0, r.oneIn(3)
 	r.note("trash: %t", r.trash)
 	for _, name := range []string{"site", "b", "c"} {
 		r.disks = append(r.disks, &disk{name: name, web: r.oneIn(4)})
@@ -131,7 +133,7 @@ func (s *site) diskOf(place string) *disk {
 
 // create writes a new file, as an upload does. It returns false if the name is taken or the disk is not mounted.
 func (r *run) create(who, place, data string) bool {
-	if _, err := os.Lstat(r.onDisk(place)); err == nil || r.diskOf(place).away {
+	if _, err := os.Lstat(r.onDisk(place)); err == nil || r.diskOf(place).away || r.diskOf(place).dead {
 		return false
 	}
 	r.must(os.MkdirAll(filepath.Dir(r.onDisk(place)), 0o755))

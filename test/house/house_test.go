@@ -183,10 +183,10 @@ var imports = map[string][]string{
 	"bench":        {"client", "internal/httpload"},
 	"importer":     {"catalogue/names", "catalogue/rse", "importer/internal/mirror", "importer/internal/workbook", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
 	"migration":    {"internal/catalogue/rseattr", "client"},
-	"mover":        {"client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog"},
+	"mover":        {"internal/files/marker", "client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog"},
 	"notify":       {"client", "internal/files/durable"},
 	"ruciodb":      {"client", "catalogue/rse"},
-	"storagecheck": {"internal/files/listing", "client", "command", "dump", "storage"},
+	"storagecheck": {"internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff"},
 
 	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/storageflags", "internal/version"},
@@ -225,7 +225,7 @@ var imports = map[string][]string{
 	"internal/files/watchdog":      {},
 	"internal/files/filetree":      {"internal/files/checksum", "internal/files/watchdog"},
 	"internal/cmdline/localcopies": {"client", "mover", "storage", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress"},
-	"internal/cmdline/locations":   {"client", "internal/files/filetree"},
+	"internal/cmdline/locations":   {"command", "dump", "internal/files/marker", "client", "internal/files/filetree"},
 	"internal/cmdline/progress":    {},
 	"cmd/dapple/internal/spool":    {},
 
@@ -239,6 +239,7 @@ var imports = map[string][]string{
 	},
 
 	"cluster/internal/boltcheck":  {},
+	"internal/files/marker":       {},
 	"internal/files/diskspace":    {},
 	"internal/security/authority": {"internal/files/durable"},
 	"internal/limits/connlimit":   {},

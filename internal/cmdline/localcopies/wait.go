@@ -84,8 +84,11 @@ func Wait(ctx context.Context, cfg Config, ids []string) ([]client.Rule, error) 
 	w.status.Store(&status{})
 	w.line = progress.Show(cfg.Err, func() string { return w.status.Load().String() })
 	defer w.line.Stop()
-	if err := w.read(ctx); err != nil || len(w.open) == 0 {
+	if err := w.read(ctx); err != nil {
 		return w.rules, err
+	}
+	if len(w.open) == 0 {
+		return w.rules, w.checkPresent(ctx)
 	}
 	if err := w.survey(ctx); err != nil {
 		return w.rules, err
@@ -95,8 +98,26 @@ func Wait(ctx context.Context, cfg Config, ids []string) ([]client.Rule, error) 
 			_ = w.Client.UpdateRule(ctx, r.ID, client.RuleUpdate{Boost: true})
 		}
 	}
-	err := w.wait(ctx)
-	return w.rules, err
+	if err := w.wait(ctx); err != nil {
+		return w.rules, err
+	}
+	return w.rules, w.checkPresent(ctx)
+}
+
+// checkPresent returns an error if one of the rules counts a copy on a storage that is away.
+func (w *waiter) checkPresent(ctx context.Context) error {
+	away, err := locations.Away(ctx, w.Client)
+	for i := 0; i < len(w.ids) && len(away) > 0; i++ {
+		for lock, err := range w.Client.LocksOf(ctx, w.ids[i]) {
+			if err != nil {
+				return err
+			}
+			if cause := away[lock.RSE]; cause != nil {
+				return fmt.Errorf("the copies at %s do not count: %w", lock.RSE, cause)
+			}
+		}
+	}
+	return err
 }
 
 type waiter struct {

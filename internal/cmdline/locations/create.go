@@ -75,7 +75,7 @@ func Add(ctx context.Context, api *client.Client, name string, p client.Protocol
 			exists = true
 			p.Prefix = cmp.Or(all[i].Folder, p.Prefix)
 		} else if overlaps && all[i].Name != name {
-			return refuse(conflict(), "%s overlaps with the RSE %s, so a copy there would be no second copy: choose a location outside it", p.Prefix, all[i].Name)
+			return refuseOverlap(p.Prefix, all[i].Name)
 		}
 	}
 	if exists {
@@ -85,7 +85,20 @@ func Add(ctx context.Context, api *client.Client, name string, p client.Protocol
 	if err := CheckMayCreate(ctx, api, name, p); err != nil {
 		return err
 	}
+	if p.Scheme == "file" {
+		moved, err := Recognize(ctx, api, all, name, p.Prefix)
+		if err != nil {
+			return err
+		}
+		if moved != nil {
+			return moved.Follow(ctx, api, p.Prefix, say)
+		}
+	}
 	return create(ctx, api, name, p, false, say)
+}
+
+func refuseOverlap(location, rse string) error {
+	return refuse(conflict(), "%s overlaps with the RSE %s, so a copy there would be no second copy: choose a location outside it", location, rse)
 }
 
 // conflict is an error that has the exit code of a refusal by the nodes.
@@ -218,5 +231,8 @@ func create(ctx context.Context, api *client.Client, name string, p client.Proto
 		where = p.Hostname + p.Prefix
 	}
 	say(fmt.Sprintf("created the RSE %s for %s, with an unlimited quota for %s", name, where, me.Account))
+	if p.Scheme == "file" {
+		markNew(ctx, api, name, p.Prefix, say)
+	}
 	return nil
 }

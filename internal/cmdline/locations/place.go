@@ -95,9 +95,18 @@ func (p *Place) HasFiles(ctx context.Context, api *client.Client) (has bool, err
 	return has, nil
 }
 
-// CheckMounted returns an error if the folder is missing on this host, or is empty although it should have files.
-// Files that are written there would land on another disk.
+// CheckMounted returns an error if the folder is missing on this host, or is not the RSE's storage. Files that are
+// written there would land on another disk.
 func (p *Place) CheckMounted(ctx context.Context, api *client.Client) error {
+	marked, err := p.CheckMarker(ctx, api)
+	if marked {
+		return err
+	}
+	return p.guessMounted(ctx, api)
+}
+
+// guessMounted takes a folder without a marker for unmounted if it is empty although it should have files.
+func (p *Place) guessMounted(ctx context.Context, api *client.Client) error {
 	err := p.hangs
 	if err == nil {
 		_, err = filetree.Ask(p.Folder, func() ([]string, error) {
@@ -113,7 +122,7 @@ func (p *Place) CheckMounted(ctx context.Context, api *client.Client) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, os.ErrNotExist):
-		return fmt.Errorf("the folder %s of %s is missing on this host: mount its disk", p.Folder, p.Name)
+		return missingFolder(p)
 	case !errors.Is(err, io.EOF):
 		return fmt.Errorf("the folder of %s cannot be used: %w", p.Name, err)
 	}

@@ -36,11 +36,10 @@ type target struct {
 
 // prepare finds or creates the RSE, the scope and the dataset. It checks first, so that a refusal creates nothing.
 func (r *run) prepare(ctx context.Context, name string, protocol client.Protocol, say func(string)) error {
-	all, err := locations.All(ctx, r.api)
+	all, err := r.findRSE(ctx, name, say)
 	if err != nil {
 		return err
 	}
-	r.locate(all)
 	isNew := r.root == ""
 	if !isNew {
 		err = r.checkExisting(ctx, name, say)
@@ -92,6 +91,31 @@ func (r *run) prepareDryRun(ctx context.Context, name string, say func(string)) 
 		return err
 	}
 	return r.setAddress()
+}
+
+// findRSE locates the folder among all RSEs, which it returns. If the folder has moved, its RSE follows it first.
+func (r *run) findRSE(ctx context.Context, name string, say func(string)) ([]locations.Place, error) {
+	all, err := locations.All(ctx, r.api)
+	if err != nil {
+		return nil, err
+	}
+	if r.locate(all); r.root != "" {
+		_, err := r.place.CheckMarker(ctx, r.api)
+		return all, err
+	}
+	moved, err := locations.Recognize(ctx, r.api, all, name, r.folder)
+	if err != nil || moved == nil {
+		return all, err
+	}
+	if r.dryRun {
+		return nil, fmt.Errorf("%s is the folder of the RSE %s, which has moved: a dry run cannot follow it", r.folder, moved.Name)
+	}
+	if err := moved.Follow(ctx, r.api, r.folder, say); err != nil {
+		return nil, err
+	}
+	all, err = locations.All(ctx, r.api)
+	r.locate(all)
+	return all, err
 }
 
 // checkNested refuses a new RSE around one that is meant for copies.

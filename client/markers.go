@@ -1,0 +1,35 @@
+package client
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+)
+
+// MarkedStorage is the storage of an RSE that has a marker file, or may get one.
+type MarkedStorage struct {
+	RSE string `json:"rse"`
+	// PFNs are the URLs of the RSE's root folder.
+	PFNs []string `json:"pfns"`
+	// Marker is the id that the marker must have, or "" if the RSE has no marker yet.
+	Marker string `json:"marker"`
+	// Away is set if the marker was missing when it was last reported.
+	Away bool `json:"away"`
+	// MayReport is set if the account may report the marker. Due is set if nobody has found the marker lately.
+	MayReport bool `json:"may_report"`
+	Due       bool `json:"due"`
+}
+
+// MarkedStorages returns the storages that have a marker, and the folders to which the account may give one. A node
+// of an earlier release returns other storages, without a marker and without MayReport.
+func (c *Client) MarkedStorages(ctx context.Context) (all []MarkedStorage, err error) {
+	r := request{method: http.MethodGet, path: path("deletions", "storages"), query: url.Values{"markers": {"true"}}}
+	return all, c.Reading(Reads{Level: Linearizable}).call(ctx, r, &all)
+}
+
+// ReportMarker reports that the storage of an RSE has the marker with an id, or that this marker is missing. An RSE
+// without a marker gets that id, unless another RSE has it.
+func (c *Client) ReportMarker(ctx context.Context, rse, id string, missing bool) error {
+	markers := []map[string]any{{"rse": rse, "id": id, "missing": missing}}
+	return c.write(ctx, http.MethodPost, path("trash", "report"), map[string]any{"reports": []any{}, "markers": markers})
+}

@@ -1,0 +1,69 @@
+//go:build !windows
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/cli"
+)
+
+// expect runs a command, and checks its exit code and a part of what it prints.
+func (l *laboratory) expect(words string, code int, text string) {
+	l.t.Helper()
+	got, out, problem := l.run(words)
+	require.Equal(l.t, code, got, "%s: %s", words, problem)
+	require.Contains(l.t, out+problem, text, words)
+}
+
+func TestRSEFollowsItsFolderButNotAClone(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"raw/a": "one", "b": "two"})
+	l.expect("add data lab:all", 0, "created the RSE DATA")
+	l.expect("rse add BACKUP backup", 0, "created the RSE BACKUP")
+	require.NoError(t, os.CopyFS("shelf/clone", os.DirFS("data")))
+	l.expect("add shelf/clone lab:all", cli.ExitConflict, "the same folder or a clone")
+	l.expect("rse add INSIDE shelf/clone/raw", cli.ExitConflict, "overlaps with the RSE DATA")
+	l.expect("rse add AROUND shelf", cli.ExitConflict, "overlaps with the RSE DATA")
+
+	require.NoError(t, os.Rename("data", "data-2026"))
+	l.expect("add data-2026 lab:all", 0, "the RSE DATA has moved")
+	require.NoError(t, os.Rename("backup", "usb"))
+	l.expect("rse add OTHER usb", cli.ExitConflict, "is the folder of the RSE BACKUP")
+	l.expect("rse add BACKUP usb", 0, "the RSE BACKUP has moved")
+	l.expect("rule add lab:all 2 * --wait", 0, "")
+	require.Equal(t, "two", l.disk("usb")["lab/b"])
+
+	require.NoError(t, os.Rename("usb", "new"))
+	for _, address := range []string{"./new", "file://" + filepath.Join(l.top, "new")} {
+		l.expect("rse protocol BACKUP "+address, 0, "")
+		_, out, _ := l.run("rse protocols BACKUP -o {{.prefix}}")
+		require.Equal(t, filepath.Join(l.top, "new")+"\n", out)
+	}
+}
+
+func TestDeadDiskIsAwayUntilANewOneIsMarked(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"a": "one", "b": "two"})
+	l.expect("add data lab:all", 0, "")
+	l.expect("rse add BACKUP backup", 0, "")
+	l.expect("rule add lab:all 2 * --wait", 0, "")
+	require.NoError(t, os.RemoveAll("backup"))
+	l.write("backup", map[string]string{"lab/a": "one"})
+
+	l.expect("rule wait lab:all", exitFailure, "the copies at BACKUP do not count")
+	l.expect("rse list", 0, "(away)")
+	l.expect("put data/a lab:more --prefix more --rse BACKUP", exitFailure, "lacks the marker")
+	l.expect("check --rse BACKUP --declare-lost --max-lost 100%", exitFailure, "lacks the marker")
+	l.expect("rse mark BACKUP data", cli.ExitConflict, "overlaps with the RSE DATA")
+	l.expect("rse mark BACKUP", cli.ExitConflict, "lacks 1 of the 2 files")
+	require.Equal(t, map[string]string{"lab/a": "one"}, l.disk("backup"))
+
+	require.NoError(t, os.Rename("backup", "new"))
+	l.expect("rse mark BACKUP new --declare-lost", 0, "1 files are there, and 1 are missing")
+	l.expect("rule wait lab:all", 0, "")
+	require.Equal(t, "two", l.disk("new")["lab/b"])
+	l.expect("verify lab:all", 0, "")
+}

@@ -92,8 +92,11 @@ func (m *Mover) copy(ctx context.Context, job *copyJob) (source string, err erro
 	var failures []error
 	for _, source := range job.Sources {
 		from, err := m.replicas.Find(source.PFNs)
+		side := "from " + source.RSE
 		if err == nil {
-			err = m.transfer(ctx, from, to, job)
+			if err = m.transfer(ctx, from, to, job); !job.atSource.Load() && !errors.Is(err, errCorrupt) {
+				side = "writing at " + job.RSE
+			}
 		}
 		if errors.Is(err, errCorrupt) || errors.Is(err, storage.ErrMissing) {
 			m.suspect(source.RSE, &job.Job)
@@ -102,7 +105,7 @@ func (m *Mover) copy(ctx context.Context, job *copyJob) (source string, err erro
 		if err == nil || ctx.Err() != nil || errors.Is(err, errLost) || errors.Is(err, storage.ErrDeleting) {
 			return source.RSE, err
 		}
-		failures = append(failures, fmt.Errorf("from %s: %w", source.RSE, err))
+		failures = append(failures, fmt.Errorf("%s: %w", side, err))
 		if errors.Is(err, errStalled) && (!job.atSource.Load() || m.hangs(to)) {
 			break // another source would not help
 		}

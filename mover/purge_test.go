@@ -186,3 +186,14 @@ func TestMultiStatusIsNoDeletion(t *testing.T) {
 	s.giveUp("WEB", s.put("WEB", web, "f", "content"))
 	require.Equal(t, Progress{Failed: 1}, s.run())
 }
+
+func TestFailedCopyNamesTheDestination(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	one, two := s.folder("ONE"), s.folder("TWO")
+	file := s.put("ONE", one, "f", "content")
+	overwrite(t, filepath.Join(two, "data"), "a file in the place of a folder", 0)
+	s.want(file, "TWO")
+	s.run()
+	require.Regexp(t, "^writing at TWO: ", s.failure(file, "TWO"))
+}

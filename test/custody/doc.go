@@ -1,29 +1,33 @@
 // Package custody tests that movers destroy no file by mistake. Each seed is one run with a real node, real movers and real
 // folders. Two owners, a stranger and root act at random, while storages fail and movers die.
 //
-// The oracle (ledger_test.go) reads the disks and keeps its own record of who wants which content. It never asks the catalogue.
+// The oracle (ledger_test.go, purge_test.go) reads the disks and keeps its own record of who wants which content.
 // A run fails with one of these checks:
 //
-//	loss       a mover has destroyed the last copy of content that its owner has not given up
+//	removal    a mover has removed content from a disk, and none of the three reasons for a purge applied
+//	loss       a purge other than that of trash empty has taken the last copy of content that its owner has not given up
 //	restore    root has deleted everything by mistake, and the trash does not bring a file back with its metadata and datasets
 //	copies     a rule lacks copies although all storages work again
 //	deletion   a file that everybody has given up stays on a disk, or in the trash after its time
 //	harness    a request that must succeed has failed, or a mover does not end
 //
-// The oracle excuses these cases:
+// The check removal has no excuse. The check loss has one, the limit that the manual states: a purge can rely on a copy whose
+// damage nobody has noticed. For a lost disk with a marker, that excuse ends after an hour. Content is not wanted in these cases:
 //
-//   - A copy rots, vanishes or is edited after a mover could have seen it, or keeps its size. No report has put it in doubt, and
-//     a mover relies on it. The design trusts verified copies.
-//   - Damage leaves only copies that the catalogue need not know: eve's, or those on a disk whose empty mount point has answered.
+//   - Only copies are left that the catalogue need not know: eve's, or those on an unmounted disk without a marker.
 //   - Root declares an edited replica bad, or a rule at its RSE ends after the edit. That is an order to replace or delete it.
+//   - An edit has reached the trash, from which its owner could have restored it.
 //   - The owner or root ends the rule of an unfinished upload, or orders the deletion of the only intact copy.
-//   - A stranger's rule that is stuck at once keeps nothing, because no quota would limit it.
-//   - With a trash, edits and damaged files may end there, because they can be restored. Untouched files that are wanted may not.
-//   - Files that were damaged, edited, declared bad or unmounted, or whose path another name claims, need not be copied, deleted or
-//     restored: an operator has to decide. Without a trash, eve's unknown file blocks a copy, because it may be a user's work.
+//   - Only a stranger's rule that is stuck at once asks for it, because no quota would limit that rule.
+//
+// The checks of progress leave these cases to an operator:
+//
+//   - Files that were damaged, edited or declared bad, or whose path another name or an unknown file has, need not be copied,
+//     deleted or restored.
 //   - Files need not leave the folder of a scratch RSE, where a replica of eve makes a mover leave the file.
 //   - A replica that was not available may need a second order to delete it, because a mover keeps such a last copy if it is intact.
-//   - Owners edit only while no mover runs, because a storage cannot check a file and delete it in one step.
+//
+// Owners edit only while no mover runs, because a storage cannot check a file and delete it in one step.
 //
 // Commands:
 //

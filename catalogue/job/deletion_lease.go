@@ -40,7 +40,7 @@ func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]by
 	if err != nil {
 		return nil, err
 	}
-	level10, err := kv.Reached(tx, kv.Level10)
+	level, err := kv.FeatureLevel(tx)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]by
 	l := deletionLease{
 		mover: mover, v: tx, now: at.Time, level9: level9, pending: pending, edits: catalogue.NewReplicaEdits(tx, at), names: kv.ScopeNames{},
 		shared: newGoneReplicas(), limit: jobLimit(c.Limit), looks: deletionLooks, leased: newLease(at, c.Seconds),
-		freed: map[uint32]uint64{}, level10: level10,
+		freed: map[uint32]uint64{}, level10: level >= kv.Level10, level11: level >= kv.Level11,
 		copies: did.CopySearch{View: tx, Now: at.Time, Trusts: did.Unsuspected, Looks: otherLooks},
 	}
 	for _, element := range elements {
@@ -97,11 +97,11 @@ type deletionLease struct {
 	level9 bool
 	// level10 is set since kv.Level10, where deletions hold a survivor. eviction is the cause recorded for
 	// evicted replicas, which could otherwise stay.
-	level10  bool
-	eviction command.DeletionCause
-	pending  *rule.PendingLocks
-	unmet    unmetRules
-	places   []storedCursor
+	level10, level11 bool
+	eviction         command.DeletionCause
+	pending          *rule.PendingLocks
+	unmet            unmetRules
+	places           []storedCursor
 	// shared are replicas whose stored file belongs to others, too.
 	shared goneReplicas
 	// freed is the number of bytes that the jobs free, by RSE.

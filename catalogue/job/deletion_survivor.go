@@ -93,6 +93,8 @@ func (l *deletionLease) explain(r *did.Replica) {
 		r.Unproven, r.Release.Cause = true, command.DeletedAsBad
 	case r.State == command.StateUnavailable:
 		r.Release.Cause = command.DeletedAsBad
+	case !r.MustGo() && r.Release.Cause == command.DeletedByDetaching && l.level11:
+		r.Release = did.Release{Cause: l.eviction} // undoing a later end of that rule must not restore the file
 	case !r.MustGo():
 		r.Release.Cause = l.eviction
 	case r.Release.Cause == 0:

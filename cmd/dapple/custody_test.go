@@ -189,8 +189,8 @@ func TestTrashCommands(t *testing.T) {
 	require.Equal(t, "RESTORING\n", s.prints("trash list s:a -o {{.state}}"), "a refusal does not stop the others")
 	waited := make(chan string, 1)
 	go func() {
-		_, out, problem := s.run("trash restore s:b --wait -o {{.state}}")
-		waited <- out + problem
+		_, out, _ := s.run("trash restore s:b --wait -o {{.state}}") // it may say that it waits for a mover
+		waited <- out
 	}()
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		require.Equal(c, "RESTORING\n", s.prints("trash list s:b -o {{.state}}"))

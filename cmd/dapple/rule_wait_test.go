@@ -96,7 +96,7 @@ func TestWaitCopiesToTheBackupDisk(t *testing.T) {
 	require.Contains(t, said, "dapple rule wait lab:all")
 	require.NoError(t, os.Rename("backup", "away"))
 	require.NoError(t, os.Mkdir("backup", 0o755))
-	next := l.advice("rule wait "+rule.ID[:8], "is empty, although the catalogue has files there: mount its disk")
+	next := l.advice("rule wait "+rule.ID[:8], "lacks the marker of DISK2: mount its disk")
 	require.Empty(t, l.disk("backup"))
 	require.NoError(t, os.Remove("backup"))
 	require.NoError(t, os.Rename("away", "backup"))

@@ -15,7 +15,7 @@ type MarkedStorage struct {
 	Marker string `json:"marker"`
 	// Away is set if the marker was missing when it was last reported.
 	Away bool `json:"away"`
-	// MayReport is set if the account may report the marker. Due is set if nobody has found the marker lately.
+	// MayReport is set if the account may report the marker. Due is set if no mover has found the marker lately.
 	MayReport bool `json:"may_report"`
 	Due       bool `json:"due"`
 }

@@ -12,7 +12,7 @@
 //	harness    a request that must succeed has failed, or a mover does not end
 //
 // The check removal has no excuse. The check loss has one, the limit that the manual states: a purge can rely on a copy whose
-// damage nobody has noticed. For a lost disk with a marker, that excuse ends after an hour. Content is not wanted in these cases:
+// damage is still unnoticed. For a lost disk with a marker, that excuse ends after an hour. Content is not wanted in these cases:
 //
 //   - Only copies are left that the catalogue need not know: eve's, or those on an unmounted disk without a marker.
 //   - Root declares an edited replica bad, or a rule at its RSE ends after the edit. That is an order to replace or delete it.

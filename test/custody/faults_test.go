@@ -133,7 +133,7 @@ func (r *run) someCopy() (*file, string) {
 	return f, e.place(f.scope, f.name)
 }
 
-// harm records that a copy is not correct, and that nobody has noticed it yet.
+// harm records that a copy is not correct, and that its damage is still unnoticed.
 func (r *run) harm(f *file, place, left string) {
 	f.troubled, f.alibis[place] = true, &alibi{left: left}
 	r.writeOff(f)

@@ -49,7 +49,7 @@ type file struct {
 	troubled bool
 }
 
-// alibi is a copy whose damage nobody has noticed. A purge may rely on it: that is the stated limit.
+// alibi is a copy whose damage is still unnoticed. A purge may rely on it: that is the stated limit.
 type alibi struct {
 	left string // what is there now, "" for nothing
 	// told is set when the catalogue has learnt of the damage. The alibi ends when the jobs of that time have ended.

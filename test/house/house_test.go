@@ -162,7 +162,7 @@ var imports = map[string][]string{
 	"httpapi/signing": {"internal/files/textfile", "httpapi/edge", "catalogue/kv", "catalogue/account", "catalogue/rse", "command"},
 	"httpapi/traces":  {"httpapi/edge", "httpapi/rucio", "httpapi/state", "command", "internal/logging/logfile"},
 	"httpapi": {
-		"internal/catalogue/storedpath", "httpapi/accounts", "httpapi/auth", "httpapi/dumps", "httpapi/edge", "httpapi/geo", "httpapi/movers", "httpapi/operate", "httpapi/reports",
+		"internal/catalogue/trash", "internal/catalogue/storedpath", "httpapi/accounts", "httpapi/auth", "httpapi/dumps", "httpapi/edge", "httpapi/geo", "httpapi/movers", "httpapi/operate", "httpapi/reports",
 		"httpapi/rses", "httpapi/rucio", "httpapi/rules",
 		"httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/changes",
 		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/process/settings", "internal/limits/slots",
@@ -206,7 +206,7 @@ var imports = map[string][]string{
 	"console/internal/nametext":    {},
 
 	"cmd/dapple": {
-		"backup", "storage", "bench", "cli", "cli/operate", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
+		"internal/cmdline/locations", "backup", "storage", "bench", "cli", "cli/operate", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
 		"internal/security/authority", "internal/limits/connlimit", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "internal/version",
 		"cmd/dapple/internal/trashcmd", "cmd/dapple/internal/upgradecmd",
 		"cmd/dapple/internal/flagvalue", "cmd/dapple/internal/spool", "internal/text/units",

@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -85,7 +86,7 @@ func (all tree) write(t *testing.T, folder string) string {
 	return folder
 }
 
-// requireOnDisk checks that a folder has these regular files and no others.
+// requireOnDisk checks that a folder has these regular files and no others, except its marker.
 func (all tree) requireOnDisk(t *testing.T, folder string) {
 	t.Helper()
 	short := func(content string) string {
@@ -99,7 +100,7 @@ func (all tree) requireOnDisk(t *testing.T, folder string) {
 		want[name] = short(content)
 	}
 	require.NoError(t, filepath.WalkDir(folder, func(file string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.Type().IsRegular() {
+		if err != nil || !entry.Type().IsRegular() || strings.HasSuffix(filepath.ToSlash(file), "/.dapple-trash/marker") {
 			return err
 		}
 		content, err := os.ReadFile(file)

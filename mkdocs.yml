@@ -1,4 +1,4 @@
-# The documentation as a small site: `make docs`. The pages are in reading order, as in the README.
+# The documentation as a small site: `make docs`. The pages are in reading order, as in docs/contents.md.
 # The hook adds the pages from outside docs/ (README, CONTRIBUTING, SECURITY, CHANGELOG, test/README.md, the DESIGN files)
 # and adapts their links.
 site_name: Dapple
@@ -21,6 +21,7 @@ markdown_extensions:
 nav:
   - Dapple: index.md
   - Find a task: tasks.md
+  - All pages: contents.md
   - Start:
       - Quick start: start/quick-start.md
       - Catalogue your files: start/your-files.md
@@ -69,7 +70,6 @@ nav:
       - Flags of serve: reference/flags.md
       - Cluster settings: reference/cluster-settings.md
       - Exit codes: reference/exit-codes.md
-      - Console details: reference/console-details.md
       - Routes: reference/routes.md
       - API details: reference/api-details.md
       - Permissions: reference/permissions.md
@@ -82,7 +82,6 @@ nav:
       - Security model: reference/security-model.md
       - Node details: reference/node-details.md
       - Backup details: reference/backup-details.md
-      - Proxy details: reference/proxy-details.md
       - Details of add and verify: reference/files-details.md
       - Rule details: reference/rule-details.md
       - Which copies count: reference/good-copies.md

@@ -55,6 +55,9 @@ func (s *single) failStateSync() {
 // flipUsedBit cuts the power, and flips a bit in the log or a small file. It often hits a recent write.
 func (s *single) flipUsedBit() {
 	m := s.server
+	for range s.rand.IntN(6) { // of which memory.json does not know yet
+		s.write()
+	}
 	m.crash(unplugged, 0)
 	m.damaged.Store(true)
 	name := []string{raftlog.JournalName, raftlog.JournalName, raftlog.JournalName, raftlog.FileName, raftlog.FileName, nodefile.MemoryName}[s.rand.IntN(6)]

@@ -34,19 +34,19 @@ type Stopped struct {
 // changes nothing in the folder. If files are damaged, it returns an error for each of them and no state.
 // err says why the state could not be verified. progress gets the part that is done.
 func OpenStopped(ctx context.Context, dir string, progress func(part float64)) (s *Stopped, damage []error, err error) {
-	return openStopped(dir, func(s *Stopped, known []error) ([]error, error) { return s.verifyTables(ctx, known, progress) })
+	return openChecked(dir, func(s *Stopped, known []error) ([]error, error) { return s.verifyTables(ctx, known, progress) })
 }
 
 // OpenStoppedUnverified is OpenStopped without reading every table, and returns damage as its error.
 func OpenStoppedUnverified(dir string) (*Stopped, error) {
-	s, damage, err := openStopped(dir, func(*Stopped, []error) ([]error, error) { return nil, nil })
+	s, damage, err := openChecked(dir, func(*Stopped, []error) ([]error, error) { return nil, nil })
 	return s, errors.Join(append(damage, err)...)
 }
 
 // tableCheck returns an error for each damaged table that is not known to be damaged.
 type tableCheck func(s *Stopped, known []error) (damage []error, err error)
 
-func openStopped(dir string, check tableCheck) (s *Stopped, damage []error, err error) {
+func openChecked(dir string, check tableCheck) (s *Stopped, damage []error, err error) {
 	fs := disk.ReadOnly(vfs.Default)
 	lock, err := fs.Lock(fs.PathJoin(dir, disk.LockFile))
 	if err != nil {

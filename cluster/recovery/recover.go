@@ -154,7 +154,7 @@ func survey(ctx context.Context, dir string, store *raftlog.Store, state replica
 
 // readLog advances Last from the end of the state to the last intact entry of the log.
 func (r *Remains) readLog(ctx context.Context, store *raftlog.Store) error {
-	if err := store.CheckBeginning(r.Last.Index); err != nil {
+	if err := errors.Join(store.CheckNumbers(), store.CheckBeginning(r.Last.Index)); err != nil {
 		return err
 	}
 	end, err := store.LastIndex()

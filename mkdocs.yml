@@ -71,7 +71,9 @@ nav:
       - Cluster settings: reference/cluster-settings.md
       - Exit codes: reference/exit-codes.md
       - Routes: reference/routes.md
-      - API details: reference/api-details.md
+      - API conventions: reference/api-conventions.md
+      - Metadata, lifetimes and search: reference/metadata.md
+      - Export and import of RSEs: reference/rse-export.md
       - Permissions: reference/permissions.md
       - Names and paths: reference/names-and-paths.md
       - Limits: reference/limits.md

@@ -3,6 +3,9 @@ paths:
     get:
       tags: [replicas]
       summary: List declarations about bad, suspicious and temporarily unavailable replicas.
+      description: >-
+        Declarations are deleted after the period in the cluster setting `history`, unless the replica is still bad or damaged. The name of
+        a lost file stays reserved after that period, until you free it.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

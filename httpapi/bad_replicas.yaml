@@ -110,6 +110,8 @@ paths:
     get:
       tags: [replicas]
       summary: List the suspicious replicas.
+      description: >-
+        Each line says how often the replica was declared suspicious.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -35,6 +35,9 @@ paths:
     post:
       tags: [replicas]
       summary: For each of several datasets, report how much of the dataset is at each RSE.
+      description: >-
+        A dataset that the request names twice is listed once. With `deep=true`, the response also lists the RSEs that hold the files inside
+        archives.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -61,6 +64,8 @@ paths:
     get:
       tags: [replicas]
       summary: List the datasets at an RSE.
+      description: >-
+        Each line says how much of the dataset is at the RSE.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -86,6 +91,8 @@ paths:
     get:
       tags: [replicas]
       summary: Report how much of a dataset is at each RSE.
+      description: >-
+        With `deep=true`, the response also lists the RSEs that hold the files inside archives.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

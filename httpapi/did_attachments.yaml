@@ -24,6 +24,8 @@ paths:
     post:
       tags: [dids]
       summary: List the files of several DIDs.
+      description: >-
+        A DID that the request names twice is listed once.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -3,7 +3,9 @@ paths:
     get:
       tags: [dids]
       summary: List the collections that contain the file with a GUID.
-      description: After an upgrade, until the index of GUIDs is built, a lookup that takes longer than `--index-timeout` gets 503.
+      description: >-
+        After an upgrade, until the index of GUIDs is built, a lookup that takes longer than `--index-timeout` gets 503. Until then, each
+        lookup scans all metadata, and a node runs one lookup at a time.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -3,6 +3,8 @@ paths:
     post:
       tags: [dids]
       summary: Get the metadata of several DIDs.
+      description: >-
+        A DID that the request names twice is listed once.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -3,6 +3,8 @@ paths:
     get:
       tags: [system]
       summary: Get the product name, the version, and links to the main pages.
+      description: >-
+        Browsers get a page, and other clients get JSON.
       responses:
         '200':
           description: JSON, or a page for browsers.

@@ -3,6 +3,8 @@ paths:
     post:
       tags: [replicas]
       summary: Check whether DIDs exist, and where their available replicas are.
+      description: >-
+        The response has one line per DID, in request order. `rse_expression` restricts the RSEs.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

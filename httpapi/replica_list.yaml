@@ -3,6 +3,9 @@ paths:
     get:
       tags: [replicas]
       summary: List the replicas of a DID.
+      description: >-
+        The DID is a file, dataset, container or archive. The parameter `limit` is the maximum number of PFNs per file. POST
+        `/replicas/list` describes the values of `sort`.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -38,6 +41,28 @@ paths:
     post:
       tags: [replicas]
       summary: List the replicas of several DIDs.
+      description: |-
+        A DID that the request names twice is listed once. The parameter `limit` is the maximum number of PFNs per file. `nrandom` can be up
+        to `--max-items`.
+
+        PFNs of the domain `lan` come first, and PFNs without a known location or distance come last. With a null `domain`, an RSE uses
+        `lan` if its attribute `site` equals the client's site. The node ignores `ip` and `fqdn` in `client_location`. `sort` sets the order
+        of a file's PFNs:
+
+        - `geoip`, the default: nearest to the client first. This needs `--geoip-database`. The client's position comes from
+          `client_location`, or else the first address in `X-Forwarded-For`, or else the connection. An RSE's position comes from its
+          `latitude` and `longitude`, or else its host name. The node resolves host names for at most one second per list, and caches the
+          results for an hour. Without a database or the client's position, the order is by domain, then protocol priority, then
+          alphabetical.
+        - `distance`, `closeness` or `custom_table`: by the configured distance to the nearest RSE at the client's `site`, shortest first.
+        - `random`: in random order.
+
+        Unless `resolve_archives` is false, a file inside an archive also has the replicas of that archive. Their PFNs have the parameter
+        `xrdcl.unzip=NAME`, and their `domain` is `zip`. The field `client_extract` tells the client to unpack the archive, and is true
+        unless the protocol is `root`.
+
+        Signed PFNs are valid for `signature_lifetime` seconds, at most 3,600. The default is the option `credentials/signature_lifetime`,
+        or else 600. For a binary list, the default is 0. A value of 0 or less leaves the PFNs unsigned.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -15,6 +15,11 @@ paths:
     post:
       tags: [replicas]
       summary: Register replicas.
+      description: |-
+        All replicas are at one RSE. Unknown files get a DID. With `on_error=report`, the valid items are registered in one atomic write.
+
+        Registering an existing replica gets 201 and changes nothing. At a non-deterministic RSE, the replica keeps its path even if you
+        send another PFN. To change the path, send PUT `/replicas` with `path`.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - name: on_error

@@ -65,6 +65,8 @@ paths:
     put:
       tags: [accounts]
       summary: Let the user name and password in the headers log in to an account.
+      description: >-
+        A user name has one password for all its accounts. An existing user name with a different password gets 409 `Duplicate`.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: account, in: path, required: true, schema: {type: string}}]
       responses:
         '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}

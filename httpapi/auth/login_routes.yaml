@@ -18,6 +18,9 @@ paths:
     options:
       tags: [auth]
       summary: Respond to a browser's CORS preflight request.
+      description: >-
+        Every `/auth` route responds to a preflight request of any origin, as in Rucio. A web page can read responses only if its origin is
+        in `--cors-origins`.
       responses:
         '200': {$ref: '#/components/responses/Preflight'}
       security: []
@@ -25,6 +28,8 @@ paths:
     get:
       tags: [auth]
       summary: Log in with a client certificate.
+      description: >-
+        The certificate can also come from a trusted proxy that has verified it.
       responses:
         '200':
           description: '`X-Rucio-Auth-Token` has the token, `X-Rucio-Auth-Token-Expires` its expiry, and `X-Rucio-Auth-Account` the account.'
@@ -202,6 +207,8 @@ paths:
     post:
       tags: [auth]
       summary: Revoke one token, or all tokens of an account.
+      description: >-
+        You can also revoke a token of an OpenID Connect issuer. Only root and admins can revoke the tokens of other accounts.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -227,6 +234,8 @@ paths:
     put:
       tags: [auth]
       summary: Change your own password, or reset another user's password if you are an admin. All tokens issued to that user name become invalid.
+      description: >-
+        If the user can log in to the account `root`, only root can reset the password.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true

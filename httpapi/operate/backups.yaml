@@ -3,8 +3,9 @@ paths:
     get:
       tags: [system]
       summary: Stream a backup of the whole catalogue from this node. Requires root or an admin.
-      description: The backup has the state at the log index in `X-Dapple-Index`, including password hashes and signing keys. `dapple cluster verify`
-        detects an incomplete backup. A node makes one backup at a time.
+      description: >-
+        The backup has the state at the log index in `X-Dapple-Index`, including password hashes and signing keys. `dapple cluster verify`
+        detects an incomplete backup. A node makes one backup at a time. Further requests get 503.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:

@@ -25,6 +25,8 @@ paths:
     put:
       tags: [system]
       summary: Change a cluster setting. Requires root.
+      description: >-
+        The response is 503 while a member runs a version without cluster settings, and 409 if you change a path algorithm that RSEs use.
       parameters: [{name: setting, in: path, required: true, schema: {type: string}}]
       requestBody:
         required: true
@@ -39,6 +41,8 @@ paths:
     delete:
       tags: [system]
       summary: Reset a cluster setting to its default value. Requires root.
+      description: >-
+        The response is 503 while a member runs a version without cluster settings, and 409 if you change a path algorithm that RSEs use.
       parameters: [{name: setting, in: path, required: true, schema: {type: string}}]
       responses:
         '200': {description: The setting has its default value., content: {text/html: {schema: {type: string}}}}

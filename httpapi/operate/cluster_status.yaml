@@ -18,6 +18,9 @@ paths:
     get:
       tags: [system]
       summary: Get a checksum of this node's copy of the catalogue, to compare with other nodes. Requires root or an admin.
+      description: >-
+        All nodes compute a digest at one log index, and their digests must be equal. If the computation takes longer than
+        `--stream-timeout`, the response is 503 and names the log index. Send that index in `index` to get the digest later.
       parameters:
         - name: index
           in: query

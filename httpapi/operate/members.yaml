@@ -34,7 +34,9 @@ paths:
     put:
       tags: [system]
       summary: Promote a learner, or demote a voter. Requires root or an admin.
-      description: A demoted member stays a learner until it is promoted. A node that was started with `--learner` cannot be promoted.
+      description: >-
+        A demoted member stays a learner until it is promoted. A node that was started with `--learner` cannot be promoted. A demotion needs
+        `force` if the cluster could then not survive the loss of one more voter.
       parameters: [*member]
       requestBody:
         required: true

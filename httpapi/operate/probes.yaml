@@ -25,6 +25,10 @@ paths:
     get:
       tags: [system]
       summary: Check that the node is ready to serve reads and writes.
+      description: >-
+        The response is 200 if there is a leader, this node's clock is right, and the node has applied all writes that the leader had
+        committed at the time of the request. Otherwise it is 503, with the reason. The body has a line for each member that the leader
+        cannot reach.
       responses:
         '200':
           description: The node is ready.

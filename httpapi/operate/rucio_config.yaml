@@ -3,7 +3,8 @@ paths:
     get:
       tags: [system]
       summary: Get the configuration in Rucio's format, by section and option. Requires an admin.
-      description: The section `policy` has cluster settings under Rucio's names. Dapple only stores the other options.
+      description: The section `policy` has cluster settings under Rucio's names. Apart from two options that affect replica lists,
+        Dapple only stores the others.
       parameters: &fresh
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
@@ -21,8 +22,8 @@ paths:
     post:
       tags: [system]
       summary: Set options of the configuration. Requires an admin.
-      description: Each option of the section `policy` is a cluster setting. It requires root, and must be the only option in the body. Dapple only stores
-        and returns the other options. It stores up to 500 options, with up to 4,096 bytes each.
+      description: Each option of the section `policy` is a cluster setting. It requires root, and must be the only option in the body. Apart from two
+        options that affect replica lists, Dapple only stores and returns the others. It stores up to 500 options, with up to 4,096 bytes each.
       requestBody:
         required: true
         content:

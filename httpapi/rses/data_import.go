@@ -76,7 +76,7 @@ func importSteps(c *command.Import, limit int) ([]*command.Import, error) {
 	first := &command.Import{Rses: c.Rses, Accounts: c.Accounts, Identities: c.Identities}
 	if n := command.Items(first); n > limit {
 		return nil, command.Errorf(command.CodeTooManyItems, "without its distances, the document counts for %d items, and %d are allowed at once: "+
-			"send it in parts. See Export and import in docs/reference/api-details.md, and --max-items", n, limit)
+			"send it in parts. See docs/reference/rse-export.md, and --max-items", n, limit)
 	}
 	steps := []*command.Import{first}
 	for part := range slices.Chunk(c.Distances, limit) {

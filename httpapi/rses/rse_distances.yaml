@@ -27,6 +27,8 @@ paths:
     post:
       tags: [rses]
       summary: Add a distance between two RSEs.
+      description: >-
+        With `bidirectional`, the change also applies to the opposite direction.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
@@ -49,6 +51,8 @@ paths:
     put:
       tags: [rses]
       summary: Change a distance between two RSEs.
+      description: >-
+        With `bidirectional`, the change also applies to the opposite direction.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}
@@ -71,6 +75,8 @@ paths:
     delete:
       tags: [rses]
       summary: Delete a distance between two RSEs.
+      description: >-
+        With `bidirectional`, the change also applies to the opposite direction.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: rse, in: path, required: true, schema: {type: string}}

@@ -209,6 +209,8 @@ paths:
     get:
       tags: [rses]
       summary: Get the PFNs that files have at an RSE.
+      description: >-
+        If a non-deterministic RSE lacks one of the files, the whole request gets 404 `ReplicaNotFound`.
       parameters:
         - {name: rse, in: path, required: true, schema: {type: string}}
         - name: lfn

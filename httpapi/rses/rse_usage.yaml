@@ -3,6 +3,8 @@ paths:
     get:
       tags: [rses]
       summary: Get the used and free space of an RSE according to each source of measurements, such as the storage system or the catalogue.
+      description: >-
+        Each source shows its latest report. `per_account=true` adds the space that each account's rules lock.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -41,6 +41,8 @@ paths:
     post:
       tags: [rses]
       summary: Add an RSE.
+      description: >-
+        The path algorithm `lfn2pfn_algorithm` is stored as an attribute of the RSE.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: rse, in: path, required: true, schema: {type: string}}]
       requestBody:
         content: {application/json: {schema: {$ref: '#/components/schemas/RSESettings'}}}
@@ -59,6 +61,8 @@ paths:
     put:
       tags: [rses]
       summary: Change an RSE.
+      description: >-
+        An RSE that holds files cannot switch between deterministic and non-deterministic.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: rse, in: path, required: true, schema: {type: string}}]
       requestBody:
         required: true

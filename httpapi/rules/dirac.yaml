@@ -3,10 +3,19 @@ paths:
     post:
       tags: [rules]
       summary: Register files whose names are paths, with the datasets and containers above them.
-      description: This route is for DIRAC. Either all files are registered, or none. The scope is the second segment of a path. The directory of a file
-        is its dataset, and the directories above it are containers. Missing collections are created. Each new file gets a rule at its RSE, and
-        each new dataset gets a rule for ANY=true. Existing files are skipped, so you can repeat a request. If a path needs a dataset where a
-        container exists, or the reverse, the response is 405.
+      description: |-
+        This route is for DIRAC. Either all files are registered, or none. The scope is the second segment of a path. The directory of a
+        file is its dataset, and the directories above it are containers. Missing collections are created. Each new file gets a rule at its
+        RSE, and each new dataset gets a rule for ANY=true. Existing files are skipped, so you can repeat a request. If a path needs a
+        dataset where a container exists, or the reverse, the response is 405.
+
+        The top directory, such as `/belle`, has no second segment, and is in the scope `belle`. Before you use this route:
+
+        1. Set the attribute `ANY` to `true` on the RSEs that may hold one copy of the new datasets.
+        2. Give the account a quota at one of these RSEs, and at the RSEs of the files.
+        3. Choose a name schema that allows a leading slash, such as `generic` or `belleii`.
+        4. Create the container of the top directory in a scope that root owns, so that every account may attach directories to it. If the
+           scope has another owner, or the container has a rule or a parent, an admin must attach each account's directory once.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true

@@ -144,6 +144,8 @@ paths:
     get:
       tags: [rules]
       summary: Explain why a rule is not satisfied.
+      description: >-
+        The node searches for stuck copies for half a second by default. If the list might be incomplete, `partial` is true.
       parameters:
         - {name: rule, in: path, required: true, schema: {type: string}, description: The id of the rule.}
         - {name: time, in: query, schema: {type: string, default: 500ms}, description: 'The time limit for finding stuck copies, up to 10s.'}
@@ -175,6 +177,9 @@ paths:
     get:
       tags: [rules]
       summary: List the past states of a DID's rules. A state is recorded when a rule has locked all its files, and when the rule is removed.
+      description: >-
+        The history keeps the last 100 entries per DID, for 90 days (cluster setting `history`). Older entries are deleted gradually, as
+        rules are added and removed.
       parameters: &listDID
         - {name: scope, in: path, required: true, schema: {type: string}}
         - {name: name, in: path, required: true, schema: {type: string}, description: 'The name can contain slashes, either plain or as %2F.'}

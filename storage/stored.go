@@ -3,10 +3,11 @@ package storage
 import (
 	"context"
 	"errors"
-	"fmt"
-	"hash/adler32"
 	"io"
+	"math"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 )
 
 // TrashFolder is the folder below an RSE's prefix in which movers keep deleted files.
@@ -63,34 +64,14 @@ func (c *Content) claim(ctx context.Context, create func() error) error {
 	}
 }
 
-// fingerprint identifies the content of a file.
-type fingerprint struct {
-	size    int64
-	adler32 string
-}
-
-func fingerprintOf(r io.Reader) (fingerprint, error) {
-	sum := adler32.New()
-	size, err := Copy(sum, r)
-	return fingerprint{size, fmt.Sprintf("%08x", sum.Sum32())}, err
-}
-
-func readFingerprint(ctx context.Context, file Replica) (fingerprint, error) {
+// readFingerprint returns the size and the checksums of a stored file.
+func readFingerprint(ctx context.Context, file Replica) (checksum.Sums, error) {
 	body, err := file.Open(ctx, true)
 	if err != nil {
-		return fingerprint{}, err
+		return checksum.Sums{}, err
 	}
 	defer body.Close()
-	return fingerprintOf(body)
-}
-
-// compare returns ErrDamaged if r has other content.
-func (f fingerprint) compare(r io.Reader) error {
-	got, err := fingerprintOf(r)
-	if err == nil && got != f {
-		err = fmt.Errorf("%w: it has %d bytes and the checksum %s instead of %d and %s", ErrDamaged, got.size, got.adler32, f.size, f.adler32)
-	}
-	return err
+	return checksum.Read(body, math.MaxInt64)
 }
 
 // renameByCopy is Rename for a storage that cannot rename. It deletes the file only after it has
@@ -105,7 +86,8 @@ func renameByCopy(ctx context.Context, from, to Stored) error {
 		return err
 	}
 	err = to.Write(ctx, Content{
-		Size: want.size, Adler32: want.adler32, Compare: want.compare,
+		Size: int64(want.Bytes), Adler32: want.Adler32,
+		Compare:   func(r io.Reader) error { return checksum.Check(r, want, ErrDamaged) },
 		Open:      func() (io.ReadCloser, error) { return from.Open(ctx, true) },
 		Progress:  func(int64) error { return ctx.Err() },
 		Mine:      func(context.Context) bool { return ctx.Err() == nil },
@@ -123,7 +105,7 @@ func renameByCopy(ctx context.Context, from, to Stored) error {
 	if err != nil {
 		return err
 	}
-	if got != want || after.Size != want.size || !after.Modified.Equal(before.Modified) {
+	if got != want || uint64(after.Size) != want.Bytes || !after.Modified.Equal(before.Modified) {
 		return errors.Join(errors.New("the file is not renamed, because its copy differs from it"), to.Delete(ctx))
 	}
 	return from.Delete(ctx)

@@ -43,7 +43,7 @@ func (r *webReplica) Stat(ctx context.Context) (Info, error) {
 		if err != nil {
 			return Info{}, err
 		}
-		info.Size, info.Adler32 = read.size, read.adler32
+		info.Size, info.Adler32 = int64(read.Bytes), read.Adler32
 	}
 	r.described.Store(len(found) == 1)
 	return info, nil

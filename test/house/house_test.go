@@ -88,7 +88,7 @@ var imports = map[string][]string{
 	"backup":         {},
 	"backup/segment": {"backup"},
 	"backup/storage": {"storage"},
-	"storage":        {"internal/files/diskspace", "internal/files/watchdog"},
+	"storage":        {"internal/files/checksum", "internal/files/diskspace", "internal/files/watchdog"},
 
 	"transport":           {"internal/files/textfile", "command"},
 	"cluster/admission":   {"transport", "command"},

@@ -123,6 +123,15 @@ func Read(r io.Reader, limit uint64) (Sums, error) {
 	return h.Sums(), err
 }
 
+// Check reads content. If it differs from want, the error wraps damaged and says how.
+func Check(r io.Reader, want Sums, damaged error) error {
+	got, err := Read(r, want.Bytes+1)
+	if mismatch := Compare(got, want); err == nil && mismatch != nil {
+		return fmt.Errorf("%w: %s", damaged, mismatch)
+	}
+	return err
+}
+
 // NewReader returns a reader that fails with the error of wrong if the content differs from want. The reader
 // withholds the last bytes then, because a server may take them for the end of a good file.
 func NewReader(r io.Reader, want Sums, wrong func(*Mismatch) error) io.Reader {

@@ -74,3 +74,13 @@ func TestReaderPassesErrorsOn(t *testing.T) {
 	_, err := io.ReadAll(NewReader(broken, Sums{9, contentWeak, ""}, func(*Mismatch) error { return io.ErrShortWrite }))
 	require.Equal(t, io.ErrUnexpectedEOF, err)
 }
+
+func TestCheck(t *testing.T) {
+	t.Parallel()
+	damaged, want := errors.New("damaged"), Sums{9, contentWeak, contentMD5}
+	require.NoError(t, Check(strings.NewReader(content), want, damaged))
+	for _, other := range []string{"", "Wikipedib", content + "!"} {
+		require.ErrorIs(t, Check(strings.NewReader(other), want, damaged), damaged, other)
+	}
+	require.Equal(t, io.ErrUnexpectedEOF, Check(iotest.ErrReader(io.ErrUnexpectedEOF), want, damaged))
+}

@@ -20,7 +20,7 @@ const answerTime = 15 * time.Second
 func Ask[T any](path string, question func() (T, error)) (T, error) {
 	var answer T
 	err := Guard(context.Background(), answerTime, func(ctx context.Context) (err error) {
-		defer Busy(ctx, path)()
+		defer watchdog.Busy(ctx, path)()
 		answer, err = question()
 		return err
 	})
@@ -30,26 +30,23 @@ func Ask[T any](path string, question func() (T, error)) (T, error) {
 	return answer, nil
 }
 
-// Guard returns the error of work. If a call that the work has marked with Busy takes longer than a limit, Guard
-// returns ErrNoAnswer. The work may then still be running, and its context has ended.
+// Guard returns the error of work. If a call that the work has marked with watchdog.Busy takes longer than a limit,
+// Guard returns ErrNoAnswer. The work may then still be running, and its context has ended.
 func Guard(ctx context.Context, limit time.Duration, work func(context.Context) error) error {
 	return watchdog.Guard(ctx, limit, work, func(path string, limit time.Duration) error {
 		return fmt.Errorf("the disk of %s %w within %s: check its mount", Printable(path), ErrNoAnswer, limit)
 	})
 }
 
-// Busy tells the Guard of a context, if it has one, that the caller waits for the disk of a path until it calls done.
-func Busy(ctx context.Context, path string) (done func()) { return watchdog.Busy(ctx, path) }
-
 // Await marks one call as Busy.
 func Await[T any](ctx context.Context, path string, call func() (T, error)) (T, error) {
-	defer Busy(ctx, path)()
+	defer watchdog.Busy(ctx, path)()
 	return call()
 }
 
 // Guarded returns a file whose calls are marked as Busy.
 func Guarded(ctx context.Context, path string, file io.ReadCloser) io.ReadCloser {
-	return guardedFile{file, func() func() { return Busy(ctx, path) }}
+	return guardedFile{file, func() func() { return watchdog.Busy(ctx, path) }}
 }
 
 type guardedFile struct {

@@ -26,7 +26,7 @@ var ErrChanging = errors.New("the file changed while it was read")
 
 // Read reads a regular file once. If progress is not nil, it gets the size of each piece.
 func Read(ctx context.Context, path string, progress func(bytes int)) (File, error) {
-	done := Busy(ctx, path)
+	done := watchdog.Busy(ctx, path)
 	defer func() { done() }()
 	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe would wait for a writer
 	if err != nil {
@@ -42,7 +42,7 @@ func Read(ctx context.Context, path string, progress func(bytes int)) (File, err
 	}
 	sums, err := checksum.Read(watchdog.Observe(file, func(n int) error {
 		done()
-		if done = Busy(ctx, path); progress != nil && n > 0 {
+		if done = watchdog.Busy(ctx, path); progress != nil && n > 0 {
 			progress(n)
 		}
 		return ctx.Err()
@@ -59,7 +59,7 @@ func Read(ctx context.Context, path string, progress func(bytes int)) (File, err
 
 // Unchanged reports whether the file at a path still has the size and the modification time.
 func (f File) Unchanged(ctx context.Context, path string) bool {
-	defer Busy(ctx, path)()
+	defer watchdog.Busy(ctx, path)()
 	now, err := os.Stat(path)
 	return err == nil && f.isLike(now)
 }

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 )
 
 // Entry is a regular file, unless it has Excluded, Skipped or Err.
@@ -37,7 +39,7 @@ const namesAtOnce = 1024
 // Dapple's trash and temporary files. If leave is not nil, it may return a reason to skip a subfolder.
 func Walk(ctx context.Context, folder string, exclude Patterns, leave func(path string) (why string)) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
-		(&walk{folder, exclude, leave, yield, func(path string) func() { return Busy(ctx, path) }}).folder(".")
+		(&walk{folder, exclude, leave, yield, func(path string) func() { return watchdog.Busy(ctx, path) }}).folder(".")
 	}
 }
 

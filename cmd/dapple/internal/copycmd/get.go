@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
-	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -104,7 +104,7 @@ func (d *download) run(ctx context.Context, dids []client.DIDName, folder string
 		return err
 	}
 	defer list.close()
-	d.busy = func() func() { return filetree.Busy(ctx, folder) }
+	d.busy = func() func() { return watchdog.Busy(ctx, folder) }
 	if err := d.openTarget(folder); err != nil {
 		return err
 	}

@@ -104,13 +104,7 @@ func (u *upload) write(ctx context.Context, f *localFile) error {
 				w.Step()
 				return w.Err()
 			},
-			Compare: func(r io.Reader) error {
-				got, err := checksum.Read(w.Reader(r), f.Bytes+1)
-				if err != nil {
-					return err
-				}
-				return compare(got, f.Sums)
-			},
+			Compare:  func(r io.Reader) error { return checksum.Check(w.Reader(r), f.Sums, storage.ErrDamaged) },
 			Mine:     func(context.Context) bool { return true },
 			Displace: neverDisplace,
 		})

@@ -36,11 +36,12 @@ func TestAddLeavesUnfinishedFilesForItsNextRun(t *testing.T) {
 	l := newLaboratory(t, map[string]string{"done": "done"})
 	l.fails(cli.ExitUsage, "negative", "add data lab:all --min-age=-1h")
 	l.writeAt("data/young", "young", -time.Minute)
-	_, found := l.report(0, "add data lab:all --min-age 1h")
-	require.Equal(t, []string{"skipped young"}, found)
+	l.writeAt("data/fast clock", "ahead", 10*time.Minute)
 	l.writeAt("data/wrong clock", "ahead", 24*time.Hour)
+	_, found := l.report(0, "add data lab:all --min-age 1h")
+	require.Equal(t, []string{"skipped fast clock", "skipped young"}, found)
 	l.prints("add data lab:all")
-	require.Equal(t, []string{"done", "wrong clock", "young"}, l.names("lab:all"))
+	require.Equal(t, []string{"done", "fast clock", "wrong clock", "young"}, l.names("lab:all"))
 	if runtime.GOOS != "linux" {
 		return
 	}

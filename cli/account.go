@@ -132,7 +132,7 @@ type accountAddCmd struct {
 // Run adds it.
 func (a *accountAddCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
-		return s.done(api.AddAccount(ctx, a.Name, a.Type, a.Email), "added the account %s; to let someone log in to it: dapple account add-identity %s USER", a.Name, a.Name)
+		return s.done(api.AddAccount(ctx, a.Name, a.Type, a.Email), "added the account %s; to let someone log in to it: dapple account identity %s USER", a.Name, a.Name)
 	})
 }
 
@@ -333,7 +333,7 @@ func (d *deleteIdentityCmd) Run(ctx context.Context, s *Streams) error {
 				return err
 			}
 			if len(identities) == 1 && identities[0].Identity == d.Identity {
-				return usageError("%s is the only identity of root; add another one first: dapple account add-identity root USER", d.Identity)
+				return usageError("%s is the only identity of root; add another one first: dapple account identity root USER", d.Identity)
 			}
 		}
 		err := api.DeleteIdentity(ctx, d.Name, client.Identity{Identity: d.Identity, Type: d.Type})

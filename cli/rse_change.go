@@ -62,7 +62,7 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 			return a.print(ctx, s, api)
 		}
 		if len(protocols) == 0 {
-			return s.done(nil, "added the RSE %s; to tell clients how to reach it: dapple rse set-protocol %s ADDRESS", a.RSE, a.RSE)
+			return s.done(nil, "added the RSE %s; to tell clients how to reach it: dapple rse protocol %s ADDRESS", a.RSE, a.RSE)
 		}
 		return s.done(nil, "added the RSE %s", a.RSE)
 	})

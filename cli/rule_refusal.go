@@ -68,7 +68,7 @@ func (a *ruleAddCmd) missingQuota(ctx context.Context, api *client.Client) (stri
 	if used.Limit > 0 {
 		have = fmt.Sprintf("%s has %s of quota left at %s", owner, humanize.Bytes(uint64(max(most, 0))), best)
 	}
-	return fmt.Sprintf("%s, and %s has %s. An admin can raise the quota: dapple account limit %s %s %s",
+	return fmt.Sprintf("%s, and %s has %s. An admin can raise the quota: dapple account quota %s %s=%s",
 		have, a.DID, humanize.Bytes(*did.Bytes), owner, best, roundedUp(uint64(max(used.Bytes, 0))+*did.Bytes)), nil
 }
 

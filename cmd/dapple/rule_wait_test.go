@@ -110,7 +110,7 @@ func TestWaitNamesTheMissingCommand(t *testing.T) {
 
 	require.NoError(t, os.Mkdir("unnamed", 0o755))
 	l.prints("rse add UNNAMED --protocol file://localhost" + l.top + "/unnamed")
-	l.fails(cli.ExitConflict, "dapple account limit root UNNAMED", "rule add lab:all 2 * --wait")
+	l.fails(cli.ExitConflict, "dapple account quota root UNNAMED", "rule add lab:all 2 * --wait")
 	l.prints("account limit root UNNAMED 10")
 	next := l.advice("rule add lab:all 2 * --wait", "only folders that you have named")
 	require.Empty(t, l.disk("unnamed"))

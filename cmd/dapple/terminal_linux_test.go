@@ -44,7 +44,7 @@ func TestTerminalSaysWhatWasDone(t *testing.T) {
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	terminal, screen := openTerminal(t)
 	for _, step := range []struct{ words, says string }{
-		{"rse add DISK", "added the RSE DISK; to tell clients how to reach it: dapple rse set-protocol DISK ADDRESS"},
+		{"rse add DISK", "added the RSE DISK; to tell clients how to reach it: dapple rse protocol DISK ADDRESS"},
 		{"scope add s", "added the scope s of root"},
 		{"replica add DISK s:f 1GB", "registered s:f at DISK"},
 		{"did add s:d s:f", "added the dataset s:d"},
@@ -52,7 +52,7 @@ func TestTerminalSaysWhatWasDone(t *testing.T) {
 		{"rule list --state stuck", "no rules match"},
 		{"cluster setting", "all settings have their default values"},
 		{"cluster setting lost-grace=48h", "lost-grace is 48h"},
-		{"account add jdoe", "added the account jdoe; to let someone log in to it: dapple account add-identity jdoe USER"},
+		{"account add jdoe", "added the account jdoe; to let someone log in to it: dapple account identity jdoe USER"},
 		{"rule list --owner jdo", "dapple: there is no account jdo; did you mean jdoe?"},
 		{"account limit jdoe DISK 5 TB", "jdoe may use 5 TB at DISK"},
 		{"did delete s:d", "deleted s:d; dapple did restore brings datasets and containers back"},

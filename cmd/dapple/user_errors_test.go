@@ -35,7 +35,7 @@ func TestErrorsNameTheWayOut(t *testing.T) {
 		"rule add s:f 1 NOPE": {cli.ExitConflict, `no RSE matches "NOPE"`},
 		"rse list NOPE":       {cli.ExitFailure, `no RSE matches "NOPE"`},
 		"rule add s:f 1 BNL --owner jdoe": {
-			cli.ExitConflict, "jdoe has no quota at BNL, and s:f has 1.0 GB. An admin can raise the quota: dapple account limit jdoe BNL 1GB\n",
+			cli.ExitConflict, "jdoe has no quota at BNL, and s:f has 1.0 GB. An admin can raise the quota: dapple account quota jdoe BNL=1GB\n",
 		},
 		"rule add s:f BNL 1":          {cli.ExitUsage, "the number of copies comes before the RSE: dapple rule add SCOPE:NAME COPIES BNL"},
 		"rse show CERN-PROD_DATADISC": {cli.ExitNotFound, "there is no RSE CERN-PROD_DATADISC; did you mean CERN-PROD_DATADISK?\n"},

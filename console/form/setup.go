@@ -44,14 +44,16 @@ var setup = map[string]Action{
 		Explain: "Clients and movers reach {rse} at this address, for reads, writes and deletions.",
 		Fields:  []Field{rseField, addressField},
 		Said:    "{rse} is at {address}.",
-		Command: func(v url.Values) []string { return []string{"rse", "set-protocol", v.Get("rse"), v.Get("address")} },
+		Command: func(v url.Values) []string { return []string{"rse", "protocol", v.Get("rse"), v.Get("address")} },
 		Request: protocolRequest,
 	},
 	"delete-protocol": {
 		Title: "Remove an address", Button: "Remove address", Danger: true, Said: "{rse} is no longer at {address}.",
 		Explain: "Clients and movers no longer reach {rse} at {address}. Its files stay. Without any address, its replicas have no PFN.",
 		Fields:  []Field{rseField, addressField},
-		Command: func(v url.Values) []string { return []string{"rse", "delete-protocol", v.Get("rse"), v.Get("address")} },
+		Command: func(v url.Values) []string {
+			return []string{"rse", "protocol", v.Get("rse"), "--delete", v.Get("address")}
+		},
 		Request: func(v url.Values) (Request, error) {
 			at, port, err := addressIn(v)
 			if err != nil {
@@ -117,7 +119,7 @@ var setup = map[string]Action{
 			{Name: "email", Label: "Email"},
 		},
 		Command: func(v url.Values) []string {
-			return withOption([]string{"account", "add-identity", v.Get("account"), v.Get("identity"), "--type", v.Get("type")}, "--email", v.Get("email"))
+			return withOption([]string{"account", "identity", v.Get("account"), v.Get("identity"), "--type", v.Get("type")}, "--email", v.Get("email"))
 		},
 		Request: identityRequest,
 	},
@@ -130,7 +132,7 @@ var setup = map[string]Action{
 			{Name: "type", Label: "Type", Choices: []string{"USERPASS", "X509", "OIDC"}},
 		},
 		Command: func(v url.Values) []string {
-			return []string{"account", "delete-identity", v.Get("account"), v.Get("identity"), "--type", v.Get("type")}
+			return []string{"account", "identity", v.Get("account"), "--delete", v.Get("identity"), "--type", v.Get("type")}
 		},
 		Request: func(v url.Values) (Request, error) {
 			body := map[string]string{"identity": v.Get("identity"), "authtype": v.Get("type")}
@@ -218,7 +220,7 @@ var setup = map[string]Action{
 			}
 		},
 		Command: func(v url.Values) []string {
-			return []string{"account", "limit", v.Get("account"), v.Get("rse"), v.Get("bytes")}
+			return []string{"account", "quota", v.Get("account"), v.Get("rse") + "=" + v.Get("bytes")}
 		},
 		Request: func(v url.Values) (Request, error) {
 			bytes := int64(-1)

@@ -86,7 +86,7 @@ func (s *stuckReason) findSource(v state.View, name string, file *did.DID, r *ru
 			help = "make a rule that may copy from there, and delete this one"
 		case len(from.ProtocolsFor(rse.OperationRead, rse.DomainAll)) == 0:
 			problem = from.Name + " has no protocol for reading"
-			help = fmt.Sprintf("add one with: dapple rse set-protocol %s ADDRESS", from.Name)
+			help = fmt.Sprintf("add one with: dapple rse protocol %s ADDRESS", from.Name)
 		default:
 			s.reason = "it has not been copied yet, though the file can be read at " + from.Name
 			s.help = "it is tried again by itself; at once with: dapple rule update " + r.IDString() + " --retry"

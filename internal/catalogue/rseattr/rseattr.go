@@ -35,7 +35,7 @@ var attributes = map[string]string{
 	"cms_type":                       noPolicy,
 	"country":                        "",
 	"decommission":                   "empty the RSE with dapple rse drain",
-	"default_account_limit_bytes":    "set quotas with dapple account limit",
+	"default_account_limit_bytes":    "set quotas with dapple account quota",
 	"default_limit_files":            "quotas count bytes, not files",
 	"fts":                            noFTS,
 	"globus_endpoint_id":             noTool,

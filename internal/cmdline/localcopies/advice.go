@@ -54,7 +54,7 @@ func (w *waiter) explainHalt(ctx context.Context, r *client.Rule) error {
 	}
 	reason := w.missing() + ", and the rule is stuck: " + filetree.Printable(strings.TrimRight(why, ". "))
 	if full := w.fullestQuota(ctx, r); full != "" && strings.Contains(why, "quota") {
-		return &Unfinished{reason + ". An administrator can run:", fmt.Sprintf("dapple account limit %s %s unlimited", r.Account, full)}
+		return &Unfinished{reason + ". An administrator can run:", fmt.Sprintf("dapple account quota %s %s=unlimited", r.Account, full)}
 	}
 	return &Unfinished{reason + ". Correct that, and then run:", w.again()}
 }

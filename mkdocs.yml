@@ -46,6 +46,8 @@ nav:
       - Import and dump: tools/import-and-dump.md
       - Storage check: tools/storage-check.md
       - Moving from Rucio: tools/moving-from-rucio.md
+      - Compare Dapple with your Rucio: tools/shadow.md
+      - Migrate back to Rucio: tools/migrating-back.md
   - Operate:
       - Install: operate/install.md
       - Configure: operate/configuration.md
@@ -85,13 +87,12 @@ nav:
       - Node details: reference/node-details.md
       - Backup details: reference/backup-details.md
       - Details of add and verify: reference/files-details.md
-      - Rule details: reference/rule-details.md
       - Which copies count: reference/good-copies.md
       - Mover details: reference/use-mover.md
       - Deletions and repairs: reference/deletions.md
       - Import details: reference/import-details.md
       - Storage check details: reference/storage-check-details.md
-      - Migration details: reference/use-migration.md
+      - What a migration copies: reference/migrated-data.md
       - Differences between releases: reference/release-differences.md
       - Differences from Rucio: reference/rucio-differences.md
       - RSE attributes: reference/rse-attributes.md

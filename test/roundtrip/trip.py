@@ -1,4 +1,4 @@
-"""The steps of docs/tools/moving-from-rucio.md, with a comparison after each."""
+"""The steps of docs/tools/moving-from-rucio.md and migrating-back.md, with a comparison after each."""
 import time
 from collections.abc import Iterable, Iterator
 from pathlib import Path

@@ -13,12 +13,13 @@ func (n *Node) RaiseFeaturesNow(ctx context.Context) uint64 {
 	return level
 }
 
-// MembersAt counts the reachable members that report a feature level.
-func (n *Node) MembersAt(ctx context.Context, level uint64) (count int) {
+// ReportedLevels returns the feature levels that the reachable members report, by name.
+func (n *Node) ReportedLevels(ctx context.Context) map[string]uint64 {
+	levels := map[string]uint64{}
 	for _, m := range n.cluster.Status(ctx).Members {
-		if m.Reachable && m.Features == level {
-			count++
+		if m.Reachable {
+			levels[m.Name] = m.Features
 		}
 	}
-	return count
+	return levels
 }

@@ -61,7 +61,10 @@ func TestHeldFeatureLevel(t *testing.T) {
 			for i := range size {
 				restart(i, i == 0)
 			}
-			require.Eventually(t, func() bool { return cluster.Node(size-1).MembersAt(t.Context(), kv.NewestFeatureLevel) >= size-1 }, time.Minute, 20*time.Millisecond)
+			require.Eventually(t, func() bool { // until only the hold keeps the level from rising
+				levels := cluster.Node(0).ReportedLevels(t.Context())
+				return len(levels) == size && (size == 1 || min(levels["node2"], levels["node3"]) == kv.NewestFeatureLevel)
+			}, time.Minute, 20*time.Millisecond)
 			require.EqualValues(t, kv.Level10, raise())
 			restart(0, true)
 			require.EqualValues(t, kv.Level10, raise())

@@ -1,9 +1,9 @@
 package storage
 
 import (
-	"net/url"
 	"context"
 	"net/http"
+	"net/url"
 	"path"
 	"strings"
 )

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
 )
@@ -24,7 +25,11 @@ type MarkedStorage struct {
 // of an earlier release returns other storages, without a marker and without MayReport.
 func (c *Client) MarkedStorages(ctx context.Context) (all []MarkedStorage, err error) {
 	r := request{method: http.MethodGet, path: path("deletions", "storages"), query: url.Values{"markers": {"true"}}}
-	return all, c.Reading(Reads{Level: Linearizable}).call(ctx, r, &all)
+	err = c.Reading(Reads{Level: Linearizable}).call(ctx, r, &all)
+	if errors.Is(err, ErrNoRSE) || errors.Is(err, ErrNotFound) { // an earlier release has no RSEs yet, or lacks the route
+		return nil, nil
+	}
+	return all, err
 }
 
 // ReportMarker reports that the storage of an RSE has the marker with an id, or that this marker is missing. An RSE

@@ -119,9 +119,6 @@ func markNew(ctx context.Context, api *client.Client, name, folder string, say f
 // markerOwners returns the RSEs that have a marker, by its id.
 func markerOwners(ctx context.Context, api *client.Client) (map[string]client.MarkedStorage, error) {
 	all, err := api.MarkedStorages(ctx)
-	if errors.Is(err, client.ErrNotFound) { // an earlier release
-		err = nil
-	}
 	owners := map[string]client.MarkedStorage{}
 	for _, s := range all {
 		if s.Marker != "" {

@@ -82,7 +82,7 @@ func write(folder, rse string, flag int) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer root.Close()
+	defer func() { _ = root.Close() }() // the file is synced by itself
 	if err := root.MkdirAll(path.Dir(Path), 0o755); err != nil {
 		return "", err
 	}

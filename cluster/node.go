@@ -37,7 +37,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	n.watch = watch.New(c, n.join)
 	n.time = newTimekeeper(c, n.join)
 	n.Reader, n.Writer = read.New(c, n.watch), write.NewWithClock(c, n.watch, n.time.stamp, n.time.isKnown)
-	n.Writer.MayDate = n.time.mayDate
+	n.MayDate = n.time.mayDate
 	n.Members = members.New(c, n.join, n.watch, n.Reader, n.Writer)
 	n.join.TakeIn = n.TakeIn
 	c.Foreign = n.join.NoteForeign

@@ -87,7 +87,7 @@ func damagedCopy(t *testing.T, dir string, change func(b []byte) []byte) string 
 	return dir
 }
 
-// No damage may shorten the log in silence, not even damage to its last entry. A recovery keeps the entries before it.
+// No damage may shorten the log silently, not even damage to its last entry. A recovery keeps the entries before it.
 func TestDamageIsNoTornTail(t *testing.T) {
 	_, dir := journaled(t, 4)
 	unused := appendSectors(nil, label{first: 8, count: 8}, nil)

@@ -62,24 +62,20 @@ type Member struct {
 
 // Survey returns what a data folder has. It changes nothing.
 func Survey(ctx context.Context, dir string, m StateMachine) (Remains, error) {
-	return SurveyStopped(ctx, dir, positionOf(m))
+	index, term := m.Position()
+	return SurveyStopped(ctx, dir, index, term)
 }
 
 // SurveyStopped is Survey for a state that ends with an entry.
-func SurveyStopped(ctx context.Context, dir string, state replication.Mark) (r Remains, err error) {
+func SurveyStopped(ctx context.Context, dir string, index, term uint64) (r Remains, err error) {
 	store, err := raftlog.OpenStoppedRemains(dir)
 	if err == nil {
 		defer func() { err = errors.Join(err, store.Close()) }()
 	} else if !errors.Is(err, halt.ErrFolderIncomplete) { // the operator may have moved a damaged file aside
 		return r, err
 	}
-	_, r, err = survey(ctx, dir, store, state)
+	_, r, err = survey(ctx, dir, store, replication.Mark{Term: term, Index: index})
 	return r, err
-}
-
-func positionOf(m StateMachine) replication.Mark {
-	index, term := m.Position()
-	return replication.Mark{Term: term, Index: index}
 }
 
 // Recover makes the member whose folder it is the only voter of a new cluster, which has everything
@@ -91,7 +87,8 @@ func Recover(ctx context.Context, dir string, m StateMachine, force bool) (clust
 		return "", err
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	old, r, err := survey(ctx, dir, store, positionOf(m))
+	index, term := m.Position()
+	old, r, err := survey(ctx, dir, store, replication.Mark{Term: term, Index: index})
 	if err != nil {
 		return "", err
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/cli"
-	"github.com/dapple-catalogue/dapple/cluster/nodefile"
+	"github.com/dapple-catalogue/dapple/cluster/recovery"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/transport"
@@ -88,17 +88,12 @@ func (row exitRow) adviceFor(dataDir string) string {
 	if !rejoins {
 		return row.advice
 	}
-	memory, err := nodefile.LoadMemory(dataDir, true)
-	if err != nil {
+	switch remedy := recovery.RemedyFor(dataDir); {
+	case remedy == recovery.RemedyUnknown:
 		return first + adviceUnknown
-	}
-	own, err := nodefile.LoadIdentity(dataDir)
-	switch {
-	case (err != nil || own.Cluster == "") && len(memory.Members()) == 1: // a recovery needs the identity
-		return first + adviceRestore
-	case !memory.IsOnlyVoter(own.ServerID()) || own.Forming > 1:
+	case remedy == recovery.RemedyRejoin:
 		return row.advice
-	case row.code == exitStoreDamaged || row.code == exitMachine:
+	case remedy == recovery.RemedyRestore || row.code == exitStoreDamaged || row.code == exitMachine:
 		return first + adviceRestore
 	}
 	return first + adviceRecover

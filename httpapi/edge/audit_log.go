@@ -27,7 +27,7 @@ func newAuditLog(to io.Writer) slog.Handler {
 	}})
 }
 
-// auditCommand notes an administrative command and what became of it.
+// auditCommand writes an administrative command and its outcome to the audit log.
 func (req *Request) auditCommand(t command.Type, message proto.Message, result command.Result, err error) {
 	if req.Node.audit == nil || !t.Administrative() {
 		return
@@ -45,7 +45,7 @@ func (req *Request) auditCommand(t command.Type, message proto.Message, result c
 	req.Audit(t.String(), outcome, result.Index, change)
 }
 
-// Outcome returns what the audit log says of an action that ended with err.
+// Outcome returns the outcome field of the audit log: the text of err, or "ok" if err is nil.
 func Outcome(err error) string {
 	if err != nil {
 		return err.Error()
@@ -53,17 +53,18 @@ func Outcome(err error) string {
 	return "ok"
 }
 
-// Audit notes an administrative action in the audit log, if there is one: who, from where, what, and its index in the log (0 if
-// it has none). Change is anything that encoding/json writes, without secrets; nil is left out.
+// Audit writes an administrative action to the audit log, if there is one: the caller, its address, the
+// action, and its index in the Raft log (0 for none). change is any value that encoding/json can
+// encode, and must contain no secrets. A nil change is omitted.
 //
-// If the audit log does not accept the line, the node's log gets all its fields as an error. The
-// request does not fail: the action has already happened.
+// If the audit log does not accept the line, Audit writes all its fields to the node's log as an error.
+// The request does not fail, because the action has already happened.
 func (req *Request) Audit(action, outcome string, index uint64, change any) {
 	if req.Node.audit == nil {
 		return
 	}
 	line := slog.NewRecord(time.Now().UTC(), slog.LevelInfo, action, 0)
-	line.AddAttrs(slog.String("outcome", outcome), slog.String("account", req.Issuer()), slog.String("address", req.source().String()),
+	line.AddAttrs(slog.String("outcome", outcome), slog.String("account", req.Issuer()), slog.String("address", req.sourceAddress().String()),
 		slog.String("request", req.ID()), slog.String("method", req.Request.Method), slog.String("path", req.Request.URL.Path),
 		slog.Uint64("index", index))
 	if change != nil {

@@ -8,20 +8,20 @@ import (
 
 // Principal identifies the authenticated caller of a request.
 type Principal struct {
-	// Account is the one that the request acts for.
+	// Account is the account that the request acts for.
 	Account string
-	// Identity proved itself at login.
+	// Identity is the identity that logged in, such as a user name or a certificate's subject.
 	Identity string
 	// Expires is the expiry time of the token.
 	Expires time.Time
 }
 
-// Authenticator finds out who makes a request. Its errors are answers: CodeCannotAuthenticate,
-// CodeNotReady, or a failure of the store. It is called by many goroutines at once.
+// Authenticator identifies the caller of a request. Its errors can be passed to Request.Fail:
+// CodeCannotAuthenticate, CodeNotReady, or a failure of the store. It must be safe for concurrent use.
 type Authenticator interface {
 	Authenticate(req *Request) (*Principal, error)
-	// Prove checks the token's signature and end on this node's state as it is, and does not wait.
-	// It returns whose token it is, or "" if this node may be too far behind to know.
+	// Prove checks the token's signature and expiry against this node's current state, without waiting. It
+	// returns the token's owner, or "" if this node may be too far behind to know.
 	Prove(req *Request) (client string, err error)
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// DecodeObject reads a body that must be a JSON object. If it is not, DecodeObject answers the
+// DecodeObject reads a body that must be a JSON object. If it is not, DecodeObject responds with the
 // error and ok is false.
 func (req *Request) DecodeObject() (fields rucio.Object, ok bool) {
 	body := req.Fields()
@@ -24,12 +24,12 @@ func (req *Request) DecodeObject() (fields rucio.Object, ok bool) {
 	return body.Object, true
 }
 
-// AllowKeys lets the body have more keys than others. It is for handlers that only admins get to, and that
-// decode one object after the other.
+// AllowKeys raises the limit on the number of JSON keys in the body. Use it only in handlers that are
+// restricted to admins and that decode one object at a time.
 func (req *Request) AllowKeys(most int) { req.maxKeys = most }
 
-// Fields is DecodeObject for a handler that reads field by field. It answers nothing: an error of the
-// body is kept like that of a field, and Propose answers it.
+// Fields is DecodeObject for a handler that reads field by field. It sends no response: an error in the
+// body is stored like an error in a field, and Propose reports it.
 func (req *Request) Fields() *rucio.Fields {
 	raw, err := req.ReadBody()
 	if err == nil {
@@ -39,7 +39,7 @@ func (req *Request) Fields() *rucio.Fields {
 	return &req.fields
 }
 
-// OptionalFields is Fields for requests that may have no body. They have no fields then.
+// OptionalFields is Fields for requests whose body is optional. An empty body has no fields.
 func (req *Request) OptionalFields() *rucio.Fields {
 	raw, err := req.ReadBody()
 	req.fields = rucio.Fields{Object: rucio.Object{}, Err: err}
@@ -49,8 +49,8 @@ func (req *Request) OptionalFields() *rucio.Fields {
 	return &req.fields
 }
 
-// DecodeList reads a body that must be a JSON array of at most limit objects; errors call them
-// what. If it is not, DecodeList answers the error and ok is false.
+// DecodeList reads a body that must be a JSON array of at most limit objects. Otherwise it responds
+// with the error and ok is false. The parameter what is the noun for the objects in error messages.
 func (req *Request) DecodeList(what string, limit int) (items []rucio.Object, ok bool) {
 	raw, err := req.ReadBody()
 	if err == nil {
@@ -63,8 +63,9 @@ func (req *Request) DecodeList(what string, limit int) (items []rucio.Object, ok
 	return items, true
 }
 
-// firstBuffer is the number of bytes reserved for a body before its first byte arrives: a client is
-// charged for what it sends and not for what it announces. A body of unknown length is mostly a small one.
+// firstBuffer is the maximum number of bytes reserved for a body before its first byte arrives, so a
+// client is charged for the bytes that it sends, not for its Content-Length. firstUnknown applies to a
+// body of unknown length, which is usually small.
 const firstBuffer, firstUnknown = 64 << 10, 4 << 10
 
 // ReadBody reads the whole body within the limits on its size, its speed and the memory of all
@@ -92,14 +93,14 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 	for err == nil {
 		if len(body) == cap(body) {
 			if int64(len(body)) >= expected {
-				expected = limit + 1 // more came than was announced
+				expected = limit + 1 // the body is longer than its Content-Length
 			}
-			if body, err = req.growBody(body, min(grown(int64(cap(body))), expected)); err != nil {
+			if body, err = req.growBody(body, min(nextBufferSize(int64(cap(body))), expected)); err != nil {
 				break
 			}
 		}
 		var until time.Time
-		if until, err = progress.next(len(body)); err != nil {
+		if until, err = progress.nextDeadline(len(body)); err != nil {
 			break
 		}
 		_ = deadline.SetReadDeadline(until)
@@ -111,8 +112,8 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 		}
 	}
 	_ = deadline.SetReadDeadline(time.Time{})
-	if err = progress.judge(err); isSlow(err) {
-		req.bodyEnded = true // the rest is not awaited
+	if err = progress.explainTimeout(err); isSlow(err) {
+		req.bodyEnded = true // do not wait for the rest of the body
 		req.Header("Connection", "close")
 		return nil, err
 	}
@@ -120,7 +121,7 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 	refused := errors.As(err, &refusal)
 	req.bodyEnded = !refused
 	if errors.Is(err, io.EOF) {
-		req.noteBody(body)
+		req.hashBody(body)
 		if err := req.awaitTurn(len(body)); err != nil {
 			return nil, err
 		}
@@ -143,51 +144,51 @@ func (req *Request) bodyTooLarge(limit int64) error {
 }
 
 // bodyRate is the minimum number of body bytes that must arrive per second, on average over each
-// Limits.Stall. Slower links are rare; a client that sends a byte now and then holds memory for nothing.
+// Limits.Stall. Slower links are rare, and a client that trickles its body would tie up memory.
 const bodyRate = 16 << 10
 
 // bodyProgress watches how fast a body arrives.
 type bodyProgress struct {
-	stall, most time.Duration
-	begin       time.Time
-	window      time.Time // since when the rate is measured
-	had         int       // bytes then
+	stall, timeout time.Duration
+	begin          time.Time
+	window         time.Time // start of the current measurement of the rate
+	bytesBefore    int       // bytes received before the window
 }
 
 func newBodyProgress(limits Limits) bodyProgress {
 	now := time.Now()
-	return bodyProgress{stall: limits.Stall, most: limits.BodyTime, begin: now, window: now}
+	return bodyProgress{stall: limits.Stall, timeout: limits.BodyTime, begin: now, window: now}
 }
 
-// next returns until when the next bytes must arrive, or a LimitError if those until now were too
-// slow; have is how many there are.
-func (p *bodyProgress) next(have int) (until time.Time, err error) {
+// nextDeadline returns the deadline for the next read, given that have bytes have arrived so far. It
+// returns a LimitError if the body arrives too slowly.
+func (p *bodyProgress) nextDeadline(have int) (until time.Time, err error) {
 	now := time.Now()
 	if elapsed := now.Sub(p.window); elapsed >= p.stall {
-		if float64(have-p.had) < bodyRate*elapsed.Seconds() {
-			return now, p.tooSlow()
+		if float64(have-p.bytesBefore) < bodyRate*elapsed.Seconds() {
+			return now, p.tooSlowError()
 		}
-		p.window, p.had = now, have
+		p.window, p.bytesBefore = now, have
 	}
-	until, end := now.Add(p.stall), p.begin.Add(p.most)
+	until, end := now.Add(p.stall), p.begin.Add(p.timeout)
 	if end.Before(until) {
 		until = end
 	}
 	return until, nil
 }
 
-// judge turns the end of the whole time into a LimitError. A body that stalls before that stays one
-// that is cut off.
-func (p *bodyProgress) judge(err error) error {
-	if errors.Is(err, os.ErrDeadlineExceeded) && time.Since(p.begin) >= p.most {
-		return p.tooSlow()
+// explainTimeout converts a read timeout into a LimitError if Limits.BodyTime has passed. It returns
+// other errors unchanged, so a body that stalls earlier is reported as cut off.
+func (p *bodyProgress) explainTimeout(err error) error {
+	if errors.Is(err, os.ErrDeadlineExceeded) && time.Since(p.begin) >= p.timeout {
+		return p.tooSlowError()
 	}
 	return err
 }
 
-func (p *bodyProgress) tooSlow() error {
+func (p *bodyProgress) tooSlowError() error {
 	return OverLimit(limitSlowBody, 0,
-		"the body came too slowly: send at least %d bytes per second and all of it within %s (--body-timeout)", bodyRate, p.most)
+		"the body came too slowly: send at least %d bytes per second and all of it within %s (--body-timeout)", bodyRate, p.timeout)
 }
 
 func isSlow(err error) bool {
@@ -195,5 +196,5 @@ func isSlow(err error) bool {
 	return errors.As(err, &over) && over.limit == limitSlowBody
 }
 
-// BodyEnded reports whether nothing more of the body will be read.
+// BodyEnded reports whether reading the body has ended, at its end or with an error.
 func (req *Request) BodyEnded() bool { return req.bodyEnded }

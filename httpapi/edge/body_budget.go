@@ -12,9 +12,9 @@ import (
 // commands, and the bytes that they hold.
 type pendingWrites struct{ requests, bytes atomic.Int64 }
 
-// admitBody begins to count the memory of a request's body. It is where a write is refused while
-// the queue of commands is full: under overload, reading and decoding bodies for nothing would take
-// the processor from the requests that are served.
+// admitBody counts a write as pending before its body is read. It refuses the write while the queue of
+// commands is full: under overload, decoding bodies that will be refused would take CPU time from the
+// accepted requests.
 func (req *Request) admitBody() error {
 	if r := req.Route; r == nil || r.Reads() || r.Access == AccessPublic {
 		return nil
@@ -28,9 +28,8 @@ func (req *Request) admitBody() error {
 	return nil
 }
 
-// arrived ends the time in which a body is still to become a command: it has become one, or it
-// never will.
-func (req *Request) arrived() {
+// endPending removes the request from Node.pending, because its body has become a command or never will.
+func (req *Request) endPending() {
 	if held := &req.body; held.pending {
 		held.pending = false
 		req.Node.pending.requests.Add(-1)
@@ -38,14 +37,14 @@ func (req *Request) arrived() {
 	}
 }
 
-// budget bounds the bytes of all bodies that are held at one time.
-type budget struct {
+// bodyBudget bounds the total bytes of all request bodies in memory.
+type bodyBudget struct {
 	limit int64
 	used  atomic.Int64
 }
 
-// take reserves n bytes, or nothing where there is no room.
-func (b *budget) take(n int64) bool {
+// reserveBytes reserves n bytes. It reserves nothing and returns false if that would exceed the limit.
+func (b *bodyBudget) reserveBytes(n int64) bool {
 	if b.used.Add(n) > b.limit {
 		b.used.Add(-n)
 		return false
@@ -53,45 +52,45 @@ func (b *budget) take(n int64) bool {
 	return true
 }
 
-func (b *budget) release(n int64) { b.used.Add(-n) }
+func (b *bodyBudget) releaseBytes(n int64) { b.used.Add(-n) }
 
-// heldBody is the memory that a request's body takes.
+// heldBody records the memory and the slots that a request's body holds.
 type heldBody struct {
 	bytes   int64
 	pending bool     // counted by Node.pending
-	shared  int64    // bytes that count for the shares of clients
-	shares  []string // that they count for
+	shared  int64    // bytes charged to Node.bodyShares
+	shares  []string // the clients that these bytes are charged to
 
 	freeTurn func()    // nil unless the write has a turn of its account
 	deadline time.Time // see shareDeadline; zero before the first wait
 }
 
-// growBody moves what was read into a larger buffer, within the budget and the shares of the
-// client.
+// growBody copies body into a buffer of the given capacity. It fails if the additional bytes exceed the
+// node's budget or the client's share.
 func (req *Request) growBody(body []byte, size int64) ([]byte, error) {
-	if err := req.holdBody(size - int64(cap(body))); err != nil {
+	if err := req.chargeBodyBytes(size - int64(cap(body))); err != nil {
 		return nil, err
 	}
 	return append(make([]byte, 0, size), body...), nil
 }
 
-// holdBody counts more bytes of the body.
-func (req *Request) holdBody(more int64) error {
+// chargeBodyBytes charges more bytes of the body to the node's budget and to the client's shares.
+func (req *Request) chargeBodyBytes(more int64) error {
 	held := &req.body
-	if !req.Node.bodies.take(more) {
+	if !req.Node.bodies.reserveBytes(more) {
 		return OverLimit(limitBodies, 0,
 			"too many request bodies in flight (limit %d bytes); try again later (--max-bodies-in-flight)", req.Node.bodies.limit)
 	}
 	held.bytes += more
-	if held.pending { // before anything can refuse: arrived takes off all that is held
+	if held.pending { // before the share can refuse, because endPending subtracts all held bytes
 		req.Node.pending.bytes.Add(more)
 	}
-	return req.shareBody(held.bytes - firstBuffer)
+	return req.chargeBodyShares(held.bytes - firstBuffer)
 }
 
-// shareBody charges the client for all but the beginning of a body: most bodies are small and cost
-// as little as a connection.
-func (req *Request) shareBody(size int64) error {
+// chargeBodyShares raises the bytes charged to the client's shares to size. Callers exclude the first
+// firstBuffer bytes, because most bodies are small and cost no more than a connection.
+func (req *Request) chargeBodyShares(size int64) error {
 	held := &req.body
 	if size <= held.shared {
 		return nil
@@ -114,32 +113,33 @@ func (req *Request) shareBody(size int64) error {
 	return nil
 }
 
-// bodyClients returns the clients that a body counts for: the account, on routes that have one, and
-// the source, unless it is a shared proxy.
+// bodyClients returns the clients whose shares a body is charged to: the account, if the request has
+// one, and the source address, unless it is a trusted proxy.
 func (req *Request) bodyClients() (clients []string) {
 	if account := req.Issuer(); account != "" {
 		clients = append(clients, "account "+account)
 	}
-	if !req.Node.Trusts(req.source()) {
+	if !req.Node.Trusts(req.sourceAddress()) {
 		clients = append(clients, "source "+req.ClientNetwork())
 	}
 	return clients
 }
 
-// holdCommand counts the memory of a command that is much larger than its body, before it is encoded. A command may repeat
-// one text of the body for each item.
-func (req *Request) holdCommand(size int64) error {
+// chargeCommandBytes charges the memory of a command that is much larger than its body, before the
+// command is encoded. A command may repeat one text of the body for each item.
+func (req *Request) chargeCommandBytes(size int64) error {
 	if size <= 2*req.body.bytes+firstBuffer {
 		return nil
 	}
 	if most := req.Limits().Body; size > most {
 		return command.Errorf(command.CodeTooManyItems, "the request expands to %d bytes, and the limit is %d (--max-body): send it in parts", size, most)
 	}
-	return req.holdBody(size - req.body.bytes)
+	return req.chargeBodyBytes(size - req.body.bytes)
 }
 
-// CountedBody returns the body for a handler beside the API. Bytes read from it count against the same
-// limits as API bodies, until ReleaseBody. Beyond a limit, reading returns a LimitError.
+// CountedBody returns the body for a handler outside the API, such as the console. Bytes read from it
+// count against the same limits as API bodies, until ReleaseBody. Beyond a limit, reading returns a
+// LimitError.
 func (req *Request) CountedBody() io.ReadCloser { return &countedBody{req.Request.Body, req} }
 
 type countedBody struct {
@@ -152,29 +152,30 @@ const formCopies = 3
 
 func (b *countedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
-	if refusal := b.req.holdBody(int64(n) * formCopies); refusal != nil {
+	if refusal := b.req.chargeBodyBytes(int64(n) * formCopies); refusal != nil {
 		return 0, refusal
 	}
 	return n, err
 }
 
-// largeBody is the size of a buffer from which it grows by a quarter instead of doubling, so that
-// the memory charged is close to what has come.
+// largeBody is the size from which a buffer grows by a quarter instead of doubling, so that the memory
+// charged stays close to the bytes received.
 const largeBody = 4 << 20
 
-// grown returns the next size of a buffer.
-func grown(size int64) int64 {
+// nextBufferSize returns the capacity to which a full body buffer grows.
+func nextBufferSize(size int64) int64 {
 	if size >= largeBody {
 		return size + size/4
 	}
 	return size * 2
 }
 
-// ReleaseBody gives back what the request's body holds; once it has, there is nothing more to give.
+// ReleaseBody releases the memory budget and the slots that the request's body holds. It is safe to
+// call it more than once.
 func (req *Request) ReleaseBody() {
-	req.arrived()
+	req.endPending()
 	held := &req.body
-	req.Node.bodies.release(held.bytes)
+	req.Node.bodies.releaseBytes(held.bytes)
 	held.bytes = 0
 	for _, client := range held.shares {
 		req.Node.bodyShares.Release(client, held.shared)

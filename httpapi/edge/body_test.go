@@ -119,9 +119,9 @@ func TestBodiesInFlight(t *testing.T) {
 
 	// Others hold all of it: even a small one has to wait; and it is served as soon as they are
 	// done.
-	require.True(t, ts.bodies.take(budget))
+	require.True(t, ts.bodies.reserveBytes(budget))
 	ts.Do("POST", "/x", `{}`).Want(t, 503, "ResourceTemporaryUnavailable")
-	ts.bodies.release(budget)
+	ts.bodies.releaseBytes(budget)
 	ts.Do("POST", "/x", `{}`).Want(t, 200, "")
 }
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// peer returns the address at the other end of the connection, or the zero address if that is no IP
+// peerAddress returns the address at the other end of the connection, or the zero address if that is no IP
 // address.
-func (req *Request) peer() netip.Addr {
+func (req *Request) peerAddress() netip.Addr {
 	address, err := netip.ParseAddrPort(req.Request.RemoteAddr)
 	if err != nil {
 		return netip.Addr{}
@@ -16,45 +16,43 @@ func (req *Request) peer() netip.Addr {
 	return address.Addr().Unmap()
 }
 
-// FromTrustedProxy reports whether the connection comes from a proxy whose headers are believed about
-// the client's address.
-func (req *Request) FromTrustedProxy() bool { return req.Node.Trusts(req.peer()) }
+// FromTrustedProxy reports whether the connection comes from a proxy that is trusted to report the
+// client's address.
+func (req *Request) FromTrustedProxy() bool { return req.Node.Trusts(req.peerAddress()) }
 
-// FromCertificateProxy reports whether the connection comes from a proxy whose headers are believed
-// about the client's certificate.
+// FromCertificateProxy reports whether the connection comes from a proxy that is trusted to report the
+// client's certificate.
 func (req *Request) FromCertificateProxy() bool {
-	return within(req.Node.certificateProxies, req.peer())
+	return inAnyNetwork(req.Node.certificateProxies, req.peerAddress())
 }
 
-// Trusts reports whether an address is that of a proxy whose headers are believed about the client's
-// address.
-func (n *Node) Trusts(address netip.Addr) bool { return within(n.trustedProxies, address) }
+// Trusts reports whether address is a proxy that is trusted to report the client's address.
+func (n *Node) Trusts(address netip.Addr) bool { return inAnyNetwork(n.trustedProxies, address) }
 
-func within(networks []netip.Prefix, address netip.Addr) bool {
+func inAnyNetwork(networks []netip.Prefix, address netip.Addr) bool {
 	return slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(address) })
 }
 
-// Secure reports whether the client speaks HTTPS, to this node or to the trusted proxy before it.
+// Secure reports whether the client uses HTTPS, to this node or to a trusted proxy in front of it.
 func (req *Request) Secure() bool {
 	return req.Request.TLS != nil || req.FromTrustedProxy() && strings.EqualFold(req.GetHeader("X-Forwarded-Proto"), "https")
 }
 
-// forwarded returns the addresses that the proxies before this node have noted, the client's own
-// first, with commas between them. The client may have forged any address before the entry of a
-// trusted proxy.
-func (req *Request) forwarded() string {
+// forwardedFor returns all X-Forwarded-For values, joined by commas, the client's address first. The
+// client may have forged any address before the entry of a trusted proxy.
+func (req *Request) forwardedFor() string {
 	return strings.Join(req.Request.Header.Values("X-Forwarded-For"), ",")
 }
 
 // ClaimedAddress returns the address that the client claims in X-Forwarded-For, or else that of its
 // connection. Use it only for hints such as the order of PFNs: a client can claim anything.
 func (req *Request) ClaimedAddress() netip.Addr {
-	if first, _, _ := strings.Cut(req.forwarded(), ","); first != "" {
+	if first, _, _ := strings.Cut(req.forwardedFor(), ","); first != "" {
 		if address, err := parseHop(first); err == nil {
 			return address
 		}
 	}
-	return req.peer()
+	return req.peerAddress()
 }
 
 // parseHop reads an address of X-Forwarded-For. Some proxies add the port.
@@ -70,8 +68,8 @@ func parseHop(text string) (netip.Addr, error) {
 // unknownProxies bounds how many proxies are named in the log.
 const unknownProxies = 16
 
-// notePeer warns, once for each address, of what looks like a proxy that is not trusted.
-func (n *Node) notePeer(address netip.Addr) {
+// warnOfUntrustedProxy logs, once per address, that an untrusted peer sends X-Forwarded-For.
+func (n *Node) warnOfUntrustedProxy(address netip.Addr) {
 	n.unknownProxies.Lock()
 	defer n.unknownProxies.Unlock()
 	if known := n.unknownProxies.seen; len(known) < unknownProxies && !slices.Contains(known, address) {
@@ -81,16 +79,16 @@ func (n *Node) notePeer(address netip.Addr) {
 	}
 }
 
-// source returns the client's address: the connection's, or, behind trusted proxies, the last one
+// sourceAddress returns the client's address: the connection's, or, behind trusted proxies, the last one
 // in X-Forwarded-For that is not such a proxy itself.
-func (req *Request) source() netip.Addr {
-	address := req.peer()
-	all := req.forwarded()
+func (req *Request) sourceAddress() netip.Addr {
+	address := req.peerAddress()
+	all := req.forwardedFor()
 	if all == "" {
 		return address
 	}
 	if !req.Node.Trusts(address) {
-		req.Node.notePeer(address)
+		req.Node.warnOfUntrustedProxy(address)
 		return address
 	}
 	hops := strings.Split(all, ",")
@@ -104,12 +102,12 @@ func (req *Request) source() netip.Addr {
 	return address
 }
 
-// ClientNetwork returns what limits per client count by: the address of the client or, for IPv6,
-// its /64 network. It believes X-Forwarded-For only from trusted proxies.
-func (req *Request) ClientNetwork() string { return NetworkOf(req.source()) }
+// ClientNetwork returns the key of per-client limits: the client's IPv4 address, or the /64 network of
+// its IPv6 address. It uses X-Forwarded-For only from trusted proxies.
+func (req *Request) ClientNetwork() string { return NetworkOf(req.sourceAddress()) }
 
-// NetworkOf returns an address, or the network of an IPv6 address, of which one client has them
-// all.
+// NetworkOf returns an IPv4 address unchanged, and the /64 network of an IPv6 address, because one
+// client usually controls a whole /64.
 func NetworkOf(address netip.Addr) string {
 	const network = 64
 	if address.Is6() {

@@ -26,7 +26,7 @@ func (ts *routeServer) sourceOf(address, forwarded string) string {
 	if forwarded != "" {
 		req.Request.Header.Set("X-Forwarded-For", forwarded)
 	}
-	return req.source().String()
+	return req.sourceAddress().String()
 }
 
 func TestSourceBehindTrustedProxies(t *testing.T) {

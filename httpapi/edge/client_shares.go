@@ -6,7 +6,7 @@ import (
 
 // Shares limits how much of a shared resource each client may hold. It is safe for concurrent use.
 type Shares struct {
-	Most int64 // what one client may hold
+	Most int64 // the maximum number of units per client
 
 	mu   sync.Mutex
 	held map[string]int64

@@ -10,21 +10,21 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// minCompressed is the length in bytes from which a whole answer is worth compressing: a shorter
-// one fits a packet anyway.
+// minCompressed is the minimum length in bytes of a response that is worth compressing. A shorter
+// response fits into one packet anyway.
 const minCompressed = 1400
 
-// compressor is a gzip or zstd writer that is used again and again.
+// compressor is a reusable gzip or zstd writer.
 type compressor interface {
 	io.WriteCloser
 	Flush() error
 	Reset(w io.Writer)
 }
 
-// compressors keeps writers for the next answer, by encoding: one takes about a megabyte.
+// compressors pools writers by encoding, because each writer takes about a megabyte.
 type compressors struct{ gzip, zstd sync.Pool }
 
-// get returns a writer of an encoding.
+// get returns a writer that compresses into w, with zstd if encoding is "zstd" and otherwise with gzip.
 func (p *compressors) get(encoding string, w io.Writer) (compressor, error) {
 	if encoding == "zstd" {
 		if held, ok := p.zstd.Get().(*zstd.Encoder); ok {
@@ -40,7 +40,7 @@ func (p *compressors) get(encoding string, w io.Writer) (compressor, error) {
 	return gzip.NewWriterLevel(w, gzip.BestSpeed)
 }
 
-// put takes a writer back, closed or not.
+// put returns a writer to its pool. The writer need not be closed.
 func (p *compressors) put(c compressor) {
 	switch c := c.(type) {
 	case *zstd.Encoder:
@@ -52,9 +52,8 @@ func (p *compressors) put(c compressor) {
 	}
 }
 
-// bestEncoding returns the encoding that an Accept-Encoding header likes best, zstd before gzip
-// where it likes both the same, and "" where the answer is to stay as it is: RFC 9110, section
-// 12.5.3.
+// bestEncoding returns the encoding with the highest quality in an Accept-Encoding header, or "" for no
+// compression. zstd wins a tie with gzip. See RFC 9110, section 12.5.3.
 func bestEncoding(accept string) string {
 	qualities := map[string]float64{}
 	for part := range strings.SplitSeq(accept, ",") {

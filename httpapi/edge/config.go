@@ -16,7 +16,7 @@ import (
 
 // Config configures a Node and its server. Node, ClusterID, Proposer, Reader and Freshness are required.
 type Config struct {
-	// Node is the stable name of this node; every answer carries it.
+	// Node is the stable name of this node. Every response carries it.
 	Node string
 	// ClusterID returns the id of the cluster, and false before the node belongs to one.
 	ClusterID func() ([16]byte, bool)
@@ -28,37 +28,37 @@ type Config struct {
 	Limits  Limits
 	// TLS names the files to serve HTTPS with; nil serves plain HTTP.
 	TLS *TLSFiles
-	// TrustedProxies are proxies whose headers are believed about the client's address.
+	// TrustedProxies are the proxies that are trusted to report the client's address.
 	TrustedProxies []netip.Prefix
-	// CertificateProxies are proxies whose headers are believed about the client's certificate. Such a
-	// proxy must set them on every request, or its clients can log in as any user.
+	// CertificateProxies are the proxies that are trusted to report the client's certificate. Such a proxy
+	// must set the certificate headers on every request, or its clients can log in as any user.
 	CertificateProxies []netip.Prefix
-	// CORSOrigins are the origins whose pages may read answers, as scheme://host[:port] with at
-	// most one star, or "*" for any; none by default.
+	// CORSOrigins are the origins whose pages may read responses, as scheme://host[:port] with at most one
+	// star, or "*" for any. The default is none.
 	CORSOrigins []string
-	// HTTP2 serves HTTP/2 over TLS beside HTTP/1.1.
+	// HTTP2 enables HTTP/2 over TLS in addition to HTTP/1.1.
 	HTTP2 bool
-	// NetHTTP serves plain requests by net/http too, instead of package plainhttp.
+	// NetHTTP serves all requests with net/http, and none with package plainhttp.
 	NetHTTP bool
-	// Logger takes what an operator should read; nil is slog.Default().
+	// Logger receives the messages for operators. If it is nil, slog.Default() is used.
 	Logger *slog.Logger
-	// AuditLog takes the administrative writes of clients, one line of JSON each, AccessLog all requests
-	// in the Combined Log Format; nil for none.
+	// AuditLog receives the administrative writes of clients, one line of JSON each. AccessLog receives all
+	// requests in the Combined Log Format. Nil disables a log.
 	AuditLog, AccessLog io.Writer
-	// Registry takes the server's own metrics; nil is a new one.
+	// Registry receives the server's own metrics. If it is nil, a new registry is created.
 	Registry *prometheus.Registry
-	// CatalogueRegistry takes those that are read from the catalogue, which costs much more; nil is a new one. /metrics shows both.
+	// CatalogueRegistry receives the metrics that are read from the catalogue, which are much more
+	// expensive. If it is nil, a new registry is created. /metrics shows both registries.
 	CatalogueRegistry *prometheus.Registry
 	// Tracer records the spans of requests; nil records none.
 	Tracer trace.Tracer
-	// TraceRatio is the share of requests that are traced, from 0 to 1, among those without a
-	// traceparent, which decides for itself.
+	// TraceRatio is the fraction of requests that are traced, from 0 to 1. If a request has a traceparent
+	// header, that header decides instead.
 	TraceRatio float64
 }
 
-// TLSFiles names the PEM files of HTTPS. They are read again when they have changed, so that a
-// renewed certificate needs no restart; files that cannot be used leave the last good ones in
-// place.
+// TLSFiles names the PEM files for HTTPS. The server reloads them when they change, so a renewed
+// certificate needs no restart. If the new files are invalid, it keeps the last valid ones.
 type TLSFiles struct {
 	// Cert and Key are the server's certificate chain and key.
 	Cert, Key string
@@ -74,16 +74,16 @@ type Limits struct {
 	Stall             time.Duration `name:"stream-timeout" default:"30s" help:"Close a response stream if the client reads nothing for this long."`
 	IdempotencyWindow time.Duration `name:"idempotency-window" shared:"" default:"1h" help:"How long a repeated write with the same Idempotency-Key gets the original response."`
 	Body              int64         `name:"max-body" default:"67108864" help:"Maximum size of a request body in bytes."`
-	// BodiesInFlight is for all bodies. One account or one client address can use at most half of it.
+	// BodiesInFlight is the total for all bodies. One account or one client address can use at most half of it.
 	BodiesInFlight int64         `name:"max-bodies-in-flight" default:"268435456" help:"Maximum total size of request bodies in memory, in bytes; requests beyond it get 503."`
 	BodyTime       time.Duration `name:"body-timeout" default:"2m" help:"Refuse a request if its body takes longer than this to arrive."`
 	Items          int           `name:"max-items" default:"10000" help:"Maximum number of items in a bulk request."`
-	// Connections is for all clients. If none is idle at the limit, new ones wait.
+	// Connections is the total for all clients. If no connection is idle at the limit, new ones wait.
 	Connections          int `name:"max-connections" default:"4096" help:"Maximum number of client connections; beyond it, idle ones are closed."`
 	ConnectionsPerSource int `name:"max-connections-per-source" help:"Maximum number of connections from one source that is not a trusted proxy; 0 is a quarter of --max-connections."`
 	LongReads            int `name:"max-long-reads" default:"128" help:"Maximum number of long lists and searches in progress; others get 503. One account may use half of this limit."`
 
-	// HeaderBytes is the largest request header, ReadHeader the time for it to arrive.
+	// HeaderBytes is the maximum size of a request's header, and ReadHeader the timeout for reading it.
 	HeaderBytes int           `kong:"-" default:"65536"`
 	ReadHeader  time.Duration `kong:"-" default:"10s"`
 	// Idle is the maximum time that a connection may be silent between requests.

@@ -22,9 +22,9 @@ const (
 	refusedAccounts = 4096
 )
 
-// deniedWrites bounds how many entries of the log an account causes that change nothing, because
-// it may not do what it asks for. Only apply decides on permission, so each such write is an entry.
-// A write that succeeds ends the limit. It is safe for concurrent use.
+// deniedWrites rate-limits accounts whose writes are repeatedly denied for lack of permission. Only
+// apply checks permissions, so each denied write adds a useless entry to the log. A successful write
+// resets the account's limit. deniedWrites is safe for concurrent use.
 type deniedWrites struct {
 	now func() time.Time
 
@@ -37,8 +37,8 @@ func newDeniedWrites() (*deniedWrites, error) {
 	return &deniedWrites{now: time.Now, seen: seen}, err
 }
 
-// admit returns a LimitError if the account's writes have been refused too often.
-func (r *deniedWrites) admit(account string) error {
+// admitWrite returns a LimitError if the account's writes have been refused too often.
+func (r *deniedWrites) admitWrite(account string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known, found := r.seen.Peek(account)
@@ -54,8 +54,8 @@ func (r *deniedWrites) admit(account string) error {
 		"(the limit is %d in a row, then one per %s)", account, refusedBurst, refusedInterval)
 }
 
-// settle takes the outcome of a write into account.
-func (r *deniedWrites) settle(account string, code command.Code) {
+// recordOutcome counts a denied write against the account's limit, and resets the limit after a success.
+func (r *deniedWrites) recordOutcome(account string, code command.Code) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known, found := r.seen.Get(account)

@@ -51,13 +51,13 @@ func TestRefusedWritesAreForgotten(t *testing.T) {
 	r, err := newDeniedWrites()
 	require.NoError(t, err)
 	for range 3 * refusedBurst {
-		r.settle("joe", command.CodeDIDExists)
-		require.NoError(t, r.admit("joe"))
+		r.recordOutcome("joe", command.CodeDIDExists)
+		require.NoError(t, r.admitWrite("joe"))
 	}
 	for range refusedBurst {
-		r.settle("joe", command.CodeAccessDenied)
+		r.recordOutcome("joe", command.CodeAccessDenied)
 	}
-	require.Error(t, r.admit("joe"))
-	r.settle("joe", command.CodeOK)
-	require.NoError(t, r.admit("joe"))
+	require.Error(t, r.admitWrite("joe"))
+	r.recordOutcome("joe", command.CodeOK)
+	require.NoError(t, r.admitWrite("joe"))
 }

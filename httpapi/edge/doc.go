@@ -1,14 +1,13 @@
 // Package edge provides the operations of a request handler: reading the body, proposing a command or
-// opening a view, and responding. It knows no resource, and leaves the way from the connection to the
-// handler to package server.
+// opening a view, and responding. It knows no resources. Package server accepts connections and routes
+// requests to handlers.
 //
-// A handler receives a Request, and route.go says how a resource lists its handlers. A write goes
-// through propose.go, which reads the body (body.go) and gives the command to the log; body.go refuses
-// writes before their body is read while the queue of commands is full, and idempotency_key.go
-// attaches the client's key (package fsm recognises the retry). A list goes through stream.go.
-// error_status.go is the one table of what each error code means in HTTP, and error_answer.go the only
-// writer of errors.
+// A handler receives a Request, and a resource lists its handlers as in route.go. A write goes through
+// propose.go, which reads the body (body.go) and submits the command to the log. While the queue of
+// commands is full, body_budget.go refuses writes before their body is read. idempotency_key.go
+// attaches the client's key, by which package fsm recognises a retry. A list goes through stream.go.
+// error_status.go maps each error code to an HTTP status, and error_response.go writes all errors.
 //
-// Nothing is held for a client without a bound. A long answer is streamed, never gathered, and one
-// that breaks off never looks whole.
+// Every resource that a client can hold is bounded. Long responses are streamed, and an interrupted
+// response never looks complete.
 package edge

@@ -8,21 +8,20 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// errorRow says how a code is answered: the status, and the class from which clients make their
-// exception.
+// errorRow maps an error code to an HTTP status and to the exception class that Rucio's clients raise.
 type errorRow struct {
 	code   command.Code
 	status int
 	class  string
-	// retry asks the client to come again: Retry-After.
+	// retry adds a Retry-After header to the response.
 	retry bool
-	// hidden texts are logged and not sent.
+	// hidden is set if the error's message is logged instead of sent to the client.
 	hidden bool
 }
 
-// pause returns the seconds of Retry-After. An overload is over soon; a full disk waits for an
-// operator.
-func (r errorRow) pause() string {
+// retryAfter returns the value of the Retry-After header in seconds. An overload ends soon, but a full
+// disk needs an operator.
+func (r errorRow) retryAfter() string {
 	if r.status == http.StatusInsufficientStorage {
 		return "30"
 	}
@@ -37,8 +36,8 @@ const (
 	classUnsupported = "UnsupportedOperation"
 )
 
-// errorRows is the one place where codes get their meaning in HTTP. It is never written to; a test
-// sees to it that every code has one row.
+// errorRows maps every error code to its HTTP response. It is never modified. A test checks that every
+// code has exactly one row.
 var errorRows = [...]errorRow{
 	{code: command.CodeInternal, status: 500, class: classInternal, hidden: true},
 	{code: command.CodeUnknownOutcome, status: 504, class: "ServiceUnavailable"},
@@ -48,7 +47,7 @@ var errorRows = [...]errorRow{
 	{code: command.CodeTooLarge, status: 413, class: classTooBig},
 	{code: command.CodeSessionUnknown, status: 503, class: classBusy, retry: true},
 	{code: command.CodeStaleSequence, status: 500, class: classInternal, hidden: true},
-	{code: command.CodeFailed, status: 503, class: classBusy, retry: true, hidden: true}, // another node can do it
+	{code: command.CodeFailed, status: 503, class: classBusy, retry: true, hidden: true}, // another node can serve the request
 	{code: command.CodeNotReady, status: 503, class: classBusy, retry: true},
 	{code: command.CodeDeadline, status: 503, class: classBusy, retry: true},
 	{code: command.CodeOtherCluster, status: 500, class: classInternal, hidden: true},
@@ -142,8 +141,8 @@ var errorRows = [...]errorRow{
 	{code: command.CodeInvalidValueForKey, status: 400, class: "InvalidValueForKey"},
 }
 
-// errorExceptions are the codes whose answer hangs on where it is given: below a first segment of
-// the path, or to a method; "" is any. An empty class leaves the code's own.
+// errorExceptions override errorRows for some routes. top is the first segment of the path, and an
+// empty top or method matches any. An empty class keeps the class of errorRows.
 var errorExceptions = [...]struct {
 	code   command.Code
 	top    string
@@ -184,17 +183,17 @@ func CodeOf(err error) command.Code {
 	}
 }
 
-// StatusOf returns the status and the exception class with which this request answers a code.
+// StatusOf returns the HTTP status and the exception class of a code on this request's route.
 func (req *Request) StatusOf(code command.Code) (status int, class string) {
-	row := req.answerOf(code)
+	row := req.errorRowFor(code)
 	return row.status, row.class
 }
 
-// answerOf returns how a code is answered to a request.
-func (req *Request) answerOf(code command.Code) errorRow {
-	row := rowOf(code)
+// errorRowFor returns the row of a code, with the errorExceptions for this request applied.
+func (req *Request) errorRowFor(code command.Code) errorRow {
+	row := defaultErrorRow(code)
 	for _, x := range errorExceptions {
-		if x.code != code || (x.top != "" && x.top != req.resource()) || (x.method != "" && x.method != req.Request.Method) {
+		if x.code != code || (x.top != "" && x.top != req.firstSegment()) || (x.method != "" && x.method != req.Request.Method) {
 			continue
 		}
 		row.status = x.status
@@ -205,12 +204,12 @@ func (req *Request) answerOf(code command.Code) errorRow {
 	return row
 }
 
-// rowOf returns the row of a code, that of CodeInternal for a code without one.
-func rowOf(code command.Code) errorRow {
+// defaultErrorRow returns the row of a code in errorRows. An unknown code gets the row of CodeInternal.
+func defaultErrorRow(code command.Code) errorRow {
 	for _, row := range errorRows {
 		if row.code == code {
 			return row
 		}
 	}
-	return rowOf(command.CodeInternal)
+	return defaultErrorRow(command.CodeInternal)
 }

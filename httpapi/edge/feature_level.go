@@ -20,8 +20,9 @@ func (req *Request) Supported(t command.Type) error {
 	return err
 }
 
-// leaveOutNewer removes from a command what an older leader would refuse.
-func (req *Request) leaveOutNewer(message proto.Message) error {
+// omitNewerFields clears the optional fields of a command that the cluster's feature level lacks,
+// because an older leader would refuse them.
+func (req *Request) omitNewerFields(message proto.Message) error {
 	level, err := req.FeatureLevel()
 	if err == nil && level < kv.NewestFeatureLevel {
 		command.LeaveOutNewer(message.ProtoReflect(), level)
@@ -29,7 +30,7 @@ func (req *Request) leaveOutNewer(message proto.Message) error {
 	return err
 }
 
-// FeatureLevel returns the feature level of this node. It never falls.
+// FeatureLevel returns the cluster's feature level as this node has applied it. The level never decreases.
 func (req *Request) FeatureLevel() (uint64, error) {
 	if level := req.Node.level.Load(); level == kv.NewestFeatureLevel {
 		return level, nil

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A write with a key takes effect once: the key travels with its command, and the state machine
-// answers a repeat as the first time.
+// A write with an idempotency key takes effect once. The key is part of its command, and the state
+// machine returns the original result for a retry.
 const (
 	headerKey       = "Idempotency-Key"
 	HeaderRequestID = "X-Request-Id"
@@ -22,8 +22,9 @@ const (
 	digestSize   = 16 // bytes of a key or a fingerprint in the log
 )
 
-// IdempotencyKey returns the idempotency key of the request, or "" if it has none. A malformed key
-// is CodeInvalidValue. X-Request-Id is none: proxies set it, also to the same value for two requests.
+// IdempotencyKey returns the idempotency key of the request, or "" if it has none. A malformed key is
+// CodeInvalidValue. X-Request-Id does not count as a key, because proxies may give two requests the
+// same id.
 func (req *Request) IdempotencyKey() (string, error) {
 	key := req.GetHeader(headerKey)
 	if key == "" && len(req.Request.Header.Values(headerKey)) == 0 {
@@ -33,15 +34,15 @@ func (req *Request) IdempotencyKey() (string, error) {
 		return "", command.Errorf(command.CodeInvalidValue,
 			"%s has %d characters; 1 to %d are allowed", headerKey, len(key), maxKeyLength)
 	}
-	if !visibleASCII(key) {
+	if !isValidClientID(key) {
 		return "", command.Errorf(command.CodeInvalidValue, "%s may hold visible ASCII characters alone", headerKey)
 	}
 	return key, nil
 }
 
-// withKey wraps the command of a request with a key. The fingerprint is of the request and not of
-// the command, which may hold what was made at random for this attempt.
-func (req *Request) withKey(t command.Type, payload []byte) (command.Type, []byte, error) {
+// wrapWithKey wraps a command in command.Once if the request has an idempotency key. The fingerprint
+// covers the request, not the command, which may contain random values that differ on a retry.
+func (req *Request) wrapWithKey(t command.Type, payload []byte) (command.Type, []byte, error) {
 	if t < command.TypeAddAccount {
 		return t, payload, nil // the state machine's own commands change nothing that a client sees
 	}
@@ -49,7 +50,7 @@ func (req *Request) withKey(t command.Type, payload []byte) (command.Type, []byt
 	if err != nil || key == "" {
 		return t, payload, err
 	}
-	// No client's key has a space.
+	// Client keys contain no spaces, so the key with a counter cannot equal another client key.
 	whole := sha256.Sum256(strconv.AppendInt(append([]byte(key), ' '), int64(req.proposals), 10))
 	req.proposals++
 	payload, err = proto.Marshal(&command.Once{
@@ -58,9 +59,9 @@ func (req *Request) withKey(t command.Type, payload []byte) (command.Type, []byt
 	return command.TypeOnce, payload, err
 }
 
-// fingerprint tells requests apart: method, path, query, body and what else a handler reads. A body
-// may hold a password, so the fingerprint is keyed: without the client's key, which is kept as a hash
-// too, it cannot be compared with guesses.
+// fingerprint hashes the parts of a request that a handler reads: method, path, query, identity headers
+// and body. These may contain a password, so the hash is an HMAC with the idempotency key. The log
+// stores only a hash of that key, so a reader of the log cannot test password guesses.
 func (req *Request) fingerprint(key string) []byte {
 	h := hmac.New(sha256.New, []byte(key))
 	for _, part := range [...]string{
@@ -74,8 +75,8 @@ func (req *Request) fingerprint(key string) []byte {
 	return h.Sum(nil)[:digestSize]
 }
 
-// noteBody keeps what a fingerprint needs of a body.
-func (req *Request) noteBody(body []byte) {
+// hashBody stores the body's SHA-256 if the request has an idempotency key or asks for a page.
+func (req *Request) hashBody(body []byte) {
 	if key, err := req.IdempotencyKey(); req.wanted == nil && (err != nil || key == "") {
 		return
 	}
@@ -83,8 +84,8 @@ func (req *Request) noteBody(body []byte) {
 	req.digest = digest[:]
 }
 
-// unknownOutcome says what a client can do that cannot know whether its write took effect.
-func (req *Request) unknownOutcome(cause string) string {
+// unknownOutcomeMessage returns the advice for a client whose write may or may not have taken effect.
+func (req *Request) unknownOutcomeMessage(cause string) string {
 	if key, err := req.IdempotencyKey(); err == nil && key != "" {
 		return "outcome unknown: the request may or may not take effect. Repeat it unchanged with the same key, " + key +
 			", on any node: it takes effect once, and the response reports the outcome (" + cause + ")"

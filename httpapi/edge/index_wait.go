@@ -13,10 +13,9 @@ func (req *Request) WaitApplied(index uint64) error {
 	return req.WaitFor(func(context.Context) (uint64, error) { return index, nil })
 }
 
-// WaitFor is WaitApplied for an index that is still to be found; find has part of the time for
-// that.
+// WaitFor is WaitApplied for the index that find returns. find and the wait share one timeout.
 func (req *Request) WaitFor(find func(ctx context.Context) (index uint64, err error)) error {
-	client, err := req.waiter()
+	client, err := req.identifyWaiter()
 	if err != nil {
 		return err
 	}
@@ -38,9 +37,9 @@ func (req *Request) WaitFor(find func(ctx context.Context) (index uint64, err er
 	return req.Node.waitUntil(ctx, index)
 }
 
-// waiter returns whose token a request that is to wait has, "" if that cannot be known yet or none
-// is needed.
-func (req *Request) waiter() (client string, err error) {
+// identifyWaiter returns the owner of the request's token, for the limit on waiting requests. It
+// returns "" on a public route, or if this node cannot know the owner yet.
+func (req *Request) identifyWaiter() (client string, err error) {
 	if req.Route != nil && req.Route.Access == AccessPublic {
 		return "", nil
 	}

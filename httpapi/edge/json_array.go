@@ -12,8 +12,9 @@ type jsonArray struct {
 	part          []byte
 }
 
-// of returns the next part of the array, which is valid until the next call. If a is nil, it returns the lines.
-func (a *jsonArray) of(lines []byte) []byte {
+// convertLines returns the next part of the array, which is valid until the next call. If a is nil, it
+// returns the lines unchanged.
+func (a *jsonArray) convertLines(lines []byte) []byte {
 	if a == nil {
 		return lines
 	}

@@ -17,7 +17,7 @@ import (
 // counts refusals by it.
 type Limit string
 
-// The limits of this package, as metrics name them; others have theirs.
+// The limits of this package, by their labels in metrics. Other packages define more.
 const (
 	limitBodies    Limit = "bodies"           // memory of all request bodies
 	limitBodyShare Limit = "bodies_share"     // memory of the bodies of one account or source
@@ -26,33 +26,32 @@ const (
 	limitRefused   Limit = "refused_writes"   // writes without permission of one account
 	limitWork      Limit = "work_share"       // work that the writes of one account cause in apply
 	limitLongReads Limit = "long_reads"       // reads that scan or send much
-	limitLongShare Limit = "long_reads_share" // those of one account
-	limitSlowRead  Limit = "slow_read"        // time in which a client takes a long answer
+	limitLongShare Limit = "long_reads_share" // the long reads of one account
+	limitSlowRead  Limit = "slow_read"        // minimum speed at which a client reads a long response
 )
 
 // anonymousWaits is the maximum number of unauthenticated requests from one source that may wait for
-// the state: logins, and tokens with a key that has not come to this node yet.
+// this node to catch up: logins, and tokens whose signing key this node has not applied yet.
 const anonymousWaits = 64
 
-// LimitError is a refusal by a limit. It is answered as CodeOverloaded with a Retry-After.
+// LimitError reports that a limit refused a request. Its code is CodeOverloaded, and its response has a
+// Retry-After header.
 type LimitError struct {
 	limit Limit
 	after time.Duration
 	cause error
-	// tooOften is set if the client has to stop what it does.
+	// tooOften selects status 429 instead of 503.
 	tooOften bool
 }
 
-// OverLimit returns a LimitError with a message. It is answered 503, which Rucio's client and the Go
-// clients of all releases repeat. The client is asked to retry after the given time, at least one
-// second.
+// OverLimit returns a LimitError with status 503, which Rucio's client and the Go clients of all
+// releases retry. The client is asked to retry after the given time, at least one second.
 func OverLimit(by Limit, after time.Duration, format string, args ...any) error {
 	return &LimitError{limit: by, after: after, cause: command.Errorf(command.CodeOverloaded, format, args...)}
 }
 
-// TooOften is OverLimit for what no repeat within seconds helps, such as the next of many wrong
-// passwords. It is answered 429, so that a load balancer does not take the refusal for a failure of the
-// node.
+// TooOften is OverLimit for refusals where a retry within seconds cannot help, such as after many wrong
+// passwords. Its status is 429, so that a load balancer does not count it as a failure of the node.
 func TooOften(by Limit, after time.Duration, format string, args ...any) error {
 	return &LimitError{limit: by, after: after, cause: command.Errorf(command.CodeOverloaded, format, args...), tooOften: true}
 }
@@ -60,7 +59,7 @@ func TooOften(by Limit, after time.Duration, format string, args ...any) error {
 // Error implements error.
 func (e *LimitError) Error() string { return e.cause.Error() }
 
-// Unwrap leads to the error with the code.
+// Unwrap returns the command.Error that has the code.
 func (e *LimitError) Unwrap() error { return e.cause }
 
 // retryAfter is the value of the header Retry-After.
@@ -68,8 +67,9 @@ func (e *LimitError) retryAfter() string {
 	return strconv.Itoa(max(1, int(math.Ceil(e.after.Seconds()))))
 }
 
-// limitOf returns the end of the message for a refusal whose source does not know the limit, or "".
-func (req *Request) limitOf(err error) string {
+// limitHint returns text to append to an error's message, naming the limit that the request exceeded.
+// It returns "" unless the error comes from code that does not know the limit.
+func (req *Request) limitHint(err error) string {
 	switch {
 	case errors.As(err, new(*rucio.LongListError)):
 		return fmt.Sprintf(": a request may have %d items of each kind (--max-items), so send them in parts", req.Limits().Items)
@@ -79,8 +79,8 @@ func (req *Request) limitOf(err error) string {
 	return ""
 }
 
-// explainQuota returns the end of the message for a command that apply has refused for a quota. If the node cannot
-// tell more, it returns "", and the refusal stands as apply gave it.
+// explainQuota returns text to append to the message of a command that apply has refused for a quota.
+// It returns "" if the node has no details.
 func (req *Request) explainQuota(refused proto.Message, code command.Code) string {
 	if req.Node.ExplainQuota == nil || code != command.CodeInsufficientAccountLimit && code != command.CodeRSEOverQuota {
 		return ""

@@ -13,47 +13,47 @@ import (
 )
 
 const (
-	// answerRate is the minimum number of bytes per second that a client must read of a long response, on
-	// average over Limits.Stall, if other reads lack a slot.
-	answerRate = 16 << 10
-	// maxPause bounds what Retry-After says, since a place may be free sooner than reads end on average.
-	maxPause = 30 * time.Second
+	// minResponseRate is the minimum number of bytes per second that a client must read of a long response,
+	// on average over Limits.Stall, if other reads lack a slot.
+	minResponseRate = 16 << 10
+	// maxRetryAfter caps Retry-After, because a slot may become free sooner than the average read takes.
+	maxRetryAfter = 30 * time.Second
 	// pausedTurn is the wait before each turn of an account that share.Pace has paused.
 	pausedTurn = 2 * time.Millisecond
 )
 
-// longReads bounds the reads that scan or send much, so that they cannot take the node over. It is
-// safe for concurrent use.
+// longReads limits the reads that scan or send much data, so that they cannot monopolise the node. It
+// is safe for concurrent use.
 //
-// Such a read has a place until it ends, which bounds the memory of all. It works only in its turn,
-// which ends after queryCheck reads of the store, or when the answer waits for its client. The reads
-// of one account have at most half of the places, and wait for each other before they wait for a turn
-// among those of others.
+// A long read holds a slot until it ends, which bounds the total memory. It uses the CPU only during
+// its turn, which ends after queryCheck reads of the store, or when the response waits for the client.
+// One account holds at most half of the slots. Its reads queue behind each other before they compete
+// with other accounts for a turn.
 type longReads struct {
-	readRoom
+	readSlots
 	limits *Limits
 	pace   *share.Pace
-	open   atomic.Int64 // that have a place
+	open   atomic.Int64 // number of reads that hold a slot
 
-	mu       sync.Mutex
-	accounts map[string]*accountReads
-	length   time.Duration // of reads, on average
+	mu           sync.Mutex
+	accounts     map[string]*accountReads
+	meanDuration time.Duration // moving average of the duration of reads
 }
 
 // accountReads are the long reads of one account.
 type accountReads struct {
-	readRoom
-	count int // that have a place or wait for one; under longReads.mu
+	readSlots
+	count int // number of reads that hold or wait for a slot; guarded by longReads.mu
 }
 
-// readRoom is the room for long reads, of all or of one account.
-type readRoom struct {
-	places, turns *semaphore.Weighted
-	lacked        atomic.Int64 // when a read last found no place, in nanoseconds since 1970
+// readSlots holds the semaphores of long reads, for the whole node or for one account.
+type readSlots struct {
+	slots, turns *semaphore.Weighted
+	lastRefusal  atomic.Int64 // when a read last found no slot, in nanoseconds since 1970
 }
 
-func (r *readRoom) make(places int) {
-	r.places, r.turns = semaphore.NewWeighted(int64(places)), semaphore.NewWeighted(int64(turnsAtOnce()))
+func (r *readSlots) initSlots(places int) {
+	r.slots, r.turns = semaphore.NewWeighted(int64(places)), semaphore.NewWeighted(int64(turnsAtOnce()))
 }
 
 // turnsAtOnce returns how many long reads work at the same time. One processor is left for short
@@ -62,25 +62,25 @@ func turnsAtOnce() int { return max(1, runtime.GOMAXPROCS(0)-1) }
 
 func newLongReads(limits *Limits) *longReads {
 	l := &longReads{limits: limits, accounts: map[string]*accountReads{}}
-	l.make(limits.LongReads)
+	l.initSlots(limits.LongReads)
 	return l
 }
 
-// join returns the reads of an account, with one more.
-func (l *longReads) join(account string) *accountReads {
+// joinAccount counts one more read for an account, and returns the account's state.
+func (l *longReads) joinAccount(account string) *accountReads {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	own := l.accounts[account]
 	if own == nil {
 		own = &accountReads{}
-		own.make(max(1, l.limits.LongReads/2))
+		own.initSlots(max(1, l.limits.LongReads/2))
 		l.accounts[account] = own
 	}
 	own.count++
 	return own
 }
 
-func (l *longReads) leave(account string, own *accountReads) {
+func (l *longReads) leaveAccount(account string, own *accountReads) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if own.count--; own.count == 0 {
@@ -88,42 +88,42 @@ func (l *longReads) leave(account string, own *accountReads) {
 	}
 }
 
-// begin waits up to Limits.Refusal for a place and a turn. If there is none, it returns a LimitError.
-func (l *longReads) begin(ctx context.Context, account string) (*longRead, error) {
-	own := l.join(account)
+// beginRead waits up to Limits.Refusal for a slot and a turn. If it gets none, it returns a LimitError.
+func (l *longReads) beginRead(ctx context.Context, account string) (*longRead, error) {
+	own := l.joinAccount(account)
 	waiting, cancel := context.WithTimeout(ctx, l.limits.Refusal)
 	defer cancel()
-	if own.places.Acquire(waiting, 1) != nil {
-		l.leave(account, own)
-		return nil, l.refusal(ctx, limitLongShare, &own.readRoom)
+	if own.slots.Acquire(waiting, 1) != nil {
+		l.leaveAccount(account, own)
+		return nil, l.refuseRead(ctx, limitLongShare, &own.readSlots)
 	}
-	if l.places.Acquire(waiting, 1) != nil {
-		own.places.Release(1)
-		l.leave(account, own)
-		return nil, l.refusal(ctx, limitLongReads, &l.readRoom)
+	if l.slots.Acquire(waiting, 1) != nil {
+		own.slots.Release(1)
+		l.leaveAccount(account, own)
+		return nil, l.refuseRead(ctx, limitLongReads, &l.readSlots)
 	}
 	l.open.Add(1)
 	r := &longRead{all: l, own: own, account: account, begun: time.Now()}
-	if r.turn(waiting) != nil {
-		r.end()
-		return nil, l.refusal(ctx, limitLongReads, &l.readRoom)
+	if r.awaitTurn(waiting) != nil {
+		r.releaseSlot()
+		return nil, l.refuseRead(ctx, limitLongReads, &l.readSlots)
 	}
 	return r, nil
 }
 
-// refusal asks the client to come again when a read is likely to have ended.
-func (l *longReads) refusal(ctx context.Context, by Limit, full *readRoom) error {
+// refuseRead returns a LimitError that asks the client to retry after the average duration of a read.
+func (l *longReads) refuseRead(ctx context.Context, by Limit, full *readSlots) error {
 	if err := ctx.Err(); err != nil {
 		return err // the client has left
 	}
-	full.lacked.Store(time.Now().UnixNano())
+	full.lastRefusal.Store(time.Now().UnixNano())
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return OverLimit(by, min(l.length, maxPause), "too many long lists and searches at a time; try again later, or read them in pages "+
+	return OverLimit(by, min(l.meanDuration, maxRetryAfter), "too many long lists and searches at a time; try again later, or read them in pages "+
 		"(--max-long-reads is %d, and one account may have half of them)", l.limits.LongReads)
 }
 
-// longRead is a read that has a place. Only one goroutine may use it.
+// longRead is a read that holds a slot. Only one goroutine may use it.
 type longRead struct {
 	all     *longReads
 	own     *accountReads
@@ -131,13 +131,13 @@ type longRead struct {
 	begun   time.Time
 	working bool
 
-	sent    int           // bytes, since the client's speed was last looked at
-	sending time.Duration // that this took
+	sent    int           // bytes sent since the last check of the client's speed
+	sending time.Duration // time spent sending these bytes
 }
 
-// turn lets others work, and returns when it is the turn of this read again.
-func (r *longRead) turn(ctx context.Context) error {
-	r.rest()
+// awaitTurn ends the current turn, so that other reads can run, and waits for the next turn.
+func (r *longRead) awaitTurn(ctx context.Context) error {
+	r.endTurn()
 	if err := r.own.turns.Acquire(ctx, 1); err != nil {
 		return err
 	}
@@ -152,8 +152,7 @@ func (r *longRead) turn(ctx context.Context) error {
 	return nil
 }
 
-// rest ends the turn.
-func (r *longRead) rest() {
+func (r *longRead) endTurn() {
 	if r.working {
 		r.working = false
 		r.all.turns.Release(1)
@@ -161,8 +160,8 @@ func (r *longRead) rest() {
 	}
 }
 
-// keepsUp notes that the client took some bytes in a time. It returns false if the client is so slow
-// that it must leave its place to others who lack one.
+// keepsUp records that sending some bytes took the given time. It returns false if the client reads too
+// slowly while other reads lack a slot.
 func (r *longRead) keepsUp(bytes int, took time.Duration) bool {
 	r.sent += bytes
 	r.sending += took
@@ -170,20 +169,20 @@ func (r *longRead) keepsUp(bytes int, took time.Duration) bool {
 	if r.sending < stall {
 		return true
 	}
-	slow := float64(r.sent) < answerRate*r.sending.Seconds()
+	slow := float64(r.sent) < minResponseRate*r.sending.Seconds()
 	r.sent, r.sending = 0, 0
-	lacked := time.Unix(0, max(r.all.lacked.Load(), r.own.lacked.Load()))
+	lacked := time.Unix(0, max(r.all.lastRefusal.Load(), r.own.lastRefusal.Load()))
 	return !slow || time.Since(lacked) > stall
 }
 
-// end gives the place back.
-func (r *longRead) end() {
-	r.rest()
+// releaseSlot ends the read, and adds its duration to the average.
+func (r *longRead) releaseSlot() {
+	r.endTurn()
 	r.all.open.Add(-1)
-	r.all.places.Release(1)
-	r.own.places.Release(1)
-	r.all.leave(r.account, r.own)
+	r.all.slots.Release(1)
+	r.own.slots.Release(1)
+	r.all.leaveAccount(r.account, r.own)
 	r.all.mu.Lock()
 	defer r.all.mu.Unlock()
-	r.all.length += (time.Since(r.begun) - r.all.length) / 8
+	r.all.meanDuration += (time.Since(r.begun) - r.all.meanDuration) / 8
 }

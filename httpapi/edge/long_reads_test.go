@@ -83,7 +83,7 @@ func TestLongReadsHavePlaces(t *testing.T) {
 
 	s.hold("bob")
 	s.hold("carol")
-	s.longReads.length = 5*time.Second - time.Millisecond
+	s.longReads.meanDuration = 5*time.Second - time.Millisecond
 	refused := s.Do("GET", "/long", "", apitest.As("dave")).Want(t, 503, "ResourceTemporaryUnavailable")
 	require.Regexp(t, `--max-long-reads is \d+`, refused.Body.String())
 	require.Equal(t, "5", refused.Raw("Retry-After"))
@@ -113,7 +113,7 @@ func TestTurnsOfLongReads(t *testing.T) {
 	turns := turnsAtOnce()
 	l := newLongReads(&Limits{LongReads: 20 * turns, Refusal: time.Minute})
 	begin := func(account string) *longRead {
-		r, err := l.begin(t.Context(), account)
+		r, err := l.beginRead(t.Context(), account)
 		require.NoError(t, err)
 		return r
 	}
@@ -122,21 +122,21 @@ func TestTurnsOfLongReads(t *testing.T) {
 		all = append(all, begin("alice"))
 	}
 	l.limits.Refusal = 10 * time.Millisecond
-	_, err := l.begin(t.Context(), "bob")
+	_, err := l.beginRead(t.Context(), "bob")
 	require.ErrorAs(t, err, new(*LimitError), "all turns are taken")
 	soon, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
 
-	all[0].rest()
+	all[0].endTurn()
 	l.limits.Refusal = time.Minute
 	all = append(all, begin("bob"))
-	require.ErrorIs(t, all[0].turn(soon), context.DeadlineExceeded, "it is bob's turn")
+	require.ErrorIs(t, all[0].awaitTurn(soon), context.DeadlineExceeded, "it is bob's turn")
 	for _, r := range all {
-		r.end()
+		r.releaseSlot()
 	}
 	require.Empty(t, l.accounts)
 	require.Zero(t, l.open.Load())
-	require.True(t, l.places.TryAcquire(int64(20*turns)), "all places are free")
+	require.True(t, l.slots.TryAcquire(int64(20*turns)), "all places are free")
 	require.True(t, l.turns.TryAcquire(int64(turns)), "all turns are free")
 }
 
@@ -147,16 +147,16 @@ func TestSlowClientOfALongRead(t *testing.T) {
 		lacked bool
 		keeps  bool
 	}{
-		"slow": {answerRate * 59, false, true}, "slow, and others wait": {answerRate * 59, true, false}, "fast enough": {answerRate * 60, true, true},
+		"slow": {minResponseRate * 59, false, true}, "slow, and others wait": {minResponseRate * 59, true, false}, "fast enough": {minResponseRate * 60, true, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLongReads(&Limits{LongReads: 2, Refusal: time.Minute, Stall: time.Minute})
-			r, err := l.begin(t.Context(), "alice")
+			r, err := l.beginRead(t.Context(), "alice")
 			require.NoError(t, err)
-			defer r.end()
+			defer r.releaseSlot()
 			if c.lacked {
 				l.limits.Refusal = time.Millisecond
-				_, err := l.begin(t.Context(), "alice")
+				_, err := l.beginRead(t.Context(), "alice")
 				require.ErrorAs(t, err, new(*LimitError))
 			}
 			require.True(t, r.keepsUp(c.bytes/2, 30*time.Second), "not long enough to tell")

@@ -15,7 +15,8 @@ const (
 	subsystem = "http"
 )
 
-// Metrics are those of requests. Labels have few values: route is the template, never the path.
+// Metrics holds the Prometheus metrics of HTTP requests. Labels have few values: the label route is the
+// path template, never the actual path.
 type Metrics struct {
 	// InFlight is the number of requests that are being handled.
 	InFlight prometheus.Gauge
@@ -30,10 +31,10 @@ type Metrics struct {
 	refusals      *prometheus.CounterVec
 
 	mu    sync.RWMutex
-	known map[servedSeries]servedMetrics // so that each request need not look its series up by their labels
+	known map[servedSeries]servedMetrics // cache that saves a lookup by labels per request
 }
 
-// servedSeries names the series of requests that were answered in the same way.
+// servedSeries holds the label values of one series of request metrics.
 type servedSeries struct {
 	method, route string
 	status        int
@@ -44,7 +45,7 @@ type servedMetrics struct {
 	latency  prometheus.Observer
 }
 
-func newMetrics(registry *prometheus.Registry, version string, bodies *budget, reads *longReads) (*Metrics, error) {
+func newMetrics(registry *prometheus.Registry, version string, bodies *bodyBudget, reads *longReads) (*Metrics, error) {
 	m := &Metrics{
 		known: map[servedSeries]servedMetrics{},
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -105,17 +106,17 @@ func newMetrics(registry *prometheus.Registry, version string, bodies *budget, r
 	return m, nil
 }
 
-// refused counts a request or a connection that a limit has refused.
-func (m *Metrics) refused(by Limit) { m.refusals.WithLabelValues(string(by)).Inc() }
+// countRefusal counts a request or a connection that a limit has refused.
+func (m *Metrics) countRefusal(by Limit) { m.refusals.WithLabelValues(string(by)).Inc() }
 
 // Served counts a request at its end.
 func (m *Metrics) Served(req *Request, elapsed time.Duration) {
-	as := m.series(servedSeries{MethodLabel(req.Request.Method), req.RoutePath(), req.Writer.Status()})
+	as := m.seriesFor(servedSeries{MethodLabel(req.Request.Method), req.RoutePath(), req.Writer.Status()})
 	as.requests.Inc()
 	as.latency.Observe(elapsed.Seconds())
 }
 
-func (m *Metrics) series(s servedSeries) servedMetrics {
+func (m *Metrics) seriesFor(s servedSeries) servedMetrics {
 	m.mu.RLock()
 	as, known := m.known[s]
 	m.mu.RUnlock()
@@ -132,12 +133,12 @@ func (m *Metrics) series(s servedSeries) servedMetrics {
 	return as
 }
 
-// failed counts an answer that is an error.
-func (m *Metrics) failed(req *Request, row errorRow) {
+// countError counts an error response.
+func (m *Metrics) countError(req *Request, row errorRow) {
 	m.errors.WithLabelValues(MethodLabel(req.Request.Method), req.RoutePath(), row.class).Inc()
 }
 
-// MethodLabel returns a method as metrics and spans name it: all invented ones are "other".
+// MethodLabel returns the label of an HTTP method in metrics and spans. Unknown methods are "other".
 func MethodLabel(method string) string {
 	switch method {
 	case "GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS":

@@ -18,10 +18,10 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/limits/slots"
 )
 
-// Node is this node as its requests see it: its copy of the catalogue, its way to the log, and the
-// limits that all requests share. It is safe for concurrent use.
+// Node holds the state that all requests share: the local copy of the catalogue, the proposer of
+// commands, and the limits. It is safe for concurrent use.
 type Node struct {
-	// Authenticator finds out who makes a request. Set it before the first request.
+	// Authenticator identifies the caller of a request. Set it before the first request.
 	Authenticator Authenticator
 	// ClientAuthorities returns the authorities that may sign client certificates, or nil if there
 	// are none. Set it before the first request.
@@ -29,7 +29,7 @@ type Node struct {
 	// ExplainQuota returns text to append to a refusal for a quota, or "". The messages of apply are part of the
 	// replicated state, so released ones cannot change. ExplainQuota may be nil. Set it before the first request.
 	ExplainQuota func(v state.View, issuer string, refused proto.Message, code command.Code) (string, error)
-	// Metrics are those of all requests.
+	// Metrics counts all requests.
 	Metrics *Metrics
 
 	clusterID func() ([16]byte, bool)
@@ -42,19 +42,19 @@ type Node struct {
 	catalogue *prometheus.Registry
 	level     atomic.Uint64 // the highest feature level that was read
 
-	bodies     budget
-	bodyShares *Shares // of accounts and sources
-	pending    pendingWrites
-	held       atomic.Int64 // refused requests whose answer is delayed
-	// waits are the requests of each account that wait for the state, anonymousWaits those of each
-	// source whose account is not known.
+	bodies          bodyBudget
+	bodyShares      *Shares // of accounts and sources
+	pending         pendingWrites
+	delayedRefusals atomic.Int64 // number of requests in delayRefusal
+	// waits counts, per account, the requests that wait for this node to catch up. anonymousWaits counts
+	// them per source address if the account is unknown.
 	waits, anonymousWaits *Shares
 	deniedWrites          *deniedWrites
 	// slowedWrites lets the writes of an account that has used its share go one at a time.
 	slowedWrites       *slots.Slots
-	paid               sync.Map     // a time.Time by account, see paidAt
+	nextWrites         sync.Map     // time.Time by account; see nextWriteAt
 	heavyWrites        *slots.Slots // see awaitTurn
-	pace               *share.Pace  // nil if the reader measures none
+	pace               *share.Pace  // nil if the reader does not measure the work of accounts
 	longReads          *longReads
 	compressors        compressors
 	buffers            streamBuffers
@@ -69,8 +69,8 @@ type Node struct {
 	audit      slog.Handler // nil if there is no audit log
 }
 
-// NewNode makes the node of a configuration. It fails if a required part is missing, or if the
-// registry already has the metrics of a node.
+// NewNode returns a Node for cfg. It fails if a required field is missing, or if the registry already
+// has the metrics of a node.
 func NewNode(cfg Config) (*Node, error) {
 	if cfg.Node == "" || cfg.ClusterID == nil || cfg.Proposer == nil || cfg.Reader == nil || cfg.Freshness == nil {
 		return nil, errors.New("incomplete configuration")
@@ -81,7 +81,7 @@ func NewNode(cfg Config) (*Node, error) {
 
 		clusterID: cfg.ClusterID, proposer: cfg.Proposer, reader: cfg.Reader, freshness: cfg.Freshness, limits: cfg.Limits,
 		log: cfg.Logger, registry: cfg.Registry, catalogue: cfg.CatalogueRegistry, trustedProxies: cfg.TrustedProxies, certificateProxies: cfg.CertificateProxies,
-		bodies: budget{limit: cfg.Limits.BodiesInFlight}, bodyShares: NewShares(max(cfg.Limits.BodiesInFlight/2, cfg.Limits.Body+1)),
+		bodies: bodyBudget{limit: cfg.Limits.BodiesInFlight}, bodyShares: NewShares(max(cfg.Limits.BodiesInFlight/2, cfg.Limits.Body+1)),
 		waits: NewShares(int64(max(1, cfg.Limits.Connections/2))), anonymousWaits: NewShares(anonymousWaits),
 	}
 	n.slowedWrites, n.heavyWrites = slots.New(1, 0), slots.New(heavyTurns, 0)
@@ -100,10 +100,10 @@ func NewNode(cfg Config) (*Node, error) {
 	return n, err
 }
 
-// Reader returns the state that this node has.
+// Reader returns the reader of this node's copy of the catalogue.
 func (n *Node) Reader() state.Reader { return n.reader }
 
-// Freshness tells how far that state can be behind the cluster's.
+// Freshness returns the interface that reports how far this node's copy may lag behind the cluster.
 func (n *Node) Freshness() state.Freshness { return n.freshness }
 
 // Limits returns the configured limits with their defaults. They must not be modified.
@@ -121,19 +121,19 @@ func (n *Node) Registry() *prometheus.Registry { return n.registry }
 // CatalogueRegistry returns the registry of the metrics that are read from the catalogue.
 func (n *Node) CatalogueRegistry() *prometheus.Registry { return n.catalogue }
 
-// Leave makes the node say that it is not ready, so that load balancers send it nothing more. It goes
-// on answering.
+// Leave makes the node report that it is not ready, so that load balancers stop sending it requests.
+// The node continues to serve requests.
 func (n *Node) Leave() { n.leaving.Store(true) }
 
 // Leaving reports whether Leave was called.
 func (n *Node) Leaving() bool { return n.leaving.Load() }
 
 // Refused counts a refusal by a limit that no LimitError reports.
-func (n *Node) Refused(by Limit) { n.Metrics.refused(by) }
+func (n *Node) Refused(by Limit) { n.Metrics.countRefusal(by) }
 
-// RequireCluster returns CodeNotReady until this node knows its cluster. A member that restarts does
-// not, until it has applied its log. Before that it knows no accounts, and must not tell a client that
-// its token is wrong.
+// RequireCluster returns CodeNotReady until this node knows its cluster. A restarted member does not
+// know it until it has applied its log. Until then it knows no accounts, and must not report a token as
+// invalid.
 func (n *Node) RequireCluster() error {
 	if _, formed := n.clusterID(); !formed {
 		return command.Errorf(command.CodeNotReady,

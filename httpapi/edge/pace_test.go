@@ -48,9 +48,9 @@ func TestLongReadsOfAPausedAccountSlowDown(t *testing.T) {
 		reads.pace.End(time.Second, 100_000)
 		for account, want := range map[string]time.Duration{"eve": pausedTurn, "ann": 0} {
 			began := time.Now()
-			read, err := reads.begin(t.Context(), account)
+			read, err := reads.beginRead(t.Context(), account)
 			require.NoError(t, err)
-			read.end()
+			read.releaseSlot()
 			require.Equal(t, want, time.Since(began), account)
 		}
 	})

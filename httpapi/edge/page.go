@@ -33,8 +33,7 @@ const (
 	// HeaderNext is the response header with the cursor of the next page. The last page has none.
 	HeaderNext = "X-Dapple-Next"
 
-	// maxPage is the most lines of a page; one whose lines are long ends after pageBytes and is
-	// shorter than asked.
+	// maxPage is the maximum number of lines per page. A page of long lines ends early, after pageBytes.
 	maxPage   = 10_000
 	pageBytes = 8 << 20
 )
@@ -43,38 +42,37 @@ const (
 type page struct {
 	// size is the number of lines, 0 for all.
 	size  int
-	after listPlace
+	after listPosition
 	// until is the time at which a search ends the page even if it is not full; zero for never.
 	until time.Time
-	// given is set where the request brings a cursor, print the fingerprint in it.
-	given bool
-	print [printSize]byte
+	// hasCursor is set if the request has a cursor. fingerprint identifies the request that the cursor belongs to.
+	hasCursor   bool
+	fingerprint [fingerprintSize]byte
 }
 
-const printSize = 8
+const fingerprintSize = 8
 
-// ErrPageFull ends a query when its page has all its lines. It is no failure: pass it to
-// Stream.Finish.
+// ErrPageFull ends a query when its page is full. It is not a failure: pass it to Stream.Finish.
 var ErrPageFull = errors.New("the page is full")
 
-// errPlaceGone refuses a cursor whose place the list does not have.
-var errPlaceGone = command.Errorf(command.CodeInvalidValue, "what '%s' stands after is no longer in the list: begin again", queryAfter)
+// errPositionGone refuses a cursor whose position is no longer in the list.
+var errPositionGone = command.Errorf(command.CodeInvalidValue, "what '%s' stands after is no longer in the list: begin again", queryAfter)
 
-// listPlace is the position of a list after a line: the current keys of the store's scans, the
+// listPosition is the position of a list after a line: the current keys of the store's scans, the
 // outermost first. For a line that came from no scan, it is a value that identifies the line, and the
 // number of times that this value has occurred.
-type listPlace struct {
+type listPosition struct {
 	keys  [][]byte
 	line  []byte
 	count uint64
 }
 
-// same reports whether two lines come from the same keys: a page does not end between them.
-func (a listPlace) same(b listPlace) bool {
+// hasSameKeys reports whether two lines come from the same keys. A page must not end between such lines.
+func (a listPosition) hasSameKeys(b listPosition) bool {
 	return len(a.keys) > 0 && slices.EqualFunc(a.keys, b.keys, bytes.Equal)
 }
 
-// ReadPage reads what part of a list the request asks for.
+// ReadPage parses the query parameters that select a page of a list.
 func (req *Request) ReadPage() error {
 	p := &page{}
 	for _, key := range [...]string{queryPageSize, queryLimit} {
@@ -98,7 +96,7 @@ func (req *Request) ReadPage() error {
 	}
 	text, given := req.GetQuery(queryAfter)
 	if given {
-		if err := p.decode(text); err != nil {
+		if err := p.decodeCursor(text); err != nil {
 			return err
 		}
 	}
@@ -118,8 +116,8 @@ func (req *Request) Filters() url.Values {
 	return query
 }
 
-// fingerprintOfList is that of a request without what changes from page to page.
-func (req *Request) fingerprintOfList() [printSize]byte {
+// fingerprintOfList hashes a request without the parameters that may change from page to page.
+func (req *Request) fingerprintOfList() [fingerprintSize]byte {
 	query := req.Request.URL.Query()
 	for _, key := range [...]string{queryAfter, queryPageSize, queryPageTime, QueryLevel, QueryMaxStale} {
 		query.Del(key)
@@ -130,12 +128,12 @@ func (req *Request) fingerprintOfList() [printSize]byte {
 	h := sha256.New()
 	_, _ = io.WriteString(h, req.Request.Method+" "+req.Request.URL.EscapedPath()+"?"+query.Encode()+" "+req.GetHeader("Accept")+"\n")
 	_, _ = h.Write(req.digest)
-	return [printSize]byte(h.Sum(nil))
+	return [fingerprintSize]byte(h.Sum(nil))
 }
 
-// encode makes the cursor of a place.
-func (p *page) encode(at listPlace) string {
-	b := append([]byte{}, p.print[:]...)
+// encodeCursor returns the cursor for a position in the list.
+func (p *page) encodeCursor(at listPosition) string {
+	b := append([]byte{}, p.fingerprint[:]...)
 	b = binary.AppendUvarint(b, uint64(len(at.keys)))
 	for _, key := range at.keys {
 		b = append(binary.AppendUvarint(b, uint64(len(key))), key...)
@@ -144,14 +142,14 @@ func (p *page) encode(at listPlace) string {
 	return base64.RawURLEncoding.EncodeToString(append(b, at.line...))
 }
 
-func (p *page) decode(text string) error {
+func (p *page) decodeCursor(text string) error {
 	refusal := command.Errorf(command.CodeInvalidValue, "'%s' is no cursor of a list", queryAfter)
 	b, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || len(b) < printSize {
+	if err != nil || len(b) < fingerprintSize {
 		return refusal
 	}
-	copy(p.print[:], b)
-	b = b[printSize:]
+	copy(p.fingerprint[:], b)
+	b = b[fingerprintSize:]
 	number := func() uint64 {
 		n, k := binary.Uvarint(b)
 		if k <= 0 {
@@ -168,7 +166,7 @@ func (p *page) decode(text string) error {
 		}
 		p.after.keys, b = append(p.after.keys, b[:n]), b[n:]
 	}
-	p.after.count, p.given = number(), true
+	p.after.count, p.hasCursor = number(), true
 	p.after.line = b
 	if err != nil || (len(p.after.keys) == 0) != (len(b) > 0) {
 		return refusal
@@ -176,28 +174,28 @@ func (p *page) decode(text string) error {
 	return nil
 }
 
-// pagedView follows the scans of a query. When the query resumes after a page, the scans start at
-// their last positions, and rows up to there are not shown again.
+// pagedView tracks the positions of a query's scans. When the query resumes from a cursor, the scans
+// start at their last positions, so earlier rows are not returned again.
 type pagedView struct {
 	state.View
 	page  *page
-	stack [][]byte // the keys at which the scans stand
+	stack [][]byte // the current key of each nested scan, the outermost first
 	seen  map[string]uint64
 	// byItem is set if lines are identified by their content, not by the keys of the scans.
 	byItem bool
-	// resumed is set when what is shown comes after the last page.
+	// resumed is set once the query has passed the cursor's position, or if there is no cursor.
 	resumed bool
 }
 
 func newPagedView(v state.View, p *page) *pagedView {
-	return &pagedView{View: v, page: p, resumed: !p.given, seen: map[string]uint64{}}
+	return &pagedView{View: v, page: p, resumed: !p.hasCursor, seen: map[string]uint64{}}
 }
 
 // PageByItem tells the paging that this list does not follow the order of its keys, for example
 // because it removes duplicates. Each page then reads the list from its start.
 func (req *Request) PageByItem() { req.byItem = true }
 
-// ReferenceCache returns that of the view underneath.
+// ReferenceCache returns the reference cache of the underlying view.
 func (v *pagedView) ReferenceCache() *kv.ReferenceCache { return kv.CacheOf(v.View) }
 
 func (v *pagedView) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
@@ -209,7 +207,7 @@ func (v *pagedView) ScanFrom(source kv.Source, low, high []byte, visit func(key,
 	depth := len(v.stack)
 	v.stack = append(v.stack, nil)
 	defer func() { v.stack = v.stack[:depth] }()
-	goal, last := v.goal(depth, low, high)
+	goal, last := v.resumeKey(depth, low, high)
 	switch {
 	case last:
 		low, v.resumed = append(bytes.Clone(goal), 0), true
@@ -218,7 +216,7 @@ func (v *pagedView) ScanFrom(source kv.Source, low, high []byte, visit func(key,
 	}
 	err := source(v.View, low, high, func(key, value []byte) (bool, error) {
 		if goal != nil && !last && !bytes.Equal(key, goal) {
-			v.resumed = true // what was gone into there is no more, or done
+			v.resumed = true // the cursor's key was deleted, or its nested scans are done
 		}
 		v.stack[depth] = append(v.stack[depth][:0], key...)
 		return visit(key, value)
@@ -229,9 +227,9 @@ func (v *pagedView) ScanFrom(source kv.Source, low, high []byte, visit func(key,
 	return err
 }
 
-// goal returns the key to which a scan has to skip, or nil; last reports whether the list continues
-// after it.
-func (v *pagedView) goal(depth int, low, high []byte) (goal []byte, last bool) {
+// resumeKey returns the key to which a scan must skip, or nil. If last is true, this is the cursor's
+// innermost scan, and the list continues after that key.
+func (v *pagedView) resumeKey(depth int, low, high []byte) (goal []byte, last bool) {
 	keys := v.page.after.keys
 	if v.resumed || v.byItem || depth >= len(keys) {
 		return nil, false
@@ -248,9 +246,9 @@ func (v *pagedView) goal(depth int, low, high []byte) (goal []byte, last bool) {
 	return goal, depth == len(keys)-1
 }
 
-// inTableOf returns the key of a cursor in the table that a scan reads. A search reads collections from
-// their index once that is complete, which may be between two pages, and later on some nodes than on
-// others. The keys there are those of the DIDs except for the table.
+// inTableOf translates a cursor's key into the table of the key read. A search switches from the DID
+// table to the collection index once that index is complete, which may happen between two pages, and at
+// different times on different nodes. The keys of both tables differ only in their first byte.
 func inTableOf(read, key []byte) []byte {
 	isDID := func(k []byte) bool { return len(k) > 0 && (k[0] == kv.TableDID || k[0] == kv.TableCollection) }
 	if !isDID(read) || !isDID(key) || read[0] == key[0] {
@@ -259,20 +257,20 @@ func inTableOf(read, key []byte) []byte {
 	return append([]byte{read[0]}, key[1:]...)
 }
 
-// shows reports whether a line is to be shown, and where the list stands then. id tells the line
-// from others of its list.
-func (v *pagedView) shows(id []byte) (bool, listPlace) {
+// locateLine returns whether the current line comes after the cursor, and the line's position. id
+// distinguishes the line from the others of its list.
+func (v *pagedView) locateLine(id []byte) (bool, listPosition) {
 	if len(v.stack) > 0 && !v.byItem {
 		keys := make([][]byte, len(v.stack))
 		for i := range v.stack {
 			keys[i] = bytes.Clone(v.stack[i])
 		}
-		return v.resumed, listPlace{keys: keys}
+		return v.resumed, listPosition{keys: keys}
 	}
 	digest := sha256.Sum256(id)
 	short := digest[:12]
 	v.seen[string(short)]++
-	at := listPlace{line: short, count: v.seen[string(short)]}
+	at := listPosition{line: short, count: v.seen[string(short)]}
 	if !v.resumed {
 		v.resumed = bytes.Equal(short, v.page.after.line) && at.count == v.page.after.count
 		return false, at
@@ -285,29 +283,30 @@ type PageFilter struct {
 	page  *page
 	view  *pagedView
 	lines int
-	at    listPlace // after the last line
+	at    listPosition // position after the last line
 }
 
 // openPage is Paged for a request that asks for a part of its list.
 func (req *Request) openPage(v state.View) (state.View, *PageFilter, error) {
 	p, own := req.wanted, req.fingerprintOfList()
-	if p.given && p.print != own {
+	if p.hasCursor && p.fingerprint != own {
 		return nil, nil, command.Errorf(command.CodeInvalidValue, "'%s' belongs to another request", queryAfter)
 	}
-	p.print = own
+	p.fingerprint = own
 	paged := newPagedView(v, p)
 	paged.byItem = req.byItem
 	return paged, &PageFilter{page: p, view: paged}, nil
 }
 
-// take decides on a line of so many bytes in all: whether it is shown. ErrPageFull ends the query.
-func (g *PageFilter) take(id []byte, gathered int) (bool, error) {
-	show, at := g.view.shows(id)
+// acceptLine reports whether a line belongs to the page, which has gathered bytes so far. It returns
+// ErrPageFull if the line belongs to the next page.
+func (g *PageFilter) acceptLine(id []byte, gathered int) (bool, error) {
+	show, at := g.view.locateLine(id)
 	if !show {
 		return false, nil
 	}
 	full := g.lines >= g.page.size || (g.lines > 0 && gathered > pageBytes)
-	if g.page.size > 0 && full && !at.same(g.at) {
+	if g.page.size > 0 && full && !at.hasSameKeys(g.at) {
 		return false, ErrPageFull
 	}
 	g.lines++
@@ -315,20 +314,21 @@ func (g *PageFilter) take(id []byte, gathered int) (bool, error) {
 	return true, nil
 }
 
-// end maps a query's error to the error of the page. If the page is full, it puts the next page's cursor in the header.
-func (g *PageFilter) end(req *Request, err error) error {
+// finishPage converts a query's error into the page's error. If the page is full, it puts the next
+// page's cursor in the header.
+func (g *PageFilter) finishPage(req *Request, err error) error {
 	switch {
 	case errors.Is(err, ErrPageFull):
-		g.next(req)
+		g.setNextCursor(req)
 		return nil
 	case err == nil && !g.view.resumed:
-		return errPlaceGone
+		return errPositionGone
 	}
 	return err
 }
 
-func (g *PageFilter) next(req *Request) {
-	cursor := g.page.encode(g.at)
+func (g *PageFilter) setNextCursor(req *Request) {
+	cursor := g.page.encodeCursor(g.at)
 	req.Header(HeaderNext, cursor)
 	if req.Request.Method != http.MethodGet {
 		return
@@ -339,8 +339,8 @@ func (g *PageFilter) next(req *Request) {
 	req.Header("Link", "<"+target.String()+`>; rel="next"`)
 }
 
-// ofList returns the page of a list that is one JSON value; any other value is left as it is.
-func (g *PageFilter) ofList(req *Request, value any) (any, error) {
+// filterSlice returns the items of a slice that belong to the page. It returns other values unchanged.
+func (g *PageFilter) filterSlice(req *Request, value any) (any, error) {
 	items := reflect.ValueOf(value)
 	if items.Kind() != reflect.Slice {
 		return value, nil
@@ -353,9 +353,9 @@ func (g *PageFilter) ofList(req *Request, value any) (any, error) {
 			break
 		}
 		var show bool
-		if show, err = g.take(item, gathered); show {
+		if show, err = g.acceptLine(item, gathered); show {
 			shown, gathered = append(shown, item), gathered+len(item)
 		}
 	}
-	return shown, g.end(req, err)
+	return shown, g.finishPage(req, err)
 }

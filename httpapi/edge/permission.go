@@ -7,9 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Permitted returns CodeAccessDenied if the account of the request may not do an action. Ask before
-// expensive work only: the command is checked again when it is applied. A refusal is confirmed on a
-// linearizable state.
+// Permitted returns CodeAccessDenied if the request's account may not perform an action. Call it only
+// to avoid expensive work, because apply checks the command again. Before it denies, Permitted catches
+// up with the leader and checks again.
 func (req *Request) Permitted(action account.Action, objects ...string) error {
 	err := req.May(action, objects...)
 	if CodeOf(err) != command.CodeAccessDenied {
@@ -23,7 +23,7 @@ func (req *Request) Permitted(action account.Action, objects ...string) error {
 	return req.May(action, objects...)
 }
 
-// May is Permitted on the state that this node has, which may be stale.
+// May is Permitted on this node's current state, which may be stale.
 func (req *Request) May(action account.Action, objects ...string) error {
 	v, err := req.Node.reader.View()
 	if err != nil {

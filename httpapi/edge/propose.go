@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// ProposeBody proposes the command that read makes of the body, a JSON object that may name
-// thousands of items. See Propose.
+// ProposeBody converts the body into a command with read, and proposes it as Propose does. The body is
+// a JSON object that may name thousands of items.
 func (req *Request) ProposeBody(read rucio.CommandReader) (result command.Result, ok bool) {
 	var t command.Type
 	var message proto.Message
@@ -28,25 +28,25 @@ func (req *Request) ProposeBody(read rucio.CommandReader) (result command.Result
 	return req.Propose(t, message)
 }
 
-// ProposeCreated is Propose for a handler that answers "Created".
+// ProposeCreated is Propose for a handler that responds with "Created".
 func (req *Request) ProposeCreated(t command.Type, message proto.Message) {
 	if _, ok := req.Propose(t, message); ok {
 		req.WriteCreated()
 	}
 }
 
-// ProposeEmpty is Propose for a handler whose answer has no body.
+// ProposeEmpty is Propose for a handler whose response has no body.
 func (req *Request) ProposeEmpty(t command.Type, message proto.Message) {
 	if _, ok := req.Propose(t, message); ok {
 		req.WriteEmpty()
 	}
 }
 
-// Propose sends a command in the name of the account of the request and waits for its result. If
-// the fields of the body had an error or the command did not take effect, Propose answers the error
-// and ok is false. A handler must not act on the fields before that.
+// Propose submits a command on behalf of the request's account and waits for its result. If the body's
+// fields had an error or the command did not take effect, Propose responds with the error and ok is
+// false. A handler must not act on the fields before it calls Propose.
 func (req *Request) Propose(t command.Type, message proto.Message) (result command.Result, ok bool) {
-	result, err := req.propose(t, message)
+	result, err := req.proposeCommand(t, message)
 	if err != nil {
 		req.Fail(err)
 		return command.Result{}, false
@@ -54,18 +54,18 @@ func (req *Request) Propose(t command.Type, message proto.Message) (result comma
 	return result, true
 }
 
-func (req *Request) propose(t command.Type, message proto.Message) (result command.Result, err error) {
+func (req *Request) proposeCommand(t command.Type, message proto.Message) (result command.Result, err error) {
 	if req.fields.Err != nil {
 		return result, req.fields.Err
 	}
 	if err := req.checkItems(message); err != nil {
 		return result, err
 	}
-	if err := req.leaveOutNewer(message); err != nil {
+	if err := req.omitNewerFields(message); err != nil {
 		return result, err
 	}
-	administrative := t // also if a key wraps it below
-	if err := req.holdCommand(int64(proto.Size(message))); err != nil {
+	administrative := t // the audit log needs the type from before wrapWithKey
+	if err := req.chargeCommandBytes(int64(proto.Size(message))); err != nil {
 		return result, err
 	}
 	payload, err := proto.MarshalOptions{UseCachedSize: true}.Marshal(message)
@@ -80,45 +80,45 @@ func (req *Request) propose(t command.Type, message proto.Message) (result comma
 		err = req.checkNames(message)
 	}
 	if err == nil {
-		t, payload, err = req.withKey(t, payload)
+		t, payload, err = req.wrapWithKey(t, payload)
 	}
 	if err == nil {
-		err = req.Node.deniedWrites.admit(req.Issuer())
+		err = req.Node.deniedWrites.admitWrite(req.Issuer())
 	}
 	if err != nil {
 		return result, err
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Write)
 	defer cancel()
-	req.arrived()
+	req.endPending()
 	result, err = req.proposeInShare(ctx, t, payload)
 	req.auditCommand(administrative, message, result, err)
 	if err != nil {
 		return result, err
 	}
-	req.Node.deniedWrites.settle(req.Issuer(), result.Code)
+	req.Node.deniedWrites.recordOutcome(req.Issuer(), result.Code)
 	if result.Repeated {
 		req.Header(HeaderRepeated, "true")
 		req.Node.Metrics.repeated.Inc()
 	}
 	if result.Index > 0 {
-		// Refusals too: what they were decided on may not have come to every node yet.
+		// Refusals set the session too: other nodes may not have the state that caused the refusal yet.
 		req.setSession(result.Index)
 	}
 	if result.Code != command.CodeOK {
 		result.Message += req.explainQuota(message, result.Code)
-		return result, refusalOf(result)
+		return result, refusalError(result)
 	}
 	return result, nil
 }
 
-// ProposeForCluster sends a command in the name of the cluster, as ProposeAs does.
+// ProposeForCluster is ProposeAs for a command that has no issuing account.
 func (req *Request) ProposeForCluster(t command.Type, message proto.Message) (command.Result, error) {
 	return req.ProposeAs("", t, message)
 }
 
-// ProposeAs sends a command that the node itself makes in the name of an account, and waits for its
-// result. It answers nothing; a refusal is an error.
+// ProposeAs submits a command that the node itself creates on behalf of an account, and waits for its
+// result. It sends no response, and returns a refusal as an error.
 func (req *Request) ProposeAs(issuer string, t command.Type, message proto.Message) (command.Result, error) {
 	payload, err := proto.Marshal(message)
 	if err != nil {
@@ -132,14 +132,13 @@ func (req *Request) ProposeAs(issuer string, t command.Type, message proto.Messa
 	}
 	req.setSession(result.Index)
 	if result.Code != command.CodeOK {
-		err = refusalOf(result)
+		err = refusalError(result)
 	}
 	return result, err
 }
 
-// checkItems refuses a command that counts for more items than a request may name. All writes wait
-// while one is applied, and all of it takes effect or nothing, so it is the client that has to send
-// parts.
+// checkItems refuses a command with more than Limits.Items items, because all other writes wait while a
+// command is applied. The node cannot split the command, since a request must be atomic.
 func (req *Request) checkItems(message proto.Message) error {
 	if n := command.Items(message); n > req.Limits().Items {
 		return command.Errorf(command.CodeTooManyItems, "the request counts for %d items, and %d are allowed at once: send it in parts. "+
@@ -148,8 +147,8 @@ func (req *Request) checkItems(message proto.Message) error {
 	return nil
 }
 
-// checkNames refuses invalid names of new files in a cluster that has not been upgraded from the first
-// release yet: there, apply does not check them.
+// checkNames refuses invalid names of new files while the cluster is below feature level 8, where apply
+// does not check them.
 func (req *Request) checkNames(message proto.Message) error {
 	if level, err := req.FeatureLevel(); err != nil || level >= kv.Level8 {
 		return err
@@ -202,7 +201,7 @@ func (req *Request) NameSchema() (*names.Schema, error) {
 	return names.SchemaOf(v)
 }
 
-// HasPathNames reports whether this node knows a scope whose names are paths.
+// HasPathNames reports whether the scope exists on this node and its names are paths.
 func (req *Request) HasPathNames(scope string) bool {
 	v, err := req.Node.reader.View()
 	if err != nil {

@@ -8,14 +8,14 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// The parameters that say how fresh a read must be, on every route that reads.
+// The query parameters that set the consistency level of a read.
 const (
 	QueryLevel    = "consistency"
 	QueryMaxStale = "max_stale"
 )
 
-// GetQuery returns a query parameter, and false if it is missing. gin would make a map for a request
-// without a query, as most are.
+// GetQuery returns a query parameter, and false if it is missing. Unlike gin's method, it allocates no
+// map for a request without a query.
 func (req *Request) GetQuery(key string) (string, bool) {
 	if req.Request.URL.RawQuery == "" {
 		return "", false
@@ -26,7 +26,7 @@ func (req *Request) GetQuery(key string) (string, bool) {
 // Query returns a query parameter, or "" if it is missing.
 func (req *Request) Query(key string) string { return req.DefaultQuery(key, "") }
 
-// DefaultQuery returns a query parameter, or another value if it is missing.
+// DefaultQuery returns a query parameter, or the value missing if the request lacks the parameter.
 func (req *Request) DefaultQuery(key, missing string) string {
 	if value, given := req.GetQuery(key); given {
 		return value
@@ -81,8 +81,8 @@ func (req *Request) QueryTime(key string) (int64, error) {
 	return rucio.ParseTime(key, text)
 }
 
-// QueryCount returns a query parameter that is a number from 0, or absent if it is missing or
-// empty.
+// QueryCount returns a query parameter that is a non-negative integer, or the value absent if the
+// parameter is missing or empty.
 func (req *Request) QueryCount(key string, absent int) (int, error) {
 	text := req.Query(key)
 	if text == "" {

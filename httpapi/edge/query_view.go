@@ -12,28 +12,29 @@ import (
 const (
 	// queryCheck is the number of store reads after which a query checks whether it should continue.
 	queryCheck = 256
-	// lineTime is the time that a line of the answer gives back to its query, up to the limit.
+	// lineTime is the time by which each line of the response extends the query's deadline, up to
+	// Limits.Query from now.
 	lineTime = 5 * time.Millisecond
 )
 
-// QueryView is the view of one query. It ends the query if the client leaves, or if the query runs
-// for Limits.Query without producing enough lines. The time that the client takes to read does not
-// count. On a route that may be long, a query that is takes a place among longReads.
+// QueryView is the view of one query. It ends the query if the client disconnects, or if the query runs
+// for Limits.Query without producing enough lines. Time spent waiting for the client does not count. On
+// a Long route, a query that reads or sends much data must acquire one of Limits.LongReads slots.
 type QueryView struct {
 	state.View
 	ctx   context.Context
 	limit time.Duration
 	until time.Time
 	reads int
-	lines int // since the last check
+	lines int // lines produced since the last check
 	err   error
-	// untimed is set if limit does not count.
+	// untimed disables the time limit.
 	untimed bool
 
-	room    *longReads // nil on routes that are never long
-	account string
-	long    *longRead // nil until the query proves to be long
-	resting bool      // its turn ended while the client read
+	longReads *longReads // nil on routes that are never long
+	account   string
+	long      *longRead // nil until the query proves to be long
+	resting   bool      // the turn ended while the query waited for the client
 }
 
 func newQueryView(ctx context.Context, v state.View, limit time.Duration) *QueryView {
@@ -43,7 +44,7 @@ func newQueryView(ctx context.Context, v state.View, limit time.Duration) *Query
 // Untimed lifts the time limit, for dumps: they read the whole catalogue on purpose.
 func (v *QueryView) Untimed() { v.untimed = true }
 
-// ReferenceCache returns that of the view underneath.
+// ReferenceCache returns the reference cache of the underlying view.
 func (v *QueryView) ReferenceCache() *kv.ReferenceCache { return kv.CacheOf(v.View) }
 
 // Get implements kv.View.
@@ -67,10 +68,10 @@ func (v *QueryView) Scan(low, high []byte, visit func(key, value []byte) (bool, 
 	})
 }
 
-// Close releases the view, and the place of a long query.
+// Close releases the view, and the slot of a long query.
 func (v *QueryView) Close() {
 	if v.long != nil {
-		v.long.end()
+		v.long.releaseSlot()
 		v.long = nil
 	}
 	v.View.Close()
@@ -82,35 +83,35 @@ func (v *QueryView) isDue() bool {
 	return v.reads%queryCheck == 0 || v.resting
 }
 
-// takeTurn lets other long queries work, and waits for the next turn of this one. The first time, it
-// takes a place too, and returns a LimitError if there is none.
+// takeTurn lets other long queries run, and waits for this query's next turn. The first call also
+// acquires a slot, and returns a LimitError if none is free.
 func (v *QueryView) takeTurn() (err error) {
-	if v == nil || v.room == nil {
+	if v == nil || v.longReads == nil {
 		return nil
 	}
 	began := time.Now()
 	if v.long == nil {
-		v.long, err = v.room.begin(v.ctx, v.account)
+		v.long, err = v.longReads.beginRead(v.ctx, v.account)
 	} else {
-		err = v.long.turn(v.ctx)
+		err = v.long.awaitTurn(v.ctx)
 	}
 	v.resting = false
-	v.waited(time.Since(began))
+	v.extendDeadline(time.Since(began))
 	return err
 }
 
-// rest ends the turn of a query that waits for its client.
-func (v *QueryView) rest() {
+// endTurn ends the turn of a query that is about to wait for its client.
+func (v *QueryView) endTurn() {
 	if v != nil && v.long != nil {
-		v.long.rest()
+		v.long.endTurn()
 		v.resting = true
 	}
 }
 
-// sent notes how long the client took for some bytes, which does not count for the query. It returns
-// false if the client is too slow.
-func (v *QueryView) sent(bytes int, took time.Duration) bool {
-	v.waited(took)
+// recordSend records that sending some bytes took the given time, and extends the deadline by that
+// time. It returns false if the client is too slow.
+func (v *QueryView) recordSend(bytes int, took time.Duration) bool {
+	v.extendDeadline(took)
 	return v == nil || v.long == nil || v.long.keepsUp(bytes, took)
 }
 
@@ -139,15 +140,15 @@ func (v *QueryView) mayContinue() bool {
 	return v.err == nil
 }
 
-// waited gives back time in which the query could not work.
-func (v *QueryView) waited(d time.Duration) {
+// extendDeadline moves the query's deadline by the time that the query spent waiting.
+func (v *QueryView) extendDeadline(d time.Duration) {
 	if v != nil {
 		v.until = v.until.Add(d)
 	}
 }
 
-// line counts a line of the answer.
-func (v *QueryView) line() {
+// countLine counts a line of the response.
+func (v *QueryView) countLine() {
 	if v != nil {
 		v.lines++
 	}

@@ -85,11 +85,11 @@ func TestQueryThatFindsNothing(t *testing.T) {
 func TestLinesGiveTimeToAQuery(t *testing.T) {
 	v := newQueryView(context.Background(), nil, time.Second)
 	v.until = time.Now().Add(-time.Hour)
-	v.waited(time.Hour + time.Minute)
+	v.extendDeadline(time.Hour + time.Minute)
 	require.True(t, v.mayContinue())
 	v.until = time.Now().Add(-100 * lineTime)
 	for range 1000 {
-		v.line()
+		v.countLine()
 	}
 	require.True(t, v.mayContinue())
 	require.LessOrEqual(t, time.Until(v.until), time.Second, "no line gives more than the limit")

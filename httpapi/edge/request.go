@@ -17,19 +17,19 @@ import (
 // free for a method.
 type Gin = gin.Context
 
-// Request is one request as its handler gets it. Package server fills in the exported fields before
-// that. Only the goroutine of the handler may use a Request.
+// Request is the argument of a handler. Package server sets the exported fields before it calls the
+// handler. Only the handler's goroutine may use a Request.
 type Request struct {
 	*Gin
 	Node *Node
-	// Route is the row of the table that the request goes to, nil where there is none.
+	// Route is the route that matched the request, or nil if none did.
 	Route *Route
 	// Principal is the caller of the request; nil on public routes.
 	Principal *Principal
 
-	// wanted is the part of a list that the request asks for, nil for the whole.
+	// wanted is the page that the request asks for, or nil for the whole list.
 	wanted *page
-	// byItem is set for a list that does not follow the scans that it is made of.
+	// byItem is set by PageByItem.
 	byItem bool
 	// asArray is set if the client accepts a list only as one JSON array.
 	asArray bool
@@ -40,12 +40,12 @@ type Request struct {
 	bodyEnded bool
 	// maxKeys is the maximum number of keys in the body; 0 for rucio.MaxKeys.
 	maxKeys int
-	// digest is the SHA-256 of the body, nil where no fingerprint is made of it.
+	// digest is the SHA-256 of the body, or nil if no fingerprint needs it.
 	digest []byte
 	id     string // see ID
-	// told holds the values that Tell has set, so that each need not be allocated.
-	told []string
-	room [8]string
+	// headerValues holds the values that Tell has set, which saves one allocation per header.
+	headerValues []string
+	headerArray  [8]string
 	// proposals counts the commands of the request: each has an idempotency key of its own.
 	proposals int
 	// committed is set once a command of the request is in the log.
@@ -79,8 +79,8 @@ func (req *Request) RoutePath() string {
 	return req.Route.Path
 }
 
-// resource returns the first segment of the request's route.
-func (req *Request) resource() string {
+// firstSegment returns the first segment of the request's route.
+func (req *Request) firstSegment() string {
 	top, _, _ := strings.Cut(strings.TrimPrefix(req.RoutePath(), "/"), "/")
 	return top
 }
@@ -88,25 +88,25 @@ func (req *Request) resource() string {
 // Logger returns the logger of the server.
 func (req *Request) Logger() *slog.Logger { return req.Node.log }
 
-// HeaderIndex tells which index of the log an answer reflects.
+// HeaderIndex is the response header with the log index that the response reflects.
 const HeaderIndex = "X-Dapple-Index"
 
-// SetIndex tells the client which index of the log the answer reflects.
+// SetIndex sets the response header HeaderIndex.
 func (req *Request) SetIndex(index uint64) { req.Tell(HeaderIndex, strconv.FormatUint(index, 10)) }
 
-// Tell sets a header of the answer whose name is canonical already. Header makes it so each time, which
-// adds up for those that every answer has.
+// Tell sets a response header whose name is already canonical. It is faster than Header, which
+// canonicalises the name on each call.
 func (req *Request) Tell(name, value string) {
-	if req.told == nil {
-		req.told = req.room[:0]
+	if req.headerValues == nil {
+		req.headerValues = req.headerArray[:0]
 	}
-	at := len(req.told)
-	req.told = append(req.told, value)
-	req.Writer.Header()[name] = req.told[at : at+1 : at+1]
+	at := len(req.headerValues)
+	req.headerValues = append(req.headerValues, value)
+	req.Writer.Header()[name] = req.headerValues[at : at+1 : at+1]
 }
 
-// Field returns a header of the request whose name is canonical already, "" for none. GetHeader makes
-// it so each time.
+// Field returns a request header whose name is already canonical, or "" if it is missing. It is faster
+// than GetHeader, which canonicalises the name on each call.
 func (req *Request) Field(name string) string {
 	if values := req.Request.Header[name]; len(values) > 0 {
 		return values[0]

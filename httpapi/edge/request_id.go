@@ -7,7 +7,8 @@ import (
 	"sync/atomic"
 )
 
-// requestIDs makes ids for requests that bring none. Those of two nodes, or of one node before and after a restart, differ.
+// requestIDs generates ids for requests that have none. A random prefix keeps the ids distinct across
+// nodes and restarts.
 type requestIDs struct {
 	start string
 	count atomic.Uint64
@@ -19,24 +20,25 @@ func newRequestIDs() *requestIDs {
 	return &requestIDs{start: hex.EncodeToString(start[:]) + "-"}
 }
 
-func (ids *requestIDs) next() string {
+func (ids *requestIDs) nextID() string {
 	var room [32]byte
 	return string(strconv.AppendUint(append(room[:0], ids.start...), ids.count.Add(1), 10))
 }
 
-// ID returns the id by which answers and logs name the request: the client's X-Request-Id, if it can be one, or else one of the
-// node's own.
+// ID returns the request's id in responses and logs: the client's X-Request-Id if it is valid, and
+// otherwise a generated id.
 func (req *Request) ID() string {
 	if req.id == "" {
-		if req.id = req.Field(HeaderRequestID); !visibleASCII(req.id) {
-			req.id = req.Node.requestIDs.next()
+		if req.id = req.Field(HeaderRequestID); !isValidClientID(req.id) {
+			req.id = req.Node.requestIDs.nextID()
 		}
 	}
 	return req.id
 }
 
-// visibleASCII reports whether text is a key or an id that a client may send.
-func visibleASCII(text string) bool {
+// isValidClientID reports whether text is a valid idempotency key or request id: 1 to maxKeyLength
+// visible ASCII characters.
+func isValidClientID(text string) bool {
 	for _, b := range []byte(text) {
 		if b <= ' ' || b > '~' {
 			return false

@@ -12,10 +12,9 @@ type Route struct {
 	Path    string
 	Handler func(*Request)
 	Access  Access
-	// MayBeLong is set where a read may scan or send much; see Long.
+	// MayBeLong is set if a read may scan or send much data; see Long.
 	MayBeLong bool
-	// ownLimit is set where the parameter limit means something else in Rucio's API than the size
-	// of a page.
+	// ownLimit is set if Rucio's API gives the parameter limit another meaning than the size of a page.
 	ownLimit bool
 }
 
@@ -23,15 +22,14 @@ type Route struct {
 type Access uint8
 
 const (
-	// NeedsToken is the rule: a valid token.
+	// NeedsToken routes need a valid token. This is the default.
 	NeedsToken Access = iota
 	// AccessPublic routes need no token.
 	AccessPublic
-	// NeedsTokenToRead is NeedsToken for a POST that changes nothing. It is read at a level, as
-	// every GET that needs a token.
+	// NeedsTokenToRead is NeedsToken for a POST that changes nothing. Such a request has a consistency
+	// level, like every GET that needs a token.
 	NeedsTokenToRead
-	// NotServed routes are Rucio's and not this program's: every method is answered with
-	// CodeNotServed, with and without a token.
+	// NotServed routes exist in Rucio but not in Dapple. They respond with CodeNotServed, with or without a token.
 	NotServed
 )
 
@@ -76,11 +74,11 @@ func (r Route) Reading() Route { r.Access = NeedsTokenToRead; return r }
 // it is the size of a page.
 func (r Route) OwnLimit() Route { r.ownLimit = true; return r }
 
-// Long returns the route of a read that may scan or send much. If a request does, it needs one of
-// Limits.LongReads places. Routes of administration are never long, so that they answer under load.
+// Long marks the route of a read that may scan or send much data. A request that does so needs one of
+// Limits.LongReads slots. Administrative routes are never long, so that they respond under load.
 func (r Route) Long() Route { r.MayBeLong = true; return r }
 
-// Unserved returns a route of Rucio that Dapple does not serve. It always answers CodeNotServed.
+// Unserved returns a route of Rucio that Dapple does not serve. It always responds with CodeNotServed.
 func Unserved(method, path string) Route {
 	return Route{Method: method, Path: path, Handler: func(*Request) {}, Access: NotServed}
 }

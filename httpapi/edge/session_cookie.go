@@ -11,7 +11,7 @@ import (
 // reads its own writes on every node.
 const SessionCookie = "dapple-session"
 
-// setSession tells the client's session to see the entry at index on every node.
+// setSession sets the session cookie to index, so that the client reads its write on every node.
 func (req *Request) setSession(index uint64) {
 	req.committed = true
 	req.SetIndex(index)
@@ -24,7 +24,7 @@ func (req *Request) setSession(index uint64) {
 	if req.Secure() {
 		cookie += "; Secure"
 	}
-	req.Tell("Set-Cookie", cookie+"; SameSite=Lax") // instead of an earlier index of the same request
+	req.Tell("Set-Cookie", cookie+"; SameSite=Lax") // replaces the cookie of an earlier command of this request
 }
 
 // SessionIndex returns the highest index among the request's session cookies, 0 for none. A cookie

@@ -14,7 +14,7 @@ import (
 // streamBuffer is the number of response bytes that are buffered before they are sent.
 const streamBuffer = 64 << 10
 
-// streamBuffers keeps buffers for the next answer.
+// streamBuffers pools the buffers of streamed responses.
 type streamBuffers struct{ pool sync.Pool }
 
 func (p *streamBuffers) get() []byte {
@@ -24,8 +24,8 @@ func (p *streamBuffers) get() []byte {
 	return make([]byte, 0, streamBuffer+4<<10)
 }
 
-// put takes a buffer back; one that a very long line has made large is left to the collector. That of
-// a full chunk of the change feed is kept.
+// put returns a buffer to the pool, unless a very long line has enlarged it. The size limit is high
+// enough for a full chunk of the change feed.
 func (p *streamBuffers) put(b []byte) {
 	if cap(b) > 0 && cap(b) <= 6*streamBuffer {
 		b = b[:0]
@@ -33,10 +33,9 @@ func (p *streamBuffers) put(b []byte) {
 	}
 }
 
-// Stream is a long answer that is sent as it is made. Nothing is sent before the first 64 KiB are
-// full or the stream ends, so that an error in the beginning is still answered as an error; one
-// that comes later cuts the connection, and the client sees a transfer that broke off instead of a
-// short list that looks whole.
+// Stream is a long response that is sent while it is produced. Nothing is sent until 64 KiB are
+// buffered or the stream ends, so an early error still gets an error response. A later error drops the
+// connection, so that the client cannot mistake a truncated list for a complete one.
 //
 //	st := req.Stream(TypeLines)
 //	err := catalogue.Each(view, func(item Item) (bool, error) {
@@ -48,37 +47,36 @@ type Stream struct {
 	req    *Request
 	buffer []byte
 	sent   bool
-	// broken is set once the client takes no more.
+	// broken is the error that stopped sending, usually because the client disconnected or stalled.
 	broken      error
 	contentType string
-	// gather is nil where the whole list is sent.
+	// gather selects the lines of a page. It is nil if the whole list is sent.
 	gather *PageFilter
 	// query is the view that the lines come from, nil if its time is not limited.
 	query *QueryView
 	// count is the number of lines written so far.
 	count int
-	// encoder compresses into packed what is sent, nil where the client does not want that.
+	// encoder compresses the output into packed. It is nil if the response is not compressed.
 	encoder compressor
 	packed  bytes.Buffer
-	// uncompressed is set where that would gain nothing.
+	// uncompressed disables compression; see Uncompressed.
 	uncompressed bool
 	// array is nil unless the lines are sent as one JSON array.
 	array *jsonArray
 }
 
-// Stream begins an answer with status 200. The caller must call Finish at its end.
+// Stream begins a response with status 200. The caller must end it with Finish.
 func (req *Request) Stream(contentType string) *Stream {
 	return req.StreamQuery(contentType, nil, nil)
 }
 
-// Uncompressed returns the stream for bytes that are compressed already, or not worth compressing.
+// Uncompressed disables compression and returns st. Use it for data that is already compressed.
 func (st *Stream) Uncompressed() *Stream {
 	st.uncompressed = true
 	return st
 }
 
-// StreamQuery is Stream for the lines of a query: v is what View returned, and gather what Paged
-// returned for it.
+// StreamQuery is Stream for the lines of a query. v comes from View, and gather from Paged.
 func (req *Request) StreamQuery(contentType string, v *QueryView, gather *PageFilter) *Stream {
 	st := &Stream{node: req.Node, req: req, contentType: contentType, query: v, gather: gather}
 	if req.asArray && contentType == TypeLines {
@@ -87,13 +85,13 @@ func (req *Request) StreamQuery(contentType string, v *QueryView, gather *PageFi
 	return st
 }
 
-// Lines returns how many lines have been put.
+// Lines returns the number of lines written so far.
 func (st *Stream) Lines() int { return st.count }
 
-// IsPage reports whether the answer is a page of the list, which is sent as a whole.
+// IsPage reports whether the response is one page of a list. A page is buffered and sent at once.
 func (st *Stream) IsPage() bool { return st.gather != nil && st.gather.page.size > 0 }
 
-// PageIsDue reports whether the time is over that the client gives a page. Then EndPage sends what there is.
+// PageIsDue reports whether the client's page_time has passed. If so, call EndPage.
 func (st *Stream) PageIsDue() bool {
 	return st.IsPage() && !st.gather.view.byItem && !st.gather.page.until.IsZero() && time.Now().After(st.gather.page.until)
 }
@@ -101,13 +99,13 @@ func (st *Stream) PageIsDue() bool {
 // NeedsIDs reports whether Item uses the id of a line.
 func (st *Stream) NeedsIDs() bool { return st.gather != nil }
 
-// EndPage ends a page although it has room for more lines, or has none. The next one goes on behind the records that
-// the query has read last. Return the error from the query.
+// EndPage ends a page before it is full, even if it is empty. The next page continues after the records
+// that the query read last. The query must return EndPage's error.
 func (st *Stream) EndPage() error {
-	if !st.gather.view.resumed { // the next page would go on behind lines that none has shown
-		return errPlaceGone
+	if !st.gather.view.resumed { // the next page would skip lines that no page has shown
+		return errPositionGone
 	}
-	_, st.gather.at = st.gather.view.shows(nil)
+	_, st.gather.at = st.gather.view.locateLine(nil)
 	return ErrPageFull
 }
 
@@ -119,8 +117,8 @@ func (st *Stream) Open() []byte {
 	return st.buffer
 }
 
-// Line ends a line. An error means that the client takes no more: stop, and pass the error to
-// Finish.
+// Line writes b, which extends the buffer from Open, and adds a newline. If Line returns an error, stop
+// and pass the error to Finish.
 func (st *Stream) Line(b []byte) error {
 	return st.Item(b[len(st.buffer):], append(b, '\n'))
 }
@@ -129,14 +127,14 @@ func (st *Stream) Line(b []byte) error {
 // the list, even if the rest of the line changes.
 func (st *Stream) Item(id, b []byte) error {
 	if st.gather != nil {
-		show, err := st.gather.take(id, len(st.buffer))
+		show, err := st.gather.acceptLine(id, len(st.buffer))
 		if err != nil || !show {
-			return err // what b appended is forgotten
+			return err // the bytes that b appended to the buffer are discarded
 		}
 		if st.IsPage() {
 			st.count++
-			st.query.line()
-			st.buffer = b // a page is sent as a whole, for its header tells where the next one begins
+			st.query.countLine()
+			st.buffer = b // a page is sent at once, because its header has the next cursor
 			return st.broken
 		}
 	}
@@ -144,14 +142,14 @@ func (st *Stream) Item(id, b []byte) error {
 	return st.Put(b)
 }
 
-// Put is Line without the end of the line.
+// Put is Line without the newline and without paging.
 func (st *Stream) Put(b []byte) error {
-	st.query.line()
+	st.query.countLine()
 	st.buffer = b
 	if len(b) < streamBuffer {
 		return st.broken
 	}
-	if !st.sent { // a refusal is still an answer
+	if !st.sent { // until the header is sent, a refusal can still be an error response
 		if err := st.query.takeTurn(); err != nil {
 			return err
 		}
@@ -159,8 +157,8 @@ func (st *Stream) Put(b []byte) error {
 	return st.Flush()
 }
 
-// Push sends the buffer at once, unless it is empty. A client that takes nothing is cut off as
-// usual; one that has nothing to take may wait for as long as it likes, and holds no buffer meanwhile.
+// Push sends b at once, unless it is empty. A client that does not read is disconnected as usual.
+// Between calls the stream has no write deadline and holds no buffer, so it can be idle for any time.
 func (st *Stream) Push(b []byte) error {
 	st.buffer = b
 	defer func() {
@@ -177,7 +175,7 @@ func (st *Stream) Push(b []byte) error {
 	return nil
 }
 
-// Flush sends what the buffer holds.
+// Flush sends the buffered bytes.
 func (st *Stream) Flush() error {
 	if st.broken != nil {
 		return st.broken
@@ -187,12 +185,12 @@ func (st *Stream) Flush() error {
 		return err
 	}
 	if !st.sent {
-		if st.broken = st.begin(); st.broken != nil {
+		if st.broken = st.writeHeader(); st.broken != nil {
 			return st.broken
 		}
 	}
-	packed, err := st.pack()
-	st.query.rest()
+	packed, err := st.encodeBuffer()
+	st.query.endTurn()
 	out := http.NewResponseController(st.req.Writer)
 	started := time.Now()
 	_ = out.SetWriteDeadline(started.Add(st.node.limits.Stall))
@@ -203,7 +201,7 @@ func (st *Stream) Flush() error {
 		err = out.Flush()
 	}
 	took := time.Since(started)
-	if keepsUp := st.query.sent(len(st.buffer), took); err == nil && !keepsUp {
+	if keepsUp := st.query.recordSend(len(st.buffer), took); err == nil && !keepsUp {
 		st.node.Refused(limitSlowRead)
 		err = errSlowRead
 	}
@@ -213,11 +211,11 @@ func (st *Stream) Flush() error {
 
 var errSlowRead = errors.New("the client reads too slowly while others lack a place")
 
-// begin sends the header.
-func (st *Stream) begin() (err error) {
+// writeHeader sets the status and the headers, and chooses the encoding.
+func (st *Stream) writeHeader() (err error) {
 	st.sent = true
-	st.resetIfCut()
-	if encoding := st.req.encodingOf(); encoding != "" && !st.uncompressed {
+	st.enableResetOnClose()
+	if encoding := st.req.negotiateEncoding(); encoding != "" && !st.uncompressed {
 		if st.encoder, err = st.node.compressors.get(encoding, &st.packed); err != nil {
 			return err
 		}
@@ -228,9 +226,10 @@ func (st *Stream) begin() (err error) {
 	return nil
 }
 
-// pack returns what the buffer holds as it is sent, so that the client can read all of it.
-func (st *Stream) pack() ([]byte, error) {
-	plain := st.array.of(st.buffer)
+// encodeBuffer returns the buffer's bytes as they are sent. It flushes the compressor, so that the
+// client can decode all of them.
+func (st *Stream) encodeBuffer() ([]byte, error) {
+	plain := st.array.convertLines(st.buffer)
 	if st.encoder == nil {
 		return plain, nil
 	}
@@ -242,8 +241,8 @@ func (st *Stream) pack() ([]byte, error) {
 	return st.packed.Bytes(), err
 }
 
-// end sends what is left and the end of the encoding.
-func (st *Stream) end() error {
+// writeEnd sends the rest of the buffer and closes the compressor.
+func (st *Stream) writeEnd() error {
 	if err := st.Flush(); err != nil {
 		return err
 	}
@@ -254,13 +253,14 @@ func (st *Stream) end() error {
 		}
 	}
 	if st.broken == nil {
-		st.broken = st.settle()
+		st.broken = st.disableResetOnClose()
 	}
 	return st.broken
 }
 
-// Finish ends the stream; err is what ended it early, nil for a whole one. It does not return where
-// the connection must be cut: what the caller has to release it releases with defer.
+// Finish ends the stream. err is the error that ended it early, or nil if it is complete. If the
+// connection must be dropped, Finish panics with http.ErrAbortHandler, so callers must release their
+// resources with defer.
 func (st *Stream) Finish(err error) {
 	defer func() {
 		st.node.buffers.put(st.buffer)
@@ -269,21 +269,21 @@ func (st *Stream) Finish(err error) {
 			st.node.compressors.put(st.encoder)
 		}
 	}()
-	st.query.rest()
+	st.query.endTurn()
 	if st.gather != nil {
-		err = st.gather.end(st.req, err)
+		err = st.gather.finishPage(st.req, err)
 	}
 	if left := st.req.Context().Err(); left != nil && st.broken == nil {
-		st.broken = left // the query has ended for that
+		st.broken = left // the query ended because the client disconnected
 	}
 	if st.array != nil {
 		st.array.complete = err == nil
 	}
 	switch {
 	case err == nil && st.broken == nil && !st.sent && !st.uncompressed:
-		st.req.Write(http.StatusOK, st.contentType, st.array.of(st.buffer))
+		st.req.Write(http.StatusOK, st.contentType, st.array.convertLines(st.buffer))
 		return
-	case err == nil && st.end() == nil:
+	case err == nil && st.writeEnd() == nil:
 		return
 	case !st.sent:
 		st.req.Fail(cmp.Or(err, st.broken))
@@ -295,12 +295,12 @@ func (st *Stream) Finish(err error) {
 		st.node.log.Error("answer broken off", "method", st.req.Request.Method, "route", st.req.RoutePath(), "error", err)
 	}
 	st.node.Metrics.brokenStreams.WithLabelValues(cause).Inc()
-	st.cut()
+	st.resetConn()
 	panic(http.ErrAbortHandler)
 }
 
-// View opens a view for this request; the caller must close it. If that fails, View answers the
-// error and ok is false.
+// View opens a view for this request, which the caller must close. If that fails, View responds with
+// the error and ok is false.
 func (req *Request) View() (v *QueryView, ok bool) {
 	opened, err := req.Node.reader.View()
 	if err != nil {
@@ -310,13 +310,13 @@ func (req *Request) View() (v *QueryView, ok bool) {
 	req.SetIndex(opened.Index())
 	v = newQueryView(req.Context(), opened, req.Limits().Query)
 	if req.Route.MayBeLong {
-		v.room, v.account = req.Node.longReads, req.Issuer()
+		v.longReads, v.account = req.Node.longReads, req.Issuer()
 	}
 	return v, true
 }
 
-// Paged returns the view through which to query a list, and what picks the page that the request
-// asks for: nil if it asks for the whole list.
+// Paged returns the view through which to query a list, and the filter for the requested page. The
+// filter is nil if the request asks for the whole list.
 func (req *Request) Paged(v state.View) (state.View, *PageFilter, error) {
 	if req.wanted == nil {
 		return v, nil, nil

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// workPause is the shortest time between two proposals of a write that apply refuses for the share of its account.
+	// workPause is the minimum delay before the node retries a write that apply refused because its account
+	// has used its share of work.
 	workPause = 20 * time.Millisecond
 	// workCalm is the time for which an account's writes still run one at a time after its wait has ended.
 	// If apply refuses none of them in that time, the account is within its share.
@@ -17,7 +18,8 @@ const (
 
 	// heavyBody is the size from which the bodies of an account's writes take turns.
 	heavyBody = 16 << 10
-	// heavyTurns is the number of turns per account at a node. A write needs one per turnBytes, up to all of them.
+	// heavyTurns is the number of turns per account at a node. A write needs one turn per turnBytes of its
+	// body, and at most all turns.
 	heavyTurns, turnBytes = 64, 64 << 10
 )
 
@@ -42,7 +44,7 @@ func (req *Request) proposeInShare(ctx context.Context, t command.Type, payload 
 	}
 }
 
-// checkBytes keeps a command out of the log if apply would refuse it for its size.
+// checkBytes refuses a command that apply would refuse for its size, before it enters the log.
 func (n *Node) checkBytes(account string, size int) error {
 	if share.CheckBytes(size, share.UsualWork) == nil {
 		return nil
@@ -59,43 +61,45 @@ func (n *Node) checkBytes(account string, size int) error {
 	return share.CheckBytes(size, most)
 }
 
-// proposeSlowly proposes a command after the earlier ones of its account, when the account has paid for them. It is not
-// done if the account is no longer slowed by then.
+// proposeSlowly proposes a command after the account's earlier commands, once the account may write
+// again. done is false if the account is no longer slowed by then, and the caller must propose the
+// command.
 func (req *Request) proposeSlowly(ctx context.Context, t command.Type, payload []byte) (result command.Result, done bool, err error) {
 	n, account := req.Node, req.Issuer()
-	if req.paysTooLate() {
-		return result, true, req.beyondShare()
+	if req.wouldMissDeadline() {
+		return result, true, req.shareExceededError()
 	}
 	waiting, cancel := context.WithDeadline(ctx, req.shareDeadline())
 	defer cancel()
 	free, err := n.slowedWrites.Take(waiting, account)
 	if err != nil {
-		return result, true, req.beyondShare()
+		return result, true, req.shareExceededError()
 	}
 	defer free()
 	for !done && n.isSlowed(account) {
-		if req.paysTooLate() || !sleepUntil(waiting, n.paidAt(account)) {
-			return result, true, req.beyondShare()
+		if req.wouldMissDeadline() || !sleepUntil(waiting, n.nextWriteAt(account)) {
+			return result, true, req.shareExceededError()
 		}
-		if !n.paidAt(account).After(time.Now()) { // a command from another node may have begun a pause meanwhile
+		if !n.nextWriteAt(account).After(time.Now()) { // a command from another node may have begun a pause meanwhile
 			result, done, err = n.tryPropose(ctx, t, account, payload)
 		}
 	}
 	return result, done, err
 }
 
-// tryPropose proposes a command once. If apply refuses it for the share of its account, it is not done.
+// tryPropose proposes a command once. done is false if apply refused it because its account has used its share.
 func (n *Node) tryPropose(ctx context.Context, t command.Type, account string, payload []byte) (result command.Result, done bool, err error) {
 	if result, err = n.proposer.Propose(ctx, t, account, payload); err != nil || result.Code != command.CodeOverloaded {
 		return result, true, err
 	}
-	n.paid.Store(account, time.Now().Add(max(share.Wait(result.Payload), workPause)))
+	n.nextWrites.Store(account, time.Now().Add(max(share.Wait(result.Payload), workPause)))
 	return result, false, nil
 }
 
-// paidAt returns when an account may write again, according to the last refusal or pause. Without either, that is the zero time.
-func (n *Node) paidAt(account string) time.Time {
-	stored, _ := n.paid.Load(account)
+// nextWriteAt returns when an account may write again, according to its last refusal or pause. It
+// returns the zero time if there was neither.
+func (n *Node) nextWriteAt(account string) time.Time {
+	stored, _ := n.nextWrites.Load(account)
 	paid, _ := stored.(time.Time)
 	if paused := n.pace.PausedUntil(account); paused.After(paid) {
 		return paused
@@ -104,11 +108,12 @@ func (n *Node) paidAt(account string) time.Time {
 }
 
 func (n *Node) isSlowed(account string) bool {
-	paid := n.paidAt(account)
+	paid := n.nextWriteAt(account)
 	return !paid.IsZero() && time.Since(paid) < workCalm
 }
 
-// shareDeadline returns until when the write may wait for its account's share: half of Limits.Write, for all waits together.
+// shareDeadline returns the deadline for all waits for the account's share: half of Limits.Write after
+// the first wait began.
 func (req *Request) shareDeadline() time.Time {
 	if req.body.deadline.IsZero() {
 		req.body.deadline = time.Now().Add(req.Limits().Write / 2)
@@ -116,13 +121,13 @@ func (req *Request) shareDeadline() time.Time {
 	return req.body.deadline
 }
 
-// paysTooLate reports whether it is already known that the write would wait in vain.
-func (req *Request) paysTooLate() bool {
-	return req.Node.paidAt(req.Issuer()).After(req.shareDeadline())
+// wouldMissDeadline reports whether the account may write again only after shareDeadline.
+func (req *Request) wouldMissDeadline() bool {
+	return req.Node.nextWriteAt(req.Issuer()).After(req.shareDeadline())
 }
 
-// beyondShare returns the 429 for a write that does not wait any longer.
-func (req *Request) beyondShare() error {
+// shareExceededError returns the 429 error for a write that stops waiting for its account's share.
+func (req *Request) shareExceededError() error {
 	v, err := req.Node.reader.View()
 	if err != nil {
 		return err
@@ -132,10 +137,10 @@ func (req *Request) beyondShare() error {
 	if err != nil {
 		return err
 	}
-	return TooOften(limitWork, max(0, time.Until(req.Node.paidAt(req.Issuer()))), "%s", share.TooMuchWork(req.Issuer(), rate).Message)
+	return TooOften(limitWork, max(0, time.Until(req.Node.nextWriteAt(req.Issuer()))), "%s", share.TooMuchWork(req.Issuer(), rate).Message)
 }
 
-// sleepUntil reports whether the time has come before the context ended.
+// sleepUntil sleeps until the given time. It returns false if the context has ended.
 func sleepUntil(ctx context.Context, at time.Time) bool {
 	select {
 	case <-time.After(time.Until(at)):
@@ -158,17 +163,18 @@ func (req *Request) awaitTurn(size int) error {
 	if v.Close(); err != nil || !limited {
 		return err
 	}
-	req.arrived() // while it waits, it must not make the node refuse others
+	req.endPending() // a waiting request must not count as pending, or the node would refuse others
 	waiting, cancel := context.WithDeadline(req.Context(), req.shareDeadline())
 	defer cancel()
 	req.body.freeTurn, err = req.Node.heavyWrites.TakeMany(waiting, req.Issuer(), (size+turnBytes-1)/turnBytes)
-	if err != nil || req.paysTooLate() {
-		return req.beyondShare()
+	if err != nil || req.wouldMissDeadline() {
+		return req.shareExceededError()
 	}
 	return nil
 }
 
-// endTurn lets the next heavy write of the account begin. It comes before the response, which a client may read slowly.
+// endTurn lets the account's next heavy write begin. Call it before responding, because the client may
+// read slowly.
 func (req *Request) endTurn() {
 	held := &req.body
 	if held.freeTurn != nil {

@@ -42,7 +42,7 @@ func TestPendingBodies(t *testing.T) {
 	handler := func(req *Request) {
 		if _, ok := req.DecodeObject(); ok {
 			decoded = at()
-			req.arrived()
+			req.endPending()
 			require.Zero(t, at(), "it is a command now")
 			req.WriteEmpty()
 		}
@@ -88,7 +88,7 @@ func TestRefusalIsHeld(t *testing.T) {
 	cancel()
 	ts.Do("POST", "/w", "{}", func(r *http.Request) { *r = *r.WithContext(gone) })
 
-	ts.held.Store(int64(ts.limits.Connections / 4)) // others have all the places
+	ts.delayedRefusals.Store(int64(ts.limits.Connections / 4)) // others have all the places
 	ts.Do("POST", "/w", "{}").Want(t, 503, "ResourceTemporaryUnavailable")
 }
 

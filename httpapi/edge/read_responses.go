@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// ReadJSON answers with the value that query returns, as one JSON value.
+// ReadJSON opens a view, and responds with the value that query returns, as one JSON value.
 func (req *Request) ReadJSON(query func(v state.View) (any, error)) {
 	if _, ok := req.Negotiate(TypeJSON); !ok {
 		return
@@ -25,17 +25,17 @@ func (req *Request) ReadJSON(query func(v state.View) (any, error)) {
 	}
 	value, err := query(paged)
 	if err == nil && gather != nil {
-		value, err = gather.ofList(req, value)
+		value, err = gather.filterSlice(req, value)
 	}
 	if err != nil {
 		req.Fail(err)
 		return
 	}
-	v.rest()
+	v.endTurn()
 	req.WriteJSON(http.StatusOK, value)
 }
 
-// ReadLines answers with a stream of JSON values, one per line: those that query passes to line.
+// ReadLines opens a view, and streams each value that query passes to line as one line of JSON.
 func (req *Request) ReadLines(query func(v state.View, line func(value any) error) error) {
 	if _, ok := req.Negotiate(TypeLines); !ok {
 		return
@@ -51,8 +51,7 @@ func (req *Request) ReadLines(query func(v state.View, line func(value any) erro
 	})
 }
 
-// ReadRows answers with a stream of lines that query writes itself. Use it for lists that may be
-// very long.
+// ReadRows opens a view, and streams the lines that query encodes itself. Use it for lists that may be very long.
 func (req *Request) ReadRows(query func(v state.View, st *Stream) error) {
 	if _, ok := req.Negotiate(TypeLines); ok {
 		req.StreamLines(query)

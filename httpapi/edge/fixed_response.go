@@ -10,14 +10,14 @@ import (
 	"sync"
 )
 
-// FixedAnswer is a large body that never changes. It is made when the first request needs it, and all requests share
-// it, so that a request costs neither memory nor compression. It is safe for concurrent use.
+// FixedAnswer is a large response body that never changes. It is built on first use and shared by all
+// requests, so a request neither allocates nor compresses it. It is safe for concurrent use.
 type FixedAnswer struct {
 	contentType   string
 	plain, packed func() ([]byte, error)
 }
 
-// NewFixedAnswer returns the answer with the body that a function makes.
+// NewFixedAnswer returns a FixedAnswer that calls body once, on first use.
 func NewFixedAnswer(contentType string, body func() ([]byte, error)) *FixedAnswer {
 	plain := sync.OnceValues(body)
 	return &FixedAnswer{contentType, plain, sync.OnceValues(func() ([]byte, error) {
@@ -49,9 +49,9 @@ func NewGzippedAnswer(contentType string, body func() ([]byte, error)) *FixedAns
 	}), packed}
 }
 
-// Show answers 200 with the body, compressed if the client accepts gzip.
+// Show responds with 200 and the body, compressed if the client accepts gzip.
 func (a *FixedAnswer) Show(req *Request) {
-	req.dependsOn(varyEncoding)
+	req.addVary(varyEncoding)
 	form, packed := a.plain, bestEncoding(strings.Join(req.Request.Header.Values("Accept-Encoding"), ",")+",zstd;q=0") == "gzip"
 	if packed {
 		form = a.packed

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// The content types of answers. TypeLines has one JSON value a line.
+// The content types of responses. TypeLines has one JSON value per line.
 const (
 	typeHTML     = "text/html; charset=utf-8"
 	TypeJSON     = "application/json"
@@ -23,21 +23,21 @@ const (
 	TypeBytes    = "application/octet-stream"
 )
 
-// WriteCreated answers 201 with the text "Created".
+// WriteCreated responds with 201 and the text "Created".
 func (req *Request) WriteCreated() { req.Write(http.StatusCreated, typeHTML, []byte("Created")) }
 
-// WriteDeleted answers 200 with the text "Deleted".
+// WriteDeleted responds with 200 and the text "Deleted".
 func (req *Request) WriteDeleted() { req.Write(http.StatusOK, typeHTML, []byte("Deleted")) }
 
-// WriteEmpty answers 200 without a body.
+// WriteEmpty responds with 200 and no body.
 func (req *Request) WriteEmpty() { req.Write(http.StatusOK, typeHTML, nil) }
 
-// WriteText answers with a short text as text/html, as Rucio does.
+// WriteText responds with a short text as text/html, as Rucio does.
 func (req *Request) WriteText(status int, text string) {
 	req.Write(status, typeHTML, []byte(text))
 }
 
-// WriteJSON answers with one JSON value. It is for small answers: stream long lists.
+// WriteJSON responds with one JSON value. Use it for small responses, and stream long lists.
 func (req *Request) WriteJSON(status int, value any) {
 	body, err := json.Marshal(value)
 	if err != nil {
@@ -47,16 +47,15 @@ func (req *Request) WriteJSON(status int, value any) {
 	req.Write(status, TypeJSON, rucio.AppendSpaced(make([]byte, 0, len(body)+len(body)/4), body))
 }
 
-// WritePage answers 200 with an HTML page, as WritePageAs does.
+// WritePage is WritePageAs with status 200.
 func (req *Request) WritePage(body []byte) { req.WritePageAs(http.StatusOK, body) }
 
-// WritePageAs answers with an HTML page, which may run no scripts, load nothing and be shown in no
-// frame.
+// WritePageAs responds with an HTML page that may not run scripts, load resources or be framed.
 func (req *Request) WritePageAs(status int, body []byte) {
 	req.WritePageWith("default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'", status, body)
 }
 
-// WritePageWith answers with an HTML page that has a content security policy of its own.
+// WritePageWith responds with an HTML page and the given content security policy.
 func (req *Request) WritePageWith(policy string, status int, body []byte) {
 	req.Header("Content-Security-Policy", policy)
 	req.Header("X-Frame-Options", "DENY")
@@ -64,28 +63,28 @@ func (req *Request) WritePageWith(policy string, status int, body []byte) {
 	req.Write(status, typeHTML, body)
 }
 
-// heldBack is the size up to which net/http sends nothing before the handler is done.
-const heldBack = 2 << 10
+// serverBufferSize is the number of body bytes that net/http buffers until the handler returns.
+const serverBufferSize = 2 << 10
 
-// Write sends a whole answer, compressed if it is long and the client accepts that.
+// Write sends a complete response. It compresses a long body if the client accepts an encoding.
 func (req *Request) Write(status int, contentType string, body []byte) {
-	req.writeEncoded(status, contentType, req.compress(body))
+	req.writeEncoded(status, contentType, req.compressBody(body))
 }
 
 func (req *Request) writeEncoded(status int, contentType string, body []byte) {
 	req.endTurn()
-	if len(body) > heldBack {
+	if len(body) > serverBufferSize {
 		req.ExtendWrite()
 	}
 	req.Tell("Content-Type", contentType)
 	req.Tell("Content-Length", strconv.Itoa(len(body)))
 	req.Status(status)
 	req.Writer.WriteHeaderNow()
-	// A client that has gone away is no error of ours.
+	// A client that has disconnected is not a server error.
 	_, _ = req.Writer.Write(body)
 }
 
-// ExtendWrite gives the client another Limits.Stall to read what is sent next.
+// ExtendWrite moves the connection's write deadline to Limits.Stall from now.
 func (req *Request) ExtendWrite() {
 	_ = http.NewResponseController(req.Writer).SetWriteDeadline(time.Now().Add(req.Limits().Stall))
 }
@@ -93,8 +92,8 @@ func (req *Request) ExtendWrite() {
 // Values of Vary. They are shared and must not be changed.
 var varyAccept, varyEncoding = []string{"Accept"}, []string{"Accept-Encoding"}
 
-// dependsOn tells caches which header of the request the answer depends on.
-func (req *Request) dependsOn(name []string) {
+// addVary adds the name of a request header to the Vary header of the response.
+func (req *Request) addVary(name []string) {
 	header := req.Writer.Header()
 	if before := header["Vary"]; before != nil {
 		name = append(before[:len(before):len(before)], name...)
@@ -102,19 +101,20 @@ func (req *Request) dependsOn(name []string) {
 	header["Vary"] = name
 }
 
-// encodingOf returns how the client wants an answer compressed, "" for not at all. The answer tells
-// caches that it depends on that.
-func (req *Request) encodingOf() string {
-	req.dependsOn(varyEncoding)
+// negotiateEncoding returns the compression that the client prefers, or "" for none. It adds
+// Accept-Encoding to the Vary header.
+func (req *Request) negotiateEncoding() string {
+	req.addVary(varyEncoding)
 	return bestEncoding(strings.Join(req.Request.Header.Values("Accept-Encoding"), ","))
 }
 
-// compress returns a long answer in the encoding that the client wants, otherwise as it is.
-func (req *Request) compress(body []byte) []byte {
+// compressBody compresses a body of at least minCompressed bytes if the client accepts an encoding, and
+// sets Content-Encoding. Otherwise it returns the body unchanged.
+func (req *Request) compressBody(body []byte) []byte {
 	if len(body) < minCompressed {
 		return body
 	}
-	encoding := req.encodingOf()
+	encoding := req.negotiateEncoding()
 	if encoding == "" {
 		return body
 	}
@@ -134,11 +134,11 @@ func (req *Request) compress(body []byte) []byte {
 	return small.Bytes()
 }
 
-// Negotiate picks the content type that the client prefers among offers, the first of equal ones.
-// If the client accepts none, it answers 406 and ok is false. A client that accepts JSON but no
-// offer is given TypeLines, and the Stream sends the lines as one array.
+// Negotiate returns the content type that the client prefers among offers; the first offer wins a tie.
+// If the client accepts none, Negotiate responds with 406 and ok is false. If the client accepts JSON
+// but no offer, it gets TypeLines, and the Stream sends the lines as one array.
 func (req *Request) Negotiate(offers ...string) (chosen string, ok bool) {
-	req.dependsOn(varyAccept)
+	req.addVary(varyAccept)
 	accept := strings.Join(req.Request.Header.Values("Accept"), ",")
 	if chosen = bestOffer(accept, offers); chosen != "" {
 		return chosen, true
@@ -152,9 +152,9 @@ func (req *Request) Negotiate(offers ...string) (chosen string, ok bool) {
 	return "", false
 }
 
-// bestOffer returns the offer of the highest quality, of equal ones the first, and "" where none is
-// accepted. For each offer the most specific range counts. Without any range everything is
-// accepted.
+// bestOffer returns the offer with the highest quality in an Accept header, or "" if none is accepted.
+// The first offer wins a tie. The most specific media range decides an offer's quality. An empty header
+// accepts everything.
 func bestOffer(accept string, offers []string) string {
 	if strings.Trim(accept, ", \t") == "" {
 		return offers[0]
@@ -167,7 +167,7 @@ func bestOffer(accept string, offers []string) string {
 			if !valid {
 				continue
 			}
-			if n := fits(media, offer); n > specific || (n > 0 && n == specific && q > quality) {
+			if n := matchSpecificity(media, offer); n > specific || (n > 0 && n == specific && q > quality) {
 				quality, specific = q, n
 			}
 		}
@@ -178,9 +178,9 @@ func bestOffer(accept string, offers []string) string {
 	return best
 }
 
-// fits says how specifically a range names an offer: 3 exactly, 2 by its type, 1 as anything, 0 not
-// at all.
-func fits(media, offer string) int {
+// matchSpecificity returns how closely a media range matches an offer: 3 for an exact match, 2 for
+// type/*, 1 for */*, and 0 for no match.
+func matchSpecificity(media, offer string) int {
 	kind, _, _ := strings.Cut(offer, "/")
 	switch {
 	case strings.EqualFold(media, offer):

@@ -18,31 +18,30 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// detailed is an error whose answer has more fields than class and message.
-type detailed interface {
+// errorWithFields is an error whose response body has more fields than the class and the message.
+type errorWithFields interface {
 	error
 	// AppendFields appends the fields to the body, each after a comma.
 	AppendFields(b []byte) []byte
 }
 
-// answering is an error that may have an answer of its own.
-type answering interface {
+// errorWithResponse is an error that may write its own response.
+type errorWithResponse interface {
 	error
-	// Answer answers the request and returns true, or returns false where the error is to be
-	// answered as any other.
+	// Answer writes the response and returns true, or returns false to get the usual error response.
 	Answer(req *Request) bool
 }
 
-// Fail answers the request with an error; the handler must return after it. The code of the error
-// decides status and class (error_status.go). An error without a code is internal: it is logged,
-// and the client does not see its text. A write that is refused because of overload is held for a
-// moment first, so that its client does not retry at once.
+// Fail responds with an error, and the handler must then return. The error's code decides the status
+// and the exception class (error_status.go). An error without a code is internal: it is logged, and the
+// client does not see its text. If a write is refused because of overload, Fail delays the response, so
+// that the client does not retry at once.
 func (req *Request) Fail(err error) {
-	row, message := req.answerOf(CodeOf(err)), err.Error()+req.limitOf(err)
+	row, message := req.errorRowFor(CodeOf(err)), err.Error()+req.limitHint(err)
 	if errors.Is(err, state.ErrStopped) {
-		row = rowOf(command.CodeFailed)
+		row = defaultErrorRow(command.CodeFailed)
 		if req.committed { // 503 would say that nothing was done
-			row, message = rowOf(command.CodeUnknownOutcome), state.ErrStopped.Error()
+			row, message = defaultErrorRow(command.CodeUnknownOutcome), state.ErrStopped.Error()
 		}
 	}
 	over := (*LimitError)(nil)
@@ -50,9 +49,9 @@ func (req *Request) Fail(err error) {
 		row.status = http.StatusTooManyRequests
 	}
 	if row.code == command.CodeQueueFull {
-		req.hold()
+		req.delayRefusal()
 	}
-	if own := answering(nil); errors.As(err, &own) && own.Answer(req) {
+	if own := errorWithResponse(nil); errors.As(err, &own) && own.Answer(req) {
 		return
 	}
 	switch {
@@ -60,28 +59,28 @@ func (req *Request) Fail(err error) {
 		req.Node.log.Error("request failed", "request", req.ID(), "method", req.Request.Method, "route", req.RoutePath(), "error", message)
 		message = "internal error; the node's log has more"
 	case row.code == command.CodeUnknownOutcome:
-		message = req.unknownOutcome(WithoutAddresses(message))
+		message = req.unknownOutcomeMessage(WithoutAddresses(message))
 	case row.status == http.StatusServiceUnavailable, row.status == http.StatusTooManyRequests:
 		req.Node.log.Debug("request refused", "method", req.Request.Method, "route", req.RoutePath(), "error", message)
 		message = WithoutAddresses(message)
 	}
 	if over != nil {
-		req.Node.Metrics.refused(over.limit)
+		req.Node.Metrics.countRefusal(over.limit)
 		req.Header("Retry-After", over.retryAfter())
 	}
 	if row.retry && req.Writer.Header().Get("Retry-After") == "" {
-		req.Header("Retry-After", row.pause())
+		req.Header("Retry-After", row.retryAfter())
 	}
-	req.Node.Metrics.failed(req, row)
+	req.Node.Metrics.countError(req, row)
 	req.Abort()
 	message = strings.ToValidUTF8(message, "\uFFFD")
-	// Set would write Exceptionclass, which clients that compare the name as it is do not find.
+	// Header.Set would write Exceptionclass, which case-sensitive clients do not find.
 	header := req.Writer.Header()
 	header[HeaderClass], header[HeaderMessage] = []string{row.class}, []string{headerText(message)}
 	body := append([]byte(`{"ExceptionClass": `), rucio.AppendJSONString(nil, row.class)...)
 	body = append(body, `, "ExceptionMessage": `...)
 	body = rucio.AppendJSONString(body, message)
-	var more detailed
+	var more errorWithFields
 	if errors.As(err, &more) {
 		body = more.AppendFields(body)
 	}
@@ -89,12 +88,13 @@ func (req *Request) Fail(err error) {
 	req.Write(row.status, TypeBytes, body)
 }
 
-// hold lets a request wait that an overload refuses, so that its client comes again later. Its body
-// is let go before. A quarter of the connections may wait so: the others must find one.
-func (req *Request) hold() {
+// delayRefusal releases the body and then waits for about Limits.Refusal, so that the client of an
+// overloaded node retries later. At most a quarter of the connections wait like this, which leaves
+// connections for other clients.
+func (req *Request) delayRefusal() {
 	req.ReleaseBody()
-	defer req.Node.held.Add(-1)
-	if req.Node.held.Add(1) > int64(req.Limits().Connections/4) {
+	defer req.Node.delayedRefusals.Add(-1)
+	if req.Node.delayedRefusals.Add(1) > int64(req.Limits().Connections/4) {
 		return
 	}
 	pause := time.NewTimer(req.Limits().Refusal/2 + rand.N(req.Limits().Refusal))
@@ -105,8 +105,8 @@ func (req *Request) hold() {
 	}
 }
 
-// The headers of an error in Rucio's spelling, which is not the canonical one of net/http: they are
-// written to the map of headers and not by Set.
+// The headers of an error, in Rucio's spelling. Assign them to the header map directly, because
+// Header.Set would change their case.
 const (
 	HeaderClass   = "ExceptionClass"
 	HeaderMessage = "ExceptionMessage"
@@ -129,22 +129,24 @@ func headerText(message string) string {
 		case r > 0x20 && r < 0x7f:
 			b.WriteRune(r)
 		case r >= 0x7f && r != utf8.RuneError && unicode.IsPrint(r):
-			// Headers are read as Latin-1 by some clients; the body has the message as it is.
+			// Some clients read headers as Latin-1. The body has the unchanged message.
 			b.WriteByte('?')
 		}
 	}
 	return strings.TrimSpace(b.String())
 }
 
-// addresses finds host:port and IPv4 addresses in the messages of failures.
-var addresses = regexp.MustCompile(`\[[0-9a-fA-F:.%\w]+\](:\d+)?|\b\d{1,3}(\.\d{1,3}){3}(:\d+)?\b|\b[A-Za-z][\w.-]*:\d{2,5}\b`)
+// addressPattern finds host:port and IPv4 addresses in the messages of failures.
+var addressPattern = regexp.MustCompile(`\[[0-9a-fA-F:.%\w]+\](:\d+)?|\b\d{1,3}(\.\d{1,3}){3}(:\d+)?\b|\b[A-Za-z][\w.-]*:\d{2,5}\b`)
 
 // WithoutAddresses replaces host:port pairs and IP addresses in an error message, so that clients
 // do not learn how the nodes reach each other.
-func WithoutAddresses(message string) string { return addresses.ReplaceAllString(message, "(address)") }
+func WithoutAddresses(message string) string {
+	return addressPattern.ReplaceAllString(message, "(address)")
+}
 
-// refusalOf makes the error of a command that was refused.
-func refusalOf(result command.Result) error {
+// refusalError converts the result of a refused command into an error.
+func refusalError(result command.Result) error {
 	refusal := &command.Error{Code: result.Code, Message: result.Message}
 	if result.Code != command.CodeVersionMismatch {
 		return refusal
@@ -156,7 +158,7 @@ func refusalOf(result command.Result) error {
 	return e
 }
 
-// mismatchError names the replicas that have other versions than those that a request named.
+// mismatchError lists the replicas whose versions differ from the versions that the request expected.
 type mismatchError struct {
 	refusal *command.Error
 	other   command.VersionMismatch

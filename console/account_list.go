@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// accountList is the accounts, those first that hold most, or by name.
+// accountList is the page of accounts, sorted by usage or by name.
 type accountList struct {
 	ByName bool
 	// Close counts the accounts that are close to a quota.
@@ -18,19 +18,19 @@ type accountList struct {
 	list[accountUse]
 }
 
-// accountUse is an account with what its rules hold.
+// accountUse is an account with the files and bytes that its rules lock.
 type accountUse struct {
 	account
 	Files, Bytes int64
-	// Tightest is the quota of which most is used, nil without one, and At its RSE.
+	// Tightest is the account's fullest quota, or nil if it has none. At is the RSE of that quota.
 	Tightest *share
 	At       string
 }
 
-// add adds what the account holds at an RSE.
-func (u *accountUse) add(rse string, files, bytes int64, limit *client.ByteLimit) {
+// addUsage adds the account's usage at one RSE.
+func (u *accountUse) addUsage(rse string, files, bytes int64, limit *client.ByteLimit) {
 	u.Files, u.Bytes = u.Files+files, u.Bytes+bytes
-	if quota := shareOf(bytes, limit); quota != nil && (u.Tightest == nil || quota.percent() > u.Tightest.percent()) {
+	if quota := shareOf(bytes, limit); quota != nil && (u.Tightest == nil || quota.usedPercent() > u.Tightest.usedPercent()) {
 		u.Tightest, u.At = quota, rse
 	}
 }
@@ -39,11 +39,11 @@ func (u *accountUse) add(rse string, files, bytes int64, limit *client.ByteLimit
 const rankedAccounts = 10_000
 
 func showAccounts(p *page) error {
-	p.Title, p.Section, p.Command = "Accounts", "accounts", command("account", "list")
+	p.Title, p.Section, p.Command = "Accounts", "accounts", dappleCommand("account", "list")
 	used := map[string]accountUse{}
-	partial, err := p.within(searchTime, func() error { return readAccountUse(p, used) })
+	partial, err := p.withTimeout(searchTime, func() error { return readAccountUse(p, used) })
 	if partial {
-		clear(used) // parts of sums would mislead
+		clear(used) // partial sums would mislead
 	}
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ func showAccounts(p *page) error {
 	return p.renderUnless(err, "accounts", page)
 }
 
-// readAccountUse reads what the rules of all accounts hold.
+// readAccountUse reads the usage of all accounts into used.
 func readAccountUse(p *page, used map[string]accountUse) error {
 	type line struct {
 		Account, RSE string
@@ -89,7 +89,7 @@ func readAccountUse(p *page, used map[string]accountUse) error {
 	return eachLine(p, "/reports/usage", url.Values{}, func(u line) {
 		use := used[u.Account]
 		use.Account = u.Account
-		use.add(u.RSE, u.Files, u.Bytes, u.Limit)
+		use.addUsage(u.RSE, u.Files, u.Bytes, u.Limit)
 		used[u.Account] = use
 	})
 }

@@ -29,7 +29,7 @@ type accountPage struct {
 	Files, Bytes int64
 	Scopes       []string
 	Rules        list[rule]
-	// Identities are those who can log in to it.
+	// Identities can log in to the account.
 	Identities []client.Identity
 }
 
@@ -41,7 +41,7 @@ type accountSpace struct {
 	Limit, Free *client.ByteLimit
 }
 
-// formatLimit writes a limit of an account, nil for none.
+// formatLimit formats an account's quota. A nil limit is "none".
 func formatLimit(limit *client.ByteLimit) string {
 	switch {
 	case limit == nil:
@@ -52,26 +52,26 @@ func formatLimit(limit *client.ByteLimit) string {
 	return formatBytes(int64(*limit))
 }
 
-// Share returns how much of the limit is used, nil without one.
+// Share returns the used part of the quota, or nil if there is no finite quota.
 func (s accountSpace) Share() *share { return shareOf(s.Bytes, s.Limit) }
 
-// used returns how much of the limit is used in percent, 0 without one.
-func (s accountSpace) used() float64 {
+// usedPercent returns the used percentage of the quota, or 0 if there is no finite quota.
+func (s accountSpace) usedPercent() float64 {
 	if share := s.Share(); share != nil {
-		return share.percent()
+		return share.usedPercent()
 	}
 	return 0
 }
 
-// room returns how many bytes are left, without a bound a number that no quota has.
-func (s accountSpace) room() float64 {
-	if free, bounded := number(s.Free); bounded {
+// freeBytes returns the remaining quota, or math.MaxFloat64 if there is no finite quota.
+func (s accountSpace) freeBytes() float64 {
+	if free, bounded := toFloat(s.Free); bounded {
 		return free
 	}
 	return math.MaxFloat64
 }
 
-// accountSpaces returns what an account holds and may hold at each RSE.
+// accountSpaces returns the usage and the quota of an account at each RSE.
 func (p *page) accountSpaces(name string) (spaces []accountSpace, err error) {
 	used, err := getAll[struct {
 		RSE          string
@@ -87,24 +87,24 @@ func (p *page) accountSpaces(name string) (spaces []accountSpace, err error) {
 
 func showAccount(p *page) (err error) {
 	name := p.r.PathValue("account")
-	p.Title, p.Section, p.Command = name, "accounts", command("account", "show", name)
-	p.Also = []string{command("rule", "list", "--owner", name)}
+	p.Title, p.Section, p.Command = name, "accounts", dappleCommand("account", "show", name)
+	p.Also = []string{dappleCommand("rule", "list", "--owner", name)}
 	var page accountPage
-	if page.account, err = get[account](p, apiPath("accounts", name)); err != nil {
+	if page.account, err = getJSON[account](p, apiPath("accounts", name)); err != nil {
 		return err
 	}
 	page.Usage, err = p.accountSpaces(name)
-	if err != nil && statusOf(err) != http.StatusForbidden && statusOf(err) != http.StatusNotFound { // it may be suspended
+	if err != nil && statusOf(err) != http.StatusForbidden && statusOf(err) != http.StatusNotFound { // the account may be suspended
 		return err
 	}
 	page.Hidden = err != nil
 	slices.SortStableFunc(page.Usage, func(a, b accountSpace) int {
-		return cmp.Or(cmp.Compare(b.used(), a.used()), cmp.Compare(b.Bytes, a.Bytes))
+		return cmp.Or(cmp.Compare(b.usedPercent(), a.usedPercent()), cmp.Compare(b.Bytes, a.Bytes))
 	})
 	for _, u := range page.Usage {
 		page.Bytes, page.Files = page.Bytes+u.Bytes, page.Files+u.Files
 	}
-	if page.Scopes, err = get[[]string](p, apiPath("accounts", name, "scopes")); err != nil && statusOf(err) != http.StatusNotFound {
+	if page.Scopes, err = getJSON[[]string](p, apiPath("accounts", name, "scopes")); err != nil && statusOf(err) != http.StatusNotFound {
 		return err
 	}
 	if p.Admin || name == p.Account {

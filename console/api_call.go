@@ -17,14 +17,14 @@ import (
 	"github.com/dapple-catalogue/dapple/console/form"
 )
 
-// call is a request to the API that a page was made of. The page shows how to repeat it.
+// call is a request to the API. Pages list their calls, so that users can repeat them with curl.
 type call struct {
 	Method, Path string
 	// Body is JSON, "" for none.
 	Body string
 }
 
-// apiError is an answer of the API that is no success.
+// apiError is an error response of the API, or an error of the console that has an HTTP status.
 type apiError struct {
 	Status  int
 	Class   string `json:"ExceptionClass"`
@@ -34,7 +34,7 @@ type apiError struct {
 
 func (e *apiError) Error() string { return cmp.Or(e.Message, http.StatusText(e.Status)) }
 
-// statusOf returns the status that an error of a page answers with.
+// statusOf returns the HTTP status for an error of a page.
 func statusOf(err error) int {
 	var answered *apiError
 	if errors.As(err, &answered) {
@@ -46,46 +46,47 @@ func statusOf(err error) int {
 	return http.StatusInternalServerError
 }
 
-// answer holds an answer of the API.
-type answer struct {
+// apiResponse is an http.ResponseWriter that buffers a response of the API.
+type apiResponse struct {
 	status int
 	header http.Header
 	body   bytes.Buffer
-	// tail keeps only about so many last lines of a long answer; 0 keeps all.
+	// tail is the number of last lines to keep when a long response is truncated. 0 keeps all lines.
 	tail int
 }
 
-// maxAnswer bounds the size of an answer in bytes. Lists come in pages, which are much smaller.
-const maxAnswer = 16 << 20
+// maxResponse bounds the size of a response in bytes. Lists come in pages, which are much smaller.
+const maxResponse = 16 << 20
 
-var errLongAnswer = fmt.Errorf("the response is too long: the limit is %d MiB", maxAnswer>>20)
+var errLongResponse = fmt.Errorf("the response is too long: the limit is %d MiB", maxResponse>>20)
 
-func (a *answer) Header() http.Header { return a.header }
+func (a *apiResponse) Header() http.Header { return a.header }
 
-func (a *answer) WriteHeader(status int) { a.status = cmp.Or(a.status, status) }
+func (a *apiResponse) WriteHeader(status int) { a.status = cmp.Or(a.status, status) }
 
-func (a *answer) Write(b []byte) (int, error) {
+func (a *apiResponse) Write(b []byte) (int, error) {
 	a.WriteHeader(http.StatusOK)
-	if a.body.Len()+len(b) > maxAnswer/2 && a.tail > 0 {
-		a.cut()
+	if a.body.Len()+len(b) > maxResponse/2 && a.tail > 0 {
+		a.keepTail()
 	}
-	if a.body.Len()+len(b) > maxAnswer {
-		return 0, errLongAnswer
+	if a.body.Len()+len(b) > maxResponse {
+		return 0, errLongResponse
 	}
 	return a.body.Write(b)
 }
 
-// decoder reads the body. A number of unknown type stays a json.Number, because a float64 would lose digits of users' values.
-func (a *answer) decoder() *json.Decoder {
+// newDecoder returns a JSON decoder of the body. A number of unknown type stays a json.Number, because
+// a float64 would lose digits of users' values.
+func (a *apiResponse) newDecoder() *json.Decoder {
 	decoder := json.NewDecoder(bytes.NewReader(a.body.Bytes()))
 	decoder.UseNumber()
 	return decoder
 }
 
-func decode(got *answer, into any) error { return got.decoder().Decode(into) }
+func decodeResponse(got *apiResponse, into any) error { return got.newDecoder().Decode(into) }
 
-// cut drops all but the last lines.
-func (a *answer) cut() {
+// keepTail drops all but the last a.tail lines of the body.
+func (a *apiResponse) keepTail() {
 	held := a.body.Bytes()
 	at := len(held)
 	for range a.tail + 1 {
@@ -99,7 +100,7 @@ func (a *answer) cut() {
 // callTimeout bounds one request to the API.
 const callTimeout = 20 * time.Second
 
-// The headers of the API that the console deals with.
+// The headers and the cookie of the API that the console uses.
 const (
 	headerToken   = "X-Rucio-Auth-Token"
 	headerAccount = "X-Rucio-Account"
@@ -107,15 +108,15 @@ const (
 	sessionCookie = "dapple-session"
 )
 
-// ask sends a request to the API with the token of the user, and notes it. Anything but a success is
-// an *apiError.
-func (p *page) ask(method, path string, body any) (*answer, error) {
+// callAndRecord sends a request to the API with the user's token, and records it in p.Calls. An error
+// response is returned as an *apiError.
+func (p *page) callAndRecord(method, path string, body any) (*apiResponse, error) {
 	noted, err := newCall(method, path, body)
 	if err != nil {
 		return nil, err
 	}
 	p.Calls = append(p.Calls, noted)
-	return p.send(noted, nil)
+	return p.callAPI(noted, nil)
 }
 
 // newCall returns a request whose body is JSON; nil is no body.
@@ -127,53 +128,52 @@ func newCall(method, path string, body any) (call, error) {
 	return call{Method: method, Path: path, Body: string(text)}, err
 }
 
-// askTail reads the last lines of a long list.
-func (p *page) askTail(path string, lines int) (*answer, error) {
-	return p.sendInto(&answer{header: http.Header{}, tail: lines}, call{Method: http.MethodGet, Path: path}, nil)
+// getTail reads a long list from the API, and keeps at least its last lines.
+func (p *page) getTail(path string, lines int) (*apiResponse, error) {
+	return p.callAPIInto(&apiResponse{header: http.Header{}, tail: lines}, call{Method: http.MethodGet, Path: path}, nil)
 }
 
-// send sends a request to the API.
-func (p *page) send(c call, header http.Header) (*answer, error) {
-	return p.sendInto(&answer{header: http.Header{}}, c, header)
+// callAPI sends a request to the API without recording it in p.Calls.
+func (p *page) callAPI(c call, header http.Header) (*apiResponse, error) {
+	return p.callAPIInto(&apiResponse{header: http.Header{}}, c, header)
 }
 
-func (p *page) sendInto(got *answer, c call, header http.Header) (*answer, error) {
+func (p *page) callAPIInto(got *apiResponse, c call, header http.Header) (*apiResponse, error) {
 	ctx, cancel := context.WithTimeout(p.r.Context(), callTimeout)
 	defer cancel()
-	r, err := p.request(ctx, c, header)
+	r, err := p.newAPIRequest(ctx, c, header)
 	if err != nil {
 		return nil, err
 	}
-	if !serve(p.console.API, got, r) {
+	if !serveAPI(p.console.API, got, r) {
 		return nil, &apiError{Status: http.StatusBadGateway, Message: "the response of the API was interrupted; try again"}
 	}
 	for _, cookie := range got.header.Values("Set-Cookie") {
-		p.w.Header().Add("Set-Cookie", cookie) // the session, by which this browser reads its own writes
+		p.w.Header().Add("Set-Cookie", cookie) // the session cookie lets this browser read its own writes
 	}
 	if got.status >= http.StatusMultipleChoices || got.status == http.StatusPartialContent {
 		failure := &apiError{header: got.header}
-		_ = json.Unmarshal(got.body.Bytes(), failure) // the status says enough
+		_ = json.Unmarshal(got.body.Bytes(), failure) // the status is enough if the body is not JSON
 		failure.Status = got.status
 		if got.status == http.StatusUnauthorized && p.Account != "" {
-			failure.Status = http.StatusForbidden // the token is good: Rucio says 401 to what an account may not do
+			failure.Status = http.StatusForbidden // the token is valid, but Rucio's status for a denied action is 401
 		}
 		return nil, failure
 	}
 	return got, nil
 }
 
-// forwardedHeaders are those of a browser, or of the proxies before this node, that the API gets as they
-// are. It decides which proxies it believes.
+// forwardedHeaders are the headers of the browser or its proxies that are passed to the API unchanged.
+// The API decides which proxies it trusts.
 var forwardedHeaders = [...]string{
 	"X-Forwarded-For", "X-Forwarded-Proto", headerCertificate, "X-Ssl-Client-S-Dn", "User-Agent", "X-Request-Id", "Traceparent",
 }
 
-// headerCertificate says whether a proxy has found the certificate of a browser good.
+// headerCertificate is the header in which a proxy reports whether it verified the browser's certificate.
 const headerCertificate = "X-Ssl-Client-Verify"
 
-// request makes a request of the browser's to the API: from the same address, and with the same
-// certificate.
-func (p *page) request(ctx context.Context, c call, header http.Header) (*http.Request, error) {
+// newAPIRequest builds a request to the API that has the browser's address, certificate and token.
+func (p *page) newAPIRequest(ctx context.Context, c call, header http.Header) (*http.Request, error) {
 	r, err := http.NewRequestWithContext(ctx, c.Method, c.Path, strings.NewReader(c.Body))
 	if err != nil {
 		return nil, err
@@ -201,8 +201,8 @@ func (p *page) request(ctx context.Context, c call, header http.Header) (*http.R
 	return r, nil
 }
 
-// serve runs the API's handler and reports whether the answer is whole.
-func serve(api http.Handler, w http.ResponseWriter, r *http.Request) (whole bool) {
+// serveAPI runs the API's handler. It returns false if the handler aborted the response.
+func serveAPI(api http.Handler, w http.ResponseWriter, r *http.Request) (whole bool) {
 	defer func() {
 		cause := recover()
 		if err, _ := cause.(error); cause != nil && !errors.Is(err, http.ErrAbortHandler) {
@@ -217,21 +217,21 @@ func serve(api http.Handler, w http.ResponseWriter, r *http.Request) (whole bool
 var searchTime = 150 * time.Millisecond
 
 const (
-	// wholeTime replaces searchTime if the user asks for the complete result.
-	wholeTime = 15 * time.Second
-	// queryWhole asks a page for all, however long that takes.
+	// fullSearchTime replaces searchTime if the user asks for the complete result.
+	fullSearchTime = 15 * time.Second
+	// queryWhole is the query parameter that asks for the complete result.
 	queryWhole = "whole"
 )
 
-// patience returns how long a page works on what takes long.
-func (p *page) patience() time.Duration {
+// searchTimeout returns the time limit for this page's slow searches.
+func (p *page) searchTimeout() time.Duration {
 	if p.Query(queryWhole) != "" {
-		return wholeTime
+		return fullSearchTime
 	}
 	return searchTime
 }
 
-// Whole returns the address of the same page with all that there was no time for, "" if this is it.
+// Whole returns the URL that asks for this page's complete result, or "" if the request already does.
 func (p *page) Whole() string {
 	if p.Query(queryWhole) != "" {
 		return ""
@@ -241,8 +241,8 @@ func (p *page) Whole() string {
 	return p.r.URL.EscapedPath() + "?" + query.Encode()
 }
 
-// within runs a search that asks the API for at most some time. It reports whether the time was too short.
-func (p *page) within(limit time.Duration, search func() error) (partial bool, err error) {
+// withTimeout runs search with a time limit on its API calls. partial is true if the time ran out.
+func (p *page) withTimeout(limit time.Duration, search func() error) (partial bool, err error) {
 	whole := p.r
 	ctx, cancel := context.WithTimeout(whole.Context(), limit)
 	defer cancel()
@@ -255,13 +255,13 @@ func (p *page) within(limit time.Duration, search func() error) (partial bool, e
 	return false, err
 }
 
-// get reads one JSON value of the API.
-func get[T any](p *page, path string) (value T, err error) {
-	got, err := p.ask(http.MethodGet, path, nil)
+// getJSON reads one JSON value from the API.
+func getJSON[T any](p *page, path string) (value T, err error) {
+	got, err := p.callAndRecord(http.MethodGet, path, nil)
 	if err != nil {
 		return value, err
 	}
-	if err := decode(got, &value); err != nil {
+	if err := decodeResponse(got, &value); err != nil {
 		return value, fmt.Errorf("%s: %w", path, err)
 	}
 	return value, nil
@@ -270,14 +270,14 @@ func get[T any](p *page, path string) (value T, err error) {
 // listSize is the number of lines on one page of a list.
 const listSize = 100
 
-// list is a part of a long list.
+// list is one page of a long list.
 type list[T any] struct {
 	Items []T
-	// Next is the address of the page with the next part, "" after the last one.
+	// Next is the URL of the next page, or "" on the last page.
 	Next string
 }
 
-// getList reads the part of a list that the browser asks for.
+// getList reads the page of a list that the browser's parameter "after" selects.
 func getList[T any](p *page, path string, query url.Values) (list[T], error) {
 	asked := url.Values{"page_size": {strconv.Itoa(listSize)}}
 	if after := p.r.URL.Query().Get("after"); after != "" {
@@ -292,7 +292,7 @@ func getList[T any](p *page, path string, query url.Values) (list[T], error) {
 	return list[T]{items, next}, err
 }
 
-// getAll reads a list that is short, up to some lines.
+// getAll reads the first 1,000 items of a list. Use it for lists that are expected to be short.
 func getAll[T any](p *page, path string, query url.Values) ([]T, error) {
 	items, _, err := readList[T](p, path, query, url.Values{"page_size": {"1000"}})
 	return items, err
@@ -305,7 +305,7 @@ func readList[T any](p *page, path string, queries ...url.Values) (items []T, ne
 			all[key] = values
 		}
 	}
-	got, err := p.ask(http.MethodGet, path+"?"+all.Encode(), nil)
+	got, err := p.callAndRecord(http.MethodGet, path+"?"+all.Encode(), nil)
 	if err != nil {
 		return nil, "", err
 	}
@@ -315,13 +315,13 @@ func readList[T any](p *page, path string, queries ...url.Values) (items []T, ne
 	return items, got.header.Get(headerNext), nil
 }
 
-// decodeLines reads an answer with one JSON value on each line, or with a list of them.
-func decodeLines[T any](got *answer) (items []T, err error) {
+// decodeLines decodes a response that has one JSON value per line, or one JSON array.
+func decodeLines[T any](got *apiResponse) (items []T, err error) {
 	if bytes.HasPrefix(bytes.TrimSpace(got.body.Bytes()), []byte("[")) {
-		err = decode(got, &items)
+		err = decodeResponse(got, &items)
 		return items, err
 	}
-	decoder := got.decoder()
+	decoder := got.newDecoder()
 	for {
 		var item T
 		switch err := decoder.Decode(&item); {

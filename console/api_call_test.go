@@ -14,19 +14,19 @@ import (
 // A long answer takes bounded memory: all of it is an error, and of its tail the last lines are kept.
 func TestLongAnswers(t *testing.T) {
 	line := func(i int) string { return fmt.Sprintf("%09d%s\n", i, strings.Repeat("x", 990)) }
-	whole, last := &answer{}, &answer{tail: 3}
+	whole, last := &apiResponse{}, &apiResponse{tail: 3}
 	var err error
-	for i := range 3 * maxAnswer / 1000 {
+	for i := range 3 * maxResponse / 1000 {
 		if _, refused := whole.Write([]byte(line(i))); refused != nil {
 			err = refused
 		}
 		_, refused := last.Write([]byte(line(i)))
 		require.NoError(t, refused)
-		require.LessOrEqual(t, last.body.Len(), maxAnswer)
+		require.LessOrEqual(t, last.body.Len(), maxResponse)
 	}
-	require.ErrorIs(t, err, errLongAnswer)
-	require.LessOrEqual(t, whole.body.Len(), maxAnswer)
-	require.True(t, strings.HasSuffix(last.body.String(), line(3*maxAnswer/1000-3)+line(3*maxAnswer/1000-2)+line(3*maxAnswer/1000-1)))
+	require.ErrorIs(t, err, errLongResponse)
+	require.LessOrEqual(t, whole.body.Len(), maxResponse)
+	require.True(t, strings.HasSuffix(last.body.String(), line(3*maxResponse/1000-3)+line(3*maxResponse/1000-2)+line(3*maxResponse/1000-1)))
 	require.Zero(t, last.body.Len()%len(line(0)), "lines stay whole")
 }
 
@@ -100,7 +100,7 @@ func TestSeveralRulesStopWhenTheClusterFails(t *testing.T) {
 	p.r.SetPathValue("action", "boost-rule")
 	action, err := actionOf(p)
 	require.NoError(t, err)
-	said, err := action.doEach(p)
+	said, err := action.submitAll(p)
 	require.NoError(t, err)
 	require.Equal(t, 2, asked)
 	require.Contains(t, said.More, "3 of 4 did not change: b, c, d.")

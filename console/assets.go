@@ -13,8 +13,8 @@ import (
 //go:embed static
 var staticFiles embed.FS
 
-// assets serves scripts and styles. Their addresses have a digest of the content, so browsers may
-// keep them for good.
+// assets serves scripts and styles. Their URLs contain a digest of the content, so browsers may cache
+// them forever.
 type assets struct {
 	content map[string][]byte
 	digests map[string]string
@@ -33,8 +33,8 @@ func newAssets() (*assets, error) {
 	})
 }
 
-// address returns where a browser finds a file.
-func (a *assets) address(file string) string {
+// assetURL returns the URL of a static file.
+func (a *assets) assetURL(file string) string {
 	return Root + "static/" + file + "?v=" + a.digests[file]
 }
 

@@ -13,7 +13,7 @@ type badReplica struct {
 	Scope, Name, RSE, State string
 	CreatedAt               string `json:"created_at"`
 	UpdatedAt               string `json:"updated_at"`
-	// Account made the declaration; ExpiresAt is when it ends by itself, nil for never.
+	// Account made the declaration. ExpiresAt is its expiry time, or nil if it never expires.
 	Account   string
 	Reason    *string
 	ExpiresAt *string `json:"expires_at"`
@@ -21,7 +21,7 @@ type badReplica struct {
 	Unreadable bool `json:"-"`
 }
 
-// badList lists declarations, those of a state or of all.
+// badList is the page of declarations about bad replicas, optionally filtered by state and RSE.
 type badList struct {
 	State, RSE string
 	list[badReplica]
@@ -32,7 +32,7 @@ func (badList) States() []string {
 	return []string{"BAD", "SUSPICIOUS", "TEMPORARY_UNAVAILABLE", "RECOVERED", "DELETED", "LOST"}
 }
 
-// badGroup is declarations about one RSE with the same reason. Those about files that cannot be read are apart.
+// badGroup holds the declarations about one RSE that have the same reason. Unreadable files form separate groups.
 type badGroup struct {
 	RSE, Reason string
 	Unreadable  bool
@@ -100,17 +100,17 @@ func (l badList) Groups() (groups []badGroup) {
 func showBadReplicas(p *page) (err error) {
 	p.Title, p.Section = "Bad replicas", "bad"
 	bad := badList{State: p.Query("state"), RSE: strings.TrimSpace(p.Query("rse"))}
-	p.Command = command("replica", "list-bad", "--state", cmp.Or(bad.State, "BAD"))
+	p.Command = dappleCommand("replica", "list-bad", "--state", cmp.Or(bad.State, "BAD"))
 	query := url.Values{"long": {"true"}}
 	if bad.State != "" {
 		query.Set("state", bad.State[:1]) // the API takes the letter
 	}
 	if bad.RSE != "" {
 		query.Set("rse", bad.RSE)
-		p.Command += " " + quote("--rse="+bad.RSE)
+		p.Command += " " + shellQuote("--rse="+bad.RSE)
 	}
 	if bad.list, err = getList[badReplica](p, "/replicas/bad/states", query); statusOf(err) == http.StatusNotFound {
-		p.refuse(err, "rse")
+		p.setFilterError(err, "rse")
 		return p.renderAs(http.StatusNotFound, "bad", bad)
 	}
 	if err == nil {

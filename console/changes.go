@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// heartbeat is the kind of a change that only tells how far the feed has been read.
+// heartbeat is the kind of event that only reports the current revision of the feed.
 const heartbeat = "heartbeat"
 
 // change is an event of the change feed.
@@ -50,20 +50,20 @@ func (c change) Thing() string {
 	return stateLabel(thing)
 }
 
-// changePage is the part of the feed after a revision, the latest first.
+// changePage holds the events of the feed up to revision Since, the latest first.
 type changePage struct {
 	Since  uint64
 	Events []change
-	// Skipped is about how many events are left out, because a page shows only so many.
+	// Skipped is the approximate number of events that were omitted because the page is full.
 	Skipped int
-	// First is set for the first part of a page.
+	// First is set for the first poll of a page.
 	First  bool
 	Filter changeFilter
 }
 
 // Next returns the URL from which the page fetches the following changes.
 func (c changePage) Next() string {
-	query := c.Filter.query()
+	query := c.Filter.queryParams()
 	query.Set("since", strconv.FormatUint(c.Since, 10))
 	return Root + "changes/next?" + query.Encode()
 }
@@ -81,7 +81,7 @@ var changeGroups = []struct{ Name, Kinds string }{
 	{"RSEs and accounts", "rse,scope,account,setting"},
 }
 
-// changeFilter narrows the feed down.
+// changeFilter selects events of the feed by kind, scope and RSE expression.
 type changeFilter struct {
 	Kind, Scope, RSE string
 }
@@ -90,9 +90,9 @@ type changeFilter struct {
 func (changeFilter) Groups() any { return changeGroups }
 
 // Next returns the URL from which the page fetches the next changes.
-func (f changeFilter) Next() string { return Root + "changes/next?" + f.query().Encode() }
+func (f changeFilter) Next() string { return Root + "changes/next?" + f.queryParams().Encode() }
 
-func (f changeFilter) query() url.Values {
+func (f changeFilter) queryParams() url.Values {
 	query := url.Values{}
 	for key, value := range map[string]string{"kind": f.Kind, "scope": f.Scope, "rse_expression": f.RSE} {
 		if value != "" {
@@ -116,13 +116,13 @@ func showChanges(p *page) error {
 			words = append(words, option[0], option[1])
 		}
 	}
-	p.Command = command(words...)
-	p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: strings.TrimSuffix("/changes?"+filter.query().Encode(), "?")})
-	if _, err := p.changes(filter.query()); err != nil {
-		p.refuse(err, "rse_expression", "scope")
+	p.Command = dappleCommand(words...)
+	p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: strings.TrimSuffix("/changes?"+filter.queryParams().Encode(), "?")})
+	if _, err := p.readChanges(filter.queryParams()); err != nil {
+		p.setFilterError(err, "rse_expression", "scope")
 		return p.renderAs(statusOf(err), "changes", filter)
 	}
-	return p.render("changes", filter)
+	return p.renderPage("changes", filter)
 }
 
 // farBehind is the number of revisions by which a page may lag behind and still receive all of them. A
@@ -136,11 +136,11 @@ const filteredChanges = 20_000
 // revision, it sends the latest events.
 func showNextChanges(p *page) error {
 	filter := p.changeFilter()
-	query, back := filter.query(), uint64(shownChanges)
+	query, back := filter.queryParams(), uint64(shownChanges)
 	if len(query) > 0 {
 		back = filteredChanges
 	}
-	now, err := p.changes(url.Values{}) // tells the present revision alone
+	now, err := p.readChanges(url.Values{}) // returns only the current revision
 	if err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func showNextChanges(p *page) error {
 		since += skipped
 	}
 	query.Set("since", strconv.FormatUint(since, 10))
-	next, err := p.changes(query)
+	next, err := p.readChanges(query)
 	if statusOf(err) == http.StatusGone {
 		next, err = now, nil
 	}
@@ -162,10 +162,10 @@ func showNextChanges(p *page) error {
 	return p.renderUnless(err, "changes.part", next)
 }
 
-// changes reads a part of the feed. Of one that is too long, it reads the end.
-func (p *page) changes(query url.Values) (part changePage, err error) {
+// readChanges reads the events that query selects. If there are too many, it returns the latest ones.
+func (p *page) readChanges(query url.Values) (part changePage, err error) {
 	query.Set("follow", "false")
-	got, err := p.askTail("/changes?"+query.Encode(), shownChanges+2)
+	got, err := p.getTail("/changes?"+query.Encode(), shownChanges+2)
 	if err != nil {
 		return part, err
 	}
@@ -180,7 +180,7 @@ func (p *page) changes(query url.Values) (part changePage, err error) {
 	}
 	if more := len(part.Events) - shownChanges; more > 0 {
 		part.Events = part.Events[more:]
-		if len(query) == 2 { // of a part of the changes, it is not known how many there are
+		if len(query) == 2 { // with a filter, the number of skipped events is unknown
 			part.Skipped = int(part.Events[0].Revision - since - 1)
 		}
 	}

@@ -8,16 +8,17 @@ import (
 	"time"
 )
 
-// concern is a line of the overview that needs a person.
+// concern is a problem that the overview lists for an operator's attention.
 type concern struct {
-	// Tone is red for what to mend now, and amber for what can wait for a day.
+	// Tone is red for an urgent problem, and amber for one that can wait for a day.
 	Tone string
-	// Label says in two or three words what is wrong with Where, and Text in a sentence that begins with Where.
+	// Where names the affected object. Label sums up the problem in two or three words, and Text completes
+	// a sentence that begins with Where.
 	Label, Where, Text string
-	// Why is the reason, and Since when it began; both may be empty.
+	// Why is the reason, and Since the time at which the problem began. Both may be empty.
 	Why   string
 	Since any
-	// Path leads to what helps, "" for nothing.
+	// Path links to a page that helps to fix the problem, or is "". Link is the link's text.
 	Path, Link string
 }
 
@@ -28,20 +29,20 @@ const shownConcerns = 5
 // backups. At that age, a daily backup has failed.
 const lateBackup = 26 * time.Hour
 
-// shown returns those that the overview names of a kind of problem, and notes whether there are others.
-func shown[T any](o *overview, all []T) []T {
+// limitConcerns returns the first shownConcerns items, and sets o.More if it drops any.
+func limitConcerns[T any](o *overview, all []T) []T {
 	o.More = o.More || len(all) > shownConcerns
 	return all[:min(len(all), shownConcerns)]
 }
 
-// findConcerns notes what needs attention, what is red first.
+// findConcerns fills o.Concerns, the most urgent first.
 func (o *overview) findConcerns() {
-	o.Concerns = slices.Concat(o.alarms(), o.pausedDeletions(), o.badReplicas(), o.stuckRules(), o.awayRSEs(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.lateCare())
+	o.Concerns = slices.Concat(o.alarmConcerns(), o.pausedDeletions(), o.badReplicas(), o.stuckRules(), o.awayRSEs(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.overdueMaintenance())
 	slices.SortStableFunc(o.Concerns, func(a, b concern) int { return cmp.Compare(b.Tone, a.Tone) })
 }
 
-// alarms are the faults of members.
-func (o *overview) alarms() (found []concern) {
+// alarmConcerns returns a concern per alarm of a member.
+func (o *overview) alarmConcerns() (found []concern) {
 	if o.Cluster == nil {
 		return nil
 	}
@@ -57,7 +58,7 @@ func (o *overview) alarms() (found []concern) {
 	return found
 }
 
-// pausedDeletions has one concern while deletions are paused, because a forgotten pause fills the storage.
+// pausedDeletions returns one concern while deletions are paused, because a forgotten pause fills the storage.
 func (o *overview) pausedDeletions() []concern {
 	if !o.Paused {
 		return nil
@@ -68,9 +69,9 @@ func (o *overview) pausedDeletions() []concern {
 	}}
 }
 
-// badReplicas are the RSEs that have some.
+// badReplicas returns a concern per RSE that has bad replicas.
 func (o *overview) badReplicas() (found []concern) {
-	for _, rse := range shown(o, o.Bad) {
+	for _, rse := range limitConcerns(o, o.Bad) {
 		found = append(found, concern{
 			Tone: toneNow, Label: formatCount(rse.Value) + " bad", Where: rse.RSE, Text: "has bad replicas",
 			Path: Root + "bad?state=BAD&rse=" + url.QueryEscape(rse.RSE), Link: "Show files",
@@ -79,11 +80,11 @@ func (o *overview) badReplicas() (found []concern) {
 	return found
 }
 
-// stuckRules has one line for the rules that are stuck at the same RSEs for the same reason.
+// stuckRules returns a concern per group of rules that are stuck at the same RSEs for the same reason.
 func (o *overview) stuckRules() (found []concern) {
 	groups := groupRules(o.Stuck)
 	slices.SortStableFunc(groups, func(a, b ruleGroup) int { return cmp.Compare(len(b.Rules), len(a.Rules)) })
-	for _, g := range shown(o, groups) {
+	for _, g := range limitConcerns(o, groups) {
 		first, n := g.Rules[0], len(g.Rules)
 		c := concern{
 			Tone: toneNow, Label: "Rule stuck", Where: first.Expression, Text: "cannot get all copies of " + first.Name,
@@ -101,9 +102,9 @@ func (o *overview) stuckRules() (found []concern) {
 	return found
 }
 
-// awayRSEs are those whose storage lacks its marker.
+// awayRSEs returns a concern per RSE whose storage lacks its marker.
 func (o *overview) awayRSEs() (found []concern) {
-	for _, rse := range shown(o, o.Metrics.byRSE("dapple_catalogue_storage_away")) {
+	for _, rse := range limitConcerns(o, o.Metrics.byRSE("dapple_catalogue_storage_away")) {
 		found = append(found, concern{
 			Tone: toneNow, Label: "Away", Where: rse.RSE, Text: "lacks its marker: mount its disk", Path: rsePath(rse.RSE), Link: "Show RSE",
 		})
@@ -111,9 +112,9 @@ func (o *overview) awayRSEs() (found []concern) {
 	return found
 }
 
-// crowdedRSEs are those that lack free space.
+// crowdedRSEs returns a concern per RSE that lacks free space.
 func (o *overview) crowdedRSEs() (found []concern) {
-	for _, rse := range shown(o, o.Metrics.byRSE("dapple_catalogue_missing_space_bytes")) {
+	for _, rse := range limitConcerns(o, o.Metrics.byRSE("dapple_catalogue_missing_space_bytes")) {
 		found = append(found, concern{
 			Tone: toneNow, Label: "Too full", Where: rse.RSE, Text: "must free " + formatBytes(rse.Value),
 			Path: rsePath(rse.RSE), Link: "Show RSE",
@@ -122,9 +123,9 @@ func (o *overview) crowdedRSEs() (found []concern) {
 	return found
 }
 
-// failedCopies are the RSEs with copies whose last attempt has failed.
+// failedCopies returns a concern per RSE that has copies whose last attempt failed.
 func (o *overview) failedCopies() (found []concern) {
-	for _, rse := range shown(o, o.Metrics.byRSE("dapple_transfer_requests", "state", "failed")) {
+	for _, rse := range limitConcerns(o, o.Metrics.byRSE("dapple_transfer_requests", "state", "failed")) {
 		found = append(found, concern{
 			Tone: toneSoon, Label: formatCount(rse.Value) + " failed", Where: rse.RSE, Text: "has copies that failed and will be retried",
 			Path: Root + "copies?state=FAILED&to=" + url.QueryEscape(rse.RSE), Link: "Show attempts",
@@ -133,11 +134,11 @@ func (o *overview) failedCopies() (found []concern) {
 	return found
 }
 
-// lateCopies are the RSEs to which a copy should have begun long ago.
+// lateCopies returns a concern per RSE for which a copy has waited longer than lateCopy.
 func (o *overview) lateCopies() (found []concern) {
 	waiting := o.Metrics.byRSE("dapple_transfer_oldest_waiting_seconds")
 	late := slices.DeleteFunc(waiting, func(rse rseValue) bool { return rse.Value <= lateCopy.Seconds() })
-	for _, rse := range shown(o, late) {
+	for _, rse := range limitConcerns(o, late) {
 		found = append(found, concern{
 			Tone: toneSoon, Label: "Copies wait", Where: rse.RSE, Text: "gets copies late",
 			Why:  fmt.Sprintf("The oldest has waited for a mover for %s.", formatAge(time.Duration(rse.Value)*time.Second)),
@@ -147,8 +148,8 @@ func (o *overview) lateCopies() (found []concern) {
 	return found
 }
 
-// lateCare returns the concerns about overdue maintenance: an expiring certificate and a late backup.
-func (o *overview) lateCare() (found []concern) {
+// overdueMaintenance returns the concerns about overdue maintenance: an expiring certificate and a late backup.
+func (o *overview) overdueMaintenance() (found []concern) {
 	if o.CertificateEnds() {
 		found = append(found, concern{
 			Tone: toneSoon, Label: "Certificate", Where: o.Node, Text: "needs a new certificate",

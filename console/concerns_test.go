@@ -31,7 +31,7 @@ func TestMoreConcernsThanShown(t *testing.T) {
 // A backup that was made by hand need not be followed by another.
 func TestLateBackup(t *testing.T) {
 	o := overview{Backup: time.Now().Add(-2 * lateBackup)}
-	require.Empty(t, o.lateCare())
+	require.Empty(t, o.overdueMaintenance())
 	o.Metrics = metrics{metricBackup: &dto.MetricFamily{}}
-	require.Len(t, o.lateCare(), 1)
+	require.Len(t, o.overdueMaintenance(), 1)
 }

@@ -12,12 +12,12 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/limits/slots"
 )
 
-// Root is the path below which the console answers.
+// Root is the path prefix of the console.
 const Root = "/ui/"
 
 // Config holds the dependencies and settings of the console.
 type Config struct {
-	// API answers the requests that pages are made of.
+	// API serves the requests from which pages are built.
 	API http.Handler
 	// Node and Version are shown at the foot of each page.
 	Node, Version string
@@ -31,19 +31,19 @@ type Config struct {
 	LongReads int
 }
 
-// Console answers the requests of browsers to everything below Root.
+// Console serves all paths below Root.
 type Console struct {
 	Config
 	http.Handler
 	pages  templates
 	assets *assets
 	load   load.History
-	slots  *slots.Slots // of pages
+	slots  *slots.Slots // limits the pages in progress
 	// searches lets one search of an account run at a time. Each makes many short requests, which no limit of the API bounds.
 	searches *slots.Slots
 }
 
-// New returns a console. An error is a fault of the program.
+// New returns a console. An error indicates a bug, such as an invalid template.
 func New(cfg Config) (*Console, error) {
 	c := &Console{Config: cfg, slots: newPageSlots(cfg.LongReads), searches: slots.New(1, 0)}
 	var err error
@@ -55,10 +55,10 @@ func New(cfg Config) (*Console, error) {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET "+Root+"static/{file}", c.assets)
-	mux.HandleFunc("GET "+Root+"login", c.open(showLogin))
-	mux.HandleFunc("POST "+Root+"login", c.open(logIn))
-	mux.HandleFunc("GET "+Root+"login/issuer", c.open(logInAtIssuer))
-	mux.HandleFunc("POST "+Root+"logout", c.open(logOut))
+	mux.HandleFunc("GET "+Root+"login", c.publicHandler(showLogin))
+	mux.HandleFunc("POST "+Root+"login", c.publicHandler(logIn))
+	mux.HandleFunc("GET "+Root+"login/issuer", c.publicHandler(logInAtIssuer))
+	mux.HandleFunc("POST "+Root+"logout", c.publicHandler(logOut))
 	for path, show := range map[string]handler{
 		"{$}":                         showOverview,
 		"samples":                     sendSamples,
@@ -87,18 +87,18 @@ func New(cfg Config) (*Console, error) {
 		"changes/next":                showNextChanges,
 		"actions/{action}":            showAction,
 	} {
-		mux.HandleFunc("GET "+Root+path, c.closed(show))
+		mux.HandleFunc("GET "+Root+path, c.loggedInHandler(show))
 	}
-	mux.HandleFunc("POST "+Root+"actions/{action}", c.closed(doAction))
-	mux.HandleFunc(Root, c.closed(func(*page) error { return errNoPage }))
+	mux.HandleFunc("POST "+Root+"actions/{action}", c.loggedInHandler(doAction))
+	mux.HandleFunc(Root, c.loggedInHandler(func(*page) error { return errNoPage }))
 	protection := http.NewCrossOriginProtection()
 	protection.SetDenyHandler(http.HandlerFunc(refuseOrigin))
-	c.Handler = protection.Handler(guard(mux))
+	c.Handler = protection.Handler(withSecurityLimits(mux))
 	return c, nil
 }
 
-// refuseOrigin answers a form that seems to come from another site. Behind a proxy that does not pass on
-// the name that the browser asked for, its own forms do too.
+// refuseOrigin responds with 403 to a cross-site form. If a proxy does not forward the browser's Host
+// header, the console's own forms look cross-site too.
 func refuseOrigin(w http.ResponseWriter, r *http.Request) {
 	http.Error(w, fmt.Sprintf("Nothing was done: the form comes from %q, and this request is for %q.\n"+
 		"If both are the same site, the proxy before this node must pass on the browser's Host header, in nginx with \"proxy_set_header Host $http_host\".",
@@ -111,12 +111,12 @@ const pageTimeout = 30 * time.Second
 // maxForm bounds the size of a form in bytes.
 const maxForm = 1 << 20
 
-// guard sets what holds for every answer: browsers run and load nothing that this node does not
-// serve, and no other site frames the console.
-func guard(next http.Handler) http.Handler {
+// withSecurityLimits sets timeouts, size limits and security headers for every request. The headers let
+// browsers load resources only from this node, and forbid framing the console.
+func withSecurityLimits(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		conn, until := http.NewResponseController(w), time.Now().Add(pageTimeout)
-		_, _ = conn.SetReadDeadline(until), conn.SetWriteDeadline(until) // not every writer has them
+		_, _ = conn.SetReadDeadline(until), conn.SetWriteDeadline(until) // not every writer supports deadlines
 		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
 		h := w.Header()
 		h.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "+

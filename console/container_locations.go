@@ -12,7 +12,7 @@ import (
 // containerLocations says where the datasets below a container are.
 type containerLocations struct {
 	Scope, Name string
-	// Datasets, Files and Bytes count what is below the container.
+	// Datasets, Files and Bytes are the totals of all datasets below the container.
 	Datasets, Files, Bytes int64
 	RSEs                   []containerReplica
 	// Partial is set if the container is too large to look at all of it.
@@ -30,13 +30,14 @@ type containerReplica struct {
 // locationBatch is the number of datasets per request. If time runs out during a batch, none of that batch is shown.
 const locationBatch = 20
 
-// showLocations shows where a container is. The page of the container asks for it when it is open: counting takes time.
+// showLocations lists the RSEs that hold a container's datasets. Counting is slow, so the container's
+// page loads this part after it has opened.
 func showLocations(p *page) error {
 	l := containerLocations{Scope: p.r.PathValue("scope"), Name: p.r.PathValue("name")}
-	partial, err := p.within(p.patience(), func() error { return l.count(p) })
+	partial, err := p.withTimeout(p.searchTimeout(), func() error { return l.countDatasets(p) })
 	l.Partial = partial
 	if err == nil && !partial && (l.Files <= countedFiles || p.Query(queryWhole) != "") {
-		l.Completeness, err = p.completeness(l.Scope, l.Name)
+		l.Completeness, err = p.readCompleteness(l.Scope, l.Name)
 	}
 	slices.SortFunc(l.RSEs, func(a, b containerReplica) int {
 		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.RSE, b.RSE))
@@ -55,20 +56,20 @@ type locationCount struct {
 	*containerLocations
 	p    *page
 	seen map[didName]bool
-	// containers are still to be looked into, datasets to be asked for.
+	// containers are not listed yet, and the replicas of datasets are not read yet.
 	containers []didName
 	datasets   []didLine
 	rses       map[string]*containerReplica
 }
 
-// count walks down to the datasets. After an error it keeps what was counted before.
-func (l *containerLocations) count(p *page) (err error) {
+// countDatasets walks the container and counts its datasets by RSE. After an error it keeps the partial counts.
+func (l *containerLocations) countDatasets(p *page) (err error) {
 	top := didName{l.Scope, l.Name}
 	c := &locationCount{containerLocations: l, p: p, seen: map[didName]bool{top: true}, containers: []didName{top}, rses: map[string]*containerReplica{}}
 	for err == nil && len(c.containers) > 0 {
 		next := c.containers[len(c.containers)-1]
 		c.containers = c.containers[:len(c.containers)-1]
-		err = c.lookInto(next)
+		err = c.listChildren(next)
 	}
 	if err == nil {
 		err = c.addCopies()
@@ -79,14 +80,14 @@ func (l *containerLocations) count(p *page) (err error) {
 	return err
 }
 
-// lookInto notes what is attached to a container.
-func (c *locationCount) lookInto(container didName) error {
+// listChildren passes each child of a container to addChild.
+func (c *locationCount) listChildren(container didName) error {
 	for after := ""; ; {
 		query := url.Values{"page_size": {"1000"}}
 		if after != "" {
 			query.Set("after", after)
 		}
-		got, err := c.p.send(call{Method: http.MethodGet, Path: apiPath("dids", container.Scope, container.Name, "dids") + "?" + query.Encode()}, nil)
+		got, err := c.p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", container.Scope, container.Name, "dids") + "?" + query.Encode()}, nil)
 		if err != nil {
 			return err
 		}
@@ -96,7 +97,7 @@ func (c *locationCount) lookInto(container didName) error {
 			return err
 		}
 		for _, child := range children {
-			if err := c.add(child); err != nil {
+			if err := c.addChild(child); err != nil {
 				return err
 			}
 		}
@@ -106,8 +107,9 @@ func (c *locationCount) lookInto(container didName) error {
 	}
 }
 
-// add counts a dataset, or notes a container, once.
-func (c *locationCount) add(child didLine) error {
+// addChild queues a container or a dataset, unless it was seen before. It counts the queued datasets
+// when a batch is full.
+func (c *locationCount) addChild(child didLine) error {
 	name := didName{child.Scope, child.Name}
 	if c.seen[name] {
 		return nil
@@ -123,7 +125,7 @@ func (c *locationCount) add(child didLine) error {
 	return c.addCopies()
 }
 
-// addCopies asks where the noted datasets are.
+// addCopies reads the replicas of the queued datasets, and adds them to the totals.
 func (c *locationCount) addCopies() error {
 	if len(c.datasets) == 0 {
 		return nil
@@ -147,7 +149,7 @@ func (c *locationCount) addCopies() error {
 		}
 		c.addCopy(&copies[i].datasetReplica)
 	}
-	c.p.addTotals(c.datasets) // of those that no RSE has
+	c.p.addTotals(c.datasets) // for the datasets that no RSE has
 	for _, d := range c.datasets {
 		c.Datasets++
 		if d.Length != nil && d.Bytes != nil {
@@ -158,7 +160,7 @@ func (c *locationCount) addCopies() error {
 	return nil
 }
 
-// addCopy adds what an RSE has of a dataset.
+// addCopy adds a dataset replica to the totals of its RSE.
 func (c *locationCount) addCopy(r *datasetReplica) {
 	at := c.rses[r.RSE]
 	if at == nil {

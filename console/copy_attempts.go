@@ -12,13 +12,13 @@ import (
 	"github.com/dapple-catalogue/dapple/console/form"
 )
 
-// copyPage shows what movers copied: the latest attempts, or those of a file.
+// copyPage shows the movers' copy attempts: the latest ones, or those for one file.
 type copyPage struct {
 	// File is SCOPE:NAME, "" for all. From and To are RSE expressions, "" for all.
 	File, From, To string
 	// State is DONE or FAILED, "" for both.
 	State string
-	// Links are those that copied most in the last 24 hours.
+	// Links are the pairs of RSEs with the most bytes copied in the last 24 hours.
 	Links    []copyLink
 	Attempts []copyAttempt
 }
@@ -55,7 +55,7 @@ func showCopies(p *page) (err error) {
 		err = page.readLatest(p)
 	}
 	if status := statusOf(err); err != nil && status >= 400 && status < 500 {
-		p.refuse(err, "from", "to", "file")
+		p.setFilterError(err, "from", "to", "file")
 		return p.renderAs(status, "copies", page)
 	}
 	return p.renderUnless(err, "copies", page)
@@ -69,7 +69,7 @@ func (c *copyPage) readLatest(p *page) (err error) {
 			words = append(words, option[0], option[1])
 		}
 	}
-	p.Command = command(words...)
+	p.Command = dappleCommand(words...)
 	states := "D,F"
 	if c.State != "" {
 		states = c.State[:1]
@@ -104,7 +104,7 @@ func (c *copyPage) readLinks(p *page) error {
 
 // readFile reads the last attempt to copy a file to each RSE that has it or waits for it.
 func (c *copyPage) readFile(p *page) error {
-	p.Command = command("replica", "history", c.File)
+	p.Command = dappleCommand("replica", "history", c.File)
 	name, whole := form.DID(c.File)
 	if !whole {
 		return &apiError{Status: http.StatusBadRequest, Message: "Write it as SCOPE:NAME."}
@@ -114,7 +114,7 @@ func (c *copyPage) readFile(p *page) error {
 		return err
 	}
 	for _, rse := range slices.Sorted(maps.Keys(file.States)) {
-		last, err := get[copyAttempt](p, apiPath("requests", "history", name["scope"], name["name"], rse))
+		last, err := getJSON[copyAttempt](p, apiPath("requests", "history", name["scope"], name["name"], rse))
 		if statusOf(err) == http.StatusNotFound {
 			p.Calls = p.Calls[:len(p.Calls)-1]
 			continue
@@ -127,7 +127,7 @@ func (c *copyPage) readFile(p *page) error {
 	return nil
 }
 
-// copiesPath returns the page of copies with pairs of parameters and their values.
+// copiesPath returns the URL of the page of copies. pairs are query parameters and their values.
 func copiesPath(pairs ...string) string {
 	values := url.Values{}
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -136,7 +136,7 @@ func copiesPath(pairs ...string) string {
 	return Root + "copies?" + values.Encode()
 }
 
-// formatCauses writes how often copies have failed, by cause.
+// formatCauses formats the number of failed copies for each cause.
 func formatCauses(failures map[string]int64) string {
 	var parts []string
 	for _, cause := range slices.Sorted(maps.Keys(failures)) {

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// trashList is a part of the trash, with the sizes and alarms of all RSEs.
+// trashList is one page of trash entries, with the trash sizes and alarms of all RSEs.
 type trashList struct {
 	list[client.TrashEntry]
 	Usages []client.TrashUsage
@@ -28,7 +28,7 @@ func (l trashList) Restorable() (ids []string) {
 	return ids
 }
 
-// Restore returns the page that restores them.
+// Restore returns the URL of the form that restores the listed replicas.
 func (l trashList) Restore() string {
 	return actionPath("restore-trash", "entries", strings.Join(l.Restorable(), " "))
 }
@@ -46,14 +46,14 @@ func showTrash(p *page) (err error) {
 		query["scope"], query["name"] = []string{scope}, []string{name}
 		words = append(words, scope+":"+cmp.Or(name, "*"))
 	}
-	p.Command = command(words...)
+	p.Command = dappleCommand(words...)
 	l.list, err = getList[client.TrashEntry](p, "/trash", query)
 	if status := statusOf(err); status == http.StatusNotFound || status == http.StatusBadRequest {
-		p.refuse(err, "rse", "file")
+		p.setFilterError(err, "rse", "file")
 		return p.renderAs(status, "trash", l)
 	}
 	if err == nil {
-		l.Usages, err = get[[]client.TrashUsage](p, "/trash/usage")
+		l.Usages, err = getJSON[[]client.TrashUsage](p, "/trash/usage")
 	}
 	return p.renderUnless(err, "trash", l)
 }
@@ -61,11 +61,11 @@ func showTrash(p *page) (err error) {
 // verification says when the replicas of an RSE, a dataset or a file were last verified.
 type verification struct {
 	Sums []client.Verification
-	// Uncounted is set if there was no time to count them.
+	// Uncounted is set if counting the replicas timed out.
 	Uncounted bool
 }
 
-// At returns the sum of an RSE, or nil if it has no available replicas.
+// At returns the verification totals of an RSE, or nil if it has no available replicas.
 func (v verification) At(rse string) *client.Verification {
 	if i := slices.IndexFunc(v.Sums, func(sum client.Verification) bool { return sum.RSE == rse }); i >= 0 {
 		return &v.Sums[i]
@@ -73,9 +73,9 @@ func (v verification) At(rse string) *client.Verification {
 	return nil
 }
 
-// verification counts for a limited time, because the node reads every file.
-func (p *page) verification(limit time.Duration, query url.Values) (v verification, err error) {
-	v.Uncounted, err = p.within(limit, func() (err error) {
+// readVerification reads the verification totals with a time limit, because the node reads every file's record.
+func (p *page) readVerification(limit time.Duration, query url.Values) (v verification, err error) {
+	v.Uncounted, err = p.withTimeout(limit, func() (err error) {
 		v.Sums, _, err = readList[client.Verification](p, "/verification", query)
 		return err
 	})

@@ -12,7 +12,8 @@ import (
 // datasetLock says that a rule keeps a dataset at an RSE.
 type datasetLock struct{ Scope, Name, RSE, Account, State string }
 
-// addKeepers notes whose rules keep a dataset at which RSE. An RSE that has none of its files yet is added.
+// addKeepers records, per RSE, the accounts whose rules keep a dataset there. It adds RSEs that have
+// none of the files yet.
 func (d *didPage) addKeepers(p *page) error {
 	locks, err := getAll[datasetLock](p, apiPath("locks", d.Scope, d.Name), url.Values{"did_type": {"dataset"}})
 	for _, l := range locks {
@@ -39,7 +40,7 @@ func (d *didPage) addKeepers(p *page) error {
 	return err
 }
 
-// addPlaces adds to the datasets of a list the RSEs where rules keep them.
+// addPlaces sets the Places of each dataset in a list: the RSEs where rules keep it.
 func (p *page) addPlaces(lines []didLine) error {
 	at := map[didName]*didLine{}
 	var datasets []any
@@ -61,7 +62,7 @@ func (p *page) addPlaces(lines []didLine) error {
 	return err
 }
 
-// addStates adds to files of a list in which states their replicas are, those first that need attention.
+// addStates sets the States of each file in a list: its replica counts by state, the most urgent first.
 func (p *page) addStates(lines []didLine) error {
 	if len(lines) == 0 {
 		return nil
@@ -94,20 +95,20 @@ func countStates(states map[string]string) (counts []stateCount) {
 		}
 		counts[i].Files++
 	}
-	urgency := func(c stateCount) int { return (&replica{State: c.State, Readable: true}).urgency() }
+	urgency := func(c stateCount) int { return (&replica{State: c.State, Readable: true}).urgencyRank() }
 	slices.SortFunc(counts, func(a, b stateCount) int {
 		return cmp.Or(cmp.Compare(urgency(a), urgency(b)), strings.Compare(a.State, b.State))
 	})
 	return counts
 }
 
-// postAll reads the answer to a query that is too long for an address.
+// postAll sends a query as the JSON body of a POST, and decodes the resulting list.
 func postAll[T any](p *page, path string, query any) ([]T, error) {
 	body, err := json.Marshal(query)
 	if err != nil {
 		return nil, err
 	}
-	got, err := p.send(call{Method: http.MethodPost, Path: path, Body: string(body)}, nil)
+	got, err := p.callAPI(call{Method: http.MethodPost, Path: path, Body: string(body)}, nil)
 	if err != nil {
 		return nil, err
 	}

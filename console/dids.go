@@ -16,31 +16,31 @@ import (
 type didLine struct {
 	Scope, Name string
 	Type        string `json:"did_type"`
-	// Kind is the type in lists of what is attached.
+	// Kind holds the type in lists of a collection's contents, where Type is empty.
 	Kind   string `json:"type"`
 	Bytes  *int64
 	Length *int64
-	// CreatedAt is set by searches, and created is its value.
+	// CreatedAt is set by searches, and created is the parsed time.
 	CreatedAt string `json:"created_at"`
 	created   time.Time
 	// Places are the RSEs where rules keep a dataset, and States counts the replicas of a file.
 	Places []string     `json:"-"`
 	States []stateCount `json:"-"`
-	// Near is set for a file in the scope of its dataset, whose name needs none.
+	// Near is set if a file has the same scope as its dataset, so the page omits the scope.
 	Near bool `json:"-"`
-	// Searched is the part of the name that the page marks.
+	// Searched is the part of the name that the page highlights.
 	Searched string `json:"-"`
 }
 
-// Is returns the type in small letters.
+// Is returns the DID type in lower case.
 func (d didLine) Is() string { return strings.ToLower(cmp.Or(d.Type, d.Kind)) }
 
-// didList is a search.
+// didList is the page that searches one scope for DIDs.
 type didList struct {
 	Scopes []string
-	// Scope, Name and Type are what is searched for; Scope is "" before a search.
+	// Scope, Name and Type are the search terms. Scope is "" before a search.
 	Scope, Name, Type string
-	// Within is set if no name begins with the text, so that those that contain it are listed.
+	// Within is set if no name begins with the text, so the page lists the names that contain it.
 	Within bool
 	list[didLine]
 }
@@ -51,47 +51,47 @@ var didTypes = []string{"collection", "dataset", "container", "file", "all"}
 // Unknown reports whether there is no such scope.
 func (l didList) Unknown() bool { return !slices.Contains(l.Scopes, l.Scope) }
 
-// Types returns what a search can be for.
+// Types returns the DID types that a search can select.
 func (didList) Types() []string { return didTypes }
 
 // showDIDs searches a scope for names.
 func showDIDs(p *page) (err error) {
 	p.Title, p.Section = "Data", "dids"
 	found := didList{Scope: p.Query("scope"), Name: strings.TrimSpace(p.Query("name")), Type: cmp.Or(p.Query("type"), didTypes[0])}
-	if scope, name, whole := strings.Cut(found.Name, ":"); whole { // as people copy it
+	if scope, name, whole := strings.Cut(found.Name, ":"); whole { // users paste SCOPE:NAME
 		found.Scope, found.Name = scope, name
 	}
 	if found.Scope == "" && found.Name != "" {
-		return p.redirect(searchPath(found.Name))
+		return p.redirectTo(searchPath(found.Name))
 	}
-	p.Command = command("did", "list")
-	if found.Scopes, err = get[[]string](p, "/scopes"); err != nil || found.Scope == "" {
+	p.Command = dappleCommand("did", "list")
+	if found.Scopes, err = getJSON[[]string](p, "/scopes"); err != nil || found.Scope == "" {
 		return p.renderUnless(err, "dids", found)
 	}
-	if err = found.search(p, cmp.Or(found.Name, "*")); err == nil {
+	if err = found.searchNames(p, cmp.Or(found.Name, "*")); err == nil {
 		err = p.addPlaces(found.Items)
 	}
 	return p.renderUnless(err, "dids", found)
 }
 
-// search lists the names that match a pattern. A text without asterisks is the beginning of names, or, if there is
-// none, a part of them.
-func (l *didList) search(p *page, pattern string) (err error) {
+// searchNames lists the names that match a pattern. Text without wildcards matches as a prefix or, if
+// no name has that prefix, as a substring.
+func (l *didList) searchNames(p *page, pattern string) (err error) {
 	patterns := []string{pattern}
 	if !strings.ContainsAny(pattern, "*%") {
 		patterns = []string{pattern + "*", "*" + pattern + "*"}
 	}
-	const within = "within" // is in the address of further parts that belong to the last pattern
+	const within = "within" // query parameter that marks the later pages of a substring search
 	if p.Query(within) != "" {
 		patterns = patterns[len(patterns)-1:]
 	}
 	for i, pattern := range patterns {
-		if i > 0 { // the next pattern begins at its first name
+		if i > 0 { // the cursor belongs to the previous pattern
 			here := p.r.URL.Query()
 			here.Del("after")
 			p.r.URL.RawQuery = here.Encode()
 		}
-		p.Command = command("did", "list", l.Scope+":"+pattern)
+		p.Command = dappleCommand("did", "list", l.Scope+":"+pattern)
 		query := url.Values{"name": {pattern}, "type": {l.Type}, "long": {"current"}, "page_time": {searchTime.String()}}
 		if l.list, err = getList[didLine](p, apiPath("dids", l.Scope, "dids", "search"), query); err != nil || len(l.Items) > 0 || l.Next != "" {
 			l.Within = i > 0 || p.Query(within) != ""
@@ -145,7 +145,7 @@ func (d didPage) Complete() (n int) {
 	return n
 }
 
-// Located counts the RSEs that have files of a dataset. Others are to get some.
+// Located counts the RSEs that have at least one file of a dataset.
 func (d didPage) Located() (n int) {
 	for _, r := range d.Datasets {
 		if r.Files > 0 {
@@ -155,7 +155,7 @@ func (d didPage) Located() (n int) {
 	return n
 }
 
-// Kept reports whether rules for something else keep a collection, or a part of it.
+// Kept reports whether any rule keeps the collection or one of its listed datasets at an RSE.
 func (d didPage) Kept() bool {
 	return slices.ContainsFunc(d.Datasets, func(r datasetReplica) bool { return len(r.Keepers) > 0 }) ||
 		slices.ContainsFunc(d.Children.Items, func(child didLine) bool { return len(child.Places) > 0 })
@@ -173,23 +173,23 @@ func (d didPage) Bad() (n int) {
 	return n
 }
 
-// metaValue is a piece of metadata.
+// metaValue is one metadata key with its value.
 type metaValue struct {
 	Key   string
 	Value any
 }
 
-// ownKeys names the keys that every DID has.
-var ownKeys = map[string]string{"created_at": "Created", "updated_at": "Changed", "accessed_at": "Last read", "closed_at": "Closed"}
+// timeKeyLabels has the labels of the built-in metadata keys that hold times.
+var timeKeyLabels = map[string]string{"created_at": "Created", "updated_at": "Changed", "accessed_at": "Last read", "closed_at": "Closed"}
 
-// Label names the key for people.
-func (m metaValue) Label() string { return cmp.Or(ownKeys[m.Key], m.Key) }
+// Label returns the display name of the key.
+func (m metaValue) Label() string { return cmp.Or(timeKeyLabels[m.Key], m.Key) }
 
 // IsTime reports whether the catalogue has set the value, which is a time. Users' values are shown exactly as they are stored.
-func (m metaValue) IsTime() bool { return ownKeys[m.Key] != "" }
+func (m metaValue) IsTime() bool { return timeKeyLabels[m.Key] != "" }
 
-// addTotals adds to the datasets of a list what they have, and to the containers what they had when they were last
-// closed. The lists of what is attached lack it.
+// addTotals fills in the missing sizes of the collections in a list. A dataset gets its current size,
+// and a container its size when it was last closed.
 func (p *page) addTotals(lines []didLine) {
 	for i := range lines {
 		d := &lines[i]
@@ -200,9 +200,9 @@ func (p *page) addTotals(lines []didLine) {
 		if d.Is() == "dataset" {
 			path += "?dynamic_depth=FILE"
 		}
-		if got, err := p.send(call{Method: http.MethodGet, Path: path}, nil); err == nil {
+		if got, err := p.callAPI(call{Method: http.MethodGet, Path: path}, nil); err == nil {
 			var total struct{ Bytes, Length *int64 }
-			if decode(got, &total) == nil {
+			if decodeResponse(got, &total) == nil {
 				d.Bytes, d.Length = total.Bytes, total.Length
 			}
 		}
@@ -214,27 +214,28 @@ type datasetReplica struct {
 	RSE, State string
 	Files      int64   `json:"available_length"`
 	Bytes      int64   `json:"available_bytes"`
-	Length     int64   // of the dataset
+	Length     int64   // number of files in the dataset
 	Whole      int64   `json:"bytes"`
 	AccessedAt *string `json:"accessed_at"`
-	// Keepers are the accounts whose rules keep the dataset there, and Tone says whether copies are still to come.
+	// Keepers are the accounts whose rules keep the dataset at the RSE. Tone shows whether copies are
+	// pending or stuck.
 	Keepers []string `json:"-"`
 	Tone    string   `json:"-"`
 }
 
-// showDID shows a file with its replicas, or a collection with what is in it.
+// showDID shows a file with its replicas, or a collection with its contents.
 func showDID(p *page) (err error) {
 	scope, name := p.r.PathValue("scope"), p.r.PathValue("name")
-	if name == "" { // the rest of the address was cut off
-		return p.redirect(Root + "dids?scope=" + url.QueryEscape(scope))
+	if name == "" { // the URL has only the scope
+		return p.redirectTo(Root + "dids?scope=" + url.QueryEscape(scope))
 	}
-	p.Title, p.Section, p.Command = name, "dids", command("did", "show", scope+":"+name)
-	p.Also = []string{command("did", "locations", scope+":"+name), command("rule", "list", "--did", scope+":"+name)}
-	did, err := get[didPage](p, apiPath("dids", scope, name))
+	p.Title, p.Section, p.Command = name, "dids", dappleCommand("did", "show", scope+":"+name)
+	p.Also = []string{dappleCommand("did", "locations", scope+":"+name), dappleCommand("rule", "list", "--did", scope+":"+name)}
+	did, err := getJSON[didPage](p, apiPath("dids", scope, name))
 	if err != nil {
 		return err
 	}
-	if did.Meta, err = p.metadata(scope, name); err != nil {
+	if did.Meta, err = p.readMetadata(scope, name); err != nil {
 		return err
 	}
 	if did.Parents.Items, did.Parents.Next, err = readList[didLine](p, apiPath("dids", scope, name, "parents"), url.Values{"page_size": {strconv.Itoa(shownParents)}}); err != nil {
@@ -246,20 +247,20 @@ func showDID(p *page) (err error) {
 		err = did.readCollection(p)
 	}
 	if err == nil && did.Type != "CONTAINER" {
-		limit := p.patience()
+		limit := p.searchTimeout()
 		if did.Type == "FILE" {
 			limit = callTimeout
 		}
-		did.Verification, err = p.verification(limit, url.Values{"scope": {scope}, "name": {name}})
+		did.Verification, err = p.readVerification(limit, url.Values{"scope": {scope}, "name": {name}})
 	}
 	return p.renderUnless(err, "did", did)
 }
 
-// readFile reads where a file is, and which rules keep it.
+// readFile reads a file's replicas and the rules that keep it.
 func (d *didPage) readFile(p *page) (err error) {
-	p.Command = command("replica", "list", "--all-states", d.Scope+":"+d.Name)
-	p.Also = []string{command("rule", "list", "--keeps", d.Scope+":"+d.Name)}
-	if d.replicaList, err = p.replicas(d.Scope, d.Name); err != nil {
+	p.Command = dappleCommand("replica", "list", "--all-states", d.Scope+":"+d.Name)
+	p.Also = []string{dappleCommand("rule", "list", "--keeps", d.Scope+":"+d.Name)}
+	if d.replicaList, err = p.readReplicas(d.Scope, d.Name); err != nil {
 		return err
 	}
 	d.Rules, err = getAll[rule](p, apiPath("dids", d.Scope, d.Name, "associated_rules"), nil)
@@ -267,7 +268,7 @@ func (d *didPage) readFile(p *page) (err error) {
 	return err
 }
 
-// readCollection reads what is in a collection, which rules keep it, and where a dataset is.
+// readCollection reads a collection's contents and rules, and the replicas of a dataset.
 func (d *didPage) readCollection(p *page) (err error) {
 	if d.Children, err = getList[didLine](p, apiPath("dids", d.Scope, d.Name, "dids"), nil); err != nil {
 		return err
@@ -286,11 +287,11 @@ func (d *didPage) readCollection(p *page) (err error) {
 	if err = p.addStates(d.Children.Items); err != nil {
 		return err
 	}
-	if err = d.locate(p); err != nil {
+	if err = d.readDatasetReplicas(p); err != nil {
 		return err
 	}
 	if d.Counted == 0 {
-		if d.Completeness, err = p.completeness(d.Scope, d.Name); err != nil {
+		if d.Completeness, err = p.readCompleteness(d.Scope, d.Name); err != nil {
 			return err
 		}
 	}
@@ -301,19 +302,19 @@ func (d *didPage) readCollection(p *page) (err error) {
 	return err
 }
 
-// completeness counts the files of a collection that have no available replica.
-func (p *page) completeness(scope, name string) (*client.Completeness, error) {
-	return get[*client.Completeness](p, "/completeness?"+url.Values{"scope": {scope}, "name": {name}}.Encode())
+// readCompleteness counts the files of a collection that have no available replica.
+func (p *page) readCompleteness(scope, name string) (*client.Completeness, error) {
+	return getJSON[*client.Completeness](p, "/completeness?"+url.Values{"scope": {scope}, "name": {name}}.Encode())
 }
 
-// locate finds out where the files of a dataset are.
-func (d *didPage) locate(p *page) (err error) {
+// readDatasetReplicas reads how many of a dataset's files each RSE has.
+func (d *didPage) readDatasetReplicas(p *page) (err error) {
 	query := url.Values{}
 	if p.Query(queryWhole) == "" {
 		query.Set("first_files", strconv.Itoa(countedFiles))
 	}
 	d.Datasets, err = getAll[datasetReplica](p, apiPath("replicas", d.Scope, d.Name, "datasets"), query)
-	if len(d.Datasets) > 0 { // they know what an open dataset has
+	if len(d.Datasets) > 0 { // dataset replicas have the current size of an open dataset
 		one := d.Datasets[0]
 		d.Length, d.Bytes = &one.Length, &one.Whole
 		if len(query) > 0 && one.Length > countedFiles {
@@ -328,7 +329,8 @@ func (d *didPage) locate(p *page) (err error) {
 	return err
 }
 
-// shownElsewhere is the metadata that the head of the page has, or that is of no use to people.
+// shownElsewhere lists the metadata keys that the table omits, because the page's header shows them or
+// they are internal.
 var shownElsewhere = []string{
 	"scope", "name", "did_type", "account", "bytes", "length", "adler32", "md5", "is_open", "expired_at",
 	"is_new", "availability", "hidden", "obsolete", "suppressed", "complete", "purge_replicas",
@@ -337,9 +339,9 @@ var shownElsewhere = []string{
 // shownIfTrue are the built-in keys that are false for most DIDs.
 var shownIfTrue = []string{"constituent", "is_archive", "monotonic", "transient"}
 
-// metadata returns what is set of the metadata, in order.
-func (p *page) metadata(scope, name string) (set []metaValue, err error) {
-	all, err := get[map[string]any](p, apiPath("dids", scope, name, "meta")+"?plugin=ALL")
+// readMetadata returns the DID's metadata that has a value, sorted by key.
+func (p *page) readMetadata(scope, name string) (set []metaValue, err error) {
+	all, err := getJSON[map[string]any](p, apiPath("dids", scope, name, "meta")+"?plugin=ALL")
 	for key, value := range all {
 		if value != nil && (value != false || !slices.Contains(shownIfTrue, key)) && !slices.Contains(shownElsewhere, key) {
 			set = append(set, metaValue{key, value})

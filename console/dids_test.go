@@ -23,7 +23,7 @@ func TestSearchOnWithinNames(t *testing.T) {
 	})
 	p := &page{console: &Console{Config: Config{API: api}}, r: httptest.NewRequest(http.MethodGet, "/ui/dids?scope=s&name=run&after=here", nil)}
 	l := didList{Scope: "s", Type: "all"}
-	require.NoError(t, l.search(p, "run"))
+	require.NoError(t, l.searchNames(p, "run"))
 	require.Len(t, l.Items, 1)
 	require.True(t, l.Within)
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// replicaList has the copies of a file in all states, those first that need attention.
+// replicaList holds a file's replicas in all states, the most urgent first.
 type replicaList struct {
 	Replicas []replica
 	// Gone are the latest declarations about copies that no longer exist.
@@ -32,17 +32,17 @@ type replica struct {
 	// Since is the time of the replica's last change; "" for the copy in an archive.
 	Since string
 	PFNs  []string
-	// Readable is set if clients are sent to it.
+	// Readable is set if the API offers the replica to clients.
 	Readable bool
 	// Declared is the declaration that still applies to the replica; nil for none.
 	Declared *badReplica
 }
 
-// replicaUrgency has the states that need attention before the others.
+// replicaUrgency lists the states that need attention, the most urgent first.
 var replicaUrgency = []string{"BAD", "UNAVAILABLE", "TEMPORARY_UNAVAILABLE", stateNotCopied, "COPYING"}
 
-// urgency is lower for a copy that needs attention more.
-func (r *replica) urgency() int {
+// urgencyRank returns the replica's sort key. A lower rank is more urgent.
+func (r *replica) urgencyRank() int {
 	at := slices.Index(replicaUrgency, r.State)
 	switch {
 	case at >= 0:
@@ -59,12 +59,12 @@ type listedReplicas struct {
 	RSEs    map[string][]string
 	States  map[string]string
 	Updated map[string]string `json:"updated_at"`
-	// Versions are the revisions of the last changes.
+	// Versions holds the revision of each replica's last change, by RSE.
 	Versions map[string]uint64
 }
 
-// replicas lists the copies of a file: its own in all states, and those in archives that can be read.
-func (p *page) replicas(scope, name string) (l replicaList, err error) {
+// readReplicas lists a file's own replicas in all states, and its readable copies in archives.
+func (p *page) readReplicas(scope, name string) (l replicaList, err error) {
 	file := []any{map[string]string{"scope": scope, "name": name}}
 	own, err := p.listReplicas(map[string]any{
 		"dids": file, "all_states": true, "ignore_availability": true, "resolve_archives": false, "domain": "wan", "times": true,
@@ -92,12 +92,13 @@ func (p *page) replicas(scope, name string) (l replicaList, err error) {
 		return l, err
 	}
 	slices.SortFunc(l.Replicas, func(a, b replica) int {
-		return cmp.Or(cmp.Compare(a.urgency(), b.urgency()), cmp.Compare(a.RSE, b.RSE))
+		return cmp.Or(cmp.Compare(a.urgencyRank(), b.urgencyRank()), cmp.Compare(a.RSE, b.RSE))
 	})
 	return l, nil
 }
 
-// listReplicas asks for the copies of one file. A file without any has no line.
+// listReplicas reads the replicas of one file, and records the call in p.Calls if noted is set. It
+// returns the zero value if the file has no replicas.
 func (p *page) listReplicas(query map[string]any, noted bool) (file listedReplicas, err error) {
 	if noted {
 		body, err := json.Marshal(query)
@@ -113,17 +114,18 @@ func (p *page) listReplicas(query map[string]any, noted bool) (file listedReplic
 	return file, err
 }
 
-// replicasOf lists replicas with unsigned PFNs: a page must not show a key to a file.
+// replicasOf lists replicas with unsigned PFNs, because a signed URL would give access to the file.
 func (p *page) replicasOf(query map[string]any) ([]listedReplicas, error) {
 	query = maps.Clone(query)
 	query["signature_lifetime"] = 0
 	return postAll[listedReplicas](p, "/replicas/list", query)
 }
 
-// openDeclarations are the states of declarations that still hold.
+// openDeclarations are the states of declarations that still apply.
 var openDeclarations = []string{"BAD", "TEMPORARY_UNAVAILABLE", "SUSPICIOUS"}
 
-// addDeclarations adds the latest declaration about each copy if it still holds.
+// addDeclarations adds the latest declaration about each replica if it still applies, and lists those
+// about deleted replicas in Gone.
 func (l *replicaList) addDeclarations(p *page, scope, name string) error {
 	all, err := getAll[badReplica](p, "/replicas/bad/states", url.Values{"scope": {scope}, "name": {name}, "long": {"true"}})
 	if err != nil {
@@ -132,7 +134,7 @@ func (l *replicaList) addDeclarations(p *page, scope, name string) error {
 	slices.SortStableFunc(all, func(a, b badReplica) int { return cmp.Compare(a.RSE, b.RSE) })
 	for i := range all {
 		if i+1 < len(all) && all[i+1].RSE == all[i].RSE {
-			continue // the next one is later
+			continue // a later declaration follows for this RSE
 		}
 		at := slices.IndexFunc(l.Replicas, func(r replica) bool { return r.RSE == all[i].RSE && r.Since != "" })
 		switch {
@@ -141,7 +143,7 @@ func (l *replicaList) addDeclarations(p *page, scope, name string) error {
 		case slices.Contains(openDeclarations, all[i].State):
 			r := &l.Replicas[at]
 			if r.Declared = &all[i]; r.State == "UNAVAILABLE" || r.State == stateNotCopied {
-				r.State = all[i].State // a rule that wants the copy again has changed it
+				r.State = all[i].State // a rule that wants a new copy has changed the replica's state
 			}
 		}
 	}
@@ -152,9 +154,10 @@ func (l *replicaList) addDeclarations(p *page, scope, name string) error {
 // never made. The API uses the same state for such a replica and for one that once existed.
 const stateNotCopied = "NOT_COPIED_YET"
 
-// markNotCopied gives that state to the replicas that never arrived, as far as there is time. The files need their versions.
+// markNotCopied sets stateNotCopied on the replicas that never arrived, within a time limit. The files
+// must have their Versions.
 func (p *page) markNotCopied(files ...listedReplicas) {
-	_, _ = p.within(searchTime/2, func() error { // the others stay unavailable, as the API has them
+	_, _ = p.withTimeout(searchTime/2, func() error { // after a timeout, the remaining replicas stay UNAVAILABLE
 		for _, file := range files {
 			for rse, state := range file.States {
 				if state == "UNAVAILABLE" && p.r.Context().Err() == nil && p.neverArrived(file.didName, rse, file.Versions[rse]) {
@@ -166,14 +169,15 @@ func (p *page) markNotCopied(files ...listedReplicas) {
 	})
 }
 
-// neverArrived reports whether an unavailable replica was added like that, or its copy has ended without success. Its
-// last change tells. If the feed no longer has that, the last attempt of a mover does.
+// neverArrived reports whether an unavailable replica was added in that state, or its copy failed. It
+// checks the replica's last change or, if the feed has dropped that change, the last attempt of a
+// mover.
 func (p *page) neverArrived(file didName, rse string, version uint64) bool {
 	events, _ := p.changesOf(file, max(version, 1)-1, version)
 	if at := slices.IndexFunc(events, func(e change) bool { return e.RSE == rse && e.Old != e.New }); at >= 0 {
 		return events[at].Old == "" || events[at].Old == "COPYING"
 	}
-	got, err := p.send(call{Method: http.MethodGet, Path: apiPath("requests", "history", file.Scope, file.Name, rse)}, nil)
+	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("requests", "history", file.Scope, file.Name, rse)}, nil)
 	var last copyAttempt
-	return err == nil && decode(got, &last) == nil && last.State == "FAILED"
+	return err == nil && decodeResponse(got, &last) == nil && last.State == "FAILED"
 }

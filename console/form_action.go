@@ -18,7 +18,8 @@ type actionPage struct {
 	form.Action
 	Name string
 	Back string
-	// Settled are the values from the URL that the text does not name. Open ones have an input.
+	// Settled are the fields that the URL fixes and that Text does not name. Open are the fields that the
+	// user fills in.
 	Settled, Open []input
 	Values        url.Values
 	Text          string
@@ -27,13 +28,13 @@ type actionPage struct {
 	// IDs name the rules that the action is about, and Rules are those of them that exist.
 	IDs   []string
 	Rules []rule
-	// Offer helps to choose where a new rule copies something.
+	// Offer helps to choose the RSEs of a new rule.
 	Offer *ruleOffer
-	// Suggested has the names that the browser offers, by the name of their list.
+	// Suggested holds the autocomplete values by list: "rses" or "accounts".
 	Suggested map[string][]string
 }
 
-// input is a field with what was typed into it.
+// input is a form field with its current value.
 type input struct {
 	form.Field
 	Value string
@@ -56,7 +57,7 @@ func actionOf(p *page) (*actionPage, error) {
 		page.Back = localPath(referer.RequestURI())
 	}
 	var present map[string]string
-	if read := presentValues[name]; read != nil {
+	if read := currentValueReaders[name]; read != nil {
 		var err error
 		if present, err = read(p, p.r.URL.Query()); err != nil {
 			return nil, err
@@ -76,14 +77,14 @@ func actionOf(p *page) (*actionPage, error) {
 	return page, err
 }
 
-// addField gives a field an input, unless the address has settled its value.
+// addField adds an input for a field, unless the URL fixes its value.
 func (a *actionPage) addField(f form.Field, settled bool) {
 	in := input{Field: f, Value: f.Default}
-	if f.Kind == "password" { // no page has it
+	if f.Kind == "password" { // never send a password back to the browser
 		a.Open = append(a.Open, in)
 		return
 	}
-	if f.Kind == "hidden" { // it stays in the address
+	if f.Kind == "hidden" { // its value stays in the URL
 		return
 	}
 	if a.Values.Has(f.Name) {
@@ -97,8 +98,8 @@ func (a *actionPage) addField(f form.Field, settled bool) {
 	}
 }
 
-// Short reports whether the values fit into an address, by which the page asks how to do the same in a shell.
-// A password never does.
+// Short reports whether the form's values can go into a URL, which the page uses to fetch the
+// equivalent shell commands. It is false for passwords and multi-line fields.
 func (a *actionPage) Short() bool {
 	return !slices.ContainsFunc(a.Fields, func(f form.Field) bool { return f.Kind == "lines" || f.Kind == "password" })
 }
@@ -113,28 +114,28 @@ func showAction(p *page) error {
 	if err != nil {
 		return err
 	}
-	page.noteRequest(p)
+	page.recordRequest(p)
 	if len(p.Calls) == 0 && p.fromScript() {
-		return p.nothing() // a value is half typed: the lines for a shell stay until it is whole
+		return p.sendNoContent() // a value is incomplete, so the page keeps its current shell commands
 	}
-	return page.show(p, nil)
+	return page.renderForm(p, nil)
 }
 
-// show answers with the form, with what helps to fill it in, and with why it was refused.
-func (a *actionPage) show(p *page, refusal error) error {
+// renderForm responds with the form, its suggestions, and the problems of refusal if that is not nil.
+func (a *actionPage) renderForm(p *page, refusal error) error {
 	a.Rules = p.rulesWith(a.IDs)
 	if a.Name == "add-rule" {
-		a.Offer = p.ruleOffer(a.Values.Get("did"), a.Values.Get("account"))
+		a.Offer = p.readRuleOffer(a.Values.Get("did"), a.Values.Get("account"))
 	}
 	a.Suggested = map[string][]string{}
 	for _, in := range a.Open {
 		if in.Suggest == "rses" || in.Suggest == "accounts" {
-			a.Suggested[in.Suggest], _ = p.namesOf(in.Suggest, namesPerPage) // the form works without them too
+			a.Suggested[in.Suggest], _ = p.namesOf(in.Suggest, namesPerPage) // the form also works without suggestions
 		}
 	}
 	status := http.StatusOK
 	if refusal != nil {
-		status = a.place(refusal)
+		status = a.assignProblems(refusal)
 	}
 	if len(a.Open) > 0 {
 		a.Open[max(slices.IndexFunc(a.Open, func(in input) bool { return in.Problem != "" }), 0)].Focus = true
@@ -142,8 +143,9 @@ func (a *actionPage) show(p *page, refusal error) error {
 	return p.renderAs(status, "action", a)
 }
 
-// place puts each problem beside its input, and those without one above the form. It returns the status of the page.
-func (a *actionPage) place(refusal error) (status int) {
+// assignProblems puts each problem beside its input, and the other problems above the form. It returns
+// the HTTP status of the page.
+func (a *actionPage) assignProblems(refusal error) (status int) {
 	status, problems := http.StatusBadRequest, form.Problems(refusal)
 	if len(problems) == 0 {
 		status, problems = statusOf(refusal), []*form.Problem{{Text: refusal.Error()}}
@@ -172,11 +174,11 @@ const (
 	mostNames = 50_000
 )
 
-// namesOf returns up to most names of "rses" or "accounts". With an error, it returns those that it has read.
+// namesOf returns up to most names of "rses" or "accounts". After an error, it returns the names read so far.
 func (p *page) namesOf(list string, most int) (names []string, err error) {
 	query := url.Values{"page_size": {strconv.Itoa(namesPerPage)}}
 	for len(names) < most {
-		got, err := p.send(call{Method: http.MethodGet, Path: apiPath(list) + "?" + query.Encode()}, nil)
+		got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath(list) + "?" + query.Encode()}, nil)
 		if err != nil {
 			return names, err
 		}
@@ -193,10 +195,10 @@ func (p *page) namesOf(list string, most int) (names []string, err error) {
 	return names, nil
 }
 
-// noteRequest notes how to do the same in a shell.
-func (a *actionPage) noteRequest(p *page) {
+// recordRequest records the action's API calls and command, so that the page can show them.
+func (a *actionPage) recordRequest(p *page) {
 	p.Calls = nil
-	for _, values := range a.each(a.Examples(a.Values)) {
+	for _, values := range a.valuesPerRule(a.Examples(a.Values)) {
 		request, err := a.Request(values)
 		if err != nil {
 			return // the shell needs what the form lacks
@@ -205,10 +207,10 @@ func (a *actionPage) noteRequest(p *page) {
 		if err != nil {
 			return
 		}
-		p.Calls, p.Command = append(p.Calls, noted), command(a.Command(values)...)
+		p.Calls, p.Command = append(p.Calls, noted), dappleCommand(a.Command(values)...)
 	}
 	if len(a.IDs) > 1 {
-		p.Command = a.loop(p.Command)
+		p.Command = a.shellLoop(p.Command)
 	}
 }
 
@@ -218,40 +220,40 @@ func doAction(p *page) error {
 	if err != nil {
 		return err
 	}
-	if page.Name == "add-node" { // its token must not wait in the cookie of a notice
+	if page.Name == "add-node" { // the join token must not be stored in the cookie of a notice
 		return addNode(p)
 	}
-	said, err := page.doEach(p)
+	said, err := page.submitAll(p)
 	if err != nil {
-		page.noteRequest(p)
-		return page.show(p, err)
+		page.recordRequest(p)
+		return page.renderForm(p, err)
 	}
 	p.leaveNotice(said)
 	if page.Done != "" {
-		return p.redirect(Root + strings.TrimPrefix(page.Done, "."))
+		return p.redirectTo(Root + strings.TrimPrefix(page.Done, "."))
 	}
-	return p.redirect(page.Back)
+	return p.redirectTo(page.Back)
 }
 
-// do makes the change, and says what became of it.
-func (a *actionPage) do(p *page, values url.Values) (notice, error) {
+// submitRequest validates the values, sends one request to the API, and returns the notice of its result.
+func (a *actionPage) submitRequest(p *page, values url.Values) (notice, error) {
 	request, err := a.Check(values)
 	if err != nil {
 		return notice{}, err
 	}
-	if check := guards[a.Name]; check != nil {
+	if check := actionGuards[a.Name]; check != nil {
 		if err := check(p, values); err != nil {
 			return notice{}, err
 		}
 	}
-	got, err := p.ask(request.Method, request.Path, request.Body)
+	got, err := p.callAndRecord(request.Method, request.Path, request.Body)
 	if a.Replaces && statusOf(err) == http.StatusConflict {
-		got, err = p.ask(http.MethodPut, request.Path, request.Body)
+		got, err = p.callAndRecord(http.MethodPut, request.Path, request.Body)
 	}
 	if err != nil {
 		return notice{}, err
 	}
-	if result := results[a.Name]; result != nil {
+	if result := resultReaders[a.Name]; result != nil {
 		return result(p, got)
 	}
 	if a.Stored != nil {

@@ -9,9 +9,9 @@ import (
 	"github.com/dapple-catalogue/dapple/console/form"
 )
 
-// refuse notes what is wrong with the filter of a list, so that the page says it beside the field. The error is about
-// one of the fields with these names.
-func (p *page) refuse(err error, names ...string) {
+// setFilterError sets p.Wrong, so that the page shows an error beside a filter field. names are the
+// fields that the error may concern.
+func (p *page) setFilterError(err error, names ...string) {
 	answered := &apiError{Message: err.Error()}
 	errors.As(err, &answered)
 	p.Wrong = &form.Problem{}
@@ -21,7 +21,7 @@ func (p *page) refuse(err error, names ...string) {
 			continue
 		}
 		p.Wrong.Field = name
-		if answered.Class == "InvalidRSEExpression" && !p.exists("/rses?page_size=1&expression="+url.QueryEscape(value)) ||
+		if answered.Class == "InvalidRSEExpression" && !p.pathExists("/rses?page_size=1&expression="+url.QueryEscape(value)) ||
 			strings.Contains(answered.Message, "'"+value+"'") {
 			break
 		}

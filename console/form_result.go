@@ -11,14 +11,14 @@ import (
 	"github.com/dapple-catalogue/dapple/console/form"
 )
 
-// results read the API's answers to those actions where a success says too little. They return what became of the
-// action, or why nothing was done.
-var results = map[string]func(*page, *answer) (notice, error){
-	"declare-bad": declaredBad, "declare-several-bad": severalDeclaredBad, "add-rule": ruleMade,
+// resultReaders interpret the API's response for actions whose success status is not enough. Each
+// returns a notice, or an error if the change was not made.
+var resultReaders = map[string]func(*page, *apiResponse) (notice, error){
+	"declare-bad": readDeclareBadResult, "declare-several-bad": readDeclareSeveralResult, "add-rule": readAddRuleResult,
 }
 
-// guards refuse requests that the API would accept, but that do more than their page says.
-var guards = map[string]func(*page, url.Values) error{"delete-protocol": keepOtherAddresses, "delete-identity": keepWayToRoot}
+// actionGuards refuse requests that the API would accept, but that do more than their page says.
+var actionGuards = map[string]func(*page, url.Values) error{"delete-protocol": keepOtherAddresses, "delete-identity": keepWayToRoot}
 
 // keepOtherAddresses refuses to remove an address without a host if others have its scheme. The API would remove them all.
 func keepOtherAddresses(p *page, values url.Values) error {
@@ -26,7 +26,7 @@ func keepOtherAddresses(p *page, values url.Values) error {
 	if err != nil || at.Hostname() != "" {
 		return err
 	}
-	settings, err := get[rseSettings](p, apiPath("rses", values.Get("rse")))
+	settings, err := getJSON[rseSettings](p, apiPath("rses", values.Get("rse")))
 	if slices.ContainsFunc(settings.Protocols, func(a rseAddress) bool { return a.Scheme == at.Scheme && a.Origin() != at.Scheme+"://"+at.Host }) {
 		return form.Wrong("address", "An address without a host can be removed only after the other %s addresses.", at.Scheme)
 	}
@@ -45,8 +45,8 @@ func keepWayToRoot(p *page, values url.Values) error {
 	return err
 }
 
-// declaredBad reads which replicas were not declared.
-func declaredBad(p *page, got *answer) (notice, error) {
+// readDeclareBadResult returns an error if the API did not declare the replica bad.
+func readDeclareBadResult(p *page, got *apiResponse) (notice, error) {
 	refused, err := decodeLines[string](got)
 	if err == nil && len(refused) > 0 {
 		err = &apiError{Status: http.StatusConflict, Message: "nothing was declared: " + strings.Join(refused, ", ")}
@@ -54,18 +54,18 @@ func declaredBad(p *page, got *answer) (notice, error) {
 	return notice{Text: "Declared bad.", More: p.r.Form.Get("did") + " at " + p.r.Form.Get("rse")}, err
 }
 
-// ruleMade says what the new rule does.
-func ruleMade(p *page, got *answer) (notice, error) {
+// readAddRuleResult returns a notice with the progress of the new rule.
+func readAddRuleResult(p *page, got *apiResponse) (notice, error) {
 	said := notice{Text: "Rule created."}
 	ids, err := decodeLines[string](got)
 	if err != nil || len(ids) == 0 {
 		return said, err
 	}
 	said.Path, said.Link = rulePath(ids[0]), "Show rule"
-	if got, err := p.send(call{Method: http.MethodGet, Path: apiPath("rules", ids[0])}, nil); err == nil {
+	if got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("rules", ids[0])}, nil); err == nil {
 		var made rule
-		if decode(got, &made) == nil {
-			said.More = fmt.Sprintf("%s: %s of %s in place.", made.Wants(), formatCount(made.OK), plural(made.Locks(), "file", "files"))
+		if decodeResponse(got, &made) == nil {
+			said.More = fmt.Sprintf("%s: %s of %s in place.", made.Wants(), formatCount(made.OK), formatPlural(made.Locks(), "file", "files"))
 		}
 	}
 	return said, nil
@@ -74,10 +74,10 @@ func ruleMade(p *page, got *answer) (notice, error) {
 // shownRefusals is the maximum number of replicas that a notice lists as not declared bad.
 const shownRefusals = 5
 
-// severalDeclaredBad says which of the replicas were not declared bad.
-func severalDeclaredBad(p *page, got *answer) (notice, error) {
+// readDeclareSeveralResult returns an error that lists the replicas that were not declared bad, if any.
+func readDeclareSeveralResult(p *page, got *apiResponse) (notice, error) {
 	var refused map[string][]string
-	if err := decode(got, &refused); err != nil {
+	if err := decodeResponse(got, &refused); err != nil {
 		return notice{}, err
 	}
 	var problems []string

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// chooseRules notes which rules the action is about. For several, the page gets the texts that count them.
+// chooseRules collects the ids of the selected rules. If there are several, it switches to the plural texts.
 func (a *actionPage) chooseRules() error {
 	for _, id := range a.Values["rule"] {
 		if id != "" && !slices.Contains(a.IDs, id) {
@@ -31,19 +31,19 @@ func (a *actionPage) chooseRules() error {
 	return nil
 }
 
-// rulesWith returns the rules with these ids, as far as they exist.
+// rulesWith returns the rules with these ids, and omits rules that cannot be read.
 func (p *page) rulesWith(ids []string) (rules []rule) {
 	for _, id := range ids {
 		var r rule
-		if got, err := p.send(call{Method: http.MethodGet, Path: apiPath("rules", id)}, nil); err == nil && decode(got, &r) == nil {
+		if got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("rules", id)}, nil); err == nil && decodeResponse(got, &r) == nil {
 			rules = append(rules, r)
 		}
 	}
 	return rules
 }
 
-// each returns the values of each request that the action makes: one per rule.
-func (a *actionPage) each(values url.Values) (all []url.Values) {
+// valuesPerRule returns the form values for each request of the action: one request per selected rule.
+func (a *actionPage) valuesPerRule(values url.Values) (all []url.Values) {
 	if len(a.IDs) < 2 {
 		return []url.Values{values}
 	}
@@ -58,38 +58,40 @@ func (a *actionPage) each(values url.Values) (all []url.Values) {
 	return all
 }
 
-// loop turns the command for the last rule into a line of a shell that runs it for all.
-func (a *actionPage) loop(last string) string {
+// shellLoop turns the command for the last rule into a shell loop over all selected rules.
+func (a *actionPage) shellLoop(last string) string {
 	ids := make([]string, len(a.IDs))
 	for i, id := range a.IDs {
-		ids[i] = quote(id)
+		ids[i] = shellQuote(id)
 	}
 	return fmt.Sprintf("for id in %s; do %s; done", strings.Join(ids, " "), strings.Replace(last, " "+ids[len(ids)-1], ` "$id"`, 1))
 }
 
-// severalTime is the time after which an action starts on no further rules. It leaves time to respond within pageTimeout.
+// severalTime is the time after which an action skips its remaining rules. It leaves time to respond
+// within pageTimeout.
 const severalTime = pageTimeout / 2
 
 var errOutOfTime = &apiError{Status: http.StatusServiceUnavailable, Message: "there was no time for the other rules; try them again"}
 
-// doEach makes the change to each rule, also after one was refused. It stops if the cluster fails or is too slow, since
-// each further rule would wait as long. It returns an error if nothing has changed.
-func (a *actionPage) doEach(p *page) (notice, error) {
+// submitAll submits the change for each rule, even after one was refused. It stops if the cluster fails
+// or is too slow, since each further rule would wait as long. It returns an error if nothing has
+// changed.
+func (a *actionPage) submitAll(p *page) (notice, error) {
 	if len(a.IDs) < 2 {
-		return a.do(p, a.Values)
+		return a.submitRequest(p, a.Values)
 	}
 	var said notice
 	var first error
 	var failed []string
 	var stopped error
 	until := time.Now().Add(severalTime)
-	for _, values := range a.each(a.Values) {
+	for _, values := range a.valuesPerRule(a.Values) {
 		if stopped == nil && time.Now().After(until) {
 			stopped = errOutOfTime
 		}
 		one, err := said, stopped
 		if stopped == nil {
-			one, err = a.do(p, values)
+			one, err = a.submitRequest(p, values)
 		}
 		if err == nil {
 			said = one
@@ -114,5 +116,5 @@ func (a *actionPage) doEach(p *page) (notice, error) {
 	return said, nil
 }
 
-// shortID returns the digits by which people tell rules and clusters apart.
+// shortID returns the first 8 characters of an id, for display.
 func shortID(id string) string { return id[:min(8, len(id))] }

@@ -15,32 +15,31 @@ import (
 	"github.com/dapple-catalogue/dapple/console/internal/nametext"
 )
 
-// functions returns the functions that templates can call.
-func functions(a *assets) template.FuncMap {
+// templateFuncs returns the functions that templates can call.
+func templateFuncs(a *assets) template.FuncMap {
 	return template.FuncMap{
-		"asset": a.address, "bytes": formatBytes, "grown": formatGrowth, "count": formatCount, "when": formatTime, "ago": formatAgo, "ruleTable": newRuleTable, "age": formatSeconds, "lower": strings.ToLower,
+		"asset": a.assetURL, "bytes": formatBytes, "grown": formatGrowth, "count": formatCount, "when": formatTime, "ago": formatAgo, "ruleTable": newRuleTable, "age": formatSeconds, "lower": strings.ToLower,
 		"join":  func(words []string) string { return strings.Join(words, ", ") },
-		"clock": clock,
+		"clock": formatTimeOfDay,
 		"bar":   newBar, "tone": stateTone, "label": stateLabel, "name": nametext.Shown, "named": namedLink, "near": nearLink, "cut": nametext.Cut, "mark": nametext.Mark, "wbr": nametext.Breakable, "tail": nametext.Tail,
 		"did": didPath, "rse": rsePath, "rule": rulePath, "account": accountPath, "action": actionPath,
 		"short": shortID,
-		"curl":  curl, "entry": newEntry, "timeline": timelinePath, "locations": locationsPath, "text": formatAny, "limit": formatLimit,
-		"copies": copiesPath, "causes": formatCauses, "command": command,
+		"curl":  curlCommand, "entry": newMenuEntry, "timeline": timelinePath, "locations": locationsPath, "text": formatAny, "limit": formatLimit,
+		"copies": copiesPath, "causes": formatCauses, "command": dappleCommand,
 	}
 }
 
-// formatBytes writes a size with the unit that fits, as sites count: 1 kB is 1,000 B. Nil and
-// negative sizes are not known.
+// formatBytes formats a size in decimal units: 1 kB is 1,000 B. A nil or negative size is shown as a dash.
 func formatBytes(n any) string {
-	if size, known := number(n); known && size >= 0 {
+	if size, known := toFloat(n); known && size >= 0 {
 		return humanize.Bytes(uint64(size))
 	}
 	return "–"
 }
 
-// formatGrowth writes a difference of sizes with its sign.
+// formatGrowth formats a difference of sizes with its sign.
 func formatGrowth(n any) string {
-	switch size, known := number(n); {
+	switch size, known := toFloat(n); {
 	case !known:
 		return "–"
 	case size < 0:
@@ -50,16 +49,17 @@ func formatGrowth(n any) string {
 	}
 }
 
-// formatCount writes a whole number with its thousands apart.
+// formatCount formats an integer with thousands separators.
 func formatCount(n any) string {
-	if count, known := number(n); known {
+	if count, known := toFloat(n); known {
 		return humanize.Comma(int64(count))
 	}
 	return "–"
 }
 
-// number returns the value of the numbers that the API has.
-func number(n any) (value float64, known bool) {
+// toFloat converts the numeric types of API responses. known is false for nil, an unlimited quota, and
+// other types.
+func toFloat(n any) (value float64, known bool) {
 	switch n := n.(type) {
 	case int:
 		return float64(n), true
@@ -92,7 +92,7 @@ func number(n any) (value float64, known bool) {
 // timeLayouts lists the time formats of the API, all of them in UTC.
 var timeLayouts = [...]string{"Mon, 02 Jan 2006 15:04:05 UTC", time.RFC3339Nano, "2006-01-02T15:04:05"}
 
-// formatTime writes a time of the API as short as it is clear.
+// formatTime returns a <time> element for a time.Time or a timestamp of the API. Other values are shown as text.
 func formatTime(value any) template.HTML {
 	if t, known := value.(time.Time); known {
 		value = t.UTC().Format(time.RFC3339)
@@ -107,7 +107,8 @@ func formatTime(value any) template.HTML {
 	return template.HTML(template.HTMLEscapeString(cmp.Or(text, "–")))
 }
 
-// shortTime leaves out the day of today, and the time of long ago.
+// shortTime formats t without the date if it is today, and without the time of day if it is 90 days or
+// more from now.
 func shortTime(t, now time.Time) string {
 	switch apart := now.Sub(t).Abs(); {
 	case t.Format(time.DateOnly) == now.Format(time.DateOnly):
@@ -118,15 +119,15 @@ func shortTime(t, now time.Time) string {
 	return t.Format("2 Jan 2006")
 }
 
-// plural writes a number with the words for one thing or for several.
-func plural[N int | int64](n N, one, several string) string {
+// formatPlural formats a number followed by the singular or the plural noun.
+func formatPlural[N int | int64](n N, one, several string) string {
 	if n == 1 {
 		return "1 " + one
 	}
 	return formatCount(int64(n)) + " " + several
 }
 
-// formatAge writes a span of time in its largest unit.
+// formatAge formats a duration in one unit: days, hours, minutes or seconds.
 func formatAge(d time.Duration) string {
 	switch {
 	case d >= 48*time.Hour:
@@ -139,21 +140,21 @@ func formatAge(d time.Duration) string {
 	return fmt.Sprintf("%d s", int(max(d, 0).Seconds()))
 }
 
-// formatSeconds writes a span of time that the API has in seconds.
+// formatSeconds is formatAge for a duration in seconds.
 func formatSeconds(seconds *float64) string {
 	return formatAge(time.Duration(*seconds * float64(time.Second)))
 }
 
-// formatAgo writes how long ago a time was.
+// formatAgo returns a <time> element that shows how long ago t was.
 func formatAgo(t time.Time) template.HTML {
 	return template.HTML(fmt.Sprintf(`<time datetime="%s" title="%s">%s ago</time>`,
 		t.UTC().Format(time.RFC3339), t.UTC().Format("2 Jan 2006, 15:04:05"), formatAge(time.Since(t))))
 }
 
-// clock returns the time of day.
-func clock() string { return time.Now().UTC().Format(time.TimeOnly) }
+// formatTimeOfDay returns the current time of day in UTC.
+func formatTimeOfDay() string { return time.Now().UTC().Format(time.TimeOnly) }
 
-// formatAny writes a value exactly, and a list or an object as JSON; nil is "".
+// formatAny formats a scalar without rounding, and a list or an object as JSON. nil becomes "".
 func formatAny(value any) string {
 	switch value := value.(type) {
 	case nil:
@@ -167,16 +168,16 @@ func formatAny(value any) string {
 		var text strings.Builder
 		encoder := json.NewEncoder(&text)
 		encoder.SetEscapeHTML(false) // the template escapes it
-		_ = encoder.Encode(value)    // it was JSON
+		_ = encoder.Encode(value)    // the value was decoded from JSON, so encoding cannot fail
 		return strings.TrimSpace(text.String())
 	}
 	return fmt.Sprint(value)
 }
 
-// percent returns a part of a whole in percent, 0 where there is no whole.
-func percent(part, whole any) float64 {
-	p, _ := number(part)
-	w, _ := number(whole)
+// percentOf returns part as a percentage of whole, at most 100. It returns 0 if whole is not positive.
+func percentOf(part, whole any) float64 {
+	p, _ := toFloat(part)
+	w, _ := toFloat(whole)
 	if w <= 0 {
 		return 0
 	}
@@ -186,28 +187,28 @@ func percent(part, whole any) float64 {
 // segment is one part of a bar.
 type segment struct {
 	Tone     string
-	At, Wide float64 // in percent
+	At, Wide float64 // offset and width in percent
 	Text     string
 }
 
-// narrowest is the width in percent that a part has at least: one stuck copy of a million is seen.
-const narrowest = 1
+// minSegmentWidth is the minimum width of a segment in percent, so that one stuck copy in a million is visible.
+const minSegmentWidth = 1
 
-// newBar returns the parts of a bar from triples of a tone, a number and a text for it. The numbers are
-// parts of their sum, or of whole if that is larger.
+// newBar returns the segments of a bar. parts are triples of a tone, a number and a text. The full
+// width stands for the sum of the numbers, or for whole if that is larger.
 func newBar(whole any, parts ...any) []segment {
 	var bar []segment
 	sum := 0.0
 	for i := 0; i+2 < len(parts); i += 3 {
-		n, _ := number(parts[i+1])
+		n, _ := toFloat(parts[i+1])
 		sum += n
 	}
-	all, _ := number(whole)
+	all, _ := toFloat(whole)
 	all = max(all, sum)
 	at := 0.0
 	for i := 0; i+2 < len(parts); i += 3 {
-		if n, _ := number(parts[i+1]); n > 0 {
-			wide := max(100*n/all, narrowest)
+		if n, _ := toFloat(parts[i+1]); n > 0 {
+			wide := max(100*n/all, minSegmentWidth)
 			bar = append(bar, segment{fmt.Sprint(parts[i]), min(at, 100-wide), wide, fmt.Sprint(parts[i+2])})
 			at += wide
 		}
@@ -224,8 +225,7 @@ func rsePath(name string) string     { return Root + "rses" + apiPath(name) }
 func rulePath(id string) string      { return Root + "rules" + apiPath(id) }
 func accountPath(name string) string { return Root + "accounts" + apiPath(name) }
 
-// actionPath returns the page that asks for a confirmation, with pairs of names and values that are
-// settled.
+// actionPath returns the URL of an action's confirmation page. pairs are the names and values of fixed fields.
 func actionPath(name string, pairs ...string) string {
 	values := url.Values{}
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -234,23 +234,23 @@ func actionPath(name string, pairs ...string) string {
 	return Root + "actions/" + name + "?" + values.Encode()
 }
 
-// curl returns the command that sends a request to the API.
-func curl(origin string, c call) string {
+// curlCommand returns the curl command that sends a request to the API.
+func curlCommand(origin string, c call) string {
 	line := "curl -H \"X-Rucio-Auth-Token: $TOKEN\""
 	if c.Method != "GET" {
 		line += " -X " + c.Method
 	}
 	if c.Body != "" {
-		line += " -H 'Content-Type: application/json' -d " + quote(c.Body)
+		line += " -H 'Content-Type: application/json' -d " + shellQuote(c.Body)
 	}
 	if c.Path == backupPath {
 		line += " -o catalogue.backup"
 	}
-	return line + " " + quote(origin+c.Path)
+	return line + " " + shellQuote(origin+c.Path)
 }
 
-// quote returns a text as one word of a shell.
-func quote(text string) string {
+// shellQuote quotes text as one shell word, if it needs quoting.
+func shellQuote(text string) string {
 	plain := func(r rune) bool {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./:=,@%+", r)
 	}
@@ -260,20 +260,20 @@ func quote(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-// entry is a line of the menu.
-type entry struct {
+// menuEntry is one link in the menu.
+type menuEntry struct {
 	Path, Text string
 	Here       bool
 }
 
-func newEntry(p *page, section, path, text string) entry {
-	return entry{path, text, p.Section == section}
+func newMenuEntry(p *page, section, path, text string) menuEntry {
+	return menuEntry{path, text, p.Section == section}
 }
 
-// command returns a line of a shell with the program's own command.
-func command(words ...string) string {
+// dappleCommand returns a dapple command line. It quotes words in place.
+func dappleCommand(words ...string) string {
 	for i, word := range words {
-		words[i] = quote(word)
+		words[i] = shellQuote(word)
 	}
 	return "dapple " + strings.Join(words, " ")
 }

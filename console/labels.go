@@ -13,19 +13,19 @@ import (
 const (
 	toneNormal = ""
 	toneBusy   = "blue"  // in progress
-	toneSoon   = "amber" // look soon
-	toneNow    = "red"   // act now
+	toneSoon   = "amber" // needs attention soon
+	toneNow    = "red"   // needs attention now
 	tonePlain  = "plain" // a state that is normal
 )
 
-// shownStates has the states that people call by another word than the API.
+// shownStates has the display names that differ from the API's names of states and types.
 var shownStates = map[string]string{
 	"OK": "Complete", "REPLICATING": "Copying", "INJECT": "Starting", "WAITING_APPROVAL": "To approve",
 	"TEMPORARY_UNAVAILABLE": "Unavailable for now", "learner": "Joining",
 	"USERPASS": "User name", "X509": "Certificate", "OIDC": "OpenID Connect",
 }
 
-// stateLabel writes a state or a type for people.
+// stateLabel returns the display name of a state or a type.
 func stateLabel(state string) string {
 	if text, known := shownStates[state]; known {
 		return text
@@ -34,7 +34,7 @@ func stateLabel(state string) string {
 	return strings.ToUpper(text[:min(1, len(text))]) + text[min(1, len(text)):]
 }
 
-// stateWord writes a state within a sentence. Other texts stay as they are.
+// stateWord returns the lower-case display name of a state. It returns text that is not in capitals unchanged.
 func stateWord(text string) string {
 	if text != strings.ToUpper(text) {
 		return text
@@ -62,7 +62,7 @@ func stateTone(state string) string {
 	return tonePlain
 }
 
-// fullTone returns the colour of a share in percent of something that should not become full.
+// fullTone returns the colour for a disk or quota that is the given percentage full.
 func fullTone(percent float64) string {
 	switch {
 	case percent >= 95:

@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/console/load"
 )
 
-// Watch takes samples of the node's load until the context ends, so that charts show what happened before you looked.
+// Watch samples the node's load until the context ends, so that charts can show the recent past.
 func (c *Console) Watch(ctx context.Context) {
 	ticker := time.NewTicker(load.Interval)
 	defer ticker.Stop()
@@ -22,13 +22,14 @@ func (c *Console) Watch(ctx context.Context) {
 	}
 }
 
-// loadNow returns the present sample.
+// loadNow returns a sample of the current load.
 func (c *Console) loadNow(ctx context.Context) load.Samples {
-	families, _ := c.Load.Gather() // those that cannot be collected are missing, as in /metrics
+	families, _ := c.Load.Gather() // metrics that cannot be collected are omitted, as in /metrics
 	return load.Read(families, c.FollowerLag(ctx))
 }
 
-// sendSamples sends the present sample, and before it those of the last hour or day if the browser has none.
+// sendSamples responds with the current sample. Unless the query has "now", the samples of the last
+// hour or day precede it.
 func sendSamples(p *page) error {
 	now := p.console.loadNow(p.r.Context())
 	switch {

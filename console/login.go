@@ -13,18 +13,18 @@ import (
 	"github.com/dapple-catalogue/dapple/console/form"
 )
 
-// tokenCookie holds the token of the API. Scripts cannot read it. Links from other sites send it, so that
-// they work; their forms do not.
+// tokenCookie holds the API token. Scripts cannot read it. Browsers send it with links from other
+// sites, but not with their forms.
 const tokenCookie = "dapple-console"
 
 // loginForm holds the data that the login page shows.
 type loginForm struct {
 	Next, User, Account string
-	// Accounts are those to choose from, where the user has several.
+	// Accounts lists the choices if the user has several accounts.
 	Accounts []string
-	// Certificate is set where the browser has sent one.
+	// Certificate is set if the browser has sent a client certificate.
 	Certificate bool
-	// Issuers are those at which the user can log in.
+	// Issuers are the OpenID Connect issuers at which the user can log in.
 	Issuers []string
 	// Problem is an error message that belongs to no particular field.
 	Problem string
@@ -40,7 +40,7 @@ func (p *page) loginForm() *loginForm {
 // readForm parses the form of the request. A parse error becomes the response.
 func (p *page) readForm() error { return formError(p.r.ParseForm()) }
 
-// formError returns the answer to an error of reading a body, or nil for none.
+// formError converts an error from reading a body into an error with status 400 or 413. It returns nil for nil.
 func formError(err error) error {
 	if err == nil {
 		return nil
@@ -53,10 +53,10 @@ func formError(err error) error {
 
 func showLogin(p *page) error {
 	p.Title = "Log in"
-	return p.render("login", p.loginForm())
+	return p.renderPage("login", p.loginForm())
 }
 
-// logIn gets a token in the way that the form chose and keeps it in a cookie.
+// logIn gets a token with the login method that the form selects, and stores it in a cookie.
 func logIn(p *page) error {
 	if err := p.readForm(); err != nil {
 		return err
@@ -77,28 +77,28 @@ func logIn(p *page) error {
 		header.Set("X-Rucio-Username", login.User)
 		header.Set("X-Rucio-Password", p.r.PostFormValue("password"))
 	}
-	got, err := p.send(call{Method: http.MethodGet, Path: route}, header)
+	got, err := p.callAPI(call{Method: http.MethodGet, Path: route}, header)
 	if err != nil {
 		return p.refuseLogin(login, err)
 	}
 	token := cmp.Or(got.header.Get(headerToken), p.token)
-	http.SetCookie(p.w, p.cookie(token, expiry(got)))
-	return p.redirect(localPath(login.Next))
+	http.SetCookie(p.w, p.newTokenCookie(token, tokenExpiry(got)))
+	return p.redirectTo(localPath(login.Next))
 }
 
-// logInAtIssuer sends the browser to an OpenID Connect issuer. It comes back to the API, which sets the
-// cookie of the token and leads to the page that the user wanted.
+// logInAtIssuer redirects the browser to an OpenID Connect issuer. The browser returns to the API,
+// which sets the token cookie and redirects to the page that the user wanted.
 func logInAtIssuer(p *page) error {
 	header := http.Header{"X-Rucio-Client-Authorize-Issuer": {p.Query("name")}, "X-Dapple-Console": {localPath(p.Query("next"))}}
-	got, err := p.send(call{Method: http.MethodGet, Path: "/auth/oidc"}, header)
+	got, err := p.callAPI(call{Method: http.MethodGet, Path: "/auth/oidc"}, header)
 	if err != nil {
 		p.Title = "Log in"
 		return p.refuseLogin(p.loginForm(), err)
 	}
-	return p.redirect(got.header.Get("X-Rucio-Oidc-Auth-Url"))
+	return p.redirectTo(got.header.Get("X-Rucio-Oidc-Auth-Url"))
 }
 
-// refuseLogin shows the form again with what is wrong.
+// refuseLogin shows the login form again with the error.
 func (p *page) refuseLogin(login *loginForm, err error) error {
 	status := statusOf(err)
 	var answered *apiError
@@ -121,8 +121,8 @@ func (p *page) refuseLogin(login *loginForm, err error) error {
 	return p.renderAs(status, "login", login)
 }
 
-// expiry returns when a token that was just had ends, zero if that is not known.
-func expiry(got *answer) time.Time {
+// tokenExpiry returns the expiry time of the token in a login response, or zero if it is unknown.
+func tokenExpiry(got *apiResponse) time.Time {
 	ends, err := time.Parse("Mon, 02 Jan 2006 15:04:05 UTC", got.header.Get("X-Rucio-Auth-Token-Expires"))
 	if err != nil {
 		return time.Time{}
@@ -135,25 +135,26 @@ func (p *page) renewLogin() {
 	if p.r.Method != http.MethodGet || p.fromScript() || !strings.Contains(p.r.Header.Get("Accept"), "text/html") {
 		return
 	}
-	got, err := p.send(call{Method: http.MethodGet, Path: "/auth/renew"}, nil)
+	got, err := p.callAPI(call{Method: http.MethodGet, Path: "/auth/renew"}, nil)
 	if err != nil {
 		return // the login ends with its token
 	}
 	if token := got.header.Get(headerToken); token != "" && token != p.token {
 		p.token = token
-		http.SetCookie(p.w, p.cookie(token, expiry(got)))
+		http.SetCookie(p.w, p.newTokenCookie(token, tokenExpiry(got)))
 	}
 }
 
-// cookie returns that of a token. Without an end it lasts as long as the browser runs.
-func (p *page) cookie(token string, ends time.Time) *http.Cookie {
+// newTokenCookie returns the cookie for a token. If ends is zero, the cookie lasts until the browser closes.
+func (p *page) newTokenCookie(token string, ends time.Time) *http.Cookie {
 	return &http.Cookie{
 		Name: tokenCookie, Value: token, Path: Root, Expires: ends,
 		HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: strings.HasPrefix(p.Origin(), "https:"),
 	}
 }
 
-// localPath returns the page of the console that an address names, or the first page for any other address.
+// localPath returns next if it is a page of the console other than the login, and otherwise Root. This
+// prevents redirects to other sites.
 func localPath(next string) string {
 	to, err := url.Parse(next)
 	if err != nil || !strings.HasPrefix(next, Root) { // browsers take ///host for another host, whatever follows
@@ -166,17 +167,17 @@ func localPath(next string) string {
 	return next
 }
 
-// logOut revokes the token and forgets it.
+// logOut revokes the token and deletes its cookie.
 func logOut(p *page) error {
 	if cookie, err := p.r.Cookie(tokenCookie); err == nil {
 		p.token = cookie.Value
-		_, err := p.ask(http.MethodPost, "/auth/revoke", map[string]string{"token": p.token})
+		_, err := p.callAndRecord(http.MethodPost, "/auth/revoke", map[string]string{"token": p.token})
 		if err != nil && statusOf(err) >= http.StatusInternalServerError {
 			return fmt.Errorf("you are still logged in, since the token could not be revoked: %w; try again", err)
 		} // an expired token need not be revoked
 	}
-	gone := p.cookie("", time.Time{})
+	gone := p.newTokenCookie("", time.Time{})
 	gone.MaxAge = -1
 	http.SetCookie(p.w, gone)
-	return p.redirect(Root + "login")
+	return p.redirectTo(Root + "login")
 }

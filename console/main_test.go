@@ -1,4 +1,4 @@
 package console
 
 // Pages must be whole in tests, however busy the machine is.
-func init() { searchTime = wholeTime }
+func init() { searchTime = fullSearchTime }

@@ -9,13 +9,13 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// metrics are those of this node.
+// metrics holds this node's metric families by name.
 type metrics map[string]*dto.MetricFamily
 
-// readMetrics reads what the node tells Prometheus, and notes the request that does the same.
+// readMetrics gathers the node's Prometheus metrics, and records the equivalent request in p.Calls.
 func (p *page) readMetrics() (metrics, error) {
 	p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: "/metrics"})
-	families, err := p.console.Metrics.Gather() // those that cannot be collected are missing, as in /metrics
+	families, err := p.console.Metrics.Gather() // metrics that cannot be collected are omitted, as in /metrics
 	if len(families) == 0 {
 		return nil, err
 	}
@@ -26,8 +26,8 @@ func (p *page) readMetrics() (metrics, error) {
 	return m, nil
 }
 
-// Sum adds up the values of a metric, of histograms their counts. The pairs of labels and values
-// choose among them.
+// Sum adds up the series of a metric that match labels, which are pairs of a name and a value. A
+// histogram contributes its sample count.
 func (m metrics) Sum(name string, labels ...string) float64 {
 	sum := 0.0
 	for _, one := range m[name].GetMetric() {
@@ -38,8 +38,8 @@ func (m metrics) Sum(name string, labels ...string) float64 {
 	return sum
 }
 
-// earliest returns the first of the Unix times that a metric has, zero if there is none.
-func (m metrics) earliest(name string) time.Time {
+// earliestTime returns the earliest Unix time among a metric's series, or the zero time if there is none.
+func (m metrics) earliestTime(name string) time.Time {
 	var first time.Time
 	for _, one := range m[name].GetMetric() {
 		if at := time.Unix(int64(one.GetGauge().GetValue()), 0); at.Unix() > 0 && (first.IsZero() || at.Before(first)) {
@@ -55,8 +55,8 @@ type rseValue struct {
 	Value float64
 }
 
-// byRSE returns a metric for each RSE, the largest first, where pairs of other labels and values are
-// as wanted. Values of 0 or less are omitted.
+// byRSE returns a metric's positive values with their RSEs, the largest first. wanted are pairs of a
+// label and a value that the series must have.
 func (m metrics) byRSE(name string, wanted ...string) (found []rseValue) {
 	for _, one := range m[name].GetMetric() {
 		if value := one.GetGauge().GetValue(); value > 0 && hasLabels(one, wanted) {
@@ -71,9 +71,9 @@ func (m metrics) byRSE(name string, wanted ...string) (found []rseValue) {
 	return found
 }
 
-// values returns the values that one label has where the others are as wanted and the metric is not 0,
-// in order.
-func (m metrics) values(name, label string, wanted ...string) (values []string) {
+// labelValues returns the sorted, distinct values of a label in a metric's non-zero series. wanted are
+// pairs of a label and a value that the series must have.
+func (m metrics) labelValues(name, label string, wanted ...string) (values []string) {
 	for _, one := range m[name].GetMetric() {
 		if one.GetGauge().GetValue() == 0 || !hasLabels(one, wanted) {
 			continue
@@ -88,7 +88,7 @@ func (m metrics) values(name, label string, wanted ...string) (values []string) 
 	return slices.Compact(values)
 }
 
-// hasLabels reports whether a metric has the values that pairs of labels and values ask for.
+// hasLabels reports whether a series has all wanted pairs of a label and a value.
 func hasLabels(one *dto.Metric, wanted []string) bool {
 	for i := 0; i+1 < len(wanted); i += 2 {
 		found := false

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// notice says at the top of a page what the last action of the user did.
+// notice is a message at the top of a page that reports the result of the user's last action.
 type notice struct {
 	Text, More string
-	// Path leads to what the action made or changed, "" for nowhere.
+	// Path links to the object that the action created or changed, or is "". Link is the link's text.
 	Path, Link string
 	// Partial is set if a part of the action has failed.
 	Partial bool
@@ -25,21 +25,21 @@ const noticeTime = time.Minute
 // leaveNotice shows a notice on the next page.
 func (p *page) leaveNotice(n notice) {
 	text, err := json.Marshal(n)
-	if err != nil || len(text) > 2500 { // a cookie has room for about 4,000 letters
+	if err != nil || len(text) > 2500 { // a cookie holds about 4,000 bytes, and base64 adds a third
 		return
 	}
-	c := p.cookie(base64.RawURLEncoding.EncodeToString(text), time.Now().Add(noticeTime))
+	c := p.newTokenCookie(base64.RawURLEncoding.EncodeToString(text), time.Now().Add(noticeTime))
 	c.Name, c.SameSite = noticeCookie, http.SameSiteStrictMode
 	http.SetCookie(p.w, c)
 }
 
-// takeNotice returns the notice for this page, nil if there is none, and forgets it.
+// takeNotice returns the pending notice, or nil if there is none, and deletes its cookie.
 func (p *page) takeNotice() *notice {
 	left, err := p.r.Cookie(noticeCookie)
 	if err != nil || p.fromScript() {
 		return nil
 	}
-	gone := p.cookie("", time.Time{})
+	gone := p.newTokenCookie("", time.Time{})
 	gone.Name, gone.MaxAge = noticeCookie, -1
 	http.SetCookie(p.w, gone)
 	text, err := base64.RawURLEncoding.DecodeString(left.Value)

@@ -12,28 +12,29 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// overview is the first page.
+// overview is the console's start page.
 type overview struct {
-	// Cluster is nil for those who may not see it.
+	// Cluster is nil unless the user is an admin.
 	Cluster *client.ClusterStatus
 	Metrics metrics
 	Stuck   []rule
 	// Bad counts the bad replicas by RSE, the most first.
 	Bad []rseValue
-	// Backup and Certificate are times, zero if there is none. Those who may not see the cluster learn only of scheduled
-	// backups.
+	// Backup is the time of the last backup, and Certificate the earliest expiry of the node's
+	// certificates. Each is zero if there is none. For users who are not admins, only scheduled backups
+	// count.
 	Backup, Certificate time.Time
 	// Paused is set while deletions are paused.
 	Paused bool
-	// Node is the one that answers.
+	// Node is the name of the node that serves the page.
 	Node string
 	// Concerns lists the problems that need attention, the most urgent first.
 	Concerns []concern
-	// More is set if there are others like them.
+	// More is set if Concerns omits some problems.
 	More bool
 }
 
-// Up counts the nodes that answer.
+// Up counts the reachable members.
 func (o overview) Up() (n int) {
 	for _, m := range o.Cluster.Members {
 		if m.Reachable {
@@ -43,7 +44,7 @@ func (o overview) Up() (n int) {
 	return n
 }
 
-// Leader names the node that leads, "" for none.
+// Leader returns the leader's name, or "" if there is no leader.
 func (o overview) Leader() string {
 	for _, m := range o.Cluster.Members {
 		if m.Leader {
@@ -72,7 +73,7 @@ func (o overview) CertificateEnds() bool {
 	return !o.Certificate.IsZero() && time.Until(o.Certificate) < certificateWarning
 }
 
-// Files returns how many replicas are in a state.
+// Files returns the number of replicas in a state.
 func (o overview) Files(state string) float64 {
 	return o.Metrics.Sum("dapple_catalogue_replicas", "state", state)
 }
@@ -82,7 +83,7 @@ func (o overview) Bytes(state string) float64 {
 	return o.Metrics.Sum("dapple_catalogue_replica_bytes", "state", state)
 }
 
-// Away returns the members that do not answer.
+// Away returns the unreachable members.
 func (o overview) Away() (away []client.Member) {
 	if o.Cluster == nil {
 		return nil
@@ -90,10 +91,10 @@ func (o overview) Away() (away []client.Member) {
 	return slices.DeleteFunc(slices.Clone(o.Cluster.Members), func(m client.Member) bool { return m.Reachable })
 }
 
-// Empty reports whether the catalogue has nothing yet.
+// Empty reports whether the catalogue has no replicas.
 func (o overview) Empty() bool { return o.Metrics.Sum("dapple_catalogue_replicas") == 0 }
 
-// Welcome reports whether the catalogue is new, and can be filled.
+// Welcome reports whether the page shows the first steps: the catalogue is empty, and the cluster accepts writes.
 func (o overview) Welcome() bool {
 	return o.Empty() && len(o.Away()) == 0 && (o.Cluster == nil || o.Cluster.Writes.Accepted)
 }
@@ -101,22 +102,22 @@ func (o overview) Welcome() bool {
 // Refusal says why writes are refused.
 func (o overview) Refusal() string {
 	if v := o.Cluster.Voters; v.Reachable < v.Needed {
-		return fmt.Sprintf("%s needed for writes, %d up.", plural(v.Needed, "node is", "nodes are"), v.Reachable)
+		return fmt.Sprintf("%s needed for writes, %d up.", formatPlural(v.Needed, "node is", "nodes are"), v.Reachable)
 	}
 	return o.Cluster.Writes.Reason
 }
 
-// Title says how the cluster and its data are.
+// Title returns the headline that sums up the health of the cluster and its data.
 func (o overview) Title() string {
 	switch away := len(o.Away()); {
 	case o.Cluster != nil && !o.Cluster.Writes.Accepted:
 		return "Writes are refused"
 	case away > 0:
-		return plural(away, "node is down", "nodes are down")
+		return formatPlural(away, "node is down", "nodes are down")
 	case o.More:
 		return fmt.Sprintf("%d or more things need attention", len(o.Concerns))
 	case len(o.Concerns) > 0:
-		return plural(len(o.Concerns), "thing needs attention", "things need attention")
+		return formatPlural(len(o.Concerns), "thing needs attention", "things need attention")
 	case o.Welcome():
 		return "Welcome to Dapple"
 	}
@@ -138,7 +139,7 @@ func (o overview) StuckRules() string {
 // whose new copy is queued has the state COPYING.
 func (o *overview) countBad(p *page) error {
 	var declared []badReplica
-	_, err := p.within(searchTime, func() (err error) {
+	_, err := p.withTimeout(searchTime, func() (err error) {
 		declared, _, err = readList[badReplica](p, "/replicas/bad/states", url.Values{"state": {"B"}, "page_size": {"1000"}})
 		return err
 	})
@@ -156,7 +157,7 @@ func (o *overview) countBad(p *page) error {
 	return err
 }
 
-// BadReplicas counts them at all RSEs.
+// BadReplicas returns the number of bad replicas at all RSEs.
 func (o overview) BadReplicas() (n float64) {
 	for _, rse := range o.Bad {
 		n += rse.Value
@@ -167,37 +168,37 @@ func (o overview) BadReplicas() (n float64) {
 // metricBackup names the metric with the time of the last scheduled backup. Only nodes with a schedule export it.
 const metricBackup = "dapple_backup_last_success_timestamp_seconds"
 
-// showOverview shows the state of the cluster and what needs attention.
+// showOverview shows the state of the cluster and the problems that need attention.
 func showOverview(p *page) (err error) {
-	p.Title, p.Section, p.Command = "Overview", "overview", command("cluster", "status")
+	p.Title, p.Section, p.Command = "Overview", "overview", dappleCommand("cluster", "status")
 	page := overview{Node: p.Node()}
 	if p.Admin {
 		if page.Cluster, err = p.clusterStatus(); err != nil {
 			return err
 		}
-		p.Also = []string{command("cluster", "backup", ".")}
+		p.Also = []string{dappleCommand("cluster", "backup", ".")}
 		p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: backupPath})
 	}
 	if page.Metrics, err = p.readMetrics(); err != nil {
 		return err
 	}
-	page.Backup = page.Metrics.earliest(metricBackup)
+	page.Backup = page.Metrics.earliestTime(metricBackup)
 	if page.Cluster != nil {
 		if last, err := time.Parse(time.RFC1123, page.Cluster.LastBackup); err == nil && last.After(page.Backup) {
 			page.Backup = last
 		}
 	}
-	page.Certificate = page.Metrics.earliest("dapple_certificate_expiry_timestamp_seconds")
+	page.Certificate = page.Metrics.earliestTime("dapple_certificate_expiry_timestamp_seconds")
 	if err := page.countBad(p); err != nil {
 		return err
 	}
-	settings, err := get[map[string]string](p, "/cluster/settings")
+	settings, err := getJSON[map[string]string](p, "/cluster/settings")
 	if err != nil {
 		return err
 	}
 	page.Paused = settings["pause-deletions"] == "true"
 	page.Stuck, _, err = readList[rule](p, "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
-	p.explainCauses(page.Stuck, shownConcerns) // every few seconds, for as long as the page is open
+	p.explainCauses(page.Stuck, shownConcerns) // only a few, because an open page refreshes every few seconds
 	page.findConcerns()
 	return p.renderUnless(err, "overview", page)
 }
@@ -205,21 +206,22 @@ func showOverview(p *page) (err error) {
 // backupPath is the API path that returns a backup.
 const backupPath = "/cluster/backup"
 
-// sendBackup passes a backup on as the API streams it.
+// sendBackup streams a backup from the API to the browser.
 func sendBackup(p *page) error {
-	if !p.Admin { // the API's refusal would be shown as it is
+	if !p.Admin { // the browser would show the API's raw error response
 		return &apiError{Status: http.StatusForbidden, Message: "only root and admins may have a backup"}
 	}
-	r, err := p.request(p.r.Context(), call{Method: http.MethodGet, Path: backupPath}, nil)
+	r, err := p.newAPIRequest(p.r.Context(), call{Method: http.MethodGet, Path: backupPath}, nil)
 	if err != nil {
 		return err
 	}
-	// Of HTTP/1.0, which nginx speaks, a backup that broke off must not look whole.
+	// The API needs the HTTP version: over HTTP/1.0, which nginx uses, it resets the connection of an
+	// interrupted backup.
 	r.Proto, r.ProtoMajor, r.ProtoMinor = p.r.Proto, p.r.ProtoMajor, p.r.ProtoMinor
 	conn := http.NewResponseController(p.w)
-	_, _ = conn.SetReadDeadline(time.Time{}), conn.SetWriteDeadline(time.Time{}) // the API sets its own while it streams
-	if !serve(p.console.API, p.w, r) {
-		panic(http.ErrAbortHandler) // the browser must not take half a backup for a whole one
+	_, _ = conn.SetReadDeadline(time.Time{}), conn.SetWriteDeadline(time.Time{}) // the API sets its own deadlines while it streams
+	if !serveAPI(p.console.API, p.w, r) {
+		panic(http.ErrAbortHandler) // the browser must not mistake a partial backup for a complete one
 	}
 	return nil
 }

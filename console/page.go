@@ -10,15 +10,14 @@ import (
 	"github.com/dapple-catalogue/dapple/console/form"
 )
 
-// page is one request of a browser and what its answer is made of. Templates read the exported
-// fields.
+// page holds one request of a browser and the data for its response. Templates read the exported fields.
 type page struct {
 	console *Console
 	w       http.ResponseWriter
 	r       *http.Request
 	token   string // "" without a login
 
-	// Title and Section head the page; Section is the entry of the menu that it belongs to.
+	// Title is the page's heading, and Section the menu entry that the page belongs to.
 	Title, Section string
 	// Account is the logged-in account; "" without a login. Admin is set for root and admins.
 	Account string
@@ -28,40 +27,40 @@ type page struct {
 	Calls   []call
 	Command string
 	Also    []string
-	// Notice says what the last action did, nil for nothing.
+	// Notice reports the result of the last action, or is nil.
 	Notice *notice
-	// Wrong says what is wrong with the filter or the login that was sent, nil for nothing.
+	// Wrong is the error in the submitted filter or login, or nil.
 	Wrong *form.Problem
-	// Unsent is a form that came without a login, to be sent again after it.
+	// Unsent holds a form that was submitted without a login, so that the user can resubmit it after logging in.
 	Unsent url.Values
 	Data   any
 }
 
-// handler answers a request. Its error becomes the answer.
+// handler responds to a request. If it returns an error, the console shows an error page.
 type handler func(p *page) error
 
-// errNoPage answers addresses that the console does not have.
+// errNoPage is the error for a URL that the console does not serve.
 var errNoPage = &apiError{Status: http.StatusNotFound, Message: "the console has no such page"}
 
-// open returns a handler that needs no login.
-func (c *Console) open(h handler) http.HandlerFunc {
+// publicHandler adapts a handler that needs no login.
+func (c *Console) publicHandler(h handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		p := &page{console: c, w: w, r: r}
 		if err := h(p); err != nil {
-			p.fail(err)
+			p.renderError(err)
 		}
 	}
 }
 
-// closed returns a handler for those who are logged in.
-func (c *Console) closed(h handler) http.HandlerFunc {
-	return c.open(func(p *page) error {
+// loggedInHandler adapts a handler that needs a login. It also takes a page slot and renews the token.
+func (c *Console) loggedInHandler(h handler) http.HandlerFunc {
+	return c.publicHandler(func(p *page) error {
 		cookie, err := p.r.Cookie(tokenCookie)
 		if err != nil {
 			return p.needLogin()
 		}
 		p.token = cookie.Value
-		switch err := p.identify(); {
+		switch err := p.identifyUser(); {
 		case statusOf(err) == http.StatusUnauthorized:
 			return p.needLogin()
 		case err != nil:
@@ -80,28 +79,28 @@ func (c *Console) closed(h handler) http.HandlerFunc {
 	})
 }
 
-// identify finds out who is logged in.
-func (p *page) identify() error {
-	got, err := p.send(call{Method: http.MethodGet, Path: "/accounts/whoami"}, nil)
+// identifyUser sets p.Account and p.Admin from the user's token.
+func (p *page) identifyUser() error {
+	got, err := p.callAPI(call{Method: http.MethodGet, Path: "/accounts/whoami"}, nil)
 	if err != nil {
 		return err
 	}
 	var who struct{ Account string }
-	if err := decode(got, &who); err != nil {
+	if err := decodeResponse(got, &who); err != nil {
 		return err
 	}
 	p.Account, p.Admin = who.Account, who.Account == "root"
 	if p.Admin {
 		return nil
 	}
-	if got, err = p.send(call{Method: http.MethodGet, Path: apiPath("accounts", who.Account, "attr")}, nil); err != nil {
+	if got, err = p.callAPI(call{Method: http.MethodGet, Path: apiPath("accounts", who.Account, "attr")}, nil); err != nil {
 		return err
 	}
 	var attributes []struct {
 		Key   string
 		Value any
 	}
-	if err := decode(got, &attributes); err != nil {
+	if err := decodeResponse(got, &attributes); err != nil {
 		return err
 	}
 	for _, a := range attributes {
@@ -110,15 +109,15 @@ func (p *page) identify() error {
 	return nil
 }
 
-// render answers with a page.
-func (p *page) render(name string, data any) error { return p.renderAs(http.StatusOK, name, data) }
+// renderPage responds with status 200 and the named template.
+func (p *page) renderPage(name string, data any) error { return p.renderAs(http.StatusOK, name, data) }
 
-// renderUnless answers with a page if there is no error.
+// renderUnless returns err if it is not nil, and otherwise calls renderPage.
 func (p *page) renderUnless(err error, name string, data any) error {
 	if err != nil {
 		return err
 	}
-	return p.render(name, data)
+	return p.renderPage(name, data)
 }
 
 func (p *page) renderAs(status int, name string, data any) error {
@@ -139,10 +138,10 @@ func (p *page) renderAs(status int, name string, data any) error {
 	return nil
 }
 
-// Node names the node that answers.
+// Node returns the name of the node that serves the page.
 func (p *page) Node() string { return p.console.Node }
 
-// Version is that of the node.
+// Version returns the node's version.
 func (p *page) Version() string { return p.console.Version }
 
 // Origin is the base URL by which the browser reaches the node.
@@ -154,36 +153,36 @@ func (p *page) Origin() string {
 	return scheme + "://" + p.r.Host
 }
 
-// Here is the address of the page.
+// Here returns the path and query of the page.
 func (p *page) Here() string { return p.r.URL.RequestURI() }
 
-// LoginLine returns the command that keeps a token for the other lines with curl.
+// LoginLine returns the shell command that sets $TOKEN for the page's curl commands.
 func (p *page) LoginLine() string {
 	return fmt.Sprintf("TOKEN=$(curl -s -o /dev/null -D - -H %s -H 'X-Rucio-Username: USER' -H 'X-Rucio-Password: PASSWORD' %s | tr -d '\\r' | grep -i '^x-rucio-auth-token:' | cut -d ' ' -f 2)",
-		quote(headerAccount+": "+p.Account), quote(p.Origin()+"/auth/userpass"))
+		shellQuote(headerAccount+": "+p.Account), shellQuote(p.Origin()+"/auth/userpass"))
 }
 
-// May reports whether the account may apply an action, which has the name that permissions call it.
+// May reports whether the account has the permission for an action, such as add_rule.
 func (p *page) May(action string) bool {
-	got, err := p.send(call{Method: http.MethodGet, Path: apiPath("accounts", p.Account, "permissions", action)}, nil)
+	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("accounts", p.Account, "permissions", action)}, nil)
 	var answer struct{ Allowed bool }
-	return err == nil && decode(got, &answer) == nil && answer.Allowed
+	return err == nil && decodeResponse(got, &answer) == nil && answer.Allowed
 }
 
-// Query returns a parameter of the page's address.
+// Query returns a query parameter of the page's URL.
 func (p *page) Query(name string) string { return p.r.URL.Query().Get(name) }
 
 // Headers that the console shares with static/parts.js.
 const (
-	headerPage     = "X-Dapple-Page"     // the address of the page whose script sends the request
+	headerPage     = "X-Dapple-Page"     // the URL of the page whose script sends the request
 	headerRedirect = "X-Dapple-Redirect" // the page that the script must open
 )
 
 // fromScript reports whether a script requests a part of a page that is already open.
 func (p *page) fromScript() bool { return p.r.Header.Get(headerPage) != "" }
 
-// redirect sends the browser to another page, also where a script has asked.
-func (p *page) redirect(to string) error {
+// redirectTo sends the browser to another page. A script gets the target in headerRedirect.
+func (p *page) redirectTo(to string) error {
 	if p.fromScript() {
 		p.w.Header().Set(headerRedirect, to)
 		p.w.WriteHeader(http.StatusNoContent)
@@ -193,20 +192,21 @@ func (p *page) redirect(to string) error {
 	return nil
 }
 
-// nothing leaves the page of a script that has asked as it is.
-func (p *page) nothing() error {
+// sendNoContent responds with 204, so that the requesting script leaves its page unchanged.
+func (p *page) sendNoContent() error {
 	p.w.WriteHeader(http.StatusNoContent)
 	return nil
 }
 
-// needLogin shows the login, and afterwards the page that was asked for. A form that is being filled in stays.
+// needLogin redirects to the login, which then returns to the requested page. It does not navigate away
+// from a form that the user is filling in, and it preserves a submitted form in p.Unsent.
 func (p *page) needLogin() error {
 	if p.r.Method != http.MethodGet {
 		if err := p.readForm(); err != nil {
 			return err
 		}
 		p.Unsent = p.r.PostForm
-		p.Unsent.Del("password") // no page has it; the form asks again
+		p.Unsent.Del("password") // never send a password back; the form asks again
 		return &apiError{Status: http.StatusUnauthorized, Message: "nothing was done, because your login has ended: log in, and send the form again"}
 	}
 	back := url.Values{}
@@ -214,15 +214,15 @@ func (p *page) needLogin() error {
 		back.Set("next", p.r.URL.RequestURI())
 	} else if current, err := url.Parse(p.r.Header.Get(headerPage)); err == nil {
 		if strings.HasPrefix(current.Path, Root+"actions/") {
-			return p.nothing()
+			return p.sendNoContent()
 		}
 		back.Set("next", current.RequestURI())
 	}
-	return p.redirect(Root + "login?" + back.Encode())
+	return p.redirectTo(Root + "login?" + back.Encode())
 }
 
-// fail answers with an error.
-func (p *page) fail(err error) {
+// renderError responds with an error page.
+func (p *page) renderError(err error) {
 	status := statusOf(err)
 	p.Title, p.Section = http.StatusText(status), ""
 	if p.renderAs(status, "error", err.Error()) != nil {

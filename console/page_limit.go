@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// maxName and maxPFN are the lengths in bytes of the longest name of a DID with its scope, and of the longest PFN.
+	// maxName is the maximum length in bytes of a DID's scope and name, and maxPFN that of a PFN.
 	maxName, maxPFN = 1100, 4096
 	// maxAddress bounds the path and query of a page, which repeats them in its links.
 	maxAddress = 16 << 10
@@ -30,8 +30,9 @@ func pageLimits(longReads int) (perAccount, total int) {
 	return max(total/4, 1), total
 }
 
-// awaitBody reads the request to its end, so that a slow sender holds no slot. The server would also wait for a body
-// that is no form, as soon as the page is sent.
+// awaitBody reads the whole request body before the page takes a slot, so that a slow sender holds
+// none. It also drains bodies that are not forms, because the server would wait for them when it sends
+// the page.
 func (p *page) awaitBody() error {
 	if p.r.Method == http.MethodPost {
 		if err := p.readForm(); err != nil {
@@ -42,8 +43,8 @@ func (p *page) awaitBody() error {
 	return formError(err)
 }
 
-// takeSlot waits until the page may be made, and returns the function that frees its slot. Responses that wait for
-// events or stream need none: the limits of their routes in the API bound them.
+// takeSlot waits for a page slot, and returns the function that frees it. The change feed and backups
+// need no slot, because the API limits their routes.
 func (p *page) takeSlot() (free func(), err error) {
 	if path := strings.TrimPrefix(p.r.URL.Path, Root); path == "changes/next" || path == "backup" {
 		return func() {}, nil

@@ -88,7 +88,7 @@ func TestSlowSenderHoldsNoSlot(t *testing.T) {
 			r := httptest.NewRequest(tc.method, Root+"actions/x", watchedBody{body, func() { require.True(t, isFree(), tc) }})
 			r.Header.Set("Content-Type", tc.contentType)
 			r.AddCookie(&http.Cookie{Name: tokenCookie, Value: "token"})
-			c.closed(func(p *page) error {
+			c.loggedInHandler(func(p *page) error {
 				require.Zero(t, body.Len(), tc)
 				require.Equal(t, tc.want, p.r.PostForm.Get("a"))
 				held = !isFree()

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// reportPage is a report as a picture.
+// reportPage is a report drawn as a chart.
 type reportPage struct {
 	Show string
 	// By is the key by which the report groups its sums: account, rse, or a metadata key.
@@ -19,36 +19,36 @@ type reportPage struct {
 	Others bool
 	Rows   []reportRow
 	Weeks  []reportWeek
-	// Whole is the sum of all rows, and Left counts those that are not shown.
+	// Whole is the sum of the bytes of all rows. Left counts the rows that are not shown.
 	Whole, Left int64
 	// Partial is set if there was no time for the whole report.
 	Partial bool
 }
 
-// reportRow is one bar.
+// reportRow is one bar of a chart.
 type reportRow struct {
 	Scope, Name string
-	// Path leads to the page of what the bar is about, "" for none.
+	// Path links to the page of the row's account, RSE, scope or dataset, or is "".
 	Path         string
 	Files, Bytes int64
 	Bar          []segment
 	parts        map[string]int64
 }
 
-// reportWeek is one column.
+// reportWeek is one column of a weekly chart.
 type reportWeek struct {
 	Week         string
 	Files, Bytes int64
 	Grown        *int64 `json:"grown_bytes"`
 	Complete     bool
-	// At, Wide and High are where the column stands in a picture of 100 by 100.
+	// At, Wide and High are the column's offset, width and height in a chart of 100 by 100.
 	At, Wide, High float64 `json:"-"`
 }
 
-// Top returns where the column begins from above.
+// Top returns the y coordinate of the column's top edge.
 func (w reportWeek) Top() float64 { return 100 - w.High }
 
-// report is one of the pictures.
+// report is one of the charts that the page offers.
 type report struct {
 	Name, Title string
 	read        func(p *page, r *reportPage) error
@@ -66,7 +66,7 @@ var reports = []report{
 	{"space", "Space by metadata", readSpaceReport},
 }
 
-// Reports are the pictures to choose from.
+// Reports returns the charts that the page offers.
 func (reportPage) Reports() []report { return reports }
 
 // showReports draws a report.
@@ -76,21 +76,21 @@ func showReports(p *page) (err error) {
 	if at < 0 {
 		return errNoPage
 	}
-	p.Title, p.Section, p.Command = reports[at].Title, "reports", command("report", page.Show)
-	page.Partial, err = p.within(p.patience(), func() error { return reports[at].read(p, &page) })
+	p.Title, p.Section, p.Command = reports[at].Title, "reports", dappleCommand("report", page.Show)
+	page.Partial, err = p.withTimeout(p.searchTimeout(), func() error { return reports[at].read(p, &page) })
 	if status := statusOf(err); err != nil && page.By != "" && status >= 400 && status < 500 {
-		p.refuse(err, "by")
+		p.setFilterError(err, "by")
 		return p.renderAs(status, "reports", page)
 	}
 	return p.renderUnless(err, "reports", page)
 }
 
-// eachLine reads all parts of a list.
+// eachLine calls visit for each item on all pages of a list.
 func eachLine[T any](p *page, path string, query url.Values, visit func(T)) error {
 	query.Set("page_size", "1000")
 	p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: path + "?" + query.Encode()})
 	for {
-		got, err := p.send(call{Method: http.MethodGet, Path: path + "?" + query.Encode()}, nil)
+		got, err := p.callAPI(call{Method: http.MethodGet, Path: path + "?" + query.Encode()}, nil)
 		if err != nil {
 			return err
 		}
@@ -107,24 +107,25 @@ func eachLine[T any](p *page, path string, query url.Values, visit func(T)) erro
 	}
 }
 
-// readUsageReport sums up what the rules of accounts hold at RSEs.
+// readUsageReport sums up the usage of accounts at RSEs, by account or by RSE.
 func readUsageReport(p *page, r *reportPage) error {
 	type line struct {
 		Account, RSE string
 		Files, Bytes int64
 	}
 	rows := map[string]*reportRow{}
-	defer r.draw(rows)
+	defer r.layOutBars(rows)
 	return eachLine(p, "/reports/usage", url.Values{}, func(l line) {
 		name, part, path := l.Account, l.RSE, accountPath(l.Account)
 		if r.By == "rse" {
 			name, part, path = l.RSE, l.Account, rsePath(l.RSE)
 		}
-		addTo(rows, name, path, part, l.Files, l.Bytes)
+		addToRow(rows, name, path, part, l.Files, l.Bytes)
 	})
 }
 
-// readMovedReport sums up what movers copied between sites, or RSEs without one, and in each week.
+// readMovedReport sums up the data that movers copied, by pair of sites and by week. An RSE without a
+// site counts as its own site.
 func readMovedReport(p *page, r *reportPage) error {
 	type line struct {
 		Week                string
@@ -135,9 +136,9 @@ func readMovedReport(p *page, r *reportPage) error {
 	}
 	place := func(site, rse *string) string { return cmp.Or(formatAny(site), formatAny(rse), "unknown") }
 	rows, weeks := map[string]*reportRow{}, map[string]*reportWeek{}
-	defer r.draw(rows)
+	defer r.layOutBars(rows)
 	err := eachLine(p, "/reports/moved", url.Values{}, func(l line) {
-		addTo(rows, place(l.SourceSite, l.Source)+" → "+place(l.DestinationSite, l.Destination), "", "", l.Files, l.Bytes)
+		addToRow(rows, place(l.SourceSite, l.Source)+" → "+place(l.DestinationSite, l.Destination), "", "", l.Files, l.Bytes)
 		if weeks[l.Week] == nil {
 			weeks[l.Week] = &reportWeek{Week: l.Week, Complete: true}
 		}
@@ -152,15 +153,16 @@ func readMovedReport(p *page, r *reportPage) error {
 	return err
 }
 
-// readGrowthReport reads what was stored at the end of each week.
+// readGrowthReport reads the stored size at the end of each week.
 func readGrowthReport(p *page, r *reportPage) (err error) {
-	r.Weeks, err = growth(p, url.Values{"weeks": {"52"}})
+	r.Weeks, err = readWeeklySizes(p, url.Values{"weeks": {"52"}})
 	return err
 }
 
-// growth returns what was stored at the end of each week, from the first with files on.
-func growth(p *page, query url.Values) ([]reportWeek, error) {
-	weeks, err := get[[]reportWeek](p, "/reports/growth?"+query.Encode())
+// readWeeklySizes returns the stored size at the end of each week. It drops the empty weeks at the
+// start, but keeps at least fewestWeeks.
+func readWeeklySizes(p *page, query url.Values) ([]reportWeek, error) {
+	weeks, err := getJSON[[]reportWeek](p, "/reports/growth?"+query.Encode())
 	first := slices.IndexFunc(weeks, func(w reportWeek) bool { return w.Files > 0 })
 	if first < 0 {
 		first = len(weeks)
@@ -189,16 +191,16 @@ type reportPart[T any] struct {
 	Next *string
 }
 
-// eachRow reads the parts of a report, as long as there is time.
+// eachRow calls visit for each row in all parts of a report.
 func eachRow[T any](p *page, path string, query url.Values, visit func(T)) error {
 	p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: path + "?" + query.Encode()})
 	for {
-		got, err := p.send(call{Method: http.MethodGet, Path: path + "?" + query.Encode()}, nil)
+		got, err := p.callAPI(call{Method: http.MethodGet, Path: path + "?" + query.Encode()}, nil)
 		if err != nil {
 			return err
 		}
 		var part reportPart[T]
-		if err := decode(got, &part); err != nil {
+		if err := decodeResponse(got, &part); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 		for _, row := range part.Rows {
@@ -214,10 +216,10 @@ func eachRow[T any](p *page, path string, query url.Values, visit func(T)) error
 // readDatasetReport finds the largest datasets.
 func readDatasetReport(p *page, r *reportPage) error {
 	rows := map[string]*reportRow{}
-	defer r.draw(rows)
+	defer r.layOutBars(rows)
 	return eachRow(p, "/reports/datasets", url.Values{"limit": {fmt.Sprint(shownRows)}}, func(d reportRow) {
 		name := d.Scope + ":" + d.Name
-		addTo(rows, name, didPath(d.Scope, d.Name), "", d.Files, d.Bytes)
+		addToRow(rows, name, didPath(d.Scope, d.Name), "", d.Files, d.Bytes)
 		rows[name].Scope, rows[name].Name = d.Scope, d.Name
 	})
 }
@@ -229,20 +231,20 @@ func readSpaceReport(p *page, r *reportPage) error {
 		Files, Bytes int64
 	}
 	r.By = cmp.Or(r.By, "scope")
-	p.Command = command("report", "space", "--by", r.By)
+	p.Command = dappleCommand("report", "space", "--by", r.By)
 	rows := map[string]*reportRow{}
-	defer r.draw(rows)
+	defer r.layOutBars(rows)
 	return eachRow(p, "/reports/space", url.Values{"by": {r.By}}, func(l line) {
 		path := ""
 		if l.Value != nil && r.By == "scope" {
 			path = Root + "dids?" + url.Values{"scope": {*l.Value}}.Encode()
 		}
-		addTo(rows, cmp.Or(formatAny(l.Value), "no value"), path, "", l.Files, l.Bytes)
+		addToRow(rows, cmp.Or(formatAny(l.Value), "no value"), path, "", l.Files, l.Bytes)
 	})
 }
 
-// addTo adds to a part of a row.
-func addTo(rows map[string]*reportRow, name, path, part string, files, bytes int64) {
+// addToRow adds files and bytes to one segment of a row. It creates the row if needed.
+func addToRow(rows map[string]*reportRow, name, path, part string, files, bytes int64) {
 	row := rows[name]
 	if row == nil {
 		row = &reportRow{Name: name, Path: path, parts: map[string]int64{}}
@@ -252,8 +254,8 @@ func addTo(rows map[string]*reportRow, name, path, part string, files, bytes int
 	row.parts[part] += bytes
 }
 
-// draw keeps the largest rows, and colours the largest parts of all.
-func (r *reportPage) draw(rows map[string]*reportRow) {
+// layOutBars keeps the largest rows and computes their bars. The largest parts overall get their own colours.
+func (r *reportPage) layOutBars(rows map[string]*reportRow) {
 	parts := map[string]int64{}
 	for _, row := range rows {
 		r.Whole += row.Bytes
@@ -272,15 +274,15 @@ func (r *reportPage) draw(rows map[string]*reportRow) {
 	r.Others = len(r.Legend) > legendParts
 	r.Legend = r.Legend[:min(len(r.Legend), legendParts)]
 	for i := range r.Rows {
-		r.Rows[i].Bar = r.bar(&r.Rows[i])
+		r.Rows[i].Bar = r.barSegments(&r.Rows[i])
 	}
 	if len(r.Legend) == 1 && r.Legend[0] == "" {
 		r.Legend = nil
 	}
 }
 
-// bar returns the parts of a row; what has no colour of its own comes last.
-func (r *reportPage) bar(row *reportRow) []segment {
+// barSegments returns the segments of a row. Parts without their own colour are merged into the last segment.
+func (r *reportPage) barSegments(row *reportRow) []segment {
 	var triples []any
 	rest := row.Bytes
 	for i, part := range r.Legend {
@@ -292,7 +294,7 @@ func (r *reportPage) bar(row *reportRow) []segment {
 	return newBar(r.Rows[0].Bytes, append(triples, "", rest, "others "+formatBytes(rest))...)
 }
 
-// placeColumns gives each week its place in the picture.
+// placeColumns computes the position and size of each week's column.
 func placeColumns(weeks []reportWeek) {
 	most := int64(1)
 	for _, w := range weeks {

@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
 )
 
-// rseLine is an RSE with what is there.
+// rseLine is an RSE with its replica counts and space usage.
 type rseLine struct {
 	RSE          string
 	Type         string `json:"rse_type"`
@@ -46,20 +46,20 @@ type usage struct {
 // share is the part of a whole that is used.
 type share struct{ Used, Whole float64 }
 
-func (s share) percent() float64 { return percent(s.Used, s.Whole) }
+func (s share) usedPercent() float64 { return percentOf(s.Used, s.Whole) }
 
-// Percent writes the part with a digit where it matters.
+// Percent formats the used percentage, with one decimal between 95 and 100.
 func (s share) Percent() string {
-	if p := s.percent(); p >= 95 && p < 100 {
+	if p := s.usedPercent(); p >= 95 && p < 100 {
 		return fmt.Sprintf("%.1f %%", p)
 	}
-	return fmt.Sprintf("%.0f %%", s.percent())
+	return fmt.Sprintf("%.0f %%", s.usedPercent())
 }
 
-// Tone says how soon the space runs out.
-func (s share) Tone() string { return fullTone(s.percent()) }
+// Tone returns the colour for the used percentage.
+func (s share) Tone() string { return fullTone(s.usedPercent()) }
 
-// Bar shows the part.
+// Bar returns the segments of a bar that shows the used part.
 func (s share) Bar() []segment { return newBar(s.Whole, s.Tone(), s.Used, s.Percent()+" used") }
 
 // Used returns how full the storage of an RSE is.
@@ -67,12 +67,12 @@ func (l rseLine) Used() share {
 	if l.Storage == nil {
 		return share{}
 	}
-	used, _ := number(l.Storage.Used)
-	whole, _ := number(l.Storage.Total)
+	used, _ := toFloat(l.Storage.Used)
+	whole, _ := toFloat(l.Storage.Total)
 	return share{used, whole}
 }
 
-// Problems says what is wrong at an RSE.
+// Problems lists an RSE's problems in one line, or returns "" if it has none.
 func (l rseLine) Problems() string {
 	var problems []string
 	for _, s := range l.States {
@@ -88,18 +88,19 @@ func (l rseLine) Problems() string {
 	return strings.Join(problems, ", ")
 }
 
-// rseList is the RSEs of an expression by site, those first that are full.
+// rseList holds the RSEs that match an expression, grouped by site, the fullest first.
 type rseList struct {
 	Expression string
 	// Flat is set for a list without sites, the fullest first.
 	Flat  bool
 	Sites []rseSite
-	// RSEs counts them. Full ones have no space left, and Filling ones soon.
+	// RSEs is the number of RSEs. Full counts those that are at least 95 % full, and Filling the others
+	// that are at least 85 % full.
 	RSEs, Full, Filling int
 	Total               share
 }
 
-// rseSite is the RSEs with the same attribute site.
+// rseSite groups the RSEs that have the same value of the attribute site.
 type rseSite struct {
 	Name  string
 	Place string
@@ -119,10 +120,10 @@ func showRSEs(p *page) error {
 		query.Set("expression", found.Expression)
 		words = append(words, found.Expression)
 	}
-	p.Command = command(words...)
+	p.Command = dappleCommand(words...)
 	lines, err := getAll[rseLine](p, "/rses", query)
 	if status := statusOf(err); err != nil && found.Expression != "" && status >= 400 && status < 500 {
-		p.refuse(err, "expression")
+		p.setFilterError(err, "expression")
 		return p.renderAs(status, "rses", found)
 	}
 	if err != nil {
@@ -133,17 +134,17 @@ func showRSEs(p *page) error {
 		return err
 	}
 	for i := range lines {
-		if err := lines[i].complete(p, m); err != nil {
+		if err := lines[i].readDetails(p, m); err != nil {
 			return err
 		}
 	}
-	found.add(lines)
-	return p.render("rses", found)
+	found.addRSEs(lines)
+	return p.renderPage("rses", found)
 }
 
-// complete adds what the list of the API lacks.
-func (l *rseLine) complete(p *page, m metrics) error {
-	l.count(m)
+// readDetails adds the replica counts, storage usage and site, which the API's list of RSEs lacks.
+func (l *rseLine) readDetails(p *page, m metrics) error {
+	l.countReplicas(m)
 	sources, err := p.usageOf(l.RSE)
 	if err != nil {
 		return err
@@ -153,12 +154,12 @@ func (l *rseLine) complete(p *page, m metrics) error {
 			l.Storage = &u
 		}
 	}
-	got, err := p.send(call{Method: http.MethodGet, Path: apiPath("rses", l.RSE, "attr")}, nil)
+	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("rses", l.RSE, "attr")}, nil)
 	if err != nil {
 		return err
 	}
 	attributes := map[string]any{}
-	err = decode(got, &attributes)
+	err = decodeResponse(got, &attributes)
 	l.Site = formatAny(attributes["site"])
 	var place []string
 	if tier := formatAny(attributes["tier"]); tier != "" {
@@ -171,9 +172,9 @@ func (l *rseLine) complete(p *page, m metrics) error {
 	return err
 }
 
-// add sorts RSEs into their sites and sums them up.
-func (l *rseList) add(lines []rseLine) {
-	slices.SortStableFunc(lines, func(a, b rseLine) int { return cmp.Compare(b.Used().percent(), a.Used().percent()) })
+// addRSEs groups RSEs by site and sums up their space.
+func (l *rseList) addRSEs(lines []rseLine) {
+	slices.SortStableFunc(lines, func(a, b rseLine) int { return cmp.Compare(b.Used().usedPercent(), a.Used().usedPercent()) })
 	for _, line := range lines {
 		if l.Flat {
 			line.Site, line.Place = "", ""
@@ -198,9 +199,9 @@ func (l *rseList) add(lines []rseLine) {
 	}
 }
 
-// count reads how many replicas are in which state.
-func (l *rseLine) count(m metrics) {
-	for _, state := range m.values("dapple_catalogue_replicas", "state", "rse", l.RSE) {
+// countReplicas reads the RSE's replica counts by state, and its missing space, from the metrics.
+func (l *rseLine) countReplicas(m metrics) {
+	for _, state := range m.labelValues("dapple_catalogue_replicas", "state", "rse", l.RSE) {
 		in := stateCount{
 			State: state,
 			Files: m.Sum("dapple_catalogue_replicas", "rse", l.RSE, "state", state),
@@ -211,9 +212,9 @@ func (l *rseLine) count(m metrics) {
 	l.Missing = m.Sum("dapple_catalogue_missing_space_bytes", "rse", l.RSE)
 }
 
-// usageOf reads what is known of the space of an RSE, without a note of the request: a list has many.
+// usageOf reads the space usage of an RSE. It does not record the call, because a list makes one call per RSE.
 func (p *page) usageOf(rse string) ([]usage, error) {
-	got, err := p.send(call{Method: http.MethodGet, Path: apiPath("rses", rse, "usage")}, nil)
+	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("rses", rse, "usage")}, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -229,7 +230,7 @@ type rsePage struct {
 	Accounts   []accountUsage
 	// Weeks holds the amount that the RSE stored at the end of each week.
 	Weeks []reportWeek
-	// Distances are those to other RSEs, the nearest first. MoreDistances is set if there was no time to ask for all.
+	// Distances lists the distances to other RSEs, the nearest first. MoreDistances is set if reading them timed out.
 	Distances     []client.Distance
 	MoreDistances bool
 	// Trash is empty until the cluster has a trash.
@@ -242,13 +243,13 @@ func (r rsePage) Ignored() []string { return rseattr.Notes(r.Attributes) }
 
 // readDistances asks for the distance to each RSE, since the API has no list.
 func (r *rsePage) readDistances(p *page) (err error) {
-	r.MoreDistances, err = p.within(p.patience()/2, func() error {
+	r.MoreDistances, err = p.withTimeout(p.searchTimeout()/2, func() error {
 		names, err := p.namesOf("rses", mostNames)
 		if err = cmp.Or(err, p.r.Context().Err()); err != nil {
 			return err
 		}
 		for _, to := range names {
-			got, err := p.send(call{Method: http.MethodGet, Path: apiPath("rses", r.RSE, "distances", to)}, nil)
+			got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("rses", r.RSE, "distances", to)}, nil)
 			if statusOf(err) == http.StatusNotFound { // it was deleted meanwhile
 				continue
 			}
@@ -280,19 +281,19 @@ type rseAddress struct {
 	Port                     int
 }
 
-// Origin returns the address without its prefix, which tells it from the others of its RSE.
+// Origin returns the scheme, host and port, which identify the protocol within its RSE.
 func (a rseAddress) Origin() string {
 	return a.Scheme + "://" + strings.TrimSuffix(net.JoinHostPort(a.Hostname, strconv.Itoa(a.Port)), ":0")
 }
 
-// rseUse says what an RSE is in use for.
+// rseUse says whether an RSE allows reads, writes and deletions.
 type rseUse struct {
 	Read   bool `json:"availability_read"`
 	Write  bool `json:"availability_write"`
 	Delete bool `json:"availability_delete"`
 }
 
-// Off names what is turned off, "" for nothing.
+// Off lists the disabled operations, or returns "" if all are enabled.
 func (u rseUse) Off() string {
 	var off []string
 	for _, use := range []struct {
@@ -314,10 +315,10 @@ type accountUsage struct {
 	Quota   *client.ByteLimit `json:"quota_bytes"`
 }
 
-// Share returns how much of the quota is used, nil without one.
+// Share returns the used part of the quota, or nil if there is no finite quota.
 func (u accountUsage) Share() *share { return shareOf(u.Bytes, u.Quota) }
 
-// shareOf returns how much of a limit is used, nil if there is none to reach.
+// shareOf returns the used part of a limit, or nil if the limit is missing or unlimited.
 func shareOf(bytes int64, limit *client.ByteLimit) *share {
 	if limit == nil || *limit < 0 {
 		return nil
@@ -328,14 +329,14 @@ func shareOf(bytes int64, limit *client.ByteLimit) *share {
 // showRSE shows one RSE with its settings and who uses it.
 func showRSE(p *page) (err error) {
 	name := p.r.PathValue("rse")
-	p.Title, p.Section, p.Command = name, "rses", command("rse", "show", name)
-	p.Also = []string{command("rse", "accounts", name), command("rse", "distance", name)}
+	p.Title, p.Section, p.Command = name, "rses", dappleCommand("rse", "show", name)
+	p.Also = []string{dappleCommand("rse", "accounts", name), dappleCommand("rse", "distance", name)}
 	var page rsePage
 	page.RSE = name
-	if page.Settings, err = get[rseSettings](p, apiPath("rses", name)); err != nil {
+	if page.Settings, err = getJSON[rseSettings](p, apiPath("rses", name)); err != nil {
 		return err
 	}
-	if page.Attributes, err = get[map[string]any](p, apiPath("rses", name, "attr")); err != nil {
+	if page.Attributes, err = getJSON[map[string]any](p, apiPath("rses", name, "attr")); err != nil {
 		return err
 	}
 	delete(page.Attributes, name) // every RSE has its own name as an attribute
@@ -354,20 +355,20 @@ func showRSE(p *page) (err error) {
 	if err = page.readDistances(p); err != nil {
 		return err
 	}
-	if page.Trash, err = get[[]client.TrashUsage](p, "/trash/usage?rse="+url.QueryEscape(name)); err != nil {
+	if page.Trash, err = getJSON[[]client.TrashUsage](p, "/trash/usage?rse="+url.QueryEscape(name)); err != nil {
 		return err
 	}
-	if page.Verification, err = p.verification(p.patience()/2, url.Values{"rse": {name}}); err != nil {
+	if page.Verification, err = p.readVerification(p.searchTimeout()/2, url.Values{"rse": {name}}); err != nil {
 		return err
 	}
 	m, err := p.readMetrics()
 	if err != nil {
 		return err
 	}
-	page.count(m)
-	page.Weeks, err = growth(p, url.Values{"rse_expression": {name}, "weeks": {strconv.Itoa(fewestWeeks)}})
+	page.countReplicas(m)
+	page.Weeks, err = readWeeklySizes(p, url.Values{"rse_expression": {name}, "weeks": {strconv.Itoa(fewestWeeks)}})
 	if slices.IndexFunc(page.Weeks, func(w reportWeek) bool { return w.Files > 0 }) >= len(page.Weeks)-1 {
-		page.Weeks = nil // one week is no growth
+		page.Weeks = nil // a single week shows no growth
 	}
 	return p.renderUnless(err, "rse", page)
 }

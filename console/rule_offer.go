@@ -8,11 +8,11 @@ import (
 	"github.com/dapple-catalogue/dapple/console/form"
 )
 
-// ruleOffer helps to choose where a new rule copies something: how much that is, where rules keep it, and where its account
-// has room.
+// ruleOffer helps to choose the RSEs of a new rule. It has the DID's size, the RSEs where rules already
+// keep it, and the account's remaining quotas.
 type ruleOffer struct {
 	didLine
-	// Account pays for the copies, and Rooms are its quotas, those first with most space left.
+	// Account is charged for the copies. Rooms are its quotas, sorted by free space, the largest first.
 	Account string
 	Rooms   []accountSpace
 }
@@ -20,28 +20,28 @@ type ruleOffer struct {
 // shownRooms is the maximum number of RSEs that the offer lists.
 const shownRooms = 8
 
-// ruleOffer returns the offer for a DID, nil if there is none of that name.
-func (p *page) ruleOffer(did, account string) *ruleOffer {
-	defer func(noted []call) { p.Calls = noted }(p.Calls) // the page shows what its form sends
+// readRuleOffer returns the offer for a DID, or nil if the DID does not exist.
+func (p *page) readRuleOffer(did, account string) *ruleOffer {
+	defer func(noted []call) { p.Calls = noted }(p.Calls) // the page lists only the request that its form sends
 	name, whole := form.DID(did)
 	if !whole {
 		return nil
 	}
-	got, err := p.send(call{Method: http.MethodGet, Path: apiPath("dids", name["scope"], name["name"])}, nil)
+	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", name["scope"], name["name"])}, nil)
 	if err != nil {
 		return nil
 	}
 	offer := &ruleOffer{Account: cmp.Or(account, p.Account)}
-	if decode(got, &offer.didLine) != nil {
+	if decodeResponse(got, &offer.didLine) != nil {
 		return nil
 	}
 	lines := []didLine{offer.didLine}
 	if p.addTotals(lines); p.addPlaces(lines) == nil {
 		offer.didLine = lines[0]
 	}
-	offer.Rooms, _ = p.accountSpaces(offer.Account) // the form works without them
+	offer.Rooms, _ = p.accountSpaces(offer.Account) // the form also works without the quotas
 	offer.Rooms = slices.DeleteFunc(offer.Rooms, func(s accountSpace) bool { return s.Limit == nil })
-	slices.SortStableFunc(offer.Rooms, func(a, b accountSpace) int { return cmp.Compare(b.room(), a.room()) })
+	slices.SortStableFunc(offer.Rooms, func(a, b accountSpace) int { return cmp.Compare(b.freeBytes(), a.freeBytes()) })
 	offer.Rooms = offer.Rooms[:min(len(offer.Rooms), shownRooms)]
 	return offer
 }

@@ -32,8 +32,8 @@ type rule struct {
 	Stuck                           int64 `json:"locks_stuck_cnt"`
 }
 
-// Wants says what the rule is for.
-func (r rule) Wants() string { return plural(r.Copies, "copy", "copies") + " at " + r.Expression }
+// Wants describes the rule's goal, such as "2 copies at tier=1".
+func (r rule) Wants() string { return formatPlural(r.Copies, "copy", "copies") + " at " + r.Expression }
 
 // Problem says why the rule is stuck.
 func (r rule) Problem() string {
@@ -47,7 +47,7 @@ func (r rule) Problem() string {
 	}
 }
 
-// Bar shows how many of the rule's copies are there, and how many are stuck.
+// Bar returns a bar that shows how many of the rule's copies are in place.
 func (r rule) Bar() []segment {
 	there := toneNormal
 	if r.Replicating > 0 {
@@ -64,7 +64,7 @@ var ruleStates = []string{"STUCK", "WAITING_APPROVAL", "SUSPENDED", "REPLICATING
 
 // ruleTab is a choice of states on the page of rules.
 type ruleTab struct {
-	// State is the value in the address: a state, or a name for several.
+	// State is the query parameter that selects the tab: a state, or a name for several states.
 	State, Name string
 	states      []string
 }
@@ -104,8 +104,8 @@ func (l ruleList) Count(state string) (n ruleCount) {
 	return n
 }
 
-// states returns those that the list has, in order of urgency.
-func (l ruleList) states() []string {
+// selectedStates returns the rule states that the list shows, the most urgent first.
+func (l ruleList) selectedStates() []string {
 	for _, tab := range ruleTabs {
 		if tab.State == l.State {
 			return tab.states
@@ -118,7 +118,7 @@ func showRules(p *page) error {
 	p.Title, p.Section = "Rules", "rules"
 	rules := ruleList{State: p.Query("state"), Account: strings.TrimSpace(p.Query("account")), RSE: strings.TrimSpace(p.Query("rse")), First: p.Query("from") == ""}
 	words := []string{"rule", "list"}
-	if states := rules.states(); len(states) == 1 {
+	if states := rules.selectedStates(); len(states) == 1 {
 		words = append(words, "--state", states[0])
 	}
 	query := url.Values{}
@@ -130,10 +130,10 @@ func showRules(p *page) error {
 		query.Set("rse", rules.RSE)
 		words = append(words, "--rse", rules.RSE)
 	}
-	p.Command = command(words...)
-	err := rules.read(p, query)
+	p.Command = dappleCommand(words...)
+	err := rules.readPage(p, query)
 	if statusOf(err) == http.StatusNotFound && rules.RSE != "" {
-		p.refuse(err, "rse")
+		p.setFilterError(err, "rse")
 		return p.renderAs(http.StatusNotFound, "rules", rules)
 	}
 	p.explainStuck(rules.Items)
@@ -149,13 +149,14 @@ func analysisPath(rule string, copies int) string {
 	return apiPath("rules", rule, "analysis") + "?" + query.Encode()
 }
 
-// explainStuck finds out which of these it is and where, once for rules that want the same RSEs, as far as there is time.
+// explainStuck replaces the error noSource of stuck rules with a specific reason, within searchTime. It
+// asks the API once per RSE expression.
 func (p *page) explainStuck(rules []rule) { p.explainCauses(rules, len(rules)) }
 
-// explainCauses is explainStuck for rules that want so many different RSEs at most.
+// explainCauses is explainStuck with an upper limit on the number of RSE expressions that it explains.
 func (p *page) explainCauses(rules []rule, most int) {
 	reasons := map[string]*string{}
-	_, _ = p.within(searchTime, func() error {
+	_, _ = p.withTimeout(searchTime, func() error {
 		for i := range rules {
 			r := &rules[i]
 			if r.State != "STUCK" || formatAny(r.Error) != noSource {
@@ -168,12 +169,12 @@ func (p *page) explainCauses(rules []rule, most int) {
 			if len(reasons) == most {
 				continue
 			}
-			got, err := p.send(call{Method: http.MethodGet, Path: analysisPath(r.ID, 1)}, nil)
+			got, err := p.callAPI(call{Method: http.MethodGet, Path: analysisPath(r.ID, 1)}, nil)
 			if err != nil {
 				return err
 			}
 			var found analysis
-			if decode(got, &found) == nil && len(found.Transfers) > 0 {
+			if decodeResponse(got, &found) == nil && len(found.Transfers) > 0 {
 				r.Error = &found.Transfers[0].Reason
 				reasons[r.Expression] = r.Error
 			}
@@ -182,14 +183,14 @@ func (p *page) explainCauses(rules []rule, most int) {
 	})
 }
 
-// ruleGroup is rules that are stuck at the same RSEs for the same reason, or those that are not stuck.
+// ruleGroup holds the rules that are stuck at the same RSEs for the same reason, or the rules that are not stuck.
 type ruleGroup struct {
 	// Cause is the reason why the rules are stuck; "" for rules that are not.
 	Cause string
 	Rules []rule
 }
 
-// Retry returns the page that retries all of them.
+// Retry returns the URL of the form that retries all rules of the group.
 func (g ruleGroup) Retry() string {
 	ids := url.Values{}
 	for _, r := range g.Rules {
@@ -198,10 +199,10 @@ func (g ruleGroup) Retry() string {
 	return actionPath("boost-rule") + ids.Encode()
 }
 
-// ruleTable is rules as pages list them.
+// ruleTable is a table of rules on a page.
 type ruleTable struct {
 	Groups []ruleGroup
-	// Acts is set if the user may act on rules, and some of these need it.
+	// Acts is set if the user is an admin, and some rules are stuck or wait for approval.
 	Acts bool
 	// Whole is set if the list has no other page.
 	Whole bool
@@ -212,7 +213,7 @@ func newRuleTable(rules []rule, admin, whole bool) ruleTable {
 	return ruleTable{groupRules(rules), admin && slices.ContainsFunc(rules, waits), whole}
 }
 
-// Since returns when the first of them got stuck, nil if that is not known.
+// Since returns the earliest time at which a rule of the group got stuck, or nil if that is unknown.
 func (g ruleGroup) Since() *string {
 	var first *string
 	var at time.Time
@@ -250,10 +251,10 @@ func groupRules(rules []rule) (groups []ruleGroup) {
 	return groups
 }
 
-// read reads a page of rules. Without a filter it takes one state after the other, since the API lists
-// rules in the order of their ids; from says where the last page ended.
-func (l *ruleList) read(p *page, query url.Values) error {
-	states, after := l.states(), p.Query("after")
+// readPage reads one page of rules. The API lists rules by id, so readPage queries one state at a time,
+// the most urgent first. The parameter "from" is the state in which the previous page ended.
+func (l *ruleList) readPage(p *page, query url.Values) error {
+	states, after := l.selectedStates(), p.Query("after")
 	if at := slices.Index(states, p.Query("from")); at > 0 {
 		states = states[at:]
 	}
@@ -284,7 +285,7 @@ type rulePage struct {
 	shownCopies
 	// Why explains some of the stuck copies, each reason once.
 	Why []stuckCopy
-	// Obstacles say why copies wait that no mover has tried.
+	// Obstacles explain why copies are waiting although no mover has tried them.
 	Obstacles []string
 }
 
@@ -294,7 +295,7 @@ type analysis struct {
 	Obstacles []string
 }
 
-// stuckCopy says why a copy is stuck, since when, and what would help.
+// stuckCopy says why a copy is stuck, since when, and how to fix it.
 type stuckCopy struct{ Scope, Name, RSE, Since, Reason, Help string }
 
 // Closed reports whether writes to the RSE are off.
@@ -306,8 +307,8 @@ func (r rulePage) Closed() bool { return slices.ContainsFunc(r.Why, stuckCopy.Cl
 // shownStuck is the maximum number of stuck copies that a page explains.
 const shownStuck = 3
 
-// shownCopies are copies that a rule wants, those first that are not there. More is set where there are more of
-// them, and Partial where not all were searched for those that are missing.
+// shownCopies lists a rule's locks, the missing copies first. More is set if the rule has more locks,
+// and Partial if the search for missing copies timed out.
 type shownCopies struct {
 	Files         []lock
 	More, Partial bool
@@ -322,15 +323,15 @@ const shownLocks = 200
 // showRule shows how far a rule is and what is missing.
 func showRule(p *page) (err error) {
 	id := p.r.PathValue("rule")
-	p.Section, p.Command = "rules", command("rule", "show", id)
-	p.Also = []string{command("rule", "locks", id)}
+	p.Section, p.Command = "rules", dappleCommand("rule", "show", id)
+	p.Also = []string{dappleCommand("rule", "locks", id)}
 	var page rulePage
-	if page.rule, err = get[rule](p, apiPath("rules", id)); err != nil {
+	if page.rule, err = getJSON[rule](p, apiPath("rules", id)); err != nil {
 		return err
 	}
 	p.Title = "Rule on " + page.Name
 	if page.State == "STUCK" || page.Replicating > 0 {
-		found, err := get[analysis](p, analysisPath(id, shownStuck))
+		found, err := getJSON[analysis](p, analysisPath(id, shownStuck))
 		if err != nil {
 			return err
 		}
@@ -338,15 +339,15 @@ func showRule(p *page) (err error) {
 			return a.Reason == b.Reason && a.Help == b.Help
 		}), found.Obstacles
 	}
-	page.shownCopies, err = p.copies(&page.rule)
+	page.shownCopies, err = p.readLocks(&page.rule)
 	return p.renderUnless(err, "rule", page)
 }
 
-// copies returns copies of a rule, those first that are not there.
-func (p *page) copies(r *rule) (c shownCopies, err error) {
+// readLocks returns up to shownLocks of a rule's locks, the missing copies first.
+func (p *page) readLocks(r *rule) (c shownCopies, err error) {
 	var there []lock
 	missing := r.Replicating + r.Stuck
-	c.Partial, err = p.within(searchTime, func() error {
+	c.Partial, err = p.withTimeout(searchTime, func() error {
 		size := 1000
 		if missing == 0 {
 			size = shownLocks

@@ -12,12 +12,12 @@ import (
 
 func searchPath(text string) string { return Root + "search?" + url.Values{"q": {text}}.Encode() }
 
-// showSearch opens the page of what is called like the text, or lists what matches it.
+// showSearch redirects to the page of the object that the search text names, or lists the matches.
 func showSearch(p *page) error {
 	text := strings.TrimSpace(p.Query("q"))
 	p.Title, p.Section = "Search", "dids"
 	if text == "" {
-		return p.redirect(Root + "dids")
+		return p.redirectTo(Root + "dids")
 	}
 	if err := checkSearched(text); err != nil {
 		return err
@@ -30,22 +30,23 @@ func showSearch(p *page) error {
 		return p.openPFN(text)
 	}
 	if scope, name, whole := strings.Cut(text, ":"); conditions == nil && whole && scope != "" {
-		if p.exists(apiPath("dids", scope, name)) {
-			return p.redirect(didPath(scope, name))
+		if p.pathExists(apiPath("dids", scope, name)) {
+			return p.redirectTo(didPath(scope, name))
 		}
-		return p.redirect(Root + "dids?" + url.Values{"scope": {scope}, "name": {name}}.Encode())
+		return p.redirectTo(Root + "dids?" + url.Values{"scope": {scope}, "name": {name}}.Encode())
 	}
 	return p.listHits(text, conditions)
 }
 
-// listHits lists the DIDs that satisfy the conditions or, without any, what contains the text.
+// listHits lists the DIDs that satisfy the conditions. Without conditions, it lists the objects whose
+// names contain the text.
 func (p *page) listHits(text string, conditions []where.Condition) error {
 	free, err := p.takeSearchTurn()
 	if err != nil {
 		return err
 	}
 	defer free()
-	scopes, err := get[[]string](p, "/scopes")
+	scopes, err := getJSON[[]string](p, "/scopes")
 	if err != nil {
 		return err
 	}
@@ -54,7 +55,7 @@ func (p *page) listHits(text string, conditions []where.Condition) error {
 		if page, err := p.exactHit(text, scopes); err != nil {
 			return err
 		} else if page != "" {
-			return p.redirect(page)
+			return p.redirectTo(page)
 		}
 	}
 	found := &searchPage{Text: text, Conditions: conditions, Show: query.Get("show"), Scope: query.Get("scope"), Sort: query.Get("sort"), AllScopes: scopes, query: query}
@@ -67,13 +68,13 @@ func (p *page) listHits(text string, conditions []where.Condition) error {
 	if err != nil {
 		return err
 	}
-	found.choose()
+	found.selectPage()
 	return p.renderUnless(p.addPlaces(found.DIDs), "search", found)
 }
 
 // openPFN opens the page of the file that has a replica at a PFN.
 func (p *page) openPFN(pfn string) error {
-	got, err := p.ask(http.MethodPost, "/replicas/dids", map[string]any{"pfns": []string{pfn}, "rse": nil})
+	got, err := p.callAndRecord(http.MethodPost, "/replicas/dids", map[string]any{"pfns": []string{pfn}, "rse": nil})
 	if err != nil {
 		return err
 	}
@@ -83,25 +84,26 @@ func (p *page) openPFN(pfn string) error {
 	}
 	for _, line := range found {
 		for _, file := range line {
-			return p.redirect(didPath(file.Scope, file.Name))
+			return p.redirectTo(didPath(file.Scope, file.Name))
 		}
 	}
-	return p.render("search", &searchPage{Text: pfn, query: p.r.URL.Query()})
+	return p.renderPage("search", &searchPage{Text: pfn, query: p.r.URL.Query()})
 }
 
-// exists reports whether the API has something at a path.
-func (p *page) exists(path string) bool {
-	_, err := p.send(call{Method: http.MethodGet, Path: path}, nil)
+// pathExists reports whether a GET of an API path succeeds.
+func (p *page) pathExists(path string) bool {
+	_, err := p.callAPI(call{Method: http.MethodGet, Path: path}, nil)
 	return err == nil
 }
 
-// exactHit returns the page of the one thing with that name, "" if there is none or if there are several.
+// exactHit returns the URL of the only RSE, account, scope, rule or DID that text names. It returns ""
+// if there is none, or more than one.
 func (p *page) exactHit(text string, scopes []string) (page string, err error) {
 	var hits []string
 	for _, one := range []struct{ api, page string }{
 		{apiPath("rses", text), rsePath(text)}, {apiPath("accounts", text), accountPath(text)},
 	} {
-		if p.exists(one.api) {
+		if p.pathExists(one.api) {
 			hits = append(hits, one.page)
 		}
 	}
@@ -115,7 +117,7 @@ func (p *page) exactHit(text string, scopes []string) (page string, err error) {
 	if id != "" {
 		hits = append(hits, rulePath(id))
 	}
-	for _, name := range p.named(text, scopes) {
+	for _, name := range p.findNamedDIDs(text, scopes) {
 		hits = append(hits, didPath(name.Scope, name.Name))
 	}
 	if len(hits) != 1 {
@@ -124,9 +126,9 @@ func (p *page) exactHit(text string, scopes []string) (page string, err error) {
 	return hits[0], nil
 }
 
-// named returns the DIDs with a name in all scopes.
-func (p *page) named(name string, scopes []string) (found []didName) {
-	most := min(1000, 1+(64<<10)/len(name)) // in one request, which repeats the name for each scope
+// findNamedDIDs returns the DIDs that have exactly this name in any of the scopes.
+func (p *page) findNamedDIDs(name string, scopes []string) (found []didName) {
+	most := min(1000, 1+(64<<10)/len(name)) // scopes per request, which repeats the name for each scope
 	for some := range slices.Chunk(scopes, most) {
 		dids := make([]didName, len(some))
 		for i, scope := range some {
@@ -136,7 +138,7 @@ func (p *page) named(name string, scopes []string) (found []didName) {
 		if err != nil {
 			return nil
 		}
-		got, err := p.send(call{Method: http.MethodPost, Path: "/replicas/exists", Body: string(body)}, nil)
+		got, err := p.callAPI(call{Method: http.MethodPost, Path: "/replicas/exists", Body: string(body)}, nil)
 		if err != nil {
 			return found // the text can be no name
 		}
@@ -159,13 +161,13 @@ func (p *page) named(name string, scopes []string) (found []didName) {
 // ruleDigits is the minimum number of leading digits by which a search finds a rule's id.
 const ruleDigits = 6
 
-// ruleByID returns the id of the one rule that begins with these digits, "" for none or several.
+// ruleByID returns the id of the only rule whose id begins with digits, or "" if there are none or several.
 func (p *page) ruleByID(digits string) (id string, err error) {
 	digits = strings.ToLower(digits)
 	if len(digits) < ruleDigits || strings.Trim(digits, "0123456789abcdef") != "" {
 		return "", nil
 	}
-	got, err := p.send(call{Method: http.MethodGet, Path: "/rules?" + url.Values{"id": {digits + "*"}, "page_size": {"2"}}.Encode()}, nil)
+	got, err := p.callAPI(call{Method: http.MethodGet, Path: "/rules?" + url.Values{"id": {digits + "*"}, "page_size": {"2"}}.Encode()}, nil)
 	if err != nil {
 		return "", err
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/where"
 )
 
-// searchPage has what the text in the search box can mean.
+// searchPage holds the results of the search box.
 type searchPage struct {
 	Text string
 	// Conditions are set if the text asks for metadata.
@@ -24,7 +24,7 @@ type searchPage struct {
 	AllScopes         []string
 	RSEs, Accounts    []string
 	Scopes            []string
-	// Collections and Files are what was found. DIDs are those of them that the page shows, and Rest counts the later ones.
+	// Collections and Files hold all hits. DIDs are the hits on this page, and Rest counts those on later pages.
 	Collections, Files nameHits
 	DIDs               []didLine
 	Rest               int
@@ -34,7 +34,7 @@ type searchPage struct {
 // nameHits are the DIDs whose names contain a text.
 type nameHits struct {
 	Found []didLine
-	// Full is set if the search has stopped at mostHits. Left counts the scopes that there was no time to search to their end.
+	// Full is set if the search stopped at mostHits. Left counts the scopes that were not fully searched in time.
 	Full bool
 	Left int
 }
@@ -46,31 +46,32 @@ const (
 	shownHits = 100
 )
 
-// searchTab is a kind of things that were found.
+// searchTab is the tab for one kind of search hit.
 type searchTab struct {
 	Kind, Name, Count, Path string
-	// Found counts them in words, "" for none.
+	// Found is the number of hits with their noun, or "" if there are none.
 	Found string
 }
 
-// Tabs returns the kinds of what was found. Files have their tab in any case, since only it searches them.
+// Tabs returns a tab for each kind that has hits. The tab of files is always present, because opening
+// it starts the search for files.
 func (s *searchPage) Tabs() []searchTab {
-	tabs := []searchTab{{Name: "All", Path: s.with("show", "")}}
+	tabs := []searchTab{{Name: "All", Path: s.urlWith("show", "")}}
 	for _, kind := range []struct {
 		one, several string
 		n            int
 		more         bool
 	}{
-		{"dataset", "datasets", len(ofKind(s.Collections.Found, "dataset")), s.Collections.partial()},
-		{"container", "containers", len(ofKind(s.Collections.Found, "container")), s.Collections.partial()},
-		{"file", "files", len(s.Files.Found), s.Files.partial()},
+		{"dataset", "datasets", len(ofKind(s.Collections.Found, "dataset")), s.Collections.isPartial()},
+		{"container", "containers", len(ofKind(s.Collections.Found, "container")), s.Collections.isPartial()},
+		{"file", "files", len(s.Files.Found), s.Files.isPartial()},
 		{"RSE", "RSEs", len(s.RSEs), len(s.RSEs) == shownHits},
 		{"account", "accounts", len(s.Accounts), len(s.Accounts) == shownHits},
 		{"scope", "scopes", len(s.Scopes), len(s.Scopes) == shownHits},
 	} {
 		tab := searchTab{Kind: strings.ToLower(kind.one), Name: strings.ToUpper(kind.several[:1]) + kind.several[1:]}
-		if tab.Path = s.with("show", tab.Kind); kind.n > 0 {
-			tab.Count, tab.Found = formatCount(kind.n), plural(kind.n, kind.one, kind.several)
+		if tab.Path = s.urlWith("show", tab.Kind); kind.n > 0 {
+			tab.Count, tab.Found = formatCount(kind.n), formatPlural(kind.n, kind.one, kind.several)
 		}
 		if kind.n > 0 && kind.more {
 			tab.Count, tab.Found = tab.Count+"+", "at least "+tab.Found
@@ -82,7 +83,7 @@ func (s *searchPage) Tabs() []searchTab {
 	return tabs
 }
 
-// Found counts what contains the text, "" for nothing.
+// Found lists the number of hits of each kind, or returns "" if there are none.
 func (s *searchPage) Found() string {
 	var found []string
 	for _, tab := range s.Tabs() {
@@ -93,25 +94,25 @@ func (s *searchPage) Found() string {
 	return strings.Join(found, ", ")
 }
 
-// Shows reports whether the chosen tab has a kind.
+// Shows reports whether the selected tab includes a kind of hit.
 func (s *searchPage) Shows(kind string) bool { return s.Show == "" || s.Show == kind }
 
-// Left counts the scopes that there was no time for.
+// Left counts the scopes that were not fully searched in time.
 func (s *searchPage) Left() int { return max(s.Collections.Left, s.Files.Left) }
 
-// Full reports whether the chosen tab has only the first of very many names.
+// Full reports whether the search for the selected tab stopped at mostHits.
 func (s *searchPage) Full() bool { return s.Files.Full || s.Collections.Full && s.Show != "file" }
 
-// Next is the page with the later names.
-func (s *searchPage) Next() string { return s.with("from", strconv.Itoa(s.from()+shownHits)) }
+// Next returns the URL of the next page of hits.
+func (s *searchPage) Next() string { return s.urlWith("from", strconv.Itoa(s.firstHit()+shownHits)) }
 
-func (s *searchPage) from() int {
+func (s *searchPage) firstHit() int {
 	from, _ := strconv.Atoi(s.query.Get("from"))
 	return min(max(from, 0), 2*mostHits)
 }
 
-// with returns the address of the first page of this search with another value of a parameter.
-func (s *searchPage) with(key, value string) string {
+// urlWith returns the URL of this search's first page, with one query parameter changed.
+func (s *searchPage) urlWith(key, value string) string {
 	query := maps.Clone(s.query)
 	query.Del("from")
 	query.Set(key, value)
@@ -124,7 +125,7 @@ func ofKind(lines []didLine, kind string) []didLine {
 
 // listOthers adds the RSEs, accounts and scopes that contain the text.
 func (s *searchPage) listOthers(p *page) {
-	having := func(names []string, _ error) []string { // the other hits are of use without them
+	having := func(names []string, _ error) []string { // ignore errors: the other hits are still useful
 		names = slices.DeleteFunc(names, func(name string) bool { return !strings.Contains(strings.ToLower(name), strings.ToLower(s.Text)) })
 		return names[:min(len(names), shownHits)]
 	}
@@ -132,10 +133,10 @@ func (s *searchPage) listOthers(p *page) {
 	s.Scopes = having(slices.Clone(s.AllScopes), nil)
 }
 
-// searchNames finds the collections whose names contain the text, as long as there is time. Files take much longer, so it
-// searches them only for their tab, or if nothing else contains the text.
+// searchNames finds the collections whose names contain the text, within the page's time limit. Files
+// take much longer, so it searches them only on their tab, or if nothing else matches.
 func (s *searchPage) searchNames(p *page) error {
-	pattern, scopes, until := s.Text, s.searchedScopes(), time.Now().Add(p.patience())
+	pattern, scopes, until := s.Text, s.searchedScopes(), time.Now().Add(p.searchTimeout())
 	if !strings.Contains(pattern, "*") {
 		pattern = "*" + pattern + "*"
 	}
@@ -143,42 +144,43 @@ func (s *searchPage) searchNames(p *page) error {
 	kind, forCollections := "collection", until
 	switch s.Show {
 	case "file":
-		forCollections = time.Now().Add(p.patience() / 3) // they are only counted
+		forCollections = time.Now().Add(p.searchTimeout() / 3) // this tab only counts the collections
 	case "dataset", "container":
 		kind = s.Show
 	}
 	err := s.searchCollections(p, scopes, named, forCollections, until)
 	if err == nil && (s.Show == "file" || s.Show == "" && s.Found() == "") {
-		kind, err = "file", s.Files.search(p, scopes, named, "file", until)
+		kind, err = "file", s.Files.searchScopes(p, scopes, named, "file", until)
 	}
-	p.Command = s.command(pattern, "--type", kind)
+	p.Command = s.listCommand(pattern, "--type", kind)
 	return err
 }
 
-// searchCollections finds datasets and containers until the first time. If there are too many, it searches for
-// the kind of the chosen tab until the second time, so that the other kind does not crowd it out.
+// searchCollections finds datasets and containers until the deadline first. If there are too many, it
+// searches for the selected tab's kind until the deadline second, so that the other kind does not crowd
+// it out.
 func (s *searchPage) searchCollections(p *page, scopes []string, wanted url.Values, first, second time.Time) error {
-	err := s.Collections.search(p, scopes, wanted, "collection", first)
+	err := s.Collections.searchScopes(p, scopes, wanted, "collection", first)
 	if err != nil || !s.Collections.Full || s.Show != "dataset" && s.Show != "container" {
 		return err
 	}
 	other := slices.DeleteFunc(s.Collections.Found, func(d didLine) bool { return d.Is() == s.Show })
-	err = s.Collections.search(p, scopes, wanted, s.Show, second)
+	err = s.Collections.searchScopes(p, scopes, wanted, s.Show, second)
 	s.Collections.Found, s.Collections.Full = append(s.Collections.Found, other...), true
 	return err
 }
 
-// command returns the shell command that lists the names with a pattern.
-func (s *searchPage) command(pattern string, flags ...string) string {
+// listCommand returns the shell command that lists the names that match a pattern.
+func (s *searchPage) listCommand(pattern string, flags ...string) string {
 	words := append([]string{"did", "list", cmp.Or(s.Scope, "*") + ":" + pattern}, flags...)
 	if s.Sort == "size" {
 		words = append(words, "--sort", "size")
 	}
-	return command(words...)
+	return dappleCommand(words...)
 }
 
-// searchedScopes returns the scopes to search. Names often begin with their scope, so those with which the text begins
-// come first.
+// searchedScopes returns the scopes to search. Names often begin with their scope, so scopes that are a
+// prefix of the text come first.
 func (s *searchPage) searchedScopes() []string {
 	if s.Scope != "" {
 		return []string{s.Scope}
@@ -192,13 +194,14 @@ func (s *searchPage) searchedScopes() []string {
 	return slices.SortedStableFunc(slices.Values(s.AllScopes), func(a, b string) int { return cmp.Compare(own(a), own(b)) })
 }
 
-func (h nameHits) partial() bool { return h.Full || h.Left > 0 }
+func (h nameHits) isPartial() bool { return h.Full || h.Left > 0 }
 
-// search finds the DIDs of a kind in one scope after the other. The page notes the request for the first.
-func (h *nameHits) search(p *page, scopes []string, wanted url.Values, kind string, until time.Time) error {
+// searchScopes finds the DIDs of a kind in one scope at a time, until a deadline. It records only the
+// first request in p.Calls.
+func (h *nameHits) searchScopes(p *page, scopes []string, wanted url.Values, kind string, until time.Time) error {
 	*h = nameHits{Left: len(scopes)}
-	const grace = 20 * time.Millisecond // for the API to end its page by itself, with what it has found
-	_, err := p.within(time.Until(until)+grace, func() error {
+	const grace = 20 * time.Millisecond // lets the API end its page and return the hits so far
+	_, err := p.withTimeout(time.Until(until)+grace, func() error {
 		for i, scope := range scopes {
 			left := time.Until(until).Truncate(time.Millisecond)
 			if left <= 0 {
@@ -211,7 +214,7 @@ func (h *nameHits) search(p *page, scopes []string, wanted url.Values, kind stri
 				p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: path})
 			}
 			bounds := url.Values{"page_size": {strconv.Itoa(mostHits - len(h.Found))}, "page_time": {left.String()}}
-			got, err := p.send(call{Method: http.MethodGet, Path: path + "&" + bounds.Encode()}, nil)
+			got, err := p.callAPI(call{Method: http.MethodGet, Path: path + "&" + bounds.Encode()}, nil)
 			if err != nil {
 				return err
 			}
@@ -229,8 +232,9 @@ func (h *nameHits) search(p *page, scopes []string, wanted url.Values, kind stri
 	return err
 }
 
-// choose sorts the DIDs of the chosen tab, and keeps those of this page. Containers come first, unless sizes are compared.
-func (s *searchPage) choose() {
+// selectPage sorts the DIDs of the selected tab, and keeps those on this page. Containers come first,
+// unless the order is by size.
+func (s *searchPage) selectPage() {
 	all := slices.Concat(s.Collections.Found, s.Files.Found)
 	if s.Show != "" {
 		all = ofKind(all, s.Show)
@@ -243,15 +247,15 @@ func (s *searchPage) choose() {
 		first := strings.Compare(a.Is(), b.Is())
 		switch s.Sort {
 		case "size":
-			x, _ := number(a.Bytes)
-			y, _ := number(b.Bytes)
+			x, _ := toFloat(a.Bytes)
+			y, _ := toFloat(b.Bytes)
 			first = cmp.Compare(y, x)
 		case "":
 			first = cmp.Or(first, b.created.Compare(a.created))
 		}
 		return cmp.Or(first, strings.Compare(a.Scope, b.Scope), strings.Compare(a.Name, b.Name))
 	})
-	all = all[min(s.from(), len(all)):]
+	all = all[min(s.firstHit(), len(all)):]
 	s.DIDs = all[:min(len(all), shownHits)]
 	s.Rest = len(all) - len(s.DIDs)
 }

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// searchMetadata finds the DIDs that satisfy the conditions, as long as there is time.
+// searchMetadata finds the DIDs that satisfy the conditions, within the page's time limit.
 func (s *searchPage) searchMetadata(p *page) error {
-	wanted, err := s.filters()
+	wanted, err := s.filterParams()
 	if err != nil {
 		return err
 	}
@@ -25,16 +25,17 @@ func (s *searchPage) searchMetadata(p *page) error {
 			flags = append(flags, "--where", c.String())
 		}
 	}
-	p.Command = s.command(pattern, flags...)
-	scopes, until := s.searchedScopes(), time.Now().Add(p.patience())
-	if err := s.searchCollections(p, scopes, wanted, time.Now().Add(p.patience()/2), until); err != nil {
+	p.Command = s.listCommand(pattern, flags...)
+	scopes, until := s.searchedScopes(), time.Now().Add(p.searchTimeout())
+	if err := s.searchCollections(p, scopes, wanted, time.Now().Add(p.searchTimeout()/2), until); err != nil {
 		return err
 	}
-	return s.Files.search(p, scopes, wanted, "file", until)
+	return s.Files.searchScopes(p, scopes, wanted, "file", until)
 }
 
-// filters returns the conditions as parameters of the API's search. In filters, no key is taken for an option.
-func (s *searchPage) filters() (url.Values, error) {
+// filterParams returns the conditions as parameters of the API's search. It uses the parameter
+// "filters", so that the API cannot mistake a metadata key for an option.
+func (s *searchPage) filterParams() (url.Values, error) {
 	all := map[string]string{}
 	for _, c := range s.Conditions {
 		if c.Key == "type" || c.Key == "did_type" {
@@ -49,5 +50,5 @@ func (s *searchPage) filters() (url.Values, error) {
 	return url.Values{"filters": {string(filters)}, "keys.mixed": {"true"}}, err
 }
 
-// AsName is the page that looks for the text in names, which can contain an equals sign too.
+// AsName returns the URL that searches for the text in names, which may also contain an equals sign.
 func (s *searchPage) AsName() string { return searchPath("*" + s.Text + "*") }

@@ -10,13 +10,13 @@ import (
 // shownSuggestions is the maximum number of names that a field offers.
 const shownSuggestions = 20
 
-// suggestDIDs answers with names that begin with what was typed into a field: scopes, then what is in one.
+// suggestDIDs responds with completions of the typed text: scopes, or DIDs once the text has a colon.
 func suggestDIDs(p *page) error {
 	typed := strings.TrimSpace(p.Query("did"))
 	scope, name, whole := strings.Cut(typed, ":")
 	names := []string{}
 	if !whole {
-		scopes, err := get[[]string](p, "/scopes")
+		scopes, err := getJSON[[]string](p, "/scopes")
 		if err != nil {
 			return err
 		}
@@ -25,12 +25,12 @@ func suggestDIDs(p *page) error {
 				names = append(names, s+":")
 			}
 		}
-		return p.render("suggest.part", names)
+		return p.renderPage("suggest.part", names)
 	}
-	_, err := p.within(searchTime, func() error {
+	_, err := p.withTimeout(searchTime, func() error {
 		for _, kind := range []string{"collection", "file"} {
 			query := url.Values{"name": {name + "*"}, "type": {kind}, "long": {"true"}, "limit": {"20"}}
-			got, err := p.send(call{Method: http.MethodGet, Path: apiPath("dids", scope, "dids", "search") + "?" + query.Encode()}, nil)
+			got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", scope, "dids", "search") + "?" + query.Encode()}, nil)
 			if statusOf(err) == http.StatusNotFound {
 				return nil // there is no such scope yet
 			}

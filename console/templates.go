@@ -11,12 +11,12 @@ import (
 //go:embed pages
 var pageFiles embed.FS
 
-// templates are the pages by name. Each defines "content"; layout.html puts it into a whole page.
-// Names that end in ".part" are parts that scripts ask for.
+// templates holds the page templates by name. Each defines "content", which layout.html wraps in a
+// complete page. Names that end in ".part" are fragments that scripts load.
 type templates map[string]*template.Template
 
 func parseTemplates(a *assets) (templates, error) {
-	shared, err := template.New("").Funcs(functions(a)).ParseFS(pageFiles, "pages/layout.html", "pages/shared.html")
+	shared, err := template.New("").Funcs(templateFuncs(a)).ParseFS(pageFiles, "pages/layout.html", "pages/shared.html")
 	if err != nil {
 		return nil, err
 	}

@@ -22,15 +22,15 @@ const (
 	timelinePart = 50_000
 )
 
-// showTimeline shows what happened to a DID, as far as the change feed reaches back and there is time to search it.
+// showTimeline shows the events of a DID that the change feed still has, within the page's time limit.
 func showTimeline(p *page) error {
 	did := didName{p.r.PathValue("scope"), p.r.PathValue("name")}
-	now, err := p.changes(url.Values{}) // tells the present revision alone
+	now, err := p.readChanges(url.Values{}) // returns only the current revision
 	if err != nil {
 		return err
 	}
 	t, end := timeline{}, now.Since
-	partial, err := p.within(p.patience(), func() (err error) {
+	partial, err := p.withTimeout(p.searchTimeout(), func() (err error) {
 		for end > 0 && len(t.Events) < timelineEvents && err == nil {
 			since := end - min(end, timelinePart)
 			var some []change
@@ -49,23 +49,23 @@ func showTimeline(p *page) error {
 	}
 	if partial {
 		t.Searched = int64(now.Since - end)
-		if err := t.addLast(p, did, end); err != nil {
+		if err := t.addLastChanges(p, did, end); err != nil {
 			return err
 		}
 	}
 	t.Events = t.Events[:min(len(t.Events), timelineEvents)]
-	return p.render("timeline.part", t)
+	return p.renderPage("timeline.part", t)
 }
 
-// addLast adds the last change of each replica of a file if it is older than what was searched. The catalogue knows
-// which change that is.
-func (t *timeline) addLast(p *page, file didName, searched uint64) error {
-	got, err := p.send(call{Method: http.MethodGet, Path: apiPath("dids", file.Scope, file.Name)}, nil)
+// addLastChanges adds the last change of each replica of a file, if that change is older than the
+// searched revisions. The replica's version identifies the change.
+func (t *timeline) addLastChanges(p *page, file didName, searched uint64) error {
+	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", file.Scope, file.Name)}, nil)
 	if err != nil {
 		return err
 	}
 	var is didLine
-	if err := decode(got, &is); err != nil || is.Is() != "file" {
+	if err := decodeResponse(got, &is); err != nil || is.Is() != "file" {
 		return err
 	}
 	listed, err := p.listReplicas(map[string]any{"dids": []didName{file}, "all_states": true, "ignore_availability": true, "resolve_archives": false, "versions": true}, false)
@@ -93,7 +93,7 @@ func (t *timeline) addLast(p *page, file didName, searched uint64) error {
 // changesOf returns the latest events of a DID after one revision and up to another, the latest first.
 func (p *page) changesOf(did didName, since, until uint64) ([]change, error) {
 	query := url.Values{"since": {strconv.FormatUint(since, 10)}, "until": {strconv.FormatUint(until, 10)}, "name": {did.Name}}
-	got, err := p.askTail("/changes?"+query.Encode(), 2*timelineEvents)
+	got, err := p.getTail("/changes?"+query.Encode(), 2*timelineEvents)
 	if err != nil {
 		return nil, err
 	}

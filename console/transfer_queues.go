@@ -10,13 +10,13 @@ import (
 
 // requestPage shows the copies that rules wait for.
 type requestPage struct {
-	// Queues are the RSEs to which something is copied, or was in the last 24 hours.
+	// Queues has one entry per RSE that has pending copies, or that received copies in the last 24 hours.
 	Queues []queue
-	// Files and Running count the copies that all of them wait for, and those that movers make.
+	// Files counts the pending copies of all queues, and Running the copies in progress.
 	Files, Running int64
 	// Size is the total size of those copies in bytes.
 	Size float64
-	// Moving are the copies that movers make now.
+	// Moving lists the copies in progress.
 	Moving []copyRequest
 	// Stuck are the rules whose copies are in no queue. Unfinished is set if other rules lack copies that are not queued yet.
 	Stuck      []ruleGroup
@@ -58,36 +58,36 @@ type queue struct {
 	Waiting, Running, Failed int64
 	// Since is the time at which the longest-waiting copy became ready for a mover; nil if no copy waits for one.
 	Since *string `json:"waiting_since"`
-	// Bytes were copied in the last 24 hours, and Failures counts what failed then by cause.
+	// Bytes is the amount copied in the last 24 hours. Failures counts the failed copies of that time by cause.
 	Bytes    int64
 	Failures map[string]int64
 	// Size is the number of bytes that remain to be copied.
 	Size float64 `json:"-"`
 }
 
-// Rest says how long the copies take that are still to come, if they go on as in the last 24 hours. A mover that was mostly
-// idle is faster than that, so there is no estimate for a queue that has only just begun.
+// Rest estimates the time that the pending copies need at the rate of the last 24 hours. A mover that
+// was mostly idle is faster than that, so a queue younger than youngQueue has no estimate.
 func (q queue) Rest() string {
 	switch {
 	case q.Size == 0:
 		return ""
-	case q.Bytes == 0 || q.waited() < youngQueue:
+	case q.Bytes == 0 || q.longestWait() < youngQueue:
 		return "–"
 	}
-	return formatAge(time.Duration(min(q.Size/float64(q.Bytes), longestRest) * 24 * float64(time.Hour)))
+	return formatAge(time.Duration(min(q.Size/float64(q.Bytes), maxEstimateDays) * 24 * float64(time.Hour)))
 }
 
-// longestRest is the longest time in days that a page tells.
-const longestRest = 9999
+// maxEstimateDays caps the estimate of Rest.
+const maxEstimateDays = 9999
 
-// Files counts what the RSE waits for.
+// Files counts the RSE's pending copies: waiting, running and failed.
 func (q queue) Files() int64 { return q.Waiting + q.Running + q.Failed }
 
 // Late reports whether a copy has waited longer than lateCopy.
-func (q queue) Late() bool { return q.waited() > lateCopy }
+func (q queue) Late() bool { return q.longestWait() > lateCopy }
 
-// waited returns how long the oldest copy has waited for a mover.
-func (q queue) waited() time.Duration {
+// longestWait returns how long the oldest copy has waited for a mover.
+func (q queue) longestWait() time.Duration {
 	since, err := time.Parse(time.RFC1123, formatAny(q.Since))
 	if err != nil {
 		return 0
@@ -115,7 +115,7 @@ type copyRequest struct {
 }
 
 func showRequests(p *page) error {
-	p.Title, p.Section, p.Command = "Transfers", "requests", command("report", "transfers")
+	p.Title, p.Section, p.Command = "Transfers", "requests", dappleCommand("report", "transfers")
 	var page requestPage
 	var err error
 	if page.Queues, err = getAll[queue](p, "/reports/transfers", nil); err != nil {

@@ -13,13 +13,13 @@ import (
 // unreadPage lists the largest datasets that no one has read for some time.
 type unreadPage struct {
 	Scopes []string
-	// Scope is the one that was searched, "" for all.
+	// Scope is the scope that was searched, or "" for all.
 	Scope string
 	Days  int
 	Found []unreadDataset
-	// Datasets and Bytes count all that were found, also those that are not shown.
+	// Datasets and Bytes are the totals of all hits, including those that are not shown.
 	Datasets, Bytes int64
-	// Partial is set if there was no time to look at everything.
+	// Partial is set if the search timed out.
 	Partial bool
 }
 
@@ -31,30 +31,30 @@ type unreadDataset struct {
 }
 
 const (
-	// unreadDays is for how long no one has read a dataset, unless the page asks for another time.
+	// unreadDays is the default number of days without a read after which a dataset is listed.
 	unreadDays = 365
 	// shownUnread is the maximum number of datasets that the page shows.
 	shownUnread = 100
 )
 
-// showUnread shows which datasets take most space though no one reads them.
+// showUnread lists the largest datasets that no one has read recently.
 func showUnread(p *page) (err error) {
 	p.Title, p.Section = "Not read", "dids"
 	found := unreadPage{Scope: p.Query("scope"), Days: unreadDays}
 	if days, err := strconv.Atoi(p.Query("days")); err == nil && days > 0 {
 		found.Days = min(days, 100*unreadDays)
 	}
-	if found.Scopes, err = get[[]string](p, "/scopes"); err != nil {
+	if found.Scopes, err = getJSON[[]string](p, "/scopes"); err != nil {
 		return err
 	}
-	p.Command = command("did", "list", "--type", "dataset", "--unread-for", strconv.Itoa(found.Days)+"d", "--sort", "size", cmp.Or(found.Scope, "*"))
+	p.Command = dappleCommand("did", "list", "--type", "dataset", "--unread-for", strconv.Itoa(found.Days)+"d", "--sort", "size", cmp.Or(found.Scope, "*"))
 	scopes := found.Scopes
 	if found.Scope != "" {
 		scopes = []string{found.Scope}
 	}
-	found.Partial, err = p.within(p.patience(), func() error {
+	found.Partial, err = p.withTimeout(p.searchTimeout(), func() error {
 		for _, scope := range scopes {
-			if err := found.search(p, scope); err != nil {
+			if err := found.searchScope(p, scope); err != nil {
 				return err
 			}
 		}
@@ -64,8 +64,9 @@ func showUnread(p *page) (err error) {
 	return p.renderUnless(err, "unread", found)
 }
 
-// search adds the datasets of a scope that are old and were not read since.
-func (u *unreadPage) search(p *page, scope string) error {
+// searchScope adds the datasets of a scope that were last read more than u.Days ago, or that are that
+// old and were never read.
+func (u *unreadPage) searchScope(p *page, scope string) error {
 	since := time.Now().AddDate(0, 0, -u.Days).UTC().Format(time.RFC3339)
 	filters, err := json.Marshal([]map[string]any{{"accessed_at.lt": since}, {"accessed_at": nil, "created_at.lt": since}})
 	if err != nil {
@@ -73,7 +74,7 @@ func (u *unreadPage) search(p *page, scope string) error {
 	}
 	query := url.Values{"type": {"dataset"}, "long": {"current"}, "page_size": {"1000"}, "filters": {string(filters)}}
 	for {
-		got, err := p.send(call{Method: http.MethodGet, Path: apiPath("dids", scope, "dids", "search") + "?" + query.Encode()}, nil)
+		got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", scope, "dids", "search") + "?" + query.Encode()}, nil)
 		if err != nil {
 			return err
 		}
@@ -100,7 +101,7 @@ func (d *unreadDataset) size() int64 {
 	return *d.Bytes
 }
 
-// keepLargest drops what the page does not show.
+// keepLargest sorts the datasets by size, and keeps the shownUnread largest.
 func (u *unreadPage) keepLargest() {
 	slices.SortStableFunc(u.Found, func(a, b unreadDataset) int { return cmp.Compare(b.size(), a.size()) })
 	u.Found = u.Found[:min(len(u.Found), shownUnread)]

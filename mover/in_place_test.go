@@ -21,7 +21,7 @@ func TestEveryDeclaringToolIsKnown(t *testing.T) {
 		"internal/cmdline/locations/remark.go": "it gives command.ReasonMissing, as dapple check does",
 		"client/replicas.go":                   "its caller gives the reason",
 		"console/form/bad_declare.go":          "a person gives the reason",
-		"console/form/daily.go":                "a person gives the reason",
+		"console/form/replica_rule_actions.go": "a person gives the reason",
 		"migration/declarations.go":            "it repeats the declarations of Rucio, which has no folders in place",
 		"migration/lost_files.go":              "it repeats the losses that Rucio knows",
 	}

@@ -1,7 +1,7 @@
-// Package form describes the changes that people can make in the web console: the fields of each form, the request
-// to the API that it makes, and the command that does the same in a shell.
+// Package form describes the changes that users can make in the web console: each form's fields, its
+// request to the API, and the equivalent shell command.
 //
-// It sends nothing and shows nothing. Package console does both, in one way for all forms.
+// The package sends no requests and renders no pages. Package console does both.
 package form
 
 import (
@@ -14,24 +14,27 @@ import (
 // Nothing changes until the user submits it.
 type Action struct {
 	Title, Button string
-	// Explain says what will happen, and Said what has happened. All texts may name values in braces.
+	// Explain describes the effect before the change, and Said confirms it afterwards. All texts may
+	// contain field names in braces, which Fill replaces.
 	Explain, Said string
-	// Danger marks what loses data or stops something.
+	// Danger marks an action that loses data or stops something.
 	Danger bool
 	Fields []Field
-	// Request returns what to send to the API. Its error has a Problem for each value that is wrong.
+	// Request builds the request to the API. Its error has a Problem for each invalid value.
 	Request func(values url.Values) (Request, error)
-	// Stored changes the values of a request that has succeeded into what was stored, for Said. It may be nil.
+	// Stored rewrites the values of a successful request to the form in which they were stored, for Said.
+	// It may be nil.
 	Stored func(values url.Values)
-	// Command returns the words of the command that does the same.
+	// Command returns the arguments of the equivalent dapple command.
 	Command func(values url.Values) []string
 	// Done is the page to show afterwards, relative to the console's root; "" is the one that the user came from.
 	Done string
-	// Shows is the page of what was made, relative to the console's root; "" for none.
+	// Shows is the page of the created object, relative to the console's root, or "" if there is none.
 	Shows string
-	// Replaces is set if the request has to be a PUT where the API says that the value exists.
+	// Replaces is set if the request must be repeated as a PUT when the API responds with 409.
 	Replaces bool
-	// Several has the texts for doing it to several rules at once, nil if that is not possible.
+	// Several has the texts for applying the action to several rules at once. It is nil if the action
+	// accepts only one.
 	Several *Several
 }
 
@@ -41,30 +44,31 @@ type Several struct{ Title, Explain, Said string }
 // Field is a value of an action. If the URL of the page has it, the page shows it instead of an input.
 type Field struct {
 	Name, Label, Help string
-	// Choices are all possible values. The first is chosen at the start.
+	// Choices lists all allowed values. The first is preselected.
 	Choices  []string
 	Kind     string // of the input: text, number, password, hidden, or lines for several lines of text
 	Required bool
 	Default  string
-	// Example stands for the value in the command for a shell, "" for the name in capitals.
+	// Example is the placeholder for the value in the shell command. If it is "", the name in capitals is used.
 	Example string
-	// Suggest is a list whose items the browser offers: rses, accounts or dids.
+	// Suggest names the list from which the browser suggests values: rses, accounts or dids.
 	Suggest string
-	// Offered are values that the browser offers. Others are possible too.
+	// Offered are fixed values that the browser suggests. The user may enter others.
 	Offered []string
-	// Refusals are parts of the messages by which the API calls this value invalid. "" stands for all that no earlier field has.
+	// Refusals are substrings of the API's error messages that concern this field. "" matches any message
+	// that no earlier field matches.
 	Refusals []string
 }
 
-// Request is a request to the API. Body becomes JSON; nil is none.
+// Request is a request to the API. Body is encoded as JSON, and nil means no body.
 type Request struct {
 	Method, Path string
 	Body         any
 }
 
-// Named returns the action with the name that its address has.
+// Named returns the action that has this name in its URL.
 func Named(name string) (a Action, known bool) {
-	for _, group := range groups {
+	for _, group := range actionGroups {
 		if a, known = group[name]; known {
 			break
 		}
@@ -72,9 +76,9 @@ func Named(name string) (a Action, known bool) {
 	return a, known
 }
 
-var groups = []map[string]Action{daily, setup, subscriptions, cluster, trash}
+var actionGroups = []map[string]Action{dailyActions, setup, subscriptionActions, clusterActions, trashActions}
 
-// Fill puts values into a text that names them in braces.
+// Fill replaces each {name} in text with the value of that field.
 func (a *Action) Fill(text string, values url.Values) string {
 	var pairs []string
 	for _, f := range a.Fields {
@@ -83,7 +87,7 @@ func (a *Action) Fill(text string, values url.Values) string {
 	return strings.NewReplacer(pairs...).Replace(text)
 }
 
-// Shown returns the page of what the action has made from the values, "" for none.
+// Shown returns the path of the object that the action created from values, or "" if it has no page.
 func (a *Action) Shown(values url.Values) string {
 	escaped := url.Values{}
 	for name := range values {
@@ -95,7 +99,7 @@ func (a *Action) Shown(values url.Values) string {
 	return a.Fill(a.Shows, escaped)
 }
 
-// Examples returns the values for a shell. Required values that are still missing get a placeholder in capitals.
+// Examples returns the values for the shell command. Required values that are still missing get a placeholder.
 func (a *Action) Examples(values url.Values) url.Values {
 	examples := url.Values{}
 	for _, f := range a.Fields {
@@ -112,7 +116,7 @@ func (a *Action) Examples(values url.Values) url.Values {
 	return examples
 }
 
-// Path joins the parts of a path; a slash within a part stays within it.
+// Path joins segments into a URL path. It escapes each segment, including any slashes.
 func Path(parts ...string) string {
 	var b strings.Builder
 	for _, part := range parts {
@@ -121,13 +125,13 @@ func Path(parts ...string) string {
 	return b.String()
 }
 
-// DID reads scope:name as the API takes it, and reports whether the text has both.
+// DID parses SCOPE:NAME into the API's JSON form, and reports whether the text has both parts.
 func DID(text string) (did map[string]string, whole bool) {
 	scope, name, _ := strings.Cut(strings.TrimSpace(text), ":")
 	return map[string]string{"scope": scope, "name": name}, scope != "" && name != ""
 }
 
-// didIn reads the field did.
+// didIn parses the form field "did".
 func didIn(v url.Values) (map[string]string, error) {
 	did, whole := DID(v.Get("did"))
 	if !whole {
@@ -149,7 +153,6 @@ func itemsIn(v url.Values, field string) ([]string, error) {
 	return items, nil
 }
 
-// lines returns the lines of a text that are not empty.
 func lines(text string) (filled []string) {
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line != "" {

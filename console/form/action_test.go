@@ -10,7 +10,7 @@ import (
 
 // Whatever the console changes, its pages say how to do it with dapple.
 func TestEveryActionHasACommand(t *testing.T) {
-	for _, all := range groups {
+	for _, all := range actionGroups {
 		for name, a := range all {
 			require.NotNil(t, a.Command, name)
 		}
@@ -23,12 +23,12 @@ func TestReasonsThatBeginWithADash(t *testing.T) {
 	for name, option := range map[string]string{
 		"declare-bad": "--reason", "declare-several-bad": "--reason", "deny-rule": "--reason", "add-rule": "--comment",
 	} {
-		require.Contains(t, daily[name].Command(values), option+"=-5 °C", name)
+		require.Contains(t, dailyActions[name].Command(values), option+"=-5 °C", name)
 	}
 }
 
 func TestLongLists(t *testing.T) {
-	for field, a := range map[string]Action{"replicas": daily["declare-several-bad"], "content": setup["add-did"]} {
+	for field, a := range map[string]Action{"replicas": dailyActions["declare-several-bad"], "content": setup["add-did"]} {
 		values := url.Values{"did": {"s:set"}, "rse": {strings.Repeat("A", 50)}, field: {strings.Repeat("s:f\n", maxLines)}}
 		_, err := a.Request(values)
 		require.NoError(t, err)

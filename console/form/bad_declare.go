@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// badCommand does the same as badRequest in a shell.
+// badCommand returns the shell command that is equivalent to badRequest.
 func badCommand(v url.Values) []string {
 	words := []string{"replica", "bad"}
 	if !strings.Contains(v.Get("replicas"), "://") {
@@ -18,7 +18,7 @@ func badCommand(v url.Values) []string {
 // maxRSEBytes bounds the total size of the RSE's name in a request, which repeats the name for each replica.
 const maxRSEBytes = 512 << 10
 
-// badRequest declares the replicas bad that a form has, one on each line.
+// badRequest builds the request that declares the form's replicas bad. The form has one replica per line.
 func badRequest(v url.Values) (Request, error) {
 	items, err := itemsIn(v, "replicas")
 	if err != nil {

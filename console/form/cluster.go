@@ -8,21 +8,22 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
-// membershipField names the members as the user has seen them, so that two operators cannot cross.
+// membershipField identifies the membership that the user saw, so that the API refuses the change if
+// another operator has changed the members meanwhile.
 var membershipField = Field{Name: "membership", Label: "Membership", Kind: "hidden"}
 
 var forceField = Field{
 	Name: "force", Label: "Force", Choices: []string{"no", "yes"}, Help: "Do it even if the next loss of a voter would then stop all writes.",
 }
 
-// settingNames are those that a form offers. A name with a slash at its end needs a rest.
+// settingNames are the cluster settings that the form suggests. A name that ends in a slash is a prefix.
 var settingNames = []string{
 	"activity-share/", "allow-path-traversal", "default-path-algorithm", "history", "indexed-metadata", "lost-grace", "min-quorum",
 	"name-schema", "path-algorithm/", "pause-deletions", "permission/policy", "promote-after", "remove-dead-after", "resurrect-window",
 }
 
-// cluster are the actions on the members and the settings of the cluster.
-var cluster = map[string]Action{
+// clusterActions are the actions on the members and the settings of the cluster.
+var clusterActions = map[string]Action{
 	"promote": memberAction("promote", Action{
 		Title: "Give a node a vote", Button: "Promote", Said: "{member} is a voter.",
 		Explain: "{member} counts towards the majority that writes need, and can become the leader.",
@@ -82,7 +83,8 @@ var cluster = map[string]Action{
 	},
 }
 
-// JoinRequest lets one node join within an hour. digest is the SHA-256 of its token in hexadecimal.
+// JoinRequest returns the request that lets one node join within an hour. digest is the SHA-256 of the
+// join token in hexadecimal.
 func JoinRequest(digest string) Request {
 	return Request{http.MethodPost, "/cluster/join-tokens", map[string]any{"digest": digest, "lifetime": int(time.Hour.Seconds())}}
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Problem says what is wrong with the value of one field, in a sentence that stands beside it.
+// Problem is an error in the value of one field. The page shows Text beside the field.
 type Problem struct {
 	Field, Text string
 	// Unknown is set if the value names something that does not exist, so that a similar name may help.
@@ -24,7 +24,7 @@ func Wrong(field, format string, args ...any) error {
 	return &Problem{Field: field, Text: fmt.Sprintf(format, args...)}
 }
 
-// Problems returns those that an error consists of.
+// Problems returns all Problems in err, which may be a joined error.
 func Problems(err error) (found []*Problem) {
 	if joined, is := err.(interface{ Unwrap() []error }); is {
 		for _, one := range joined.Unwrap() {
@@ -51,8 +51,9 @@ func (a *Action) Check(values url.Values) (Request, error) {
 	return request, errors.Join(append(wrong, err)...)
 }
 
-// blamed has, for each class of the API's errors, the fields that it can be about, the most likely first.
-var blamed = map[string][]string{
+// fieldsByErrorClass lists, for each exception class of the API, the fields that it may concern, the
+// most likely first.
+var fieldsByErrorClass = map[string][]string{
 	"RSENotFound":                 {"rse", "destination"},
 	"AccountNotFound":             {"account"},
 	"ScopeNotFound":               {"did", "content"},
@@ -73,7 +74,7 @@ var blamed = map[string][]string{
 	"InsufficientTargetRSEs":      {"copies"},
 }
 
-// Blame returns the problem that an error of the API is, nil if it is about none of the fields.
+// Blame converts an error of the API into a Problem of one field. It returns nil if the error concerns no field.
 func (a *Action) Blame(class, message string, values url.Values) *Problem {
 	if class == "InvalidObject" || class == "ValueError" {
 		for _, f := range a.Fields {
@@ -83,7 +84,7 @@ func (a *Action) Blame(class, message string, values url.Values) *Problem {
 		}
 	}
 	var suspects []Field
-	for _, name := range blamed[class] {
+	for _, name := range fieldsByErrorClass[class] {
 		if at := slices.IndexFunc(a.Fields, func(f Field) bool { return f.Name == name }); at >= 0 {
 			suspects = append(suspects, a.Fields[at])
 		}
@@ -107,7 +108,8 @@ func (a *Action) Blame(class, message string, values url.Values) *Problem {
 // invalidName matches a node's error message for a name that the schema of the cluster does not allow.
 var invalidName = regexp.MustCompile(`does not match '(.*)'(?:: (it .*))?$`)
 
-// Reword says what is wrong with a value where Rucio's message does not, and whether it names nothing.
+// Reword returns a clearer text for an error of the API about a value. unknown is true if the value
+// names something that does not exist.
 func Reword(class, message, value string, values url.Values) (text string, unknown bool) {
 	switch pattern := invalidName.FindStringSubmatch(message); {
 	case class == "RSENotFound":

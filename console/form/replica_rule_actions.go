@@ -18,8 +18,8 @@ var (
 
 const retryExplained = "Dapple requests the stuck copies again now, instead of at the next regular attempt."
 
-// daily are the actions on data, rules and the leadership.
-var daily = map[string]Action{
+// dailyActions are the routine actions on replicas, rules and the leadership.
+var dailyActions = map[string]Action{
 	"lead": {
 		Title: "Hand over leadership", Button: "Hand over",
 		Explain: "{member} becomes the leader of the cluster. Writes wait for a moment while the leadership moves; reads continue.",
@@ -150,7 +150,7 @@ func withOption(words []string, option, value string) []string {
 	return append(words, option+"="+value)
 }
 
-// stateRequest changes the state of a replica.
+// stateRequest builds the request that changes the state of a replica.
 func stateRequest(v url.Values, state string) (Request, error) {
 	did, err := didIn(v)
 	if err != nil {
@@ -160,12 +160,12 @@ func stateRequest(v url.Values, state string) (Request, error) {
 	return Request{http.MethodPut, "/replicas", map[string]any{"rse": v.Get("rse"), "files": []any{did}}}, nil
 }
 
-// changeRule changes options of a rule.
+// changeRule builds the request that changes options of a rule.
 func changeRule(v url.Values, options map[string]any) (Request, error) {
 	return Request{http.MethodPut, Path("rules", v.Get("rule")), map[string]any{"options": options}}, nil
 }
 
-// ruleRequest makes a new rule.
+// ruleRequest builds the request that creates a rule.
 func ruleRequest(v url.Values) (Request, error) {
 	did, err := didIn(v)
 	copies, number := strconv.Atoi(v.Get("copies"))
@@ -178,7 +178,7 @@ func ruleRequest(v url.Values) (Request, error) {
 	}
 	if text := v.Get("days"); text != "" {
 		days, number := strconv.ParseFloat(text, 64)
-		if number != nil || !(days > 0) { // nor NaN
+		if number != nil || !(days > 0) { // also rejects NaN
 			err = errors.Join(err, Wrong("days", "Enter a number above 0, or leave it empty."))
 		}
 		body["lifetime"] = int64(days * (24 * time.Hour).Seconds())

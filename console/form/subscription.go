@@ -18,8 +18,8 @@ var (
 	}
 )
 
-// subscriptions are the actions on what makes rules for new data.
-var subscriptions = map[string]Action{
+// subscriptionActions add, change and end subscriptions.
+var subscriptionActions = map[string]Action{
 	"add-subscription": {
 		Title: "New subscription", Button: "Add subscription", Said: "{name} is added.", Done: "subscriptions",
 		Explain: "Each new dataset or container that matches the filter gets these rules.",

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// trash has the actions of the page of the trash.
-var trash = map[string]Action{
+// trashActions are the actions on the trash.
+var trashActions = map[string]Action{
 	"restore-trash": {
 		Title: "Restore from the trash", Button: "Restore",
 		Explain: "A mover of the RSE moves each file back to its original path. The catalogue gets the replica back, with the file's metadata and attachments. " +

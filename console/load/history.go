@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// Interval is the time between two samples of the hour. A shorter one shows shorter peaks, and makes the page larger.
+	// Interval is the time between two samples of the last hour. A shorter interval shows shorter peaks,
+	// and makes the page larger.
 	Interval = 10 * time.Second
 	// dayInterval is the time between two samples of the day.
 	dayInterval = 5 * time.Minute
@@ -20,13 +21,13 @@ type History struct {
 	added     int
 }
 
-// Add keeps a sample. Call it once per Interval. A sample of the day has the worst lag, queue and disk of its interval,
-// so that it hides no peak.
+// Add stores a sample. Call it once per Interval. Each sample of the day keeps the worst lag, queue
+// length and free disk space of its interval, so that it hides no peak.
 func (h *History) Add(s Sample) {
 	const step = int(dayInterval / Interval)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.hour = keep(h.hour, s, int(time.Hour/Interval))
+	h.hour = appendBounded(h.hour, s, int(time.Hour/Interval))
 	if h.added%step == 0 {
 		for _, earlier := range h.hour[max(len(h.hour)-step, 0):] {
 			s.Lag, s.Queue = max(s.Lag, earlier.Lag), max(s.Queue, earlier.Queue)
@@ -34,12 +35,12 @@ func (h *History) Add(s Sample) {
 				s.Disk = min(s.Disk, earlier.Disk)
 			}
 		}
-		h.day = keep(h.day, s, int(24*time.Hour/dayInterval))
+		h.day = appendBounded(h.day, s, int(24*time.Hour/dayInterval))
 	}
 	h.added++
 }
 
-func keep(samples []Sample, s Sample, most int) []Sample {
+func appendBounded(samples []Sample, s Sample, most int) []Sample {
 	if len(samples) == most {
 		samples = slices.Delete(samples, 0, 1)
 	}

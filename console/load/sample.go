@@ -15,7 +15,8 @@ type Sample struct {
 	Time   float64 `json:"time"` // Unix time in seconds
 	Writes float64 `json:"writes"`
 	Reads  float64 `json:"reads"`
-	// Latencies counts the requests that succeeded within each of Samples.Bounds, and then all of them.
+	// Latencies counts the successful requests within each of Samples.Bounds. Its last element counts all
+	// successful requests.
 	Latencies []uint64 `json:"latencies"`
 	// Lag is in entries of the log, Queue in pending commands, and Disk in free bytes, 0 if that is not known.
 	Lag   float64 `json:"lag"`
@@ -46,9 +47,9 @@ func Read(families []*dto.MetricFamily, followerLag uint64) Samples {
 			switch name := family.GetName(); {
 			case sums[name] != nil:
 				*sums[name] += one.GetCounter().GetValue() + one.GetGauge().GetValue()
-			case name == "dapple_http_reads_total" && label(one, "outcome") == "served":
+			case name == "dapple_http_reads_total" && labelValue(one, "outcome") == "served":
 				s.Reads += one.GetCounter().GetValue()
-			case name == "dapple_http_request_duration_seconds" && label(one, "status") == "2xx" && !isStream(label(one, "route")):
+			case name == "dapple_http_request_duration_seconds" && labelValue(one, "status") == "2xx" && !isStream(labelValue(one, "route")):
 				all.Bounds = s.addLatencies(one.GetHistogram())
 			}
 		}
@@ -58,7 +59,7 @@ func Read(families []*dto.MetricFamily, followerLag uint64) Samples {
 	return all
 }
 
-// isStream reports whether the answers of a route last long by design, so that their time is no latency.
+// isStream reports whether a route's responses are long-lived by design, so that their duration is not a latency.
 func isStream(route string) bool { return route == "/changes" || route == "/cluster/backup" }
 
 // addLatencies adds the requests of one route, and returns the bounds of their buckets, which all routes share.
@@ -74,7 +75,7 @@ func (s *Sample) addLatencies(h *dto.Histogram) (bounds []float64) {
 	return bounds
 }
 
-func label(one *dto.Metric, name string) string {
+func labelValue(one *dto.Metric, name string) string {
 	for _, l := range one.GetLabel() {
 		if l.GetName() == name {
 			return l.GetValue()

@@ -25,29 +25,29 @@ type Config struct {
 	edge.Config
 	// Operate configures the endpoints for operators.
 	Operate operate.Config
-	// Auth says how logins and tokens are treated.
+	// Auth configures logins and tokens.
 	Auth auth.Config
 	// Changes bounds the requests that follow the change feed.
 	Changes ChangeLimits
-	// Traces says what becomes of the traces of clients.
+	// Traces configures the handling of the access traces that clients send.
 	Traces traces.Config
-	// Console is set where the web console is served beside the API.
+	// Console enables the web console.
 	Console bool
-	// GeoIPDatabase is a file with the places of addresses, in MaxMind's format with cities; with
-	// it the PFNs of a file come in the order of their distance from the client. "" for none.
+	// GeoIPDatabase is the path of a city database in MaxMind's format, or "" for none. If it is set, the
+	// PFNs of a file are sorted by their distance from the client.
 	GeoIPDatabase string
 	// Signer signs URLs of object stores.
 	Signer signing.Signer
 }
 
-// New makes the server of the whole API. It fails on a configuration that lacks something, and
-// where the registry has its metrics already.
+// New returns a server for the whole API. It fails if cfg lacks a required field, or if the registry
+// already has the server's metrics.
 func New(cfg Config) (*server.Server, error) {
 	a, err := newAPI(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("httpapi: %w", err)
 	}
-	if err := a.server.Mount(a.who, a.routes()); err != nil {
+	if err := a.server.Mount(a.authService, a.routes()); err != nil {
 		return nil, fmt.Errorf("httpapi: %w", err)
 	}
 	return a.server, nil
@@ -55,16 +55,16 @@ func New(cfg Config) (*server.Server, error) {
 
 // api holds the dependencies of the resources that need more than the request.
 type api struct {
-	server   *server.Server
-	who      *auth.Service
-	landing  *landingPage
-	document *apiDocument
-	operator *operate.Operator
-	lists    *replicaLists
-	guids    guidLookups
-	changes  *feeds
-	traces   *traces.Inbox
-	signer   signing.Signer
+	server      *server.Server
+	authService *auth.Service
+	landing     *landingPage
+	document    *apiDocument
+	operator    *operate.Operator
+	lists       *replicaLists
+	guids       guidLookups
+	changes     *feeds
+	traces      *traces.Inbox
+	signer      signing.Signer
 }
 
 func newAPI(cfg Config) (*api, error) {
@@ -78,7 +78,7 @@ func newAPI(cfg Config) (*api, error) {
 	}
 	s.OnShutdown(a.changes.stop)
 	s.ExplainQuota = rules.ExplainQuota
-	if a.who, err = auth.New(s.Node, cfg.Auth); err != nil {
+	if a.authService, err = auth.New(s.Node, cfg.Auth); err != nil {
 		return nil, err
 	}
 	if a.operator, err = operate.New(cfg.Operate, s.Node, cfg.Node, cfg.Version); err != nil {
@@ -102,11 +102,11 @@ func newAPI(cfg Config) (*api, error) {
 	)
 }
 
-// routes is the whole table: each resource and each package lists its own rows.
+// routes returns the complete routing table, joined from the routes of each resource and package.
 func (a *api) routes() []edge.Route {
 	return withUnserved(slices.Concat(
 		a.landing.routes(), a.document.routes(), a.operator.Routes(), auth.SigningKeyRoutes(), dumps.Routes(),
-		a.who.Routes(), accounts.Routes(a.who), rses.Routes(a.who),
+		a.authService.Routes(), accounts.Routes(a.authService), rses.Routes(a.authService),
 		didRoutes(), sampleRoutes(), attachmentRoutes(), metadataRoutes(), lifetimeRoutes(), searchRoutes(), a.guids.routes(),
 		replicaRoutes(), existenceRoutes(), badReplicaRoutes(), badReplicaListRoutes(), quarantineRoutes(), datasetReplicaRoutes(),
 		a.lists.routes(), a.lists.redirectRoutes(),

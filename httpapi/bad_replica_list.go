@@ -36,7 +36,7 @@ func listBad(req *edge.Request) {
 		return
 	}
 	if pfns {
-		req.PageByItem() // a PFN comes once
+		req.PageByItem() // each PFN is listed only once
 	}
 	req.StreamLines(func(v state.View, st *edge.Stream) error {
 		row := func(r *query.BadRow) error { return st.Line(append(appendBadRow(st.Open(), r), '}')) }
@@ -75,7 +75,7 @@ func appendBadRow(b []byte, r *query.BadRow) []byte {
 	return rucio.AppendJSONTime(append(b, `, "updated_at": `...), r.Updated)
 }
 
-// appendLongBadRow also says who made the declaration, why, and until when it holds.
+// appendLongBadRow is appendBadRow with the declaration's account, reason and expiry time.
 func appendLongBadRow(b []byte, r *query.BadRow, account string) []byte {
 	b = rucio.AppendJSONString(append(appendBadRow(b, r), `, "account": `...), account)
 	b = rucio.AppendJSONStringOrNull(append(b, `, "reason": `...), r.Reason)
@@ -85,7 +85,7 @@ func appendLongBadRow(b []byte, r *query.BadRow, account string) []byte {
 
 var badStateLetters = []string{"B", "D", "L", "R", "S", "T"}
 
-// readBadFilter reads which declarations are wanted, and whether as PFNs.
+// readBadFilter parses the query of listBad. pfns is true if the client wants PFNs instead of declarations.
 func readBadFilter(req *edge.Request) (filter query.BadFilter, pfns bool, limit int, err error) {
 	filter.RSE, filter.Scope, filter.Name = req.Query("rse"), req.Query("scope"), req.Query("name")
 	if filter.Name != "" && filter.Scope == "" {
@@ -114,8 +114,8 @@ func readBadFilter(req *edge.Request) (filter query.BadFilter, pfns bool, limit 
 	return filter, pfns, limit, err
 }
 
-// badPFNs returns a row function that shows the PFNs of the rows' files, each once: the best one at
-// the RSE that was asked for, otherwise, and where it has none, all.
+// badPFNs returns a row function that passes the PFNs of each row's file to show, each PFN only once.
+// bestPFNs selects the PFNs.
 func badPFNs(v state.View, rse string, show func(pfn string) error) func(r *query.BadRow) error {
 	shown := map[string]bool{}
 	once := func(pfn string) error {
@@ -131,7 +131,7 @@ func badPFNs(v state.View, rse string, show func(pfn string) error) func(r *quer
 		})
 		if err != nil {
 			if edge.CodeOf(err) == command.CodeDIDNotFound {
-				return nil // the file is gone, its declarations stay
+				return nil // the file was deleted, but its declarations remain
 			}
 			return err
 		}
@@ -149,7 +149,7 @@ func badPFNs(v state.View, rse string, show func(pfn string) error) func(r *quer
 	}
 }
 
-// bestPFNs returns the best PFN at an RSE, or all PFNs if it has none there.
+// bestPFNs returns the file's first PFN at an RSE, or all PFNs if it has none there.
 func bestPFNs(pfns []query.ListedPFN, rse string) []query.ListedPFN {
 	at := func(p query.ListedPFN) bool { return rse != "" && p.RSE.Name == rse }
 	if i := slices.IndexFunc(pfns, at); i >= 0 {

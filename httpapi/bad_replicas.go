@@ -29,8 +29,8 @@ func badReplicaRoutes() []edge.Route {
 	}
 }
 
-// declareBad declares replicas bad that are named by PFN or by DID and RSE, and answers what could
-// not be.
+// declareBad declares replicas bad, which the body names by PFN, or by DID and RSE. The response lists
+// the replicas that could not be declared.
 func declareBad(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeJSON); !ok {
 		return
@@ -51,17 +51,17 @@ func declareBad(req *edge.Request) {
 		return
 	}
 	if result, ok := req.Propose(command.TypeDeclareBad, message); ok {
-		notDeclared(req, result.Payload, false)
+		writeNotDeclared(req, result.Payload, false)
 	}
 }
 
 // maxReason is the maximum number of characters of a reason that are stored.
 const maxReason = 255
 
-// cutReason returns the beginning of a long reason. Programs pass on the error texts of storage.
+// cutReason truncates a reason to maxReason characters. Clients often pass on long error messages of the storage.
 func cutReason(text string) string { return fmt.Sprintf("%.*s", maxReason, text) }
 
-// maxRepeatedRSE bounds the name of the RSE that the command repeats for each DID. No RSE has a longer one.
+// maxRepeatedRSE bounds the length of the RSE name that the command repeats for each DID. No valid name is longer.
 const maxRepeatedRSE = 255
 
 // declareBadDIDs declares the replicas of DIDs at one RSE bad.
@@ -84,11 +84,11 @@ func declareBadDIDs(req *edge.Request) {
 		message.Replicas = append(message.Replicas, &command.ReplicaAt{Scope: n.Scope, Name: n.Name, Rse: rse})
 	}
 	if result, ok := req.Propose(command.TypeDeclareBad, message); ok {
-		notDeclared(req, result.Payload, true)
+		writeNotDeclared(req, result.Payload, true)
 	}
 }
 
-// declareSuspicious declares replicas suspicious and answers what could not be.
+// declareSuspicious declares replicas suspicious. The response lists the replicas that could not be declared.
 func declareSuspicious(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeJSON); !ok {
 		return
@@ -99,12 +99,12 @@ func declareSuspicious(req *edge.Request) {
 	body.CheckGuess(len(pfns)+len(replicas), "pfns")
 	message := &command.DeclareSuspicious{Pfns: pfns, Replicas: replicas, Reason: cutReason(did.ReportReason(body.OptionalString("reason")))}
 	if result, ok := req.Propose(command.TypeDeclareSuspicious, message); ok {
-		notDeclared(req, result.Payload, false)
+		writeNotDeclared(req, result.Payload, false)
 	}
 }
 
-// decodeTargets reads the first list of these keys that is not empty: PFNs, or replicas by DID and
-// RSE, never both.
+// decodeTargets reads the first non-empty list among keys. A list has either PFNs or replicas by DID
+// and RSE, never both.
 func decodeTargets(fields rucio.Object, limit int, keys ...string) (pfns []string, replicas []*command.ReplicaAt, err error) {
 	for _, key := range keys {
 		raw, found := fields[key]
@@ -130,11 +130,11 @@ func decodeTargets(fields rucio.Object, limit int, keys ...string) (pfns []strin
 				}
 				replicas = append(replicas, replica)
 			default:
-				return nil, nil, mixedTargets()
+				return nil, nil, mixedTargetsError()
 			}
 		}
 		if len(pfns) > 0 && len(replicas) > 0 {
-			return nil, nil, mixedTargets()
+			return nil, nil, mixedTargetsError()
 		}
 		if len(items) > 0 {
 			break
@@ -143,7 +143,7 @@ func decodeTargets(fields rucio.Object, limit int, keys ...string) (pfns []strin
 	return pfns, replicas, nil
 }
 
-func mixedTargets() error {
+func mixedTargetsError() error {
 	return command.Errorf(command.CodeInvalidType,
 		"The replicas must be specified either as a list of PFNs (strings) or list of dicts")
 }
@@ -166,8 +166,9 @@ func decodeReplicaAt(raw json.RawMessage) (*command.ReplicaAt, error) {
 	return r, fields.Err
 }
 
-// notDeclared answers what could not be declared: by RSE, or as one list where there is one RSE.
-func notDeclared(req *edge.Request, payload []byte, list bool) {
+// writeNotDeclared responds with the items that could not be declared: grouped by RSE, or as a flat
+// list if list is set.
+func writeNotDeclared(req *edge.Request, payload []byte, list bool) {
 	answer := &command.NotDeclared{}
 	if err := proto.Unmarshal(payload, answer); err != nil {
 		req.Fail(err)
@@ -185,7 +186,7 @@ func notDeclared(req *edge.Request, payload []byte, list bool) {
 	req.WriteJSON(http.StatusCreated, byRSE)
 }
 
-// declareBadPFNs declares what lies at PFNs bad, suspicious or temporarily unavailable.
+// declareBadPFNs declares the replicas at PFNs bad, suspicious or temporarily unavailable.
 func declareBadPFNs(req *edge.Request) {
 	body := req.Fields()
 	message := &command.DeclareBadPFNs{Pfns: body.Strings("pfns", req.Limits().Items)}
@@ -211,7 +212,7 @@ func declaredState(fields rucio.Object) (uint32, error) {
 	case known && (state == command.BadStateBad || state == command.BadStateSuspicious ||
 		state == command.BadStateTemporarilyUnavailable):
 		return uint32(state), nil
-	case text == command.BadStateLost.String(): // apply takes it only for files that are lost already
+	case text == command.BadStateLost.String(): // apply accepts LOST only for files that are already lost
 		return uint32(state), nil
 	default:
 		return 0, command.Errorf(command.CodeInvalidValue,
@@ -219,7 +220,7 @@ func declaredState(fields rucio.Object) (uint32, error) {
 	}
 }
 
-// listSuspicious lists replicas that were declared suspicious more often than so many times.
+// listSuspicious lists the replicas that were declared suspicious more than nattempts times.
 func listSuspicious(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeJSON); !ok {
 		return
@@ -266,7 +267,7 @@ func readSuspiciousFilter(req *edge.Request) (filter query.SuspiciousFilter, err
 	return filter, err
 }
 
-// sendSuspicious sends replicas as the items of a JSON list, without its end.
+// sendSuspicious sends replicas as the items of a JSON array. The caller closes the array.
 func sendSuspicious(st *edge.Stream, replicas iter.Seq2[query.Suspicious, error]) error {
 	for r, err := range replicas {
 		if err != nil {

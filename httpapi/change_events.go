@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// chunkBytes and chunkEvents bound what is read from one view: a view keeps old data from being
-	// removed.
+	// chunkBytes and chunkEvents bound the events read from one view, because an open view keeps the store
+	// from removing old data.
 	chunkBytes  = 256 << 10
 	chunkEvents = 20_000
 )
@@ -25,13 +25,12 @@ const (
 type feedReader struct {
 	feeds *feeds
 	req   *edge.Request
-	ctx   context.Context // of the request, ended by the server's end too
-	// since is the position: the revision up to which the reader has seen everything. Metrics read
-	// it.
+	ctx   context.Context // ends with the request, or when the server shuts down
+	// since is the reader's position: it has seen all events up to this revision. The metrics read it concurrently.
 	since     atomic.Uint64
-	until     uint64 // the revision to end with, or 0
-	index     uint64 // of the last view
-	fromNow   bool   // the position is yet to be taken from a view
+	until     uint64 // the last revision to send, or 0 for no limit
+	index     uint64 // log index of the last view
+	fromNow   bool   // start at the newest revision of the first view
 	oldest    bool   // the reader starts with the oldest event that is kept
 	follow    bool
 	events    bool // Server-Sent Events instead of lines
@@ -41,9 +40,10 @@ type feedReader struct {
 	readsQuarantine bool
 }
 
-// chunk appends the next events; tail is set where there are no more for now. It holds a view only
-// until it returns. The readers of one account take turns, so together they use one processor at most.
-func (f *feedReader) chunk(b []byte) (_ []byte, tail bool, err error) {
+// readChunk appends the next events from the store. tail is true if there are no more for now. It holds
+// a view only until it returns. The readers of one account take turns, so together they use at most one
+// processor.
+func (f *feedReader) readChunk(b []byte) (_ []byte, tail bool, err error) {
 	free, err := f.feeds.turns.Take(f.ctx, f.req.Issuer())
 	if err != nil {
 		return b, false, err
@@ -59,30 +59,30 @@ func (f *feedReader) chunk(b []byte) (_ []byte, tail bool, err error) {
 	if err != nil {
 		return b, false, err
 	}
-	if err := f.check(v); err != nil {
+	if err := f.checkRetained(v); err != nil {
 		return b, false, err
 	}
 	if f.filter.stale {
-		if err := f.filter.resolve(v); err != nil {
+		if err := f.filter.resolveRSEs(v); err != nil {
 			return b, false, err
 		}
 	}
 	b, tail, err = f.appendEvents(b, v)
 	if tail && err == nil {
-		f.since.Store(max(f.since.Load(), f.last(newest)))
+		f.since.Store(max(f.since.Load(), f.lastRevision(newest)))
 	}
 	return b, tail, err
 }
 
-// last returns the revision to end with, which is the newest one if the request names none.
-func (f *feedReader) last(newest uint64) uint64 {
+// lastRevision returns the last revision to send: newest, or the request's until if that is lower.
+func (f *feedReader) lastRevision(newest uint64) uint64 {
 	if f.until == 0 {
 		return newest
 	}
 	return min(f.until, newest)
 }
 
-// appendEvents appends events until there are no more in the view, tail, or the chunk is full.
+// appendEvents appends events until the chunk is full or the view has no more. tail is true in the second case.
 func (f *feedReader) appendEvents(b []byte, v state.View) (_ []byte, tail bool, err error) {
 	limit, seen, sent := len(b)+chunkBytes, 0, 0
 	defer func() { f.feeds.sent.Add(float64(sent)) }()
@@ -95,8 +95,8 @@ func (f *feedReader) appendEvents(b []byte, v state.View) (_ []byte, tail bool, 
 		}
 		f.since.Store(e.Revision)
 		f.oldest = false
-		if f.filter.takes(e) {
-			b = f.end(appendEventJSON(f.begin(b, e.Revision), f.shown(e)))
+		if f.filter.matchesEvent(e) {
+			b = f.appendEventSuffix(appendEventJSON(f.appendEventPrefix(b, e.Revision), f.redactEvent(e)))
 			sent++
 		}
 		seen++
@@ -111,14 +111,14 @@ func (f *feedReader) appendEvents(b []byte, v state.View) (_ []byte, tail bool, 
 	return b, true, nil
 }
 
-// aboutRSE reports whether an event may change what an expression stands for.
+// aboutRSE reports whether an event may change the set of RSEs that an expression matches.
 func aboutRSE(e *changes.Event) bool {
 	return e.Kind == changes.RSEAdded || e.Kind == changes.RSEChanged || e.Kind == changes.RSEDeleted
 }
 
-// check returns CodeChangesGone where events after the position have been trimmed. A reader that has seen
-// nothing begins with the oldest that is kept.
-func (f *feedReader) check(v state.View) error {
+// checkRetained returns CodeChangesGone if events after the reader's position have been trimmed. A
+// reader at revision 0 starts with the oldest retained event instead.
+func (f *feedReader) checkRetained(v state.View) error {
 	feed, err := changes.GetFeed(v)
 	if err == nil && f.since.Load() == 0 {
 		f.since.Store(feed.Through)
@@ -140,7 +140,7 @@ func (f *feedReader) check(v state.View) error {
 	return &goneError{since: f.since.Load(), oldest: feed.Through, index: index}
 }
 
-// goneError says that a position is older than what is kept.
+// goneError reports that the events after a reader's position have been trimmed from the feed.
 type goneError struct{ since, oldest, index uint64 }
 
 func (e *goneError) Error() string {
@@ -148,7 +148,7 @@ func (e *goneError) Error() string {
 		strconv.FormatUint(e.oldest, 10)
 }
 
-// Unwrap returns an error with the code.
+// Unwrap returns an error with CodeChangesGone.
 func (e *goneError) Unwrap() error { return &command.Error{Code: command.CodeChangesGone} }
 
 func (e *goneError) AppendFields(b []byte) []byte {
@@ -156,15 +156,15 @@ func (e *goneError) AppendFields(b []byte) []byte {
 	return strconv.AppendUint(append(b, `, "index": `...), e.index, 10)
 }
 
-// feedTimeLayout keeps the order of times, to the microsecond.
+// feedTimeLayout has microseconds and a fixed width, so that times sort as text.
 const feedTimeLayout = "2006-01-02T15:04:05.000000Z"
 
 func appendFeedTime(b []byte, t time.Time) []byte {
 	return append(t.UTC().AppendFormat(append(b, '"'), feedTimeLayout), '"')
 }
 
-// begin and end are what surrounds an event.
-func (f *feedReader) begin(b []byte, revision uint64) []byte {
+// appendEventPrefix appends the id and data prefix of a Server-Sent Event, and nothing for JSON lines.
+func (f *feedReader) appendEventPrefix(b []byte, revision uint64) []byte {
 	if !f.events {
 		return b
 	}
@@ -172,20 +172,20 @@ func (f *feedReader) begin(b []byte, revision uint64) []byte {
 	return append(b, "\ndata: "...)
 }
 
-func (f *feedReader) end(b []byte) []byte {
+func (f *feedReader) appendEventSuffix(b []byte) []byte {
 	if f.events {
 		b = append(b, '\n')
 	}
 	return append(b, '\n')
 }
 
-// appendHeartbeat appends where the reader stands.
+// appendHeartbeat appends a heartbeat event with the reader's position.
 func (f *feedReader) appendHeartbeat(b []byte, now time.Time) []byte {
 	since := f.since.Load()
-	b = strconv.AppendUint(append(f.begin(b, since), `{"kind":"heartbeat","revision":`...), since, 10)
+	b = strconv.AppendUint(append(f.appendEventPrefix(b, since), `{"kind":"heartbeat","revision":`...), since, 10)
 	b = strconv.AppendUint(append(b, `,"index":`...), f.index, 10)
 	b = appendFeedTime(append(b, `,"time":`...), now)
-	return f.end(append(b, '}'))
+	return f.appendEventSuffix(append(b, '}'))
 }
 
 // appendEventJSON appends an event. Fields that do not apply to its kind are omitted.
@@ -230,8 +230,7 @@ func appendEventJSON(b []byte, e *changes.Event) []byte {
 	return append(appendChangedValue(b, e), '}')
 }
 
-// appendChangedValue appends the value of a key, null where it has been taken away, or the reason
-// of a declaration.
+// appendChangedValue appends a key's new value, null if the key was deleted, or the reason of a declaration.
 func appendChangedValue(b []byte, e *changes.Event) []byte {
 	switch {
 	case e.Value != "" && e.Key == "":

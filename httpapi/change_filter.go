@@ -12,24 +12,24 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// changeFilter chooses events.
+// changeFilter selects the events that a reader of the feed receives.
 type changeFilter struct {
-	scope      string   // prefix
-	name       string   // of a DID, whole
+	scope      string   // prefix of the scope
+	name       string   // exact name of a DID
 	kinds      *kindSet // nil for all
 	expression *rse.Expression
-	// rses are those of the expression; they are found again once stale.
+	// rses are the names of the RSEs that expression matches. If stale is set, they must be resolved again.
 	rses  map[string]bool
 	stale bool
-	// index is that of the view in which they were found.
+	// index is the log index of the view in which rses was resolved.
 	index uint64
 }
 
-// kindSet says for each kind of event whether it is chosen.
+// kindSet says for each kind of event whether it is selected.
 type kindSet [math.MaxUint8 + 1]bool
 
-// add chooses a kind, or a group of kinds.
-func (set *kindSet) add(wanted string) {
+// addKind selects a kind of event, or all kinds of a group such as "rule".
+func (set *kindSet) addKind(wanted string) {
 	for i := range set {
 		kind := changes.Kind(i).String()
 		if group, _, _ := strings.Cut(kind, "."); wanted == kind || wanted == group {
@@ -38,7 +38,7 @@ func (set *kindSet) add(wanted string) {
 	}
 }
 
-// newChangeFilter reads the parameters; "" chooses everything.
+// newChangeFilter parses the filter's query parameters. An empty parameter matches every event.
 func newChangeFilter(scope, name, kinds, expression string) (changeFilter, error) {
 	filter := changeFilter{scope: scope, name: name}
 	seen := map[string]bool{"": true}
@@ -52,7 +52,7 @@ func newChangeFilter(scope, name, kinds, expression string) (changeFilter, error
 		if seen[kind] = true; filter.kinds == nil {
 			filter.kinds = &kindSet{}
 		}
-		filter.kinds.add(kind)
+		filter.kinds.addKind(kind)
 	}
 	if expression == "" {
 		return filter, nil
@@ -62,8 +62,8 @@ func newChangeFilter(scope, name, kinds, expression string) (changeFilter, error
 	return filter, err
 }
 
-// resolve finds the RSEs of the expression in a view.
-func (filter *changeFilter) resolve(v state.View) error {
+// resolveRSEs evaluates the filter's RSE expression in a view.
+func (filter *changeFilter) resolveRSEs(v state.View) error {
 	if filter.stale = false; filter.expression == nil {
 		return nil
 	}
@@ -79,13 +79,14 @@ func (filter *changeFilter) resolve(v state.View) error {
 	return nil
 }
 
-// isOutdatedBy reports whether the RSEs must be found again after an event. Their view includes older events already.
+// isOutdatedBy reports whether the RSEs must be resolved again after an event. Events up to
+// filter.index are already reflected in them.
 func (filter *changeFilter) isOutdatedBy(e *changes.Event) bool {
 	return filter.expression != nil && e.Index > filter.index && aboutRSE(e)
 }
 
-// takes reports whether an event is chosen.
-func (filter *changeFilter) takes(e *changes.Event) bool {
+// matchesEvent reports whether an event passes the filter.
+func (filter *changeFilter) matchesEvent(e *changes.Event) bool {
 	switch {
 	case filter.expression != nil && !filter.rses[e.RSE]:
 		return false

@@ -34,17 +34,17 @@ type ChangeLimits struct {
 	Heartbeat         time.Duration `name:"changes-heartbeat" default:"10s" help:"Time between heartbeats of GET /changes."`
 }
 
-// feeds are the requests that read the change feed.
+// feeds tracks and limits the requests that read the change feed.
 type feeds struct {
 	reader state.Reader
 	limits ChangeLimits
-	shares *edge.Shares    // of accounts
-	turns  *slots.Slots    // of readers that read from the store
+	shares *edge.Shares    // readers per account
+	turns  *slots.Slots    // limits the readers that read from the store at once
 	ctx    context.Context // ends with the server
 	stop   context.CancelFunc
 	sent   prometheus.Counter
 	recent sharedWindow
-	// readers is the length of open, for those who do not hold mu.
+	// readers is len(open), readable without holding mu.
 	readers atomic.Int64
 
 	mu   sync.Mutex
@@ -63,8 +63,8 @@ func newFeeds(reader state.Reader, limits ChangeLimits) *feeds {
 	}
 }
 
-// enter takes a reader in, or returns an edge.LimitError.
-func (f *feeds) enter(r *feedReader) error {
+// admitReader registers a reader, or returns an edge.LimitError if the node or the account has too many.
+func (f *feeds) admitReader(r *feedReader) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if most := f.limits.Readers; len(f.open) >= most {
@@ -78,19 +78,19 @@ func (f *feeds) enter(r *feedReader) error {
 	return nil
 }
 
-func (f *feeds) leave(r *feedReader) {
+func (f *feeds) removeReader(r *feedReader) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.open, r)
 	if f.readers.Add(-1) == 0 {
-		f.recent.drop()
+		f.recent.dropWindow()
 	}
 	f.shares.Release(r.req.Issuer(), 1)
 }
 
-// slowest returns the number of readers and the position of the one that is furthest behind, newest
-// where there is none.
-func (f *feeds) slowest(newest uint64) (readers int, position uint64) {
+// slowestPosition returns the number of readers and the lowest of their positions. Without readers, the
+// position is newest.
+func (f *feeds) slowestPosition(newest uint64) (readers int, position uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	position = newest
@@ -115,12 +115,12 @@ func (f *feeds) Describe(out chan<- *prometheus.Desc) {
 
 func (f *feeds) Collect(out chan<- prometheus.Metric) {
 	f.sent.Collect(out)
-	if err := f.collect(out); err != nil {
+	if err := f.collectGauges(out); err != nil {
 		out <- prometheus.NewInvalidMetric(feedBytes, err)
 	}
 }
 
-func (f *feeds) collect(out chan<- prometheus.Metric) error {
+func (f *feeds) collectGauges(out chan<- prometheus.Metric) error {
 	v, err := f.reader.View()
 	if err != nil {
 		return err
@@ -138,7 +138,7 @@ func (f *feeds) collect(out chan<- prometheus.Metric) error {
 	if err != nil {
 		return err
 	}
-	readers, position := f.slowest(newest)
+	readers, position := f.slowestPosition(newest)
 	for _, m := range [...]struct {
 		desc  *prometheus.Desc
 		value float64

@@ -11,20 +11,22 @@ import (
 )
 
 const (
-	// sharingReaders is the number of readers from which followers share the newest events. The shared window encodes
-	// every event, so a few readers with filters cost less without it.
+	// sharingReaders is the minimum number of readers at which following readers share one window of the
+	// newest events. The window encodes every event, so a few readers with filters cost less without it.
 	sharingReaders = 8
-	// windowEvents and windowBytes bound the shared window. A follower that is further behind reads from the store.
+	// windowEvents and windowBytes bound the shared window. A reader that is further behind reads from the store.
 	windowEvents = 16 << 10
 	windowBytes  = 4 << 20
-	// sendBytes limits the bytes that a follower takes from the window at once. More would outgrow the streams' reused buffers.
+	// sendBytes limits the bytes that a reader takes from the window at once. More would outgrow the
+	// streams' pooled buffers.
 	sendBytes = 64 << 10
-	// gatherPerReader times the number of readers is the least time between two sends to a follower that has caught up.
-	// So all followers together get at most 50,000 sends per second, until that time reaches maxGather.
+	// gatherPerReader times the number of readers is the minimum time between two sends to a reader that
+	// has caught up. So all readers together get at most 50,000 sends per second, until that time reaches
+	// maxGather.
 	gatherPerReader = 20 * time.Microsecond
 	maxGather       = 100 * time.Millisecond
-	// compressedReaders is the number of readers up to which a new follower may get a compressed feed.
-	// Each compressor takes about a megabyte, and compresses the same events as the others.
+	// compressedReaders is the number of readers up to which a new following reader may get a compressed
+	// feed. Each compressor takes about a megabyte, and compresses the same events as the others.
 	compressedReaders = 64
 )
 
@@ -42,14 +44,14 @@ type encodedEvent struct {
 	json []byte
 }
 
-// sharedWindow reads and encodes the newest events once for all followers. It is safe for concurrent use.
+// sharedWindow reads and encodes the newest events once for all following readers. It is safe for concurrent use.
 type sharedWindow struct {
 	mu     sync.Mutex
 	window eventWindow
 }
 
-// at returns the window as of an index of the log, or a later one.
-func (s *sharedWindow) at(reader state.Reader, index uint64) (eventWindow, error) {
+// windowAt returns the window as of the given log index or a later one.
+func (s *sharedWindow) windowAt(reader state.Reader, index uint64) (eventWindow, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.window.index >= index {
@@ -60,20 +62,21 @@ func (s *sharedWindow) at(reader state.Reader, index uint64) (eventWindow, error
 		return eventWindow{}, err
 	}
 	defer v.Close()
-	s.window, err = s.window.extended(v)
+	s.window, err = s.window.extendWindow(v)
 	return s.window, err
 }
 
-// drop frees the window's memory.
-func (s *sharedWindow) drop() {
+// dropWindow frees the window's memory.
+func (s *sharedWindow) dropWindow() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.window = eventWindow{}
 }
 
-// extended returns the window with the new events of a view. If they do not fit, or some have been trimmed,
-// it returns an empty window at the newest revision. With an error, it returns the zero window.
-func (w eventWindow) extended(v state.View) (eventWindow, error) {
+// extendWindow returns the window with the new events of a view. If they do not fit, or some have been
+// trimmed, it returns an empty window at the newest revision. After an error, it returns the zero
+// window.
+func (w eventWindow) extendWindow(v state.View) (eventWindow, error) {
 	newest, _, err := kv.Clock(v)
 	if err != nil {
 		return eventWindow{}, err
@@ -104,18 +107,18 @@ func (w eventWindow) extended(v state.View) (eventWindow, error) {
 	return w, nil
 }
 
-// next appends the next events, from the shared window if it has them, or else from the store.
-// tail is set if there are no more for now.
-func (f *feedReader) next(b []byte) (_ []byte, tail bool, err error) {
+// appendNext appends the next events, from the shared window if it has them, and otherwise from the
+// store. tail is true if there are no more for now.
+func (f *feedReader) appendNext(b []byte) (_ []byte, tail bool, err error) {
 	if !f.follow || f.filter.stale || f.feeds.readers.Load() < sharingReaders {
-		return f.chunk(b)
+		return f.readChunk(b)
 	}
-	w, err := f.feeds.recent.at(f.feeds.reader, max(f.index, f.feeds.reader.AppliedIndex()))
+	w, err := f.feeds.recent.windowAt(f.feeds.reader, max(f.index, f.feeds.reader.AppliedIndex()))
 	if err != nil {
 		return b, false, err
 	}
 	if f.since.Load() < w.from || w.index < f.index {
-		return f.chunk(b)
+		return f.readChunk(b)
 	}
 	b, tail = f.appendWindow(b, w)
 	return b, tail, f.ctx.Err()
@@ -132,11 +135,11 @@ func (f *feedReader) appendWindow(b []byte, w eventWindow) (_ []byte, tail bool)
 	first := sort.Search(len(w.events), func(i int) bool { return w.events[i].Revision > since })
 	for _, e := range w.events[first:] {
 		since, f.oldest = e.Revision, false
-		if f.filter.takes(e.Event) {
-			if shown := f.shown(e.Event); shown != e.Event {
+		if f.filter.matchesEvent(e.Event) {
+			if shown := f.redactEvent(e.Event); shown != e.Event {
 				e.json = appendEventJSON(nil, shown)
 			}
-			b = f.end(append(f.begin(b, e.Revision), e.json...))
+			b = f.appendEventSuffix(append(f.appendEventPrefix(b, e.Revision), e.json...))
 			sent++
 		}
 		f.filter.stale = f.filter.isOutdatedBy(e.Event)
@@ -148,8 +151,9 @@ func (f *feedReader) appendWindow(b []byte, w eventWindow) (_ []byte, tail bool)
 	return b, true
 }
 
-// gather waits until a follower's next send is due, counted from its last one. Events that come in the meantime go out together.
-func (f *feedReader) gather(last time.Time) {
+// delaySend waits until the reader's next send is due, counted from its last one. Events that arrive
+// meanwhile are sent together.
+func (f *feedReader) delaySend(last time.Time) {
 	readers := f.feeds.readers.Load()
 	if readers < sharingReaders {
 		return

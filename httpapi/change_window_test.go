@@ -95,7 +95,7 @@ func TestWindowIsSharedAndBounded(t *testing.T) {
 	ts := newReplicaServer(t)
 	var shared sharedWindow
 	current := func() eventWindow {
-		w, err := shared.at(ts.Store, ts.Store.AppliedIndex())
+		w, err := shared.windowAt(ts.Store, ts.Store.AppliedIndex())
 		require.NoError(t, err)
 		require.LessOrEqual(t, w.bytes, windowBytes)
 		require.LessOrEqual(t, len(w.events), windowEvents)

@@ -16,13 +16,13 @@ const (
 	typeEvents = "text/event-stream"
 	// headerLastEvent is the header with which a reader of Server-Sent Events resumes.
 	headerLastEvent = "Last-Event-ID"
-	// heartbeatLeast and heartbeatMost bound what a request may ask for.
+	// heartbeatLeast and heartbeatMost bound the heartbeat interval that a request may ask for.
 	heartbeatLeast, heartbeatMost = time.Second, 5 * time.Minute
-	// proofInterval is the maximum time that a feed may continue after its token was revoked.
-	proofInterval = 5 * time.Second
+	// reauthInterval is the maximum time that a feed may continue after its token was revoked.
+	reauthInterval = 5 * time.Second
 )
 
-// getChanges streams the events after a revision, and then new ones as they come. It holds no view
+// getChanges streams the events after a revision, and then new events as they occur. It holds no view
 // while it writes.
 func (f *feeds) getChanges(req *edge.Request) {
 	contentType, ok := req.Negotiate(edge.TypeLines, typeEvents)
@@ -34,16 +34,16 @@ func (f *feeds) getChanges(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	if err := f.enter(r); err != nil {
+	if err := f.admitReader(r); err != nil {
 		req.Fail(err)
 		return
 	}
-	defer f.leave(r)
+	defer f.removeReader(r)
 	ctx, cancel := context.WithCancel(req.Context())
 	defer cancel()
 	defer context.AfterFunc(f.ctx, cancel)()
 	r.ctx = ctx
-	if err := r.start(); err != nil {
+	if err := r.findStart(); err != nil {
 		req.Fail(err)
 		return
 	}
@@ -53,15 +53,15 @@ func (f *feeds) getChanges(req *edge.Request) {
 	if r.follow && f.readers.Load() > compressedReaders {
 		st.Uncompressed()
 	}
-	st.Finish(r.run(st))
+	st.Finish(r.streamFeed(st))
 }
 
-// newReader reads the request.
+// newReader parses the request's parameters. events selects Server-Sent Events.
 func (f *feeds) newReader(req *edge.Request, events bool) (*feedReader, error) {
 	r := &feedReader{feeds: f, req: req, events: events, follow: true, heartbeat: f.limits.Heartbeat, readsQuarantine: mayReadQuarantine(req)}
 	text, given := req.GetQuery("since")
 	if last := req.GetHeader(headerLastEvent); last != "" {
-		text, given = last, true // a reader that resumes sends its first request again
+		text, given = last, true // a client that reconnects repeats its original query
 	}
 	if given {
 		since, err := strconv.ParseUint(text, 10, 64)
@@ -106,12 +106,13 @@ func readHeartbeat(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// start finds the position to begin at. Its errors are still answers.
-func (f *feedReader) start() error {
+// findStart determines and checks the reader's starting position. It runs before the response begins,
+// so its errors become error responses.
+func (f *feedReader) findStart() error {
 	ctx, cancel := context.WithTimeout(f.ctx, f.req.Limits().Wait)
 	defer cancel()
 	for {
-		behind, err := f.look()
+		behind, err := f.checkPosition()
 		if err != nil || !behind || f.follow {
 			return err
 		}
@@ -121,9 +122,9 @@ func (f *feedReader) start() error {
 	}
 }
 
-// look checks that the feed has what comes after the position; behind is set where this node has
-// not come there yet.
-func (f *feedReader) look() (behind bool, err error) {
+// checkPosition checks that the feed still has the events after the reader's position. behind is true
+// if this node has not reached that position yet.
+func (f *feedReader) checkPosition() (behind bool, err error) {
 	v, err := f.feeds.reader.View()
 	if err != nil {
 		return false, err
@@ -139,28 +140,28 @@ func (f *feedReader) look() (behind bool, err error) {
 		f.fromNow = false
 		f.since.Store(newest)
 	}
-	if err := f.check(v); err != nil {
+	if err := f.checkRetained(v); err != nil {
 		return false, err
 	}
-	return f.since.Load() > newest, f.filter.resolve(v)
+	return f.since.Load() > newest, f.filter.resolveRSEs(v)
 }
 
-// run sends the feed until its end, nil, or what breaks it off.
-func (f *feedReader) run(st *edge.Stream) error {
+// streamFeed sends events and heartbeats. It returns nil if the feed ends normally.
+func (f *feedReader) streamFeed(st *edge.Stream) error {
 	now := time.Now()
-	next, proven, reached := now.Add(f.heartbeat), now.Add(proofInterval), false
+	next, proven, reached := now.Add(f.heartbeat), now.Add(reauthInterval), false
 	for {
-		b, tail, err := f.next(st.Open())
+		b, tail, err := f.appendNext(st.Open())
 		if err != nil {
-			return f.ended(st, err)
+			return f.finalError(st, err)
 		}
 		now = time.Now()
 		beat := tail && !reached || !now.Before(next)
 		if beat || !now.Before(proven) {
 			if err := f.req.Reauthenticate(); err != nil {
-				return f.ended(st, err)
+				return f.finalError(st, err)
 			}
-			proven = now.Add(proofInterval)
+			proven = now.Add(reauthInterval)
 		}
 		if beat {
 			reached = reached || tail
@@ -177,16 +178,16 @@ func (f *feedReader) run(st *edge.Stream) error {
 			if next.Before(proven) {
 				proven = next
 			}
-			f.gather(now)
-			if err := f.wait(proven); err != nil {
-				return f.ended(st, err)
+			f.delaySend(now)
+			if err := f.awaitEntry(proven); err != nil {
+				return f.finalError(st, err)
 			}
 		}
 	}
 }
 
-// wait waits for the next entry, at most until a time.
-func (f *feedReader) wait(until time.Time) error {
+// awaitEntry waits until the node applies another log entry, or until the deadline.
+func (f *feedReader) awaitEntry(until time.Time) error {
 	if f.feeds.reader.AppliedIndex() > f.index {
 		return nil
 	}
@@ -199,10 +200,10 @@ func (f *feedReader) wait(until time.Time) error {
 	return err
 }
 
-// ended sorts out what has ended a feed: a client that is gone takes no more; a server that stops,
-// or a token that does, end one that follows in order. Of one that does not, the end says that it
-// is whole.
-func (f *feedReader) ended(st *edge.Stream, err error) error {
+// finalError maps the error that stopped a feed to the error for Stream.Finish. A feed with follow ends
+// normally if the server stops or the token becomes invalid. A feed without follow must fail instead,
+// because a normal end would mean that it is complete.
+func (f *feedReader) finalError(st *edge.Stream, err error) error {
 	switch {
 	case f.req.Context().Err() != nil:
 		return st.Flush()

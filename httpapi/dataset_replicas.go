@@ -25,9 +25,10 @@ func datasetReplicaRoutes() []edge.Route {
 	}
 }
 
-// orWhole returns the handler of a route that the first release did not have. If only a DID exists
-// whose name ends like the route, the request is for that one, as it was then.
-func orWhole(route, whole func(*edge.Request)) func(*edge.Request) {
+// withDIDFallback wraps the handler of a route that the first release did not have. If the DID in the
+// path does not exist, but a DID whose name includes the route's suffix does, it calls whole for that
+// DID, as the first release did.
+func withDIDFallback(route, whole func(*edge.Request)) func(*edge.Request) {
 	return func(req *edge.Request) {
 		scope, name := req.DID()
 		_, ending, _ := strings.Cut(req.Route.Path, "*name")
@@ -47,8 +48,8 @@ func orWhole(route, whole func(*edge.Request)) func(*edge.Request) {
 	}
 }
 
-// listDatasetReplicas tells how much of a dataset is available at which RSE. It always looks at the
-// files; deep looks into archives too.
+// listDatasetReplicas lists how much of a dataset is available at each RSE. It always counts the files.
+// With the parameter deep, it also counts copies in archives.
 func listDatasetReplicas(req *edge.Request) {
 	scope, name := req.DID()
 	deep, err := req.QueryBool("deep")
@@ -82,7 +83,7 @@ func showCompleteness(req *edge.Request) {
 	})
 }
 
-// listReplicasOfDatasets is listDatasetReplicas for many datasets. One that is named twice is listed once.
+// listReplicasOfDatasets is listDatasetReplicas for many datasets. A dataset that is named twice is listed once.
 func listReplicasOfDatasets(req *edge.Request) {
 	body := req.Fields()
 	body.Require("dids")
@@ -109,7 +110,7 @@ func listReplicasOfDatasets(req *edge.Request) {
 	})
 }
 
-// listDatasetsAtRSE lists the datasets of which files are available at an RSE.
+// listDatasetsAtRSE lists the datasets that have available files at an RSE.
 func listDatasetsAtRSE(req *edge.Request) {
 	rse := req.Param("rse")
 	sendDatasetReplicas(req, func(v state.View) iter.Seq2[*query.DatasetReplica, error] {

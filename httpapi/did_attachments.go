@@ -16,8 +16,8 @@ func attachmentRoutes() []edge.Route {
 		edge.Post("/dids/attachments", attachMany),
 		edge.Post("/dids/bulkfiles", listFilesOfMany).Reading().Long(),
 		edge.Get("/dids/:scope/*name/dids", listContent).Long(),
-		edge.Post("/dids/:scope/*name/dids", attach),
-		edge.Delete("/dids/:scope/*name/dids", detach),
+		edge.Post("/dids/:scope/*name/dids", attachChildren),
+		edge.Delete("/dids/:scope/*name/dids", detachChildren),
 		edge.Get("/dids/:scope/*name/dids/history", listContentHistory).Long(),
 		edge.Get("/dids/:scope/*name/files", listFiles).Long(),
 		edge.Get("/dids/:scope/*name/parents", listParents).Long(),
@@ -25,8 +25,8 @@ func attachmentRoutes() []edge.Route {
 	}
 }
 
-// attach answers POST /dids/<scope>/<name>/dids.
-func attach(req *edge.Request) {
+// attachChildren serves POST /dids/<scope>/<name>/dids.
+func attachChildren(req *edge.Request) {
 	body, ok := req.DecodeObject()
 	if !ok {
 		return
@@ -42,8 +42,8 @@ func attach(req *edge.Request) {
 	req.ProposeCreated(command.TypeAttachDIDs, &command.AttachDIDs{Attachments: []*command.Attachment{a}})
 }
 
-// attachMany answers POST /dids/attachments: a list of attachments, or an object with them and
-// ignore_duplicate and into_closed.
+// attachMany serves POST /dids/attachments. The body is a list of attachments, or an object with that
+// list and the options ignore_duplicate and into_closed.
 func attachMany(req *edge.Request) {
 	raw, err := req.ReadBody()
 	if err != nil {
@@ -63,8 +63,8 @@ func attachMany(req *edge.Request) {
 	req.WriteCreated()
 }
 
-// detach answers DELETE /dids/<scope>/<name>/dids.
-func detach(req *edge.Request) {
+// detachChildren serves DELETE /dids/<scope>/<name>/dids.
+func detachChildren(req *edge.Request) {
 	body := req.Fields()
 	dids, err := rucio.ReadDIDs(body.Object, req.Limits().Items, true)
 	body.Check(err)
@@ -76,7 +76,7 @@ func detach(req *edge.Request) {
 	req.ProposeEmpty(command.TypeDetachDIDs, detach)
 }
 
-// listContent answers GET /dids/<scope>/<name>/dids.
+// listContent serves GET /dids/<scope>/<name>/dids.
 func listContent(req *edge.Request) {
 	scope, name := req.DID()
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
@@ -94,10 +94,10 @@ func listContent(req *edge.Request) {
 	})
 }
 
-// listParents answers GET /dids/<scope>/<name>/parents. A DID that does not exist has none.
+// listParents serves GET /dids/<scope>/<name>/parents. The list is empty if the DID does not exist.
 func listParents(req *edge.Request) {
 	scope, name := req.DID()
-	req.PageByItem() // the home of a DID comes from its record
+	req.PageByItem() // the first parent comes from the DID's record, not from a scan
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
 		for parent, err := range did.Parents(v, scope, name) {
 			if command.CodeOf(err) == command.CodeDIDNotFound {
@@ -116,7 +116,7 @@ func listParents(req *edge.Request) {
 	})
 }
 
-// listFiles answers GET /dids/<scope>/<name>/files.
+// listFiles serves GET /dids/<scope>/<name>/files.
 func listFiles(req *edge.Request) {
 	scope, name := req.DID()
 	long, err := req.QueryFlag("long")
@@ -127,7 +127,7 @@ func listFiles(req *edge.Request) {
 	req.ReadRows(func(v state.View, st *edge.Stream) error { return writeFiles(v, st, scope, name, long, nil) })
 }
 
-// listFilesOfMany answers POST /dids/bulkfiles; DIDs that do not exist have no files.
+// listFilesOfMany serves POST /dids/bulkfiles; DIDs that do not exist have no files.
 func listFilesOfMany(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeLines); !ok {
 		return
@@ -154,7 +154,7 @@ func listFilesOfMany(req *edge.Request) {
 	})
 }
 
-// writeFiles streams the files under a DID; more is appended to each row.
+// writeFiles streams the files under a DID, and appends the JSON fields in more to each row.
 func writeFiles(v state.View, st *edge.Stream, scope, name string, long bool, more []byte) error {
 	for file, err := range did.Files(v, scope, name) {
 		if err != nil {
@@ -182,7 +182,7 @@ func writeFiles(v state.View, st *edge.Stream, scope, name string, long bool, mo
 	return nil
 }
 
-// listArchive answers GET /archives/<scope>/<name>/files. The list is empty if the DID is not an
+// listArchive serves GET /archives/<scope>/<name>/files. The list is empty if the DID is not an
 // archive or does not exist.
 func listArchive(req *edge.Request) {
 	scope, name := req.DID()
@@ -200,8 +200,8 @@ func listArchive(req *edge.Request) {
 	})
 }
 
-// listContentHistory answers GET /dids/<scope>/<name>/dids/history with the children of a deleted collection
-// that can still be restored. The catalogue keeps nothing else that was detached.
+// listContentHistory serves GET /dids/<scope>/<name>/dids/history with the children of a deleted
+// collection that can still be restored. The catalogue keeps no other history of detached children.
 func listContentHistory(req *edge.Request) {
 	scope, name := req.DID()
 	req.ReadRows(func(v state.View, st *edge.Stream) error {

@@ -13,16 +13,15 @@ import (
 // guidScans limits the concurrent lookups by GUID without the index, because each reads the metadata of all DIDs.
 const guidScans = 1
 
-// guidLookups takes turns at looking up files by GUID.
+// guidLookups is a semaphore for the lookups by GUID that must scan all metadata.
 type guidLookups chan struct{}
 
 func (turns guidLookups) routes() []edge.Route {
 	return []edge.Route{edge.Get("/dids/:guid/guid", turns.listParentsByGUID).Long()}
 }
 
-// listParentsByGUID answers GET /dids/<guid>/guid with the collections that the file of a GUID is
-// attached to. Until the index of GUIDs is built, the time that a lookup may take is bounded, and one
-// that takes longer is answered 503 and not 404.
+// listParentsByGUID serves GET /dids/<guid>/guid with the parents of the file that has this GUID. Until
+// the index of GUIDs is built, a lookup has a timeout, after which the status is 503, not 404.
 func (turns guidLookups) listParentsByGUID(req *edge.Request) {
 	guid := req.Param("guid")
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Wait)

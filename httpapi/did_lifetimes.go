@@ -13,15 +13,15 @@ import (
 
 func lifetimeRoutes() []edge.Route {
 	return []edge.Route{
-		edge.Post("/dids/resurrect", resurrect),
+		edge.Post("/dids/resurrect", resurrectDIDs),
 	}
 }
 
-// workStep bounds what one command changes of DIDs that end or come back, so that writes of others
-// do not wait long behind it.
+// workStep bounds the changes that one command makes to expire or resurrect DIDs, so that it does not
+// delay other writes for long.
 const workStep = 1000
 
-// lifetimeOf returns the number of seconds that a client means with some JSON. As in Rucio, true is 1.
+// lifetimeOf converts the JSON value of a lifetime to seconds. As in Rucio, true is 1.
 func lifetimeOf(value string) (string, error) {
 	switch value[0] {
 	case 't':
@@ -36,16 +36,16 @@ func lifetimeOf(value string) (string, error) {
 	}
 }
 
-// endsAtOnce reports whether metadata has a lifetime that is over when it is set.
-func endsAtOnce(meta map[string]string) bool {
+// expiresAtOnce reports whether metadata sets a lifetime of 0 seconds or less.
+func expiresAtOnce(meta map[string]string) bool {
 	seconds, err := strconv.ParseFloat(strings.Trim(meta["lifetime"], `"`), 64)
 	return err == nil && seconds <= 0
 }
 
-// endAtOnce expires DIDs whose new lifetime is over already, and returns when they are no longer
-// listed. It fails without failing the request, whose change is stored: the leader will finish
-// soon.
-func endAtOnce(req *edge.Request, dids []*command.DIDName) {
+// expireNow expires DIDs whose new lifetime is already over, and returns when they are no longer
+// listed. It only logs an error, because the request's change is stored and the leader will finish the
+// expiry soon.
+func expireNow(req *edge.Request, dids []*command.DIDName) {
 	if len(dids) == 0 || req.Supported(command.TypeExpireDIDs) != nil {
 		return
 	}
@@ -54,30 +54,30 @@ func endAtOnce(req *edge.Request, dids []*command.DIDName) {
 	}
 }
 
-// endMetadata is endAtOnce for what was asked to be set.
-func endMetadata(req *edge.Request, set []*command.DIDMetadata) {
+// expireUpdated calls expireNow for the DIDs whose new metadata has a lifetime of 0 or less.
+func expireUpdated(req *edge.Request, set []*command.DIDMetadata) {
 	var dids []*command.DIDName
 	for _, m := range set {
-		if endsAtOnce(m.Set) {
+		if expiresAtOnce(m.Set) {
 			dids = append(dids, &command.DIDName{Scope: m.Scope, Name: m.Name})
 		}
 	}
-	endAtOnce(req, dids)
+	expireNow(req, dids)
 }
 
-// endNew is endAtOnce for collections that have been made.
-func endNew(req *edge.Request, made ...*command.NewCollection) {
+// expireCreated calls expireNow for the new collections that have a lifetime of 0 or less.
+func expireCreated(req *edge.Request, made ...*command.NewCollection) {
 	var dids []*command.DIDName
 	for _, n := range made {
-		if endsAtOnce(n.Meta) {
+		if expiresAtOnce(n.Meta) {
 			dids = append(dids, &command.DIDName{Scope: n.Scope, Name: n.Name})
 		}
 	}
-	endAtOnce(req, dids)
+	expireNow(req, dids)
 }
 
-// finishWork proposes commands for the cluster until all DIDs are gone, or all back, or the client has
-// gone away. Each command has the time of a write: a large dataset takes many of them.
+// finishWork proposes ExpireDIDs until all DIDs are removed or resurrected, or the client disconnects.
+// Each command has its own write timeout, because a large dataset needs many commands.
 func finishWork(req *edge.Request, dids []*command.DIDName) error {
 	for {
 		result, err := req.ProposeForCluster(command.TypeExpireDIDs, &command.ExpireDIDs{Limit: workStep, Dids: dids})
@@ -91,8 +91,8 @@ func finishWork(req *edge.Request, dids []*command.DIDName) error {
 	}
 }
 
-// resurrect answers POST /dids/resurrect.
-func resurrect(req *edge.Request) {
+// resurrectDIDs serves POST /dids/resurrect.
+func resurrectDIDs(req *edge.Request) {
 	items, ok := req.DecodeList("dids", req.Limits().Items)
 	if !ok {
 		return

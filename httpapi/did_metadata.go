@@ -25,8 +25,7 @@ func metadataRoutes() []edge.Route {
 	}
 }
 
-// metadataPlugin names what part of the metadata an answer has: the fixed keys, the clients' own,
-// or both.
+// metadataPlugin selects the metadata in a response: the built-in keys (fixed), the users' keys (own), or both.
 type metadataPlugin struct{ fixed, own bool }
 
 func parsePlugin(name string) (metadataPlugin, error) {
@@ -44,9 +43,9 @@ func parsePlugin(name string) (metadataPlugin, error) {
 
 const defaultPlugin = "DID_COLUMN"
 
-// read returns the metadata of a DID as the API shows it. Without fixed keys a DID that does not
-// exist has none.
-func (p metadataPlugin) read(v state.View, scope, name string) (map[string]any, error) {
+// readMetadata returns the metadata of a DID in the API's form. If the plugin excludes the built-in
+// keys, a missing DID has empty metadata and causes no error.
+func (p metadataPlugin) readMetadata(v state.View, scope, name string) (map[string]any, error) {
 	answer := map[string]any{}
 	d, err := did.Get(v, scope, name)
 	if command.CodeOf(err) == command.CodeDIDNotFound && !p.fixed {
@@ -77,7 +76,7 @@ func (p metadataPlugin) read(v state.View, scope, name string) (map[string]any, 
 	return answer, nil
 }
 
-// addFixed adds what the API tells of every DID, but its name and owner.
+// addFixed adds the built-in keys of a DID, except for its scope, name and owner.
 func addFixed(answer map[string]any, d *did.DID, meta []did.MetadataEntry) {
 	for _, f := range did.ShownFields() {
 		value, has := f.Value(d, meta)
@@ -87,7 +86,7 @@ func addFixed(answer map[string]any, d *did.DID, meta []did.MetadataEntry) {
 		case f.Kind == did.MetaText:
 			answer[f.Key] = value
 		case f.Kind == did.MetaTime:
-			micros, _ := strconv.ParseInt(value, 10, 64) // as it was formatted
+			micros, _ := strconv.ParseInt(value, 10, 64) // Value formatted it as an integer
 			answer[f.Key] = rucio.FormatTime(micros)
 		default:
 			answer[f.Key] = json.RawMessage(value)
@@ -95,7 +94,7 @@ func addFixed(answer map[string]any, d *did.DID, meta []did.MetadataEntry) {
 	}
 }
 
-// timeOf returns a time of the metadata as the API writes it, nil where it is not set.
+// timeOf returns a time from the metadata in the API's format, or nil if the key is not set.
 func timeOf(meta []did.MetadataEntry, key string) any {
 	text, found := did.FindMetadata(meta, key)
 	if micros, err := strconv.ParseInt(text, 10, 64); found && err == nil {
@@ -104,7 +103,7 @@ func timeOf(meta []did.MetadataEntry, key string) any {
 	return nil
 }
 
-// getMetadata answers GET /dids/<scope>/<name>/meta.
+// getMetadata serves GET /dids/<scope>/<name>/meta.
 func getMetadata(req *edge.Request) {
 	plugin, err := parsePlugin(req.DefaultQuery("plugin", defaultPlugin))
 	if err != nil {
@@ -112,10 +111,10 @@ func getMetadata(req *edge.Request) {
 		return
 	}
 	scope, name := req.DID()
-	req.ReadJSON(func(v state.View) (any, error) { return plugin.read(v, scope, name) })
+	req.ReadJSON(func(v state.View) (any, error) { return plugin.readMetadata(v, scope, name) })
 }
 
-// setMetadata answers POST and PUT /dids/<scope>/<name>/meta.
+// setMetadata serves POST and PUT /dids/<scope>/<name>/meta.
 func setMetadata(req *edge.Request) {
 	body := req.Fields()
 	body.Require("meta")
@@ -126,7 +125,7 @@ func setMetadata(req *edge.Request) {
 	proposeMetadata(req, body, meta)
 }
 
-// setMetadataKey answers POST /dids/<scope>/<name>/meta/<key>.
+// setMetadataKey serves POST /dids/<scope>/<name>/meta/<key>.
 func setMetadataKey(req *edge.Request) {
 	body, key := req.Fields(), req.Param("key")
 	body.Require("value")
@@ -139,18 +138,18 @@ func setMetadataKey(req *edge.Request) {
 	proposeMetadata(req, body, map[string]string{key: value})
 }
 
-// proposeMetadata proposes metadata that was read from a body.
+// proposeMetadata sets metadata on the DID in the request's path, and responds.
 func proposeMetadata(req *edge.Request, body *rucio.Fields, meta map[string]string) {
 	set := &command.DIDMetadata{Set: meta}
 	set.Scope, set.Name = req.DID()
 	change := &command.SetMetadata{Dids: []*command.DIDMetadata{set}, Recursive: body.FlexibleBool("recursive", false)}
 	if _, ok := req.Propose(command.TypeSetMetadata, change); ok {
-		endMetadata(req, change.Dids)
+		expireUpdated(req, change.Dids)
 		req.WriteCreated()
 	}
 }
 
-// deleteMetadata answers DELETE /dids/<scope>/<name>/meta?key=<key>.
+// deleteMetadata serves DELETE /dids/<scope>/<name>/meta?key=<key>.
 func deleteMetadata(req *edge.Request) {
 	key := req.Query("key")
 	if key == "" {
@@ -162,7 +161,7 @@ func deleteMetadata(req *edge.Request) {
 	req.ProposeEmpty(command.TypeSetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{take}})
 }
 
-// setMetadataOfMany answers POST /dids/bulkdidsmeta.
+// setMetadataOfMany serves POST /dids/bulkdidsmeta.
 func setMetadataOfMany(req *edge.Request) {
 	body := req.Fields()
 	change, err := newSetMetadata(body.Object, req.Limits().Items)
@@ -172,7 +171,7 @@ func setMetadataOfMany(req *edge.Request) {
 		return
 	}
 	if _, ok := req.Propose(command.TypeSetMetadata, change); ok {
-		endMetadata(req, change.Dids)
+		expireUpdated(req, change.Dids)
 		req.WriteCreated()
 	}
 }
@@ -199,8 +198,8 @@ func newSetMetadata(body rucio.Object, limit int) (*command.SetMetadata, error) 
 	return change, nil
 }
 
-// getMetadataOfMany answers POST /dids/bulkmeta. DIDs that do not exist are left out, or, where
-// metadata is inherited, have none.
+// getMetadataOfMany serves POST /dids/bulkmeta. DIDs that do not exist are omitted or, with inherit,
+// listed without metadata.
 func getMetadataOfMany(req *edge.Request) {
 	body := req.Fields()
 	dids, err := rucio.ReadDIDs(body.Object, req.Limits().Items, true)
@@ -226,7 +225,7 @@ func (p metadataPlugin) writeMany(v state.View, dids []did.FullName, line func(a
 		if _, err := did.Get(v, file.Scope, file.Name); command.CodeOf(err) == command.CodeDIDNotFound {
 			continue
 		}
-		answer, err := p.read(v, file.Scope, file.Name)
+		answer, err := p.readMetadata(v, file.Scope, file.Name)
 		if err != nil {
 			return err
 		}
@@ -241,12 +240,12 @@ func (p metadataPlugin) writeMany(v state.View, dids []did.FullName, line func(a
 // maxInheritance is the maximum number of ancestor levels from which metadata is inherited.
 const maxInheritance = 20
 
-// writeInherited writes the metadata of each DID with what its line of first parents adds to it.
+// writeInherited writes the metadata of each DID, and fills in missing keys from its chain of first parents.
 func (p metadataPlugin) writeInherited(v state.View, dids []did.FullName, line func(any) error) error {
 	for _, did := range rucio.Unique(dids) {
 		answer := map[string]any{"scope": did.Scope, "name": did.Name}
 		for at, depth := did, 0; depth <= maxInheritance; depth++ {
-			meta, err := p.read(v, at.Scope, at.Name)
+			meta, err := p.readMetadata(v, at.Scope, at.Name)
 			if err != nil && command.CodeOf(err) != command.CodeDIDNotFound {
 				return err
 			}

@@ -14,7 +14,7 @@ func sampleRoutes() []edge.Route {
 	return []edge.Route{edge.Post("/dids/sample", addSample)}
 }
 
-// addSample answers POST /dids/sample: it makes a dataset of some files of a DID, chosen at random.
+// addSample serves POST /dids/sample. It creates a dataset from randomly chosen files of a DID.
 func addSample(req *edge.Request) {
 	body := req.Fields()
 	scope, name := body.RequiredString("input_scope"), body.RequiredString("input_name")
@@ -28,7 +28,7 @@ func addSample(req *edge.Request) {
 		req.Fail(body.Err)
 		return
 	}
-	if err := req.WaitFor(req.Node.Freshness().ReadIndex); err != nil { // the files may have been attached at another node just now
+	if err := req.WaitFor(req.Node.Freshness().ReadIndex); err != nil { // the files may have just been attached through another node
 		req.Fail(err)
 		return
 	}
@@ -45,8 +45,8 @@ func addSample(req *edge.Request) {
 	req.ProposeCreated(command.TypeAddDIDs, &command.AddDIDs{Dids: []*command.NewCollection{dataset}})
 }
 
-// chooseFiles returns up to size different files under a DID. Each has the same chance, and a file that is
-// in several datasets has one in each.
+// chooseFiles returns a random sample of up to size distinct files under a DID. A file that is in
+// several of its datasets has one chance per dataset.
 func chooseFiles(v state.View, scope, name string, size int) ([]*command.Child, error) {
 	var chosen []did.FullName
 	seen := 0

@@ -23,9 +23,8 @@ func searchRoutes() []edge.Route {
 	}
 }
 
-// searchDIDs answers GET /dids/<scope>/dids/search. The conditions are a literal of Python or JSON
-// in filters, a list of dictionaries of which one must hold, and the query's other parameters,
-// which must all hold.
+// searchDIDs serves GET /dids/<scope>/dids/search. The parameter filters is a Python or JSON list of
+// dictionaries, of which a DID must match at least one. It must also match all other query parameters.
 func searchDIDs(req *edge.Request) {
 	search, form, err := newSearch(req)
 	if err != nil {
@@ -33,7 +32,7 @@ func searchDIDs(req *edge.Request) {
 		return
 	}
 	if recursive, _ := req.QueryBool("recursive"); recursive || search.Counts() {
-		req.PageByItem() // a DID comes once, where it is found first, and is counted from there
+		req.PageByItem() // duplicates and counts depend on all earlier results
 	}
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
 		proceed := func() error {
@@ -66,8 +65,8 @@ func searchDIDs(req *edge.Request) {
 	})
 }
 
-// appendFound appends a row of the long form. For searches by clients' own keys, it has only the
-// name.
+// appendFound appends a row of the long format. If nameOnly is set, as in searches by users' keys, the
+// type and the sizes are null.
 func appendFound(b []byte, d did.Named, nameOnly bool) []byte {
 	b = rucio.AppendDIDName(append(b, '{'), "", d.Scope, d.Name)
 	if nameOnly {
@@ -84,8 +83,8 @@ func appendFound(b []byte, d did.Named, nameOnly bool) []byte {
 	return append(append(append(append(append(b, `, "bytes": `...), size...), `, "length": `...), length...), '}')
 }
 
-// appendCurrent appends a row with what a DID has now, whatever the search was for. The content of a
-// container is that of its last close.
+// appendCurrent appends a row of the format long=current: a dataset's current size, and the DID's
+// times. A container has its size as of its last close.
 func appendCurrent(b []byte, v state.View, d did.Named) ([]byte, error) {
 	now := *d.DID
 	if now.Type == command.TypeDataset {
@@ -108,8 +107,8 @@ type foundForm byte
 
 const (
 	nameForm    foundForm = iota
-	longForm              // as Rucio
-	currentForm           // with what the DIDs have now
+	longForm              // Rucio's long format
+	currentForm           // longForm with current sizes and times
 )
 
 func parseForm(req *edge.Request) (foundForm, error) {
@@ -151,8 +150,8 @@ func newSearch(req *edge.Request) (search *query.Search, form foundForm, err err
 	return search, form, err
 }
 
-// searchConditions reads the conditions of a search. One that is said twice in the same words
-// counts once.
+// searchConditions parses the conditions of a search into groups, of which one must match. Identical
+// query parameters count once.
 func searchConditions(req *edge.Request) ([][]query.Condition, error) {
 	var all []query.Condition
 	wanted := req.Filters()
@@ -183,7 +182,7 @@ func searchConditions(req *edge.Request) ([][]query.Condition, error) {
 	return groups, err
 }
 
-// Every DID of a scope may be compared with every condition of a search.
+// Limits on a search, which may compare every DID of a scope with every condition.
 const (
 	maxGroups     = 100
 	maxConditions = 1000
@@ -203,8 +202,8 @@ func checkGroups(groups [][]query.Condition) error {
 	return nil
 }
 
-// listNewDIDs answers GET /dids/new, Rucio's list of the latest DIDs, which is not served. With a
-// slash at its end the path is that of a scope.
+// listNewDIDs refuses GET /dids/new, Rucio's list of the latest DIDs. With a trailing slash, the path
+// lists the scope called "new" instead.
 func listNewDIDs(req *edge.Request) {
 	if !strings.HasSuffix(req.Request.URL.Path, "/") {
 		req.Fail(req.NotServed())

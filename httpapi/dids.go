@@ -25,7 +25,7 @@ func didRoutes() []edge.Route {
 	}
 }
 
-// getDID answers GET /dids/<scope>/<name>.
+// getDID serves GET /dids/<scope>/<name>.
 func getDID(req *edge.Request) {
 	scope, name := req.DID()
 	if _, err := dynamicDepth(req); err != nil {
@@ -58,8 +58,8 @@ func getDID(req *edge.Request) {
 	})
 }
 
-// collectionSizes returns length and bytes of a collection: what they are now, where the query asks
-// for that by dynamic or dynamic_depth, otherwise what they were when it was last closed.
+// collectionSizes returns the length and bytes of a collection. They are the current values if the
+// query has dynamic or dynamic_depth, and otherwise those of the last close.
 func collectionSizes(req *edge.Request, v state.View, scope, name string, d *did.DID) (length, bytes any, err error) {
 	depth, err := dynamicDepth(req)
 	if err != nil {
@@ -85,7 +85,7 @@ func collectionSizes(req *edge.Request, v state.View, scope, name string, d *did
 
 var dynamicDepths = []string{"FILE", "DATASET"}
 
-// dynamicDepth reads how deep the query wants sizes to be counted, "" for not at all.
+// dynamicDepth returns the level down to which sizes are summed: "FILE", "DATASET", or "" for the stored sizes.
 func dynamicDepth(req *edge.Request) (string, error) {
 	dynamic, err := req.QueryFlag("dynamic")
 	if err != nil {
@@ -101,7 +101,7 @@ func dynamicDepth(req *edge.Request) (string, error) {
 	return "", nil
 }
 
-// addDID answers POST /dids/<scope>/<name>.
+// addDID serves POST /dids/<scope>/<name>.
 func addDID(req *edge.Request) {
 	body := req.Fields()
 	scope, name := req.DID()
@@ -112,7 +112,7 @@ func addDID(req *edge.Request) {
 	proposeDIDs(req, &command.AddDIDs{Dids: []*command.NewCollection{n}}, wanted)
 }
 
-// addDIDs answers POST /dids.
+// addDIDs serves POST /dids.
 func addDIDs(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeJSON); !ok {
 		return
@@ -142,19 +142,19 @@ func addDIDs(req *edge.Request) {
 	proposeDIDs(req, add, wanted)
 }
 
-// proposeDIDs creates collections together with the rules that are wanted for them.
+// proposeDIDs creates collections and their rules in one command, and responds.
 func proposeDIDs(req *edge.Request, add *command.AddDIDs, wanted []*command.AddRules) {
 	t, message := command.TypeAddDIDs, proto.Message(add)
 	if len(wanted) > 0 {
 		t, message = command.TypeAddDIDsWithRules, &command.AddDIDsWithRules{Dids: add, Rules: wanted}
 	}
 	if _, ok := req.Propose(t, message); ok {
-		endNew(req, add.Dids...)
+		expireCreated(req, add.Dids...)
 		req.WriteCreated()
 	}
 }
 
-// setDIDStatus answers PUT /dids/<scope>/<name>/status.
+// setDIDStatus serves PUT /dids/<scope>/<name>/status.
 func setDIDStatus(req *edge.Request) {
 	body := req.Fields()
 	scope, name := req.DID()
@@ -169,7 +169,7 @@ func setDIDStatus(req *edge.Request) {
 	req.ProposeEmpty(command.TypeSetDIDStatus, &command.SetDIDStatus{Scope: scope, Name: name, Open: open})
 }
 
-// listScope answers GET /dids/<scope>/: its DIDs, or with ?name= what is in one of them.
+// listScope serves GET /dids/<scope>/ with the scope's DIDs or, with ?name=, the contents of one DID.
 func listScope(req *edge.Request) {
 	recursive, err := req.QueryBool("recursive")
 	if err != nil {
@@ -177,7 +177,7 @@ func listScope(req *edge.Request) {
 		return
 	}
 	if recursive {
-		req.PageByItem() // what is below comes after all that is beside it
+		req.PageByItem() // children are listed after all siblings, not in key order
 	}
 	scope := req.Param("scope")
 	req.ReadLines(func(v state.View, line func(any) error) error {

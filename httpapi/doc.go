@@ -1,17 +1,16 @@
 // Package httpapi is the HTTP interface of a node: Rucio's REST API and the operator's endpoints.
 //
-// A route is served where its subject is, in a file per resource with the resource's routes and
-// their handlers. DIDs, replicas and the change feed are here. Other subjects have a package: accounts
-// (with identities and scopes), rses (with protocols and distances), rules (with limits, requests and
-// subscriptions), movers, reports, operate (the cluster, its settings, backups and probes), dumps and
-// traces. Their tests are here too, because they ask the whole API.
-// Read api.go first: it makes the parts and joins the routes into one table.
-// The packages below do the rest: server takes a request to its handler, auth says who is asking,
-// edge has the operations of a handler, geo orders replicas by distance, and rucio reads and
-// writes the wire format.
+// Each resource has a file with its routes and their handlers. This package serves DIDs, replicas and
+// the change feed. Other subjects have a subpackage: accounts (with identities and scopes), rses (with
+// protocols and distances), rules (with limits, requests and subscriptions), movers, reports, operate
+// (the cluster, its settings, backups and probes), dumps and traces. Their tests are in this package,
+// because they need the whole API.
 //
-// A handler is a function of an *edge.Request. It checks syntax and limits, then either proposes
-// one command or reads through one view. Resources never call each other: what two of them need
-// belongs in a package below. Whether a write is allowed is decided when its command is applied,
-// not here.
+// Read api.go first: it creates the parts and joins their routes into one table. Among the supporting
+// packages, server routes a request to its handler, auth authenticates the caller, edge has the
+// operations of a handler, geo sorts replicas by distance, and rucio reads and writes the wire format.
+//
+// A handler is a function of an *edge.Request. It checks syntax and limits, then either proposes one
+// command or reads through one view. Resources never call each other: shared code belongs in a
+// supporting package. Apply, not the handler, decides whether a write is allowed.
 package httpapi

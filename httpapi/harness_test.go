@@ -60,7 +60,7 @@ func (ts *testServer) authenticateBy(who edge.Authenticator) {
 func newAuthServer(t *testing.T, configure ...func(*Config)) *testServer {
 	t.Helper()
 	ts := newTestServer(t, configure...)
-	ts.authenticateBy(ts.api.who)
+	ts.authenticateBy(ts.api.authService)
 	ts.Found()
 	return ts
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// landmark is a place that the landing page names.
-type landmark struct{ Name, Path, Text string }
+// landingLink is an endpoint that the landing page lists.
+type landingLink struct{ Name, Path, Text string }
 
-// landmarks are in the order of the page. A place that needs no token comes with a link.
-var landmarks = [...]landmark{
+// landingLinks lists the endpoints in the order of the page.
+var landingLinks = [...]landingLink{
 	{"docs", "/docs", "the API: every path, its parameters and responses"},
 	{"openapi", "/openapi.json", "the same for programs"},
 	{"login", "/auth/userpass", "a token for a user name and a password, in X-Rucio-Auth-Token"},
@@ -30,13 +30,13 @@ const landingText = "A replicated catalogue of file replicas that speaks Rucio's
 // landingPage holds the response to /, as JSON and as HTML.
 type landingPage struct{ json, html []byte }
 
-func (p *landingPage) routes() []edge.Route { return []edge.Route{edge.Get("/", p.show).Public()} }
+func (p *landingPage) routes() []edge.Route { return []edge.Route{edge.Get("/", p.servePage).Public()} }
 
-// newLandingPage makes the page; an error is a fault of the program.
+// newLandingPage renders the page once. An error indicates a bug.
 func newLandingPage(node, version string, console bool) (*landingPage, error) {
-	shown := landmarks[:]
+	shown := landingLinks[:]
 	if console {
-		shown = append([]landmark{{"console", "/ui/", "the web console"}}, shown...)
+		shown = append([]landingLink{{"console", "/ui/", "the web console"}}, shown...)
 	}
 	places := make(map[string]string, len(shown))
 	for _, l := range shown {
@@ -51,8 +51,9 @@ func newLandingPage(node, version string, console bool) (*landingPage, error) {
 	return &landingPage{append(text, '\n'), page.Bytes()}, err
 }
 
-// show says what answers here and where things are: a page for browsers, JSON for other clients.
-func (p *landingPage) show(req *edge.Request) {
+// servePage responds with the node's name, version and main endpoints: HTML for browsers, and JSON for
+// other clients.
+func (p *landingPage) servePage(req *edge.Request) {
 	kind, ok := req.Negotiate(edge.TypeJSON, "text/html")
 	if !ok {
 		return

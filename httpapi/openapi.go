@@ -18,10 +18,10 @@ import (
 //go:embed *.yaml */*.yaml
 var descriptions embed.FS
 
-// busyAnswer is described for each operation that may refuse a client for a while, with 429 too.
-var busyAnswer = regexp.MustCompile(`(?m)^( *)'503': .*$`)
+// busyResponse matches the line of a 503 response in the YAML. Each such operation is also given a 429 response.
+var busyResponse = regexp.MustCompile(`(?m)^( *)'503': .*$`)
 
-// OpenAPI returns the description of the whole API in JSON. An error is a fault of the program.
+// OpenAPI returns the description of the whole API in JSON. An error indicates a bug in the embedded files.
 func OpenAPI() ([]byte, error) {
 	document := map[string]any{}
 	err := fs.WalkDir(descriptions, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -32,10 +32,10 @@ func OpenAPI() ([]byte, error) {
 		if err != nil {
 			return err
 		}
-		text = busyAnswer.ReplaceAll(text, []byte("$0\n${1}'429': {$$ref: '#/components/responses/TooMuch'}"))
+		text = busyResponse.ReplaceAll(text, []byte("$0\n${1}'429': {$$ref: '#/components/responses/TooMuch'}"))
 		var part map[string]any
 		if err = yaml.Unmarshal(text, &part); err == nil {
-			err = join(document, part)
+			err = mergeDescription(document, part)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
@@ -51,8 +51,8 @@ func OpenAPI() ([]byte, error) {
 	return json.Marshal(document)
 }
 
-// join adds a part to a document. It fails if both have the same value.
-func join(document, part map[string]any) error {
+// mergeDescription merges part into document recursively. It fails if both define the same value.
+func mergeDescription(document, part map[string]any) error {
 	for key, value := range part {
 		before, found := document[key]
 		if !found {
@@ -64,15 +64,15 @@ func join(document, part map[string]any) error {
 		if !joins || !joined {
 			return fmt.Errorf("%s is described twice", key)
 		}
-		if err := join(whole, more); err != nil {
+		if err := mergeDescription(whole, more); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// apiDocument makes the description for the first request that asks for it: that takes longer than
-// all else at the start of a node.
+// apiDocument builds the OpenAPI description on first use, because building it would take longer than
+// the rest of a node's start.
 type apiDocument struct{ json *edge.FixedAnswer }
 
 func newAPIDocument() *apiDocument {

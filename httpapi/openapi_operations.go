@@ -25,7 +25,7 @@ var examplesText []byte
 // example is a request to an operation, and the response to it.
 type example struct {
 	Operation string
-	// Parameters are those of the path and of the query.
+	// Parameters holds the path and query parameters.
 	Parameters map[string]string
 	// Response is one line if the response is a list.
 	Request, Response any
@@ -41,8 +41,8 @@ func readExamples() (all []example, err error) {
 // object is a JSON object of the document.
 type object = map[string]any
 
-// below returns the object under a path of keys, or nil.
-func below(value any, keys ...string) object {
+// objectAt returns the object under a path of keys, or nil.
+func objectAt(value any, keys ...string) object {
 	o, _ := value.(object)
 	for _, key := range keys {
 		o, _ = o[key].(object)
@@ -59,9 +59,9 @@ func completeOperations(document object) error {
 		}
 	}
 	byID := map[string]object{}
-	for path, item := range below(document, "paths") {
-		for method := range below(item) {
-			operation := below(item, method)
+	for path, item := range objectAt(document, "paths") {
+		for method := range objectAt(item) {
+			operation := objectAt(item, method)
 			id, found := written[strings.ToUpper(method)+" "+path]
 			if own, has := operation["operationId"].(string); has {
 				id = own
@@ -72,7 +72,7 @@ func completeOperations(document object) error {
 				return fmt.Errorf("%s %s: another operation has the id %s", method, path, id)
 			}
 			operation["operationId"], byID[id] = id, operation
-			describeArray(below(operation, "responses", "200"))
+			describeArray(objectAt(operation, "responses", "200"))
 		}
 	}
 	examples, err := readExamples()
@@ -85,8 +85,8 @@ func completeOperations(document object) error {
 	return err
 }
 
-// derivedID makes an id of the method and the path alone, so that other routes do not change it:
-// GET /rses/{rse}/trash-size is getRsesTrashSizeByRse.
+// derivedID builds an operation id from only the method and the path, so that other routes cannot
+// change it. GET /rses/{rse}/trash-size becomes getRsesTrashSizeByRse.
 func derivedID(method, path string) string {
 	var (
 		fixed     string
@@ -109,10 +109,10 @@ func derivedID(method, path string) string {
 	return method + fixed
 }
 
-// describeArray says that a list is also sent as an array. It adds no media type: oapi-codegen would
-// then decode every type that contains "json" as that array, also the lines.
+// describeArray documents that a list can also be sent as one array. It adds no media type, because
+// oapi-codegen would then decode every type that contains "json" as that array, including the lines.
 func describeArray(response object) {
-	if content := below(response, "content"); content[edge.TypeLines] != nil && content[edge.TypeJSON] == nil {
+	if content := objectAt(response, "content"); content[edge.TypeLines] != nil && content[edge.TypeJSON] == nil {
 		response["description"] = fmt.Sprint(response["description"], " With `Accept: application/json`, the lines come as one array.")
 	}
 }
@@ -121,18 +121,18 @@ func describeArray(response object) {
 func (e *example) addTo(operation object) {
 	parameters, _ := operation["parameters"].([]any)
 	for _, p := range parameters {
-		name, _ := below(p)["name"].(string)
+		name, _ := objectAt(p)["name"].(string)
 		if value, found := e.Parameters[name]; found {
-			below(p)["example"] = value
+			objectAt(p)["example"] = value
 		}
 	}
-	if media := below(operation, "requestBody", "content", edge.TypeJSON); media != nil && e.Request != nil {
+	if media := objectAt(operation, "requestBody", "content", edge.TypeJSON); media != nil && e.Request != nil {
 		media["example"] = e.Request
 	}
-	responses := below(operation, "responses")
-	content := below(responses, slices.Min(slices.Collect(maps.Keys(responses))), "content")
+	responses := objectAt(operation, "responses")
+	content := objectAt(responses, slices.Min(slices.Collect(maps.Keys(responses))), "content")
 	for _, kind := range [...]string{edge.TypeLines, edge.TypeJSON} {
-		if media := below(content, kind); media != nil && e.Response != nil {
+		if media := objectAt(content, kind); media != nil && e.Response != nil {
 			media["example"] = e.Response
 		}
 	}

@@ -19,11 +19,11 @@ var (
 	viewerStyle []byte
 )
 
-// viewerPolicy lets the page load from this node and send to this node, and nothing else.
+// viewerPolicy is the content security policy of /docs. The page may contact only this node.
 const viewerPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
-// showViewer answers GET /docs with Swagger UI, which shows /openapi.json.
+// showViewer serves GET /docs with Swagger UI, which shows /openapi.json.
 func showViewer(req *edge.Request) { req.WritePageWith(viewerPolicy, http.StatusOK, viewerPage) }
 
 const typeScript, typeStyle = "text/javascript; charset=utf-8", "text/css; charset=utf-8"
@@ -35,7 +35,7 @@ func swaggerFile(contentType, name string) *edge.FixedAnswer {
 	return edge.NewGzippedAnswer(contentType, func() ([]byte, error) { return swagger.FS.ReadFile(name + ".gz") })
 }
 
-// showViewerFile answers GET /docs/<file> with a script or a style sheet of the viewer.
+// showViewerFile serves GET /docs/<file> with a script or a style sheet of the viewer.
 func showViewerFile(req *edge.Request) {
 	switch req.Param("file") {
 	case "page.js":

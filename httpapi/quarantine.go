@@ -14,18 +14,18 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// quarantineRoutes are the rows of files at an RSE that are no replicas. Storage checks quarantine them;
-// reapers list, delete and release them.
+// quarantineRoutes returns the routes for quarantined files: files at an RSE that are not replicas.
+// Storage checks quarantine them, and reapers list, delete and release them.
 func quarantineRoutes() []edge.Route {
 	return []edge.Route{
 		edge.Get("/replicas/quarantine", listQuarantined).Long(),
-		edge.Post("/replicas/quarantine", quarantine),
+		edge.Post("/replicas/quarantine", quarantineFiles),
 		edge.Delete("/replicas/quarantine", releaseQuarantined),
 	}
 }
 
-// quarantine notes files that lie at an RSE and are no replicas.
-func quarantine(req *edge.Request) {
+// quarantineFiles records files that are stored at an RSE but are not replicas.
+func quarantineFiles(req *edge.Request) {
 	body := req.Fields()
 	message, err := readQuarantine(body.Object, req.Limits().Items)
 	body.Check(err)
@@ -61,8 +61,8 @@ func readQuarantine(body rucio.Object, limit int) (*command.Quarantine, error) {
 	return message, fields.Err
 }
 
-// quarantinedAnswer is a quarantined file.
-type quarantinedAnswer struct {
+// quarantinedResponse is one line in the list of quarantined files.
+type quarantinedResponse struct {
 	RSE   string `json:"rse"`
 	Path  string `json:"path"`
 	Scope any    `json:"scope"`
@@ -73,12 +73,14 @@ type quarantinedAnswer struct {
 	// PFNs lists the URLs at which to delete the file, the preferred one first. It is empty while the RSE
 	// is not available for deletions.
 	PFNs []string `json:"pfns"`
-	// CreatedMicros is CreatedAt in microseconds, with older_than: a mover leaves a file alone that was modified since.
+	// CreatedMicros is CreatedAt in microseconds. It is set only with older_than. A mover does not delete a
+	// file that was modified after this time.
 	CreatedMicros int64 `json:"created_us,omitempty"`
 }
 
-// listQuarantined answers GET /replicas/quarantine with the files at an RSE that are quarantined. It is for
-// those who may release them: a reaper without that right would find out only after it has deleted them.
+// listQuarantined serves GET /replicas/quarantine with the quarantined files of an RSE. It requires the
+// permission to release them, or a reaper would learn that it lacks the permission only after it has
+// deleted them.
 func listQuarantined(req *edge.Request) {
 	before, err := req.QueryTime("older_than")
 	if err != nil {
@@ -122,7 +124,7 @@ func listQuarantined(req *edge.Request) {
 					return err
 				}
 			}
-			err := line(quarantinedAnswer{
+			err := line(quarantinedResponse{
 				at.Name, file.Path, rucio.TextOrNil(file.Scope), rucio.TextOrNil(file.Name), file.Bytes, rucio.FormatTime(file.Created), pfns,
 				min(before, file.Created),
 			})
@@ -134,7 +136,7 @@ func listQuarantined(req *edge.Request) {
 	})
 }
 
-// releaseQuarantined answers DELETE /replicas/quarantine.
+// releaseQuarantined serves DELETE /replicas/quarantine.
 func releaseQuarantined(req *edge.Request) {
 	body := req.Fields()
 	release := &command.ReleaseQuarantined{Rse: body.RequiredString("rse")}

@@ -12,17 +12,17 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// redirectRoutes lead programs that know only HTTP to a file. Rucio asks for no token there; here a
-// stranger does not learn where files are.
+// redirectRoutes returns the routes that redirect plain HTTP clients to a file. Unlike in Rucio, they
+// need a token, so that anonymous clients cannot learn where files are.
 func (r *replicaLists) redirectRoutes() []edge.Route {
 	return []edge.Route{
-		edge.Get("/redirect/:scope/*name", r.redirect).Long(),
+		edge.Get("/redirect/:scope/*name", r.redirectToReplica).Long(),
 		edge.Get("/redirect/:scope/*name/metalink", r.redirectMetalink).Long(),
 	}
 }
 
-// redirectListing reads a request for the replicas of one DID, with the schemes that are shown if the
-// client names none.
+// redirectListing parses a request for the replicas of one DID. schemes is the default if the client
+// names no schemes.
 func redirectListing(req *edge.Request, contentType string, schemes []string) (*replicaListing, error) {
 	scope, name := req.DID()
 	l := &replicaListing{contentType: contentType, brief: true, glfn: "atlas"}
@@ -39,7 +39,7 @@ func redirectListing(req *edge.Request, contentType string, schemes []string) (*
 	return l, err
 }
 
-// redirectMetalink answers GET /redirect/<scope>/<name>/metalink with the replicas that GET
+// redirectMetalink serves GET /redirect/<scope>/<name>/metalink with the replicas that GET
 // /replicas lists.
 func (r *replicaLists) redirectMetalink(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeMetalink); !ok {
@@ -54,9 +54,9 @@ func (r *replicaLists) redirectMetalink(req *edge.Request) {
 	r.sendReplicas(req, l)
 }
 
-// redirect answers GET /redirect/<scope>/<name> with a redirection to the best replica of a file. An RSE
-// or a site may be named.
-func (r *replicaLists) redirect(req *edge.Request) {
+// redirectToReplica serves GET /redirect/<scope>/<name> with a redirect to the best replica of a file.
+// The query may name an RSE or a site.
+func (r *replicaLists) redirectToReplica(req *edge.Request) {
 	l, err := redirectListing(req, "", redirectSchemes)
 	if err != nil {
 		req.Fail(err)
@@ -70,7 +70,7 @@ func (r *replicaLists) redirect(req *edge.Request) {
 		return
 	}
 	defer v.Close()
-	pfn, err := r.best(req, v, l)
+	pfn, err := r.bestURL(req, v, l)
 	if err != nil {
 		req.Fail(err)
 		return
@@ -80,8 +80,8 @@ func (r *replicaLists) redirect(req *edge.Request) {
 	req.WriteText(http.StatusSeeOther, "")
 }
 
-// best returns the first PFN of the only file of a list, as an https URL where HTTP reaches it.
-func (r *replicaLists) best(req *edge.Request, v *edge.QueryView, l *replicaListing) (string, error) {
+// bestURL returns the first PFN of the requested file, as an https URL if its scheme uses HTTPS.
+func (r *replicaLists) bestURL(req *edge.Request, v *edge.QueryView, l *replicaListing) (string, error) {
 	list, err := query.NewReplicaList(v, l.query)
 	if err != nil {
 		return "", err

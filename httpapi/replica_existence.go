@@ -22,8 +22,8 @@ func existenceRoutes() []edge.Route {
 	}
 }
 
-// checkExistence tells of many DIDs whether they exist, and of files where, in the order in which
-// they were asked for. Each is one read of the store.
+// checkExistence reports for many DIDs whether they exist, and for files at which RSEs, in the order of
+// the request. Each DID costs one read of the store.
 func checkExistence(req *edge.Request) {
 	body := req.Fields()
 	dids, err := rucio.ReadDIDs(body.Object, req.Limits().Items, true)
@@ -66,20 +66,19 @@ func rsesOf(v kv.View, expression string) (map[uint32]string, error) {
 	return names, err
 }
 
-// existenceLines writes the lines of a response by hand, since there are thousands. It reuses its
-// buffers from one line to the next.
+// existenceLines encodes the lines of a response without encoding/json, since there are thousands. It
+// reuses its buffers from one line to the next.
 type existenceLines struct {
 	dids   *did.Reader
-	chosen map[uint32]string // names of the RSEs to tell of, by number
+	chosen map[uint32]string // names of the RSEs to report, by number
 	rses   []string
 	id     []byte
-	// details is nil unless the lines are to have all that a copy of the catalogue needs of replicas.
+	// details is the view from which to read each replica's details, or nil if the request does not ask for them.
 	details kv.View
 	scopes  did.ScopeIDs
 }
 
-// appendLine appends what is known of a DID. A file comes with the RSEs, within the expression
-// where there is one, that have an available replica of it.
+// appendLine appends the line for one DID. A file's line lists the chosen RSEs that have an available replica.
 func (l *existenceLines) appendLine(b []byte, did did.FullName) ([]byte, error) {
 	d, found, err := l.dids.Load(did.Scope, did.Name)
 	if err != nil {
@@ -102,7 +101,8 @@ func (l *existenceLines) appendLine(b []byte, did did.FullName) ([]byte, error) 
 	return append(b, '}', '\n'), nil
 }
 
-// appendDetails appends the list of a file's replicas in all states. It has paths also where no protocol can read them.
+// appendDetails appends a file's replicas in all states. It includes their paths even if no protocol
+// can read them.
 func (l *existenceLines) appendDetails(b []byte, file did.FullName, replicas []did.Replica) ([]byte, error) {
 	type detail struct {
 		RSE       string `json:"rse"`
@@ -158,7 +158,7 @@ func (l *existenceLines) isGood(file did.FullName, r *did.Replica) (bool, error)
 	return copies.IsGood(kv.Ref{Scope: scope, Name: file.Name}, r)
 }
 
-// tombstoneText returns a tombstone with its microseconds, or nil for none.
+// tombstoneText formats a tombstone's time with microseconds, or returns nil if there is no tombstone.
 func tombstoneText(at int64) any {
 	switch at {
 	case 0:
@@ -169,8 +169,7 @@ func tombstoneText(at int64) any {
 	return time.UnixMicro(at).UTC().Format("2006-01-02T15:04:05.000000")
 }
 
-// appendRSEs appends the RSEs of available replicas in the order of their names, and the end of the
-// list.
+// appendRSEs appends the sorted names of the RSEs with available replicas, and the closing bracket.
 func (l *existenceLines) appendRSEs(b []byte, replicas []did.Replica) []byte {
 	l.rses = l.rses[:0]
 	for i := range replicas {
@@ -188,7 +187,7 @@ func (l *existenceLines) appendRSEs(b []byte, replicas []did.Replica) []byte {
 	return append(b, ']')
 }
 
-// idOf returns what tells the line of a DID from others, valid until the next call.
+// idOf returns the id of a DID's line for paging. The result is valid until the next call.
 func (l *existenceLines) idOf(did did.FullName) []byte {
 	l.id = append(append(append(l.id[:0], did.Scope...), ':'), did.Name...)
 	return l.id

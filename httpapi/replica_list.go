@@ -19,9 +19,9 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/signing"
 )
 
-// replicaLists answers where files are.
+// replicaLists serves the routes that list the replicas of files.
 type replicaLists struct {
-	// places is nil where no database tells where hosts are.
+	// places locates hosts. It is nil without a GeoIP database.
 	places *geo.Places
 	signer signing.Signer
 }
@@ -30,38 +30,39 @@ func (r *replicaLists) routes() []edge.Route {
 	return []edge.Route{
 		edge.Post("/replicas/list", r.listReplicas).Reading().OwnLimit().Long(),
 		edge.Get("/replicas/:scope/*name", r.getReplicas).OwnLimit().Long(),
-		edge.Get("/replicas/:scope/*name/datasets_vp", orWhole(listDatasetReplicas, r.getReplicas)).Long(),
+		edge.Get("/replicas/:scope/*name/datasets_vp", withDIDFallback(listDatasetReplicas, r.getReplicas)).Long(),
 	}
 }
 
 // replicaListing is a request for a list of replicas.
 type replicaListing struct {
 	query query.ReplicaQuery
-	// wanted are the schemes that the client names.
+	// wanted are the schemes that the client named explicitly.
 	wanted      []string
 	contentType string
-	// A metalink may have brief URLs, and has the catalogue's name in glfn.
+	// brief and glfn are options of a metalink: the brief form of URL elements, and the catalogue's name in
+	// the glfn element.
 	brief bool
 	glfn  string
-	// limit is the largest number of PFNs a file, -1 for all; order is their order for that client.
+	// limit is the maximum number of PFNs per file, or -1 for all. order sorts the PFNs for client.
 	limit  int
 	order  geo.Order
 	client geo.Client
 	// sample is the number of files to choose at random, 0 for all.
 	sample int
-	// versions is set where the lines are to have the versions of replicas.
+	// versions adds each replica's version to the response.
 	versions bool
-	// times is set where they are to say when replicas last changed.
+	// times adds the time of each replica's last change.
 	times bool
-	// signedFor is the lifetime in seconds of the signatures of PFNs at object stores; 0 for no signatures.
+	// signedFor is the lifetime in seconds of signed URLs at object stores. 0 disables signing.
 	signedFor int64
-	// signsByDefault is set if the configuration may replace signedFor: the client has named no time.
+	// signsByDefault is set if the client named no lifetime, so the configuration may replace signedFor.
 	signsByDefault bool
-	// cacheSite is the site through whose cache the PFNs lead, if it has one. Then cache precedes them.
+	// cacheSite is the client's site. If that site has a cache, cache is the prefix that routes PFNs through it.
 	cacheSite, cache string
 }
 
-const maxPFNsAFile = -1
+const allPFNs = -1
 
 func (l *replicaListing) isMetalink() bool { return l.contentType == edge.TypeMetalink }
 
@@ -104,9 +105,9 @@ func (r *replicaLists) listReplicas(req *edge.Request) {
 	r.sendReplicas(req, &l)
 }
 
-// readQuery reads what the query string says; sort is what the body says.
+// readQuery parses the query parameters of a list. sort is the sort order from the body, or "".
 func (l *replicaListing) readQuery(req *edge.Request, sort string) (err error) {
-	// The last one that is given counts, and none of them may be unknown.
+	// The last order that is given wins, but all of them must be valid.
 	for _, order := range [...]string{sort, req.DefaultQuery("select", sort), req.DefaultQuery("sort", req.DefaultQuery("select", sort))} {
 		if l.order, err = pfnOrder(order); err != nil {
 			return err
@@ -122,7 +123,7 @@ func (l *replicaListing) readQuery(req *edge.Request, sort string) (err error) {
 			return err
 		}
 	}
-	l.limit, err = req.QueryCount("limit", maxPFNsAFile)
+	l.limit, err = req.QueryCount("limit", allPFNs)
 	return err
 }
 
@@ -165,7 +166,7 @@ func (l *replicaListing) readBody(body *rucio.Fields, limit int, scopes rucio.Pa
 	l.client, err = geo.ReadClient(body.Object)
 	body.Check(err)
 	l.query.Site, l.cacheSite = l.client.Site, l.client.Site
-	if l.contentType != edge.TypeReplicas { // Rucio has no binary list, and its readers store and publish PFNs
+	if l.contentType != edge.TypeReplicas { // Rucio has no binary list, and its readers store and publish PFNs, so it is unsigned by default
 		l.signedFor, l.signsByDefault = signing.DefaultSeconds, !body.Has("signature_lifetime")
 	}
 	l.signedFor = body.OptionalInt("signature_lifetime", l.signedFor)
@@ -233,11 +234,12 @@ func (r *replicaLists) sendReplicas(req *edge.Request, l *replicaListing) {
 		return
 	}
 	signer := r.signer.List(req, v, l.signedFor)
-	st.Finish(l.write(st, v, list, sorter, &signer, req.Context().Err))
+	st.Finish(l.writeReplicas(st, v, list, sorter, &signer, req.Context().Err))
 }
 
-// write writes the files of the list, or a sample of them. alive ends it early by an error.
-func (l *replicaListing) write(st *edge.Stream, v kv.View, list *query.ReplicaList, sorter *geo.Sorter, signer *signing.List, alive func() error) error {
+// writeReplicas streams the files of the list, or a sample of them. If alive returns an error, sampling
+// stops with that error.
+func (l *replicaListing) writeReplicas(st *edge.Stream, v kv.View, list *query.ReplicaList, sorter *geo.Sorter, signer *signing.List, alive func() error) error {
 	files := list.Files()
 	if l.sample > 0 {
 		sample, err := sampleFiles(list, l.sample, alive)
@@ -287,8 +289,9 @@ func (l *replicaListing) write(st *edge.Stream, v kv.View, list *query.ReplicaLi
 	return nil
 }
 
-// makeURLs signs the PFNs of a file. In a metalink, it escapes the others if the name is a path: its readers, such as
-// Rucio's download client, pass them to HTTP as they are. If two RSEs share a PFN and only one signs, it is no longer repeated.
+// makeURLs signs the PFNs of a file. In a metalink, it escapes unsigned PFNs if the name is a path,
+// because readers such as Rucio's download client use them as URLs unchanged. If two RSEs share a PFN
+// and only one signs it, the PFN no longer counts as repeated.
 func (l *replicaListing) makeURLs(v kv.View, signer *signing.List, f *query.ListedFile) error {
 	pathName, err := account.HasPathNames(v, f.Scope)
 	if err != nil {
@@ -323,8 +326,7 @@ func markRepeated(pfns []query.ListedPFN) {
 
 var listedDomains = []string{rse.DomainWAN, rse.DomainLAN, rse.DomainAll}
 
-// listedDomain reads the domain of a list: null, or none at all, is the one that fits the place of
-// the client.
+// listedDomain reads the network domain of a list. If it is null or missing, the client's site decides.
 func listedDomain(fields rucio.Object) (string, error) {
 	const key = "domain"
 	if !fields.Has(key) {
@@ -338,7 +340,7 @@ func listedDomain(fields rucio.Object) (string, error) {
 	return domain, err
 }
 
-// sampleSize reads how many files are to be chosen at random, a number up to limit that may come as text.
+// sampleSize reads the number of files to choose at random. It may be a JSON string, and must not exceed limit.
 func sampleSize(fields rucio.Object, key string, limit int) (int, error) {
 	if !fields.Has(key) {
 		return 0, nil
@@ -354,8 +356,8 @@ func sampleSize(fields rucio.Object, key string, limit int) (int, error) {
 	return int(n), nil
 }
 
-// sampleFiles chooses size files of a list at random. alive ends it early by an error, for nothing
-// is sent before every file was seen.
+// sampleFiles chooses size files of a list at random. It stops if alive returns an error: nothing is
+// sent while it reads, so no failed write would reveal a disconnected client.
 func sampleFiles(list *query.ReplicaList, size int, alive func() error) ([]query.ListedRef, error) {
 	var (
 		sample []query.ListedRef

@@ -11,11 +11,12 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// maxSiteName is the longest name of an option. It bounds the keys that clients make a node look up.
+// maxSiteName is the maximum length of a site's name in an option's key. It bounds the keys that
+// clients make a node look up.
 const maxSiteName = 250
 
-// readOptions reads the options of Rucio's configuration that change a list. Both are reference
-// data, and so in memory.
+// readOptions reads the configuration options that affect a list: the site's cache and the lifetime of
+// signatures. Both are reference data, so they are cached in memory.
 func (l *replicaListing) readOptions(v kv.View, signs bool) (err error) {
 	if l.cacheSite != "" && len(l.cacheSite) <= maxSiteName && l.query.Domain != rse.DomainLAN {
 		if l.cache, err = siteCache(v, l.cacheSite); err != nil {
@@ -32,7 +33,7 @@ func (l *replicaListing) readOptions(v kv.View, signs bool) (err error) {
 	return err
 }
 
-// siteCache returns the text that precedes a PFN so that it leads through the cache of a site, or "".
+// siteCache returns the prefix that routes a PFN through a site's cache, or "" if the site has none.
 func siteCache(v kv.View, site string) (string, error) {
 	value, err := kv.GetOption(v, kv.OptionSiteCache+site)
 	if err != nil || !strings.HasPrefix(value, `"`) {
@@ -45,9 +46,9 @@ func siteCache(v kv.View, site string) (string, error) {
 	return "root://" + address + "//", nil
 }
 
-// applySettings changes the sorted PFNs of a file as the site's cache and the RSEs' attributes ask.
+// applySettings adds the prefix of the site's cache and the RSEs' multirange options to a file's sorted PFNs.
 func (l *replicaListing) applySettings(pfns []query.ListedPFN) {
-	// The readers of the binary list take all that follows the host for a path.
+	// Readers of the binary list treat everything after the host as the path, so they get no options.
 	changed, hasOptions := false, l.contentType != edge.TypeReplicas
 	for i := range pfns {
 		p := &pfns[i]

@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// The schemes that an answer shows if the client names none.
+// The schemes that a response lists if the client names none.
 var (
 	metalinkSchemes         = []string{"root", "davs", "http", "https", "file", "storm", "srm+https", "scp", "rsync", "rclone", "magnet"}
 	redirectMetalinkSchemes = []string{"http", "https", "root", "davs"}

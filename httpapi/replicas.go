@@ -25,13 +25,13 @@ func replicaRoutes() []edge.Route {
 	}
 }
 
-// unnamedDID answers a path that has a scope and no name.
+// unnamedDID responds with an error to a path that has a scope but no name.
 func unnamedDID(req *edge.Request) {
 	req.Fail(command.Errorf(command.CodeUnparsablePath, "Could not parse '/%s' into scope and name.", req.Param("scope")))
 }
 
-// addReplicas registers replicas of files at an RSE, all or none; with ?on_error=report those that
-// can be.
+// addReplicas registers replicas of files at an RSE, all or none. With ?on_error=report, it registers
+// the valid ones and reports the others.
 func addReplicas(req *edge.Request) {
 	switch mode := req.DefaultQuery("on_error", "fail"); mode {
 	case "fail":
@@ -45,15 +45,15 @@ func addReplicas(req *edge.Request) {
 	}
 }
 
-// updateReplicaStates changes the states of replicas at an RSE, with if_version only of those that
-// have the version.
+// updateReplicaStates changes the states of replicas at an RSE. A replica with if_version must still
+// have that version.
 func updateReplicaStates(req *edge.Request) {
 	if _, ok := req.ProposeBody(rucio.ReadUpdateReplicaStates); ok {
 		req.WriteEmpty()
 	}
 }
 
-// deleteReplicas deletes replicas at an RSE, with if_version only those that have the version.
+// deleteReplicas deletes replicas at an RSE. A replica with if_version must still have that version.
 func deleteReplicas(req *edge.Request) {
 	if _, ok := req.ProposeBody(rucio.PathScopes(req.HasPathNames).ReadDeleteReplicas); ok {
 		req.WriteEmpty()
@@ -65,7 +65,8 @@ func setTombstones(req *edge.Request) {
 	req.ProposeCreated(command.TypeSetTombstones, readTombstones(req, false))
 }
 
-// replaceTombstones gives replicas the tombstones that they have at another system, or none.
+// replaceTombstones sets each replica's tombstone to a given time, or clears it. Migration uses it to
+// copy tombstones.
 func replaceTombstones(req *edge.Request) {
 	req.ProposeEmpty(command.TypeSetTombstones, readTombstones(req, true))
 }
@@ -84,7 +85,7 @@ func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
 		if timed {
 			replica.Require("tombstone")
 			at := replica.OptionalTime("tombstone")
-			if at == 0 && item.Has("tombstone") { // 0 stands for none, so the beginning of 1970 is the moment after
+			if at == 0 && item.Has("tombstone") { // 0 means no tombstone, so the Unix epoch is stored as did.Obsolete
 				at = did.Obsolete
 			}
 			message.Times = append(message.Times, at)
@@ -94,7 +95,7 @@ func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
 	return message
 }
 
-// didsOfPFNs tells which files lie at PFNs.
+// didsOfPFNs lists the file that each PFN belongs to.
 func didsOfPFNs(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeLines); !ok {
 		return
@@ -122,20 +123,20 @@ func didsOfPFNs(req *edge.Request) {
 	})
 }
 
-// addedAnswer is the outcome of one item of a registration: the status that the item would have
+// addedResponse is the outcome of one item of a registration: the status that the item would have
 // received in a request of its own.
-type addedAnswer struct {
+type addedResponse struct {
 	Scope  string `json:"scope"`
 	Name   string `json:"name"`
 	Status int    `json:"status"`
-	// PathKept is set on a replica that exists and keeps another path than the one that was named.
+	// PathKept is set if the replica already exists and keeps its path, which differs from the requested one.
 	PathKept bool   `json:"path_kept,omitempty"`
 	Class    string `json:"ExceptionClass,omitempty"`
 	Message  string `json:"ExceptionMessage,omitempty"`
 }
 
-// addReporting registers what it can of the files and answers with what became of each, in their
-// order: 201 where all are registered, otherwise 207.
+// addReporting registers the valid files, and responds with the outcome of each file in the order of
+// the request. The status is 201 if all were registered, and otherwise 207.
 func addReporting(req *edge.Request) {
 	var files []*command.NewFile
 	result, ok := req.ProposeBody(func(body rucio.Object, limit int) (command.Type, proto.Message, error) {
@@ -153,9 +154,9 @@ func addReporting(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	answers := make([]addedAnswer, len(files))
+	answers := make([]addedResponse, len(files))
 	for i, f := range files {
-		answers[i] = addedAnswer{Scope: f.Scope, Name: f.Name, Status: http.StatusCreated}
+		answers[i] = addedResponse{Scope: f.Scope, Name: f.Name, Status: http.StatusCreated}
 	}
 	for _, item := range report.PathKept {
 		answers[item].PathKept = true

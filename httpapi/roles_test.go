@@ -184,7 +184,7 @@ func (ts *testServer) roleTokens(t *testing.T) map[string]string {
 func TestRoles(t *testing.T) {
 	ts := newRoleServer(t)
 	tokens := ts.roleTokens(t)
-	ts.authenticateBy(ts.api.who)
+	ts.authenticateBy(ts.api.authService)
 	base := ts.Store.Tx
 	for _, row := range roleRows {
 		for _, r := range roles {
@@ -224,7 +224,7 @@ var permissionRows = []struct {
 func TestRolesBySetting(t *testing.T) {
 	ts := newRoleServer(t)
 	tokens := ts.roleTokens(t)
-	ts.authenticateBy(ts.api.who)
+	ts.authenticateBy(ts.api.authService)
 	base := ts.Store.Tx
 	for _, c := range permissionRows {
 		for _, r := range roles {

@@ -8,9 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// unservedPaths are Rucio's routes that Dapple does not serve. They stand in the table so
-// that none of them is taken for the name of a DID, and so that clients learn that it is the server
-// that lacks them and not the item.
+// unservedPaths are Rucio's routes that Dapple does not serve. They are in the routing table so that
+// they are not mistaken for the name of a DID, and so that clients can tell a missing feature from a
+// missing item.
 var unservedPaths = [...]struct{ methods, path string }{
 	{"GET", "/auth/gss"},
 	{"GET", "/auth/ssh"},
@@ -26,13 +26,13 @@ var unservedPaths = [...]struct{ methods, path string }{
 	{"POST DELETE", "/rses/:rse/qos_policy/:policy"},
 }
 
-// unservedResources are Rucio's resources of which nothing is served here.
+// unservedResources are Rucio's resources whose routes are unserved unless the table has them.
 var unservedResources = [...]string{
 	"heartbeats", "lifetime_exceptions",
 	"meta_conventions", "nongrid_traces", "opendata", "requests", "vos",
 }
 
-// withUnserved appends to the rows served those of Rucio's that are not.
+// withUnserved returns the served routes followed by Rucio's routes that Dapple does not serve.
 func withUnserved(served []edge.Route) []edge.Route {
 	rows := slices.Clone(served)
 	add := func(method, path string) {

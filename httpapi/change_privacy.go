@@ -11,8 +11,8 @@ func mayReadQuarantine(req *edge.Request) bool {
 	return req.May(account.ActionReleaseQuarantined, "") == nil
 }
 
-// shown returns an event as the reader may see it. The path of a quarantined file is only for accounts that may list such files.
-func (f *feedReader) shown(e *changes.Event) *changes.Event {
+// redactEvent removes the path from an event about a quarantined file, unless the reader may list such files.
+func (f *feedReader) redactEvent(e *changes.Event) *changes.Event {
 	if f.readsQuarantine || e.Kind != changes.QuarantineAdded && e.Kind != changes.QuarantineRemoved {
 		return e
 	}

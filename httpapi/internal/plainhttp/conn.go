@@ -16,41 +16,42 @@ import (
 )
 
 const (
-	// smallBuffer is the memory for requests of an idle connection, maxPlain the largest plain request.
+	// smallBuffer is the size of an idle connection's read buffer, and maxPlain the maximum size of a plain request.
 	smallBuffer, maxPlain = 4 << 10, 16 << 10
-	// leastRequest is the number of bytes that must arrive after an answer before net/http treats them as a request.
-	leastRequest = 4
-	// bodyPatience is the maximum time that a plain request waits for more of its body. wholeBody is the
-	// limit for the entire body.
-	bodyPatience, wholeBody = 20 * time.Millisecond, 200 * time.Millisecond
+	// minRequestBytes is the number of bytes that must arrive after a response before net/http treats them
+	// as a request.
+	minRequestBytes = 4
+	// bodyReadTimeout is the maximum time that a plain request waits for more of its body, and bodyTimeout
+	// the limit for the entire body. A slower request goes to net/http.
+	bodyReadTimeout, bodyTimeout = 20 * time.Millisecond, 200 * time.Millisecond
 )
 
-// conn is a connection on which all requests were plain.
+// conn is a connection whose requests have all been plain so far.
 type conn struct {
 	net.Conn
-	below    net.Conn // without limits around it, to write several buffers at once
-	listener *Listener
-	server   *http.Server
-	remote   string
-	tls      *tls.ConnectionState // nil without TLS
-	values   context.Context      // of all requests
-	state    atomic.Int32
-	first    bool // no request has come yet
-	handed   bool // the server has the connection
+	unwrapped   net.Conn // Conn without its limit wrappers, which supports vectored writes
+	listener    *Listener
+	server      *http.Server
+	remote      string
+	tls         *tls.ConnectionState // nil without TLS
+	baseContext context.Context      // base context of all requests
+	state       atomic.Int32
+	first       bool // no request has arrived yet
+	handed      bool // the connection was handed over to net/http
 
 	small    [smallBuffer]byte
 	buffer   []byte // small, or one of largeBuffers while a request needs it
-	from, to int    // the part of buffer that no request has used
+	from, to int    // bounds of the unparsed bytes in buffer
 	heads    heads
 	body     body
 	posted   bool // the last request was a POST
 
 	cancel   context.CancelFunc // of the request in progress
 	response response
-	watch    watch
+	watch    disconnectWatch
 	readBy   deadline
 	writeBy  deadline
-	headBy   time.Time // when the header that is being read must be complete, if it needs more than one read
+	headBy   time.Time // deadline of a header that needs more than one read
 }
 
 // The states of a conn.
@@ -61,12 +62,12 @@ const (
 )
 
 func newConn(l *Listener, on net.Conn) *conn {
-	c := &conn{Conn: on, below: below(on), listener: l, server: l.server, remote: on.RemoteAddr().String(), first: true}
+	c := &conn{Conn: on, unwrapped: unwrapConn(on), listener: l, server: l.server, remote: on.RemoteAddr().String(), first: true}
 	c.buffer = c.small[:]
-	c.values = context.WithValue(context.Background(), http.ServerContextKey, l.server)
-	c.values = context.WithValue(c.values, http.LocalAddrContextKey, on.LocalAddr())
+	c.baseContext = context.WithValue(context.Background(), http.ServerContextKey, l.server)
+	c.baseContext = context.WithValue(c.baseContext, http.LocalAddrContextKey, on.LocalAddr())
 	if l.server.ConnContext != nil {
-		c.values = l.server.ConnContext(c.values, on)
+		c.baseContext = l.server.ConnContext(c.baseContext, on)
 	}
 	c.readBy.set, c.writeBy.set = on.SetReadDeadline, on.SetWriteDeadline
 	c.response.conn, c.response.header = c, http.Header{}
@@ -74,8 +75,8 @@ func newConn(l *Listener, on net.Conn) *conn {
 	return c
 }
 
-// below returns the TCP connection below limits, but not below TLS.
-func below(on net.Conn) net.Conn {
+// unwrapConn removes the limit wrappers around a connection, but not TLS.
+func unwrapConn(on net.Conn) net.Conn {
 	for {
 		over, ok := on.(interface{ NetConn() net.Conn })
 		if _, secure := on.(*tls.Conn); secure || !ok {
@@ -85,25 +86,26 @@ func below(on net.Conn) net.Conn {
 	}
 }
 
-// serve answers plain requests until the connection ends or another request comes.
-func (c *conn) serve() {
-	c.listener.add(c)
-	defer c.end()
+// serveRequests serves plain requests until the connection ends. At the first request that is not
+// plain, it hands the connection over to net/http.
+func (c *conn) serveRequests() {
+	c.listener.trackConn(c)
+	defer c.finishConn()
 	if c.listener.isClosed() {
 		return
 	}
-	plain := c.shakeHands()
+	plain := c.handshakeTLS()
 	for plain {
-		r, err := c.next()
-		if plain = !errors.Is(err, errNotPlain); plain && (err != nil || !c.answer(r)) {
+		r, err := c.readRequest()
+		if plain = !errors.Is(err, errNotPlain); plain && (err != nil || !c.callHandler(r)) {
 			return
 		}
 	}
 	c.handOver()
 }
 
-// end closes the connection unless it was handed over, and logs a panic as net/http does.
-func (c *conn) end() {
+// finishConn closes the connection unless it was handed over, and logs a panic as net/http does.
+func (c *conn) finishConn() {
 	cause := recover()
 	if err, ok := cause.(error); cause != nil && (!ok || !errors.Is(err, http.ErrAbortHandler)) {
 		logger := c.server.ErrorLog
@@ -112,11 +114,11 @@ func (c *conn) end() {
 		}
 		logger.Printf("http: panic serving %s: %v\n%s", c.remote, cause, debug.Stack())
 	}
-	c.listener.remove(c)
+	c.listener.untrackConn(c)
 	if c.handed {
 		return
 	}
-	c.watch.end(c)
+	c.watch.stopWatching(c)
 	_ = c.Close()
 	if c.cancel != nil {
 		c.cancel()
@@ -130,8 +132,9 @@ func (c *conn) closeIfIdle() {
 	}
 }
 
-// shakeHands returns false if TLS was refused, or if it has chosen another protocol.
-func (c *conn) shakeHands() bool {
+// handshakeTLS completes the TLS handshake, if the connection uses TLS. It returns false if the
+// handshake fails or negotiates another protocol than HTTP/1.1.
+func (c *conn) handshakeTLS() bool {
 	over, ok := c.Conn.(*tls.Conn)
 	if !ok {
 		return true
@@ -140,29 +143,29 @@ func (c *conn) shakeHands() bool {
 		_ = over.SetDeadline(time.Now().Add(c.server.ReadHeaderTimeout))
 		defer func() { _ = over.SetDeadline(time.Time{}) }()
 	}
-	if over.HandshakeContext(c.values) != nil {
-		return false // the server gets the same error, and answers it
+	if over.HandshakeContext(c.baseContext) != nil {
+		return false // net/http gets the same error, and handles it
 	}
 	state := over.ConnectionState()
 	c.tls = &state
 	return state.NegotiatedProtocol == "" || state.NegotiatedProtocol == "http/1.1"
 }
 
-// next waits for a request, and returns errNotPlain for one that the server must answer.
-func (c *conn) next() (*http.Request, error) {
+// readRequest waits for the next request. It returns errNotPlain if net/http must serve the request.
+func (c *conn) readRequest() (*http.Request, error) {
 	wait := c.server.IdleTimeout
 	if c.first {
 		wait = c.server.ReadHeaderTimeout
 	}
-	c.readBy.in(wait)
-	if c.headBy = (time.Time{}); c.first { // the time of the first header begins with the connection
-		c.headBy = c.readBy.effect
+	c.readBy.setTimeout(wait)
+	if c.headBy = (time.Time{}); c.first { // the first header's timeout starts when the connection opens
+		c.headBy = c.readBy.current
 	}
 	var bodyBy time.Time
 	for {
 		missing := missingHead
-		if c.first || c.to-c.from >= leastRequest {
-			r, part, err := c.parse()
+		if c.first || c.to-c.from >= minRequestBytes {
+			r, part, err := c.parseRequest()
 			if err != nil || r != nil {
 				c.first = false
 				return r, err
@@ -171,7 +174,7 @@ func (c *conn) next() (*http.Request, error) {
 		}
 		if missing == missingBody {
 			if c.headBy = (time.Time{}); bodyBy.IsZero() {
-				bodyBy = time.Now().Add(wholeBody)
+				bodyBy = time.Now().Add(bodyTimeout)
 			}
 			if err := c.readBody(bodyBy); err != nil {
 				return nil, err
@@ -179,12 +182,12 @@ func (c *conn) next() (*http.Request, error) {
 			continue
 		}
 		if c.to > c.from && c.headBy.IsZero() {
-			c.readBy.in(c.server.ReadHeaderTimeout)
-			c.headBy = c.readBy.effect
+			c.readBy.setTimeout(c.server.ReadHeaderTimeout)
+			c.headBy = c.readBy.current
 		}
-		if err := c.read(); err != nil {
+		if err := c.fillBuffer(); err != nil {
 			have := c.to - c.from
-			if have == 0 || have < leastRequest && !c.first || errors.Is(err, os.ErrDeadlineExceeded) {
+			if have == 0 || have < minRequestBytes && !c.first || errors.Is(err, os.ErrDeadlineExceeded) {
 				return nil, err
 			}
 			return nil, errNotPlain
@@ -192,20 +195,20 @@ func (c *conn) next() (*http.Request, error) {
 	}
 }
 
-// readBody reads more of a body. The server must answer a request whose body is slow, unless it takes no
-// connections any more.
+// readBody reads more of a body. It returns errNotPlain for a slow body, unless the listener is closed
+// and net/http accepts no more connections.
 func (c *conn) readBody(by time.Time) error {
-	if !c.occupy() {
+	if !c.markBusy() {
 		return net.ErrClosed
 	}
 	if time.Now().After(by) && !c.listener.isClosed() {
 		return errNotPlain
 	}
-	c.readBy.in(bodyPatience)
-	err := c.read()
+	c.readBy.setTimeout(bodyReadTimeout)
+	err := c.fillBuffer()
 	if errors.Is(err, os.ErrDeadlineExceeded) && c.listener.isClosed() {
-		c.readBy.in(c.server.ReadHeaderTimeout)
-		err = c.read()
+		c.readBy.setTimeout(c.server.ReadHeaderTimeout)
+		err = c.fillBuffer()
 	}
 	if err != nil {
 		return errNotPlain
@@ -213,24 +216,24 @@ func (c *conn) readBody(by time.Time) error {
 	return nil
 }
 
-// occupy notes that a request has begun, so that the connection is not closed as an idle one. It returns false if
-// that has happened already.
-func (c *conn) occupy() bool {
+// markBusy records that a request has begun, so that closeIfIdle skips the connection. It returns false
+// if the connection is already closed.
+func (c *conn) markBusy() bool {
 	if c.state.Load() == busy {
 		return true
 	}
 	if !c.state.CompareAndSwap(idle, busy) {
 		return false
 	}
-	c.note(http.StateActive)
+	c.reportState(http.StateActive)
 	return true
 }
 
-// largeBuffers are for requests that do not fit a small one, so that idle connections do not keep them.
+// largeBuffers pools the buffers for requests above smallBuffer, so that idle connections do not hold them.
 var largeBuffers = sync.Pool{New: func() any { return new([maxPlain]byte) }}
 
-// read appends to the buffer. It fails with errNotPlain if that is full.
-func (c *conn) read() error {
+// fillBuffer reads more bytes into the buffer. It returns errNotPlain if the buffer holds maxPlain unparsed bytes.
+func (c *conn) fillBuffer() error {
 	unread := c.buffer[c.from:c.to]
 	switch len(unread) {
 	case maxPlain:
@@ -246,17 +249,17 @@ func (c *conn) read() error {
 	return err
 }
 
-// answer calls the handler, and reports whether the connection can be used again.
-func (c *conn) answer(r *http.Request) (again bool) {
-	if !c.occupy() {
+// callHandler serves one request, and reports whether the connection can be reused.
+func (c *conn) callHandler(r *http.Request) (again bool) {
+	if !c.markBusy() {
 		return false
 	}
-	c.response.begin()
-	c.watch.begin(c)
+	c.response.resetWriter()
+	c.watch.startWatching(c)
 	c.server.Handler.ServeHTTP(&c.response, r)
-	c.watch.end(c)
+	c.watch.stopWatching(c)
 	c.cancel()
-	if !c.response.end() {
+	if !c.response.finishResponse() {
 		return false
 	}
 	c.body.Reset(nil)
@@ -266,40 +269,41 @@ func (c *conn) answer(r *http.Request) (again bool) {
 		c.buffer, c.from, c.to = c.small[:], 0, 0
 	}
 	if c.tls != nil {
-		c.writeBy.in(0) // TLS also writes while it reads
+		c.writeBy.setTimeout(0) // clear the deadline, because TLS also writes while it reads
 	}
 	c.state.Store(idle)
-	c.note(http.StateIdle)
+	c.reportState(http.StateIdle)
 	return !c.listener.isClosed()
 }
 
-func (c *conn) note(state http.ConnState) {
+func (c *conn) reportState(state http.ConnState) {
 	if c.server.ConnState != nil {
 		c.server.ConnState(c.Conn, state)
 	}
 }
 
-// handOver gives the connection to the server, with what was read from it.
+// handOver passes the connection and its unparsed bytes to net/http.
 func (c *conn) handOver() {
 	_ = c.SetDeadline(time.Time{})
 	on := c.Conn
-	if unused := bytes.Clone(c.unused()); len(unused) > 0 {
+	if unused := bytes.Clone(c.unparsedBytes()); len(unused) > 0 {
 		on = &readConn{Conn: c.Conn, read: unused, headBy: c.headBy}
 		if c.tls != nil {
 			on = &readTLSConn{readConn{Conn: c.Conn, read: unused, headBy: c.headBy}, c.tls}
 		}
 	}
-	c.handed = c.state.Swap(closed) != closed && c.listener.hand(accepted{conn: on})
+	c.handed = c.state.Swap(closed) != closed && c.listener.passToServer(accepted{conn: on})
 }
 
-// readConn is a connection from which something was read already.
+// readConn is a connection that first returns the bytes that were already read from it.
 type readConn struct {
 	net.Conn
 	read   []byte
 	headBy time.Time // zero if the header has no deadline yet
 }
 
-// SetReadDeadline keeps the deadline of the header that has begun. The first call of net/http is for that header.
+// SetReadDeadline replaces the first deadline that net/http sets with the deadline of the partly read
+// header, so that the handover does not restart the timeout.
 func (c *readConn) SetReadDeadline(t time.Time) error {
 	if !c.headBy.IsZero() {
 		t, c.headBy = c.headBy, time.Time{}
@@ -307,7 +311,7 @@ func (c *readConn) SetReadDeadline(t time.Time) error {
 	return c.Conn.SetReadDeadline(t)
 }
 
-// NetConn returns the connection below.
+// NetConn returns the wrapped connection.
 func (c *readConn) NetConn() net.Conn { return c.Conn }
 
 func (c *readConn) Read(p []byte) (int, error) {

@@ -2,30 +2,30 @@ package plainhttp
 
 import "time"
 
-// deadline saves calls to the runtime, which cost as much as a short answer. A deadline in effect
-// stays if it ends at most an eighth earlier than the one that is wanted.
+// deadline avoids updates of a connection's deadline, which cost as much as a short response. It keeps
+// the current deadline if that is earlier than the wanted one by less than an eighth of the timeout.
 type deadline struct {
-	set    func(time.Time) error
-	effect time.Time
+	set     func(time.Time) error
+	current time.Time
 }
 
-// in moves the deadline to the end of a time, or lifts it for 0.
-func (d *deadline) in(wait time.Duration) {
+// setTimeout sets the deadline to wait from now, or clears it if wait is not positive.
+func (d *deadline) setTimeout(wait time.Duration) {
 	if wait <= 0 {
-		d.at(time.Time{})
+		d.setTime(time.Time{})
 		return
 	}
-	d.at(time.Now().Add(wait))
+	d.setTime(time.Now().Add(wait))
 }
 
-// at moves the deadline, or lifts it for the zero time.
-func (d *deadline) at(wanted time.Time) {
-	if wanted.IsZero() == d.effect.IsZero() {
-		early := wanted.Sub(d.effect)
+// setTime sets the deadline, or clears it for the zero time.
+func (d *deadline) setTime(wanted time.Time) {
+	if wanted.IsZero() == d.current.IsZero() {
+		early := wanted.Sub(d.current)
 		if early == 0 || early > 0 && early < time.Until(wanted)/8 {
 			return
 		}
 	}
-	d.effect = wanted
+	d.current = wanted
 	_ = d.set(wanted)
 }

@@ -7,16 +7,16 @@ import (
 	"sync"
 )
 
-// Listener accepts connections for a http.Server and answers their plain requests by its handler.
-// Accept returns only connections that are not plain. Close ends it, as http.Server.Shutdown does;
-// call Drain after that.
+// Listener accepts connections for an http.Server, and serves their plain requests with the server's
+// handler. Accept returns only connections whose requests are not plain. After Close, which
+// http.Server.Shutdown calls, call Drain to wait for the requests in progress.
 type Listener struct {
 	net.Listener
 	server *http.Server
 	handed chan accepted
 
 	beginning, ending sync.Once
-	closeErr          error // of the listener below
+	closeErr          error // from closing the wrapped listener
 
 	ended  chan struct{}
 	served sync.WaitGroup
@@ -30,14 +30,14 @@ type accepted struct {
 	err  error
 }
 
-// Listen returns a Listener on the connections of another. Pass it to server.Serve.
+// Listen returns a Listener that wraps on. Pass it to server.Serve.
 func Listen(server *http.Server, on net.Listener) *Listener {
 	return &Listener{Listener: on, server: server, handed: make(chan accepted), ended: make(chan struct{}), open: map[*conn]struct{}{}}
 }
 
 // Accept implements net.Listener.
 func (l *Listener) Accept() (net.Conn, error) {
-	l.beginning.Do(func() { l.served.Go(l.accept) })
+	l.beginning.Do(func() { l.served.Go(l.acceptConns) })
 	select {
 	case a := <-l.handed:
 		return a.conn, a.err
@@ -46,7 +46,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 	}
 }
 
-// Close accepts nothing more and closes connections without a request. Every call returns the same, because
+// Close stops accepting connections, and closes idle ones. Every call returns the same error, because
 // http.Server.Serve also closes its listener as soon as Accept fails.
 func (l *Listener) Close() error {
 	l.ending.Do(func() {
@@ -61,8 +61,8 @@ func (l *Listener) Close() error {
 	return l.closeErr
 }
 
-// Drain waits until the last plain request is answered. When ctx ends, it closes the connections that
-// are left and returns the context's error.
+// Drain waits until all plain requests are served. If ctx ends first, it closes the remaining
+// connections and returns the context's error.
 func (l *Listener) Drain(ctx context.Context) error {
 	drained := make(chan struct{})
 	go func() {
@@ -82,21 +82,21 @@ func (l *Listener) Drain(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// accept serves connections until the listener is closed. The server gets every error, and pauses
-// before it takes the next one.
-func (l *Listener) accept() {
+// acceptConns serves connections until the listener is closed. It passes every error to net/http, whose
+// backoff delays the next attempt.
+func (l *Listener) acceptConns() {
 	for !l.isClosed() {
 		on, err := l.Listener.Accept()
 		if err != nil {
-			l.hand(accepted{err: err})
+			l.passToServer(accepted{err: err})
 			continue
 		}
-		l.served.Go(func() { newConn(l, on).serve() })
+		l.served.Go(func() { newConn(l, on).serveRequests() })
 	}
 }
 
-// hand gives the server a connection or an error, and returns false if the listener is closed.
-func (l *Listener) hand(a accepted) bool {
+// passToServer makes Accept return a connection or an error. It returns false if the listener is closed.
+func (l *Listener) passToServer(a accepted) bool {
 	select {
 	case l.handed <- a:
 		return true
@@ -114,13 +114,13 @@ func (l *Listener) isClosed() bool {
 	}
 }
 
-func (l *Listener) add(c *conn) {
+func (l *Listener) trackConn(c *conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.open[c] = struct{}{}
 }
 
-func (l *Listener) remove(c *conn) {
+func (l *Listener) untrackConn(c *conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.open, c)

@@ -105,7 +105,7 @@ func TestNextRequestComesEarly(t *testing.T) {
 func TestLateBody(t *testing.T) {
 	s := serve(t, func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) })
 	conn, answers := s.send("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 6\r\n\r\nabc")
-	time.Sleep(2 * bodyPatience)
+	time.Sleep(2 * bodyReadTimeout)
 	_, err := io.WriteString(conn, "def"+get)
 	require.NoError(t, err)
 	require.Equal(t, "abcdef", read(t, answers))
@@ -171,7 +171,7 @@ func TestStopBeforeTheBodyIsThere(t *testing.T) {
 	stopped := make(chan error, 1)
 	go func() { stopped <- s.stop(t.Context()) }()
 	<-s.plain.ended
-	time.Sleep(2 * bodyPatience)
+	time.Sleep(2 * bodyReadTimeout)
 	_, err := io.WriteString(conn, "def")
 	require.NoError(t, err)
 	require.Equal(t, "abcdef", read(t, answers))

@@ -13,10 +13,10 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// errNotPlain is returned for a request that the server must answer.
+// errNotPlain is returned for a request that net/http must serve.
 var errNotPlain = errors.New("not a plain request")
 
-// missing is the part of a request that has not come yet.
+// missing names the part of a request that has not arrived yet.
 type missing int
 
 const (
@@ -24,19 +24,18 @@ const (
 	missingBody
 )
 
-// head is the header of an earlier request. Most clients send the same one again and again, so it is
-// parsed once.
+// head is the parsed header of an earlier request. Most clients repeat the same header, so it is parsed only once.
 type head struct {
 	text    string // from the end of the request line to the empty line
 	request *http.Request
 }
 
-// maxKnown is the size of the largest header that is remembered, with its request line.
+// maxKnown is the maximum size of a cached header, including its request line.
 const maxKnown = 2 << 10
 
-// heads are the last headers of a connection.
+// heads caches the last two distinct headers of a connection.
 type heads struct {
-	known [2]head // one for reads, one for writes
+	known [2]head // usually one for reads and one for writes
 	next  int
 }
 
@@ -45,9 +44,10 @@ var (
 	headEnd = []byte("\r\n\r\n")
 )
 
-// parse returns the request at the beginning of the buffer, or what is missing of it.
-func (c *conn) parse() (*http.Request, missing, error) {
-	in := c.unused()
+// parseRequest returns the request at the start of the buffer. If the request is incomplete, it returns
+// nil and the missing part.
+func (c *conn) parseRequest() (*http.Request, missing, error) {
+	in := c.unparsedBytes()
 	line, rest, whole := bytes.Cut(in, lineEnd)
 	if !whole {
 		return nil, missingHead, refuseIf(bytes.IndexByte(in, '\n') >= 0)
@@ -56,7 +56,7 @@ func (c *conn) parse() (*http.Request, missing, error) {
 	if method == "" {
 		return nil, missingHead, errNotPlain
 	}
-	known := c.heads.find(rest)
+	known := c.heads.findHead(rest)
 	if known == nil {
 		end := bytes.Index(in, headEnd)
 		if end < 0 {
@@ -65,7 +65,7 @@ func (c *conn) parse() (*http.Request, missing, error) {
 		if most := c.server.MaxHeaderBytes; most > 0 && end > most {
 			return nil, missingHead, errNotPlain
 		}
-		if known = c.heads.learn(in[:end+len(headEnd)], len(line)+len(lineEnd)); known == nil {
+		if known = c.heads.parseHead(in[:end+len(headEnd)], len(line)+len(lineEnd)); known == nil {
 			return nil, missingHead, errNotPlain
 		}
 	}
@@ -80,7 +80,7 @@ func (c *conn) parse() (*http.Request, missing, error) {
 		return nil, missingHead, errNotPlain
 	}
 	var ctx context.Context
-	ctx, c.cancel = context.WithCancel(c.values)
+	ctx, c.cancel = context.WithCancel(c.baseContext)
 	r := known.request.WithContext(ctx)
 	r.Method, r.RequestURI, r.URL, r.RemoteAddr, r.TLS, r.Body = method, uri, address, c.remote, c.tls, http.NoBody
 	if length > 0 {
@@ -95,7 +95,7 @@ func (c *conn) parse() (*http.Request, missing, error) {
 func parseTarget(uri string) (*url.URL, error) {
 	for i := range len(uri) {
 		c := uri[i]
-		plain := 'a' <= c|0x20 && c|0x20 <= 'z' || '-' <= c && c <= '9' || c == '_' // from - to 9 are also . and /
+		plain := 'a' <= c|0x20 && c|0x20 <= 'z' || '-' <= c && c <= '9' || c == '_' // the range from - to 9 includes . and /
 		if !plain {
 			return url.ParseRequestURI(uri)
 		}
@@ -106,9 +106,9 @@ func parseTarget(uri string) (*url.URL, error) {
 	return &url.URL{Path: uri}, nil
 }
 
-// unused returns the part of the buffer that no request has used. Old clients send an empty line after
-// the body of a POST, which net/http permits.
-func (c *conn) unused() []byte {
+// unparsedBytes returns the bytes after the last request. It skips the empty line that old clients send
+// after the body of a POST, as net/http does.
+func (c *conn) unparsedBytes() []byte {
 	in := c.buffer[c.from:c.to]
 	for n := 0; c.posted && n < 4 && len(in) > 0 && (in[0] == '\r' || in[0] == '\n'); n++ {
 		in = in[1:]
@@ -123,7 +123,7 @@ func refuseIf(refused bool) error {
 	return nil
 }
 
-// splitLine returns the method and the target of a request line, "" if a request with it is not plain.
+// splitLine returns the method and the target of a request line. The method is "" if the request is not plain.
 func splitLine(line []byte) (method string, target []byte) {
 	name, target, _ := bytes.Cut(line, []byte(" "))
 	target, version := bytes.CutSuffix(target, []byte(" HTTP/1.1"))
@@ -153,8 +153,8 @@ func hasBareNewline(text []byte) bool {
 	return bytes.Count(text, []byte("\n")) != bytes.Count(text, lineEnd)
 }
 
-// find returns the head with which text begins, nil if it is not known.
-func (h *heads) find(text []byte) *head {
+// findHead returns the cached head with which text begins, or nil.
+func (h *heads) findHead(text []byte) *head {
 	for i := range h.known {
 		known := &h.known[i]
 		if n := len(known.text); n > 0 && len(text) >= n && string(text[:n]) == known.text {
@@ -166,9 +166,9 @@ func (h *heads) find(text []byte) *head {
 
 var readers = sync.Pool{New: func() any { return bufio.NewReader(nil) }}
 
-// learn parses the head of a request, whose first line ends at line. It returns nil if requests with
-// that head are not plain.
-func (h *heads) learn(text []byte, line int) *head {
+// parseHead parses and caches the header in text. line is the length of the request line. It returns
+// nil if requests with this header are not plain.
+func (h *heads) parseHead(text []byte, line int) *head {
 	if hasBareNewline(text) {
 		return nil
 	}
@@ -179,7 +179,7 @@ func (h *heads) learn(text []byte, line int) *head {
 	if err != nil || reader.Buffered() > 0 || !isPlain(r) {
 		return nil
 	}
-	r.Body = nil // which reads from the reader
+	r.Body = nil // the body refers to the pooled reader
 	if len(text) > maxKnown {
 		return &head{text: string(text[line:]), request: r}
 	}
@@ -216,7 +216,7 @@ func isPlain(r *http.Request) bool {
 	return true
 }
 
-// body is the body of a plain request, all of which has come.
+// body is the body of a plain request, which is completely in the buffer.
 type body struct{ bytes.Reader }
 
 // Close implements io.Closer.

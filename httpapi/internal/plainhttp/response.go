@@ -13,8 +13,8 @@ import (
 const (
 	// heldBody is the maximum number of body bytes buffered until the handler returns and the length is known.
 	heldBody = 2 << 10
-	// gathered is up to how many bytes are copied into one write.
-	gathered = 8 << 10
+	// maxCoalesced is the maximum number of bytes that are copied together into one write.
+	maxCoalesced = 8 << 10
 )
 
 // response is the http.ResponseWriter of a plain request. It writes what net/http would.
@@ -26,26 +26,26 @@ type response struct {
 	length, written int64
 	// typed is set if the body's type need not be guessed.
 	typed bool
-	// begun is set when the header is complete, chunked if it announces chunks.
+	// begun is set once the header is complete, and chunked if the body uses chunked encoding.
 	begun, chunked bool
-	// last is set if the connection ends with this answer.
+	// last is set if the connection closes after this response.
 	last bool
-	// timed is set if the handler has set a deadline. That of an earlier request does not count.
+	// timed is set if this request's handler has set a write deadline.
 	timed bool
-	held  []byte // the body, until its length is known or it is too long
-	out   []byte // to be sent
+	held  []byte // the buffered body, up to heldBody bytes
+	out   []byte // bytes that are ready to be sent
 	err   error
 }
 
-// begin makes the writer ready for the next request.
-func (w *response) begin() {
+// resetWriter prepares the writer for the next request.
+func (w *response) resetWriter() {
 	*w = response{conn: w.conn, header: w.header, length: -1, held: w.held[:0], out: w.out[:0]}
 }
 
 // Header implements http.ResponseWriter.
 func (w *response) Header() http.Header { return w.header }
 
-// WriteHeader implements http.ResponseWriter. It ignores informational answers.
+// WriteHeader implements http.ResponseWriter. It ignores 1xx statuses.
 func (w *response) WriteHeader(status int) {
 	if w.status != 0 || status < http.StatusOK {
 		return
@@ -54,7 +54,7 @@ func (w *response) WriteHeader(status int) {
 	w.out = append(append(w.out, "HTTP/1.1 "...), strconv.Itoa(status)...)
 	w.out = append(append(append(w.out, ' '), http.StatusText(status)...), lineEnd...)
 	for name, values := range w.header {
-		if len(values) > 0 && w.takes(name, values[0]) {
+		if len(values) > 0 && w.inspectField(name, values[0]) {
 			w.appendField(name, values)
 		}
 	}
@@ -66,8 +66,8 @@ func (w *response) WriteHeader(status int) {
 	}
 }
 
-// takes notes what a field means for the answer, and reports whether it is sent.
-func (w *response) takes(name, value string) bool {
+// inspectField records the effect of a header field on the response, and reports whether to send the field.
+func (w *response) inspectField(name, value string) bool {
 	switch name {
 	case "Content-Length":
 		length, err := strconv.ParseInt(value, 10, 64)
@@ -103,12 +103,12 @@ func (w *response) appendField(name string, values []string) {
 	}
 }
 
-// hasBody reports whether answers with the status have a body.
+// hasBody reports whether the response's status allows a body.
 func (w *response) hasBody() bool {
 	return w.status != http.StatusNoContent && w.status != http.StatusNotModified
 }
 
-// endHeader adds what the handler has not said.
+// endHeader terminates the header. It adds "Connection: close" if the listener is closed.
 func (w *response) endHeader() {
 	w.begun = true
 	if !w.last && w.conn.listener.isClosed() {
@@ -118,7 +118,7 @@ func (w *response) endHeader() {
 	w.out = append(w.out, lineEnd...)
 }
 
-// guessType names the type of a body that begins like this.
+// guessType adds a Content-Type that it detects from the start of the body, unless the handler has set one.
 func (w *response) guessType(body []byte) {
 	if !w.typed && len(body) > 0 {
 		w.out = append(append(append(w.out, "Content-Type: "...), http.DetectContentType(body)...), lineEnd...)
@@ -135,7 +135,7 @@ func (w *response) Write(p []byte) (int, error) {
 	}
 	w.written += int64(len(p))
 	if w.length >= 0 && w.written > w.length {
-		return 0, http.ErrContentLength // and the connection ends with this answer
+		return 0, http.ErrContentLength // the connection closes after this response
 	}
 	if w.length >= 0 && !w.begun {
 		w.guessType(p)
@@ -148,7 +148,7 @@ func (w *response) Write(p []byte) (int, error) {
 		}
 		w.beginChunks(p)
 	}
-	w.put(p)
+	w.writeBody(p)
 	return len(p), w.err
 }
 
@@ -162,11 +162,11 @@ func (w *response) beginChunks(next []byte) {
 	w.guessType(next)
 	w.out = append(w.out, "Transfer-Encoding: chunked\r\n"...)
 	w.endHeader()
-	w.put(w.held)
+	w.writeBody(w.held)
 }
 
-// put sends a part of the body, or gathers a short one.
-func (w *response) put(p []byte) {
+// writeBody sends a part of the body, or buffers it if it is short.
+func (w *response) writeBody(p []byte) {
 	if len(p) == 0 {
 		return
 	}
@@ -175,33 +175,33 @@ func (w *response) put(p []byte) {
 		w.out = append(strconv.AppendInt(w.out, int64(len(p)), 16), lineEnd...)
 		end = lineEnd
 	}
-	if len(w.out)+len(p)+len(end) > gathered {
-		w.send(p, end)
+	if len(w.out)+len(p)+len(end) > maxCoalesced {
+		w.sendBuffered(p, end)
 		return
 	}
 	w.out = append(append(w.out, p...), end...)
 }
 
-// send sends what was gathered, and then p and its end.
-func (w *response) send(p, end []byte) {
+// sendBuffered sends the buffered bytes, p and end in one write.
+func (w *response) sendBuffered(p, end []byte) {
 	if !w.timed {
-		w.conn.writeBy.in(0)
+		w.conn.writeBy.setTimeout(0)
 	}
 	switch {
 	case w.err != nil || len(w.out)+len(p) == 0:
 	case len(p) == 0:
-		_, w.err = w.conn.below.Write(w.out)
+		_, w.err = w.conn.unwrapped.Write(w.out)
 	default:
 		parts := net.Buffers{w.out, p, end}
-		_, w.err = parts.WriteTo(w.conn.below)
+		_, w.err = parts.WriteTo(w.conn.unwrapped)
 	}
 	if w.err != nil {
-		w.conn.cancel() // the client does not get the rest
+		w.conn.cancel() // the client cannot receive the rest
 	}
 	w.out = w.out[:0]
 }
 
-// FlushError sends all that was written.
+// FlushError sends all buffered bytes, and returns the error of the write.
 func (w *response) FlushError() error {
 	if w.status == 0 {
 		w.WriteHeader(http.StatusOK)
@@ -213,7 +213,7 @@ func (w *response) FlushError() error {
 	default:
 		w.beginChunks(nil)
 	}
-	w.send(nil, nil)
+	w.sendBuffered(nil, nil)
 	return w.err
 }
 
@@ -223,15 +223,15 @@ func (w *response) Flush() { _ = w.FlushError() }
 // SetWriteDeadline is for http.ResponseController.
 func (w *response) SetWriteDeadline(at time.Time) error {
 	w.timed = true
-	w.conn.writeBy.at(at)
+	w.conn.writeBy.setTime(at)
 	return nil
 }
 
-// SetReadDeadline is for http.ResponseController. It does nothing, since all of the request has come.
+// SetReadDeadline is for http.ResponseController. It does nothing, since the whole request has been read.
 func (w *response) SetReadDeadline(time.Time) error { return nil }
 
-// end sends the rest of the answer, and reports whether the connection can be used again.
-func (w *response) end() bool {
+// finishResponse sends the rest of the response, and reports whether the connection can be reused.
+func (w *response) finishResponse() bool {
 	if w.status == 0 {
 		w.WriteHeader(http.StatusOK)
 	}
@@ -243,13 +243,13 @@ func (w *response) end() bool {
 		w.guessType(w.held)
 		w.out = append(strconv.AppendInt(append(w.out, "Content-Length: "...), int64(len(w.held)), 10), lineEnd...)
 		w.endHeader()
-		w.put(w.held)
+		w.writeBody(w.held)
 	case w.chunked:
 		w.out = append(w.out, "0\r\n\r\n"...)
 	case w.length >= 0 && w.written != w.length:
 		w.last = true
 	}
-	w.send(nil, nil)
+	w.sendBuffered(nil, nil)
 	clear(w.header) // its values may be parts of large objects
 	return w.err == nil && !w.last
 }

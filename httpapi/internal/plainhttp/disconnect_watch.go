@@ -1,0 +1,86 @@
+package plainhttp
+
+import (
+	"errors"
+	"os"
+	"sync"
+	"time"
+)
+
+// watchAfter is the age at which a request starts to watch for a disconnect. net/http watches from the
+// start, which costs a goroutine per request.
+const watchAfter = 50 * time.Millisecond
+
+// disconnectWatch cancels a request when its client closes the connection.
+type disconnectWatch struct {
+	timer *time.Timer
+	on    bool
+	done  chan struct{}
+
+	mu   sync.Mutex
+	over bool
+
+	spare  [1]byte // receives a byte that arrives while the buffer is full
+	spared bool
+}
+
+func (w *disconnectWatch) startWatching(c *conn) {
+	w.over, w.on = false, true
+	if w.timer == nil {
+		w.timer = time.AfterFunc(watchAfter, func() { w.awaitDisconnect(c) })
+	} else {
+		w.timer.Reset(watchAfter)
+	}
+}
+
+// stopWatching stops the watch, after which the connection can be read again.
+func (w *disconnectWatch) stopWatching(c *conn) {
+	if !w.on {
+		return
+	}
+	w.on = false
+	if w.timer.Stop() {
+		return
+	}
+	w.mu.Lock()
+	w.over = true
+	c.readBy.setTime(time.Unix(1, 0))
+	w.mu.Unlock()
+	<-w.done
+}
+
+func (w *disconnectWatch) awaitDisconnect(c *conn) {
+	defer func() { w.done <- struct{}{} }()
+	w.mu.Lock()
+	over := w.over
+	if !over {
+		c.readBy.setTime(time.Time{})
+	}
+	w.mu.Unlock()
+	if over || c.to-c.from >= minRequestBytes {
+		return // the client has sent its next request already
+	}
+	var (
+		n   int
+		err error
+	)
+	if room := c.buffer[c.to:]; len(room) > 0 { // the request's body may occupy the bytes before c.to
+		n, err = c.Read(room)
+		c.to += n
+	} else {
+		n, err = c.Read(w.spare[:])
+		w.spared = n > 0
+	}
+	if n == 0 && !errors.Is(err, os.ErrDeadlineExceeded) {
+		c.cancel()
+	}
+}
+
+// keepSpare moves a byte that the watch has read into the buffer, which the finished request no longer needs.
+func (w *disconnectWatch) keepSpare(c *conn) {
+	if w.spared {
+		unread := copy(c.buffer, c.buffer[c.from:c.to])
+		c.buffer[unread] = w.spare[0]
+		c.from, c.to, w.spared = 0, unread+1, false
+	}
+}

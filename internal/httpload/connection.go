@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	dialTimeout   = 30 * time.Second
-	answerTimeout = 60 * time.Second // until an answer begins
-	idleTimeout   = time.Second      // servers close idle connections, some after two seconds
-	bufferSize    = 64 << 10
+	dialTimeout     = 30 * time.Second
+	responseTimeout = 60 * time.Second // until a response begins
+	idleTimeout     = time.Second      // servers close idle connections, some after two seconds
+	bufferSize      = 64 << 10
 )
 
 // connection is one connection to a server with one request at a time, without a pool and without
@@ -25,7 +25,7 @@ type connection struct {
 	address string
 	secure  bool
 	tls     *tls.Config // nil for the default
-	open    net.Conn    // nil where there is none
+	open    net.Conn    // nil while disconnected
 	unwatch func() bool
 	used    time.Time
 	reader  *bufio.Reader
@@ -35,7 +35,7 @@ type connection struct {
 func newConnection(target *url.URL, config *tls.Config) *connection {
 	port := target.Port()
 	if port == "" {
-		port = target.Scheme // names of ports, too
+		port = target.Scheme // "http" and "https" are also port names
 	}
 	return &connection{
 		address: net.JoinHostPort(target.Hostname(), port), secure: target.Scheme == "https", tls: config,
@@ -43,10 +43,10 @@ func newConnection(target *url.URL, config *tls.Config) *connection {
 	}
 }
 
-// exchange sends a request and reads the beginning of its answer; the rest is in the answer's stream, and
-// finish must be called. The end of ctx closes the connection.
-func (c *connection) exchange(ctx context.Context, out *fasthttp.Request, answer *fasthttp.Response) error {
-	if err := c.prepare(ctx); err != nil {
+// roundTrip sends a request and reads the header of its response. The caller reads the body from the
+// response's stream, and must then call finishResponse. If ctx ends, the connection is closed.
+func (c *connection) roundTrip(ctx context.Context, out *fasthttp.Request, answer *fasthttp.Response) error {
+	if err := c.prepareConn(ctx); err != nil {
 		return err
 	}
 	sent := out.Write(c.writer)
@@ -54,7 +54,7 @@ func (c *connection) exchange(ctx context.Context, out *fasthttp.Request, answer
 		sent = c.writer.Flush()
 	}
 	answer.StreamBody = true
-	err := answer.Read(c.reader) // where sending failed, too: a server may refuse a request before it has read it
+	err := answer.Read(c.reader) // even if sending failed: a server may refuse a request before it has read it
 	if err == nil {
 		err = c.open.SetReadDeadline(time.Time{})
 	}
@@ -65,18 +65,18 @@ func (c *connection) exchange(ctx context.Context, out *fasthttp.Request, answer
 	return errors.Join(ctx.Err(), sent, err)
 }
 
-// finish ends an exchange: a connection is used again only after a whole answer.
-func (c *connection) finish(answer *fasthttp.Response, whole bool) {
+// finishResponse ends a round trip. It keeps the connection open only if the whole response was read.
+func (c *connection) finishResponse(answer *fasthttp.Response, whole bool) {
 	again := whole && !answer.ConnectionClose()
-	_ = answer.CloseBodyStream() // it only gives its memory back
+	_ = answer.CloseBodyStream() // only releases memory
 	if !again {
 		c.close()
 	}
 	c.used = time.Now()
 }
 
-// prepare makes the connection ready for a request.
-func (c *connection) prepare(ctx context.Context) error {
+// prepareConn opens the connection if it is closed or was idle too long, and sets its deadline.
+func (c *connection) prepareConn(ctx context.Context) error {
 	now := time.Now()
 	if c.open != nil && now.Sub(c.used) > idleTimeout {
 		c.close()
@@ -86,7 +86,7 @@ func (c *connection) prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	return c.open.SetDeadline(now.Add(answerTimeout))
+	return c.open.SetDeadline(now.Add(responseTimeout))
 }
 
 func (c *connection) dial(ctx context.Context) error {

@@ -1,8 +1,8 @@
-// Package httpload sends requests to HTTP servers, either as fast as they are answered or at a
-// fixed rate, and measures the answers. It knows nothing about the requests.
+// Package httpload sends requests to HTTP servers, either as fast as they respond or at a fixed rate,
+// and measures the responses. The caller generates the requests.
 //
-// Start with httpload.go (Run). It often shares its processors with the servers, so it uses plain
-// connections and reads only as much of an answer as it needs.
+// Start with httpload.go (Run). The load generator often shares its processors with the servers, so it
+// uses plain connections and examines only as much of a response as it needs.
 package httpload
 
 import (
@@ -17,27 +17,27 @@ import (
 
 const (
 	progressInterval = 200 * time.Millisecond
-	lastAnswers      = answerTimeout // that requests under way at the end may take
+	drainTimeout     = responseTimeout // for the requests still in flight at the end of a run
 )
 
-// Request is one request. Its path and body are in buffers that the client's next one reuses.
+// Request is one request. The client's next request reuses the buffers Path and Body.
 type Request struct {
 	Method string
-	// Path follows the target's; it is escaped already.
+	// Path is appended to the target's path, and must already be escaped.
 	Path, Body []byte
 	// Items is the number of items that a successful request counts for.
 	Items int
-	// Lines is the number of lines that an answer must have, or 0 for any number.
+	// Lines is the number of lines that the response must have, or 0 for any number.
 	Lines int
 }
 
-// Set makes it a request without a body so far.
+// Set resets r to a request with an empty body.
 func (r *Request) Set(method string, items, lines int, path string) {
 	r.Method, r.Items, r.Lines = method, items, lines
 	r.Path, r.Body = append(r.Path[:0], path...), r.Body[:0]
 }
 
-// Generator makes the next request of one client; false where there is nothing left to do.
+// Generator fills in a client's next request. It returns false if there are no more requests.
 type Generator func(r *Request) bool
 
 // Client is one client: a connection with one request at a time.
@@ -49,7 +49,7 @@ type Client struct {
 	Generate Generator
 	// Prepare, if set, is called before each request. Its changes to the headers persist for later requests.
 	Prepare func(ctx context.Context, header *fasthttp.RequestHeader) error
-	// Check, if set, gets the beginning of each success and says what is wrong with it.
+	// Check, if set, receives the start of each successful response. An error counts the request as failed.
 	Check func(head []byte) error
 }
 
@@ -57,19 +57,20 @@ type Client struct {
 type Load struct {
 	// Warmup runs before Duration and is not reported.
 	Duration, Warmup time.Duration
-	// Requests ends the run after so many, those of the warm-up included. 0 is no bound.
+	// Requests ends the run after this many requests, including those of the warm-up. 0 means no limit.
 	Requests int64
-	// Rate is the number of requests that all clients together start per second. With 0, each client sends
-	// its next request when it has the answer to the last.
+	// Rate is the number of requests that all clients together start per second. If it is 0, each client
+	// sends its next request when it has the previous response.
 	Rate float64
 	// Lateness is the maximum delay before a fixed-rate request starts. Later requests are never sent, so
 	// that latency reflects the server and not a local queue. 0 is no bound.
 	Lateness time.Duration
-	// Progress, if set, is called from time to time with the completed part of a stage, from 0 to 1.
+	// Progress, if set, is called periodically with the completed fraction of a stage, from 0 to 1.
 	Progress func(stage string, part float64)
 }
 
-// Run lets all clients send until the load's end. Requests that fail are part of the result.
+// Run sends requests from all clients until the load ends. Failed requests are counted in the result,
+// not returned as an error.
 func Run(ctx context.Context, load Load, clients []Client) (Result, error) {
 	var runners []*runner
 	for _, c := range clients {
@@ -81,12 +82,12 @@ func Run(ctx context.Context, load Load, clients []Client) (Result, error) {
 		runners = append(runners, &runner{sender: s, generate: c.Generate, record: newRecord()})
 	}
 	s := newSchedule(time.Now(), load)
-	bounded, cancel := context.WithDeadline(ctx, s.end.Add(lastAnswers))
+	bounded, cancel := context.WithDeadline(ctx, s.end.Add(drainTimeout))
 	defer cancel()
 	var group errgroup.Group
 	for _, r := range runners {
 		group.Go(func() error {
-			r.run(bounded, s)
+			r.sendRequests(bounded, s)
 			return nil
 		})
 	}
@@ -94,7 +95,7 @@ func Run(ctx context.Context, load Load, clients []Client) (Result, error) {
 	go func() {
 		defer close(watched)
 		if load.Progress != nil {
-			s.watch(bounded, load.Progress)
+			s.reportProgress(bounded, load.Progress)
 		}
 	}()
 	err := group.Wait()
@@ -102,7 +103,7 @@ func Run(ctx context.Context, load Load, clients []Client) (Result, error) {
 	<-watched
 	total := newRecord()
 	for _, r := range runners {
-		total.merge(r.record)
+		total.mergeRecord(r.record)
 	}
 	return newResult(total, s), errors.Join(err, ctx.Err())
 }
@@ -113,26 +114,26 @@ type runner struct {
 	record   *record
 }
 
-// run sends requests until the schedule ends, nothing is left to do, or ctx ends.
-func (c *runner) run(ctx context.Context, s *schedule) {
+// sendRequests sends requests until the schedule ends, the generator has no more, or ctx ends.
+func (c *runner) sendRequests(ctx context.Context, s *schedule) {
 	var r Request
 	for c.generate(&r) {
-		at, ok := s.next(ctx)
+		at, ok := s.awaitStart(ctx)
 		if !ok {
 			return
 		}
-		o := c.sender.send(ctx, &r)
+		o := c.sender.sendRequest(ctx, &r)
 		done := time.Now()
 		if !at.Before(s.measured) {
-			c.record.add(at, done, r.Items, o)
+			c.record.addOutcome(at, done, r.Items, o)
 		}
-		if s.rate == 0 && Pause(ctx, min(o.pause(), s.end.Sub(done))) != nil {
+		if s.rate == 0 && Pause(ctx, min(o.backoff(), s.end.Sub(done))) != nil {
 			return
 		}
 	}
 }
 
-// Pause waits, and returns early with the error of a context that ends.
+// Pause sleeps for d. If ctx ends first, it returns the context's error.
 func Pause(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()

@@ -9,43 +9,43 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// highest is the longest latency that is recorded; longer ones count as this.
-const highest = 10 * time.Minute
+// maxLatency caps the recorded latencies.
+const maxLatency = 10 * time.Minute
 
 // record holds one client's results during the measured time.
 type record struct {
 	latency         *hdrhistogram.Histogram // of successes, in microseconds
-	requests, items int64                   // that succeeded
+	requests, items int64                   // successful ones only
 	rejected        int64
-	failed          map[string]int64 // by status, or what else was wrong
-	example         string           // of a failure
-	last            time.Time        // when the last answer had come
+	failed          map[string]int64 // counts by failureKind
+	example         string           // description of the first failure
+	last            time.Time        // when the last response arrived
 }
 
 func newRecord() *record {
-	return &record{latency: hdrhistogram.New(1, highest.Microseconds(), 3), failed: map[string]int64{}}
+	return &record{latency: hdrhistogram.New(1, maxLatency.Microseconds(), 3), failed: map[string]int64{}}
 }
 
-// add counts a request that was to start at a time and was over at another.
-func (r *record) add(at, done time.Time, items int, o outcome) {
+// addOutcome counts a request that was scheduled for at and finished at done.
+func (r *record) addOutcome(at, done time.Time, items int, o outcome) {
 	r.last = done
 	switch {
-	case o.ok():
+	case o.isSuccess():
 		r.requests++
 		r.items += int64(items)
-		_ = r.latency.RecordValue(min(max(done.Sub(at).Microseconds(), 1), highest.Microseconds())) // within its bounds
-	case o.rejected():
+		_ = r.latency.RecordValue(min(max(done.Sub(at).Microseconds(), 1), maxLatency.Microseconds())) // the value is clamped to the histogram's range
+	case o.isRejected():
 		r.rejected++
 	default:
-		r.failed[o.kind()]++
+		r.failed[o.failureKind()]++
 		if r.example == "" {
-			r.example = o.describe()
+			r.example = o.describeFailure()
 		}
 	}
 }
 
-// kind names what was wrong: a status, or that there was none.
-func (o outcome) kind() string {
+// failureKind returns the key under which a failure is counted: the HTTP status, or a short description.
+func (o outcome) failureKind() string {
 	switch {
 	case errors.Is(o.err, errShort):
 		return "wrong number of lines"
@@ -60,15 +60,15 @@ func (o outcome) kind() string {
 	}
 }
 
-func (o outcome) describe() string {
+func (o outcome) describeFailure() string {
 	if o.err != nil {
 		return o.err.Error()
 	}
 	return fmt.Sprintf("%d: %s", o.status, o.text)
 }
 
-// merge adds what another client has seen.
-func (r *record) merge(other *record) {
+// mergeRecord adds the results of another client.
+func (r *record) mergeRecord(other *record) {
 	r.latency.Merge(other.latency)
 	r.requests += other.requests
 	r.items += other.items
@@ -84,10 +84,10 @@ func (r *record) merge(other *record) {
 	}
 }
 
-// pause returns how long a client of a closed loop rests after an answer.
-func (o outcome) pause() time.Duration {
+// backoff returns how long a client without a fixed rate waits after this outcome.
+func (o outcome) backoff() time.Duration {
 	switch {
-	case o.rejected():
+	case o.isRejected():
 		return o.retryAfter
 	case o.status == 0:
 		return failurePause // no server: do not spin

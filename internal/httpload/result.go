@@ -2,10 +2,10 @@ package httpload
 
 import "time"
 
-// Result is the result of a run. Latencies are those of successes, in milliseconds; with a rate they count
-// from when the request was to start.
+// Result is the result of a run. Latencies cover successful requests, in milliseconds. With a fixed
+// rate, they count from each request's scheduled start.
 type Result struct {
-	// Seconds is from the end of the warm-up to the last answer.
+	// Seconds is the time from the end of the warm-up to the last response.
 	Seconds           float64 `json:"seconds"`
 	Requests          int64   `json:"requests"`
 	Items             int64   `json:"items"`
@@ -18,10 +18,11 @@ type Result struct {
 	Max  float64 `json:"max_ms"`
 	Mean float64 `json:"mean_ms"`
 
-	// Rejected were answered 503 with Retry-After. Unsent are those of a fixed rate that no client was free for.
+	// Rejected counts the responses with 503 and Retry-After. Unsent counts the fixed-rate requests for
+	// which no client was free.
 	Rejected int64 `json:"rejected"`
 	Unsent   int64 `json:"unsent"`
-	// Errors are all other failures, by status or by what was wrong; Example is one of them.
+	// Errors counts all other failures by status or cause. Example describes one of them.
 	Errors  map[string]int64 `json:"errors"`
 	Example string           `json:"example,omitempty"`
 }
@@ -29,9 +30,9 @@ type Result struct {
 func newResult(r *record, s *schedule) Result {
 	result := Result{
 		Seconds: max(r.last.Sub(s.measured), 0).Seconds(), Requests: r.requests, Items: r.items,
-		P50: quantile(r, 50), P90: quantile(r, 90), P99: quantile(r, 99),
-		Max: milliseconds(float64(r.latency.Max())), Mean: milliseconds(r.latency.Mean()),
-		Rejected: r.rejected, Unsent: s.unsent(), Errors: r.failed, Example: r.example,
+		P50: latencyQuantile(r, 50), P90: latencyQuantile(r, 90), P99: latencyQuantile(r, 99),
+		Max: toMilliseconds(float64(r.latency.Max())), Mean: toMilliseconds(r.latency.Mean()),
+		Rejected: r.rejected, Unsent: s.countUnsent(), Errors: r.failed, Example: r.example,
 	}
 	if result.Seconds > 0 {
 		result.RequestsPerSecond = float64(r.requests) / result.Seconds
@@ -40,15 +41,15 @@ func newResult(r *record, s *schedule) Result {
 	return result
 }
 
-func quantile(r *record, q float64) float64 {
-	return milliseconds(float64(r.latency.ValueAtQuantile(q)))
+func latencyQuantile(r *record, q float64) float64 {
+	return toMilliseconds(float64(r.latency.ValueAtQuantile(q)))
 }
 
-func milliseconds(us float64) float64 {
+func toMilliseconds(us float64) float64 {
 	return us * float64(time.Microsecond) / float64(time.Millisecond)
 }
 
-// Failed returns how many requests failed; those that were rejected are not among them.
+// Failed returns the number of failed requests, not counting rejected ones.
 func (r Result) Failed() (n int64) {
 	for _, count := range r.Errors {
 		n += count

@@ -18,16 +18,16 @@ func TestResult(t *testing.T) {
 		if i > 50 {
 			r = two
 		}
-		r.add(start, start.Add(time.Duration(i)*10*time.Millisecond), 3, outcome{status: 200})
+		r.addOutcome(start, start.Add(time.Duration(i)*10*time.Millisecond), 3, outcome{status: 200})
 	}
-	two.add(start, start.Add(2*time.Second), 3, outcome{status: 409, text: "it is there"})
-	two.add(start, start.Add(time.Second), 3, outcome{status: 503, retryAfter: time.Second})
-	two.add(start, start.Add(time.Second), 3, outcome{status: 503})
-	two.add(start, start.Add(time.Second), 3, outcome{err: errors.New("refused")})
-	two.add(start, start.Add(time.Second), 3, outcome{status: 200, err: errors.New("cut")})
-	two.add(start, start.Add(time.Second), 3, outcome{status: 200, err: fmt.Errorf("%w: none", errRefused)})
-	two.add(start, start.Add(2*time.Second), 3, outcome{status: 200, err: fmt.Errorf("%w: 1", errShort)})
-	one.merge(two)
+	two.addOutcome(start, start.Add(2*time.Second), 3, outcome{status: 409, text: "it is there"})
+	two.addOutcome(start, start.Add(time.Second), 3, outcome{status: 503, retryAfter: time.Second})
+	two.addOutcome(start, start.Add(time.Second), 3, outcome{status: 503})
+	two.addOutcome(start, start.Add(time.Second), 3, outcome{err: errors.New("refused")})
+	two.addOutcome(start, start.Add(time.Second), 3, outcome{status: 200, err: errors.New("cut")})
+	two.addOutcome(start, start.Add(time.Second), 3, outcome{status: 200, err: fmt.Errorf("%w: none", errRefused)})
+	two.addOutcome(start, start.Add(2*time.Second), 3, outcome{status: 200, err: fmt.Errorf("%w: 1", errShort)})
+	one.mergeRecord(two)
 	result := newResult(one, &schedule{measured: start})
 	require.Equal(t, []int64{100, 300, 1, 6}, []int64{result.Requests, result.Items, result.Rejected, result.Failed()})
 	require.Equal(t, map[string]int64{"409": 1, "503": 1, "no answer": 1, "wrong answer": 1, "answer cut off": 1, "wrong number of lines": 1}, result.Errors)

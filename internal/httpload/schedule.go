@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// schedule says when requests start. All clients take their turns from it.
+// schedule assigns start times to the requests of all clients.
 type schedule struct {
 	start, measured, end time.Time
 	rate                 float64 // requests per second, 0 for a closed loop
@@ -22,11 +22,11 @@ func newSchedule(now time.Time, l Load) *schedule {
 	}
 }
 
-// next waits for the next turn and returns when the request was to start: latency counts from there, so
-// that a slow server is not seen as fast. It returns false when the run is over.
-func (s *schedule) next(ctx context.Context) (time.Time, bool) {
+// awaitStart waits for the next turn, and returns the request's scheduled start. Latency counts from
+// that time, so that a slow server cannot hide its backlog. It returns false when the run is over.
+func (s *schedule) awaitStart(ctx context.Context) (time.Time, bool) {
 	for {
-		at, ok := s.turn(ctx)
+		at, ok := s.takeTurn(ctx)
 		if !ok || s.lateness == 0 || time.Since(at) <= s.lateness {
 			return at, ok
 		}
@@ -36,8 +36,8 @@ func (s *schedule) next(ctx context.Context) (time.Time, bool) {
 	}
 }
 
-// turn waits for a turn, unless it is past already.
-func (s *schedule) turn(ctx context.Context) (time.Time, bool) {
+// takeTurn claims the next turn and waits until it is due. It returns false when the run is over.
+func (s *schedule) takeTurn(ctx context.Context) (time.Time, bool) {
 	k := s.taken.Add(1) - 1
 	now := time.Now()
 	at := now
@@ -51,16 +51,16 @@ func (s *schedule) turn(ctx context.Context) (time.Time, bool) {
 	return at, Pause(ctx, at.Sub(now)) == nil
 }
 
-// unsent returns how many requests of a fixed rate were due after the warm-up and never sent.
-func (s *schedule) unsent() int64 {
+// countUnsent returns how many requests of a fixed rate were due after the warm-up and never sent.
+func (s *schedule) countUnsent() int64 {
 	if s.rate == 0 {
 		return 0
 	}
-	return max(s.due(s.end)-max(s.taken.Load(), s.due(s.measured)), 0) + s.missed.Load()
+	return max(s.turnsBefore(s.end)-max(s.taken.Load(), s.turnsBefore(s.measured)), 0) + s.missed.Load()
 }
 
-// due returns how many turns there are before a time.
-func (s *schedule) due(before time.Time) int64 {
+// turnsBefore returns the number of turns that are scheduled before a time.
+func (s *schedule) turnsBefore(before time.Time) int64 {
 	turns := int64(math.Ceil(before.Sub(s.start).Seconds() * s.rate))
 	if s.limit > 0 {
 		turns = min(turns, s.limit)
@@ -68,8 +68,8 @@ func (s *schedule) due(before time.Time) int64 {
 	return turns
 }
 
-// part returns how much of the run is over, and whether that is the warm-up.
-func (s *schedule) part(now time.Time) (part float64, warmup bool) {
+// stageProgress returns the completed fraction of the current stage, and whether that stage is the warm-up.
+func (s *schedule) stageProgress(now time.Time) (part float64, warmup bool) {
 	if now.Before(s.measured) {
 		return float64(now.Sub(s.start)) / float64(s.measured.Sub(s.start)), true
 	}
@@ -80,8 +80,8 @@ func (s *schedule) part(now time.Time) (part float64, warmup bool) {
 	return min(part, 1), false
 }
 
-// watch tells the progress until ctx ends.
-func (s *schedule) watch(ctx context.Context, progress func(stage string, part float64)) {
+// reportProgress calls progress periodically until ctx ends.
+func (s *schedule) reportProgress(ctx context.Context, progress func(stage string, part float64)) {
 	ticker := time.NewTicker(progressInterval)
 	defer ticker.Stop()
 	for {
@@ -89,7 +89,7 @@ func (s *schedule) watch(ctx context.Context, progress func(stage string, part f
 		case <-ctx.Done():
 			return
 		case now := <-ticker.C:
-			part, warmup := s.part(now)
+			part, warmup := s.stageProgress(now)
 			stage := "run"
 			if warmup {
 				stage = "warm-up"

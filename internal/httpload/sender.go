@@ -15,40 +15,40 @@ import (
 )
 
 const (
-	maxPause     = 30 * time.Second // that a server's Retry-After may ask for
+	maxPause     = 30 * time.Second // caps a server's Retry-After
 	failurePause = 100 * time.Millisecond
 )
 
 // outcome is the result of one request.
 type outcome struct {
-	status     int           // 0 where there was no answer
-	err        error         // no answer, or not a whole one
-	retryAfter time.Duration // of 503 that names a time
-	text       string        // the beginning of an answer that is no success
+	status     int           // 0 if there was no response
+	err        error         // the response is missing, incomplete or wrong
+	retryAfter time.Duration // from the header Retry-After
+	text       string        // the start of an unsuccessful response
 }
 
-// rejected reports whether the server had no room for the request and said when to come again.
-func (o outcome) rejected() bool {
+// isRejected reports whether the server responded with 503 and Retry-After.
+func (o outcome) isRejected() bool {
 	return o.status == http.StatusServiceUnavailable && o.retryAfter > 0
 }
 
-func (o outcome) ok() bool { return o.err == nil && o.status >= 200 && o.status < 300 }
+func (o outcome) isSuccess() bool { return o.err == nil && o.status >= 200 && o.status < 300 }
 
-// errShort is an answer with fewer or more lines than items.
+// errShort reports a response that does not have Request.Lines lines.
 var errShort = errors.New("the answer has another number of lines")
 
-// errRefused is a success that Check does not take for one.
+// errRefused reports a successful response that Client.Check has refused.
 var errRefused = errors.New("the answer is no success")
 
 // sender sends the requests of one client to its target, and reuses its memory.
 type sender struct {
 	client     Client
 	connection *connection
-	prefix     string // of all paths
+	prefix     string // the target's path, which precedes all request paths
 	out        fasthttp.Request
-	answer     fasthttp.Response
+	response   fasthttp.Response
 	path       []byte
-	buffer     []byte // answers are read into it
+	buffer     []byte // for reading responses
 }
 
 func newSender(c Client) (*sender, error) {
@@ -65,8 +65,8 @@ func newSender(c Client) (*sender, error) {
 
 func (s *sender) close() { s.connection.close() }
 
-// send sends a request and reads the whole answer. The request may be reused when it returns.
-func (s *sender) send(ctx context.Context, r *Request) outcome {
+// sendRequest sends a request and reads the whole response. The request may be reused when it returns.
+func (s *sender) sendRequest(ctx context.Context, r *Request) outcome {
 	if s.client.Prepare != nil {
 		if err := s.client.Prepare(ctx, &s.out.Header); err != nil {
 			return outcome{err: err}
@@ -77,16 +77,16 @@ func (s *sender) send(ctx context.Context, r *Request) outcome {
 	s.out.Header.SetRequestURIBytes(s.path)
 	s.out.SetBodyRaw(r.Body)
 	if len(r.Body) == 0 {
-		s.out.Header.Del(fasthttp.HeaderContentLength) // of the request before
+		s.out.Header.Del(fasthttp.HeaderContentLength) // left over from the previous request
 	}
-	if err := s.connection.exchange(ctx, &s.out, &s.answer); err != nil {
+	if err := s.connection.roundTrip(ctx, &s.out, &s.response); err != nil {
 		return outcome{err: err}
 	}
-	o := outcome{status: s.answer.StatusCode(), retryAfter: retryAfter(s.answer.Header.Peek("Retry-After"))}
-	lines, head, err := s.drain(s.answer.BodyStream())
-	s.connection.finish(&s.answer, err == nil)
+	o := outcome{status: s.response.StatusCode(), retryAfter: retryAfter(s.response.Header.Peek("Retry-After"))}
+	lines, head, err := s.drainBody(s.response.BodyStream())
+	s.connection.finishResponse(&s.response, err == nil)
 	o.err = err
-	if !o.ok() {
+	if !o.isSuccess() {
 		o.text = string(head)
 		return o
 	}
@@ -100,11 +100,11 @@ func (s *sender) send(ctx context.Context, r *Request) outcome {
 	return o
 }
 
-// drain reads an answer to its end. It returns the number of lines, and the beginning, which is valid until
-// the next call.
-func (s *sender) drain(body io.Reader) (lines int, head []byte, err error) {
+// drainBody reads a response to its end. It returns the number of lines and the first bytes, which are
+// valid until the next call.
+func (s *sender) drainBody(body io.Reader) (lines int, head []byte, err error) {
 	const kept = 512
-	first := 0 // bytes at the buffer's beginning that stay there
+	first := 0 // number of bytes at the start of the buffer that are kept
 	for body != nil {
 		n, err := body.Read(s.buffer[first:])
 		lines += bytes.Count(s.buffer[first:first+n], []byte{'\n'})
@@ -121,7 +121,7 @@ func (s *sender) drain(body io.Reader) (lines int, head []byte, err error) {
 	return lines, s.buffer[:first], nil
 }
 
-// retryAfter returns the seconds that an answer asks to wait.
+// retryAfter parses a Retry-After header in seconds, up to maxPause. It returns 0 for an invalid value.
 func retryAfter(value []byte) time.Duration {
 	seconds, err := strconv.Atoi(string(value))
 	if err != nil || seconds < 0 {

@@ -74,12 +74,12 @@ func TestTruncatedAnswers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s, _ := answering(t, c.handle)
 			for range 2 { // what follows a broken answer is no worse
-				o := s.send(t.Context(), twoLines)
+				o := s.sendRequest(t.Context(), twoLines)
 				if c.want == "" {
-					require.True(t, o.ok(), o.describe())
+					require.True(t, o.isSuccess(), o.describeFailure())
 				} else {
-					require.False(t, o.ok())
-					require.Equal(t, c.want, o.kind(), o.describe())
+					require.False(t, o.isSuccess())
+					require.Equal(t, c.want, o.failureKind(), o.describeFailure())
 				}
 			}
 		})
@@ -103,8 +103,8 @@ func TestConnectionsAreKept(t *testing.T) {
 			stream(w, 2)
 		})
 		for range 3 {
-			o := s.send(t.Context(), twoLines)
-			require.True(t, o.ok(), o.describe())
+			o := s.sendRequest(t.Context(), twoLines)
+			require.True(t, o.isSuccess(), o.describeFailure())
 		}
 		require.Equal(t, want, connections.Load())
 	}
@@ -120,10 +120,10 @@ func TestRequestsDiffer(t *testing.T) {
 		}
 	})
 	for range 2 {
-		o := s.send(t.Context(), &Request{Method: http.MethodPost, Path: []byte("/a"), Body: []byte("12345"), Lines: 5})
-		require.True(t, o.ok(), o.describe())
-		o = s.send(t.Context(), &Request{Method: http.MethodGet, Path: []byte("/b"), Lines: 1})
-		require.True(t, o.ok(), o.describe())
+		o := s.sendRequest(t.Context(), &Request{Method: http.MethodPost, Path: []byte("/a"), Body: []byte("12345"), Lines: 5})
+		require.True(t, o.isSuccess(), o.describeFailure())
+		o = s.sendRequest(t.Context(), &Request{Method: http.MethodGet, Path: []byte("/b"), Lines: 1})
+		require.True(t, o.isSuccess(), o.describeFailure())
 	}
 }
 
@@ -131,8 +131,8 @@ func TestRequestsDiffer(t *testing.T) {
 func TestCheck(t *testing.T) {
 	s, _ := answering(t, func(w http.ResponseWriter, _ *http.Request) { stream(w, 2) })
 	s.client.Check = func(head []byte) error { return fmt.Errorf("got %q", head) }
-	o := s.send(t.Context(), twoLines)
-	require.Equal(t, "wrong answer", o.kind())
+	o := s.sendRequest(t.Context(), twoLines)
+	require.Equal(t, "wrong answer", o.failureKind())
 	require.ErrorContains(t, o.err, `got "{}\n{}\n"`)
 }
 
@@ -142,8 +142,8 @@ func TestEarlyRefusal(t *testing.T) {
 		w.Header().Set("Retry-After", "3")
 		w.WriteHeader(http.StatusServiceUnavailable)
 	})
-	o := s.send(t.Context(), &Request{Method: http.MethodPost, Path: []byte("/replicas"), Body: make([]byte, 1<<20)})
-	require.True(t, o.rejected(), o.describe())
+	o := s.sendRequest(t.Context(), &Request{Method: http.MethodPost, Path: []byte("/replicas"), Body: make([]byte, 1<<20)})
+	require.True(t, o.isRejected(), o.describeFailure())
 	require.Equal(t, 3*time.Second, o.retryAfter)
 }
 
@@ -154,7 +154,7 @@ func TestContextEndsRequest(t *testing.T) {
 		cancel()
 		<-hold
 	})
-	o := s.send(ctx, twoLines)
+	o := s.sendRequest(ctx, twoLines)
 	close(hold)
 	require.ErrorIs(t, o.err, context.Canceled)
 }
@@ -168,8 +168,8 @@ func TestPathBelowBase(t *testing.T) {
 		header.Set("X-Token", "token")
 		return nil
 	}
-	o := below.send(t.Context(), &Request{Method: http.MethodPut, Path: []byte("/replicas"), Lines: 1})
-	require.Equal(t, "wrong number of lines", o.kind())
+	o := below.sendRequest(t.Context(), &Request{Method: http.MethodPut, Path: []byte("/replicas"), Lines: 1})
+	require.Equal(t, "wrong number of lines", o.failureKind())
 	require.Equal(t, "PUT /rucio/replicas token", string(below.buffer[:len("PUT /rucio/replicas token")]))
 }
 
@@ -177,12 +177,12 @@ func TestTLS(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { stream(w, 2) }))
 	t.Cleanup(server.Close)
 	s := senderTo(t, server.URL)
-	o := s.send(t.Context(), twoLines)
+	o := s.sendRequest(t.Context(), twoLines)
 	require.ErrorContains(t, o.err, "certificate", "it is checked")
 	s.connection.tls = server.Client().Transport.(*http.Transport).TLSClientConfig
 	for range 2 {
-		o = s.send(t.Context(), twoLines)
-		require.True(t, o.ok(), o.describe())
+		o = s.sendRequest(t.Context(), twoLines)
+		require.True(t, o.isSuccess(), o.describeFailure())
 	}
 }
 
@@ -208,8 +208,8 @@ func TestSendingReusesItsMemory(t *testing.T) {
 	}()
 	s := senderTo(t, "http://"+listener.Addr().String())
 	require.LessOrEqual(t, testing.AllocsPerRun(100, func() {
-		if o := s.send(t.Context(), twoLines); !o.ok() {
-			t.Error(o.describe())
+		if o := s.sendRequest(t.Context(), twoLines); !o.isSuccess() {
+			t.Error(o.describeFailure())
 		}
 	}), 1.0)
 	require.True(t, strings.HasPrefix(string(s.buffer), "{}\n"))

@@ -1,4 +1,5 @@
-// Package connlimit bounds the connections of an HTTP port. Idle connections make room for new ones.
+// Package connlimit bounds the connections of an HTTP port. At the limit, it closes idle connections to
+// admit new ones.
 package connlimit
 
 import (
@@ -13,42 +14,42 @@ import (
 
 // Config has the limits of a port. Only Max is required.
 type Config struct {
-	// Max is the maximum number of connections, PerSource that of one source.
+	// Max is the maximum number of connections in total, and PerSource the maximum per source.
 	Max, PerSource int
-	// Source returns the source that a connection counts for, or "" for none.
+	// Source returns the key by which PerSource counts a connection, or "" to exempt the connection.
 	Source func(net.Conn) string
-	// Refused is called for each connection beyond PerSource. Source requires it.
+	// Refused is called for each connection beyond PerSource. It is required if Source is set.
 	Refused func()
 }
 
-// limitedListener bounds the connections of a port, in all and for each source. A source that has
-// its share already is closed at once. If the port is full, connections on which no request is
-// under way make room, those of the source with the most of them first: a client cannot fill the
-// port by being silent. Without any, new connections wait.
+// limitedListener bounds the connections of a port, in total and per source. It closes a new connection
+// at once if its source is at its limit. If the port is full, it evicts idle connections of the source
+// that has the most, so that a silent client cannot fill the port. If none is idle, new connections
+// wait.
 type limitedListener struct {
 	net.Listener
 	cfg Config
 
-	room    sync.Cond // of mu
-	mu      sync.Mutex
-	open    map[*limitedConn]struct{}
-	sources map[string]int
-	closed  bool
-	waiting atomic.Bool // a connection waits for room
+	slotFreed sync.Cond // uses mu; signals that a slot may be free
+	mu        sync.Mutex
+	open      map[*limitedConn]struct{}
+	sources   map[string]int
+	closed    bool
+	waiting   atomic.Bool // a new connection waits for a slot
 }
 
-// limitedConn is a connection that counts.
+// limitedConn is a connection that counts against the limits until it is closed.
 type limitedConn struct {
 	net.Conn
 	listener  *limitedListener
-	source    string       // "" if it has no share
-	idleSince atomic.Int64 // in nanoseconds, 0 while a request is under way
+	source    string       // "" if PerSource does not apply
+	idleSince atomic.Int64 // Unix time in nanoseconds; 0 during a request
 }
 
 // Listen returns a listener with limits. Set NoteState as the ConnState of its http.Server.
 func Listen(l net.Listener, cfg Config) net.Listener {
 	limited := &limitedListener{Listener: l, cfg: cfg, open: map[*limitedConn]struct{}{}, sources: map[string]int{}}
-	limited.room.L = &limited.mu
+	limited.slotFreed.L = &limited.mu
 	return limited
 }
 
@@ -63,7 +64,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 			c.source = l.cfg.Source(conn)
 		}
 		c.idleSince.Store(time.Now().UnixNano())
-		admitted, err := l.admit(c)
+		admitted, err := l.admitConn(c)
 		if admitted {
 			return c, nil
 		}
@@ -74,9 +75,9 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	}
 }
 
-// admit counts a connection, for which it makes room or waits. It returns false if its source has
-// its share, and an error if the listener is closed.
-func (l *limitedListener) admit(c *limitedConn) (bool, error) {
+// admitConn counts a new connection. If the port is full, it evicts idle connections or waits. It
+// returns false if the source is at its limit, and an error if the listener is closed.
+func (l *limitedListener) admitConn(c *limitedConn) (bool, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if c.source != "" && l.sources[c.source] >= l.cfg.PerSource {
@@ -84,9 +85,9 @@ func (l *limitedListener) admit(c *limitedConn) (bool, error) {
 		return false, nil
 	}
 	for len(l.open) >= l.cfg.Max && !l.closed {
-		l.waiting.Store(true) // before the look: a connection that gets idle after it wakes this one
-		if !l.evict() {
-			l.room.Wait()
+		l.waiting.Store(true) // set before the search, so that a connection that becomes idle later wakes this one
+		if !l.evictIdle() {
+			l.slotFreed.Wait()
 		}
 	}
 	l.waiting.Store(false)
@@ -100,13 +101,13 @@ func (l *limitedListener) admit(c *limitedConn) (bool, error) {
 	return true, nil
 }
 
-// evictShare is the part of the places that is made free at one time at most, so that a full port
-// is not searched for each connection.
-const evictShare = 64
+// One eviction closes up to Max/evictDivisor connections, so that a full port is not searched for each
+// new connection.
+const evictDivisor = 64
 
-// evict closes idle connections of the source that has the most of them, the longest idle first. It
-// returns false if there is none.
-func (l *limitedListener) evict() bool {
+// evictIdle closes idle connections of the source that has the most, the longest idle first. It returns
+// false if no connection is idle.
+func (l *limitedListener) evictIdle() bool {
 	idle := map[string][]*limitedConn{}
 	var most []*limitedConn
 	for c := range l.open {
@@ -118,15 +119,15 @@ func (l *limitedListener) evict() bool {
 		}
 	}
 	slices.SortFunc(most, func(a, b *limitedConn) int { return cmp.Compare(a.idleSince.Load(), b.idleSince.Load()) })
-	for _, c := range most[:min(len(most), max(1, l.cfg.Max/evictShare))] {
-		l.remove(c)
+	for _, c := range most[:min(len(most), max(1, l.cfg.Max/evictDivisor))] {
+		l.releaseConn(c)
 		_ = c.Conn.Close()
 	}
 	return len(most) > 0
 }
 
-// remove uncounts a connection. The caller holds the lock.
-func (l *limitedListener) remove(c *limitedConn) {
+// releaseConn stops counting a connection. The caller holds the lock.
+func (l *limitedListener) releaseConn(c *limitedConn) {
 	if _, open := l.open[c]; !open {
 		return
 	}
@@ -136,7 +137,7 @@ func (l *limitedListener) remove(c *limitedConn) {
 			delete(l.sources, c.source)
 		}
 	}
-	l.room.Broadcast()
+	l.slotFreed.Broadcast()
 }
 
 func (l *limitedListener) Close() error {
@@ -144,22 +145,22 @@ func (l *limitedListener) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.closed = true
-	l.room.Broadcast()
+	l.slotFreed.Broadcast()
 	return err
 }
 
-// NetConn returns the connection that is limited.
+// NetConn returns the wrapped connection.
 func (c *limitedConn) NetConn() net.Conn { return c.Conn }
 
 func (c *limitedConn) Close() error {
 	c.listener.mu.Lock()
-	c.listener.remove(c)
+	c.listener.releaseConn(c)
 	c.listener.mu.Unlock()
 	return c.Conn.Close()
 }
 
-// NoteState is the hook of http.Server. It runs twice for each request and takes no lock, unless a
-// connection waits for room.
+// NoteState records whether a connection is idle. Use it as http.Server.ConnState. It runs twice per
+// request, and takes no lock unless a new connection waits for a slot.
 func NoteState(conn net.Conn, state http.ConnState) {
 	c, ok := conn.(*limitedConn)
 	for !ok {
@@ -177,7 +178,7 @@ func NoteState(conn net.Conn, state http.ConnState) {
 		c.idleSince.Store(time.Now().UnixNano())
 		if c.listener.waiting.Load() {
 			c.listener.mu.Lock()
-			c.listener.room.Broadcast()
+			c.listener.slotFreed.Broadcast()
 			c.listener.mu.Unlock()
 		}
 	}

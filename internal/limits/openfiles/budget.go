@@ -40,11 +40,11 @@ func ForNode(limit, connections int) Node {
 	return n
 }
 
-// toolFiles covers the own files and the idle connections of a command that is no node.
+// toolFiles covers the files and idle connections of a command other than a node.
 const toolFiles = 192
 
-// Tasks returns how many concurrent tasks fit into a limit if each needs a number of descriptors.
-// It is for commands that are no node, and returns at least 1.
+// Tasks returns how many concurrent tasks fit into a limit on open files if each needs filesPerTask
+// descriptors. It is for commands other than a node, and returns at least 1.
 func Tasks(limit, filesPerTask int) int {
 	return max(1, max(limit-toolFiles, limit/4)/filesPerTask)
 }

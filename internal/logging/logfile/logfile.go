@@ -34,7 +34,7 @@ type File struct {
 	*logqueue.Queue
 	out      *output
 	logger   *slog.Logger
-	dropping atomic.Bool // the logger has been told that lines are dropped
+	dropping atomic.Bool // the dropping of lines has been logged
 }
 
 // Open opens a file to append to, and fails if it cannot be written. At 100 MiB the file is renamed
@@ -49,7 +49,7 @@ func Open(path string, logger *slog.Logger, dropped func(lines int)) (*File, err
 		f.out.WriteCloser = &stream{path: path}
 	} else {
 		f.out.WriteCloser, f.out.regular = &lumberjack.Logger{Filename: path, MaxSize: 100, MaxBackups: 10, Compress: true}, true
-		if _, err := f.out.Write(nil); err != nil { // opens it
+		if _, err := f.out.Write(nil); err != nil { // an empty write opens the file
 			return nil, fmt.Errorf("log file %s: %w", path, err)
 		}
 	}
@@ -74,11 +74,11 @@ func Open(path string, logger *slog.Logger, dropped func(lines int)) (*File, err
 
 // Confirmed returns a writer for lines that must not get lost unnoticed. Its Write waits up to 1 s
 // for the file, and returns an error unless the line was written. A line that timed out stays queued.
-func (f *File) Confirmed() io.Writer { return confirmed{f} }
+func (f *File) Confirmed() io.Writer { return confirmedWriter{f} }
 
-type confirmed struct{ file *File }
+type confirmedWriter struct{ file *File }
 
-func (c confirmed) Write(p []byte) (int, error) {
+func (c confirmedWriter) Write(p []byte) (int, error) {
 	if err := c.file.WriteWait(p, confirmTimeout); err != nil {
 		return 0, err
 	}
@@ -105,7 +105,7 @@ func ReopenAll() {
 	for key := range openFiles.Range {
 		f := key.(*File)
 		if !f.out.regular {
-			continue // the reader of a pipe would take the close for the end
+			continue // the reader of a pipe would see the close as EOF
 		}
 		f.out.stale.Store(true)
 		all.Go(func() {

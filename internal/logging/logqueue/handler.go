@@ -52,19 +52,19 @@ func (h *handler) WithGroup(name string) slog.Handler { return h.queue.Handler(h
 func (h *handler) Handle(ctx context.Context, r slog.Record) error {
 	copied, size := slog.NewRecord(r.Time, r.Level, r.Message, r.PC), recordBytes+len(r.Message)
 	for a := range r.Attrs {
-		copied.AddAttrs(freeze(a, &size))
+		copied.AddAttrs(copyAttr(a, &size))
 	}
 	ctx = context.WithoutCancel(ctx)
-	h.queue.add(entry{run: func() error { return h.to.Handle(ctx, copied) }, size: size, lines: 1})
+	h.queue.enqueue(entry{run: func() error { return h.to.Handle(ctx, copied) }, size: size, lines: 1})
 	return nil
 }
 
 // recordBytes and attrBytes estimate the memory of a record and an attribute without their texts.
 const recordBytes, attrBytes = 320, 40
 
-// freeze returns an attribute that refers to no memory of the caller, who may change it before the
+// copyAttr returns an attribute that refers to no memory of the caller, who may change it before the
 // record is written. It adds the attribute's size to size.
-func freeze(a slog.Attr, size *int) slog.Attr {
+func copyAttr(a slog.Attr, size *int) slog.Attr {
 	a.Value = a.Value.Resolve()
 	*size += attrBytes + len(a.Key)
 	switch a.Value.Kind() {
@@ -73,12 +73,12 @@ func freeze(a slog.Attr, size *int) slog.Attr {
 	case slog.KindGroup:
 		var members []slog.Attr
 		for _, member := range a.Value.Group() {
-			members = append(members, freeze(member, size))
+			members = append(members, copyAttr(member, size))
 		}
 		a.Value = slog.GroupValue(members...)
 	case slog.KindAny:
 		if v := a.Value.Any(); v != nil {
-			f := format(v)
+			f := formatValue(v)
 			*size += len(f.text) + len(f.json)
 			a.Value = slog.AnyValue(f)
 		}
@@ -102,7 +102,7 @@ func (f formatted) MarshalJSON() ([]byte, error) {
 	return f.json, nil
 }
 
-func format(v any) (f formatted) {
+func formatValue(v any) (f formatted) {
 	// Like slog's handlers, survive a method that panics, such as one of a nil pointer.
 	defer func() { _ = recover() }()
 	f.text = fmt.Sprintf("%+v", v)

@@ -61,7 +61,7 @@ type Queue struct {
 	reported time.Time
 }
 
-// entry is either text for Out or a function that runs in its turn.
+// entry is either text for Out, or a function to run in queue order.
 type entry struct {
 	text        []byte
 	run         func() error
@@ -74,7 +74,7 @@ func New(cfg Config) *Queue { return &Queue{cfg: cfg} }
 
 // Write queues a copy of p. It never blocks and never fails.
 func (q *Queue) Write(p []byte) (int, error) {
-	q.add(textEntry(p))
+	q.enqueue(textEntry(p))
 	return len(p), nil
 }
 
@@ -82,16 +82,16 @@ func (q *Queue) Write(p []byte) (int, error) {
 // returns ErrBlocked after the timeout, or at once if Out has already been blocked for that long.
 func (q *Queue) WriteWait(p []byte, timeout time.Duration) error {
 	if q.Blocked() >= timeout {
-		q.add(textEntry(p))
+		q.enqueue(textEntry(p))
 		return ErrBlocked
 	}
-	return q.wait(textEntry(p), timeout)
+	return q.enqueueAndWait(textEntry(p), timeout)
 }
 
 // Do runs f in the queue's goroutine after the lines that are queued now, and returns its error. It
 // returns ErrBlocked after the timeout; f may then still run.
 func (q *Queue) Do(f func() error, timeout time.Duration) error {
-	return q.wait(entry{run: f}, timeout)
+	return q.enqueueAndWait(entry{run: f}, timeout)
 }
 
 // Flush waits until the queued lines are written or dropped. It returns ErrBlocked after the timeout.
@@ -130,9 +130,9 @@ func textEntry(p []byte) entry {
 	return entry{text: bytes.Clone(p), size: len(p), lines: bytes.Count(p, []byte{'\n'})}
 }
 
-func (q *Queue) wait(e entry, timeout time.Duration) error {
+func (q *Queue) enqueueAndWait(e entry, timeout time.Duration) error {
 	e.done = make(chan error, 1)
-	q.add(e)
+	q.enqueue(e)
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	select {
@@ -143,25 +143,25 @@ func (q *Queue) wait(e entry, timeout time.Duration) error {
 	}
 }
 
-func (q *Queue) add(e entry) {
+func (q *Queue) enqueue(e entry) {
 	var evicted []entry
 	q.mu.Lock()
 	// An entry without content evicts nothing: a flush must not drop lines.
 	for e.size > 0 && len(q.entries) > 0 && q.size+e.size+entryBytes > q.cfg.Bytes {
-		evicted = append(evicted, q.pop())
+		evicted = append(evicted, q.popEntry())
 	}
 	q.entries = append(q.entries, e)
 	q.size += e.size + entryBytes
 	if !q.running {
 		q.running = true
-		go q.drain()
+		go q.drainQueue()
 	}
 	q.mu.Unlock()
-	q.finish(evicted, ErrFull)
+	q.finishEntries(evicted, ErrFull)
 }
 
-// pop removes the oldest entry. The caller holds the lock.
-func (q *Queue) pop() entry {
+// popEntry removes the oldest entry. The caller holds the lock.
+func (q *Queue) popEntry() entry {
 	e := q.entries[0]
 	q.entries[0] = entry{}
 	q.entries = q.entries[1:]
@@ -169,22 +169,23 @@ func (q *Queue) pop() entry {
 	return e
 }
 
-// drain writes entries until none is left.
-func (q *Queue) drain() {
-	for batch := q.next(); len(batch) > 0; batch = q.next() {
-		err := q.write(batch)
+// drainQueue writes entries until none is left.
+func (q *Queue) drainQueue() {
+	for batch := q.nextBatch(); len(batch) > 0; batch = q.nextBatch() {
+		err := q.writeBatch(batch)
 		if slices.ContainsFunc(batch, func(e entry) bool { return e.size > 0 }) {
 			q.failing = err != nil
 		}
 		if !q.failing {
-			q.report()
+			q.reportDrops()
 		}
-		q.finish(batch, err)
+		q.finishEntries(batch, err)
 	}
 }
 
-// next takes one function, or the texts for one write. If it returns nothing, drain must return.
-func (q *Queue) next() []entry {
+// nextBatch removes one function from the queue, or the texts for one write. If it returns nothing,
+// drainQueue must return.
+func (q *Queue) nextBatch() []entry {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.entries) == 0 {
@@ -192,17 +193,17 @@ func (q *Queue) next() []entry {
 		return nil
 	}
 	q.busySince = time.Now()
-	batch := []entry{q.pop()}
+	batch := []entry{q.popEntry()}
 	for size := batch[0].size; batch[0].run == nil && len(q.entries) > 0 && q.entries[0].run == nil; {
 		if size += q.entries[0].size; size > batchBytes {
 			break
 		}
-		batch = append(batch, q.pop())
+		batch = append(batch, q.popEntry())
 	}
 	return batch
 }
 
-func (q *Queue) write(batch []entry) error {
+func (q *Queue) writeBatch(batch []entry) error {
 	if batch[0].run != nil {
 		return batch[0].run()
 	}
@@ -214,8 +215,8 @@ func (q *Queue) write(batch []entry) error {
 	return err
 }
 
-// finish counts the lines of entries as dropped if err is set, and wakes callers that wait for them.
-func (q *Queue) finish(entries []entry, err error) {
+// finishEntries counts the lines of entries as dropped if err is set, and wakes callers that wait for them.
+func (q *Queue) finishEntries(entries []entry, err error) {
 	lines := 0
 	for _, e := range entries {
 		lines += e.lines
@@ -236,9 +237,9 @@ func (q *Queue) finish(entries []entry, err error) {
 	}
 }
 
-// report calls Resumed if lines were dropped. While lines are queued, it does so once per
+// reportDrops calls Resumed if lines were dropped. While lines are queued, it does so once per
 // reportInterval, so that the reports do not add to an overload.
-func (q *Queue) report() {
+func (q *Queue) reportDrops() {
 	q.mu.Lock()
 	dropped := q.unreported
 	if dropped == 0 || len(q.entries) > 0 && time.Since(q.reported) < reportInterval {

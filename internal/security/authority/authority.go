@@ -27,7 +27,7 @@ const (
 	KeyFile  = "ca-key.pem"
 )
 
-// keySuffix ends the name of a node in that of the file with its key.
+// keySuffix follows a node's name in the name of its key file.
 const keySuffix = "-key"
 
 const (
@@ -40,7 +40,7 @@ const (
 
 // Create makes an authority in a folder, which it creates if needed. It fails if the folder has one.
 func Create(dir string, lifetime time.Duration) error {
-	template, err := template("Dapple cluster authority", lifetime)
+	template, err := certificateTemplate("Dapple cluster authority", lifetime)
 	if err != nil {
 		return err
 	}
@@ -53,17 +53,17 @@ func Create(dir string, lifetime time.Duration) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	if err := write(filepath.Join(dir, CertFile), filepath.Join(dir, KeyFile), template, template, key, key); err != nil {
+	if err := writeKeyPair(filepath.Join(dir, CertFile), filepath.Join(dir, KeyFile), template, template, key, key); err != nil {
 		return err
 	}
 	return durable.SyncFolder(dir)
 }
 
-// Issue makes a certificate for a node that is reached by the given DNS names and IP addresses, as
-// <name>.pem and <name>-key.pem beside the authority's files. It replaces the node's earlier certificate,
-// and never ends later than the authority's.
+// Issue creates a certificate for a node that is reached by the given DNS names and IP addresses, as
+// <name>.pem and <name>-key.pem in the authority's folder. It replaces the node's earlier certificate.
+// The new certificate expires no later than the authority's.
 func Issue(dir, name string, hosts []string, lifetime time.Duration) (cert, key string, err error) {
-	// <name>.pem must be neither the authority's nor the key of another node.
+	// <name>.pem must not overwrite the authority's certificate or the key of another node.
 	if name != filepath.Base(name) || name == "ca" || name == "." || strings.HasSuffix(name, keySuffix) {
 		return "", "", fmt.Errorf("node %q: the name cannot be that of a file here", name)
 	}
@@ -74,7 +74,7 @@ func Issue(dir, name string, hosts []string, lifetime time.Duration) (cert, key 
 	if err != nil {
 		return "", "", fmt.Errorf("no authority in %s (make one with dapple tls init): %w", dir, err)
 	}
-	template, err := template(name, lifetime)
+	template, err := certificateTemplate(name, lifetime)
 	if err != nil {
 		return "", "", err
 	}
@@ -98,13 +98,13 @@ func Issue(dir, name string, hosts []string, lifetime time.Duration) (cert, key 
 		return "", "", err
 	}
 	cert, key = filepath.Join(dir, name+".pem"), filepath.Join(dir, name+keySuffix+".pem")
-	return cert, key, replace(cert, key, func(cert, key string) error {
-		return write(cert, key, template, pair.Leaf, private, pair.PrivateKey)
+	return cert, key, replaceKeyPair(cert, key, func(cert, key string) error {
+		return writeKeyPair(cert, key, template, pair.Leaf, private, pair.PrivateKey)
 	})
 }
 
-// replace puts new files in the place of a certificate and its key, once both are written.
-func replace(cert, key string, write func(cert, key string) error) error {
+// replaceKeyPair calls write with two temporary paths, and then renames the new files to cert and key.
+func replaceKeyPair(cert, key string, write func(cert, key string) error) error {
 	const unfinished = ".new"
 	for _, left := range []string{cert + unfinished, key + unfinished} {
 		if err := os.Remove(left); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -120,7 +120,7 @@ func replace(cert, key string, write func(cert, key string) error) error {
 	return durable.Rename(cert+unfinished, cert)
 }
 
-func template(name string, lifetime time.Duration) (*x509.Certificate, error) {
+func certificateTemplate(name string, lifetime time.Duration) (*x509.Certificate, error) {
 	if lifetime <= 0 {
 		return nil, fmt.Errorf("lifetime %s: it must be above 0", lifetime)
 	}
@@ -134,8 +134,8 @@ func template(name string, lifetime time.Duration) (*x509.Certificate, error) {
 	}, nil
 }
 
-// write signs a certificate and writes it and its key into new files.
-func write(certFile, keyFile string, template, parent *x509.Certificate, key *ecdsa.PrivateKey, signer any) error {
+// writeKeyPair signs a certificate and writes it and its key into new files.
+func writeKeyPair(certFile, keyFile string, template, parent *x509.Certificate, key *ecdsa.PrivateKey, signer any) error {
 	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer)
 	if err != nil {
 		return err

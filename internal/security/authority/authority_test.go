@@ -72,7 +72,7 @@ func TestFailedRenewalKeepsTheCertificate(t *testing.T) {
 	require.NoError(t, Create(dir, time.Hour))
 	cert, key, err := Issue(dir, "n1", []string{"n1"}, time.Hour)
 	require.NoError(t, err)
-	err = replace(cert, key, func(cert, _ string) error { return os.WriteFile(cert, nil, 0) })
+	err = replaceKeyPair(cert, key, func(cert, _ string) error { return os.WriteFile(cert, nil, 0) })
 	require.Error(t, err, "there is no key")
 	_, err = tls.LoadX509KeyPair(cert, key)
 	require.NoError(t, err)

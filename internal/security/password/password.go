@@ -24,7 +24,7 @@ const (
 )
 
 const (
-	// Bounds of the parameters in a hash, against planted ones.
+	// Bounds on the parameters of a stored hash, so that a crafted hash cannot exhaust memory or CPU time.
 	maxMemoryKiB = 256 << 10
 	maxPasses    = 16
 	maxThreads   = 16
@@ -34,7 +34,7 @@ const (
 	maxKeyLen    = 64
 )
 
-// ErrHash is returned for a text that is no argon2id hash, or one whose parameters are out of bounds.
+// ErrHash is returned for a text that is not an argon2id hash, or whose parameters are out of bounds.
 var ErrHash = errors.New("malformed password hash")
 
 type hashed struct {
@@ -45,33 +45,34 @@ type hashed struct {
 	key     []byte
 }
 
-// Hash returns the hash of a password with a new random salt, in PHC string format. It takes 19 MiB.
+// Hash returns the hash of a password with a new random salt, in PHC string format. It uses 19 MiB of memory.
 func Hash(password string) (string, error) {
 	h := hashed{memory: memoryKiB, passes: passes, threads: threads, salt: make([]byte, saltLen), key: make([]byte, keyLen)}
 	if _, err := rand.Read(h.salt); err != nil {
 		return "", err
 	}
-	h.key = h.derive(password)
+	h.key = h.deriveKey(password)
 	return h.String(), nil
 }
 
-// Verify reports whether a password fits a hash. It costs about what Hash costs; callers bound how many run
-// at one time.
+// Verify reports whether a password matches a hash. It is about as expensive as Hash, so callers must
+// limit concurrent calls.
 func Verify(password, phc string) (bool, error) {
-	h, err := parse(phc)
+	h, err := parseHash(phc)
 	if err != nil {
 		return false, err
 	}
-	return subtle.ConstantTimeCompare(h.derive(password), h.key) == 1, nil
+	return subtle.ConstantTimeCompare(h.deriveKey(password), h.key) == 1, nil
 }
 
-// Waste costs what Verify costs, so that a name that does not exist cannot be told by the time it takes.
+// Waste takes as long as Verify. Call it for an unknown user name, so that timing does not reveal which
+// names exist.
 func Waste(password string) {
 	h := hashed{memory: memoryKiB, passes: passes, threads: threads, salt: make([]byte, saltLen), key: make([]byte, keyLen)}
-	h.derive(password)
+	h.deriveKey(password)
 }
 
-func (h *hashed) derive(password string) []byte {
+func (h *hashed) deriveKey(password string) []byte {
 	return argon2.IDKey([]byte(password), h.salt, h.passes, h.memory, h.threads, uint32(len(h.key)))
 }
 
@@ -81,7 +82,7 @@ func (h *hashed) String() string {
 	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version, h.memory, h.passes, h.threads, encode(h.salt), encode(h.key))
 }
 
-func parse(phc string) (*hashed, error) {
+func parseHash(phc string) (*hashed, error) {
 	fields := strings.Split(phc, "$")
 	if len(fields) != 6 || fields[0] != "" || fields[1] != "argon2id" || fields[2] != "v="+strconv.Itoa(argon2.Version) {
 		return nil, fmt.Errorf("%w: not argon2id", ErrHash)
@@ -90,9 +91,9 @@ func parse(phc string) (*hashed, error) {
 	if len(params) != 3 {
 		return nil, fmt.Errorf("%w: parameters", ErrHash)
 	}
-	memory, okM := parameter(params[0], "m=", maxMemoryKiB)
-	passes, okT := parameter(params[1], "t=", maxPasses)
-	threads, okP := parameter(params[2], "p=", maxThreads)
+	memory, okM := parseParameter(params[0], "m=", maxMemoryKiB)
+	passes, okT := parseParameter(params[1], "t=", maxPasses)
+	threads, okP := parseParameter(params[2], "p=", maxThreads)
 	if !okM || !okT || !okP || memory < 8*threads {
 		return nil, fmt.Errorf("%w: parameters out of bounds", ErrHash)
 	}
@@ -104,8 +105,8 @@ func parse(phc string) (*hashed, error) {
 	return &hashed{memory: memory, passes: passes, threads: uint8(threads), salt: salt, key: key}, nil
 }
 
-// parameter reads a number from 1 to limit behind its name.
-func parameter(text, name string, limit uint64) (uint32, bool) {
+// parseParameter parses a number from 1 to limit that follows the prefix name.
+func parseParameter(text, name string, limit uint64) (uint32, bool) {
 	digits, found := strings.CutPrefix(text, name)
 	n, err := strconv.ParseUint(digits, 10, 32)
 	return uint32(n), found && err == nil && n >= 1 && n <= limit

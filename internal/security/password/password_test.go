@@ -62,13 +62,13 @@ func TestVerifyRefusesWhatItCannotBound(t *testing.T) {
 func FuzzHash(f *testing.F) {
 	f.Add("$argon2id$v=19$m=8,t=1,p=1$dGVzdCBjbHVzdGVy$PgH9J47TWlaxNTacyq+NHvphSNZLBdLuB+FWphTZb6A")
 	f.Fuzz(func(t *testing.T, text string) {
-		h, err := parse(text)
+		h, err := parseHash(text)
 		if err != nil {
 			require.ErrorIs(t, err, ErrHash)
 			return
 		}
 		require.True(t, h.threads >= 1 && h.passes >= 1 && h.passes <= maxPasses && h.memory <= maxMemoryKiB, "%+v", h)
-		again, err := parse(h.String())
+		again, err := parseHash(h.String())
 		require.NoError(t, err)
 		require.Equal(t, h, again)
 	})

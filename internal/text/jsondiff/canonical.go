@@ -31,7 +31,7 @@ func Canonical(value any) string {
 	}
 }
 
-// withoutEqual drops the items that both lists have. Long lists that are the same cost little that way.
+// withoutEqual drops the items that both lists have, which makes comparing long, equal lists cheap.
 func withoutEqual(want, got []any) (restWant, restGot []any) {
 	count := map[string]int{}
 	for _, item := range got {

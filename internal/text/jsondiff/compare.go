@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// maxPairs bounds the work on two lists that share little: as many of their items are compared with each other.
+// maxPairs is the maximum number of unmatched items per list that are compared pairwise. It bounds the
+// work on very different lists.
 const maxPairs = 20
 
 // Item stands for the items of a list in a path.
@@ -16,58 +17,59 @@ const Item = "[]"
 
 // Difference is one place where two values differ.
 type Difference struct {
-	// Path leads from the whole value to the place: keys of objects, and Item for an item of a list.
+	// Path locates the difference: it has the keys of objects, and Item for an item of a list.
 	Path []string
 	// Why says what differs, with the values.
 	Why string
 }
 
-// String returns the path and what differs there.
+// String returns the path and the description of the difference.
 func (d Difference) String() string {
 	return "$" + strings.Join(append([]string{""}, d.Path...), ".") + ": " + d.Why
 }
 
 // Rules say what counts as a difference. The zero value accepts only equal values.
 type Rules struct {
-	// Superset accepts keys of objects that are not wanted.
+	// Superset allows objects in got to have keys that want lacks.
 	Superset bool
 	// SameText reports whether a text is equivalent to the wanted one. nil accepts only equal texts.
 	SameText func(want, got string) bool
 }
 
-// Compare returns where two values decoded from JSON differ. Of long lists, it returns some differences.
-func (r Rules) Compare(want, got any) []Difference { return r.compare(want, got, nil) }
+// Compare returns the differences between two values decoded from JSON. For long lists, it returns only
+// some of the differences.
+func (r Rules) Compare(want, got any) []Difference { return r.compareValues(want, got, nil) }
 
-func (r Rules) compare(want, got any, at []string) []Difference {
+func (r Rules) compareValues(want, got any, at []string) []Difference {
 	switch want := want.(type) {
 	case string:
-		if text, ok := got.(string); ok && r.same(want, text) {
+		if text, ok := got.(string); ok && r.isSameText(want, text) {
 			return nil
 		}
-		return differ(at, "got %#v, want %q", got, want)
+		return newDifference(at, "got %#v, want %q", got, want)
 	case map[string]any:
 		if object, ok := got.(map[string]any); ok {
 			return r.compareObjects(want, object, at)
 		}
-		return differ(at, "got %#v, want an object", got)
+		return newDifference(at, "got %#v, want an object", got)
 	case []any:
 		if list, ok := got.([]any); ok {
 			return r.compareLists(want, list, at)
 		}
-		return differ(at, "got %#v, want a list", got)
+		return newDifference(at, "got %#v, want a list", got)
 	default:
 		if !reflect.DeepEqual(want, got) {
-			return differ(at, "got %#v, want %#v", got, want)
+			return newDifference(at, "got %#v, want %#v", got, want)
 		}
 		return nil
 	}
 }
 
-func differ(at []string, format string, values ...any) []Difference {
+func newDifference(at []string, format string, values ...any) []Difference {
 	return []Difference{{Path: slices.Clone(at), Why: fmt.Sprintf(format, values...)}}
 }
 
-func (r Rules) same(want, got string) bool {
+func (r Rules) isSameText(want, got string) bool {
 	return want == got || r.SameText != nil && r.SameText(want, got)
 }
 
@@ -75,24 +77,24 @@ func (r Rules) compareObjects(want, got map[string]any, at []string) (all []Diff
 	left := maps.Clone(got)
 	for _, key := range slices.Sorted(maps.Keys(want)) {
 		below := append(slices.Clip(at), key)
-		found, ok := r.find(left, key)
+		found, ok := r.findKey(left, key)
 		if !ok {
-			all = append(all, differ(below, "missing")...)
+			all = append(all, newDifference(below, "missing")...)
 			continue
 		}
-		all = append(all, r.compare(want[key], left[found], below)...)
+		all = append(all, r.compareValues(want[key], left[found], below)...)
 		delete(left, found)
 	}
 	if !r.Superset {
 		for _, key := range slices.Sorted(maps.Keys(left)) {
-			all = append(all, differ(append(slices.Clip(at), key), "unexpected %#v", left[key])...)
+			all = append(all, newDifference(append(slices.Clip(at), key), "unexpected %#v", left[key])...)
 		}
 	}
 	return all
 }
 
-// find returns the key of an object that is equivalent to the wanted one.
-func (r Rules) find(object map[string]any, want string) (string, bool) {
+// findKey returns the key of an object that is equivalent to the wanted one.
+func (r Rules) findKey(object map[string]any, want string) (string, bool) {
 	if _, ok := object[want]; ok || r.SameText == nil {
 		return want, ok
 	}
@@ -107,16 +109,16 @@ func (r Rules) find(object map[string]any, want string) (string, bool) {
 func (r Rules) compareLists(want, got []any, at []string) (all []Difference) {
 	at = append(slices.Clip(at), Item)
 	if len(want) != len(got) {
-		return differ(at, "%d items, want %d", len(got), len(want))
+		return newDifference(at, "%d items, want %d", len(got), len(want))
 	}
 	want, got = withoutEqual(want, got)
 	if r.Superset || r.SameText != nil {
-		want, got = r.withoutSame(want, got)
+		want, got = r.withoutEquivalent(want, got)
 	}
 	for _, w := range want[:min(len(want), maxPairs)] {
 		nearest, least := 0, []Difference(nil)
 		for i, g := range got[:min(len(got), maxPairs)] {
-			if found := r.compare(w, g, at); least == nil || len(found) < len(least) {
+			if found := r.compareValues(w, g, at); least == nil || len(found) < len(least) {
 				nearest, least = i, found
 			}
 		}
@@ -126,11 +128,11 @@ func (r Rules) compareLists(want, got []any, at []string) (all []Difference) {
 	return all
 }
 
-// withoutSame drops the pairs that the rules take for the same.
-func (r Rules) withoutSame(want, got []any) (restWant, restGot []any) {
+// withoutEquivalent drops the pairs of items that are equivalent under the rules.
+func (r Rules) withoutEquivalent(want, got []any) (restWant, restGot []any) {
 	got = slices.Clone(got)
 	for _, w := range want {
-		i := slices.IndexFunc(got, func(g any) bool { return len(r.compare(w, g, nil)) == 0 })
+		i := slices.IndexFunc(got, func(g any) bool { return len(r.compareValues(w, g, nil)) == 0 })
 		if i < 0 {
 			restWant = append(restWant, w)
 			continue

@@ -1,3 +1,3 @@
-// Package jsondiff compares answers in JSON. The order of lists does not count, because few lists of the API
-// have one.
+// Package jsondiff compares JSON responses. It ignores the order of lists, because few lists of the API
+// have a defined order.
 package jsondiff

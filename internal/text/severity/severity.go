@@ -7,9 +7,9 @@ type Severity string
 
 // The severities. They are also the names of the console's colours.
 const (
-	None    Severity = "plain" // the text is no state
+	None    Severity = "plain" // not a known state
 	Good    Severity = "good"
-	Pending Severity = "busy" // something is under way
+	Pending Severity = "busy" // in progress, or waiting for a decision
 	Bad     Severity = "bad"
 )
 

@@ -1,4 +1,4 @@
-// Package typo finds the name that a mistyped one means, for the command line and the web console.
+// Package typo suggests the intended name for a mistyped one, for the command line and the web console.
 package typo
 
 import (
@@ -8,8 +8,8 @@ import (
 	"github.com/agext/levenshtein"
 )
 
-// Nearest returns the one of names that name most likely means. It returns "" if more than a third of name differs from
-// each of them.
+// Nearest returns the element of names with the smallest edit distance from name, ignoring case. It
+// returns "" if every distance exceeds a third of the length of name.
 func Nearest(name string, names []string) string {
 	name = strings.ToLower(name)
 	length := utf8.RuneCountInString(name)

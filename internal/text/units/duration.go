@@ -108,7 +108,7 @@ func ParseLifetime(text string) (int64, error) {
 // longestLifetime is the limit of the API, in seconds.
 const longestLifetime = 1000 * 366 * 24 * 3600
 
-// FormatExpiry says when a lifetime ends that begins now, such as "in 30d (2026-03-04 06:00:00 UTC)".
+// FormatExpiry describes when a lifetime that starts now ends, such as "in 30d (2026-03-04 06:00:00 UTC)".
 func FormatExpiry(seconds int64) string {
 	end := time.Unix(time.Now().Unix()+seconds, 0).UTC().Format(time.DateTime + " MST")
 	switch {
@@ -135,7 +135,7 @@ func FormatDuration(d time.Duration) string {
 	return fmt.Sprintf("%dd%s", d/day, goDuration(d%day))
 }
 
-// goDuration writes a duration for time.ParseDuration, without the zeros at its end.
+// goDuration formats a duration for time.ParseDuration, without trailing "0m" and "0s".
 func goDuration(d time.Duration) string {
 	return strings.Replace(strings.Replace(d.String(), "m0s", "m", 1), "h0m", "h", 1)
 }
@@ -143,8 +143,9 @@ func goDuration(d time.Duration) string {
 // durationSettings are the settings of a cluster whose values are durations.
 var durationSettings = []string{"history", "lost-grace", "promote-after", "remove-dead-after", "resurrect-window"}
 
-// ClusterSetting returns the value of a cluster's setting in the form that nodes of every release
-// read. They know no days, so 7d becomes 168h. Values that are no durations stay as they are.
+// ClusterSetting returns the value of a cluster setting in the form that nodes of every release accept.
+// They have no unit for days, so 7d becomes 168h. Values of other settings than durations are
+// unchanged.
 func ClusterSetting(name, value string) (string, error) {
 	if _, err := time.ParseDuration(value); err == nil || !slices.Contains(durationSettings, name) {
 		return value, nil

@@ -10,13 +10,13 @@ import (
 )
 
 var (
-	sized = regexp.MustCompile(`^([0-9.,][0-9.,'’\pZ]*?)(?:([eE])\+?([0-9]{1,2}))?\pZ*(?i:([kmgtpez])(i?))?(?i:b|bytes?)?$`)
-	// grouped has digits in groups of three, so often or by such a character that they can only be thousands.
-	grouped = regexp.MustCompile(`^([0-9]{1,3}(?:(?:['’\pZ][0-9]{3})+|(?:,[0-9]{3}){2,}|(?:\.[0-9]{3}){2,}))()$`)
-	// groupedDecimal has both kinds of separator.
+	sizePattern = regexp.MustCompile(`^([0-9.,][0-9.,'’\pZ]*?)(?:([eE])\+?([0-9]{1,2}))?\pZ*(?i:([kmgtpez])(i?))?(?i:b|bytes?)?$`)
+	// groupedPattern matches digits in groups of three whose separators can only be thousands separators.
+	groupedPattern = regexp.MustCompile(`^([0-9]{1,3}(?:(?:['’\pZ][0-9]{3})+|(?:,[0-9]{3}){2,}|(?:\.[0-9]{3}){2,}))()$`)
+	// groupedDecimal matches a number with both thousands separators and a decimal separator.
 	groupedDecimal = regexp.MustCompile(`^([0-9]{1,3}(?:['’\pZ,][0-9]{3})+)\.([0-9]+)$|^([0-9]{1,3}(?:['’\pZ.][0-9]{3})+),([0-9]+)$`)
-	decimal        = regexp.MustCompile(`^([0-9]+)[.,]?$|^([0-9]*)[.,]([0-9]+)$`)
-	// thousandOrOne is 1000 in one country and 1 in another.
+	decimalPattern = regexp.MustCompile(`^([0-9]+)[.,]?$|^([0-9]*)[.,]([0-9]+)$`)
+	// thousandOrOne matches an ambiguous number such as 1.000, which is 1000 in some countries and 1 in others.
 	thousandOrOne = regexp.MustCompile(`^[1-9][0-9]{0,2}[.,][0-9]{3}$`)
 	// printedSize matches the human-readable sizes that Rucio's commands print.
 	printedSize = regexp.MustCompile(`^[0-9]{1,3}\.[0-9]{3} [kMGTPEZ]?B$`)
@@ -24,7 +24,7 @@ var (
 )
 
 const (
-	// prefixes are those of the units, in ascending order.
+	// prefixes has the first letters of the units, in ascending order.
 	prefixes = "kmgtpez"
 	// spreadsheetDigits is the number of digits of an integer that Excel always writes in full. It may round
 	// longer ones, as in 1.23457E+11.
@@ -33,13 +33,13 @@ const (
 	printedDigits = 6
 )
 
-// size is the text of a size in its parts.
+// size holds the parsed parts of a size.
 type size struct {
 	text, number    string
 	whole, decimals string // only digits
 	e               string // the letter before the exponent
 	exponent        int
-	power           int // of the unit: 0 for bytes, 1 for kB
+	power           int // power of the unit: 0 for bytes, 1 for kB
 	binary          bool
 }
 
@@ -49,11 +49,11 @@ func ParseSize(text string) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return s.bytes()
+	return s.toBytes()
 }
 
-// ParseFileSize is like ParseSize for the measured size of a file, of which every byte counts. It also
-// refuses a size that a program has rounded, such as 10.5 MB.
+// ParseFileSize is ParseSize for the exact size of a file. It also refuses a size that a program has
+// rounded, such as 10.5 MB.
 func ParseFileSize(text string) (uint64, error) {
 	if n, err := strconv.ParseUint(text, 10, 64); err == nil {
 		return n, nil
@@ -65,22 +65,23 @@ func ParseFileSize(text string) (uint64, error) {
 	if err := s.checkRounding(); err != nil {
 		return 0, err
 	}
-	return s.bytes()
+	return s.toBytes()
 }
 
-// splitSize reads the parts of a size. A measured one is in a list, which a spreadsheet of any country may have written.
+// splitSize parses the parts of a size. measured is set for a file's size in a list, which a
+// spreadsheet in any locale may have written.
 func splitSize(text string, measured bool) (*size, error) {
 	s := &size{text: strings.TrimSpace(text)}
-	part := sized.FindStringSubmatch(s.text)
+	part := sizePattern.FindStringSubmatch(s.text)
 	if part == nil || len(text) > maxLength {
-		return nil, s.malformed()
+		return nil, s.malformedError()
 	}
 	s.number, s.e, s.binary = part[1], part[2], part[5] != ""
 	s.exponent, _ = strconv.Atoi(part[3])
 	if part[4] != "" {
 		s.power = 1 + strings.Index(prefixes, strings.ToLower(part[4]))
 	}
-	if digits := grouped.FindStringSubmatch(s.number); digits != nil {
+	if digits := groupedPattern.FindStringSubmatch(s.number); digits != nil {
 		s.whole = notDigit.ReplaceAllString(digits[1], "")
 		return s, nil
 	}
@@ -88,9 +89,9 @@ func splitSize(text string, measured bool) (*size, error) {
 		s.whole, s.decimals = notDigit.ReplaceAllString(digits[1]+digits[3], ""), digits[2]+digits[4]
 		return s, nil
 	}
-	digits := decimal.FindStringSubmatch(s.number)
+	digits := decimalPattern.FindStringSubmatch(s.number)
 	if digits == nil {
-		return nil, s.malformed()
+		return nil, s.malformedError()
 	}
 	s.whole, s.decimals = digits[1]+digits[2], digits[3]
 	if !measured && s.readAsEnglish() {
@@ -99,28 +100,29 @@ func splitSize(text string, measured bool) (*size, error) {
 	return s, s.checkSeparator()
 }
 
-// readAsEnglish reports whether a number with one separator is as programs write it, and settles its digits.
+// readAsEnglish reports whether a number with one separator can be read in English notation. If so, it
+// adjusts s.whole and s.decimals.
 func (s *size) readAsEnglish() bool {
 	comma := strings.Contains(s.number, ",")
 	switch {
 	case s.e != "" || s.power > 0: // 1.500GB
 		return !comma
-	case comma && thousandOrOne.MatchString(s.number): // 1,500 is no fraction of a byte
+	case comma && thousandOrOne.MatchString(s.number): // 1,500 bytes cannot mean 1.5 bytes
 		s.whole, s.decimals = s.whole+s.decimals, ""
 		return true
-	case !comma && len(s.whole) > 3: // 1234567.89 was computed, and lacks no unit
+	case !comma && len(s.whole) > 3: // 1234567.89 is a computed number of bytes, not a number without its unit
 		s.decimals = ""
 		return true
 	}
 	return false
 }
 
-func (s *size) malformed() error {
+func (s *size) malformedError() error {
 	return fmt.Errorf("%.100q is not a size such as 1000, 20GB or 4TiB", s.text)
 }
 
-// checkSeparator refuses a single point or comma that may stand before decimals or before thousands.
-// Before a unit, a point stands before decimals, unless there are three and the last is a needless 0.
+// checkSeparator refuses a single point or comma that could separate either decimals or thousands.
+// Before a unit, a point separates decimals, unless three digits follow it and the last is 0.
 func (s *size) checkSeparator() error {
 	comma := strings.Contains(s.number, ",")
 	unit := strings.TrimPrefix(s.text, s.number)
@@ -153,15 +155,15 @@ func (s *size) checkRounding() error {
 	return nil
 }
 
-// bytes returns the size. A fraction of a unit, such as 1.1GiB, is rounded down.
-func (s *size) bytes() (uint64, error) {
+// toBytes returns the size in bytes. A fraction of a unit, such as 1.1GiB, is rounded down.
+func (s *size) toBytes() (uint64, error) {
 	n, _ := new(big.Int).SetString(s.whole+s.decimals, 10)
 	base := int64(1000)
 	if s.binary {
 		base = 1024
 	}
-	n.Mul(n, power(10, s.exponent)).Mul(n, power(base, s.power))
-	n, rest := n.QuoRem(n, power(10, len(s.decimals)), new(big.Int))
+	n.Mul(n, bigPower(10, s.exponent)).Mul(n, bigPower(base, s.power))
+	n, rest := n.QuoRem(n, bigPower(10, len(s.decimals)), new(big.Int))
 	switch {
 	case rest.Sign() != 0 && (s.power == 0 || n.Sign() == 0):
 		return 0, fmt.Errorf("%q is not a whole number of bytes", s.text)
@@ -171,7 +173,7 @@ func (s *size) bytes() (uint64, error) {
 	return n.Uint64(), nil
 }
 
-func power(base int64, exponent int) *big.Int {
+func bigPower(base int64, exponent int) *big.Int {
 	return new(big.Int).Exp(big.NewInt(base), big.NewInt(int64(exponent)), nil)
 }
 
@@ -182,7 +184,7 @@ func FormatSize(bytes uint64) string {
 		for _, unit := range []struct {
 			name  string
 			bytes *big.Int
-		}{{"kMGTPE"[i:i+1] + "B", power(1000, i+1)}, {"KMGTPE"[i:i+1] + "iB", power(1024, i+1)}} {
+		}{{"kMGTPE"[i:i+1] + "B", bigPower(1000, i+1)}, {"KMGTPE"[i:i+1] + "iB", bigPower(1024, i+1)}} {
 			number := new(big.Rat).SetFrac(new(big.Int).SetUint64(bytes), unit.bytes)
 			decimals, exact := number.FloatPrec()
 			if text := number.FloatString(decimals) + " " + unit.name; exact && decimals <= 2 && bytes >= unit.bytes.Uint64() && len(text) <= len(best) {

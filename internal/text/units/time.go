@@ -10,35 +10,35 @@ import (
 )
 
 var (
-	// dated is a date, which a time of the day and a zone may follow.
-	dated = regexp.MustCompile(`^(?i)(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? )?(.+?)` +
+	// dateTimePattern matches a date, optionally followed by a time of day and a zone.
+	dateTimePattern = regexp.MustCompile(`^(?i)(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? )?(.+?)` +
 		`(?:(?:T|,? )([0-9]{1,2}):([0-9]{2})(?::([0-9]{2})([.,][0-9]+)?)? ?([AP]M)? ?(.*))?$`)
 	yearFirst = regexp.MustCompile(`^([0-9]{4})[-/.]([0-9]{1,2})[-/.]([0-9]{1,2})$`)
 	yearLast  = regexp.MustCompile(`^([0-9]{1,2})[-/.] ?([0-9]{1,2})[-/.] ?([0-9]{4}|[0-9]{2})$`)
 	isoDate   = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}`)
-	// version, such as 1.2.10, is rarely meant as a date.
-	version = regexp.MustCompile(`^[0-9]\.[0-9]{1,2}\.[0-9]{2}$`)
-	// offset may have the name of the zone behind it, as Go prints a time.
-	offset = regexp.MustCompile(`^(?:UTC|GMT)?([+-])([01]?[0-9]|2[0-3])(?::?([0-5][0-9]))?(?: [A-Z]+)?$`)
-	// unixTime has seconds since 1970. With ten digits, they are no day of a spreadsheet and no date.
+	// versionPattern matches text such as 1.2.10, which is more likely a version than a date.
+	versionPattern = regexp.MustCompile(`^[0-9]\.[0-9]{1,2}\.[0-9]{2}$`)
+	// offsetPattern matches a UTC offset, optionally followed by the zone's name, as Go prints it.
+	offsetPattern = regexp.MustCompile(`^(?:UTC|GMT)?([+-])([01]?[0-9]|2[0-3])(?::?([0-5][0-9]))?(?: [A-Z]+)?$`)
+	// unixTime matches seconds since 1970. With ten digits, they cannot be a spreadsheet's day number or a date.
 	unixTime = regexp.MustCompile(`^(1[0-9]{9})(\.[0-9]+)?$`)
 )
 
-// namedMonths are the layouts of other dates that have only one reading.
+// namedMonths are the layouts of other unambiguous dates.
 var namedMonths = []string{"2 Jan 2006", "2 January 2006", "2-Jan-2006", "Jan 2, 2006", "January 2, 2006", "Jan 2 2006", "20060102"}
 
 // ParseTime reads a date, or a date with a time of the day, such as 2024-03-04, 2024-03-04 06:00 or
 // 2024-03-04T06:00:00+02:00. Without a zone, the time is in UTC. The result is in UTC.
 func ParseTime(text string) (time.Time, error) { return ParseTimeAt(text, time.UTC) }
 
-// ParseTimeAt is like ParseTime for a person whose clock is in a zone. It refuses a time without a zone
-// if that clock differs from UTC.
+// ParseTimeAt is ParseTime for a user in the time zone clock. If that zone differs from UTC, it refuses
+// a time without a zone.
 func ParseTimeAt(text string, clock *time.Location) (time.Time, error) {
 	plain := strings.Join(strings.Fields(text), " ")
 	if part := unixTime.FindStringSubmatch(plain); part != nil {
-		return time.Unix(int64(number(part[1])), int64(nanoseconds(part[2]))).UTC(), nil
+		return time.Unix(int64(parseDigits(part[1])), int64(parseNanoseconds(part[2]))).UTC(), nil
 	}
-	part := dated.FindStringSubmatch(plain)
+	part := dateTimePattern.FindStringSubmatch(plain)
 	if part == nil || len(text) > maxLength {
 		return time.Time{}, notTime(text, "")
 	}
@@ -46,7 +46,7 @@ func ParseTimeAt(text string, clock *time.Location) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, err
 	}
-	hour, minute, second := number(part[2]), number(part[3]), number(part[4])
+	hour, minute, second := parseDigits(part[2]), parseDigits(part[3]), parseDigits(part[4])
 	half := strings.ToUpper(part[6])
 	if hour > 23 || minute > 59 || second > 59 || half != "" && hour > 12 {
 		return time.Time{}, notTime(text, ": a day has no such time")
@@ -54,7 +54,7 @@ func ParseTimeAt(text string, clock *time.Location) (time.Time, error) {
 	if half != "" {
 		hour = hour%12 + 12*strings.Count(half, "P")
 	}
-	at := time.Date(date.Year(), date.Month(), date.Day(), hour, minute, second, nanoseconds(part[5]), time.UTC)
+	at := time.Date(date.Year(), date.Month(), date.Day(), hour, minute, second, parseNanoseconds(part[5]), time.UTC)
 	east, err := parseZone(text, strings.ToUpper(part[7]))
 	if _, local := at.In(clock).Zone(); part[7] == "" && local != 0 {
 		return time.Time{}, fmt.Errorf("%q is ambiguous: it could be UTC or the time of this host. Write %s or %s",
@@ -69,8 +69,8 @@ func IsLocalDate(text string) bool {
 	if len(text) < len("1/2/24") || len(text) > maxLength || !strings.ContainsAny(text, "0123456789") || isoDate.MatchString(text) {
 		return false
 	}
-	part := dated.FindStringSubmatch(text)
-	if part == nil || bareNumber.MatchString(part[1]) || version.MatchString(part[1]) {
+	part := dateTimePattern.FindStringSubmatch(text)
+	if part == nil || bareNumber.MatchString(part[1]) || versionPattern.MatchString(part[1]) {
 		return false
 	}
 	_, err := parseDate(text, part[1])
@@ -79,10 +79,10 @@ func IsLocalDate(text string) bool {
 
 func parseDate(text, date string) (time.Time, error) {
 	if part := yearFirst.FindStringSubmatch(date); part != nil {
-		return calendarDay(text, number(part[1]), number(part[2]), number(part[3]))
+		return calendarDay(text, parseDigits(part[1]), parseDigits(part[2]), parseDigits(part[3]))
 	}
 	if part := yearLast.FindStringSubmatch(date); part != nil {
-		first, second, year := number(part[1]), number(part[2]), number(part[3])
+		first, second, year := parseDigits(part[1]), parseDigits(part[2]), parseDigits(part[3])
 		switch {
 		case len(part[3]) < 4:
 			return time.Time{}, fmt.Errorf("%q is ambiguous: its year has two digits. Write the date as YYYY-MM-DD", text)
@@ -115,25 +115,25 @@ func parseZone(text, zone string) (time.Duration, error) {
 	if zone == "" || zone == "Z" || zone == "UTC" || zone == "GMT" {
 		return 0, nil
 	}
-	part := offset.FindStringSubmatch(zone)
+	part := offsetPattern.FindStringSubmatch(zone)
 	if part == nil {
 		return 0, notTime(text, ": write its zone as Z or as an offset such as +02:00, because the names of zones are ambiguous")
 	}
 	return time.ParseDuration(part[1] + part[2] + "h" + cmp.Or(part[3], "0") + "m")
 }
 
-// number reads digits that a pattern has matched; none are 0.
-func number(digits string) int {
+// parseDigits converts digits that a pattern has matched. An empty string is 0.
+func parseDigits(digits string) int {
 	n, _ := strconv.Atoi(digits)
 	return n
 }
 
-// nanoseconds reads the decimals of a second with their separator.
-func nanoseconds(decimals string) int {
+// parseNanoseconds converts the decimals of a second, including their separator, to nanoseconds.
+func parseNanoseconds(decimals string) int {
 	if decimals == "" {
 		return 0
 	}
-	return number((decimals[1:] + "00000000")[:9])
+	return parseDigits((decimals[1:] + "00000000")[:9])
 }
 
 func notTime(text, cause string) error {

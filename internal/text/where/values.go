@@ -15,7 +15,7 @@ import (
 var timeKeys = []string{"accessed_at", "closed_at", "created_after", "created_at", "created_before", "deleted_at", "eol_at", "expired_at", "updated_at"}
 
 var (
-	// plainTime is a form that the API accepts.
+	// plainTime matches the times that the API accepts without conversion.
 	plainTime    = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([ T][0-9]{2}:[0-9]{2}:[0-9]{2})?$`)
 	decimalComma = regexp.MustCompile(`^[-+]?[0-9]+,[0-9]+$`)
 	inQuotes     = regexp.MustCompile(`^(".*"|'.*')$`)
@@ -26,13 +26,13 @@ var (
 // Value converts a size, duration or time of a built-in key to the API's form, such as 1000 for 1kB. It returns
 // other values unchanged, including those that it cannot parse: the API decides about them.
 func Value(key, text string) string {
-	if value, err := convert(key, text); err == nil {
+	if value, err := convertValue(key, text); err == nil {
 		return value
 	}
 	return text
 }
 
-func convert(key, text string) (string, error) {
+func convertValue(key, text string) (string, error) {
 	switch {
 	case text == "None" || text == "*":
 	case key == "bytes":
@@ -48,15 +48,15 @@ func convert(key, text string) (string, error) {
 	return text, nil
 }
 
-// converted returns the condition with its value in the API's form.
-func (c Condition) converted() Condition {
+// withAPIValue returns the condition with its value in the API's form.
+func (c Condition) withAPIValue() Condition {
 	c.Value = Value(c.Plain().Key, c.Value)
 	return c
 }
 
 // doubtOfValue returns a warning if the value of a plain condition is likely to be mistyped, and otherwise "".
 func (c Condition) doubtOfValue() string {
-	switch _, err := convert(c.Key, c.Value); {
+	switch _, err := convertValue(c.Key, c.Value); {
 	case secondCondition.MatchString(c.Value):
 		return fmt.Sprintf("%s is compared with the text %q; if that has another condition, give each condition separately", c.Key, c.Value)
 	case err != nil:
@@ -65,7 +65,7 @@ func (c Condition) doubtOfValue() string {
 		return fmt.Sprintf("%s is compared with the text %s, including its quotation marks", c.Key, c.Value)
 	case decimalComma.MatchString(c.Value):
 		return fmt.Sprintf("%s is compared with the text %q; write decimals with a point", c.Key, c.Value)
-	case !c.orders() && slices.Contains(timeKeys, c.Key) && strings.HasSuffix(c.Key, "_at") && len(c.Value) == len(time.DateOnly):
+	case !c.isOrdering() && slices.Contains(timeKeys, c.Key) && strings.HasSuffix(c.Key, "_at") && len(c.Value) == len(time.DateOnly):
 		return fmt.Sprintf("%s is compared with midnight UTC of %s; to search a whole day, use >= and <", c.Key, c.Value)
 	}
 	return ""

@@ -12,7 +12,7 @@ import (
 // Condition compares a metadata key with a value.
 type Condition struct{ Key, Operator, Value string }
 
-// suffixes are the endings of keys by which the API compares.
+// suffixes maps each operator to the key suffix that selects it in the API.
 var suffixes = map[string]string{"=": "", "!=": ".ne", "<": ".lt", "<=": ".lte", ">": ".gt", ">=": ".gte"}
 
 // Filter returns the key with its operator, as the API's search accepts it.
@@ -21,7 +21,7 @@ func (c Condition) Filter() string { return c.Key + suffixes[c.Operator] }
 // String returns the condition as Parse reads it.
 func (c Condition) String() string { return c.Key + c.Operator + c.Value }
 
-// Plain returns the condition with an operator instead of the API's ending of the key: a.gt=1 becomes a>1.
+// Plain returns the condition with an operator instead of the API's key suffix: a.gt=1 becomes a>1.
 func (c Condition) Plain() Condition {
 	for operator, suffix := range suffixes {
 		if key, found := strings.CutSuffix(c.Key, suffix); found && suffix != "" && c.Operator == "=" {
@@ -31,24 +31,24 @@ func (c Condition) Plain() Condition {
 	return c
 }
 
-func (c Condition) orders() bool { return c.Operator != "=" && c.Operator != "!=" }
+func (c Condition) isOrdering() bool { return c.Operator != "=" && c.Operator != "!=" }
 
-// Doubt returns a warning if the condition is likely to mean something else than it seems to, and otherwise "".
+// Doubt returns a warning if the condition probably does not mean what the user intended, and otherwise "".
 func (c Condition) Doubt() string {
 	switch c = c.Plain(); {
 	case c.Operator == "=" && strings.ContainsAny(c.Value[:min(1, len(c.Value))], "=<> "):
 		return fmt.Sprintf("%s is compared with the text %q; the operators are = != < <= > and >=", c.Key, c.Value)
 	case c.doubtOfValue() != "":
 		return c.doubtOfValue()
-	case c.orders() && units.IsLocalDate(c.Value):
+	case c.isOrdering() && units.IsLocalDate(c.Value):
 		return fmt.Sprintf("%s is compared with the text %q, letter by letter; write a date as YYYY-MM-DD", c.Key, c.Value)
-	case c.orders() && numberFirst.MatchString(c.Value) && kindOf(c.Value) == "" && !month.MatchString(c.Value):
+	case c.isOrdering() && numberFirst.MatchString(c.Value) && kindOf(c.Value) == "" && !month.MatchString(c.Value):
 		return fmt.Sprintf("%s is compared with the text %q, letter by letter, so that 9 is above 100; write a number without a unit", c.Key, c.Value)
 	}
 	return ""
 }
 
-// Mismatch returns a warning if the condition skips a stored value because that is of another kind, and otherwise "".
+// Mismatch returns a warning if the condition skips a stored value because its type differs, and otherwise "".
 func (c Condition) Mismatch(stored string) string {
 	kind := kindOf(c.Value)
 	if kind == "" || kind == kindOf(stored) {
@@ -57,7 +57,7 @@ func (c Condition) Mismatch(stored string) string {
 	return fmt.Sprintf("%s skips values such as %q, which are not %s", c, stored, kind)
 }
 
-// kindOf says how the API compares a value: "" for as a text.
+// kindOf names the type by which the API compares a value, or returns "" if it compares the value as text.
 func kindOf(value string) string {
 	switch {
 	case number.MatchString(value):
@@ -72,11 +72,11 @@ var (
 	number      = regexp.MustCompile(`^[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][-+]?[0-9]+)?$`)
 	numberFirst = regexp.MustCompile(`^[-+]?\.?[0-9]`)
 	date        = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}`)
-	// month is in the right order with dates even as a text.
+	// month matches YYYY-MM, which sorts correctly among dates even as text.
 	month = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}$`)
 	// comparisons split a condition at its first equals sign or, if it has none, at < or >.
 	comparisons = []*regexp.Regexp{regexp.MustCompile(`(?s)^([^=]*?)( *)([!<>]?=)(.*)$`), regexp.MustCompile(`(?s)^(.*?)( *)([<>])(.*)$`)}
-	// commaNumber would be ordered as a text, so that 9 is above 10,5.
+	// commaNumber matches a number with a comma. The API would compare it as text, so that 9 is above 10,5.
 	commaNumber = regexp.MustCompile(`^[-+]?[0-9.]+,[0-9.,]+$`)
 )
 
@@ -94,15 +94,15 @@ func Parse(text string) (Condition, error) {
 		if parts[2] != "" || c.Operator != "=" {
 			c.Value = strings.TrimLeft(c.Value, " ")
 		}
-		return c.converted(), c.check()
+		return c.withAPIValue(), c.checkComparison()
 	}
 	return Condition{}, fmt.Errorf("%q is not KEY=VALUE, or a comparison such as temp>=10", text)
 }
 
-// check refuses comparisons that would find the wrong DIDs.
-func (c Condition) check() error {
+// checkComparison refuses comparisons that would find the wrong DIDs.
+func (c Condition) checkComparison() error {
 	switch {
-	case !c.orders():
+	case !c.isOrdering():
 	case c.Value == "":
 		return fmt.Errorf("%q has no value to compare with", c)
 	case strings.ContainsAny(c.Value[:1], "=<>"):
@@ -114,10 +114,10 @@ func (c Condition) check() error {
 }
 
 var (
-	// term is the key and operator of a condition in a line. A name pattern, a DID or a URL is no key.
+	// term matches the key and operator of a condition in a line. It does not match a name pattern, a DID or a URL.
 	term   = regexp.MustCompile(`^\s*([^\s=<>!:/*"]+)\s*([!<>]?=|[<>])\s*`)
 	quoted = regexp.MustCompile(`^(?:"([^"]*)"|'([^']*)'|“([^”]*)”)(?:\s+|$)`)
-	// nextTerm begins another condition.
+	// nextTerm matches the start of another condition.
 	nextTerm = regexp.MustCompile(`\s+(?:(?i:and)\s+)?([^\s=<>!:/*"]+\s*(?:[!<>]?=|[<>]))`)
 )
 
@@ -135,10 +135,10 @@ func ParseLine(line string) (all []Condition, err error) {
 		}
 		c := Condition{Key: parts[1], Operator: parts[2]}
 		c.Value, rest = cutValue(rest[len(parts[0]):])
-		if err := c.check(); err != nil {
+		if err := c.checkComparison(); err != nil {
 			return nil, err
 		}
-		all = append(all, c.converted())
+		all = append(all, c.withAPIValue())
 	}
 	return all, nil
 }

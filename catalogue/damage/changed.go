@@ -15,8 +15,8 @@ import (
 const (
 	// changedPrefix begins the reason of the declaration about a changed replica.
 	changedPrefix = "changed after its registration: "
-	// reportDelay is the maximum time that a report is expected to take to reach the log. If the clock of a
-	// storage seems to be behind by less, it counts as right.
+	// reportDelay is the maximum time that a report is expected to take to reach the log. If a storage's
+	// clock seems to be behind by less, it counts as correct.
 	reportDelay = 10 * time.Second
 	// mostAhead is the largest error that is corrected for a clock that is ahead. A clock that is further ahead
 	// may have jumped since the file was written, and the correction could hide a change.
@@ -39,15 +39,15 @@ func declareChanged(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged, eleme
 	case c.Version != 0 && r.Replica.Revision != c.Version:
 		return nil, command.Errorf(command.CodeVersionMismatch, "the replica of %s:%s at %s has changed since it was read", c.Scope, c.Name, element.Name)
 	case r.Replica.Changed:
-		return answer(command.BadStateSuspicious)
+		return encodeResult(command.BadStateSuspicious)
 	case !modifiedAfter(c, at.Time, r.Replica.WrittenAt()):
-		return answer(0)
+		return encodeResult(0)
 	}
 	if r.Replica.State != command.StateAvailable {
 		if reported, err := isOnlyReported(tx, r.Ref(), r.Replica); err != nil {
 			return nil, err
 		} else if !reported {
-			return answer(0)
+			return encodeResult(0)
 		}
 		edits.SetState(r, command.StateAvailable)
 	}
@@ -57,7 +57,7 @@ func declareChanged(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged, eleme
 	if err := edits.Write(tx); err != nil {
 		return nil, err
 	}
-	return answer(command.BadStateSuspicious)
+	return encodeResult(command.BadStateSuspicious)
 }
 
 // modifiedAfter reports whether a file was modified after a log time. It corrects the modification time by the
@@ -70,8 +70,8 @@ func modifiedAfter(c *command.DeclareDamaged, now, written int64) bool {
 	return c.Modified > written-behind
 }
 
-// isOnlyReported reports whether a replica waits for its repair only because clients have reported it. No account has
-// looked at the file then, or given its content up.
+// isOnlyReported reports whether a replica awaits repair only because clients have reported it as
+// suspicious. In that case, no account has examined the file or declared it bad.
 func isOnlyReported(v kv.View, ref kv.Ref, r *did.Replica) (bool, error) {
 	if r.State != command.StateCopying && r.State != command.StateBad {
 		return false, nil

@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Declare executes command.DeclareDamaged: it declares a replica bad, or suspicious if no other copy can be
-// read, or all are damaged too. The answer is a command.DeclaredDamaged.
+// Declare executes command.DeclareDamaged. It declares a replica bad, or only suspicious if the file
+// has no other readable, undamaged copy. The result is a command.DeclaredDamaged.
 func Declare(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged) ([]byte, error) {
 	if err := rse.AuthorizeMover(tx, at.Issuer, "declare damaged replicas", c.Rse); err != nil {
 		return nil, err
@@ -42,15 +42,15 @@ func Declare(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged) ([]byte, err
 		return nil, command.Errorf(command.CodeReplicaNotFound, "%s:%s has no replica at %s", c.Scope, c.Name, element.Name)
 	case r.Replica.State != command.StateAvailable || c.Version != 0 && r.Replica.Revision != c.Version:
 		return nil, command.Errorf(command.CodeVersionMismatch, "the replica of %s:%s at %s has changed since it was read", c.Scope, c.Name, element.Name)
-	case r.Replica.Changed: // older movers take it for damaged
-		return answer(command.BadStateSuspicious)
+	case r.Replica.Changed: // older movers report a changed file as damaged
+		return encodeResult(command.BadStateSuspicious)
 	case hour.left == 0:
 		return nil, command.Errorf(command.CodeRSEBlocked, "%d damaged replicas at %s were declared within an hour, and no more are: "+
 			"find out what is wrong with the storage; the attribute %s of the RSE allows more", hour.count, element.Name, attributePerHour)
 	}
 	declaration := did.BadReplica{State: command.BadStateBad, Account: holder.ID, Reason: c.Reason}
 	undamaged := did.CopySearch{View: tx, Now: at.Time, Trusts: func(s *did.Suspicion) bool { return !s.Damaged }, Looks: otherLooks}
-	undamaged.Adopted = true // it is better than a damaged file
+	undamaged.Adopted = true // an adopted copy is better than a damaged one
 	other, err := undamaged.HasOther(r.Ref(), r.File(), element.ID)
 	if err != nil {
 		return nil, err
@@ -66,11 +66,11 @@ func Declare(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged) ([]byte, err
 		return nil, err
 	}
 	hour.count++
-	hour.store(tx, element)
-	return answer(declaration.State)
+	hour.storeHour(tx, element)
+	return encodeResult(declaration.State)
 }
 
-func answer(state command.BadState) ([]byte, error) {
+func encodeResult(state command.BadState) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.DeclaredDamaged{State: uint32(state)})
 }
 

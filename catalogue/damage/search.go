@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// recovering selects the RSEs whose suspicious replicas are declared bad, as for Rucio's replica-recoverer.
-	recovering = "enable_suspicious_file_recovery=true"
-	// attributeReports is the attribute of an RSE that says how many reports that takes.
+	// recoveryExpression selects the RSEs whose suspicious replicas are declared bad, as in Rucio's replica-recoverer.
+	recoveryExpression = "enable_suspicious_file_recovery=true"
+	// attributeReports is the RSE attribute with the number of reports after which a replica is declared bad.
 	attributeReports = "suspicious_file_nattempts"
 	defaultReports   = 5
 	// searchLooks is the maximum number of declarations that one search examines.
@@ -26,21 +26,23 @@ const (
 	longestReason = 150
 )
 
-// Search finds replicas that were reported as suspicious often enough to be declared bad. The leader keeps one.
+// Search finds replicas that were reported as suspicious often enough to be declared bad. The leader
+// keeps one Search between calls, because it holds the position of the scan.
 type Search struct {
 	// from is the key of the declaration at which the next search begins.
 	from  []byte
 	looks int
 }
 
-// Next returns the command that declares the next replica bad at a time in microseconds. It returns nil if the
-// declarations that it has looked at call for none; the next search looks at those behind them.
+// Next returns the command that declares the next replica bad. now is in microseconds. Next examines
+// about searchLooks declarations at most, and returns nil if they call for no command. The following
+// call continues after them.
 func (s *Search) Next(v kv.View, now int64) (*command.DeclareDamaged, error) {
 	if able, err := kv.Reached(v, kv.Level9); err != nil || !able {
 		return nil, err
 	}
-	elements, err := rse.ResolveExpression(v, recovering)
-	if command.CodeOf(err) == command.CodeInvalidRSEExpression { // it selects none
+	elements, err := rse.ResolveExpression(v, recoveryExpression)
+	if command.CodeOf(err) == command.CodeInvalidRSEExpression { // the expression matches no RSE
 		return nil, nil
 	}
 	if err != nil {
@@ -49,7 +51,7 @@ func (s *Search) Next(v kv.View, now int64) (*command.DeclareDamaged, error) {
 	elements = slices.SortedFunc(slices.Values(elements), func(a, b *rse.RSE) int { return cmp.Compare(a.ID, b.ID) })
 	s.looks = searchLooks
 	for _, element := range elements {
-		if next, err := s.at(v, element, now); err != nil || next != nil || s.looks <= 0 {
+		if next, err := s.searchRSE(v, element, now); err != nil || next != nil || s.looks <= 0 {
 			return next, err
 		}
 	}
@@ -57,8 +59,9 @@ func (s *Search) Next(v kv.View, now int64) (*command.DeclareDamaged, error) {
 	return nil, nil
 }
 
-// at is Next for one RSE. It ends between two replicas, so that the reports about each are counted together.
-func (s *Search) at(v kv.View, element *rse.RSE, now int64) (*command.DeclareDamaged, error) {
+// searchRSE is Next for one RSE. It stops only between two replicas, so that all reports about a
+// replica are counted together.
+func (s *Search) searchRSE(v kv.View, element *rse.RSE, now int64) (*command.DeclareDamaged, error) {
 	low := kv.IDKey(kv.TableBadReplica, element.ID)
 	high := kv.PrefixEnd(low)
 	if bytes.Compare(s.from, high) >= 0 {
@@ -77,7 +80,7 @@ func (s *Search) at(v kv.View, element *rse.RSE, now int64) (*command.DeclareDam
 			return nil, err
 		}
 		if d.Ref != one.ref {
-			next, err := one.judge(v, element, now)
+			next, err := one.decideDeclaration(v, element, now)
 			if err != nil || next != nil || s.looks <= 0 {
 				s.from = did.BadReplicaPrefix(element.ID, d.Ref)
 				return next, err
@@ -90,7 +93,7 @@ func (s *Search) at(v kv.View, element *rse.RSE, now int64) (*command.DeclareDam
 		}
 	}
 	s.from = high
-	return one.judge(v, element, now)
+	return one.decideDeclaration(v, element, now)
 }
 
 // suspect is a replica with the reports about it.
@@ -99,9 +102,10 @@ type suspect struct {
 	ref kv.Ref
 }
 
-// judge returns the command that declares the replica bad, or nil if it stays.
-func (s *suspect) judge(v kv.View, element *rse.RSE, now int64) (*command.DeclareDamaged, error) {
-	needed := numberOf(element, attributeReports, defaultReports)
+// decideDeclaration returns the command that declares the replica bad, or nil if the replica must not
+// be declared now.
+func (s *suspect) decideDeclaration(v kv.View, element *rse.RSE, now int64) (*command.DeclareDamaged, error) {
+	needed := positiveAttribute(element, attributeReports, defaultReports)
 	if s.Reports < needed {
 		return nil, nil
 	}
@@ -120,9 +124,9 @@ func (s *suspect) judge(v kv.View, element *rse.RSE, now int64) (*command.Declar
 	looks := math.MaxInt
 	own, err := did.SuspicionOf(v, s.ref, &file.Replicas[i], now, &looks)
 	if err != nil || own.Reports < needed {
-		return nil, err // some are about an earlier copy
+		return nil, err // some reports are about an earlier copy
 	}
-	if witnesses, err := reporters(v, element, s.ref, file, now); err != nil || witnesses < needed {
+	if witnesses, err := countReports(v, element, s.ref, file, now); err != nil || witnesses < needed {
 		return nil, err
 	}
 	others := did.CopySearch{View: v, Now: now, Trusts: did.Unsuspected, Looks: otherLooks}
@@ -140,9 +144,9 @@ func (s *suspect) judge(v kv.View, element *rse.RSE, now int64) (*command.Declar
 	}, nil
 }
 
-// reporters returns how many reports about a replica count: one of each stranger, and all of the accounts that may vouch
-// for it. Below kv.Level10, that is every account.
-func reporters(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now int64) (uint64, error) {
+// countReports returns the number of reports about a replica that count: all reports of accounts that
+// may vouch for the replica, and one per other account. Below kv.Level10, every account may vouch.
+func countReports(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now int64) (uint64, error) {
 	var (
 		counted   did.Suspicion
 		strangers = map[uint32]bool{}
@@ -155,7 +159,7 @@ func reporters(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now int64
 		if d.Created < file.Replicas[i].Created || d.State == command.BadStateSuspicious && strangers[d.Account] {
 			continue
 		}
-		if counted.Count(&d.BadReplica, now); counted.Reports == 0 { // it has expired, or ends the reports before it
+		if counted.Count(&d.BadReplica, now); counted.Reports == 0 { // this declaration has expired, or cancels the earlier reports
 			clear(strangers)
 			continue
 		}

@@ -12,9 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Verify executes command.VerifyReplicas: a mover has read these replicas. Those that are what the catalogue says become
-// vouched for and verified, and their files get the checksums that they lack. The answer is a command.NotVerified with
-// the others.
+// Verify executes command.VerifyReplicas, which reports the replicas that a mover has read. Those that
+// match the catalogue become vouched for and verified, and their files get any missing checksums. The
+// result is a command.NotVerified that lists the others.
 func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, error) {
 	if err := rse.AuthorizeMover(tx, at.Issuer, "report verified replicas", c.Rse); err != nil {
 		return nil, err
@@ -38,7 +38,7 @@ func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, erro
 			if err := reading.NoteMover(tx, at.Issuer, r.File()); err != nil {
 				return nil, err
 			}
-			reason = verify(edits, r, f, reading)
+			reason = verifyReplica(edits, r, f, reading)
 		}
 		if reason != "" {
 			answer.Items = append(answer.Items, &command.NotVerified_Item{Item: uint32(i), Reason: reason})
@@ -51,8 +51,8 @@ func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, erro
 	return payload, edits.Write(tx)
 }
 
-// verify records one reading, or returns the reason why it does not count.
-func verify(edits *catalogue.ReplicaEdits, r catalogue.EditedReplica, f *command.ReadFile, reading *custody.Reading) (reason string) {
+// verifyReplica records one reading, or returns the reason why it does not count.
+func verifyReplica(edits *catalogue.ReplicaEdits, r catalogue.EditedReplica, f *command.ReadFile, reading *custody.Reading) (reason string) {
 	switch {
 	case f.GetVersion() != 0 && f.GetVersion() != r.Replica.Revision:
 		return "the replica has changed since it was read"

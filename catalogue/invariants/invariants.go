@@ -40,96 +40,96 @@ func Check(v kv.View) error {
 		table byte
 		check func(key, value []byte)
 	}{
-		{kv.TableAnswer, c.answer},
-		{kv.TableAnswerExpiry, c.answerExpiry},
-		{kv.TableIdentity, c.identity},
-		{kv.TableAccountAttr, c.accountAttribute},
-		{kv.TableQuarantine, c.quarantined},
-		{kv.TableJoinToken, c.joinToken},
-		{kv.TableBadPFN, c.badPFN},
-		{kv.TableScope, c.scope},
-		{kv.TableScopeID, c.scopeID},
-		{kv.TableAccount, c.account},
-		{kv.TableAccountID, c.accountID},
-		{kv.TableRSE, c.rse},
-		{kv.TableRSEName, c.rseName},
-		{kv.TableRSEDistance, c.distance},
-		{kv.TableRSEUsage, c.usage},
-		{kv.TableRSELimit, c.limit},
-		{kv.TableRSESpace, c.space},
-		{kv.TableDID, c.did},
-		{kv.TableCollection, c.indexedCollection},
-		{kv.TableMetadata, c.metadata},
-		{kv.TableMetadataIndex, c.indexEntry},
-		{kv.TableIndexQueue, c.indexChunk},
-		{kv.TableAttachment, c.attachment},
-		{kv.TableParent, c.parent},
-		{kv.TableConstituent, c.constituent},
-		{kv.TableArchive, c.archive},
-		{kv.TableRSEPath, c.rsePath},
-		{kv.TablePlainPath, c.plainPath},
-		{kv.TableRSECounter, c.counter},
-		{kv.TableRSEHistory, c.counterHistory},
-		{kv.TableBadReplica, c.badReplica},
-		{kv.TableBadState, c.badState},
-		{kv.TableExpiry, c.expiry},
-		{kv.TableUpload, c.upload},
-		{kv.TableBadSince, c.badSince},
-		{kv.TableClaimed, c.claimed},
-		{kv.TableClaims, c.accountClaims},
-		{kv.TableEnd, c.end},
-		{kv.TableEnded, c.ended},
-		{kv.TableEndedChild, c.endedChild},
-		{kv.TableEndedParent, c.endedParent},
-		{kv.TableEndedAt, c.endedAt},
-		{kv.TableEnding, c.ending},
-		{kv.TableFileStep, c.fileStep},
-		{kv.TableSubscription, c.subscription},
-		{kv.TableUnmatched, c.unmatched},
-		{kv.TableEdited, c.edited},
-		{kv.TableRuleID, c.ruleID},
-		{kv.TableDIDRule, c.didRule},
-		{kv.TableRuleEnd, c.ruleEnd},
-		{kv.TableRuleWake, c.ruleWake},
-		{kv.TableDatasetLock, c.datasetLock},
-		{kv.TableTurn, c.turn},
-		{kv.TableWaitingRule, c.waitingRule},
-		{kv.TableUnsettled, c.unsettled}, // after the turns
-		{kv.TableRule, c.ruleRecord},     // after everything that counts locks
-		{kv.TableRuleHistory, c.ruleHistory},
-		{kv.TableTransfer, c.transfer},
-		{kv.TableTransferQueue, c.transferQueue},
-		{kv.TableTransferCount, c.transferCount},
-		{kv.TableActivityQueue, c.activityQueue},
-		{kv.TableCopyLease, c.copyLease},
-		{kv.TableRunning, c.runningCopies},
-		{kv.TableCopyLimit, c.copyLimit},
-		{kv.TableTry, c.try},
-		{kv.TableLinkLoad, c.linkLoad},
-		{kv.TableMover, c.mover},
-		{kv.TableObsolete, c.obsolete},
-		{kv.TableTraffic, c.traffic},
-		{kv.TableAccountUsage, c.accountUsage},
-		{kv.TableLocalLimit, c.localLimit},
-		{kv.TableGlobalLimit, c.globalLimit},
-		{kv.TableUsageHistory, c.usageHistory},
-		{kv.TableChange, c.change},
-		{kv.TableTrash, c.trashEntry},
-		{kv.TableTrashAge, c.trashIndex(kv.TableTrashAge)},
-		{kv.TableTrashDue, c.trashIndex(kv.TableTrashDue)},
-		{kv.TableTrashName, c.trashIndex(kv.TableTrashName)},
-		{kv.TableTrashPath, c.trashIndex(kv.TableTrashPath)},
-		{kv.TableTrashSize, c.trashSize},
-		{kv.TableTrashSnapshot, c.trashSnapshot},
+		{kv.TableAnswer, c.checkAnswer},
+		{kv.TableAnswerExpiry, c.checkAnswerExpiry},
+		{kv.TableIdentity, c.checkIdentity},
+		{kv.TableAccountAttr, c.checkAccountAttribute},
+		{kv.TableQuarantine, c.checkQuarantined},
+		{kv.TableJoinToken, c.checkJoinToken},
+		{kv.TableBadPFN, c.checkBadPFN},
+		{kv.TableScope, c.checkScope},
+		{kv.TableScopeID, c.checkScopeID},
+		{kv.TableAccount, c.checkAccount},
+		{kv.TableAccountID, c.checkAccountID},
+		{kv.TableRSE, c.checkRSE},
+		{kv.TableRSEName, c.checkRSEName},
+		{kv.TableRSEDistance, c.checkDistance},
+		{kv.TableRSEUsage, c.checkUsage},
+		{kv.TableRSELimit, c.checkLimit},
+		{kv.TableRSESpace, c.checkSpace},
+		{kv.TableDID, c.checkDID},
+		{kv.TableCollection, c.checkIndexedCollection},
+		{kv.TableMetadata, c.checkMetadata},
+		{kv.TableMetadataIndex, c.checkIndexEntry},
+		{kv.TableIndexQueue, c.checkIndexChunk},
+		{kv.TableAttachment, c.checkAttachment},
+		{kv.TableParent, c.checkParent},
+		{kv.TableConstituent, c.checkConstituent},
+		{kv.TableArchive, c.checkArchive},
+		{kv.TableRSEPath, c.checkRSEPath},
+		{kv.TablePlainPath, c.checkPlainPath},
+		{kv.TableRSECounter, c.checkCounter},
+		{kv.TableRSEHistory, c.checkCounterHistory},
+		{kv.TableBadReplica, c.checkBadReplica},
+		{kv.TableBadState, c.checkBadState},
+		{kv.TableExpiry, c.checkExpiry},
+		{kv.TableUpload, c.checkUpload},
+		{kv.TableBadSince, c.checkBadSince},
+		{kv.TableClaimed, c.checkClaimed},
+		{kv.TableClaims, c.checkAccountClaims},
+		{kv.TableEnd, c.checkExpiryIndex},
+		{kv.TableEnded, c.checkEndedRecord},
+		{kv.TableEndedChild, c.checkEndedChild},
+		{kv.TableEndedParent, c.checkEndedParent},
+		{kv.TableEndedAt, c.checkEndedAt},
+		{kv.TableEnding, c.checkEndingMark},
+		{kv.TableFileStep, c.checkFileStep},
+		{kv.TableSubscription, c.checkSubscription},
+		{kv.TableUnmatched, c.checkUnmatched},
+		{kv.TableEdited, c.checkEdited},
+		{kv.TableRuleID, c.checkRuleID},
+		{kv.TableDIDRule, c.checkDIDRule},
+		{kv.TableRuleEnd, c.checkRuleEnd},
+		{kv.TableRuleWake, c.checkRuleWake},
+		{kv.TableDatasetLock, c.checkDatasetLock},
+		{kv.TableTurn, c.checkTurn},
+		{kv.TableWaitingRule, c.checkWaitingRule},
+		{kv.TableUnsettled, c.checkUnsettled}, // after the turns
+		{kv.TableRule, c.checkRuleRecord},     // after everything that counts locks
+		{kv.TableRuleHistory, c.checkRuleHistory},
+		{kv.TableTransfer, c.checkTransfer},
+		{kv.TableTransferQueue, c.checkTransferQueue},
+		{kv.TableTransferCount, c.checkTransferCount},
+		{kv.TableActivityQueue, c.checkActivityQueue},
+		{kv.TableCopyLease, c.checkCopyLease},
+		{kv.TableRunning, c.checkRunningCopies},
+		{kv.TableCopyLimit, c.checkCopyLimit},
+		{kv.TableTry, c.checkTry},
+		{kv.TableLinkLoad, c.checkLinkLoad},
+		{kv.TableMover, c.checkMover},
+		{kv.TableObsolete, c.checkObsolete},
+		{kv.TableTraffic, c.checkTraffic},
+		{kv.TableAccountUsage, c.checkAccountUsage},
+		{kv.TableLocalLimit, c.checkLocalLimit},
+		{kv.TableGlobalLimit, c.checkGlobalLimit},
+		{kv.TableUsageHistory, c.checkUsageHistory},
+		{kv.TableChange, c.checkChange},
+		{kv.TableTrash, c.checkTrashEntry},
+		{kv.TableTrashAge, c.trashIndexCheck(kv.TableTrashAge)},
+		{kv.TableTrashDue, c.trashIndexCheck(kv.TableTrashDue)},
+		{kv.TableTrashName, c.trashIndexCheck(kv.TableTrashName)},
+		{kv.TableTrashPath, c.trashIndexCheck(kv.TableTrashPath)},
+		{kv.TableTrashSize, c.checkTrashSize},
+		{kv.TableTrashSnapshot, c.checkTrashSnapshot},
 	} {
-		if err := c.scan(table.table, table.check); err != nil {
+		if err := c.scanTable(table.table, table.check); err != nil {
 			return err
 		}
 	}
-	c.missingCounters()
-	c.missingUsage()
-	c.missingClaims()
-	c.missingTransferCounts()
+	c.reportMissingCounters()
+	c.reportMissingUsage()
+	c.reportMissingClaims()
+	c.reportMissingTransferCounts()
 	return errors.Join(c.found...)
 }
 
@@ -137,32 +137,32 @@ type invariants struct {
 	v       kv.View
 	now     int64                        // the log time, 0 in a store without one
 	tallies map[uint32]*rse.Counters     // recounted, by RSE
-	changes struct{ last, total uint64 } // of the feed's records so far
+	changes struct{ last, total uint64 } // last revision and total bytes of the feed's records checked so far
 	found   []error
 	index   *metaindex.Check
 
-	ruling  bool                     // there are rules
-	settled bool                     // no command has left locks to settle
-	locks   map[uint64]*lockTally    // recounted, by rule
-	used    map[[2]uint32]rse.Tally  // recounted, by account and RSE
-	claims  map[[2]uint32]rse.Claims // recounted, by account and RSE
+	hasRules bool                     // there are rules
+	settled  bool                     // no command has left locks to settle
+	locks    map[uint64]*lockTally    // recounted, by rule
+	used     map[[2]uint32]rse.Tally  // recounted, by account and RSE
+	claims   map[[2]uint32]rse.Claims // recounted, by account and RSE
 
 	transfers map[string]*transfer.Counts // recounted, by key
-	running   map[string]uint64           // copies, by key
+	running   map[string]uint64           // recounted running copies, by key
 
-	turning bool            // all unsettled entries have turns
-	turns   map[string]bool // what has turns, by the key in kv.TableUnsettled
+	allHaveTurns bool            // all unsettled entries have turns
+	turns        map[string]bool // the keys in kv.TableUnsettled that have turns
 }
 
 var errEnough = errors.New("enough violations")
 
-// scan checks every record of a table. Records that do not parse count as violations, so that one
+// scanTable checks every record of a table. Records that do not parse count as violations, so that one
 // does not hide the others.
-func (c *invariants) scan(table byte, check func(key, value []byte)) error {
+func (c *invariants) scanTable(table byte, check func(key, value []byte)) error {
 	low := []byte{table}
 	err := c.v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
 		key, value = bytes.Clone(key), bytes.Clone(value)
-		err := attempt(func() { check(key[1:], value) })
+		err := runCheck(func() { check(key[1:], value) })
 		var broken *violation
 		switch {
 		case err == nil:
@@ -183,61 +183,61 @@ func (c *invariants) scan(table byte, check func(key, value []byte)) error {
 	return err
 }
 
-func (c *invariants) scope(key, value []byte) {
-	s := get(account.ParseScope(string(key), value))
-	same(value, account.AppendScope(nil, s))
+func (c *invariants) checkScope(key, value []byte) {
+	s := mustGet(account.ParseScope(string(key), value))
+	requireCanonical(value, account.AppendScope(nil, s))
 	checkName("scope", s.Name)
-	_, found := get2(account.Find(c.v, s.Account))
+	_, found := mustGet2(account.Find(c.v, s.Account))
 	require(found, "account %q does not exist", s.Account)
-	c.holds(kv.IDKey(kv.TableScopeID, s.ID), key, "the index by number")
+	c.requireValue(kv.IDKey(kv.TableScopeID, s.ID), key, "the index by number")
 }
 
-func (c *invariants) scopeID(key, value []byte) {
-	id, _ := get2(kv.ParseID(key))
+func (c *invariants) checkScopeID(key, value []byte) {
+	id, _ := mustGet2(kv.ParseID(key))
 	s, err := account.GetScope(c.v, string(value))
 	require(err == nil && s.ID == id, "scope %q does not have this number: %v", value, err)
 }
 
-func (c *invariants) account(key, value []byte) {
-	a := get(account.ParseRecord(string(key), value))
-	same(value, account.AppendRecord(nil, a))
+func (c *invariants) checkAccount(key, value []byte) {
+	a := mustGet(account.ParseRecord(string(key), value))
+	requireCanonical(value, account.AppendRecord(nil, a))
 	checkName("account", a.Name)
-	c.holds(kv.IDKey(kv.TableAccountID, a.ID), key, "the index by number")
+	c.requireValue(kv.IDKey(kv.TableAccountID, a.ID), key, "the index by number")
 }
 
-func (c *invariants) accountID(key, value []byte) {
-	id, _ := get2(kv.ParseID(key))
+func (c *invariants) checkAccountID(key, value []byte) {
+	id, _ := mustGet2(kv.ParseID(key))
 	a, err := account.Get(c.v, string(value))
 	require(err == nil && a.ID == id, "account %q does not have this number: %v", value, err)
 }
 
-// answer checks that a stored answer is in the index of expiries.
-func (c *invariants) answer(key, value []byte) {
-	a := parsed(value, account.ParseAnswer, account.AppendAnswer)
+// checkAnswer checks that the stored result of an idempotency key is in the index of expiries.
+func (c *invariants) checkAnswer(key, value []byte) {
+	a := mustParse(value, account.ParseAnswer, account.AppendAnswer)
 	place := append([]byte{kv.TableAnswer}, key...)
-	c.holds(account.OnceExpiryKey(a.Expires, place), nil, "the index of expiries of answers")
+	c.requireValue(account.OnceExpiryKey(a.Expires, place), nil, "the index of expiries of answers")
 }
 
-// answerExpiry checks that the index of expiries refers to an answer that expires at that time.
-func (c *invariants) answerExpiry(key, value []byte) {
-	at, rest := get2(kv.ParseNumber(key))
-	b, found := get2(c.v.Get(append([]byte{kv.TableAnswer}, rest...)))
+// checkAnswerExpiry checks that the index of expiries refers to an answer that expires at that time.
+func (c *invariants) checkAnswerExpiry(key, value []byte) {
+	at, rest := mustGet2(kv.ParseNumber(key))
+	b, found := mustGet2(c.v.Get(append([]byte{kv.TableAnswer}, rest...)))
 	a, err := account.ParseAnswer(bytes.Clone(b))
 	require(found && err == nil && uint64(a.Expires) == at, "no answer expires at %d", at)
-	same(value, nil)
+	requireCanonical(value, nil)
 }
 
-// change checks a record of the feed: it is canonical, its events follow those of the record
+// checkChange checks a record of the feed: it is canonical, its events follow those of the record
 // before, and its size is counted.
-func (c *invariants) change(key, value []byte) {
+func (c *invariants) checkChange(key, value []byte) {
 	whole := append([]byte{kv.TableChange}, key...)
-	record := get(changes.OpenRecord(whole, value))
-	feed := get(changes.GetFeed(c.v))
+	record := mustGet(changes.OpenRecord(whole, value))
+	feed := mustGet(changes.GetFeed(c.v))
 	last, total := c.changes.last, c.changes.total
 	c.changes.last, c.changes.total = record.Last, record.Total+changes.RecordSize(whole, value)
 	require(record.First() > last, "it begins with revision %d, the one before ends with %d", record.First(), last)
 	require(record.Last > feed.Through, "it is older than revision %d, up to which the feed has been trimmed", feed.Through)
 	require(last == 0 || record.Total == total, "%d bytes come before it, not %d", total, record.Total)
 	require(c.changes.total <= feed.Total, "the feed has %d bytes, not %d", c.changes.total, feed.Total)
-	require(bytes.Equal(get(record.Encode()), value), "the encoding is not canonical")
+	require(bytes.Equal(mustGet(record.Encode()), value), "the encoding is not canonical")
 }

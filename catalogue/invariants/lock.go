@@ -16,7 +16,7 @@ import (
 // lockTally is the recount of the locks of one rule.
 type lockTally struct {
 	OK, Replicating, Stuck, Datasets, Unsettled uint64
-	// held is by RSE.
+	// held is the locked files and bytes by RSE.
 	held map[uint32]rse.Tally
 }
 
@@ -27,10 +27,10 @@ func (c *invariants) locksOf(number uint64) *lockTally {
 	return c.locks[number]
 }
 
-// fileLocks counts the locks on a file and checks what they protect. If no lock is left to settle,
-// they are those that the rules on the file and above it want.
-func (c *invariants) fileLocks(ref kv.Ref, d *did.DID) {
-	if !c.ruling {
+// checkFileLocks counts the locks on a file, and checks that locked replicas have no tombstone. If all
+// locks are settled, they must match the rules on the file and its ancestors.
+func (c *invariants) checkFileLocks(ref kv.Ref, d *did.DID) {
+	if !c.hasRules {
 		require(!d.IsLocked(), "a replica is locked, and there are no rules")
 		return
 	}
@@ -44,7 +44,7 @@ func (c *invariants) fileLocks(ref kv.Ref, d *did.DID) {
 		}
 	}
 	if c.settled {
-		c.wanted(ref, d, func(r *rule.Rule) uint32 { return locked[r.Number] }, len(locked))
+		c.checkWantedLocks(ref, d, func(r *rule.Rule) uint32 { return locked[r.Number] }, len(locked))
 	}
 }
 
@@ -64,12 +64,12 @@ func (c *invariants) countLock(number uint64, d *did.DID, r *did.Replica) {
 	c.used[at] = add(c.used[at])
 }
 
-// wanted checks that a file or a dataset has the locks that rules want there, and no others. has
-// returns how many copies a rule locks; all is how many rules lock anything there.
-func (c *invariants) wanted(ref kv.Ref, d *did.DID, has func(r *rule.Rule) uint32, all int) {
-	above := c.above(ref, d, nil)
+// checkWantedLocks checks that a file or a dataset has exactly the locks that its rules want. has
+// returns the number of copies that a rule locks, and all is the number of rules that have locks on it.
+func (c *invariants) checkWantedLocks(ref kv.Ref, d *did.DID, has func(r *rule.Rule) uint32, all int) {
+	above := c.appendAncestors(ref, d, nil)
 	if d.Lost {
-		_, leaving := get2(catalogue.LoadFileStep(c.v, ref))
+		_, leaving := mustGet2(catalogue.LoadFileStep(c.v, ref))
 		require(all == 0 && (len(above) == 0 || leaving), "the file is lost, and in %d collections, with %d locks", len(above), all)
 		return
 	}
@@ -83,41 +83,41 @@ func (c *invariants) wanted(ref kv.Ref, d *did.DID, has func(r *rule.Rule) uint3
 			if locks > 0 {
 				applying++
 			}
-			wantedBy(r, locks)
+			checkLockCount(r, locks)
 		}
 	}
 	require(applying == all, "%d rules lock it, and only %d of them are on it or above it", all, applying)
 }
 
-// wantedBy checks how many copies of something a rule locks that applies to it.
-func wantedBy(r *rule.Rule, locks uint32) {
+// checkLockCount checks the number of copies that a rule locks of one file or dataset.
+func checkLockCount(r *rule.Rule, locks uint32) {
 	want := r.Copies
 	switch {
 	case r.Ending, r.State == command.RuleWaitingApproval, r.State == command.RuleInject:
 		want = 0
 	case locks < want && (r.Unmet || r.State == command.RuleSuspended):
-		return // there was no room for it, or the rule does not follow its DID
+		return // the rule lacked quota or space, or is suspended
 	}
 	require(locks == want, "rule %d locks %d copies, not %d", r.Number, locks, want)
 }
 
-// above appends the collections above a DID at any level to all, each once.
-func (c *invariants) above(ref kv.Ref, d *did.DID, all []kv.Ref) []kv.Ref {
-	for _, parent := range get(did.ListParents(c.v, ref, d)) {
+// appendAncestors appends a DID's ancestors at any depth to all, each once.
+func (c *invariants) appendAncestors(ref kv.Ref, d *did.DID, all []kv.Ref) []kv.Ref {
+	for _, parent := range mustGet(did.ListParents(c.v, ref, d)) {
 		if !slices.Contains(all, parent) {
-			all = c.above(parent, get(did.MustLoad(c.v, parent)), append(all, parent))
+			all = c.appendAncestors(parent, mustGet(did.MustLoad(c.v, parent)), append(all, parent))
 		}
 	}
 	return all
 }
 
-// datasetLocks checks the locks on a dataset in the same way.
-func (c *invariants) datasetLocks(ref kv.Ref, d *did.DID) {
-	if !c.ruling || !c.settled {
+// checkDatasetLocks checks that the locks on a dataset match its rules, if all locks are settled.
+func (c *invariants) checkDatasetLocks(ref kv.Ref, d *did.DID) {
+	if !c.hasRules || !c.settled {
 		return
 	}
-	locks := get(rule.DatasetLocks(c.v, ref))
-	c.wanted(ref, d, func(r *rule.Rule) uint32 {
+	locks := mustGet(rule.DatasetLocks(c.v, ref))
+	c.checkWantedLocks(ref, d, func(r *rule.Rule) uint32 {
 		for i := range locks {
 			if locks[i].Rule == r.Number {
 				return uint32(len(locks[i].RSEs))
@@ -127,16 +127,16 @@ func (c *invariants) datasetLocks(ref kv.Ref, d *did.DID) {
 	}, len(locks))
 }
 
-func (c *invariants) datasetLock(key, value []byte) {
-	l := get(rule.ParseDatasetLock(append([]byte{kv.TableDatasetLock}, key...), value))
+func (c *invariants) checkDatasetLock(key, value []byte) {
+	l := mustGet(rule.ParseDatasetLock(append([]byte{kv.TableDatasetLock}, key...), value))
 	r := c.mustRule(l.Rule)
 	require(r.Grouping != command.GroupNone && len(l.RSEs) > 0, "rule %d locks no dataset, or nowhere: %s at %v", l.Rule, r.Grouping, l.RSEs)
 	c.locksOf(l.Rule).Datasets++
-	same(value, rule.AppendDatasetLock(nil, &l))
+	requireCanonical(value, rule.AppendDatasetLock(nil, &l))
 }
 
-// ruleCounters compares the counters of a rule with the recount of its locks.
-func (c *invariants) ruleCounters(r *rule.Rule) {
+// checkRuleCounters compares the counters of a rule with the recount of its locks.
+func (c *invariants) checkRuleCounters(r *rule.Rule) {
 	t := c.locksOf(r.Number)
 	stored := lockTally{OK: r.OK, Replicating: r.Replicating, Stuck: r.Stuck, Datasets: r.DatasetLocks, Unsettled: r.Unsettled, held: t.held}
 	require(reflect.DeepEqual(stored, *t), "its locks are %+v, recounted %+v", stored, *t)
@@ -149,36 +149,36 @@ func (c *invariants) ruleCounters(r *rule.Rule) {
 	require(len(r.Held) == len(t.held), "it holds something at %d RSEs, recounted at %d", len(r.Held), len(t.held))
 }
 
-// accountUsage compares the usage of an account with the recount of the locks.
-func (c *invariants) accountUsage(key, value []byte) {
-	u := get(limit.ParseUsage(append([]byte{kv.TableAccountUsage}, key...), value))
-	same(value, limit.AppendUsage(nil, &u))
-	get(kv.AccountName(c.v, c.atRSE(key)))
+// checkAccountUsage compares the usage of an account with the recount of the locks.
+func (c *invariants) checkAccountUsage(key, value []byte) {
+	u := mustGet(limit.ParseUsage(append([]byte{kv.TableAccountUsage}, key...), value))
+	requireCanonical(value, limit.AppendUsage(nil, &u))
+	mustGet(kv.AccountName(c.v, c.accountOfKey(key)))
 	at := [2]uint32{u.Account, u.RSE}
 	recounted := c.used[at]
 	delete(c.used, at)
 	require(u.Tally == recounted, "the rules of the account lock %+v, recounted %+v", u.Tally, recounted)
 }
 
-// missingUsage reports locks that no usage counts.
-func (c *invariants) missingUsage() {
+// reportMissingUsage reports locks whose account has no usage record at their RSE.
+func (c *invariants) reportMissingUsage() {
 	for at, t := range c.used {
-		c.found = append(c.found, violated("account %d locks %+v at RSE %d and has no usage there", at[0], t, at[1]))
+		c.found = append(c.found, newViolation("account %d locks %+v at RSE %d and has no usage there", at[0], t, at[1]))
 	}
 }
 
-// findRules finds out what can be said about locks. While an expired collection loses its files,
-// they may still have the locks that they had through it.
+// findRules determines which checks of locks apply. While an expired collection loses its files, they
+// may still have the locks that they had through it.
 func (c *invariants) findRules() error {
 	for _, err := range rule.All(c.v) {
 		if err != nil {
 			return err
 		}
-		c.ruling = true
+		c.hasRules = true
 		break
 	}
 	var err error
-	if c.turning, err = rule.AllHaveTurns(c.v); err != nil {
+	if c.allHaveTurns, err = rule.AllHaveTurns(c.v); err != nil {
 		return err
 	}
 	unsettled, err := rule.AnyUnsettled(c.v)

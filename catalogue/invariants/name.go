@@ -14,21 +14,21 @@ func checkText(what, text string, longest int) {
 	require(names.ValidName(text, longest), "the %s %.64q is not a text of 1 to %d bytes without control characters", what, text, longest)
 }
 
-func (c *invariants) identity(key, _ []byte) {
-	_, identity := first(key)
+func (c *invariants) checkIdentity(key, _ []byte) {
+	_, identity := splitFirstByte(key)
 	checkText("identity", string(identity), account.MaxIdentityName)
 }
 
-func (c *invariants) accountAttribute(key, _ []byte) {
-	accountName, attribute := get2(kv.ParseText0(key))
+func (c *invariants) checkAccountAttribute(key, _ []byte) {
+	accountName, attribute := mustGet2(kv.ParseText0(key))
 	_, found, err := account.Find(c.v, accountName)
 	require(found && err == nil, "account %q does not exist (%v)", accountName, err)
 	checkText("attribute", string(attribute), names.MaxText)
 }
 
-func (c *invariants) joinToken(key, value []byte) {
+func (c *invariants) checkJoinToken(key, value []byte) {
 	if len(key) != account.JoinTokenDigestLen {
 		must(kv.ErrKey)
 	}
-	get(account.ParseJoinToken(value))
+	mustGet(account.ParseJoinToken(value))
 }

@@ -12,26 +12,27 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// custody checks who has vouched for a replica and what rules have borrowed, and counts its claims.
-func (c *invariants) custody(ref kv.Ref, d *did.DID, r *did.Replica) {
+// checkCustody checks the fields that record who vouched for a replica and whether a rule borrowed it,
+// and counts its claims.
+func (c *invariants) checkCustody(ref kv.Ref, d *did.DID, r *did.Replica) {
 	if r.Claimant == 0 && r.Registrant == 0 && r.Verified == 0 && !r.Adopted && !r.Offered && !r.Borrowed {
 		return
 	}
-	require(get(kv.Reached(c.v, kv.Level10)), "the replica at RSE %d has fields of a later feature level", r.RSE)
+	require(mustGet(kv.Reached(c.v, kv.Level10)), "the replica at RSE %d has fields of a later feature level", r.RSE)
 	require(r.Verified == 0 || r.IsSource(), "the replica at RSE %d is verified, and is %s or claimed", r.RSE, r.State)
 	require(c.now == 0 || r.Verified <= c.now, "the replica at RSE %d was verified after the log time %d", r.RSE, c.now)
 	require(!r.Adopted || r.Claimant == 0, "the replica at RSE %d is both adopted and claimed", r.RSE)
 	require(!r.Offered || r.Claimant != 0 && !r.IsPresent(), "the replica at RSE %d is offered, and is %s or vouched for", r.RSE, r.State)
 	require(len(r.Locks) > 0 || !r.Offered && !r.Borrowed, "the replica at RSE %d is offered or borrowed without a lock", r.RSE)
 	if r.Claimant != 0 {
-		get(kv.AccountName(c.v, r.Claimant))
-		c.holds(did.ClaimedKey(r.RSE, ref), nil, "the index of claimed replicas")
+		mustGet(kv.AccountName(c.v, r.Claimant))
+		c.requireValue(did.ClaimedKey(r.RSE, ref), nil, "the index of claimed replicas")
 	}
 	account, claims := custody.ClaimsOf(r, d.Bytes)
 	if claims == (rse.Claims{}) {
 		return
 	}
-	get(kv.AccountName(c.v, account))
+	mustGet(kv.AccountName(c.v, account))
 	if c.claims == nil {
 		c.claims = map[[2]uint32]rse.Claims{}
 	}
@@ -41,18 +42,18 @@ func (c *invariants) custody(ref kv.Ref, d *did.DID, r *did.Replica) {
 	}
 }
 
-// claimed checks that the index of claimed replicas refers to one.
-func (c *invariants) claimed(key, value []byte) {
-	at, rest := get2(kv.ParseID(key))
-	d := get(did.MustLoad(c.v, get(kv.ParseRef(rest))))
+// checkClaimed checks that an entry in the index of claimed replicas refers to a claimed replica.
+func (c *invariants) checkClaimed(key, value []byte) {
+	at, rest := mustGet2(kv.ParseID(key))
+	d := mustGet(did.MustLoad(c.v, mustGet(kv.ParseRef(rest))))
 	i, found := d.Replica(at)
 	require(found && d.Replicas[i].Claimant != 0, "the replica is gone, or is vouched for")
-	same(value, nil)
+	requireCanonical(value, nil)
 }
 
-// accountClaims compares the claims of an account at an RSE with the recount.
-func (c *invariants) accountClaims(key, value []byte) {
-	stored := get(rse.ParseClaims(append([]byte{kv.TableClaims}, key...), value))
+// checkAccountClaims compares the claims of an account at an RSE with the recount.
+func (c *invariants) checkAccountClaims(key, value []byte) {
+	stored := mustGet(rse.ParseClaims(append([]byte{kv.TableClaims}, key...), value))
 	at := [2]uint32{stored.Account, stored.RSE}
 	recounted := c.claims[at]
 	delete(c.claims, at)
@@ -62,7 +63,7 @@ func (c *invariants) accountClaims(key, value []byte) {
 	require(stored.Claims == recounted, "claims %+v, recounted %+v", stored.Claims, recounted)
 }
 
-func (c *invariants) missingClaims() {
+func (c *invariants) reportMissingClaims() {
 	byAccount := func(a, b [2]uint32) int { return cmp.Or(cmp.Compare(a[0], b[0]), cmp.Compare(a[1], b[1])) }
 	for _, at := range slices.SortedFunc(maps.Keys(c.claims), byAccount) {
 		if len(c.found) < maxViolations {

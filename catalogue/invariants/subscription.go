@@ -6,23 +6,25 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/subscription"
 )
 
-// subscription checks that a subscription belongs to an account and has a filter that can be read.
-func (c *invariants) subscription(key, value []byte) {
-	s := get(subscription.ParseRecord(append([]byte{kv.TableSubscription}, key...), value))
-	get(kv.AccountName(c.v, s.Account))
-	get(subscription.ParseFilter(s.Filter, true))
-	same(value, subscription.AppendRecord(nil, s))
+// checkSubscription checks that a subscription belongs to an account and has a filter that can be read.
+func (c *invariants) checkSubscription(key, value []byte) {
+	s := mustGet(subscription.ParseRecord(append([]byte{kv.TableSubscription}, key...), value))
+	mustGet(kv.AccountName(c.v, s.Account))
+	mustGet(subscription.ParseFilter(s.Filter, true))
+	requireCanonical(value, subscription.AppendRecord(nil, s))
 }
 
-// unmatched checks the name of a collection. It may be gone by now.
-func (c *invariants) unmatched(key, value []byte) {
-	get(kv.ParseRef(key))
-	same(value, nil)
+// checkUnmatched checks the key of a collection that subscriptions have yet to match. The collection
+// may no longer exist.
+func (c *invariants) checkUnmatched(key, value []byte) {
+	mustGet(kv.ParseRef(key))
+	requireCanonical(value, nil)
 }
 
-// edited checks a collection that waits for another comparison. It may be gone by now.
-func (c *invariants) edited(key, value []byte) {
+// checkEdited checks an entry for a collection that subscriptions must match again. The collection may
+// no longer exist.
+func (c *invariants) checkEdited(key, value []byte) {
 	_, earlier, err := subscription.ParseEdited(key, value)
-	get(earlier, err)
-	same(value, did.AppendMetadata(nil, earlier))
+	mustGet(earlier, err)
+	requireCanonical(value, did.AppendMetadata(nil, earlier))
 }

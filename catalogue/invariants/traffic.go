@@ -6,16 +6,16 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 )
 
-func (c *invariants) traffic(key, value []byte) {
-	source, rest := get2(kv.ParseID(key))
-	destination, rest := get2(kv.ParseID(rest))
-	endOf(rest)
+func (c *invariants) checkTraffic(key, value []byte) {
+	source, rest := mustGet2(kv.ParseID(key))
+	destination, rest := mustGet2(kv.ParseID(rest))
+	requireKeyEnd(rest)
 	if source != 0 {
-		get(rse.ByID(c.v, source))
+		mustGet(rse.ByID(c.v, source))
 	}
-	get(rse.ByID(c.v, destination))
-	t := get(transfer.ParseTraffic(append([]byte{kv.TableTraffic}, key...), value))
-	same(value, transfer.AppendTraffic(nil, t))
+	mustGet(rse.ByID(c.v, destination))
+	t := mustGet(transfer.ParseTraffic(append([]byte{kv.TableTraffic}, key...), value))
+	requireCanonical(value, transfer.AppendTraffic(nil, t))
 	for i, w := range t.Weeks {
 		require(w.Start == rse.WeekOf(w.Start), "a week begins at %d", w.Start)
 		require(i == 0 || t.Weeks[i-1].Start < w.Start, "the weeks are not in order")

@@ -6,16 +6,16 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// keptBytes bounds the records that a view keeps. When it is reached, the view starts over.
+// keptBytes bounds the size of a view's cache. At the limit, the view clears the cache.
 const keptBytes = 1 << 20
 
-// view spares the store the reads that a check repeats for every file: those of its scope, RSEs and
-// dataset, and those of tables that have nothing about it.
+// view caches the reads that a check repeats for every file: the records of its scope, RSEs and
+// dataset, and the key ranges that are empty.
 type view struct {
 	store     kv.View
-	gaps      [256]gap          // by table, the last one that a read has fallen into
+	gaps      [256]gap          // by table, the gap that a read last fell into
 	recent    map[string][]byte // records that were found
-	bytes     int               // in recent
+	bytes     int               // size of recent
 	reference kv.ReferenceCache
 }
 
@@ -71,7 +71,7 @@ func (v *view) Scan(low, high []byte, visit func(key, value []byte) (bool, error
 	return v.findGap(low)
 }
 
-// findGap notes how far a table has no key from low on.
+// findGap records the empty range of a table that begins at low.
 func (v *view) findGap(low []byte) error {
 	g := gap{bytes.Clone(low), kv.PrefixEnd(low[:1])}
 	err := v.store.Scan(g.low, g.high, func(key, _ []byte) (bool, error) {

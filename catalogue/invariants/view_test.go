@@ -27,8 +27,8 @@ func TestViewShowsWhatTheStoreHas(t *testing.T) {
 		v := newView(store)
 		for range 500 {
 			key := anyKey()
-			want, there := get2(store.Get(key))
-			value, found := get2(v.Get(key))
+			want, there := mustGet2(store.Get(key))
+			value, found := mustGet2(v.Get(key))
 			assert.Equal(t, there, found, "key %x", key)
 			assert.Len(t, value, len(want), "key %x", key)
 			low := anyKey()

@@ -11,23 +11,23 @@ import (
 )
 
 const (
-	// attributePerHour is the attribute of an RSE that says how many of its replicas may be declared in an hour.
+	// attributePerHour is the RSE attribute that limits the declarations per hour.
 	attributePerHour = "damaged_per_hour"
 	defaultPerHour   = 100
 )
 
-// declaredHour counts the replicas of an RSE that were declared in the hour that began with the first of them.
+// declaredHour counts an RSE's declarations in a one-hour window that starts with the first of them.
 type declaredHour struct {
 	began int64 // log time in microseconds
 	count uint64
-	left  uint64 // how many more may be declared
+	left  uint64 // remaining declarations in this window
 }
 
 func hourKey(element *rse.RSE) []byte { return kv.SystemKey(fmt.Sprintf("damaged/%d", element.ID)) }
 
-// loadHour returns the hour of a log time.
+// loadHour returns the RSE's window at the log time now. It starts a new window if the stored one has ended.
 func loadHour(v kv.View, now int64, element *rse.RSE) (declaredHour, error) {
-	hour := declaredHour{began: now, left: numberOf(element, attributePerHour, defaultPerHour)}
+	hour := declaredHour{began: now, left: positiveAttribute(element, attributePerHour, defaultPerHour)}
 	b, found, err := v.Get(hourKey(element))
 	if err != nil || !found {
 		return hour, err
@@ -44,13 +44,13 @@ func loadHour(v kv.View, now int64, element *rse.RSE) (declaredHour, error) {
 	return hour, nil
 }
 
-func (h *declaredHour) store(tx kv.Writer, element *rse.RSE) {
+func (h *declaredHour) storeHour(tx kv.Writer, element *rse.RSE) {
 	b := binary.AppendVarint([]byte{kv.SystemFormat}, h.began)
 	tx.Put(hourKey(element), binary.AppendUvarint(b, h.count))
 }
 
-// numberOf returns the value of an attribute that is a number above 0, and otherwise the usual one.
-func numberOf(element *rse.RSE, key string, usual uint64) uint64 {
+// positiveAttribute returns the value of an RSE attribute if it is a positive integer, and otherwise usual.
+func positiveAttribute(element *rse.RSE, key string, usual uint64) uint64 {
 	text, _ := element.Attribute(key)
 	if n, err := strconv.ParseUint(text, 10, 32); err == nil && n > 0 {
 		return n

@@ -40,8 +40,7 @@ type replicaListing struct {
 	// wanted are the schemes that the client named explicitly.
 	wanted      []string
 	contentType string
-	// brief and glfn are options of a metalink: the brief form of URL elements, and the catalogue's name in
-	// the glfn element.
+	// brief and glfn are the options of a metalink; see rucio.NewMetalinkEncoder.
 	brief bool
 	glfn  string
 	// limit is the maximum number of PFNs per file, or -1 for all. order sorts the PFNs for client.

@@ -80,7 +80,7 @@ func BenchmarkDigest(b *testing.B) {
 		o.Put(scriptKey(fmt.Sprintf("%09d", i)), bytes.Repeat([]byte{byte(i)}, 60))
 	}
 	m.state.applied = position{3, 1}
-	require.NoError(b, m.commit())
+	require.NoError(b, m.commitBatch())
 	for b.Loop() {
 		stateDigest(b, m)
 	}

@@ -8,8 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// keepChanges ends a command that took effect: what it has noted becomes a record of the change feed.
-func (m *Machine) keepChanges(at kv.Stamp, index uint64) {
+// recordChanges advances the revision after a command, and writes the command's events as one record of
+// the change feed.
+func (m *Machine) recordChanges(at kv.Stamp, index uint64) {
 	noted := &m.overlay.noted
 	m.state.revision += max(noted.Count(), 1)
 	key, value := noted.Record(at, index, m.state.feed.Total)
@@ -21,7 +22,8 @@ func (m *Machine) keepChanges(at kv.Stamp, index uint64) {
 	m.state.feedChanged = true
 }
 
-// trimChanges ends the batch with this entry; commit then removes the records that are to go.
+// trimChanges executes TrimChanges. It ends the batch with this entry, and commitBatch then deletes the
+// trimmed records.
 func trimChanges(m *Machine, at kv.Stamp, c *command.TrimChanges) ([]byte, error) {
 	feed, due, err := changes.Trim(m.state.feed, at, c)
 	if err != nil || !due {
@@ -31,8 +33,8 @@ func trimChanges(m *Machine, at kv.Stamp, c *command.TrimChanges) ([]byte, error
 	return nil, nil
 }
 
-// trim removes what the feed no longer holds, after the writes of the batch.
-func (m *Machine) trim(batch *pebble.Batch) error {
+// deleteTrimmed adds the deletion of the feed's trimmed records to a batch, after its other writes.
+func (m *Machine) deleteTrimmed(batch *pebble.Batch) error {
 	if !m.trimDue {
 		return nil
 	}

@@ -18,12 +18,12 @@ func (m *Machine) ClusterID() ([16]byte, bool) {
 	return [16]byte{}, false
 }
 
-// Refound makes the state that of a new cluster, without an entry of the log, and returns when that is on disk. Only
-// a machine without Raft may do it. With replace, the state remembers the old cluster (Replaced).
-// Deletions are paused, because the state may lack the latest writes of the old cluster.
+// Refound gives the state a new cluster id, without a log entry, and returns when that is on disk. Call
+// it only on a machine without Raft. With replace, the state remembers the old cluster (see Replaced).
+// Refound pauses deletions, because the state may lack the latest writes of the old cluster.
 func (m *Machine) Refound(ctx context.Context, id [16]byte, replace bool) error {
 	m.mu.Lock()
-	err := m.refound(id, replace)
+	err := m.setClusterID(id, replace)
 	m.mu.Unlock()
 	if err != nil {
 		return err
@@ -31,8 +31,8 @@ func (m *Machine) Refound(ctx context.Context, id [16]byte, replace bool) error 
 	return m.Flush(ctx)
 }
 
-func (m *Machine) refound(id [16]byte, replace bool) error {
-	if err := m.usable(); err != nil {
+func (m *Machine) setClusterID(id [16]byte, replace bool) error {
+	if err := m.checkUsable(); err != nil {
 		return err
 	}
 	if m.state.clusterID == nil {
@@ -45,8 +45,8 @@ func (m *Machine) refound(id [16]byte, replace bool) error {
 	}
 	kv.PutClusterID(m.overlay, id)
 	kv.PutSetting(m.overlay, kv.SettingPauseDeletions, "true")
-	if err := m.commit(); err != nil {
-		m.fail(fmt.Errorf("give the state a new cluster id: %w", err))
+	if err := m.commitBatch(); err != nil {
+		m.latchFailure(fmt.Errorf("give the state a new cluster id: %w", err))
 		return m.Err()
 	}
 	m.state.clusterID = &id
@@ -54,9 +54,10 @@ func (m *Machine) refound(id [16]byte, replace bool) error {
 	return nil
 }
 
-// Rewind sets the log time back to a time in microseconds, without an entry of the log, and with it the times of
-// records that are later. It does nothing if the log time is not later. Only a machine without Raft may do it, and
-// Refound must follow. If Rewind is interrupted, the log time is unchanged, and it can run again.
+// Rewind sets the log time back to a time in microseconds, without a log entry. It also sets back the
+// later times in records. It does nothing if the log time is not later. Call it only on a machine
+// without Raft, and then call Refound. If Rewind is interrupted, the log time is unchanged, and it can
+// run again.
 func (m *Machine) Rewind(ctx context.Context, to int64) (err error) {
 	v, err := m.View()
 	if err != nil {
@@ -68,27 +69,27 @@ func (m *Machine) Rewind(ctx context.Context, to int64) (err error) {
 	if m.state.time <= to {
 		return nil
 	}
-	m.overlay.begin()
+	m.overlay.beginCommand()
 	err = rewind.Records(v, m.overlay, to, func() error {
 		if m.overlay.size() > commitBytes {
-			if err := m.commit(); err != nil {
+			if err := m.commitBatch(); err != nil {
 				return err
 			}
 		}
-		m.overlay.begin()
+		m.overlay.beginCommand()
 		return ctx.Err()
 	})
 	if err == nil {
 		m.state.time = to
-		err = m.commit()
+		err = m.commitBatch()
 	}
 	if err != nil {
-		m.fail(fmt.Errorf("set the log time back: %w", err))
+		m.latchFailure(fmt.Errorf("set the log time back: %w", err))
 	}
 	return m.Err()
 }
 
-// Replaced reports whether this state's cluster has taken the place of another one.
+// Replaced reports whether this state's cluster has replaced the cluster with the given id.
 func (m *Machine) Replaced(id [16]byte) (bool, error) {
 	v, err := m.View()
 	if err != nil {

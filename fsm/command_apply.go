@@ -16,41 +16,42 @@ import (
 // errDirty is the failure of a command that was refused after it had written, if Config.Strict is set.
 var errDirty = errors.New("command was refused after it had written")
 
-// applyCommand executes a command, unless its session answers it.
+// applyCommand executes a command, unless its session shows that it is a duplicate or stale.
 func (m *Machine) applyCommand(index uint64, c *command.Command) (command.Result, error) {
-	run, known := m.rows[c.Type]
+	run, known := m.handlers[c.Type]
 	if !known {
 		return command.Result{}, errors.New("unknown command")
 	}
 	if c.Session == (command.SessionID{}) {
-		return m.execute(index, run, c)
+		return m.executeCommand(index, run, c)
 	}
-	s, answer, outcome := m.state.sessions.answer(index, c)
+	s, answer, outcome := m.state.sessions.checkDuplicate(index, c)
 	if outcome != "" {
-		m.stats.command(c.Type, outcome)
+		m.stats.countCommand(c.Type, outcome)
 		return answer, nil
 	}
-	result, err := m.execute(index, run, c)
+	result, err := m.executeCommand(index, run, c)
 	if err == nil {
-		s.keep(c.Seq, result)
-		m.state.sessions.touch(s)
+		s.keepResult(c.Seq, result)
+		m.state.sessions.markChanged(s)
 	}
 	return result, err
 }
 
-// execute runs a command and returns its result. Refusals are results; after an error the machine must stop.
-func (m *Machine) execute(index uint64, run *row, c *command.Command) (command.Result, error) {
+// executeCommand runs a command and returns its result. A refusal is a result. After an error, the
+// machine must stop.
+func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.Command) (command.Result, error) {
 	if c.Type == command.TypeOnce {
-		return m.once(index, c)
+		return m.executeOnce(index, c)
 	}
-	m.overlay.begin()
+	m.overlay.beginCommand()
 	at := kv.Stamp{Revision: m.state.revision + 1, Time: m.state.time, Issuer: c.Issuer}
-	started := time.Now() // for metrics and pacing: nothing of the state comes from it
-	payload, err := m.bounded(run, at, c.Payload, started)
-	took, work := time.Since(started), m.overlay.cost.total(len(c.Payload))
+	started := time.Now() // only for metrics and pacing; it does not affect the state
+	payload, err := m.runWithLimits(run, at, c.Payload, started)
+	took, work := time.Since(started), m.overlay.cost.totalWork(len(c.Payload))
 	m.pace.End(took, work)
-	m.stats.applied(c.Type, took)
-	m.slow.note(index, c, started.Add(took), took)
+	m.stats.observeCommand(c.Type, took)
+	m.slow.warnIfSlow(index, c, started.Add(took), took)
 	if c.Issuer == "" {
 		m.ownWork.Add(int64(took))
 	}
@@ -58,15 +59,15 @@ func (m *Machine) execute(index uint64, run *row, c *command.Command) (command.R
 	var refusal *command.Error
 	switch {
 	case err == nil:
-		result.Payload = bytes.Clone(payload) // it may alias what is only valid for the command
-		m.stats.command(c.Type, outcomeDone)
+		result.Payload = bytes.Clone(payload) // it may alias memory that is valid only during the command
+		m.stats.countCommand(c.Type, outcomeDone)
 	case errors.As(err, &refusal):
-		if m.overlay.wrote() && m.cfg.Strict && !run.undoable && m.overlay.cost.exceeded == nil {
+		if m.overlay.hasWritten() && m.cfg.Strict && !run.undoable && m.overlay.cost.exceeded == nil {
 			return command.Result{}, fmt.Errorf("%w: %w", errDirty, err)
 		}
 		m.overlay.rollback()
 		result.Code, result.Message, result.Payload = refusal.Code, refusal.Message, refusal.Details
-		m.stats.command(c.Type, outcomeRefused)
+		m.stats.countCommand(c.Type, outcomeRefused)
 	default:
 		return command.Result{}, err
 	}
@@ -77,13 +78,14 @@ func (m *Machine) execute(index uint64, run *row, c *command.Command) (command.R
 	} else if m.state.timeStands {
 		m.state.debts.Forgive(m.overlay, at.Issuer)
 	}
-	m.keepChanges(at, index)
+	m.recordChanges(at, index)
 	result.Revision = m.state.revision
 	return result, nil
 }
 
-// bounded runs a command within the ceilings that hold for all since kv.Level9.
-func (m *Machine) bounded(run *row, at kv.Stamp, payload []byte, started time.Time) (answer []byte, err error) {
+// runWithLimits runs a command within its issuer's share of work, and within the limits that apply to
+// all commands since kv.Level9.
+func (m *Machine) runWithLimits(run *commandHandler, at kv.Stamp, payload []byte, started time.Time) (answer []byte, err error) {
 	if !m.state.bounded {
 		if m.state.bounded, err = kv.Reached(m.overlay, kv.Level9); err != nil {
 			return nil, err
@@ -104,51 +106,51 @@ func (m *Machine) bounded(run *row, at kv.Stamp, payload []byte, started time.Ti
 			return nil, err
 		}
 	}
-	if err := cost.decode(run.shape, payload); err != nil {
-		cost.settle(0)
+	if err := cost.chargeDecode(run.shape, payload); err != nil {
+		cost.chargeResult(0)
 		return nil, err
 	}
-	answer, err = guarded(run, m, at, payload)
-	if cost.settle(len(answer)); cost.exceeded != nil {
+	answer, err = runRecovering(run, m, at, payload)
+	if cost.chargeResult(len(answer)); cost.exceeded != nil {
 		return nil, cost.exceeded
 	}
 	return answer, err
 }
 
-// guarded returns a panic of a command as an error, so that the node stops in order and names the entry.
-func guarded(run *row, m *Machine, at kv.Stamp, payload []byte) (answer []byte, err error) {
+// runRecovering converts a command's panic into an error, so that the node shuts down cleanly and names the entry.
+func runRecovering(run *commandHandler, m *Machine, at kv.Stamp, payload []byte) (answer []byte, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("panic: %v\n%s", r, debug.Stack())
 		}
 	}()
-	return run.execute(m, at, payload)
+	return run.decodeAndRun(m, at, payload)
 }
 
 const (
 	// slowCommand is the apply time above which a command is logged, because all writes wait for it. On a
 	// busy machine even a small one may take 200 ms.
 	slowCommand = 500 * time.Millisecond
-	// slowPause is the time for which further slow commands are not logged after one was.
+	// slowPause is the minimum time between two warnings about slow commands.
 	slowPause = 10 * time.Second
 )
 
-// slowLog warns of commands that take long, once in slowPause. Apply alone uses it.
+// slowLog warns of slow commands, at most once per slowPause. Only apply uses it.
 type slowLog struct {
-	log     *slog.Logger
-	last    time.Time
-	unnamed int // slow commands since then
+	log        *slog.Logger
+	last       time.Time
+	suppressed int // slow commands since the last warning
 }
 
-func (s *slowLog) note(index uint64, c *command.Command, now time.Time, took time.Duration) {
+func (s *slowLog) warnIfSlow(index uint64, c *command.Command, now time.Time, took time.Duration) {
 	if took < slowCommand {
 		return
 	}
 	if !s.last.IsZero() && now.Sub(s.last) < slowPause {
-		s.unnamed++
+		s.suppressed++
 		return
 	}
 	s.log.Warn("a command took long to apply", "command", c.Type.String(), "index", index, "bytes", len(c.Payload),
-		"issuer", c.Issuer, "seconds", took.Seconds(), "others", s.unnamed)
-	s.last, s.unnamed = now, 0
+		"issuer", c.Issuer, "seconds", took.Seconds(), "others", s.suppressed)
+	s.last, s.suppressed = now, 0
 }

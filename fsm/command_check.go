@@ -11,11 +11,13 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// errNestedUnknown refuses what only the leader checks: apply accepts an unknown field inside of a message.
+// errNestedUnknown refuses a command with unknown fields in a nested message. Only the leader checks
+// this, and apply accepts such fields.
 var errNestedUnknown = errors.New("unknown fields in a message of it")
 
-// Check returns why some member would stop at the command, or refuse one of its texts, as a *command.Error; nil if it
-// is safe to append. The leader asks before it appends. Any other error is one of the machine itself.
+// Check returns nil if a command is safe to append to the log. It returns a *command.Error if some
+// member would stop at the command or refuse one of its texts. Any other error is a failure of the
+// machine. The leader calls Check before it appends.
 func (m *Machine) Check(c *command.Command) error {
 	if len(c.Issuer) > command.MaxIssuer {
 		return command.Errorf(command.CodeInvalidValue, "%s: the name of its issuer has %d bytes, %d are allowed", c.Type, len(c.Issuer), command.MaxIssuer)
@@ -24,7 +26,7 @@ func (m *Machine) Check(c *command.Command) error {
 		return err
 	}
 	once := &command.Once{}
-	if err := unmarshal(c.Payload, once); err != nil {
+	if err := unmarshalPayload(c.Payload, once); err != nil {
 		return command.Errorf(command.CodeInvalidValue, "%s: %v", c.Type, err)
 	}
 	if once.Type < uint32(firstCatalogue) || once.Type > math.MaxUint16 {
@@ -34,7 +36,7 @@ func (m *Machine) Check(c *command.Command) error {
 }
 
 func (m *Machine) checkBody(number command.Type, payload []byte) error {
-	run := m.rows[number]
+	run := m.handlers[number]
 	if run == nil {
 		return command.Errorf(command.CodeUnknownMethod, "%s: the leader runs a version that does not know this command", number)
 	}
@@ -51,11 +53,11 @@ func (m *Machine) checkBody(number command.Type, payload []byte) error {
 	if err := run.texts.Check(payload); err != nil {
 		return err
 	}
-	if run.shape.fits(payload, 0) {
+	if run.shape.isWellFormed(payload, 0) {
 		return nil
 	}
-	message := run.message()
-	err := unmarshal(payload, message)
+	message := run.newMessage()
+	err := unmarshalPayload(payload, message)
 	if err == nil && hasUnknown(message.ProtoReflect()) {
 		err = errors.Join(errPayload, errNestedUnknown)
 	}
@@ -77,9 +79,9 @@ func hasField(message []byte, number protowire.Number) bool {
 	return false
 }
 
-// checkLevel refuses a command that some member may not know, or not with all its fields, below a feature level.
-// The level only rises, so it is read once.
-func (m *Machine) checkLevel(run *row, since uint64) error {
+// checkLevel refuses a command if the cluster's feature level is below since, because some members may
+// not know the command or its fields. The level only rises, so it is cached.
+func (m *Machine) checkLevel(run *commandHandler, since uint64) error {
 	if m.level.Load() >= since {
 		return nil
 	}

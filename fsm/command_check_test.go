@@ -23,7 +23,7 @@ func TestCheckTakesWhatIsMade(t *testing.T) {
 	m.level.Store(kv.NewestFeatureLevel)
 	for _, c := range append(everyCommand(t), moreCommands(t)...) {
 		require.NoError(t, m.Check(&c), c.Type.String())
-		require.True(t, m.rows[c.Type].shape.fits(c.Payload, 0), c.Type.String())
+		require.True(t, m.handlers[c.Type].shape.isWellFormed(c.Payload, 0), c.Type.String())
 	}
 }
 
@@ -84,10 +84,10 @@ func TestShapeAgreesWithTheDecoder(t *testing.T) {
 	for range 30_000 {
 		c := commands[r.IntN(len(commands))]
 		c.Payload = damaged(r, c.Payload)
-		run := m.rows[c.Type]
-		message := run.message()
-		err := unmarshal(c.Payload, message)
-		if run.shape.fits(c.Payload, 0) {
+		run := m.handlers[c.Type]
+		message := run.newMessage()
+		err := unmarshalPayload(c.Payload, message)
+		if run.shape.isWellFormed(c.Payload, 0) {
 			fitting++
 			require.NoError(t, err, "%s %x", c.Type, c.Payload)
 			require.False(t, hasUnknown(message.ProtoReflect()), "%s %x", c.Type, c.Payload)
@@ -124,7 +124,7 @@ func damaged(r *rand.Rand, b []byte) []byte {
 
 // BenchmarkCheckRegister checks what registers 1,000 files.
 func BenchmarkCheckRegister(b *testing.B) {
-	m := &Machine{rows: registered(nil)}
+	m := &Machine{handlers: buildRegistry(nil)}
 	files := make([]*command.NewFile, 1000)
 	for i := range files {
 		files[i] = &command.NewFile{Scope: "user.someone", Name: fmt.Sprintf("AOD.0123456.%06d.pool.root", i), Bytes: 1 << 30, Adler32: "0cc737eb"}

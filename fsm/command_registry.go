@@ -16,18 +16,18 @@ import (
 // errPayload is wrapped where a command's payload does not decode.
 var errPayload = errors.New("malformed command payload")
 
-type row struct {
+type commandHandler struct {
 	number command.Type
-	// message makes an empty payload message.
-	message func() proto.Message
-	run     func(m *Machine, at kv.Stamp, message proto.Message) ([]byte, error)
+	// newMessage returns an empty payload message.
+	newMessage func() proto.Message
+	run        func(m *Machine, at kv.Stamp, message proto.Message) ([]byte, error)
 	// undoable is set for a command that may be refused after it has written.
 	undoable bool
 
-	shape *shape         // of the message
-	texts *command.Texts // how long those of the message may be
-	since uint64         // the feature level from which on every member knows the command
-	later []laterField   // fields that it got after its release
+	shape *shape         // valid encoding of the message
+	texts *command.Texts // length limits of the message's text fields
+	since uint64         // the first feature level at which every member knows the command
+	later []laterField   // fields that were added after the command's release
 }
 
 // laterField is a field of a command that members may not know below a feature level.
@@ -47,69 +47,69 @@ func laterFields(message protoreflect.MessageDescriptor) (later []laterField) {
 }
 
 // ownCommands are the commands of the machine itself. Package registry has the others.
-var ownCommands = [...]row{
-	own(command.TypeTermStart, termStart),
-	own(command.TypeRegisterSession, registerSession),
-	own(command.TypeDigest, digest),
-	own(command.TypeOnce, nestedOnce),
-	own(command.TypeTrimChanges, trimChanges),
+var ownCommands = [...]commandHandler{
+	ownCommand(command.TypeTermStart, termStart),
+	ownCommand(command.TypeRegisterSession, registerSession),
+	ownCommand(command.TypeDigest, requestDigest),
+	ownCommand(command.TypeOnce, nestedOnce),
+	ownCommand(command.TypeTrimChanges, trimChanges),
 }
 
-// registered finds rows by number.
-func registered(extra []row) map[command.Type]*row {
+// buildRegistry returns the handlers of all commands by number, including the extra ones of tests.
+func buildRegistry(extra []commandHandler) map[command.Type]*commandHandler {
 	rows := slices.Concat(ownCommands[:], extra)
 	for _, c := range registry.All {
-		rows = append(rows, row{
-			number: c.Number, message: c.New, undoable: c.Undoable,
+		rows = append(rows, commandHandler{
+			number: c.Number, newMessage: c.New, undoable: c.Undoable,
 			run: func(m *Machine, at kv.Stamp, message proto.Message) ([]byte, error) {
 				return c.Run(m.overlay, at, message)
 			},
 		})
 	}
-	all, known := make(map[command.Type]*row, len(rows)), shapes{}
+	all, known := make(map[command.Type]*commandHandler, len(rows)), shapes{}
 	for i := range rows {
 		r := &rows[i]
-		message := r.message().ProtoReflect().Descriptor()
-		r.shape, r.texts, r.since = known.of(message), command.TextsOf(message), r.number.Features()
+		message := r.newMessage().ProtoReflect().Descriptor()
+		r.shape, r.texts, r.since = known.shapeOf(message), command.TextsOf(message), r.number.Features()
 		r.later = laterFields(message)
 		all[r.number] = r
 	}
 	return all
 }
 
-// execute decodes the payload of a command and runs it.
-func (r *row) execute(m *Machine, at kv.Stamp, payload []byte) ([]byte, error) {
-	message := r.message()
-	if err := unmarshal(payload, message); err != nil {
+// decodeAndRun decodes the payload of a command and runs it.
+func (r *commandHandler) decodeAndRun(m *Machine, at kv.Stamp, payload []byte) ([]byte, error) {
+	message := r.newMessage()
+	if err := unmarshalPayload(payload, message); err != nil {
 		return nil, err
 	}
 	return r.run(m, at, message)
 }
 
-// own makes the row of a command of the machine itself.
-func own[M any, P interface {
+// ownCommand returns the registry entry for a command of the machine itself.
+func ownCommand[M any, P interface {
 	*M
 	proto.Message
-}](number command.Type, handler func(*Machine, kv.Stamp, P) ([]byte, error)) row {
-	return row{
-		number:  number,
-		message: func() proto.Message { return P(new(M)) },
+}](number command.Type, handler func(*Machine, kv.Stamp, P) ([]byte, error)) commandHandler {
+	return commandHandler{
+		number:     number,
+		newMessage: func() proto.Message { return P(new(M)) },
 		run: func(m *Machine, at kv.Stamp, message proto.Message) ([]byte, error) {
 			return handler(m, at, message.(P))
 		},
 	}
 }
 
-// termStart changes nothing: the log time, which every entry moves, is all that it is for.
+// termStart does nothing. Its entry exists only to advance the log time, as every entry does.
 func termStart(*Machine, kv.Stamp, *command.TermStart) ([]byte, error) { return nil, nil }
 
 func registerSession(m *Machine, _ kv.Stamp, c *command.RegisterSession) ([]byte, error) {
-	return nil, m.state.sessions.register(c)
+	return nil, m.state.sessions.registerSession(c)
 }
 
-// digest ends the batch with this entry; commit then digests what has been committed, gently where
-// the cluster itself asks.
-func digest(m *Machine, at kv.Stamp, _ *command.Digest) ([]byte, error) {
+// requestDigest executes Digest. It ends the batch with this entry, and commitBatch then starts a
+// digest of the committed state. The digest is throttled if the cluster itself issued the command.
+func requestDigest(m *Machine, at kv.Stamp, _ *command.Digest) ([]byte, error) {
 	m.digestDue, m.digestGently = true, at.Issuer == ""
 	return nil, nil
 }

@@ -22,7 +22,7 @@ var update = flag.Bool("update", false, "append the commands that the golden fil
 const goldenFile = "testdata/commands.golden"
 
 func TestEveryCommandHasARow(t *testing.T) {
-	rows := registered(nil)
+	rows := buildRegistry(nil)
 	var missing []string
 	for _, number := range command.Types() {
 		if rows[number] == nil {
@@ -44,7 +44,7 @@ func TestEveryCommandHasARow(t *testing.T) {
 func TestGoldenCommands(t *testing.T) {
 	golden := readGolden(t)
 	var added []string
-	rows := registered(nil)
+	rows := buildRegistry(nil)
 	for _, number := range command.Types() {
 		row := rows[number]
 		line := fmt.Sprintf("%d %s %s", row.number, row.number, hex.EncodeToString(sampleEntry(t, row)))
@@ -61,7 +61,7 @@ func TestGoldenCommands(t *testing.T) {
 		decoded, err := command.DecodeEntry(data)
 		require.NoError(t, err)
 		require.Len(t, decoded.Commands, 1)
-		message := row.message()
+		message := row.newMessage()
 		require.NoError(t, proto.Unmarshal(decoded.Commands[0].Payload, message))
 		require.True(t, proto.Equal(sample(row), message))
 		delete(golden, row.number)
@@ -96,7 +96,7 @@ func readGolden(t *testing.T) map[command.Type]string {
 	return golden
 }
 
-func sampleEntry(t *testing.T, r *row) []byte {
+func sampleEntry(t *testing.T, r *commandHandler) []byte {
 	t.Helper()
 	data, err := command.EncodeEntry(command.Entry{Time: 1700000000000000, Commands: []command.Command{{
 		Type: r.number, Session: sessionID(7), Seq: 300, Lowest: 299, Issuer: "root", Payload: payload(t, sample(r)),
@@ -106,8 +106,8 @@ func sampleEntry(t *testing.T, r *row) []byte {
 }
 
 // sample returns the row's message with every field set to something that tells it from the others.
-func sample(r *row) proto.Message {
-	m := r.message()
+func sample(r *commandHandler) proto.Message {
+	m := r.newMessage()
 	fill(m.ProtoReflect(), 3)
 	return m
 }

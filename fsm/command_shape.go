@@ -13,13 +13,13 @@ const maxShapeDepth = 16
 // shape describes the valid encoding of a message. It finds malformed encodings without decoding them: the
 // leader checks every command, and a bulk command has thousands of messages.
 type shape struct {
-	fields []fieldShape // by number; what no field has is of kind none
+	fields []fieldShape // by field number; unused numbers have kindNone
 }
 
 type fieldShape struct {
 	kind    fieldKind
 	wire    protowire.Type
-	message *shape // of kind message
+	message *shape // set for kindMessage
 }
 
 type fieldKind uint8
@@ -30,12 +30,12 @@ const (
 	kindText
 	kindBytes
 	kindMessage
-	kindPacked // varints one after the other
+	kindPacked // packed varints
 )
 
 type shapes map[protoreflect.FullName]*shape
 
-func (all shapes) of(message protoreflect.MessageDescriptor) *shape {
+func (all shapes) shapeOf(message protoreflect.MessageDescriptor) *shape {
 	if s := all[message.FullName()]; s != nil {
 		return s
 	}
@@ -47,31 +47,31 @@ func (all shapes) of(message protoreflect.MessageDescriptor) *shape {
 		if number := int(field.Number()); number >= len(s.fields) {
 			s.fields = append(s.fields, make([]fieldShape, number+1-len(s.fields))...)
 		}
-		s.fields[field.Number()] = all.field(field)
+		s.fields[field.Number()] = all.fieldShapeOf(field)
 	}
 	return s
 }
 
-func (all shapes) field(field protoreflect.FieldDescriptor) fieldShape {
+func (all shapes) fieldShapeOf(field protoreflect.FieldDescriptor) fieldShape {
 	switch kind := field.Kind(); kind {
 	case protoreflect.MessageKind:
-		return fieldShape{kind: kindMessage, wire: protowire.BytesType, message: all.of(field.Message())}
+		return fieldShape{kind: kindMessage, wire: protowire.BytesType, message: all.shapeOf(field.Message())}
 	case protoreflect.StringKind:
 		return fieldShape{kind: kindText, wire: protowire.BytesType}
 	case protoreflect.BytesKind:
 		return fieldShape{kind: kindBytes, wire: protowire.BytesType}
 	case protoreflect.Fixed32Kind, protoreflect.Sfixed32Kind, protoreflect.FloatKind:
-		return numbers(field, protowire.Fixed32Type)
+		return numberShape(field, protowire.Fixed32Type)
 	case protoreflect.Fixed64Kind, protoreflect.Sfixed64Kind, protoreflect.DoubleKind:
-		return numbers(field, protowire.Fixed64Type)
+		return numberShape(field, protowire.Fixed64Type)
 	case protoreflect.GroupKind:
 		return fieldShape{} // left to the decoder
 	default:
-		return numbers(field, protowire.VarintType)
+		return numberShape(field, protowire.VarintType)
 	}
 }
 
-func numbers(field protoreflect.FieldDescriptor, wire protowire.Type) fieldShape {
+func numberShape(field protoreflect.FieldDescriptor, wire protowire.Type) fieldShape {
 	switch {
 	case !field.IsPacked():
 		return fieldShape{kind: kindScalar, wire: wire}
@@ -82,14 +82,14 @@ func numbers(field protoreflect.FieldDescriptor, wire protowire.Type) fieldShape
 	}
 }
 
-// fits reports whether b surely is an encoding of the message without unknown fields, at any depth. If it
-// returns false, ask the decoder: some encodings that no program makes are valid too.
-func (s *shape) fits(b []byte, depth int) bool {
+// isWellFormed reports whether b is certainly an encoding of the message without unknown fields, at any
+// depth. If it returns false, ask the decoder, because some unusual encodings are valid too.
+func (s *shape) isWellFormed(b []byte, depth int) bool {
 	if depth > maxShapeDepth {
 		return false
 	}
 	for len(b) > 0 {
-		tag, n := varint(b)
+		tag, n := consumeVarint(b)
 		if n < 0 || tag>>3 >= uint64(len(s.fields)) {
 			return false
 		}
@@ -99,7 +99,7 @@ func (s *shape) fits(b []byte, depth int) bool {
 		}
 		if b = b[n:]; f.wire != protowire.BytesType {
 			if f.wire == protowire.VarintType {
-				_, n = varint(b)
+				_, n = consumeVarint(b)
 			} else {
 				n = protowire.ConsumeFieldValue(protowire.Number(tag>>3), f.wire, b)
 			}
@@ -109,12 +109,12 @@ func (s *shape) fits(b []byte, depth int) bool {
 			b = b[n:]
 			continue
 		}
-		size, n := varint(b)
+		size, n := consumeVarint(b)
 		if n < 0 || size > uint64(len(b)-n) {
 			return false
 		}
 		value := b[n : n+int(size)]
-		if !f.holds(value, depth) {
+		if !f.acceptsValue(value, depth) {
 			return false
 		}
 		b = b[n+int(size):]
@@ -122,37 +122,37 @@ func (s *shape) fits(b []byte, depth int) bool {
 	return true
 }
 
-// messages counts the messages inside an encoding, entries of maps included. It stops at anything malformed.
-func (s *shape) messages(b []byte, depth int) (count int) {
+// countMessages counts the messages inside an encoding, entries of maps included. It stops at anything malformed.
+func (s *shape) countMessages(b []byte, depth int) (count int) {
 	for len(b) > 0 && depth <= maxShapeDepth {
 		number, wire, n := protowire.ConsumeField(b)
 		if n < 0 {
 			break
 		}
 		if int(number) < len(s.fields) && s.fields[number].kind == kindMessage && wire == protowire.BytesType {
-			_, tag := varint(b)
+			_, tag := consumeVarint(b)
 			value, _ := protowire.ConsumeBytes(b[tag:])
-			count += 1 + s.fields[number].message.messages(value, depth+1)
+			count += 1 + s.fields[number].message.countMessages(value, depth+1)
 		}
 		b = b[n:]
 	}
 	return count
 }
 
-// varint reads a varint as protowire does. Most are a single byte.
-func varint(b []byte) (uint64, int) {
+// consumeVarint is protowire.ConsumeVarint with a fast path for a single byte.
+func consumeVarint(b []byte) (uint64, int) {
 	if len(b) > 0 && b[0] < 0x80 {
 		return uint64(b[0]), 1
 	}
 	return protowire.ConsumeVarint(b)
 }
 
-func (f *fieldShape) holds(value []byte, depth int) bool {
+func (f *fieldShape) acceptsValue(value []byte, depth int) bool {
 	switch f.kind {
 	case kindText:
 		return utf8.Valid(value)
 	case kindMessage:
-		return f.message.fits(value, depth+1)
+		return f.message.isWellFormed(value, depth+1)
 	case kindPacked:
 		for len(value) > 0 {
 			_, n := protowire.ConsumeVarint(value)

@@ -18,13 +18,13 @@ func TestSlowCommandsAreLoggedOnceInAWhile(t *testing.T) {
 	slow := slowLog{log: slog.New(slog.NewTextHandler(&out, nil))}
 	c := &command.Command{Type: command.TypeAttachDIDs, Issuer: "alice", Payload: make([]byte, 274)}
 	at := time.Unix(1000, 0)
-	slow.note(7, c, at, slowCommand-1)
+	slow.warnIfSlow(7, c, at, slowCommand-1)
 	require.Empty(t, out.String())
-	slow.note(8, c, at, slowCommand)
+	slow.warnIfSlow(8, c, at, slowCommand)
 	require.Contains(t, out.String(), "level=WARN")
 	require.Contains(t, out.String(), "command=AttachDIDs index=8 bytes=274 issuer=alice seconds=0.5 others=0")
-	slow.note(9, c, at.Add(slowPause-1), time.Second)
-	slow.note(10, c, at.Add(slowPause), time.Second)
+	slow.warnIfSlow(9, c, at.Add(slowPause-1), time.Second)
+	slow.warnIfSlow(10, c, at.Add(slowPause), time.Second)
 	require.Equal(t, 2, strings.Count(out.String(), "\n"))
 	require.Contains(t, out.String(), "index=10 bytes=274 issuer=alice seconds=1 others=1")
 }

@@ -35,7 +35,7 @@ func deadly(m *Machine, _ kv.Stamp, _ *command.TermStart) ([]byte, error) {
 
 func deadlyMachine(t *testing.T, dir string) *Machine {
 	t.Helper()
-	return mustOpen(t, Config{Dir: filepath.Join(dir, "state"), extra: []row{own(typeScript, runScript), own(typeDeadly, deadly)}})
+	return mustOpen(t, Config{Dir: filepath.Join(dir, "state"), extra: []commandHandler{ownCommand(typeScript, runScript), ownCommand(typeDeadly, deadly)}})
 }
 
 // TestDeathWhileApplying kills a process twice at the same entry. The next one names the entry and

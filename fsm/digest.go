@@ -18,8 +18,8 @@ import (
 const keptDigests = 16
 
 const (
-	// A background digest sleeps for digestRest after each digestWork, so it takes a tenth of a
-	// processor. That of a backup takes half of one.
+	// A background digest sleeps for digestRest after each digestWork, so it uses a tenth of a processor.
+	// The digest of a backup sleeps for copyRest, and uses half of a processor.
 	digestWork = 10 * time.Millisecond
 	digestRest = 9 * digestWork
 	copyRest   = digestWork
@@ -27,7 +27,7 @@ const (
 	digestKeys = 256
 )
 
-// Digest hashes every key and value of a view that is the same on all nodes.
+// Digest returns the SHA-256, in hexadecimal, of all keys and values in a view that must be equal on all nodes.
 func Digest(ctx context.Context, v kv.View) (string, error) {
 	return digestOf(v, func() error { return ctx.Err() })
 }
@@ -52,7 +52,7 @@ func gentleDigest(ctx context.Context, v kv.View, pause time.Duration) (string, 
 	})
 }
 
-// digestOf calls next after each key; its error ends the digest.
+// digestOf computes Digest, and calls next after each key. An error from next aborts the digest.
 func digestOf(v kv.View, next func() error) (string, error) {
 	h := sha256.New()
 	low, high := kv.SharedRange()
@@ -76,13 +76,13 @@ type digests struct {
 	log    *slog.Logger
 	ctx    context.Context
 	cancel context.CancelFunc
-	turn   chan struct{} // holds a token while a digest is made
+	turn   chan struct{} // semaphore, held while a digest is computed
 	tasks  sync.WaitGroup
 
 	mu      sync.Mutex
 	running map[uint64]bool
 	done    []digestAt    // oldest first
-	changed chan struct{} // closed and replaced whenever the above change
+	changed chan struct{} // closed and replaced when a digest ends
 }
 
 type digestAt struct {
@@ -98,9 +98,9 @@ func newDigests(log *slog.Logger) *digests {
 	}
 }
 
-// start digests the current state of a store, gently if no caller waits for it. The caller holds the store and
-// prevents writes.
-func (d *digests) start(index uint64, s *store, gently bool) {
+// startDigest digests the current state of a store in the background, throttled if gently is set. The
+// caller holds the store and prevents writes.
+func (d *digests) startDigest(index uint64, s *store, gently bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.running) >= keptDigests || d.ctx.Err() != nil {
@@ -112,12 +112,12 @@ func (d *digests) start(index uint64, s *store, gently bool) {
 	snapshot := s.db.NewSnapshot()
 	d.tasks.Go(func() {
 		defer s.release()
-		d.run(index, snapshot, gently)
+		d.runDigest(index, snapshot, gently)
 	})
 }
 
-func (d *digests) run(index uint64, snapshot *pebble.Snapshot, gently bool) {
-	digest, err := d.make(snapshot, gently)
+func (d *digests) runDigest(index uint64, snapshot *pebble.Snapshot, gently bool) {
+	digest, err := d.computeDigest(snapshot, gently)
 	if closing := snapshot.Close(); err == nil {
 		err = closing
 	}
@@ -135,8 +135,9 @@ func (d *digests) run(index uint64, snapshot *pebble.Snapshot, gently bool) {
 	d.changed = make(chan struct{})
 }
 
-// make waits for its turn: a digest reads the whole store.
-func (d *digests) make(snapshot *pebble.Snapshot, gently bool) (string, error) {
+// computeDigest waits until no other digest runs, because each reads the whole store, and then hashes
+// the snapshot.
+func (d *digests) computeDigest(snapshot *pebble.Snapshot, gently bool) (string, error) {
 	select {
 	case d.turn <- struct{}{}:
 		defer func() { <-d.turn }()
@@ -149,13 +150,13 @@ func (d *digests) make(snapshot *pebble.Snapshot, gently bool) (string, error) {
 	}
 }
 
-func (d *digests) at(index uint64) (string, bool) {
+func (d *digests) digestAtIndex(index uint64) (string, bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.find(index)
+	return d.findLocked(index)
 }
 
-func (d *digests) find(index uint64) (string, bool) {
+func (d *digests) findLocked(index uint64) (string, bool) {
 	for _, e := range d.done {
 		if e.index == index {
 			return e.digest, true
@@ -164,7 +165,7 @@ func (d *digests) find(index uint64) (string, bool) {
 	return "", false
 }
 
-func (d *digests) latest() digestAt {
+func (d *digests) latestDigest() digestAt {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.done) == 0 {
@@ -173,11 +174,12 @@ func (d *digests) latest() digestAt {
 	return d.done[len(d.done)-1]
 }
 
-// wait returns the digest of an index that has been applied.
-func (d *digests) wait(ctx context.Context, index uint64) (string, error) {
+// awaitDigest waits for the digest of an applied index. It returns ErrNoDigest if that is neither
+// running nor kept.
+func (d *digests) awaitDigest(ctx context.Context, index uint64) (string, error) {
 	for {
 		d.mu.Lock()
-		digest, found := d.find(index)
+		digest, found := d.findLocked(index)
 		running, changed := d.running[index], d.changed
 		d.mu.Unlock()
 		switch {
@@ -202,11 +204,13 @@ func (d *digests) close() {
 }
 
 // DigestAt returns the digest of the state at the index of a Digest command, in hexadecimal, if it is kept.
-func (m *Machine) DigestAt(index uint64) (digest string, found bool) { return m.digests.at(index) }
+func (m *Machine) DigestAt(index uint64) (digest string, found bool) {
+	return m.digests.digestAtIndex(index)
+}
 
 // LatestDigest returns the last digest and the index of its Digest command, or 0 for none.
 func (m *Machine) LatestDigest() (index uint64, digest string) {
-	last := m.digests.latest()
+	last := m.digests.latestDigest()
 	return last.index, last.digest
 }
 
@@ -216,8 +220,8 @@ func (m *Machine) WaitDigest(ctx context.Context, index uint64) (string, error) 
 	if err := m.WaitApplied(ctx, index); err != nil {
 		return "", err
 	}
-	return m.digests.wait(ctx, index)
+	return m.digests.awaitDigest(ctx, index)
 }
 
-// Disown latches the machine failed because its state differs from that of the other nodes.
-func (m *Machine) Disown(err error) { m.fail(err) }
+// Disown puts the machine into the failed state, because its state differs from that of the other nodes.
+func (m *Machine) Disown(err error) { m.latchFailure(err) }

@@ -108,9 +108,9 @@ func TestSameLogSameDigest(t *testing.T) {
 	for _, e := range history {
 		_, err := m.applyEntry(e)
 		require.NoError(t, err)
-		m.state.sessions.flush(m.overlay)
+		m.state.sessions.writeChanged(m.overlay)
 		kv.PutClock(m.overlay, m.state.revision, m.state.time)
-		for _, place := range m.overlay.places {
+		for _, place := range m.overlay.indexes {
 			switch c := m.overlay.changes[place]; c.kind {
 			case changePut:
 				naive.Put(c.key, c.value)

@@ -9,50 +9,51 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Every read looks into each run of level 0, and Pebble compacts that level only at 32 runs. DESIGN.md says when the
-// machine compacts it earlier, and where these figures come from.
+// Every read checks each sorted run (sublevel) of level 0, and Pebble compacts that level only at 32
+// runs. DESIGN.md says when the machine compacts it earlier, and where these figures come from.
 const (
 	compactionInterval = 2 * time.Second
-	runReadCost        = 1500 * time.Nanosecond // of one more run, for one read
+	runReadCost        = 1500 * time.Nanosecond // cost that each run adds to one read
 	compactionByteCost = 12 * time.Nanosecond
 	// Writes have paused if pauseTime has passed without a flush, and with fewer than pauseEntries entries per interval.
 	pauseTime, pauseEntries = 10 * time.Second, 50
 	pauseRuns               = 3
-	// A smaller level 0 stays in the caches, where its runs cost little.
+	// Level 0 is not compacted below this size, because it stays in the caches, where its runs cost little.
 	leastCompactedBytes = 8 << 20
 )
 
 // storeLoad holds the sizes and usage counters of the store at one moment.
 type storeLoad struct {
 	runs           int
-	runBytes       int64 // of level 0
-	bytes          int64 // that a compaction of level 0 rewrites
+	runBytes       int64 // size of level 0
+	bytes          int64 // bytes that a compaction of level 0 rewrites
 	reads, applied uint64
 }
 
-func (l storeLoad) cost() time.Duration { return time.Duration(l.bytes) * compactionByteCost }
+func (l storeLoad) compactionCost() time.Duration { return time.Duration(l.bytes) * compactionByteCost }
 
 // compactionPlan decides when level 0 is worth compacting.
 type compactionPlan struct {
-	last   storeLoad
-	paid   time.Duration // by reads, for the runs
-	paused time.Duration
+	last         storeLoad
+	readOverhead time.Duration // estimated time that the runs have added to reads
+	paused       time.Duration
 }
 
-// isDue takes the load after each compactionInterval.
+// isDue updates the plan with the current load, and reports whether to compact. Call it once per
+// compactionInterval.
 func (p *compactionPlan) isDue(now storeLoad) bool {
 	if now.runs < p.last.runs {
-		p.paid = 0
+		p.readOverhead = 0
 	}
-	p.paid += time.Duration(now.reads-p.last.reads) * time.Duration(now.runs) * runReadCost
+	p.readOverhead += time.Duration(now.reads-p.last.reads) * time.Duration(now.runs) * runReadCost
 	if p.paused += compactionInterval; now.runs != p.last.runs || now.applied-p.last.applied >= pauseEntries {
 		p.paused = 0
 	}
 	p.last = now
-	return now.runBytes >= leastCompactedBytes && (p.paid >= now.cost() || p.paused >= pauseTime && now.runs >= pauseRuns)
+	return now.runBytes >= leastCompactedBytes && (p.readOverhead >= now.compactionCost() || p.paused >= pauseTime && now.runs >= pauseRuns)
 }
 
-// compactEarly runs until the context ends.
+// compactEarly compacts level 0 whenever compactionPlan says so, until the context ends.
 func (m *Machine) compactEarly(ctx context.Context) {
 	var plan compactionPlan
 	var waited time.Duration
@@ -96,13 +97,14 @@ func (m *Machine) storeLoad(s *store) storeLoad {
 	return l
 }
 
-// compactionDelay lets the members take turns in the order of their names. A throttled compaction takes twice its cost.
+// compactionDelay staggers the members' compactions in the order of their names. A throttled compaction
+// takes twice its cost.
 func (m *Machine) compactionDelay(load storeLoad) (delay time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, server := range m.state.members.servers {
 		if name, _, _ := strings.Cut(string(server.ID), "@"); name < m.cfg.Node {
-			delay += 2 * load.cost()
+			delay += 2 * load.compactionCost()
 		}
 	}
 	return delay
@@ -115,7 +117,8 @@ func (m *Machine) compactRuns(ctx context.Context, s *store, load storeLoad) err
 	}
 	// Every run has this key, so the range selects all of level 0, but only one table of each deeper level.
 	key := kv.LocalKey(localApplied)
-	// Pebble may panic if the context ends while it picks the compaction. So that is left for a failed machine, whose flush never ends.
+	// Pebble may panic if the context ends while it picks the compaction. So the context is cancelled only
+	// if the machine fails, in which case its flush would never end.
 	failed, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	done := make(chan error, 1)

@@ -15,12 +15,13 @@ import (
 // Apply implements raft.FSM. Raft itself uses ApplyBatch; RecoverCluster calls this.
 func (m *Machine) Apply(entry *raft.Log) any { return m.ApplyBatch([]*raft.Log{entry})[0] }
 
-// ApplyBatch implements raft.BatchingFSM. For each entry it answers with a []command.Result, with nil for a
-// configuration, or with an error: ErrReplayed, ErrClosed or the failure, after which nothing more is applied.
+// ApplyBatch implements raft.BatchingFSM. For each entry it returns a []command.Result, nil for a
+// configuration, or an error: ErrReplayed, ErrClosed, or the failure after which nothing more is
+// applied.
 func (m *Machine) ApplyBatch(entries []*raft.Log) []any {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	started := time.Now() // for the metrics alone: nothing of the state comes from it
+	started := time.Now() // only for metrics; it does not affect the state
 	m.suspect.Begin()
 	defer m.suspect.Done()
 	answers := make([]any, len(entries))
@@ -28,7 +29,7 @@ func (m *Machine) ApplyBatch(entries []*raft.Log) []any {
 	for i, entry := range entries {
 		answer, err := m.applyEntry(entry)
 		if err == nil && (i == len(entries)-1 || m.digestDue || m.trimDue || m.overlay.size() > commitBytes) {
-			if err = m.commit(); err == nil {
+			if err = m.commitBatch(); err == nil {
 				committed = i + 1
 			}
 		}
@@ -38,14 +39,14 @@ func (m *Machine) ApplyBatch(entries []*raft.Log) []any {
 		}
 		answers[i] = answer
 	}
-	m.stats.batch(entries, time.Since(started))
+	m.stats.observeBatch(entries, time.Since(started))
 	return answers
 }
 
-// refuseAll latches the failure and answers the entries that will not be in the state.
+// refuseAll latches the failure, and returns it as the result of all entries that will not be committed.
 func (m *Machine) refuseAll(answers []any, entry *raft.Log, err error) {
 	if !errors.Is(err, ErrFailed) && !errors.Is(err, ErrClosed) {
-		m.fail(fmt.Errorf("entry %d of term %d: %w", entry.Index, entry.Term, err))
+		m.latchFailure(fmt.Errorf("entry %d of term %d: %w", entry.Index, entry.Term, err))
 		err = m.Err()
 	}
 	for i := range answers {
@@ -55,12 +56,12 @@ func (m *Machine) refuseAll(answers []any, entry *raft.Log, err error) {
 
 // applyEntry applies one entry to the overlay and to the state in memory. After an error the machine must stop.
 func (m *Machine) applyEntry(entry *raft.Log) (any, error) {
-	if err := m.usable(); err != nil {
+	if err := m.checkUsable(); err != nil {
 		return nil, err
 	}
 	if entry.Index <= m.state.applied.index {
-		if p := (position{entry.Index, entry.Term}); m.state.terms.contradicts(p) {
-			return nil, errDiverged(p.index, m.state.terms.term(p.index), p.term)
+		if p := (position{entry.Index, entry.Term}); m.state.terms.contradictsEntry(p) {
+			return nil, errDiverged(p.index, m.state.terms.termAt(p.index), p.term)
 		}
 		return ErrReplayed, nil
 	}
@@ -79,11 +80,11 @@ func (m *Machine) applyEntry(entry *raft.Log) (any, error) {
 		}
 		m.state.members, m.state.membersChanged = members, true
 	}
-	m.state.move(position{entry.Index, entry.Term})
-	return answer, m.Err() // a read that Pebble itself found wrong must not be committed
+	m.state.advanceTo(position{entry.Index, entry.Term})
+	return answer, m.Err() // do not commit if Pebble has reported corruption during a read
 }
 
-func (m *Machine) usable() error {
+func (m *Machine) checkUsable() error {
 	if m.stores.closing.Load() {
 		return ErrClosed
 	}
@@ -97,7 +98,7 @@ func (m *Machine) applyCommands(entry *raft.Log) ([]command.Result, error) {
 		return nil, err
 	}
 	if deaths > 0 {
-		if err := m.judge(entry.Index, deaths, decoded.Commands); err != nil {
+		if err := m.checkSuspectEntry(entry.Index, deaths, decoded.Commands); err != nil {
 			return nil, err
 		}
 	}
@@ -113,11 +114,13 @@ func (m *Machine) applyCommands(entry *raft.Log) ([]command.Result, error) {
 	return results, nil
 }
 
-// errDeadly is the failure of a machine that does not apply an entry because it has died of it.
+// errDeadly is the failure of a machine that refuses an entry because the process has repeatedly died
+// while applying it.
 var errDeadly = errors.New("this node has died while it applied the entry, and again at the next start")
 
-// judge says what is known of an entry at which earlier runs have died, and refuses it if that is proof enough.
-func (m *Machine) judge(index uint64, deaths int, commands []command.Command) error {
+// checkSuspectEntry handles an entry at which earlier runs have died. Below suspect.Proof deaths it
+// logs a warning, and otherwise it returns errDeadly.
+func (m *Machine) checkSuspectEntry(index uint64, deaths int, commands []command.Command) error {
 	var largest command.Command
 	for _, c := range commands {
 		if len(c.Payload) >= len(largest.Payload) {

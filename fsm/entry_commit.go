@@ -9,15 +9,15 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// commit writes the overlay and the machine's own records in one batch, and publishes them.
-func (m *Machine) commit() error {
+// commitBatch writes the overlay and the machine's own records in one batch, and publishes them.
+func (m *Machine) commitBatch() error {
 	s, err := m.stores.acquire()
 	if err != nil {
 		return err
 	}
 	defer s.release()
 	st, tx := m.state, m.overlay
-	st.sessions.flush(tx)
+	st.sessions.writeChanged(tx)
 	kv.PutClock(tx, st.revision, st.time)
 	if st.feedChanged {
 		changes.PutFeed(tx, st.feed)
@@ -33,13 +33,13 @@ func (m *Machine) commit() error {
 	defer batch.Close()
 	keys, err := tx.writeTo(batch, m.noteWrite)
 	if err == nil {
-		err = m.trim(batch)
+		err = m.deleteTrimmed(batch)
 	}
 	if err != nil {
 		return err
 	}
 	if tx.referenceChanged {
-		m.reference.end()
+		m.reference.endGeneration()
 	}
 	if err := batch.Commit(pebble.NoSync); err != nil {
 		return err
@@ -48,27 +48,27 @@ func (m *Machine) commit() error {
 		return err
 	}
 	if tx.referenceChanged {
-		m.reference.begin()
+		m.reference.beginGeneration()
 	}
 	m.reader.gaps.Commit()
 	st.membersChanged, st.feedChanged, st.termsChanged = false, false, false
-	m.stats.committed(keys)
-	m.stats.reads.Add(m.reader.scans) // most lookups of commands are for new names, which the filters of the runs answer
+	m.stats.observeCommit(keys)
+	m.stats.reads.Add(m.reader.scans) // count only scans: most lookups are for new names, which the runs' Bloom filters rule out
 	m.reader.scans = 0
 	tx.reset()
-	return errors.Join(m.reader.done(), m.reader.unflushed.turn(), m.snapshots.invalidate(), m.committed(s))
+	return errors.Join(m.reader.done(), m.reader.unflushed.rotateFilters(), m.snapshots.invalidate(), m.afterCommit(s))
 }
 
 func (m *Machine) noteWrite(c *change) {
-	m.reader.unflushed.add(c.key)
-	m.counters.update(c)
+	m.reader.unflushed.addKey(c.key)
+	m.counters.recordChange(c)
 	if c.kind == changePut {
 		m.reader.gaps.Put(c.key)
 	}
 }
 
-// committed makes the state that has just been committed known.
-func (m *Machine) committed(s *store) error {
+// afterCommit publishes the state that has just been committed, and starts a digest if one is due.
+func (m *Machine) afterCommit(s *store) error {
 	if m.state.clusterID == nil {
 		id, found, err := kv.ClusterID(m.overlay)
 		if err != nil {
@@ -81,9 +81,9 @@ func (m *Machine) committed(s *store) error {
 	}
 	if m.digestDue {
 		m.digestDue = false
-		m.digests.start(m.state.applied.index, s, m.digestGently)
+		m.digests.startDigest(m.state.applied.index, s, m.digestGently)
 	}
-	m.publish()
+	m.publishIndex()
 	return nil
 }
 

@@ -45,7 +45,7 @@ func openFolder(fs vfs.FS, dir string) (*folder, error) {
 	if err := fs.MkdirAll(dir, disk.FolderMode); err != nil {
 		return nil, err
 	}
-	if err := disk.SyncDir(fs, fs.PathDir(dir)); err != nil { // or a crash may take the whole folder away
+	if err := disk.SyncDir(fs, fs.PathDir(dir)); err != nil { // or a crash may lose the whole folder
 		return nil, err
 	}
 	lock, err := fs.Lock(fs.PathJoin(dir, disk.LockFile))
@@ -53,7 +53,7 @@ func openFolder(fs vfs.FS, dir string) (*folder, error) {
 		return nil, lockError(err)
 	}
 	f := &folder{fs: fs, dir: dir, lock: lock}
-	if err := f.settle(); err != nil {
+	if err := f.recoverFolder(); err != nil {
 		return nil, errors.Join(err, f.close())
 	}
 	return f, nil
@@ -65,7 +65,7 @@ func lockError(err error) error {
 	var file *os.PathError
 	var number syscall.Errno
 	switch {
-	case errors.As(err, &file): // the file of the lock cannot be opened
+	case errors.As(err, &file): // the lock file cannot be opened
 		return halt.Classify(err)
 	case errors.As(err, &number) && number != syscall.EAGAIN && number != syscall.EACCES:
 		return halt.Classify(fmt.Errorf("lock: %w", err))
@@ -73,8 +73,9 @@ func lockError(err error) error {
 	return fmt.Errorf("%w: %w", halt.ErrInUse, err)
 }
 
-// settle reads the pointer, or writes it in a new folder, and cleans up.
-func (f *folder) settle() error {
+// recoverFolder reads the pointer file, or creates it in a new folder, and removes leftover stores and
+// checkpoints.
+func (f *folder) recoverFolder() error {
 	names, err := f.fs.List(f.dir)
 	if err != nil {
 		return err
@@ -83,19 +84,19 @@ func (f *folder) settle() error {
 		return err
 	}
 	if f.current == "" {
-		if err := f.point(firstStore); err != nil {
+		if err := f.writePointer(firstStore); err != nil {
 			return err
 		}
 		f.last = 1
 	}
-	return f.clean(names)
+	return f.removeLeftovers(names)
 }
 
 // findLive finds the store that the pointer names, or none in a new folder. It changes nothing on disk.
 func (f *folder) findLive(names []string) error {
 	pointer, err := disk.ReadFile(f.fs, f.path(currentFile), maxPointerBytes)
 	if errors.Is(err, os.ErrNotExist) {
-		// The pointer comes before the first store, so it was lost.
+		// The pointer is written before the first store, so a store without it means that it was lost.
 		for _, name := range names {
 			if strings.HasPrefix(name, storePrefix) {
 				return fmt.Errorf("%w: %s exists and the file %s does not", halt.ErrStoreDamaged, name, currentFile)
@@ -128,7 +129,7 @@ func (f *folder) checkLive(names []string) error {
 	return nil
 }
 
-func (f *folder) clean(names []string) error {
+func (f *folder) removeLeftovers(names []string) error {
 	for _, name := range names {
 		rubbish := name == currentTemporary || strings.HasPrefix(name, checkpointPrefix) ||
 			strings.HasPrefix(name, storePrefix) && name != f.current
@@ -144,15 +145,16 @@ func (f *folder) clean(names []string) error {
 
 func (f *folder) path(name string) string { return f.fs.PathJoin(f.dir, name) }
 
-func (f *folder) next(prefix string) string {
+func (f *folder) nextName(prefix string) string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.last++
 	return prefix + strconv.Itoa(f.last)
 }
 
-// point makes a store the live one. After a crash the pointer names either the old or the new store.
-func (f *folder) point(name string) error {
+// writePointer atomically makes a store the live one. After a crash, the pointer names either the old
+// or the new store.
+func (f *folder) writePointer(name string) error {
 	temporary := f.path(currentTemporary)
 	if err := disk.WriteFile(f.fs, temporary, []byte(name+"\n")); err != nil {
 		return err

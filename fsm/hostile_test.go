@@ -180,19 +180,19 @@ type bench struct {
 }
 
 // try runs a command aside: what it has written is in the overlay alone.
-func (b *bench) try(t testing.TB, row *row, issuer string, message proto.Message) (*overlay, error) {
+func (b *bench) try(t testing.TB, row *commandHandler, issuer string, message proto.Message) (*overlay, error) {
 	t.Helper()
 	payload, err := proto.Marshal(message)
 	require.NoError(t, err)
 	m := &Machine{overlay: newOverlay(b.tx)}
-	m.overlay.begin()
+	m.overlay.beginCommand()
 	b.revision += 1000
-	_, err = row.execute(m, kv.Stamp{Revision: b.revision, Time: int64(b.revision), Issuer: issuer}, payload)
+	_, err = row.decodeAndRun(m, kv.Stamp{Revision: b.revision, Time: int64(b.revision), Issuer: issuer}, payload)
 	return m.overlay, err
 }
 
 // do runs a command for good.
-func (b *bench) do(t testing.TB, row *row, issuer string, message proto.Message) {
+func (b *bench) do(t testing.TB, row *commandHandler, issuer string, message proto.Message) {
 	t.Helper()
 	o, err := b.try(t, row, issuer, message)
 	require.NoError(t, err, row.number.String())
@@ -212,25 +212,25 @@ func (b *bench) do(t testing.TB, row *row, issuer string, message proto.Message)
 func TestHostileNames(t *testing.T) {
 	_, err := proto.Marshal(&command.AddScope{Name: "\xff"})
 	require.Error(t, err)
-	b, rows := &bench{tx: txtest.New()}, registered(nil)
+	b, rows := &bench{tx: txtest.New()}, buildRegistry(nil)
 	seen := map[command.Type]bool{}
 	for _, c := range slices.Concat(everyCommand(t), moreCommands(t), trashCommands(t)) {
 		row := rows[c.Type]
 		if c.Type == command.TypeOnce {
 			continue // carries another
 		}
-		message := row.message()
+		message := row.newMessage()
 		require.NoError(t, proto.Unmarshal(c.Payload, message))
 		for _, mutant := range mutants(message, hostileNames...) {
 			what := fmt.Sprintf("%s with %s %.20q", c.Type, mutant.field, mutant.text)
 			o, err := b.try(t, row, c.Issuer, mutant.message)
 			if err != nil {
-				require.False(t, o.wrote() && !row.undoable, what)
+				require.False(t, o.hasWritten() && !row.undoable, what)
 				requireClientsFault(t, err, what)
 				continue
 			}
 			require.NoError(t, invariants.Check(o), what)
-			if o.wrote() && !mayTake(c.Type, mutant, message) {
+			if o.hasWritten() && !mayTake(c.Type, mutant, message) {
 				t.Errorf("%s is taken", what)
 			}
 		}

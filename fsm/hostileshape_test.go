@@ -90,13 +90,13 @@ func ends(kind protoreflect.Kind) []protoreflect.Value {
 // refused or taken and leaves a sound catalogue; an error without a code, or a panic, would stop
 // all nodes.
 func TestHostileShapes(t *testing.T) {
-	b, rows := &bench{tx: txtest.New()}, registered(nil)
+	b, rows := &bench{tx: txtest.New()}, buildRegistry(nil)
 	for _, c := range append(everyCommand(t), moreCommands(t)...) {
 		row := rows[c.Type]
 		if c.Type == command.TypeOnce {
 			continue
 		}
-		message := row.message()
+		message := row.newMessage()
 		require.NoError(t, proto.Unmarshal(c.Payload, message))
 		if g, ok := message.(*command.Genesis); ok {
 			g.Features = kv.NewestFeatureLevel

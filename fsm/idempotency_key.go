@@ -12,19 +12,20 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// errCarried says why a command is refused that carries what may not be carried.
+// errCarried refuses a Once command that wraps anything other than a command of the catalogue.
 var errCarried = errors.New("a command to be done once may only carry one of the catalogue")
 
 // firstCatalogue is the lowest number of the catalogue's own commands.
 const firstCatalogue = command.TypeAddAccount
 
-// nestedOnce is the row of Once. execute does not run it, since it keeps the answer of a refused command too.
+// nestedOnce is the placeholder handler of Once in the registry. executeCommand calls executeOnce
+// instead, which must store the result even if the wrapped command is refused.
 func nestedOnce(*Machine, kv.Stamp, *command.Once) ([]byte, error) { return nil, errCarried }
 
-// once executes the command that c carries, unless the issuer's key has an answer already.
-func (m *Machine) once(index uint64, c *command.Command) (command.Result, error) {
+// executeOnce executes the command that c wraps, unless the issuer's idempotency key already has a stored result.
+func (m *Machine) executeOnce(index uint64, c *command.Command) (command.Result, error) {
 	carried := &command.Once{}
-	if err := unmarshal(c.Payload, carried); err != nil {
+	if err := unmarshalPayload(c.Payload, carried); err != nil {
 		return command.Result{}, err
 	}
 	kept, found, err := account.FindAnswer(m.overlay, c.Issuer, carried.Key, m.state.time)
@@ -32,47 +33,48 @@ func (m *Machine) once(index uint64, c *command.Command) (command.Result, error)
 	case err != nil:
 		return command.Result{}, err
 	case found && !bytes.Equal(kept.Fingerprint, carried.Fingerprint):
-		m.stats.command(c.Type, outcomeRefused)
+		m.stats.countCommand(c.Type, outcomeRefused)
 		return command.Result{Code: command.CodeKeyReused, Index: index, Message: "the key was used for another request"}, nil
 	case found:
-		m.stats.command(c.Type, outcomeRepeated)
+		m.stats.countCommand(c.Type, outcomeRepeated)
 		result, _, err := command.ParseResult(kept.Result)
 		result.Repeated = true
 		return result, err
 	}
-	result, err := m.carried(index, c, carried)
+	result, err := m.executeWrapped(index, c, carried)
 	switch {
 	case err != nil:
 		return result, err
-	case !final(result.Code):
-		m.stats.command(c.Type, outcomeRefused)
+	case !isFinal(result.Code):
+		m.stats.countCommand(c.Type, outcomeRefused)
 		return result, nil
 	}
-	m.stats.command(c.Type, outcomeDone)
-	return result, m.keepAnswer(c.Issuer, carried, result)
+	m.stats.countCommand(c.Type, outcomeDone)
+	return result, m.storeResult(c.Issuer, carried, result)
 }
 
-// final tells the answers that are kept from those that ask the client to come again.
-func final(code command.Code) bool {
+// isFinal reports whether a result is stored for its idempotency key. Results that ask the client to
+// retry are not.
+func isFinal(code command.Code) bool {
 	return code != command.CodeRSEBlocked && code != command.CodeUnknownMethod && code != command.CodeOverloaded
 }
 
-func (m *Machine) carried(index uint64, c *command.Command, carried *command.Once) (command.Result, error) {
+func (m *Machine) executeWrapped(index uint64, c *command.Command, carried *command.Once) (command.Result, error) {
 	inner := *c
 	if carried.Type < uint32(firstCatalogue) || carried.Type > math.MaxUint16 {
 		// Nothing that a client can send may stop the nodes.
 		return command.Result{Code: command.CodeUnknownMethod, Index: index, Message: errCarried.Error()}, nil
 	}
 	inner.Type, inner.Payload = command.Type(carried.Type), carried.Payload
-	run, known := m.rows[inner.Type]
+	run, known := m.handlers[inner.Type]
 	if !known {
 		return command.Result{}, errors.New("unknown command carried")
 	}
-	return m.execute(index, run, &inner)
+	return m.executeCommand(index, run, &inner)
 }
 
-// keepAnswer keeps a result for the window and forgets some that are older.
-func (m *Machine) keepAnswer(accountName string, carried *command.Once, result command.Result) error {
+// storeResult stores a result for the idempotency window, and deletes some expired results.
+func (m *Machine) storeResult(accountName string, carried *command.Once, result command.Result) error {
 	now := m.state.time
 	window := min(max(carried.Window, 1), math.MaxInt64-now)
 	err := account.PutAnswer(m.overlay, accountName, carried.Key, account.Answer{
@@ -86,8 +88,8 @@ func (m *Machine) keepAnswer(accountName string, carried *command.Once, result c
 	return err
 }
 
-// unmarshal decodes a payload. A field that this program does not know is as bad as an unknown command.
-func unmarshal(payload []byte, into proto.Message) error {
+// unmarshalPayload decodes a payload. A field that this program does not know is as bad as an unknown command.
+func unmarshalPayload(payload []byte, into proto.Message) error {
 	if err := proto.Unmarshal(payload, into); err != nil {
 		return errors.Join(errPayload, err)
 	}

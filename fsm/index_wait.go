@@ -6,7 +6,8 @@ import (
 	"sync"
 )
 
-// waiters are the goroutines that wait for an index. Reaching one wakes only those that wait for it.
+// waiters holds the goroutines that wait for an applied index. Advancing the index wakes only those
+// whose index is reached.
 type waiters struct {
 	mu      sync.Mutex
 	heap    waitHeap
@@ -15,13 +16,13 @@ type waiters struct {
 }
 
 type waiter struct {
-	index uint64
-	place int // in the heap; -1 once woken
-	done  chan error
+	index     uint64
+	heapIndex int // position in the heap; -1 once woken
+	done      chan error
 }
 
-// wait blocks until reach was called with index or more.
-func (w *waiters) wait(ctx context.Context, index uint64) error {
+// awaitIndex blocks until advanceTo is called with at least index, ctx ends, or the machine fails.
+func (w *waiters) awaitIndex(ctx context.Context, index uint64) error {
 	w.mu.Lock()
 	switch {
 	case w.reached >= index:
@@ -42,36 +43,36 @@ func (w *waiters) wait(ctx context.Context, index uint64) error {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if self.place < 0 {
+	if self.heapIndex < 0 {
 		return <-self.done // it was woken in the meantime
 	}
-	heap.Remove(&w.heap, self.place)
+	heap.Remove(&w.heap, self.heapIndex)
 	return ctx.Err()
 }
 
-// reach wakes everybody who waits for index or less.
-func (w *waiters) reach(index uint64) {
+// advanceTo wakes the goroutines that wait for index or a lower one.
+func (w *waiters) advanceTo(index uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.reached = index
 	for len(w.heap) > 0 && w.heap[0].index <= index {
-		w.pop().done <- nil
+		w.popWaiter().done <- nil
 	}
 }
 
-// fail wakes everyone with err and refuses later waits. The first error stays.
-func (w *waiters) fail(err error) {
+// failAll wakes all waiters with err, and makes later waits fail. Only the first error is kept.
+func (w *waiters) failAll(err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.err == nil {
 		w.err = err
 	}
 	for len(w.heap) > 0 {
-		w.pop().done <- w.err
+		w.popWaiter().done <- w.err
 	}
 }
 
-func (w *waiters) pop() *waiter { return heap.Pop(&w.heap).(*waiter) }
+func (w *waiters) popWaiter() *waiter { return heap.Pop(&w.heap).(*waiter) }
 
 type waitHeap []*waiter
 
@@ -79,12 +80,12 @@ func (h waitHeap) Len() int           { return len(h) }
 func (h waitHeap) Less(i, j int) bool { return h[i].index < h[j].index }
 func (h waitHeap) Swap(i, j int) {
 	h[i], h[j] = h[j], h[i]
-	h[i].place, h[j].place = i, j
+	h[i].heapIndex, h[j].heapIndex = i, j
 }
 
 func (h *waitHeap) Push(x any) {
 	w := x.(*waiter)
-	w.place = len(*h)
+	w.heapIndex = len(*h)
 	*h = append(*h, w)
 }
 
@@ -93,6 +94,6 @@ func (h *waitHeap) Pop() any {
 	w := (*h)[last]
 	(*h)[last] = nil
 	*h = (*h)[:last]
-	w.place = -1
+	w.heapIndex = -1
 	return w
 }

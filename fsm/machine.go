@@ -25,7 +25,7 @@ var (
 	ErrClosed = errors.New("state machine is closed")
 	// ErrFailed is in the chain of the latched failure: this process applies, reads and snapshots nothing more.
 	ErrFailed = errors.New("state machine has failed")
-	// ErrReplayed answers an entry at or below the stored index: the state already has its effect.
+	// ErrReplayed is the result of an entry at or below the stored index, whose effect the state already has.
 	ErrReplayed = errors.New("entry is in the state already")
 	// ErrNoDigest is returned if no digest of an index is kept.
 	ErrNoDigest = errors.New("no digest of this index")
@@ -34,32 +34,33 @@ var (
 // Machine is the state machine of one node. Raft calls it as raft.BatchingFSM from one goroutine. All other
 // methods are safe for concurrent use between Open and Close.
 type Machine struct {
-	cfg    Config
-	disk   *disk.Fence
-	folder *folder
-	cache  *pebble.Cache
-	rows   map[command.Type]*row
-	stores *storeHolder
-	stats  *metrics
-	slow   slowLog
-	pace   share.Pace
-	// suspect remembers the entry that is being applied, should the process die.
+	cfg      Config
+	disk     *disk.Fence
+	folder   *folder
+	cache    *pebble.Cache
+	handlers map[command.Type]*commandHandler
+	stores   *storeHolder
+	stats    *metrics
+	slow     slowLog
+	pace     share.Pace
+	// suspect records the entry that is being applied, in case the process dies.
 	suspect *suspect.Watch
 
 	// mu serializes changes of the state: entries, local snapshots and installed ones.
 	mu        sync.Mutex
 	state     *state
-	reader    *dbReader // of the live store, under overlay
+	reader    *dbReader // reads the live store for overlay
 	overlay   *overlay
-	counters  rseCounters   // under overlay
+	counters  rseCounters   // cached for overlay
 	reference referenceData // of the live store
 	// snapshots caches the snapshot that views read.
 	snapshots snapshotCache
 	// digestDue is set by a Digest command until its entry is committed.
 	digestDue bool
-	// digestGently is set if no caller waits for that digest.
+	// digestGently throttles that digest. It is set if no caller waits for it.
 	digestGently bool
-	// onceFrom is a log time before which no kept answer has expired: the search for expired ones begins there.
+	// onceFrom is the log time at which the search for expired results of idempotency keys begins. No
+	// stored result expires earlier.
 	onceFrom int64
 	// trimDue is set by a TrimChanges command until its entry is committed.
 	trimDue bool
@@ -67,11 +68,11 @@ type Machine struct {
 	applied      atomic.Uint64
 	ownWork      atomic.Int64  // see OwnWork
 	level        atomic.Uint64 // a feature level that the state has reached
-	position     published
+	position     publishedPosition
 	clusterID    atomic.Pointer[[16]byte]
 	waiters      waiters
 	digests      *digests
-	streams      streams
+	streams      snapshotStreams
 	failure      failure
 	compactor    sync.WaitGroup
 	endCompactor context.CancelFunc
@@ -81,12 +82,12 @@ type Machine struct {
 
 var _ raft.BatchingFSM = (*Machine)(nil)
 
-// Open opens the state in cfg.Dir, or creates an empty one, and removes what a crash left half done. The
-// state is that of the last flush; Raft's log has the entries after it.
+// Open opens the state in cfg.Dir, or creates an empty one, and removes the leftovers of a crash. The
+// state is as of the last flush, and Raft's log has the later entries.
 func Open(cfg Config) (*Machine, error) {
 	cfg = cfg.withDefaults()
-	m := &Machine{cfg: cfg, disk: disk.NewFence(cfg.fs), rows: registered(cfg.extra), stats: newMetrics()}
-	m.failure.reached, m.failure.tell, m.failure.wake = make(chan struct{}), cfg.Failed, m.waiters.fail
+	m := &Machine{cfg: cfg, disk: disk.NewFence(cfg.fs), handlers: buildRegistry(cfg.extra), stats: newMetrics()}
+	m.failure.reached, m.failure.onFailure, m.failure.wake = make(chan struct{}), cfg.Failed, m.waiters.failAll
 	m.slow.log = cfg.Logger
 	folder, err := openFolder(m.disk, cfg.Dir)
 	if err != nil {
@@ -104,7 +105,7 @@ func Open(cfg Config) (*Machine, error) {
 	}
 	m.stores = &storeHolder{live: s}
 	m.digests = newDigests(cfg.Logger)
-	m.adopt(s, st)
+	m.adoptStore(s, st)
 	ctx, cancel := context.WithCancel(context.Background())
 	m.endCompactor = cancel
 	if cfg.Node != "" {
@@ -116,7 +117,7 @@ func Open(cfg Config) (*Machine, error) {
 // openStore opens a store for writing and loads the state that the machine keeps in memory.
 func (m *Machine) openStore(name string) (*store, *state, error) {
 	s, err := openStore(m.folder, name, storeOptions{
-		fs: m.disk.ForPebble(m.syncFailed), cache: m.cache, memTable: m.cfg.MemTableBytes, logger: m.cfg.Logger, background: m.backgroundError, fatal: m.stopWrites, corrupt: m.corrupt,
+		fs: m.disk.ForPebble(m.syncFailed), cache: m.cache, memTable: m.cfg.MemTableBytes, logger: m.cfg.Logger, background: m.backgroundError, fatal: m.stopWrites, corrupt: m.failOnCorruption,
 		maxFiles: m.cfg.OpenFiles,
 	})
 	if err != nil {
@@ -147,13 +148,13 @@ func (m *Machine) flushStore(s *store) error {
 	return m.awaitFlush(done)
 }
 
-// adopt makes a store and the state loaded from it the live ones. The caller is Open, or holds mu.
-func (m *Machine) adopt(s *store, st *state) {
+// adoptStore makes a store and the state loaded from it the live ones. The caller is Open, or holds mu.
+func (m *Machine) adoptStore(s *store, st *state) {
 	m.state = st
-	m.reader = &dbReader{db: s.db, again: true, unflushed: newUnflushed(s.db, unflushedKeys)}
+	m.reader = &dbReader{db: s.db, again: true, unflushed: newUnflushedFilter(s.db, unflushedKeys)}
 	m.counters = rseCounters{}
 	m.overlay = newOverlay(commandReader{m.reader, &m.reference, m.counters})
-	m.reference.begin()
+	m.reference.beginGeneration()
 	m.onceFrom = 0
 	if st.clusterID != nil {
 		m.clusterID.Store(st.clusterID)
@@ -161,16 +162,16 @@ func (m *Machine) adopt(s *store, st *state) {
 	if err := m.snapshots.invalidate(); err != nil {
 		m.cfg.Logger.Warn("snapshot of the replaced store", "error", err)
 	}
-	m.publish()
+	m.publishIndex()
 }
 
-// publish tells readers and waiters what has been committed.
-func (m *Machine) publish() {
-	if at := m.state.applied; !m.position.advance(at) {
+// publishIndex makes the committed position visible to other goroutines, and wakes the waiters.
+func (m *Machine) publishIndex() {
+	if at := m.state.applied; !m.position.advanceInTerm(at) {
 		m.position.set(at, m.state.terms)
 	}
 	m.applied.Store(m.state.applied.index)
-	m.waiters.reach(m.state.applied.index)
+	m.waiters.advanceTo(m.state.applied.index)
 }
 
 // AppliedIndex returns the index of the last entry that new views show.
@@ -187,7 +188,7 @@ func (m *Machine) WaitApplied(ctx context.Context, index uint64) error {
 	if m.applied.Load() >= index {
 		return nil
 	}
-	return m.waiters.wait(ctx, index)
+	return m.waiters.awaitIndex(ctx, index)
 }
 
 // Collector returns the metrics of the machine and its store. Register it once.
@@ -201,9 +202,9 @@ func (m *Machine) Close() error {
 }
 
 func (m *Machine) close() error {
-	m.stores.shut()
+	m.stores.beginShutdown()
 	err := m.snapshots.invalidate()
-	m.waiters.fail(ErrClosed)
+	m.waiters.failAll(ErrClosed)
 	m.digests.close()
 	m.streams.close()
 	m.endCompactor()

@@ -8,7 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Config says where the state is kept and who learns of a failure.
+// Config configures a Machine. Only Dir is required.
 type Config struct {
 	// Dir is the node's state folder. It is created if missing.
 	Dir string
@@ -24,16 +24,17 @@ type Config struct {
 	OpenFiles int
 	// Failed is called once, on its own goroutine, when the machine has failed. It may call Close.
 	Failed func(error)
-	// DiskFull, if set, is called when a write finds no room. It may make some: the write is repeated once.
+	// DiskFull, if set, is called when a write fails because the disk is full. It may free space, and the
+	// write is then retried once.
 	DiskFull func()
 	// Strict makes the machine fail if a command is refused after it has written. It is for tests.
 	Strict bool
 
-	fs    vfs.FS // of tests; nil is the disk
-	extra []row  // commands of tests
+	fs    vfs.FS           // set by tests; nil is the disk
+	extra []commandHandler // commands of tests
 }
 
-// On returns the configuration for a state on another file system than the disk's. It is for tests.
+// On returns the configuration with another file system than the disk. It is for tests.
 func (c Config) On(fs vfs.FS) Config {
 	c.fs = fs
 	return c

@@ -14,15 +14,15 @@ import (
 
 // failure latches the first error and wakes everyone who waits for the machine.
 type failure struct {
-	mu      sync.Mutex
-	err     error
-	reached chan struct{} // closed by the first latch
-	tell    func(error)
-	wake    func(error)
+	mu        sync.Mutex
+	err       error
+	reached   chan struct{} // closed by the first latch
+	onFailure func(error)
+	wake      func(error)
 }
 
-// latch keeps err if it is the first one, and reports whether it is.
-func (f *failure) latch(err error) bool {
+// latchFirst keeps err if it is the first one, and reports whether it is.
+func (f *failure) latchFirst(err error) bool {
 	f.mu.Lock()
 	if f.err != nil {
 		f.mu.Unlock()
@@ -33,8 +33,8 @@ func (f *failure) latch(err error) bool {
 	close(f.reached)
 	f.mu.Unlock()
 	f.wake(err)
-	if f.tell != nil {
-		go f.tell(err) // the owner's function: it may close the machine, so the machine does not wait for it
+	if f.onFailure != nil {
+		go f.onFailure(err) // the callback may close the machine, so do not wait for it
 	}
 	return true
 }
@@ -48,15 +48,17 @@ func (f *failure) get() error {
 // Err returns the failure that stopped the machine, or nil.
 func (m *Machine) Err() error { return m.failure.get() }
 
-// fail latches the machine failed. Pebble calls it with its locks held, so it must not touch the store.
-func (m *Machine) fail(err error) {
-	if m.failure.latch(err) {
+// latchFailure puts the machine into the failed state. Pebble calls it with its locks held, so it must
+// not touch the store.
+func (m *Machine) latchFailure(err error) {
+	if m.failure.latchFirst(err) {
 		m.cfg.Logger.Error("state machine has failed", "error", err)
 	}
 }
 
-// backgroundError latches the machine failed. It slows later errors down, unless the fence does: that one
-// waits without Pebble's lock, which is held here.
+// backgroundError latches an error of a flush or compaction. It sleeps on later errors to slow Pebble's
+// retries. If the fence is raised, the fence sleeps instead, because it can do so without holding
+// Pebble's lock.
 func (m *Machine) backgroundError(err error) {
 	if errors.Is(err, disk.ErrAbandoned) {
 		return
@@ -67,22 +69,22 @@ func (m *Machine) backgroundError(err error) {
 	if pebble.IsCorruptionError(err) { // found while Pebble collects the statistics of tables
 		err = halt.Damaged(halt.ErrStoreDamaged, err)
 	}
-	m.fail(halt.Classify(err))
+	m.latchFailure(halt.Classify(err))
 }
 
-// corrupt latches the machine failed because a file is damaged: a node that cannot read all of its state
-// must not answer.
-func (m *Machine) corrupt(path string, err error) {
+// failOnCorruption stops the machine because a file is damaged. A node that cannot read all of its
+// state must not serve requests.
+func (m *Machine) failOnCorruption(path string, err error) {
 	m.stopWrites(fmt.Errorf("%w: %s: %w", halt.ErrStoreDamaged, path, err))
 }
 
-// syncFailed stops all writes because a folder's names may not be on disk.
+// syncFailed stops all writes, because a folder's entries may not be durable.
 func (m *Machine) syncFailed(err error) {
 	m.stopWrites(fmt.Errorf("sync a folder of the store: %w", err))
 }
 
-// stopWrites latches the machine failed and raises the write fence.
+// stopWrites raises the write fence and puts the machine into the failed state.
 func (m *Machine) stopWrites(err error) {
 	m.disk.Raise()
-	m.fail(err)
+	m.latchFailure(err)
 }

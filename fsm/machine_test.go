@@ -89,7 +89,7 @@ func joinScan(v kv.View, low, high []byte) (string, error) {
 func testConfig(fs vfs.FS) Config {
 	return Config{
 		Dir: "/state", MemTableBytes: 1 << 20, CacheBytes: 1 << 20, Strict: true, fs: fs,
-		extra: []row{own(typeScript, runScript)},
+		extra: []commandHandler{ownCommand(typeScript, runScript)},
 	}
 }
 

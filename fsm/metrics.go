@@ -16,8 +16,8 @@ import (
 const (
 	outcomeDone     = "done"
 	outcomeRefused  = "refused"
-	outcomeRepeated = "repeated" // answered from the session
-	outcomeVoid     = "void"     // session unknown or number already answered: not executed
+	outcomeRepeated = "repeated" // a duplicate that got its stored result
+	outcomeVoid     = "void"     // not executed: its session is unknown, or its sequence number is stale
 )
 
 type metrics struct {
@@ -30,8 +30,8 @@ type metrics struct {
 	installed    prometheus.Counter
 	flushSeconds prometheus.Histogram
 	sentBytes    prometheus.Counter
-	views        atomic.Int64  // open ones
-	reads        atomic.Uint64 // of the store, by closed views and by the scans of commands
+	views        atomic.Int64  // number of open views
+	reads        atomic.Uint64 // reads of the store by closed views and by the scans of commands
 }
 
 func newMetrics() *metrics {
@@ -67,16 +67,16 @@ func newMetrics() *metrics {
 	}
 }
 
-// command counts a command that is in the registry, so the label is bounded.
-func (s *metrics) command(number command.Type, outcome string) {
+// countCommand counts a command. The command must be in the registry, which bounds the label's values.
+func (s *metrics) countCommand(number command.Type, outcome string) {
 	s.commands.WithLabelValues(number.String(), outcome).Inc()
 }
 
-func (s *metrics) applied(number command.Type, took time.Duration) {
+func (s *metrics) observeCommand(number command.Type, took time.Duration) {
 	s.commandTime.WithLabelValues(number.String()).Observe(took.Seconds())
 }
 
-func (s *metrics) batch(entries []*raft.Log, took time.Duration) {
+func (s *metrics) observeBatch(entries []*raft.Log, took time.Duration) {
 	s.applySeconds.Observe(took.Seconds())
 	s.batchEntries.Observe(float64(len(entries)))
 	for _, e := range entries {
@@ -84,30 +84,30 @@ func (s *metrics) batch(entries []*raft.Log, took time.Duration) {
 	}
 }
 
-// flushing times a snapshot of this node's state; what it returns is called at the end.
-func (s *metrics) flushing() (done func()) {
+// timeSnapshot starts to time a snapshot of this node's state. Call done when the snapshot is complete.
+func (s *metrics) timeSnapshot() (done func()) {
 	started := time.Now()
 	return func() { s.flushSeconds.Observe(time.Since(started).Seconds()) }
 }
 
-func (s *metrics) committed(keys int) { s.commitKeys.Observe(float64(keys)) }
+func (s *metrics) observeCommit(keys int) { s.commitKeys.Observe(float64(keys)) }
 
 func (s *metrics) collectors() []prometheus.Collector {
 	return []prometheus.Collector{s.applySeconds, s.batchEntries, s.entryBytes, s.commitKeys, s.commands, s.commandTime, s.installed, s.flushSeconds, s.sentBytes}
 }
 
-// collector reads the machine and its store whenever it is asked.
+// collector reads the metrics of the machine and its store at each scrape.
 type collector struct{ m *Machine }
 
-// reading is a number that is read at collection.
-type reading struct {
+// pebbleMetric is a metric that is derived from Pebble's statistics at each scrape.
+type pebbleMetric struct {
 	desc  *prometheus.Desc
 	kind  prometheus.ValueType
 	value func(*pebble.Metrics) float64
 }
 
-func pebbleReading(kind prometheus.ValueType, name, help string, value func(*pebble.Metrics) float64) reading {
-	return reading{prometheus.NewDesc("dapple_pebble_"+name, help, nil, nil), kind, value}
+func newPebbleMetric(kind prometheus.ValueType, name, help string, value func(*pebble.Metrics) float64) pebbleMetric {
+	return pebbleMetric{prometheus.NewDesc("dapple_pebble_"+name, help, nil, nil), kind, value}
 }
 
 var (
@@ -119,39 +119,39 @@ var (
 	levelBytesDesc = prometheus.NewDesc("dapple_pebble_level_bytes", "Size of a level's tables.", []string{"level"}, nil)
 )
 
-// pebbleReadings is never written after it is declared.
-var pebbleReadings = [...]reading{
-	pebbleReading(prometheus.GaugeValue, "disk_bytes", "Disk space used by the store.",
+// pebbleMetrics is never written after it is declared.
+var pebbleMetrics = [...]pebbleMetric{
+	newPebbleMetric(prometheus.GaugeValue, "disk_bytes", "Disk space used by the store.",
 		func(p *pebble.Metrics) float64 { return float64(p.DiskSpaceUsage()) }),
-	pebbleReading(prometheus.GaugeValue, "memtable_bytes", "Memory of the memtables.",
+	newPebbleMetric(prometheus.GaugeValue, "memtable_bytes", "Memory of the memtables.",
 		func(p *pebble.Metrics) float64 { return float64(p.MemTable.Size) }),
-	pebbleReading(prometheus.GaugeValue, "memtables", "Memtables, including the active one.",
+	newPebbleMetric(prometheus.GaugeValue, "memtables", "Memtables, including the active one.",
 		func(p *pebble.Metrics) float64 { return float64(p.MemTable.Count) }),
-	pebbleReading(prometheus.GaugeValue, "read_amplification", "Tables that a read may have to look into.",
+	newPebbleMetric(prometheus.GaugeValue, "read_amplification", "Tables that a read may have to look into.",
 		func(p *pebble.Metrics) float64 { return float64(p.ReadAmp()) }),
-	pebbleReading(prometheus.GaugeValue, "compaction_debt_bytes", "Estimate of the bytes that wait to be compacted.",
+	newPebbleMetric(prometheus.GaugeValue, "compaction_debt_bytes", "Estimate of the bytes that wait to be compacted.",
 		func(p *pebble.Metrics) float64 { return float64(p.Compact.EstimatedDebt) }),
-	pebbleReading(prometheus.GaugeValue, "compactions_running", "Compactions in progress.",
+	newPebbleMetric(prometheus.GaugeValue, "compactions_running", "Compactions in progress.",
 		func(p *pebble.Metrics) float64 { return float64(p.Compact.NumInProgress) }),
-	pebbleReading(prometheus.GaugeValue, "snapshots", "Open snapshots of the store, those of read views included.",
+	newPebbleMetric(prometheus.GaugeValue, "snapshots", "Open snapshots of the store, those of read views included.",
 		func(p *pebble.Metrics) float64 { return float64(p.Snapshots.Count) }),
-	pebbleReading(prometheus.GaugeValue, "block_cache_bytes", "Size of the block cache.",
+	newPebbleMetric(prometheus.GaugeValue, "block_cache_bytes", "Size of the block cache.",
 		func(p *pebble.Metrics) float64 { return float64(p.BlockCache.Size) }),
-	pebbleReading(prometheus.CounterValue, "block_cache_hits_total", "Blocks found in the block cache.",
+	newPebbleMetric(prometheus.CounterValue, "block_cache_hits_total", "Blocks found in the block cache.",
 		func(p *pebble.Metrics) float64 { return float64(p.BlockCache.Hits) }),
-	pebbleReading(prometheus.CounterValue, "block_cache_misses_total", "Blocks read from disk.",
+	newPebbleMetric(prometheus.CounterValue, "block_cache_misses_total", "Blocks read from disk.",
 		func(p *pebble.Metrics) float64 { return float64(p.BlockCache.Misses) }),
-	pebbleReading(prometheus.CounterValue, "bloom_filter_hits_total", "Table reads that a Bloom filter avoided.",
+	newPebbleMetric(prometheus.CounterValue, "bloom_filter_hits_total", "Table reads that a Bloom filter avoided.",
 		func(p *pebble.Metrics) float64 { return float64(p.Filter.Hits) }),
-	pebbleReading(prometheus.CounterValue, "flushes_total", "Flushes of memtables.",
+	newPebbleMetric(prometheus.CounterValue, "flushes_total", "Flushes of memtables.",
 		func(p *pebble.Metrics) float64 { return float64(p.Flush.Count) }),
-	pebbleReading(prometheus.CounterValue, "flushed_bytes_total", "Bytes written by flushes.",
+	newPebbleMetric(prometheus.CounterValue, "flushed_bytes_total", "Bytes written by flushes.",
 		func(p *pebble.Metrics) float64 { return float64(p.Levels[0].TableBytesFlushed) }),
-	pebbleReading(prometheus.CounterValue, "compactions_total", "Compactions.",
+	newPebbleMetric(prometheus.CounterValue, "compactions_total", "Compactions.",
 		func(p *pebble.Metrics) float64 { return float64(p.Compact.Count) }),
-	pebbleReading(prometheus.CounterValue, "compacted_bytes_total", "Bytes written by compactions.",
+	newPebbleMetric(prometheus.CounterValue, "compacted_bytes_total", "Bytes written by compactions.",
 		func(p *pebble.Metrics) float64 { t := p.Total(); return float64(t.TableBytesCompacted) }),
-	pebbleReading(prometheus.CounterValue, "compaction_seconds_total", "Time spent in compactions.",
+	newPebbleMetric(prometheus.CounterValue, "compaction_seconds_total", "Time spent in compactions.",
 		func(p *pebble.Metrics) float64 { return p.Compact.Duration.Seconds() }),
 }
 
@@ -162,12 +162,12 @@ func (c *collector) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{appliedDesc, failedDesc, viewsDesc, levelFilesDesc, levelBytesDesc} {
 		to <- d
 	}
-	for i := range pebbleReadings {
-		to <- pebbleReadings[i].desc
+	for i := range pebbleMetrics {
+		to <- pebbleMetrics[i].desc
 	}
 }
 
-// Collect implements prometheus.Collector. On a closed machine only its own numbers are left.
+// Collect implements prometheus.Collector. A closed machine omits the metrics of its store.
 func (c *collector) Collect(to chan<- prometheus.Metric) {
 	for _, part := range c.m.stats.collectors() {
 		part.Collect(to)
@@ -188,8 +188,8 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 	}
 	defer live.release()
 	p := live.db.Metrics()
-	for i := range pebbleReadings {
-		r := &pebbleReadings[i]
+	for i := range pebbleMetrics {
+		r := &pebbleMetrics[i]
 		to <- prometheus.MustNewConstMetric(r.desc, r.kind, r.value(p))
 	}
 	for level := range p.Levels {

@@ -34,15 +34,15 @@ func BenchmarkNewName(b *testing.B) {
 		require.NoError(b, s.db.Flush())
 	}
 	require.Equal(b, runs, s.backlog().Runs)
-	u := newUnflushed(s.db, unflushedKeys)
+	u := newUnflushedFilter(s.db, unflushedKeys)
 	for n := 1; b.Loop(); n++ {
-		_, found, err := u.get(name())
+		_, found, err := u.getFlushed(name())
 		if err != nil || found {
 			b.Fatal(found, err)
 		}
 		if n%each == 0 {
-			require.NoError(b, u.done())
+			require.NoError(b, u.closeIterator())
 		}
 	}
-	require.NoError(b, u.done())
+	require.NoError(b, u.closeIterator())
 }

@@ -14,34 +14,35 @@ import (
 // committed: later commands see earlier ones, and a refused command can be undone.
 type overlay struct {
 	base    kv.View
-	places  map[string]int // key -> place in changes
+	indexes map[string]int // index in changes, by key
 	changes []change
 	memory  arena
 
 	order keyOrders
-	scans []*merge // running scans that began with a part of their changes
+	scans []*mergeScan // running scans that have not copied all their changes yet
 
-	journal          []undo      // of the running command
+	journal          []undo      // undo log of the running command
 	cost             cost        // of the running command
-	noted            changes.Log // by the running command
-	writes           int         // since the overlay was made; a running Scan notices a change by it
+	noted            changes.Log // events of the running command
+	writes           int         // counts all writes, so that a running Scan can detect one
 	referenceChanged bool        // since the last reset
-	// changedReference caches the reference data as the batch has changed it, since the last change. It is nil until it is needed.
+	// changedReference caches the reference data that includes the batch's changes. Each further change
+	// resets it to nil.
 	changedReference *kv.ReferenceCache
 }
 
 type changeKind byte
 
 const (
-	changeNone   changeKind = iota // undone: the base decides
-	changePut                      // value
-	changeDelete                   // no value
+	changeNone   changeKind = iota // rolled back: the base's value applies
+	changePut                      // the key has a new value
+	changeDelete                   // the key is deleted
 )
 
 type change struct {
 	key, value []byte
 	kind       changeKind
-	undo       uint32 // place in the journal, if the running command has made the change
+	undo       uint32 // index in the journal, if the running command has made the change
 }
 
 // undo holds the state of a change before the running command.
@@ -49,24 +50,24 @@ type undo struct {
 	place int
 	value []byte
 	kind  changeKind
-	size  uint32 // of the longest value that the running command has written
+	size  uint32 // size of the longest value that the running command has written
 }
 
-// placesKept is the largest map that is reused for the next batch.
-const placesKept = 1 << 14
+// maxReusedIndexes is the maximum size of the map indexes that is reused for the next batch.
+const maxReusedIndexes = 1 << 14
 
 func newOverlay(base kv.View) *overlay {
-	return &overlay{base: base, places: map[string]int{}}
+	return &overlay{base: base, indexes: map[string]int{}}
 }
 
-// begin starts a command: what it writes is undone by rollback until the next begin.
-func (o *overlay) begin() {
+// beginCommand starts a command. Until the next call, rollback can undo its writes.
+func (o *overlay) beginCommand() {
 	o.journal = o.journal[:0]
 	o.noted.Begin()
 	o.cost = cost{}
 }
 
-func (o *overlay) wrote() bool { return len(o.journal) > 0 || o.noted.Count() > 0 }
+func (o *overlay) hasWritten() bool { return len(o.journal) > 0 || o.noted.Count() > 0 }
 
 func (o *overlay) rollback() {
 	for _, u := range slices.Backward(o.journal) {
@@ -75,14 +76,14 @@ func (o *overlay) rollback() {
 			o.changedReference = nil
 		}
 	}
-	o.begin()
+	o.beginCommand()
 }
 
 func (o *overlay) reset() {
-	if len(o.places) > placesKept {
-		o.places = map[string]int{} // clearing costs as much as the map has ever held
+	if len(o.indexes) > maxReusedIndexes {
+		o.indexes = map[string]int{} // clearing costs as much as the map has ever held
 	}
-	clear(o.places)
+	clear(o.indexes)
 	clear(o.changes)
 	o.changes, o.journal = o.changes[:0], o.journal[:0]
 	o.order.reset()
@@ -104,17 +105,17 @@ func (o *overlay) ReferenceCache() *kv.ReferenceCache {
 }
 
 func (o *overlay) Get(key []byte) (value []byte, found bool, err error) {
-	if place, ok := o.places[string(key)]; ok && o.changes[place].kind != changeNone {
+	if place, ok := o.indexes[string(key)]; ok && o.changes[place].kind != changeNone {
 		c := &o.changes[place]
 		value, found = c.value, c.kind == changePut
 	} else if value, found, err = o.base.Get(key); err != nil {
 		return nil, false, err
 	}
-	return value, found, o.cost.read(key, value)
+	return value, found, o.cost.chargeRead(key, value)
 }
 
 // Spend implements the interface of kv.Spend.
-func (o *overlay) Spend(records int) error { return o.cost.spend(records) }
+func (o *overlay) Spend(records int) error { return o.cost.chargeRecords(records) }
 
 // ExemptBytes exempts the following writes from share.CheckBytes, until end is called. They still add to the issuer's debt.
 func (o *overlay) ExemptBytes() (end func()) {
@@ -124,13 +125,13 @@ func (o *overlay) ExemptBytes() (end func()) {
 
 func (o *overlay) Put(key, value []byte) {
 	if o.cost.exceeded == nil {
-		o.write(key, o.memory.copy(value), changePut)
+		o.writeChange(key, o.memory.copy(value), changePut)
 	}
 }
 
 func (o *overlay) Delete(key []byte) {
 	if o.cost.exceeded == nil {
-		o.write(key, nil, changeDelete)
+		o.writeChange(key, nil, changeDelete)
 	}
 }
 
@@ -140,7 +141,7 @@ func (o *overlay) Note(at kv.Stamp, c changes.Change) uint64 {
 	}
 	before := o.noted.Size()
 	revision := o.noted.Note(at, &c)
-	o.cost.write(0, o.noted.Size()-before)
+	o.cost.chargeWrite(0, o.noted.Size()-before)
 	return revision
 }
 
@@ -150,36 +151,36 @@ func (o *overlay) Made() []kv.Ref { return o.noted.Made() }
 
 func (o *overlay) Edits() []changes.Edit { return o.noted.Edits() }
 
-func (o *overlay) write(key, value []byte, kind changeKind) {
+func (o *overlay) writeChange(key, value []byte, kind changeKind) {
 	o.beforeWrite()
 	o.writes++
 	if kv.IsReference(key) {
 		o.referenceChanged, o.changedReference = true, nil
 	}
-	place, known := o.places[string(key)]
+	place, known := o.indexes[string(key)]
 	if !known {
 		place = len(o.changes)
 		key = o.memory.copy(key)
 		o.changes = append(o.changes, change{key: key})
-		o.places[unsafe.String(unsafe.SliceData(key), len(key))] = place // the map is cleared before the memory is used again
-		o.order.add(o.changes, place)
+		o.indexes[unsafe.String(unsafe.SliceData(key), len(key))] = place // safe, because the map is cleared before the arena is reused
+		o.order.addChange(o.changes, place)
 	}
 	c := &o.changes[place]
 	if int(c.undo) >= len(o.journal) || o.journal[c.undo].place != place { // the command's first change of the key
 		c.undo = uint32(len(o.journal))
 		o.journal = append(o.journal, undo{place: place, value: c.value, kind: c.kind})
-		o.cost.write(1, len(key))
+		o.cost.chargeWrite(1, len(key))
 	}
 	if u := &o.journal[c.undo]; len(value) > int(u.size) {
-		o.cost.write(0, len(value)-int(u.size))
+		o.cost.chargeWrite(0, len(value)-int(u.size))
 		u.size = uint32(len(value))
 	}
 	c.value, c.kind = value, kind
 }
 
-// writeTo writes every change into a batch in the order of the keys and returns their number.
+// writeTo adds every change to a batch in key order, calls noted for each, and returns their number.
 func (o *overlay) writeTo(batch *pebble.Batch, noted func(*change)) (keys int, err error) {
-	err = o.order.each(o.changes, func(place int) (err error) {
+	err = o.order.visitInOrder(o.changes, func(place int) (err error) {
 		c := &o.changes[place]
 		switch c.kind {
 		case changePut:
@@ -198,7 +199,7 @@ func (o *overlay) writeTo(batch *pebble.Batch, noted func(*change)) (keys int, e
 	return keys, err
 }
 
-// arena hands out copies of bytes that live until reset.
+// arena allocates copies of byte slices, which stay valid until reset.
 type arena struct {
 	chunk []byte
 	used  int

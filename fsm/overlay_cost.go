@@ -13,10 +13,11 @@ import (
 const (
 	// maxWork is the maximum number of records that one command may read and write.
 	maxWork = 1_000_000
-	// maxWritten is the maximum number of bytes of keys, values, events and answers that one command may write.
+	// maxWritten is the maximum number of bytes of keys, values, events and results that one command may write.
 	maxWritten = 64 << 20
-	// maxAnswer is the size of the largest answer, which every batch writes again until the node has confirmed it.
-	maxAnswer = 8 << 20
+	// maxResult is the maximum size of a command's result. Every batch writes it again until the proposing
+	// node has acknowledged it.
+	maxResult = 8 << 20
 	// readPerRecord is the number of bytes of a value that cost as much to read as one more record.
 	readPerRecord = 4 << 10
 	// bytesPerRecord is the number of payload bytes, or written bytes, that count as one record against an
@@ -32,55 +33,55 @@ const (
 	smallPayload = 16 << 10
 )
 
-// cost tracks the cost of the running command so far. It counts records and bytes of the catalogue, so it is
-// the same on every node: reference data do not count, since a cache may have them.
+// cost tracks the cost of the running command. It counts records and bytes of the catalogue, so it is
+// the same on every node. Reference data is not counted, since it may come from a cache.
 type cost struct {
 	limited       bool // below kv.Level9 nothing is refused
-	settled       bool // the command is over: what the machine itself adds does not count
+	finished      bool // the command has ended; the machine's own reads and writes do not count
 	work, written int
 	extra         int   // counts only against the share of the issuer
 	exceeded      error // why the command is refused; from then on it reads and writes nothing
-	// most is the issuer's limit on work and extra, or 0 for none. It is read before the command begins: a read from here
-	// would end the validity of a value that the command holds.
+	// most is the issuer's limit on work plus extra, or 0 for none. It is read before the command begins,
+	// because a later read would invalidate a value that the command holds.
 	most int
-	// ownBytes is written without the bytes that were written while exempt was set.
+	// ownBytes counts the bytes that were written while exempt was not set.
 	ownBytes int
 	exempt   bool
 }
 
-// read counts a record that was read, and returns the refusal once the command has done too much.
-func (c *cost) read(key, value []byte) error {
-	if c.settled || len(key) == 0 || key[0] < kv.TableDID {
+// chargeRead counts a record that was read. It returns the refusal if the command has exceeded a limit.
+func (c *cost) chargeRead(key, value []byte) error {
+	if c.finished || len(key) == 0 || key[0] < kv.TableDID {
 		return c.exceeded
 	}
-	return c.spend(1 + len(value)/readPerRecord)
+	return c.chargeRecords(1 + len(value)/readPerRecord)
 }
 
-// seek counts the start of a scan.
-func (c *cost) seek(low []byte) error {
-	if !c.settled && len(low) > 0 && low[0] >= kv.TableDID {
+// chargeSeek counts the start of a scan.
+func (c *cost) chargeSeek(low []byte) error {
+	if !c.finished && len(low) > 0 && low[0] >= kv.TableDID {
 		c.extra += perScan
 	}
-	return c.read(low, nil)
+	return c.chargeRead(low, nil)
 }
 
-// decode counts the messages of a payload, and refuses too many before they are decoded.
-func (c *cost) decode(s *shape, payload []byte) error {
+// chargeDecode counts the messages of a payload, and refuses too many before they are decoded.
+func (c *cost) chargeDecode(s *shape, payload []byte) error {
 	if len(payload) <= smallPayload || c.most == 0 {
 		return nil
 	}
 	c.checkBytes(len(payload))
-	c.extra += perMessage * s.messages(payload, 0)
-	return c.spend(0)
+	c.extra += perMessage * s.countMessages(payload, 0)
+	return c.chargeRecords(0)
 }
 
-// total returns what a command with a payload of that size counts against share.Work.
-func (c *cost) total(payload int) int {
+// totalWork returns the work that the command counts against share.Work, given the size of its payload.
+func (c *cost) totalWork(payload int) int {
 	records := c.work + c.extra + (payload+c.written)/bytesPerRecord
 	return records + max(payload-smallPayload-records*usualBytes, 0)/textPerRecord
 }
 
-func (c *cost) spend(records int) error {
+func (c *cost) chargeRecords(records int) error {
 	if c.work += records; c.work > maxWork && c.limited && c.exceeded == nil {
 		c.exceeded = command.Errorf(command.CodeTooManyItems, "the request needs more than %d records of the catalogue: name fewer at once", maxWork)
 	}
@@ -90,8 +91,8 @@ func (c *cost) spend(records int) error {
 	return c.exceeded
 }
 
-func (c *cost) write(records, size int) {
-	if c.settled {
+func (c *cost) chargeWrite(records, size int) {
+	if c.finished {
 		return
 	}
 	if c.written += size; c.written > maxWritten && c.limited && c.exceeded == nil {
@@ -101,7 +102,7 @@ func (c *cost) write(records, size int) {
 		c.ownBytes += size
 		c.checkBytes(c.ownBytes)
 	}
-	_ = c.spend(records)
+	_ = c.chargeRecords(records)
 }
 
 // checkBytes refuses a command whose payload, or whose writes, are too large for the share of its issuer.
@@ -111,10 +112,10 @@ func (c *cost) checkBytes(size int) {
 	}
 }
 
-// settle counts the answer of the command, which is over.
-func (c *cost) settle(size int) {
-	if c.write(0, size); size > maxAnswer && c.limited && c.exceeded == nil {
-		c.exceeded = command.Errorf(command.CodeTooManyItems, "the answer would have more than %d MiB: name fewer items at once", maxAnswer>>20)
+// chargeResult counts the command's result, and ends the counting.
+func (c *cost) chargeResult(size int) {
+	if c.chargeWrite(0, size); size > maxResult && c.limited && c.exceeded == nil {
+		c.exceeded = command.Errorf(command.CodeTooManyItems, "the answer would have more than %d MiB: name fewer items at once", maxResult>>20)
 	}
-	c.settled = true
+	c.finished = true
 }

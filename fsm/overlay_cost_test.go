@@ -50,7 +50,7 @@ func greedy(m *Machine, at kv.Stamp, _ *command.TermStart) (answer []byte, err e
 		}
 	case "answers":
 		tx.Put(key(0), nil)
-		return make([]byte, maxAnswer+1), nil
+		return make([]byte, maxResult+1), nil
 	case "repeats": // the same few records many times: the state gets no larger
 		for i := range 3000 {
 			tx.Put(key(i%2), make([]byte, 64<<10))
@@ -67,7 +67,7 @@ func TestCeilings(t *testing.T) {
 	}
 	for _, level := range []uint64{kv.Level8, kv.Level9} {
 		cfg := testConfig(vfs.NewMem())
-		cfg.extra = append(cfg.extra, own(typeGreedy, greedy))
+		cfg.extra = append(cfg.extra, ownCommand(typeGreedy, greedy))
 		m := mustOpen(t, cfg)
 		first := genesisAt(t, 1, uint32(level))
 		apply(t, m, configuration(1, "a"), entry(t, 2, first))

@@ -9,8 +9,8 @@ import (
 // such sequences that alternate; these are kept by appending. Others are sorted when a scan or the commit needs them.
 // Sorted runs are merged with runs of similar size, so that scans after each write cost little.
 type keyOrder struct {
-	runs   [][]int // places of changes by key
-	recent []int   // as they were written
+	runs   [][]int // sorted runs of indexes into the changes
+	recent []int   // unsorted indexes, in the order of their writes
 }
 
 const (
@@ -20,12 +20,12 @@ const (
 	sortRecent = 64
 )
 
-// add takes note of a change to a key that had none.
-func (k *keyOrder) add(changes []change, place int) {
+// addChange records the first change to a key.
+func (k *keyOrder) addChange(changes []change, place int) {
 	follows, last := -1, []byte(nil)
 	for i, run := range k.runs {
 		if len(run) == 0 {
-			follows = i // of the batch before
+			follows = i // an empty run left from the previous batch
 			break
 		}
 		end := changes[run[len(run)-1]].key
@@ -43,10 +43,10 @@ func (k *keyOrder) add(changes []change, place int) {
 	}
 }
 
-// appendBetween appends the places of the changes with keys in [low, high), in order.
+// appendBetween appends the indexes of the changes with keys in [low, high), in key order.
 func (k *keyOrder) appendBetween(to []int, changes []change, low, high []byte) []int {
 	if len(k.recent) > sortRecent {
-		k.sort(changes)
+		k.sortIntoRuns(changes)
 	}
 	start, sources := len(to), 0
 	byKey := func(place int, key []byte) int { return bytes.Compare(changes[place].key, key) }
@@ -73,8 +73,8 @@ func (k *keyOrder) appendBetween(to []int, changes []change, low, high []byte) [
 	return to
 }
 
-// sort makes a run of recent, and merges runs of about the same length.
-func (k *keyOrder) sort(changes []change) {
+// sortIntoRuns turns recent into a sorted run, and merges runs of similar length.
+func (k *keyOrder) sortIntoRuns(changes []change) {
 	if len(k.recent) > 0 {
 		run := slices.Clone(k.recent)
 		slices.SortFunc(run, func(a, b int) int { return bytes.Compare(changes[a].key, changes[b].key) })
@@ -85,9 +85,9 @@ func (k *keyOrder) sort(changes []change) {
 	}
 }
 
-// all returns the places of all changes, in order.
-func (k *keyOrder) all(changes []change) []int {
-	k.sort(changes)
+// sortedIndexes returns the indexes of all changes, in key order.
+func (k *keyOrder) sortedIndexes(changes []change) []int {
+	k.sortIntoRuns(changes)
 	for len(k.runs) > 1 {
 		k.mergeLast(changes)
 	}
@@ -115,7 +115,7 @@ func (k *keyOrder) mergeLast(changes []change) {
 	k.runs[n-2], k.runs = merged, k.runs[:n-1]
 }
 
-// reset forgets everything but some of the memory.
+// reset forgets all changes, and keeps some memory for reuse.
 func (k *keyOrder) reset() {
 	if len(k.runs) > 0 {
 		k.runs[0] = k.runs[0][:0]
@@ -125,13 +125,13 @@ func (k *keyOrder) reset() {
 	k.recent = k.recent[:0]
 }
 
-// keyOrders are those of all tables; a table is the first byte of a key.
+// keyOrders holds a keyOrder per table. The table is the first byte of a key.
 type keyOrders struct {
 	tables [256]*keyOrder
 	used   []byte // tables with changes, ascending
 }
 
-func (o *keyOrders) add(changes []change, place int) {
+func (o *keyOrders) addChange(changes []change, place int) {
 	table := changes[place].key[0]
 	k := o.tables[table]
 	if k == nil {
@@ -142,11 +142,11 @@ func (o *keyOrders) add(changes []change, place int) {
 		at, _ := slices.BinarySearch(o.used, table)
 		o.used = slices.Insert(o.used, at, table)
 	}
-	k.add(changes, place)
+	k.addChange(changes, place)
 }
 
-// between returns the places of the changes with keys in [low, high), in order.
-func (o *keyOrders) between(changes []change, low, high []byte) (places []int) {
+// indexesBetween returns the indexes of the changes with keys in [low, high), in key order.
+func (o *keyOrders) indexesBetween(changes []change, low, high []byte) (places []int) {
 	for _, table := range o.used {
 		if len(low) > 0 && table < low[0] || high != nil && (len(high) == 0 || table > high[0]) {
 			continue
@@ -156,15 +156,16 @@ func (o *keyOrders) between(changes []change, low, high []byte) (places []int) {
 	return places
 }
 
-// after returns the smallest key in [low, high) that n changes of its run precede in that range, or nil if there is none.
-func (o *keyOrders) after(changes []change, low, high []byte, n int) (end []byte) {
+// windowEnd returns the smallest key in [low, high) that has n predecessors from its own run in that
+// range. It returns nil if there is none.
+func (o *keyOrders) windowEnd(changes []change, low, high []byte, n int) (end []byte) {
 	for _, table := range o.used {
 		if len(low) > 0 && table < low[0] || high != nil && (len(high) == 0 || table > high[0]) {
 			continue
 		}
 		k := o.tables[table]
 		if len(k.recent) > sortRecent {
-			k.sort(changes)
+			k.sortIntoRuns(changes)
 		}
 		for _, run := range k.runs {
 			if len(run) <= n {
@@ -180,9 +181,9 @@ func (o *keyOrders) after(changes []change, low, high []byte, n int) (end []byte
 	return end
 }
 
-func (o *keyOrders) each(changes []change, visit func(place int) error) error {
+func (o *keyOrders) visitInOrder(changes []change, visit func(place int) error) error {
 	for _, table := range o.used {
-		for _, place := range o.tables[table].all(changes) {
+		for _, place := range o.tables[table].sortedIndexes(changes) {
 			if err := visit(place); err != nil {
 				return err
 			}

@@ -37,18 +37,18 @@ func TestKeyOrderAgainstSort(t *testing.T) {
 					}
 					key := fmt.Sprintf("%c%03d%02d", table, i, n)
 					changes, want = append(changes, change{key: []byte(key)}), append(want, key)
-					orders.add(changes, len(changes)-1)
+					orders.addChange(changes, len(changes)-1)
 				}
 				slices.Sort(want)
 				low := fmt.Sprintf("%c%03d", rapid.IntRange(0, 3).Draw(t, "from"), rapid.IntRange(0, 999).Draw(t, "low"))
 				high := fmt.Sprintf("%c%03d", rapid.IntRange(0, 4).Draw(t, "to"), rapid.IntRange(0, 999).Draw(t, "high"))
 				first, _ := slices.BinarySearch(want, low)
 				last, _ := slices.BinarySearch(want, high)
-				require.Equal(t, want[first:max(first, last)], keysAt(changes, orders.between(changes, []byte(low), []byte(high))))
-				require.Equal(t, want[first:], keysAt(changes, orders.between(changes, []byte(low), nil)))
+				require.Equal(t, want[first:max(first, last)], keysAt(changes, orders.indexesBetween(changes, []byte(low), []byte(high))))
+				require.Equal(t, want[first:], keysAt(changes, orders.indexesBetween(changes, []byte(low), nil)))
 			}
 			var all []int
-			require.NoError(t, orders.each(changes, func(place int) error { all = append(all, place); return nil }))
+			require.NoError(t, orders.visitInOrder(changes, func(place int) error { all = append(all, place); return nil }))
 			require.Equal(t, want, keysAt(changes, all))
 		}
 	})
@@ -77,8 +77,8 @@ func TestKeyOrderStaysShort(t *testing.T) {
 			var changes []change
 			for i := range n {
 				changes = append(changes, change{key: []byte(key(i))})
-				orders.add(changes, i)
-				orders.between(changes, []byte("t5"), []byte("t5"))
+				orders.addChange(changes, i)
+				orders.indexesBetween(changes, []byte("t5"), []byte("t5"))
 				k := orders.tables['t']
 				require.LessOrEqual(t, len(k.recent), sortRecent+1)
 				require.LessOrEqual(t, len(k.runs), openRuns+16)
@@ -133,7 +133,7 @@ func TestScansShareAnIterator(t *testing.T) {
 func TestShortScanCostsNoMoreBesideManyChanges(t *testing.T) {
 	allocated := func(changes int) uint64 {
 		o := newOverlay(txtest.New())
-		o.begin()
+		o.beginCommand()
 		for i := range changes {
 			o.Put(fmt.Appendf(nil, "k%d", i), nil)
 		}
@@ -168,7 +168,7 @@ func TestLongScansAgainstModel(t *testing.T) {
 			exists[k] = true
 			require.NoError(t, db.Set([]byte(k), nil, pebble.NoSync))
 		}
-		o.begin()
+		o.beginCommand()
 		write := func() {
 			if k := key(); random.IntN(3) > 0 {
 				o.Put([]byte(k), nil)

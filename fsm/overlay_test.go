@@ -37,7 +37,7 @@ func TestOverlayAgainstModel(t *testing.T) {
 		}
 		o := newOverlay(base)
 		for c := range rapid.IntRange(1, 20).Draw(t, "commands") {
-			o.begin()
+			o.beginCommand()
 			work := copyOf(t, model)
 			for range rapid.IntRange(0, 60).Draw(t, "steps") {
 				key := name.Draw(t, "key")
@@ -151,14 +151,14 @@ func TestOverlayIsUsedAgain(t *testing.T) {
 	base := txtest.New()
 	o := newOverlay(base)
 	for round := range 3 {
-		o.begin()
-		for i := range placesKept + 10 {
+		o.beginCommand()
+		for i := range maxReusedIndexes + 10 {
 			o.Put(fmt.Appendf(nil, "%d-%d", round, i), []byte("x"))
 		}
-		require.Len(t, scanAll(t, o, nil, nil), placesKept+10)
+		require.Len(t, scanAll(t, o, nil, nil), maxReusedIndexes+10)
 		o.reset()
 		require.Empty(t, scanAll(t, o, nil, nil))
 		require.Zero(t, o.size())
-		require.False(t, o.wrote())
+		require.False(t, o.hasWritten())
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 func TestSlowCommandsPauseOrdinaryAccounts(t *testing.T) {
 	cfg := testConfig(vfs.NewMem())
-	cfg.extra = append(cfg.extra, own(typeGreedy, func(m *Machine, _ kv.Stamp, _ *command.TermStart) ([]byte, error) {
+	cfg.extra = append(cfg.extra, ownCommand(typeGreedy, func(m *Machine, _ kv.Stamp, _ *command.TermStart) ([]byte, error) {
 		time.Sleep(60 * time.Millisecond)
 		return nil, kv.Spend(m.overlay, 20_000)
 	}))

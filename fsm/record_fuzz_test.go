@@ -56,13 +56,13 @@ func (s *sampleRecord) checkWith(key, value []byte) error {
 // sampleRecords runs every command. It returns the latest record of each table, and the final catalogue.
 func sampleRecords(f *testing.F) (samples map[byte]*sampleRecord, last *kv.MemStore) {
 	f.Helper()
-	b, rows := &bench{tx: txtest.New()}, registered(nil)
+	b, rows := &bench{tx: txtest.New()}, buildRegistry(nil)
 	samples, last = map[byte]*sampleRecord{}, kv.NewMemStore()
 	for _, c := range append(everyCommand(f), moreCommands(f)...) {
 		if c.Type == command.TypeOnce {
 			continue // carries another
 		}
-		message, before := rows[c.Type].message(), last
+		message, before := rows[c.Type].newMessage(), last
 		require.NoError(f, proto.Unmarshal(c.Payload, message))
 		b.do(f, rows[c.Type], c.Issuer, message)
 		last = b.tx.MemStore.Clone()

@@ -36,15 +36,15 @@ type referenceValue struct {
 	found bool
 }
 
-// get returns the cached value of a key. known is false if the key has not been read yet.
-func (g *referenceGeneration) get(key []byte) (v referenceValue, known bool) {
+// lookUp returns the cached value of a key. known is false if the key has not been read yet.
+func (g *referenceGeneration) lookUp(key []byte) (v referenceValue, known bool) {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
 	v, known = g.values[string(key)]
 	return v, known
 }
 
-func (g *referenceGeneration) keep(key, value []byte, found bool) {
+func (g *referenceGeneration) cacheValue(key, value []byte, found bool) {
 	if len(value) > maxReferenceRecord {
 		return
 	}
@@ -58,7 +58,7 @@ func (g *referenceGeneration) keep(key, value []byte, found bool) {
 	g.bytes += len(key) + len(value) + referenceOverhead
 }
 
-// memoOrNil returns the decoded records of the generation, or nil if there is no generation.
+// memoOrNil returns the generation's cache of decoded records, or nil if g is nil.
 func (g *referenceGeneration) memoOrNil() *kv.ReferenceCache {
 	if g == nil {
 		return nil
@@ -70,28 +70,29 @@ func (g *referenceGeneration) memoOrNil() *kv.ReferenceCache {
 // reader cannot know which side of the change it is on.
 type referenceData struct {
 	current atomic.Pointer[referenceGeneration]
-	last    uint64 // under the machine's mu
+	last    uint64 // number of the last generation; guarded by Machine.mu
 }
 
-// end is called before a change becomes visible, begin after it.
-func (d *referenceData) end() { d.current.Store(nil) }
+// endGeneration must be called before a change to reference data becomes visible, and beginGeneration after it.
+func (d *referenceData) endGeneration() { d.current.Store(nil) }
 
-func (d *referenceData) begin() {
+func (d *referenceData) beginGeneration() {
 	d.last++
 	d.current.Store(&referenceGeneration{number: d.last, values: map[string]referenceValue{}})
 }
 
-// readThrough reads a key through a generation of the same state, which may be nil.
+// readThrough reads a key, and caches it in g if it is reference data. g must belong to the same state
+// as r, or be nil.
 func readThrough(g *referenceGeneration, r *dbReader, key []byte) ([]byte, bool, error) {
 	if g == nil || !kv.IsReference(key) {
 		return r.Get(key)
 	}
-	if v, known := g.get(key); known {
+	if v, known := g.lookUp(key); known {
 		return v.value, v.found, nil
 	}
 	value, found, err := r.Get(key)
 	if err == nil {
-		g.keep(key, value, found)
+		g.cacheValue(key, value, found)
 	}
 	return value, found, err
 }

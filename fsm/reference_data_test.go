@@ -182,7 +182,7 @@ func TestLeaseBehindAChange(t *testing.T) {
 func TestCacheAfterARefusal(t *testing.T) {
 	base := txtest.New()
 	o := newOverlay(base)
-	o.begin()
+	o.beginCommand()
 	at := func(revision uint64) kv.Stamp {
 		return kv.Stamp{Revision: revision, Time: int64(revision), Issuer: "root"}
 	}
@@ -199,7 +199,7 @@ func TestCacheAfterARefusal(t *testing.T) {
 		return r
 	}
 	known := shared()
-	o.begin()
+	o.beginCommand()
 	require.Same(t, known, shared())
 	o.rollback()
 	require.Same(t, known, shared(), "it has changed nothing")

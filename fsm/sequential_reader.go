@@ -22,23 +22,23 @@ const (
 // serves such a run from an iterator: usually the next key is one step away. Keys that are far apart are
 // read one by one, because such reads can use bloom filters.
 type sequentialReader struct {
-	last    []byte // key of the run
-	count   int    // ascending keys up to last
-	foreign int    // reads of other tables since
+	last    []byte // last key of the run
+	count   int    // number of ascending keys up to last
+	foreign int    // reads of other tables since last
 	iter    *pebble.Iterator
 	credit  int // grows with steps, shrinks with seeks
 	paused  int // keys still to be read one by one
 }
 
-// get reads a key if it belongs to a run. If served is false, the caller reads the key itself.
-func (r *sequentialReader) get(db pebble.Reader, key []byte) (value []byte, found, served bool, err error) {
-	if !r.follows(key) {
+// getInRun reads a key if it belongs to a run. If served is false, the caller reads the key itself.
+func (r *sequentialReader) getInRun(db pebble.Reader, key []byte) (value []byte, found, served bool, err error) {
+	if !r.continuesRun(key) {
 		return nil, false, false, r.closeIter()
 	}
 	if r.count < sequentialGets || r.foreign > 0 {
 		return nil, false, false, nil
 	}
-	near, err := r.seek(db, key)
+	near, err := r.seekKey(db, key)
 	if err != nil || !near {
 		return nil, false, false, err
 	}
@@ -49,8 +49,8 @@ func (r *sequentialReader) get(db pebble.Reader, key []byte) (value []byte, foun
 	return value, err == nil, true, err
 }
 
-// follows records a key and reports whether it continues the run.
-func (r *sequentialReader) follows(key []byte) bool {
+// continuesRun records a key and reports whether it continues the run.
+func (r *sequentialReader) continuesRun(key []byte) bool {
 	if r.paused > 0 {
 		r.paused--
 		return false
@@ -69,9 +69,9 @@ func (r *sequentialReader) follows(key []byte) bool {
 	return true
 }
 
-// seek moves the iterator to the first key at or after key. It ends the run and returns false if the keys
+// seekKey moves the iterator to the first key at or after key. It ends the run and returns false if the keys
 // are too far apart.
-func (r *sequentialReader) seek(db pebble.Reader, key []byte) (near bool, err error) {
+func (r *sequentialReader) seekKey(db pebble.Reader, key []byte) (near bool, err error) {
 	switch {
 	case r.iter == nil:
 		r.iter, err = db.NewIter(&pebble.IterOptions{LowerBound: bytes.Clone(key), UpperBound: []byte{key[0] + 1}})
@@ -80,7 +80,7 @@ func (r *sequentialReader) seek(db pebble.Reader, key []byte) (near bool, err er
 		}
 		r.credit = seekCredit
 		r.iter.SeekGE(key)
-	case r.step(key):
+	case r.stepToKey(key):
 		r.credit = min(r.credit+1, 4*seekCredit)
 	case r.credit <= 0:
 		r.paused = pausedGets
@@ -92,8 +92,8 @@ func (r *sequentialReader) seek(db pebble.Reader, key []byte) (near bool, err er
 	return true, nil
 }
 
-// step moves the iterator to the first key at or after key, if that takes at most maxSteps.
-func (r *sequentialReader) step(key []byte) bool {
+// stepToKey moves the iterator to the first key at or after key, if that takes at most maxSteps.
+func (r *sequentialReader) stepToKey(key []byte) bool {
 	for range maxSteps {
 		if !r.iter.Valid() || bytes.Compare(r.iter.Key(), key) >= 0 {
 			return true
@@ -103,7 +103,7 @@ func (r *sequentialReader) step(key []byte) bool {
 	return false
 }
 
-func (r *sequentialReader) end() error {
+func (r *sequentialReader) endRun() error {
 	r.last, r.count, r.paused = r.last[:0], 0, 0
 	return r.closeIter()
 }

@@ -18,19 +18,19 @@ const maxClosed = 16
 type session struct {
 	id     command.SessionID
 	member Member
-	lowest uint64 // every smaller number has been answered
+	lowest uint64 // the node has received the results of all lower sequence numbers
 	kept   []keptResult
-	bytes  int // of messages and payloads in kept
+	bytes  int // size of the messages and payloads in kept
 	closed []command.SessionID
 
-	touched bool // since the last commit
+	touched bool // changed since the last commit
 }
 
 // sessions finds sessions by id; there is one per node name.
 type sessions struct {
 	byID   map[command.SessionID]*session
 	byNode map[string]*session
-	// touched are those that the next commit writes, in the order of the first touch.
+	// touched lists the sessions that the next commit writes, in the order of their first change.
 	touched []*session
 }
 
@@ -48,15 +48,15 @@ func listSessions(v kv.View) ([]*session, error) {
 	return kv.Collect(kv.Records(v, low, high, func(_, value []byte) (*session, error) { return parseSession(value) }))
 }
 
-func (all *sessions) touch(s *session) {
+func (all *sessions) markChanged(s *session) {
 	if !s.touched {
 		s.touched = true
 		all.touched = append(all.touched, s)
 	}
 }
 
-// flush writes the touched sessions, one record each.
-func (all *sessions) flush(tx changes.Tx) {
+// writeChanged writes the touched sessions, one record each.
+func (all *sessions) writeChanged(tx changes.Tx) {
 	for _, s := range all.touched {
 		s.touched = false
 		if all.byID[s.id] == s { // not replaced since
@@ -66,9 +66,9 @@ func (all *sessions) flush(tx changes.Tx) {
 	all.touched = all.touched[:0]
 }
 
-// register opens a session and closes the earlier one of the same node name. Repeating a registration only
-// updates what the node says of itself. Registering a closed session is refused.
-func (all *sessions) register(c *command.RegisterSession) error {
+// registerSession opens a session, and closes the earlier one of the same node name. Repeating a
+// registration only updates the node's details. Registering a closed session is refused.
+func (all *sessions) registerSession(c *command.RegisterSession) error {
 	if len(c.Session) != len(command.SessionID{}) || c.Node == "" || strings.IndexByte(c.Node, 0) >= 0 {
 		return command.Errorf(command.CodeInvalidValue, "a session needs 16 bytes and a node name without zero bytes")
 	}
@@ -94,7 +94,7 @@ func (all *sessions) register(c *command.RegisterSession) error {
 		all.byID[id], all.byNode[c.Node] = s, s
 	}
 	s.member = Member{Node: c.Node, ServerID: c.ServerId, HTTPAddress: c.HttpAddress, Version: c.Version}
-	all.touch(s)
+	all.markChanged(s)
 	return nil
 }
 
@@ -144,7 +144,7 @@ func appendSession(b []byte, s *session) []byte {
 	return b
 }
 
-// parseSession decodes a record. Nothing of the result aliases b.
+// parseSession decodes a record. The result does not alias b.
 func parseSession(b []byte) (*session, error) {
 	r := newReader(bytes.Clone(b))
 	s := &session{}
@@ -168,5 +168,5 @@ func parseSession(b []byte) (*session, error) {
 		s.kept = append(s.kept, keptResult{last, result})
 		s.bytes += len(result.Message) + len(result.Payload)
 	}
-	return s, ended(r, "session")
+	return s, checkRecordEnd(r, "session")
 }

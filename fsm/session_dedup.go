@@ -11,62 +11,63 @@ import (
 // keeps the results of those that the node may still send again. These rules are part of the frozen
 // effect of every command.
 const (
-	// maxKept and maxKeptBytes bound the results kept for a node that never confirms them. Beyond them, the
-	// oldest are dropped: their commands are answered as stale and not executed again.
+	// maxKept and maxKeptBytes bound the results kept for a node that never acknowledges them. Beyond them,
+	// the oldest are dropped, and their commands are refused as stale instead of executed again.
 	maxKept      = 16384
 	maxKeptBytes = 8 << 20
 )
 
-// keptResult is the result of one command, in ascending order of seq.
+// keptResult is the stored result of the command with sequence number seq. A session keeps them in
+// ascending order.
 type keptResult struct {
 	seq    uint64
 	result command.Result
 }
 
-// answer returns the session of a numbered command. If the command must not be executed, answer also
-// returns its result and a non-empty outcome.
-func (all *sessions) answer(index uint64, c *command.Command) (s *session, result command.Result, outcome string) {
+// checkDuplicate returns the session of a numbered command. If the command must not be executed, it
+// also returns the command's result and a non-empty outcome.
+func (all *sessions) checkDuplicate(index uint64, c *command.Command) (s *session, result command.Result, outcome string) {
 	s = all.byID[c.Session]
 	if s == nil {
 		return nil, command.Result{Code: command.CodeSessionUnknown, Index: index, Message: "the session is not open"}, outcomeVoid
 	}
 	if c.Lowest > s.lowest {
-		s.raise(c.Lowest)
-		all.touch(s)
+		s.dropResultsBelow(c.Lowest)
+		all.markChanged(s)
 	}
 	if c.Seq < s.lowest {
 		return s, command.Result{Code: command.CodeStaleSequence, Index: index, Message: "the command was answered before"}, outcomeVoid
 	}
-	if place, found := s.find(c.Seq); found {
+	if place, found := s.findResult(c.Seq); found {
 		return s, s.kept[place].result, outcomeRepeated
 	}
 	return s, command.Result{}, ""
 }
 
-// find returns the place of a sequence number in kept, and whether it is there.
-func (s *session) find(seq uint64) (int, bool) {
+// findResult returns the index of a sequence number in kept, and whether it is there.
+func (s *session) findResult(seq uint64) (int, bool) {
 	if n := len(s.kept); n == 0 || s.kept[n-1].seq < seq {
 		return n, false // numbers usually ascend
 	}
 	return slices.BinarySearchFunc(s.kept, seq, func(k keptResult, seq uint64) int { return cmp.Compare(k.seq, seq) })
 }
 
-func (s *session) keep(seq uint64, r command.Result) {
-	place, _ := s.find(seq)
+func (s *session) keepResult(seq uint64, r command.Result) {
+	place, _ := s.findResult(seq)
 	s.kept = slices.Insert(s.kept, place, keptResult{seq, r})
 	s.bytes += len(r.Message) + len(r.Payload)
 	for len(s.kept) > maxKept || s.bytes > maxKeptBytes && len(s.kept) > 1 {
-		s.raise(s.kept[0].seq + 1)
+		s.dropResultsBelow(s.kept[0].seq + 1)
 	}
 }
 
-// raise notes that every number below lowest has been answered, and forgets those results.
-func (s *session) raise(lowest uint64) {
+// dropResultsBelow records that the node has received all results below lowest, and drops them.
+func (s *session) dropResultsBelow(lowest uint64) {
 	if lowest <= s.lowest {
 		return
 	}
 	s.lowest = lowest
-	gone, _ := s.find(lowest)
+	gone, _ := s.findResult(lowest)
 	for _, k := range s.kept[:gone] {
 		s.bytes -= len(k.result.Message) + len(k.result.Payload)
 	}

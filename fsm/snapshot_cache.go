@@ -77,8 +77,8 @@ func (m *Machine) newSharedSnapshot() (*sharedSnapshot, error) {
 	return made, nil
 }
 
-// invalidate makes the next view take a new snapshot. It is called after each change of the state, before
-// anyone learns of it.
+// invalidate makes the next view take a new snapshot. Call it after each change of the state, before
+// the change is published.
 func (c *snapshotCache) invalidate() error {
 	c.mu.Lock()
 	old := c.current

@@ -13,8 +13,8 @@ import (
 
 const receivedPrefix = "received-"
 
-// sink receives a snapshot from Raft: a local one, which is only a mark (Persist), or the stream of another
-// node (Write).
+// sink receives a snapshot from Raft. A local snapshot only marks the sink (Persist), and another
+// node's snapshot is streamed into it (Write).
 type sink struct {
 	m       *Machine
 	at      position
@@ -23,10 +23,10 @@ type sink struct {
 	// unannounced accepts any position and membership, because the sender announced none.
 	unannounced bool
 
-	mu     sync.Mutex // against Machine.Close
+	mu     sync.Mutex // guards against a concurrent Machine.Close
 	local  bool
 	unpack *archive.Unpacker // nil before the first byte
-	name   string            // of the folder that is written to
+	name   string            // name of the folder that is written to
 	ended  bool
 }
 
@@ -38,7 +38,7 @@ func (s *sink) ID() string {
 	return s.id
 }
 
-// Write implements io.Writer: it takes the stream of another node's snapshot.
+// Write implements io.Writer. It unpacks the stream of another node's snapshot.
 func (s *sink) Write(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -46,7 +46,7 @@ func (s *sink) Write(b []byte) (int, error) {
 		return 0, errors.New("write to a snapshot sink that takes nothing")
 	}
 	if s.unpack == nil {
-		s.name = s.m.folder.next(storePrefix)
+		s.name = s.m.folder.nextName(storePrefix)
 		unpack, err := archive.NewUnpacker(s.m.folder.fs, s.m.folder.path(s.name))
 		if err != nil {
 			return 0, err
@@ -56,8 +56,8 @@ func (s *sink) Write(b []byte) (int, error) {
 	return s.unpack.Write(b)
 }
 
-// Close implements raft.SnapshotSink. A local snapshot is on disk after it; a received one is checked and
-// can be opened.
+// Close implements raft.SnapshotSink. When it returns, a local snapshot is on disk, and a received one
+// has been checked and can be opened.
 func (s *sink) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -65,28 +65,28 @@ func (s *sink) Close() error {
 		return nil
 	}
 	s.ended = true
-	defer s.m.streams.drop(s)
+	defer s.m.streams.removeStream(s)
 	switch {
 	case s.local:
-		return s.m.settle(s.at, s.members)
+		return s.m.persistPosition(s.at, s.members)
 	case s.unpack == nil:
 		return fmt.Errorf("%w: it is empty", archive.ErrMalformed)
 	}
-	if err := s.receive(); err != nil {
+	if err := s.finishReceive(); err != nil {
 		return errors.Join(err, s.m.folder.remove(s.name))
 	}
 	return nil
 }
 
-// receive checks a complete stream and offers the snapshot for Open.
-func (s *sink) receive() error {
+// finishReceive checks a complete stream, and makes the snapshot available to Open.
+func (s *sink) finishReceive() error {
 	if err := s.unpack.Finish(); err != nil {
 		return err
 	}
 	if err := disk.SyncDir(s.m.folder.fs, s.m.folder.dir); err != nil {
 		return err
 	}
-	at, members, err := s.m.inspect(s.name)
+	at, members, err := s.m.inspectStore(s.name)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", archive.ErrMalformed, err)
@@ -95,10 +95,10 @@ func (s *sink) receive() error {
 			at.index, at.term, members.index, s.at.index, s.at.term, s.members.index)
 	}
 	s.id = receivedPrefix + strings.TrimPrefix(s.name, storePrefix)
-	return s.m.streams.offer(&received{m: s.m, id: s.id, name: s.name, at: at, members: members})
+	return s.m.streams.offerReceived(&receivedSnapshot{m: s.m, id: s.id, name: s.name, at: at, members: members})
 }
 
-// Cancel implements raft.SnapshotSink: it removes what has come. After Close it does nothing.
+// Cancel implements raft.SnapshotSink. It removes the received files. After Close it does nothing.
 func (s *sink) Cancel() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -106,15 +106,16 @@ func (s *sink) Cancel() error {
 		return nil
 	}
 	s.ended = true
-	s.m.streams.drop(s)
+	s.m.streams.removeStream(s)
 	if s.unpack == nil {
 		return nil
 	}
 	return errors.Join(s.unpack.Abandon(), s.m.folder.remove(s.name))
 }
 
-// received is a snapshot that has arrived and is not live yet. As a stream it is empty: Restore takes the folder.
-type received struct {
+// receivedSnapshot is a snapshot that has arrived and is not live yet. Its stream is empty, because
+// Restore uses its folder directly.
+type receivedSnapshot struct {
 	m       *Machine
 	id      string
 	name    string
@@ -122,18 +123,18 @@ type received struct {
 	members membership
 }
 
-func (r *received) Read([]byte) (int, error) { return 0, io.EOF }
+func (r *receivedSnapshot) Read([]byte) (int, error) { return 0, io.EOF }
 
-func (r *received) Close() error { return nil }
+func (r *receivedSnapshot) Close() error { return nil }
 
-// Install makes the stream of a Copy the state of this machine, which must be empty. If the stream is
-// damaged, the error is archive.ErrMalformed, and the machine stays empty.
+// Install loads the stream of a Copy into this machine, which must be empty. If the stream is damaged,
+// the error is archive.ErrMalformed, and the machine stays empty.
 func (m *Machine) Install(stream io.Reader) error {
 	if m.AppliedIndex() > 0 {
 		return errors.New("the state is not empty")
 	}
 	to := &sink{m: m, unannounced: true}
-	if err := m.streams.add(to); err != nil {
+	if err := m.streams.addStream(to); err != nil {
 		return err
 	}
 	if _, err := io.Copy(to, stream); err != nil {
@@ -142,7 +143,7 @@ func (m *Machine) Install(stream io.Reader) error {
 	if err := to.Close(); err != nil {
 		return err
 	}
-	_, from, err := m.streams.find(to.ID())
+	_, from, err := m.streams.openReceived(to.ID())
 	if err != nil {
 		return err
 	}

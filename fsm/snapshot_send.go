@@ -45,7 +45,7 @@ func (c *checkpoint) Close() error {
 	}
 	err := c.pack.Close()
 	c.pack = nil
-	c.m.streams.drop(c)
+	c.m.streams.removeStream(c)
 	return errors.Join(err, c.m.folder.remove(c.name))
 }
 
@@ -55,11 +55,11 @@ func (m *Machine) openCheckpoint() (*raft.SnapshotMeta, io.ReadCloser, error) {
 		return nil, nil, err
 	}
 	defer live.release()
-	name := m.folder.next(checkpointPrefix)
+	name := m.folder.nextName(checkpointPrefix)
 	if err := live.db.Checkpoint(m.folder.path(name)); err != nil {
 		return nil, nil, errors.Join(m.checkpointError(live.name, err), m.folder.remove(name))
 	}
-	at, members, err := m.inspect(name)
+	at, members, err := m.inspectStore(name)
 	if err != nil {
 		return nil, nil, errors.Join(m.checkpointError(live.name, err), m.folder.remove(name))
 	}
@@ -69,17 +69,17 @@ func (m *Machine) openCheckpoint() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	}
 	pack.Verify = func(path string) error { return verifyTable(m.folder.fs, path) }
 	c := &checkpoint{m: m, name: name, pack: pack}
-	if err := m.streams.add(c); err != nil {
+	if err := m.streams.addStream(c); err != nil {
 		return nil, nil, errors.Join(err, m.folder.remove(name))
 	}
-	return meta(liveID, at, members, pack.Size), c, nil
+	return snapshotMeta(liveID, at, members, pack.Size), c, nil
 }
 
 // checkpointError stops the machine if a checkpoint is damaged, because the live store has the same files.
 // Otherwise this node would stay the leader, and fail to send each snapshot.
 func (m *Machine) checkpointError(name string, err error) error {
 	if showsDamage(err) {
-		m.corrupt(m.folder.path(name), err)
+		m.failOnCorruption(m.folder.path(name), err)
 	}
 	return fmt.Errorf("checkpoint: %w", err)
 }
@@ -88,7 +88,7 @@ func (m *Machine) checkpointError(name string, err error) error {
 type Copy struct {
 	// Index and Term are those of the last entry whose effect is in the copy.
 	Index, Term uint64
-	// Size is the length in bytes of what Read returns: a stream for Machine.Install.
+	// Size is the length in bytes of the stream that Read returns, which Machine.Install accepts.
 	Size   int64
 	stream *checkpoint
 	cache  *pebble.Cache
@@ -105,7 +105,7 @@ func (m *Machine) Copy(ctx context.Context) (*Copy, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A cache of its own: reading the whole state must not displace what requests read.
+	// The copy has its own cache, so that reading the whole state does not evict the blocks that requests need.
 	c := &Copy{Index: about.Index, Term: about.Term, Size: about.Size, stream: stream.(*checkpoint), cache: pebble.NewCache(copyCacheBytes)}
 	c.store, err = openStore(m.folder, c.stream.name, readOnly(m.disk.ForPebble(func(error) {}), c.cache, func(error) {}))
 	if err != nil {
@@ -121,7 +121,7 @@ const copyCacheBytes = 8 << 20
 
 // Flush writes the state to the disk and waits for that, at most until ctx ends.
 func (m *Machine) Flush(ctx context.Context) error {
-	if err := m.usable(); err != nil {
+	if err := m.checkUsable(); err != nil {
 		return err
 	}
 	s, err := m.stores.acquire()
@@ -145,7 +145,7 @@ func (m *Machine) Flush(ctx context.Context) error {
 // View returns the copy as the catalogue reads it. It must not be used concurrently, nor after Close.
 func (c *Copy) View() kv.View { return c.reader }
 
-// Digest returns the digest of the copy. It reads all of it and leaves time to the rest of the node.
+// Digest returns the digest of the copy. It reads the whole copy, throttled to half a processor.
 func (c *Copy) Digest(ctx context.Context) (string, error) {
 	return gentleDigest(ctx, c.reader, copyRest)
 }

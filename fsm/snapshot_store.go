@@ -25,22 +25,23 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 	if version != raft.SnapshotVersionMax {
 		return nil, fmt.Errorf("unsupported snapshot version %d", version)
 	}
-	if err := s.m.usable(); err != nil {
+	if err := s.m.checkUsable(); err != nil {
 		return nil, err
 	}
 	k := &sink{
 		m: s.m, at: position{index, term}, id: liveID,
 		members: membership{configurationIndex, slices.Clone(configuration.Servers)},
 	}
-	return k, s.m.streams.add(k)
+	return k, s.m.streams.addStream(k)
 }
 
 // snapshotStore is a raft.SnapshotStore whose only snapshot is the flushed part of the live store.
 type snapshotStore struct{ m *Machine }
 
-// List reports the state after a crash at this moment, or nothing for an empty store.
+// List reports the flushed state, which is the state that would survive a crash now. It returns nothing
+// for an empty store.
 func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
-	if err := s.m.usable(); err != nil {
+	if err := s.m.checkUsable(); err != nil {
 		return nil, err
 	}
 	live, err := s.m.stores.acquire()
@@ -48,33 +49,33 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 		return nil, err
 	}
 	defer live.release()
-	at, members, err := live.durable()
+	at, members, err := live.durablePosition()
 	if err != nil || at.index == 0 {
 		return nil, err
 	}
-	return []*raft.SnapshotMeta{meta(liveID, at, members, 0)}, nil
+	return []*raft.SnapshotMeta{snapshotMeta(liveID, at, members, 0)}, nil
 }
 
 // Open makes a checkpoint of the live store, whose index may be later than List reported.
 func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
-	if err := s.m.usable(); err != nil {
+	if err := s.m.checkUsable(); err != nil {
 		return nil, nil, err
 	}
 	if id == liveID {
 		return s.m.openCheckpoint()
 	}
-	return s.m.streams.find(id)
+	return s.m.streams.openReceived(id)
 }
 
-func meta(id string, at position, members membership, size int64) *raft.SnapshotMeta {
+func snapshotMeta(id string, at position, members membership, size int64) *raft.SnapshotMeta {
 	return &raft.SnapshotMeta{
 		Version: raft.SnapshotVersionMax, ID: id, Index: at.index, Term: at.term,
 		Configuration: members.configuration(), ConfigurationIndex: members.index, Size: size,
 	}
 }
 
-// inspect opens a store without writers and reads its position and membership.
-func (m *Machine) inspect(name string) (position, membership, error) {
+// inspectStore opens a store read-only, and returns its position and membership.
+func (m *Machine) inspectStore(name string) (position, membership, error) {
 	var broken error
 	var mu sync.Mutex
 	note := func(err error) {
@@ -86,7 +87,7 @@ func (m *Machine) inspect(name string) (position, membership, error) {
 	if err != nil {
 		return position{}, membership{}, err
 	}
-	at, members, err := s.durable()
+	at, members, err := s.durablePosition()
 	err = errors.Join(err, s.close())
 	mu.Lock()
 	defer mu.Unlock()
@@ -104,18 +105,18 @@ func readOnly(fs vfs.FS, cache *pebble.Cache, failed func(error)) storeOptions {
 	}
 }
 
-// minMemTable is the size of a memtable that nothing is written to.
+// minMemTable is the memtable size of a read-only store.
 const minMemTable = 256 << 10
 
-// streams are the snapshots being sent and received, so that Machine.Close can end them.
-type streams struct {
+// snapshotStreams tracks the snapshots being sent and received, so that Machine.Close can end them.
+type snapshotStreams struct {
 	mu     sync.Mutex
 	closed bool
-	open   []any     // *sink and *checkpoint
-	latest *received // at most one waits for Restore
+	open   []any             // *sink and *checkpoint
+	latest *receivedSnapshot // at most one waits for Restore
 }
 
-func (s *streams) add(stream any) error {
+func (s *snapshotStreams) addStream(stream any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
@@ -125,14 +126,14 @@ func (s *streams) add(stream any) error {
 	return nil
 }
 
-func (s *streams) drop(stream any) {
+func (s *snapshotStreams) removeStream(stream any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.open = slices.DeleteFunc(s.open, func(other any) bool { return other == stream })
 }
 
-// offer makes a received snapshot the one that can be opened, and removes one that was never restored.
-func (s *streams) offer(r *received) error {
+// offerReceived makes a received snapshot available to Open, and removes an earlier one that was never restored.
+func (s *snapshotStreams) offerReceived(r *receivedSnapshot) error {
 	s.mu.Lock()
 	previous := s.latest
 	s.latest = r
@@ -143,17 +144,17 @@ func (s *streams) offer(r *received) error {
 	return nil
 }
 
-func (s *streams) find(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+func (s *snapshotStreams) openReceived(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.latest == nil || s.latest.id != id {
 		return nil, nil, fmt.Errorf("there is no snapshot %s", id)
 	}
-	return meta(id, s.latest.at, s.latest.members, 0), s.latest, nil
+	return snapshotMeta(id, s.latest.at, s.latest.members, 0), s.latest, nil
 }
 
-// take returns the folder of a received snapshot and makes it the caller's.
-func (s *streams) take(r *received) (string, error) {
+// takeReceived returns the folder of a received snapshot, which the caller then owns.
+func (s *snapshotStreams) takeReceived(r *receivedSnapshot) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.latest != r {
@@ -163,7 +164,7 @@ func (s *streams) take(r *received) (string, error) {
 	return r.name, nil
 }
 
-func (s *streams) close() {
+func (s *snapshotStreams) close() {
 	s.mu.Lock()
 	s.closed = true
 	open := s.open
@@ -172,7 +173,7 @@ func (s *streams) close() {
 	for _, stream := range open {
 		switch stream := stream.(type) {
 		case *sink:
-			_ = stream.Cancel() // what it leaves is removed at the next start
+			_ = stream.Cancel() // the next start removes any leftovers
 		case *checkpoint:
 			_ = stream.Close()
 		}

@@ -9,7 +9,7 @@ import (
 
 // Snapshot implements raft.FSM. It only starts a flush; Persist waits for it.
 func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
-	if err := m.usable(); err != nil {
+	if err := m.checkUsable(); err != nil {
 		return nil, err
 	}
 	s, err := m.stores.acquire()
@@ -21,20 +21,20 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 		s.release()
 		return nil, err
 	}
-	return &flush{m: m, store: s, done: flushed, observe: m.stats.flushing()}, nil
+	return &flushSnapshot{m: m, store: s, done: flushed, observe: m.stats.timeSnapshot()}, nil
 }
 
-// flush is Raft's snapshot of the machine. It writes nothing: it only waits for a flush.
-type flush struct {
+// flushSnapshot is the machine's raft.FSMSnapshot. It writes nothing, and only waits for a flush.
+type flushSnapshot struct {
 	m     *Machine
 	store *store
 	done  <-chan struct{}
-	// observe tells the metrics that it is over.
+	// observe records the snapshot's duration in the metrics.
 	observe func()
 }
 
 // Persist waits for the flush and tells the sink that the snapshot is the store itself.
-func (f *flush) Persist(to raft.SnapshotSink) error {
+func (f *flushSnapshot) Persist(to raft.SnapshotSink) error {
 	defer f.Release() // RecoverCluster never calls it
 	s, ok := to.(*sink)
 	if !ok || s.m != f.m {
@@ -50,7 +50,7 @@ func (f *flush) Persist(to raft.SnapshotSink) error {
 	return nil
 }
 
-func (f *flush) Release() {
+func (f *flushSnapshot) Release() {
 	if f.store != nil {
 		f.store.release()
 		f.store = nil
@@ -60,17 +60,17 @@ func (f *flush) Release() {
 func (m *Machine) awaitFlush(done <-chan struct{}) error {
 	select {
 	case <-done:
-		return m.Err() // Pebble reports a flush that failed as a background error, before it is done
+		return m.Err() // Pebble reports a failed flush as a background error before it closes done
 	case <-m.failure.reached:
 		return m.Err()
 	}
 }
 
-// settle writes position and membership of a local snapshot into the store and waits until they are on
-// disk. Entries that never reach the state machine may lie before the snapshot, and RecoverCluster passes a
-// membership that is in no entry.
-func (m *Machine) settle(at position, members membership) error {
-	changed, err := m.advance(at, members)
+// persistPosition writes the position and membership of a local snapshot into the store, and waits
+// until they are on disk. The store may lack both: some entries never reach the state machine, and
+// RecoverCluster passes a membership that is in no entry.
+func (m *Machine) persistPosition(at position, members membership) error {
+	changed, err := m.commitPosition(at, members)
 	if err != nil {
 		return err
 	}
@@ -84,21 +84,21 @@ func (m *Machine) settle(at position, members membership) error {
 			return err
 		}
 	}
-	have, _, err := s.durable()
+	have, _, err := s.durablePosition()
 	if err == nil && have.index < at.index {
 		err = fmt.Errorf("flushed up to index %d, the snapshot is at %d", have.index, at.index)
 	}
 	return errors.Join(err, m.Err())
 }
 
-func (m *Machine) advance(at position, members membership) (changed bool, err error) {
+func (m *Machine) commitPosition(at position, members membership) (changed bool, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if err := m.usable(); err != nil {
+	if err := m.checkUsable(); err != nil {
 		return false, err
 	}
 	if m.state.applied.index < at.index {
-		m.state.move(at)
+		m.state.advanceTo(at)
 		changed = true
 	}
 	if m.state.members.index <= at.index && !m.state.members.equal(members) {
@@ -107,8 +107,8 @@ func (m *Machine) advance(at position, members membership) (changed bool, err er
 	if !changed {
 		return false, nil
 	}
-	if err := m.commit(); err != nil {
-		m.fail(fmt.Errorf("settle snapshot at index %d: %w", at.index, err))
+	if err := m.commitBatch(); err != nil {
+		m.latchFailure(fmt.Errorf("settle snapshot at index %d: %w", at.index, err))
 		return false, m.Err()
 	}
 	return true, nil

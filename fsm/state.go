@@ -17,15 +17,16 @@ type state struct {
 	applied  position
 	terms    timeline
 	members  membership
-	revision uint64 // of the last event, or of the last command where that had none
+	revision uint64 // revision of the last event, or of the last command if that had no events
 	feed     changes.Feed
 	time     int64 // log time of the last entry, microseconds
 	sessions sessions
-	// timeStands is set if the running entry has moved the log time by a microsecond only, because that is ahead of the clock.
+	// timeStands is set if the running entry has advanced the log time by only a microsecond, because the
+	// log time is ahead of the leader's clock.
 	timeStands bool
 	// clusterID is nil before Genesis.
 	clusterID *[16]byte
-	// bounded is set once the feature level is known to be kv.Level9.
+	// bounded is set once the feature level is known to be at least kv.Level9.
 	bounded bool
 	// debts tracks each account's use of its share of apply.
 	debts share.Debts
@@ -49,7 +50,7 @@ func (a membership) configuration() raft.Configuration {
 	return raft.Configuration{Servers: slices.Clone(a.servers)}
 }
 
-// Names of the local keys; they are stored.
+// The names of the node-local keys, and their record format. They are stored, so they must not change.
 const (
 	localApplied = "applied"
 	localMembers = "members"
@@ -88,14 +89,14 @@ func loadState(v kv.View) (*state, error) {
 	return s, err
 }
 
-// move takes the state to a later position.
-func (s *state) move(p position) {
+// advanceTo moves the state to a later log position, and extends the timeline.
+func (s *state) advanceTo(p position) {
 	s.applied = p
-	terms, begins := s.terms.extend(p)
+	terms, begins := s.terms.extendTo(p)
 	s.terms, s.termsChanged = terms, s.termsChanged || begins
 }
 
-// errUnknownVersion is returned if another program must read the store: a newer one, or a build between two releases.
+// errUnknownVersion is returned for a store that a newer release wrote, or a build between two releases.
 var errUnknownVersion = errors.New("the catalogue has a version that this program does not know")
 
 // checkVersions returns errUnknownVersion unless a release up to this one has written the store.

@@ -40,7 +40,7 @@ func appendPosition(b []byte, p position) []byte {
 func parsePosition(b []byte) (position, error) {
 	r := newReader(b)
 	p := position{index: r.Uvarint(), term: r.Uvarint()}
-	return p, ended(r, "applied index")
+	return p, checkRecordEnd(r, "applied index")
 }
 
 func appendMembership(b []byte, m membership) []byte {
@@ -65,7 +65,7 @@ func parseMembership(b []byte) (membership, error) {
 			Address:  raft.ServerAddress(r.Bytes()),
 		})
 	}
-	return m, ended(r, "membership")
+	return m, checkRecordEnd(r, "membership")
 }
 
 // decodeConfiguration decodes a configuration entry. Raft's own decoder panics if it cannot.
@@ -85,8 +85,8 @@ func newReader(b []byte) *command.FieldReader {
 	return &command.FieldReader{Rest: b[1:]}
 }
 
-// ended returns an error if the record is malformed or has bytes left over.
-func ended(r *command.FieldReader, what string) error {
+// checkRecordEnd returns an error if the record is malformed or has bytes left over.
+func checkRecordEnd(r *command.FieldReader, what string) error {
 	if r.Bad || len(r.Rest) != 0 {
 		return fmt.Errorf("%s: %w", what, errLocalRecord)
 	}

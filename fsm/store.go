@@ -23,17 +23,17 @@ import (
 // read snapshots.
 const storeFormat = pebble.FormatValueSeparation
 
-// Pebble makes writers wait at these limits. They are far above what flushes and compactions leave
-// behind in operation, because apply must not stall while a memtable rotates.
+// Pebble stalls writes at these limits. They are far above the usual backlog of flushes and
+// compactions, because apply must not stall while a memtable rotates.
 const (
 	memTableCount = 8
-	l0CompactAt   = 64 // twice the runs of level 0 at which it is compacted: Pebble counts so
+	l0CompactAt   = 64 // Pebble compacts level 0 at half this number of runs
 	l0StopAt      = 1000
 	// throttleMaxRuns is the number of runs in level 0 beyond which compactions are no longer throttled.
 	// Every read looks into all of them.
 	throttleMaxRuns   = l0CompactAt / 2 * 3 / 2
-	baseBytes         = 512 << 20 // up to this the level below level 0 is the last one
-	baseTableBytes    = 4 << 20   // of a table there. A run of level 0 is one table: names at random would open another one of each run each time
+	baseBytes         = 512 << 20 // up to this size, level 0 is compacted directly into the last level
+	baseTableBytes    = 4 << 20   // size of a table in the base level; a run of level 0 is one table, or random lookups would keep opening others
 	blockBytes        = 4 << 10   // a lookup that misses the cache reads and decompresses one block
 	indexBlockBytes   = 32 << 10  // in a large state, a lookup may miss one of these too
 	bloomBitsPerKey   = 10
@@ -53,13 +53,13 @@ type storeOptions struct {
 	readOnly bool
 }
 
-// store is an open Pebble database with a count of its users.
+// store is an open Pebble database with a reference count.
 type store struct {
 	db       *pebble.DB
 	name     string // of its folder
 	throttle *disk.Throttle
 	refs     atomic.Int64
-	idle     chan struct{} // closed when the count has come down to zero
+	idle     chan struct{} // closed when refs reaches zero
 }
 
 func openStore(f *folder, name string, o storeOptions) (*store, error) {
@@ -84,7 +84,7 @@ func openStore(f *folder, name string, o storeOptions) (*store, error) {
 		L0CompactionThreshold:       l0CompactAt,
 		L0StopWritesThreshold:       l0StopAt,
 		LBaseMaxBytes:               baseBytes,
-		TargetFileSizes:             [...]int64{0: o.memTable, 1: baseTableBytes, 6: 0}, // the others double
+		TargetFileSizes:             [...]int64{0: o.memTable, 1: baseTableBytes, 6: 0}, // each further level doubles the size
 		FlushSplitBytes:             o.memTable,
 		CompactionConcurrencyRange: func() (lower, upper int) {
 			return 1, min(maxCompactionJobs, max(2, runtime.GOMAXPROCS(0)/2))
@@ -100,17 +100,17 @@ func openStore(f *folder, name string, o storeOptions) (*store, error) {
 		options.Levels[i].BlockSize = blockBytes
 		options.Levels[i].IndexBlockSize = indexBlockBytes
 	}
-	options.Levels[len(options.Levels)-1].FilterPolicy = pebble.NoFilterPolicy // Get never looks at the last level's
-	options.ApplyCompressionSettings(compression)
+	options.Levels[len(options.Levels)-1].FilterPolicy = pebble.NoFilterPolicy // Get never uses the filters of the last level
+	options.ApplyCompressionSettings(compressionSettings)
 	if err := removeLogs(f, name, o.readOnly); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, halt.Classify(err))
 	}
 	db, err := openPebble(f.path(name), options)
-	if err != nil { // no lock: the folder has its own, which was taken before
+	if err != nil { // not a lock conflict: the folder's own lock is already held
 		return nil, fmt.Errorf("%s: %w", name, halt.Damaged(halt.ErrStoreDamaged, err))
 	}
 	s := &store{db: db, name: name, throttle: throttle, idle: make(chan struct{})}
-	s.refs.Store(1) // the holder's own
+	s.refs.Store(1) // the reference of storeHolder
 	throttle.Watch(s.backlog)
 	return s, nil
 }
@@ -125,9 +125,9 @@ func openPebble(path string, options *pebble.Options) (db *pebble.DB, err error)
 	return pebble.Open(path, options)
 }
 
-// compression is cheap on all levels. Zstd in the last level took 10 % more processor time in bulk
-// registration (DESIGN.md).
-func compression() pebble.DBCompressionSettings {
+// compressionSettings selects the fastest compression for all levels. Zstd in the last level took 10 %
+// more processor time in bulk registration (DESIGN.md).
+func compressionSettings() pebble.DBCompressionSettings {
 	return pebble.UniformDBCompressionSettings(block.FastestCompression)
 }
 
@@ -163,8 +163,8 @@ func (s *store) release() {
 	}
 }
 
-// durable reads position and membership as they are on disk: the state after a crash.
-func (s *store) durable() (position, membership, error) {
+// durablePosition reads the position and membership that are on disk, which would survive a crash.
+func (s *store) durablePosition() (position, membership, error) {
 	iter, err := s.db.NewIter(&pebble.IterOptions{OnlyReadGuaranteedDurable: true})
 	if err != nil {
 		return position{}, membership{}, err
@@ -179,8 +179,8 @@ func (s *store) durable() (position, membership, error) {
 	return p, members, errors.Join(err, iter.Close())
 }
 
-// pebbleLogger passes Pebble's messages on. Pebble expects Fatalf to end the process. Here it latches the
-// machine failed.
+// pebbleLogger forwards Pebble's messages. Pebble expects Fatalf to end the process, but here it puts
+// the machine into the failed state.
 type pebbleLogger struct {
 	log   *slog.Logger
 	fatal func(error)
@@ -203,9 +203,9 @@ type storeHolder struct {
 	mu      sync.RWMutex
 	live    *store
 	closed  bool
-	closing atomic.Bool // as closed, read without the lock by long scans
+	closing atomic.Bool // a copy of closed that long scans read without the lock
 	retired sync.WaitGroup
-	errors  []error // of closing retired stores, under mu
+	errors  []error // errors from closing retired stores; guarded by mu
 }
 
 // acquire returns the live store, which stays open until release.
@@ -219,8 +219,8 @@ func (h *storeHolder) acquire() (*store, error) {
 	return h.live, nil
 }
 
-// replace makes s the live store. The old one is closed, and its folder removed, after its last reader.
-func (h *storeHolder) replace(s *store, f *folder) {
+// replaceLive makes s the live store. The old one is closed, and its folder removed, after its last reader.
+func (h *storeHolder) replaceLive(s *store, f *folder) {
 	h.mu.Lock()
 	old := h.live
 	h.live = s
@@ -237,8 +237,8 @@ func (h *storeHolder) replace(s *store, f *folder) {
 	})
 }
 
-// shut refuses new users and ends running scans.
-func (h *storeHolder) shut() {
+// beginShutdown makes acquire fail, and ends running scans.
+func (h *storeHolder) beginShutdown() {
 	h.mu.Lock()
 	h.closed = true
 	h.live.throttle.Stop()

@@ -13,15 +13,15 @@ import (
 
 type dbReader struct {
 	db         pebble.Reader
-	stop       *atomic.Bool // ends a Scan; nil never does
+	stop       *atomic.Bool // if true, a Scan ends with ErrClosed; may be nil
 	closer     interface{ Close() error }
 	sequential sequentialReader
-	// again keeps the iterator of a Scan for the next one, until done. idle is that iterator, or nil.
+	// again keeps the iterator of a Scan for the next one, until done is called. idle is that iterator, or nil.
 	again bool
 	idle  *pebble.Iterator
-	// unflushed saves the writer's reader lookups in memtables; nil for other readers.
-	unflushed *unflushed
-	gaps      gaps.Set // of the live store, for the writer
+	// unflushed lets apply's reader skip the memtables for most keys. It is nil for other readers.
+	unflushed *unflushedFilter
+	gaps      gaps.Set // known empty ranges of the live store; only apply uses them
 	// gets and scans count the searches in the store.
 	gets, scans uint64
 }
@@ -29,14 +29,14 @@ type dbReader struct {
 var _ kv.View = (*dbReader)(nil)
 
 func (r *dbReader) Get(key []byte) ([]byte, bool, error) {
-	if err := r.release(); err != nil {
+	if err := r.releaseValue(); err != nil {
 		return nil, false, err
 	}
-	if value, found, served, err := r.sequential.get(r.db, key); served || err != nil {
+	if value, found, served, err := r.sequential.getInRun(r.db, key); served || err != nil {
 		return value, found, err
 	}
-	if r.unflushed != nil && !r.unflushed.holds(key) {
-		return r.unflushed.get(key)
+	if r.unflushed != nil && !r.unflushed.mayContain(key) {
+		return r.unflushed.getFlushed(key)
 	}
 	r.gets++
 	value, closer, err := r.db.Get(key)
@@ -50,18 +50,19 @@ func (r *dbReader) Get(key []byte) ([]byte, bool, error) {
 	return value, true, nil
 }
 
-// done releases everything that reads hold. A reader of a database sees newer writes only after done.
+// done releases the iterators and values that reads hold. A reader of a database sees newer writes only
+// after done.
 func (r *dbReader) done() error {
 	idle := r.idle
 	r.idle = nil
-	err := errors.Join(r.release(), r.sequential.end(), r.unflushed.done())
+	err := errors.Join(r.releaseValue(), r.sequential.endRun(), r.unflushed.closeIterator())
 	if idle != nil {
 		err = errors.Join(err, idle.Close())
 	}
 	return err
 }
 
-func (r *dbReader) release() error {
+func (r *dbReader) releaseValue() error {
 	if r.closer == nil {
 		return nil
 	}
@@ -72,7 +73,7 @@ func (r *dbReader) release() error {
 
 func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
 	if !r.again {
-		return r.scan(low, high, visit, nil)
+		return r.scanRange(low, high, visit, nil)
 	}
 	high = bytes.Clone(high) // a visit may reuse the buffer
 	empty := &emptyRange{gaps: &r.gaps, low: bytes.Clone(low)}
@@ -82,7 +83,7 @@ func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, e
 			break
 		}
 		empty.skipped = empty.skipped || !bytes.Equal(from, low)
-		if err := r.scan(from, to, visit, empty); err != nil || empty.stopped {
+		if err := r.scanRange(from, to, visit, empty); err != nil || empty.stopped {
 			return err
 		}
 		if low = to; bytes.Equal(to, high) {
@@ -94,16 +95,17 @@ func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, e
 	return nil
 }
 
-// emptyRange is the range in which a scan of the writer has found no key so far. The writer remembers it if it has many deleted keys.
+// emptyRange is the range in which a scan of apply has found no key so far. It becomes a known gap if
+// it has many deleted keys.
 type emptyRange struct {
 	gaps    *gaps.Set
 	low     []byte
-	steps   int  // over deleted keys
-	skipped bool // it has a known gap
+	steps   int  // steps over deleted keys
+	skipped bool // the range includes a known gap
 	stopped bool // the scan's visitor has ended the scan
 }
 
-// endAt ends the range at a key, and begins the next one behind that key.
+// endAt ends the range at a key, and begins the next range after that key.
 func (e *emptyRange) endAt(key []byte) {
 	if e.steps >= gaps.MinSteps || e.skipped && e.steps > 0 {
 		e.gaps.Add(e.low, key, e.steps)
@@ -111,9 +113,9 @@ func (e *emptyRange) endAt(key []byte) {
 	e.low, e.steps, e.skipped = append(append(e.low[:0], key...), 0), 0, false
 }
 
-// scan visits a range with one iterator. empty is nil unless the reader is the writer's.
-func (r *dbReader) scan(low, high []byte, visit func(key, value []byte) (bool, error), empty *emptyRange) error {
-	iter, err := r.iterator(low, high)
+// scanRange visits a range with one iterator. empty is nil unless the reader is apply's.
+func (r *dbReader) scanRange(low, high []byte, visit func(key, value []byte) (bool, error), empty *emptyRange) error {
+	iter, err := r.takeIterator(low, high)
 	if err != nil {
 		return err
 	}
@@ -124,13 +126,14 @@ func (r *dbReader) scan(low, high []byte, visit func(key, value []byte) (bool, e
 		return err
 	}
 	if closing := iter.Close(); err == nil {
-		err = closing // a visitor's own error stays as it is
+		err = closing // do not replace a visitor's error
 	}
 	return err
 }
 
-// iterator returns an iterator for a scan. Creating one costs more than most scans.
-func (r *dbReader) iterator(low, high []byte) (*pebble.Iterator, error) {
+// takeIterator returns an iterator for a scan. It reuses the idle one, because creating an iterator
+// costs more than most scans.
+func (r *dbReader) takeIterator(low, high []byte) (*pebble.Iterator, error) {
 	if r.idle == nil {
 		return r.db.NewIter(&pebble.IterOptions{LowerBound: low, UpperBound: high})
 	}
@@ -201,8 +204,8 @@ func (r commandReader) ReferenceCache() *kv.ReferenceCache {
 // rseCounters are the counters of RSEs as last committed, by key. Only apply uses them.
 type rseCounters map[string][]byte
 
-// update takes a change that is about to be committed.
-func (c rseCounters) update(written *change) {
+// recordChange updates the cache with a change that is about to be committed.
+func (c rseCounters) recordChange(written *change) {
 	switch {
 	case !kv.IsCounter(written.key):
 	case written.kind == changePut:

@@ -30,23 +30,23 @@ func TestCountersAreThoseCommitted(t *testing.T) {
 	}
 	commit := func() {
 		t.Helper()
-		require.NoError(t, m.commit())
+		require.NoError(t, m.commitBatch())
 	}
 	want("")
 	for _, value := range []string{"one", "two", "three"} {
-		m.overlay.begin()
+		m.overlay.beginCommand()
 		m.overlay.Put(key, []byte(value))
 		commit()
 		m.overlay.Put([]byte{0x23, 0, 0, 0, 8}, []byte("other")) // where the value was written to is used again
 		commit()
 		want(value)
 	}
-	m.overlay.begin()
+	m.overlay.beginCommand()
 	m.overlay.Put(key, []byte("refused"))
 	m.overlay.rollback()
 	commit()
 	want("three")
-	m.overlay.begin()
+	m.overlay.beginCommand()
 	m.overlay.Delete(key)
 	commit()
 	want("")
@@ -75,18 +75,18 @@ func TestWriterPassesDeletedKeysOnlyOnce(t *testing.T) {
 	for i := range 3000 {
 		m.overlay.Put(queueKey(i), nil)
 	}
-	require.NoError(t, m.commit())
+	require.NoError(t, m.commitBatch())
 	for i := range 3000 {
 		if i != 1000 && i != 2000 {
 			m.overlay.Delete(queueKey(i))
 		}
 	}
-	require.NoError(t, m.commit())
+	require.NoError(t, m.commitBatch())
 	require.Len(t, firstKeys(t, m.overlay, queueKey(0), queueKey(3000), 10), 2)
 
 	m.overlay.Delete(queueKey(1000))
 	m.overlay.Put(queueKey(2500), nil)
-	require.NoError(t, m.commit())
+	require.NoError(t, m.commitBatch())
 	require.Equal(t, []string{string(queueKey(2000)), string(queueKey(2500))}, firstKeys(t, m.overlay, queueKey(0), queueKey(3000), 10))
 	require.Less(t, passedKeys(m), 20)
 }
@@ -106,7 +106,7 @@ func TestWriterFindsTheKeysOfAnyOtherReader(t *testing.T) {
 				}
 			}
 		}
-		require.NoError(t, m.commit())
+		require.NoError(t, m.commitBatch())
 		fresh := &dbReader{db: m.stores.live.db}
 		for range 20 {
 			from, n := random.IntN(keys), 1<<random.IntN(11)

@@ -20,11 +20,11 @@ import (
 func showsDamage(err error) bool {
 	signs := []error{record.ErrInvalidChunk, record.ErrZeroedChunk, record.ErrUnexpectedEOF, io.ErrUnexpectedEOF, os.ErrNotExist, syscall.EIO}
 	return pebble.IsCorruptionError(err) || slices.ContainsFunc(signs, func(sign error) bool { return errors.Is(err, sign) }) ||
-		strings.Contains(err.Error(), "object size mismatch") // Pebble has no value for this error
+		strings.Contains(err.Error(), "object size mismatch") // Pebble has no sentinel for this error
 }
 
-// verifyTable compares each block of a table with its checksum, past the block cache. It skips other files, which
-// Pebble reads whole when it opens a store.
+// verifyTable compares each block of a table with its checksum, bypassing the block cache. It skips
+// other files, which Pebble reads completely when it opens a store.
 func verifyTable(fs vfs.FS, path string) error {
 	if !strings.HasSuffix(path, ".sst") {
 		return nil

@@ -9,22 +9,22 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// localTerms is the name of the local key of the timeline; it is stored.
+// localTerms is the name of the timeline's local key. It is stored, so it must not change.
 const localTerms = "terms"
 
-// maxSpans bounds how many terms the timeline remembers: the latest.
+// maxSpans is the number of most recent terms that the timeline keeps.
 const maxSpans = 1024
 
-// span says that the state has applied entries of a term from one index to another. Between two spans
-// nothing is known: Raft's own no-ops never reach the state machine.
+// span records that the state has applied entries of one term from index first to last. The terms
+// between two spans are unknown, because Raft's own no-ops never reach the state machine.
 type span struct{ term, first, last uint64 }
 
 // timeline is the history of terms in the state, in ascending order. Two states whose timelines contradict
 // each other have applied different entries. Snapshots carry it; digests leave it out.
 type timeline []span
 
-// extend returns the timeline with a later position, and whether a term begins with it.
-func (t timeline) extend(p position) (timeline, bool) {
+// extendTo returns the timeline with a later position, and whether a term begins with it.
+func (t timeline) extendTo(p position) (timeline, bool) {
 	if k := len(t); k > 0 && t[k-1].term == p.term {
 		t[k-1].last = max(t[k-1].last, p.index)
 		return t, false
@@ -33,9 +33,9 @@ func (t timeline) extend(p position) (timeline, bool) {
 	return t[max(0, len(t)-maxSpans):], true
 }
 
-// contradicts reports whether the state cannot have applied what a log has with an entry of that index and
-// term. Terms never go down along a log, so that also counts in the gaps.
-func (t timeline) contradicts(p position) bool {
+// contradictsEntry reports whether the timeline conflicts with a log that has an entry at position p.
+// Terms never decrease along a log, so it also detects conflicts between spans.
+func (t timeline) contradictsEntry(p position) bool {
 	for _, s := range t {
 		if (p.index >= s.first && p.term < s.term) || (p.index <= s.last && p.term > s.term) {
 			return true
@@ -44,8 +44,8 @@ func (t timeline) contradicts(p position) bool {
 	return false
 }
 
-// term returns the term of the entry at an index as far as it is known: a gap belongs to the term that begins with it.
-func (t timeline) term(index uint64) (term uint64) {
+// termAt returns the term of the entry at an index. An index between two spans counts for the later span.
+func (t timeline) termAt(index uint64) (term uint64) {
 	for _, s := range t {
 		term = s.term
 		if index <= s.last {
@@ -72,7 +72,7 @@ func parseTimeline(b []byte) (timeline, error) {
 	for i := range t {
 		t[i] = span{term: r.Uvarint(), first: r.Uvarint(), last: r.Uvarint()}
 	}
-	return t, ended(r, "timeline")
+	return t, checkRecordEnd(r, "timeline")
 }
 
 // loadTimeline reads the timeline of a store whose state is at a position, and reports whether it differs
@@ -88,7 +88,7 @@ func loadTimeline(v kv.View, at position) (t timeline, changed bool, err error) 
 	if k := len(t); k == 0 || t[k-1].term != at.term {
 		return timeline{{at.term, at.index, at.index}}, true, nil
 	}
-	t, _ = t.extend(at)
+	t, _ = t.extendTo(at)
 	return t, false, nil
 }
 
@@ -98,22 +98,22 @@ func errDiverged(index, own, other uint64) error {
 	return fmt.Errorf("%w: at index %d it has applied an entry of term %d, the cluster one of term %d", halt.ErrDiverged, index, own, other)
 }
 
-// published holds the timeline data that other goroutines may read while the machine applies.
-type published struct {
+// publishedPosition holds a copy of the position and the timeline that other goroutines may read during apply.
+type publishedPosition struct {
 	mu    sync.Mutex
 	at    position
 	terms timeline
 }
 
-func (p *published) set(at position, terms timeline) {
+func (p *publishedPosition) set(at position, terms timeline) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.at = at
 	p.terms = append(p.terms[:0], terms...)
 }
 
-// advance is set for a later position of the same term. It returns false, and does nothing, in other cases.
-func (p *published) advance(at position) bool {
+// advanceInTerm moves to a later position in the same term. Otherwise it does nothing and returns false.
+func (p *publishedPosition) advanceInTerm(at position) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	k := len(p.terms)
@@ -131,9 +131,9 @@ func (m *Machine) Position() (index, term uint64) {
 	return m.position.at.index, m.position.at.term
 }
 
-// Contradicts reports whether the state has applied another entry at that index than the one of that term.
+// Contradicts reports whether the state has applied entries that conflict with an entry of this index and term.
 func (m *Machine) Contradicts(index, term uint64) bool {
 	m.position.mu.Lock()
 	defer m.position.mu.Unlock()
-	return m.position.terms.contradicts(position{index, term})
+	return m.position.terms.contradictsEntry(position{index, term})
 }

@@ -122,7 +122,7 @@ func TestTimelineOfAnEarlierProgram(t *testing.T) {
 		require.NoError(t, err, name)
 		require.True(t, changed, name)
 		require.Equal(t, timeline{{4, 90, 90}}, got, name)
-		require.False(t, got.contradicts(position{50, 3}), name)
+		require.False(t, got.contradictsEntry(position{50, 3}), name)
 	}
 	_, err := parseTimeline([]byte{localFormat, 3, 1})
 	require.ErrorIs(t, err, errLocalRecord)
@@ -131,9 +131,9 @@ func TestTimelineOfAnEarlierProgram(t *testing.T) {
 func TestTimelineIsBounded(t *testing.T) {
 	var spans timeline
 	for term := uint64(1); term < 3*maxSpans; term++ {
-		spans, _ = spans.extend(position{10 * term, term})
+		spans, _ = spans.extendTo(position{10 * term, term})
 	}
 	require.Len(t, spans, maxSpans)
-	require.True(t, spans.contradicts(position{10 * (3*maxSpans - 1), 1}))
-	require.False(t, spans.contradicts(position{10, 7}), "forgotten")
+	require.True(t, spans.contradictsEntry(position{10 * (3*maxSpans - 1), 1}))
+	require.False(t, spans.contradictsEntry(position{10, 7}), "forgotten")
 }

@@ -30,7 +30,7 @@ func TestUnflushedReads(t *testing.T) {
 		db, err := pebble.Open("", &pebble.Options{FS: vfs.NewMem(), DisableWAL: true})
 		require.NoError(t, err)
 		defer func() { require.NoError(t, db.Close()) }()
-		r := &dbReader{db: db, unflushed: newUnflushed(db, 8*keysPerWord)}
+		r := &dbReader{db: db, unflushed: newUnflushedFilter(db, 8*keysPerWord)}
 		o := newOverlay(r)
 		want := map[string]string{}
 		for n := range rapid.IntRange(1, 60).Draw(t, "commits") {
@@ -50,12 +50,12 @@ func TestUnflushedReads(t *testing.T) {
 				}
 			}
 			batch := db.NewBatch()
-			_, err := o.writeTo(batch, func(c *change) { r.unflushed.add(c.key) })
+			_, err := o.writeTo(batch, func(c *change) { r.unflushed.addKey(c.key) })
 			require.NoError(t, err)
 			require.NoError(t, batch.Commit(pebble.NoSync))
 			o.reset()
 			require.NoError(t, r.done())
-			require.NoError(t, r.unflushed.turn())
+			require.NoError(t, r.unflushed.rotateFilters())
 			if rapid.IntRange(0, 5).Draw(t, "flushes") == 0 {
 				require.NoError(t, db.Flush())
 			}
@@ -71,26 +71,26 @@ func TestUnflushedHolds(t *testing.T) {
 	db, err := pebble.Open("", &pebble.Options{FS: vfs.NewMem(), DisableWAL: true})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, db.Close()) })
-	u := newUnflushed(db, generation)
+	u := newUnflushedFilter(db, generation)
 	keys := didKeys(t, 4*generation)
 	held := func(of [][]byte) (n int) {
 		for _, key := range of {
-			if u.holds(key) {
+			if u.mayContain(key) {
 				n++
 			}
 		}
 		return n
 	}
-	for i := 0; u.room > 0; i++ {
+	for i := 0; u.capacity > 0; i++ {
 		require.NoError(t, db.Set(keys[i], nil, pebble.NoSync))
-		u.add(keys[i])
+		u.addKey(keys[i])
 	}
 	require.Equal(t, generation, held(keys[:generation]))
 	require.Less(t, held(keys[2*generation:]), generation/10, "found of what was not written")
-	require.NoError(t, u.turn())
+	require.NoError(t, u.rotateFilters())
 	require.Equal(t, generation, held(keys[:generation]), "while it is being flushed")
 	<-u.flushed
-	require.NoError(t, u.turn())
+	require.NoError(t, u.rotateFilters())
 	require.Zero(t, held(keys))
-	require.True(t, u.holds(kv.SessionKey("a")), "no table but that of DIDs is known")
+	require.True(t, u.mayContain(kv.SessionKey("a")), "no table but that of DIDs is known")
 }

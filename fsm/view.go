@@ -6,8 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// View is the catalogue as of one index. It keeps old data on disk, so close it soon. It must not be used
-// concurrently.
+// View is a read-only snapshot of the catalogue at one index. It keeps old data on disk, so close it
+// soon. It must not be used concurrently.
 type View struct {
 	snapshot  *sharedSnapshot // nil once closed
 	reader    dbReader

@@ -36,7 +36,7 @@ func TestShareOfWork(t *testing.T) {
 	require.Equal(t, command.CodeOverloaded, refused.Code)
 	require.Contains(t, refused.Message, "share/work")
 	require.Greater(t, share.Wait(refused.Payload), time.Second, "3,000 datasets at 1,000 records per second")
-	require.False(t, final(refused.Code), "an idempotency key does not keep the refusal")
+	require.False(t, isFinal(refused.Code), "an idempotency key does not keep the refusal")
 	require.Equal(t, command.CodeOK, datasets("ann", "ann", "one").Code)
 
 	require.Equal(t, command.CodeDIDExists, datasets("joe", "joe", append(many, many[0])...).Code)
@@ -59,13 +59,13 @@ func TestWorkOfOneWrite(t *testing.T) {
 	s := fillWorstStore(t, newMachine(t))
 	s.do(command.TypeAddAccount, &command.AddAccount{Name: "eve", Type: "USER"})
 	spend := func(issuer string, records int) command.Result {
-		s.m.rows[command.TypeAddDIDs].run = func(m *Machine, _ kv.Stamp, _ proto.Message) ([]byte, error) { return nil, m.overlay.Spend(records) }
+		s.m.handlers[command.TypeAddDIDs].run = func(m *Machine, _ kv.Stamp, _ proto.Message) ([]byte, error) { return nil, m.overlay.Spend(records) }
 		s.m.state.time += 31_000_000
 		return s.as(issuer, command.TypeAddDIDs, &command.AddDIDs{})
 	}
-	own := *s.m.rows[command.TypeAddDIDs]
-	s.m.rows = maps.Clone(s.m.rows)
-	s.m.rows[command.TypeAddDIDs] = &own
+	own := *s.m.handlers[command.TypeAddDIDs]
+	s.m.handlers = maps.Clone(s.m.handlers)
+	s.m.handlers[command.TypeAddDIDs] = &own
 
 	require.Equal(t, command.CodeOK, spend("eve", 300_000).Code)
 	refused := spend("eve", 300_001)
@@ -192,7 +192,7 @@ func TestCostReadsNothingDuringACommand(t *testing.T) {
 	s.do(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "share/work", Value: "500000"}})
 	base, key := &lastRead{View: s.m.overlay.base}, []byte{kv.TableDID, 'x'}
 	s.m.overlay.base = base
-	own, last := *s.m.rows[command.TypeAddDIDs], ""
+	own, last := *s.m.handlers[command.TypeAddDIDs], ""
 	own.run = func(m *Machine, _ kv.Stamp, _ proto.Message) ([]byte, error) {
 		if err := m.overlay.Spend(share.UsualWork); err != nil {
 			return nil, err
@@ -201,8 +201,8 @@ func TestCostReadsNothingDuringACommand(t *testing.T) {
 		last = base.key
 		return nil, err
 	}
-	s.m.rows = maps.Clone(s.m.rows)
-	s.m.rows[command.TypeAddDIDs] = &own
+	s.m.handlers = maps.Clone(s.m.handlers)
+	s.m.handlers[command.TypeAddDIDs] = &own
 	require.Equal(t, command.CodeOK, s.as("eve", command.TypeAddDIDs, &command.AddDIDs{}).Code)
 	require.Equal(t, string(key), last)
 }

@@ -16,13 +16,13 @@ import (
 // TestLongTextsAreWrittenOnce runs every command with each of its texts replaced by a long one. If it
 // takes the text, it writes little more than it says: in its record, and in the change feed.
 func TestLongTextsAreWrittenOnce(t *testing.T) {
-	b, rows := &bench{tx: txtest.New()}, registered(nil)
+	b, rows := &bench{tx: txtest.New()}, buildRegistry(nil)
 	for _, c := range append(everyCommand(t), moreCommands(t)...) {
 		row := rows[c.Type]
 		if c.Type == command.TypeOnce {
 			continue // carries another
 		}
-		message := row.message()
+		message := row.newMessage()
 		require.NoError(t, proto.Unmarshal(c.Payload, message))
 		plain, err := b.try(t, row, c.Issuer, message)
 		require.NoError(t, err)

@@ -1,8 +1,8 @@
-// Package archive carries a folder of files from one node to another as one stream with checksums.
-// This is how a snapshot travels.
+// Package archive encodes a folder of files as one stream with checksums. Nodes use it to send snapshots.
 //
-// It does not know what the files hold. format.go describes the stream, pack.go makes one from a
-// folder, unpack.go makes a folder from one.
+// It does not know what the files hold. format.go describes the stream, pack.go encodes a folder, and
+// unpack.go decodes a stream into a folder.
 //
-// An Unpacker trusts nothing: it bounds and checks names, sizes and checksums before it follows them.
+// An Unpacker treats its input as untrusted: it bounds and validates names and sizes before it uses
+// them, and verifies all checksums.
 package archive

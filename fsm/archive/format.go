@@ -30,7 +30,7 @@ const (
 	streamBuffer  = 256 << 10
 )
 
-// ErrMalformed is in the chain of every error about a stream that is not as it should be.
+// ErrMalformed is wrapped by every error about an invalid stream.
 var ErrMalformed = errors.New("malformed snapshot stream")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -53,8 +53,7 @@ func appendStreamHead(b []byte, files []streamFile) []byte {
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(list, castagnoli))
 }
 
-// parseStreamList checks everything that the list says: names make files of the one folder, none
-// comes twice.
+// parseStreamList parses and validates the list of files. Each name must be a unique, plain file name.
 func parseStreamList(list []byte) ([]streamFile, error) {
 	r := &command.FieldReader{Rest: list}
 	count := r.Count(2)

@@ -17,14 +17,14 @@ import (
 type Packer struct {
 	fs    vfs.FS
 	dir   string
-	files []streamFile // not yet begun
+	files []streamFile // files that are not opened yet
 	// Size is the length of the whole stream in bytes.
 	Size int64
 	// Verify, if set, gets each file after its last byte is read. An error withholds the file's checksum and ends the stream.
 	Verify func(path string) error
 
-	err  error  // of Verify
-	path string // of file
+	err  error  // the error of Verify
+	path string // path of the open file
 	next []byte // header or checksum, to be read first
 	file vfs.File
 	left int64
@@ -72,7 +72,7 @@ func (p *Packer) Read(b []byte) (int, error) {
 				p.sent(n)
 			}
 			if n == 0 && errors.Is(err, io.EOF) {
-				err = io.ErrUnexpectedEOF // the file is shorter than it was
+				err = io.ErrUnexpectedEOF // the file has shrunk since it was listed
 			}
 			if n > 0 && errors.Is(err, io.EOF) {
 				err = nil

@@ -16,10 +16,10 @@ import (
 type Unpacker struct {
 	fs    vfs.FS
 	dir   string
-	head  []byte // what has come of the header, or of a checksum
+	head  []byte // the bytes of the header or a checksum received so far
 	list  int    // length of the list; -1 before it is known
 	files []streamFile
-	known bool // files has been read
+	known bool // the list of files has been parsed
 
 	buffer []byte
 	file   vfs.File
@@ -32,21 +32,21 @@ type Unpacker struct {
 func (u *Unpacker) Write(b []byte) (int, error) {
 	total := len(b)
 	for len(b) > 0 && u.err == nil {
-		b = u.take(b)
+		b = u.consumeNext(b)
 	}
 	return total - len(b), u.err
 }
 
-// take consumes a part of b and returns the rest.
-func (u *Unpacker) take(b []byte) []byte {
+// consumeNext consumes a part of b and returns the rest.
+func (u *Unpacker) consumeNext(b []byte) []byte {
 	switch {
 	case u.list < 0:
-		b = u.fill(b, streamHead)
+		b = u.fillHead(b, streamHead)
 		if len(u.head) == streamHead {
-			u.begin()
+			u.parseHeader()
 		}
 	case !u.known:
-		b = u.fill(b, u.list+checksumBytes)
+		b = u.fillHead(b, u.list+checksumBytes)
 		if len(u.head) == u.list+checksumBytes {
 			u.readList()
 		}
@@ -55,12 +55,12 @@ func (u *Unpacker) take(b []byte) []byte {
 	case u.left > 0:
 		part := b[:min(int64(len(b)), u.left, streamBuffer)]
 		u.sum.Write(part)
-		u.buffer = append(u.buffer[:0], part...) // a vfs.File may change what it is given, an io.Writer may not
+		u.buffer = append(u.buffer[:0], part...) // copied, because a vfs.File may modify its argument and an io.Writer must not
 		n, err := u.file.Write(u.buffer)
 		u.left -= int64(n)
 		b, u.err = b[n:], err
 	default:
-		b = u.fill(b, checksumBytes)
+		b = u.fillHead(b, checksumBytes)
 		if len(u.head) == checksumBytes {
 			u.finishFile()
 		}
@@ -68,14 +68,14 @@ func (u *Unpacker) take(b []byte) []byte {
 	return b
 }
 
-// fill collects n bytes in head.
-func (u *Unpacker) fill(b []byte, n int) []byte {
+// fillHead moves bytes from b to u.head until that has n bytes, and returns the rest of b.
+func (u *Unpacker) fillHead(b []byte, n int) []byte {
 	part := min(len(b), n-len(u.head))
 	u.head = append(u.head, b[:part]...)
 	return b[part:]
 }
 
-func (u *Unpacker) begin() {
+func (u *Unpacker) parseHeader() {
 	rest := u.head[len(streamMagic):]
 	length := binary.BigEndian.Uint32(rest[4:])
 	switch {
@@ -105,7 +105,7 @@ func (u *Unpacker) readList() {
 	}
 }
 
-// checkSpace refuses what cannot fit, before the disk is full.
+// checkSpace refuses a snapshot that does not fit on the disk, before it writes any file.
 func (u *Unpacker) checkSpace() error {
 	var total uint64
 	for _, f := range u.files {
@@ -169,7 +169,7 @@ func (u *Unpacker) Abandon() error {
 	return file.Close()
 }
 
-// NewUnpacker makes a folder and returns an Unpacker into it.
+// NewUnpacker creates a folder and returns an Unpacker that writes into it.
 func NewUnpacker(fs vfs.FS, dir string) (*Unpacker, error) {
 	if err := fs.MkdirAll(dir, disk.FolderMode); err != nil {
 		return nil, err

@@ -6,17 +6,17 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// CompactionScheduler lets a database run as many compactions as it allows itself. Pebble's own scheduler
-// also looks every 100 ms whether the number has changed, which caused a third of the context switches of
-// an idle follower. Here a flush and the end of a compaction are the only occasions.
+// CompactionScheduler lets a database run as many compactions as its own limit allows. Pebble's
+// scheduler also polls that limit every 100 ms, which caused a third of the context switches of an idle
+// follower. This scheduler checks only after a flush and after a compaction.
 type CompactionScheduler struct {
 	db       pebble.DBForCompaction
 	granting sync.Mutex     // held while a compaction is offered to the database
-	offers   sync.WaitGroup // after flushes
+	offers   sync.WaitGroup // the goroutines that start compactions after flushes
 
-	mu      sync.Mutex // is taken after the locks of the database
+	mu      sync.Mutex // lock order: after the locks of the database
 	running int
-	allowed int // when it was last asked
+	allowed int // the database's limit when it was last read
 	closed  bool
 }
 
@@ -34,7 +34,7 @@ func (s *CompactionScheduler) Unregister() {
 	s.closed = true
 	s.mu.Unlock()
 	s.offers.Wait()
-	s.granting.Lock() // until the last offer is over
+	s.granting.Lock() // waits for a running startWaiting
 	defer s.granting.Unlock()
 }
 
@@ -42,7 +42,7 @@ func (s *CompactionScheduler) Unregister() {
 func (s *CompactionScheduler) TrySchedule() (bool, pebble.CompactionGrantHandle) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.room() <= 0 {
+	if s.freeSlots() <= 0 {
 		return false, nil
 	}
 	s.running++
@@ -56,36 +56,36 @@ func (s *CompactionScheduler) UpdateGetAllowedWithoutPermission() {
 	was := s.allowed
 	s.allowed = s.db.GetAllowedWithoutPermission()
 	if s.allowed > was && !s.closed {
-		s.offers.Go(s.offer)
+		s.offers.Go(s.startWaiting)
 	}
 }
 
 // Done implements pebble.CompactionGrantHandle.
 func (s *CompactionScheduler) Done() {
-	s.count(-1)
-	s.offer()
+	s.addRunning(-1)
+	s.startWaiting()
 }
 
-// offer begins the compactions that wait, while there is room for them.
-func (s *CompactionScheduler) offer() {
+// startWaiting starts the waiting compactions, as far as the limit allows.
+func (s *CompactionScheduler) startWaiting() {
 	s.granting.Lock()
 	defer s.granting.Unlock()
-	for s.hasRoom() {
+	for s.hasFreeSlot() {
 		if waiting, _ := s.db.GetWaitingCompaction(); !waiting || !s.db.Schedule(s) {
 			return
 		}
-		s.count(1)
+		s.addRunning(1)
 	}
 }
 
-func (s *CompactionScheduler) hasRoom() bool {
+func (s *CompactionScheduler) hasFreeSlot() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.room() > 0
+	return s.freeSlots() > 0
 }
 
-// room returns how many more compactions may begin. The caller holds mu.
-func (s *CompactionScheduler) room() int {
+// freeSlots returns how many more compactions may start. The caller holds mu.
+func (s *CompactionScheduler) freeSlots() int {
 	if s.closed {
 		return 0
 	}
@@ -93,7 +93,7 @@ func (s *CompactionScheduler) room() int {
 	return s.allowed - s.running
 }
 
-func (s *CompactionScheduler) count(n int) {
+func (s *CompactionScheduler) addRunning(n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.running += n

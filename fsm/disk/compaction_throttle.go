@@ -28,24 +28,25 @@ const (
 type Throttle struct {
 	limit    Backlog
 	backlog  atomic.Pointer[func() Backlog] // nil while the store is being opened
-	stopped  chan struct{}                  // closed by stop
+	stopped  chan struct{}                  // closed by Stop
 	stopOnce sync.Once
 	abandon  atomic.Bool
 
 	mu      sync.Mutex
 	checked time.Time // when backlog was last called
-	last    Backlog   // what it returned
+	last    Backlog   // the result of that call
 }
 
 // Backlog describes a store's pending compaction and flush work.
 type Backlog struct {
 	// Runs is the number of runs in level 0.
 	Runs int
-	// MemTables is the number of memtables, including the one that takes writes.
+	// MemTables is the number of memtables, including the active one.
 	MemTables int
 }
 
-// NewThrottle returns a throttle that is off while there are as many runs, or memtables, as the limit says.
+// NewThrottle returns a throttle. It stops throttling compactions while the number of runs is at the
+// limit, and flushes while the number of memtables is.
 func NewThrottle(limit Backlog) *Throttle {
 	return &Throttle{limit: limit, stopped: make(chan struct{})}
 }
@@ -53,7 +54,7 @@ func NewThrottle(limit Backlog) *Throttle {
 // Watch sets the function that returns the backlog. It is called without any of Pebble's locks.
 func (t *Throttle) Watch(backlog func() Backlog) { t.backlog.Store(&backlog) }
 
-// Stop ends all sleeps for good, because the store is about to be closed.
+// Stop disables the throttle permanently and wakes all sleepers. Call it before closing the store.
 func (t *Throttle) Stop() { t.stopOnce.Do(func() { close(t.stopped) }) }
 
 // ErrAbandoned is the error of a compaction that Abandon has ended.
@@ -76,8 +77,8 @@ func (t *Throttle) isBehind(category vfs.DiskWriteCategory) bool {
 	return t.last.Runs >= t.limit.Runs
 }
 
-// sleep blocks a compaction or a flush in proportion to the time that it has worked.
-func (t *Throttle) sleep(category vfs.DiskWriteCategory, worked time.Duration) {
+// sleepAfterWork blocks a compaction or a flush in proportion to the time that it has worked.
+func (t *Throttle) sleepAfterWork(category vfs.DiskWriteCategory, worked time.Duration) {
 	select {
 	case <-t.stopped:
 		return
@@ -127,7 +128,7 @@ func (f *throttledFile) Write(b []byte) (int, error) {
 	}
 	n, err := f.File.Write(b)
 	if worked := time.Since(f.resumed); worked >= throttleSlice {
-		f.throttle.sleep(f.category, worked)
+		f.throttle.sleepAfterWork(f.category, worked)
 		f.resumed = time.Now()
 	}
 	return n, err

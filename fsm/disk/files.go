@@ -7,10 +7,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// LockFile is the name of the lock in a folder, which is also the one that Pebble gives to its own.
+// LockFile is the name of a folder's lock file. Pebble uses the same name.
 const LockFile = "LOCK"
 
-// WriteFile writes a file and its content to the disk.
+// WriteFile creates a file with the given content and syncs it. It does not sync the folder.
 func WriteFile(fs vfs.FS, path string, content []byte) error {
 	file, err := fs.Create(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -33,7 +33,7 @@ func ReadFile(fs vfs.FS, path string, limit int64) (string, error) {
 	return string(b), errors.Join(err, file.Close())
 }
 
-// SyncDir makes the names in a folder durable.
+// SyncDir makes the entries of a folder durable.
 func SyncDir(fs vfs.FS, dir string) error {
 	d, err := fs.OpenDir(dir)
 	if err != nil {

@@ -17,7 +17,7 @@ const (
 // privateFS creates files and folders that only the owner can access, under any umask. Pebble's defaults let others read.
 type privateFS struct{ vfs.FS }
 
-// Private returns a file system whose new files and folders belong to their owner alone.
+// Private returns a file system whose new files and folders only their owner can access.
 func Private(fs vfs.FS) vfs.FS { return privateFS{fs} }
 
 func (f privateFS) Unwrap() vfs.FS { return f.FS }
@@ -27,15 +27,15 @@ func (f privateFS) MkdirAll(dir string, _ os.FileMode) error {
 }
 
 func (f privateFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	return private(f.FS.Create(name, category))
+	return restrictToOwner(f.FS.Create(name, category))
 }
 
 func (f privateFS) OpenReadWrite(name string, category vfs.DiskWriteCategory, o ...vfs.OpenOption) (vfs.File, error) {
-	return private(f.FS.OpenReadWrite(name, category, o...))
+	return restrictToOwner(f.FS.OpenReadWrite(name, category, o...))
 }
 
 func (f privateFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	return private(f.FS.ReuseForWrite(oldname, newname, category))
+	return restrictToOwner(f.FS.ReuseForWrite(oldname, newname, category))
 }
 
 func (f privateFS) Lock(name string) (io.Closer, error) {
@@ -49,8 +49,8 @@ func (f privateFS) Lock(name string) (io.Closer, error) {
 	return lock, nil
 }
 
-// private makes a file that was opened the owner's alone.
-func private(file vfs.File, err error) (vfs.File, error) {
+// restrictToOwner sets the mode of an opened file to privateFile. It passes err through.
+func restrictToOwner(file vfs.File, err error) (vfs.File, error) {
 	if err != nil {
 		return nil, err
 	}

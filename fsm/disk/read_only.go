@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ReadOnly returns a file system that changes nothing. Its locks fail while a process writes, and
-// keep writers out.
+// ReadOnly returns a file system that refuses all changes. Its locks are shared: they fail while a
+// writer holds the lock, and keep writers out.
 func ReadOnly(fs vfs.FS) vfs.FS {
 	f := NewFence(sharedLocks{fs})
 	f.Raise()

@@ -12,7 +12,8 @@ import (
 // errFenced is the error of every write once the fence is up.
 var errFenced = errors.New("the store has failed: nothing more is written")
 
-// RetryPause slows Pebble down, which repeats a failed flush or compaction at once and forever.
+// RetryPause is the delay that slows Pebble's retries. Pebble retries a failed flush or compaction at
+// once and forever.
 const RetryPause = 10 * time.Millisecond
 
 // Fence is a file system that refuses all writes once the fence is raised. If Pebble cannot tell whether
@@ -33,20 +34,20 @@ func (f *Fence) ForPebble(syncFailed func(error)) *Fence {
 	return &Fence{FS: f.FS, raised: f.raised, syncFailed: syncFailed}
 }
 
-// Raise stops all writes for good.
+// Raise stops all writes permanently.
 func (f *Fence) Raise() { f.raised.Store(true) }
 
 // Raised reports whether writes are stopped.
 func (f *Fence) Raised() bool { return f.raised.Load() }
 
-func (f *Fence) err() error {
+func (f *Fence) checkLowered() error {
 	if f.Raised() {
 		return errFenced
 	}
 	return nil
 }
 
-func (f *Fence) file(file vfs.File, err error) (vfs.File, error) {
+func (f *Fence) wrapFile(file vfs.File, err error) (vfs.File, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -67,26 +68,26 @@ func (f *Fence) GetDiskUsage(path string) (vfs.DiskUsage, error) {
 
 // Create implements vfs.FS.
 func (f *Fence) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	if err := f.err(); err != nil {
+	if err := f.checkLowered(); err != nil {
 		return nil, err
 	}
-	return f.file(f.FS.Create(name, category))
+	return f.wrapFile(f.FS.Create(name, category))
 }
 
 // OpenReadWrite implements vfs.FS.
 func (f *Fence) OpenReadWrite(name string, category vfs.DiskWriteCategory, o ...vfs.OpenOption) (vfs.File, error) {
-	if err := f.err(); err != nil {
+	if err := f.checkLowered(); err != nil {
 		return nil, err
 	}
-	return f.file(f.FS.OpenReadWrite(name, category, o...))
+	return f.wrapFile(f.FS.OpenReadWrite(name, category, o...))
 }
 
 // ReuseForWrite implements vfs.FS.
 func (f *Fence) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	if err := f.err(); err != nil {
+	if err := f.checkLowered(); err != nil {
 		return nil, err
 	}
-	return f.file(f.FS.ReuseForWrite(oldname, newname, category))
+	return f.wrapFile(f.FS.ReuseForWrite(oldname, newname, category))
 }
 
 // OpenDir implements vfs.FS.
@@ -124,7 +125,7 @@ func (f *Fence) MkdirAll(dir string, perm os.FileMode) error {
 }
 
 func (f *Fence) unlessRaised(change func() error) error {
-	if err := f.err(); err != nil {
+	if err := f.checkLowered(); err != nil {
 		return err
 	}
 	return change()
@@ -136,14 +137,14 @@ type fencedFile struct {
 }
 
 func (f *fencedFile) Write(b []byte) (int, error) {
-	if err := f.fence.err(); err != nil {
+	if err := f.fence.checkLowered(); err != nil {
 		return 0, err
 	}
 	return f.File.Write(b)
 }
 
 func (f *fencedFile) WriteAt(b []byte, offset int64) (int, error) {
-	if err := f.fence.err(); err != nil {
+	if err := f.fence.checkLowered(); err != nil {
 		return 0, err
 	}
 	return f.File.WriteAt(b, offset)
@@ -154,7 +155,7 @@ func (f *fencedFile) Sync() error { return f.fence.unlessRaised(f.File.Sync) }
 func (f *fencedFile) SyncData() error { return f.fence.unlessRaised(f.File.SyncData) }
 
 func (f *fencedFile) SyncTo(length int64) (fullSync bool, err error) {
-	if err := f.fence.err(); err != nil {
+	if err := f.fence.checkLowered(); err != nil {
 		return false, err
 	}
 	return f.File.SyncTo(length)

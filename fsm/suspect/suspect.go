@@ -24,28 +24,28 @@ import (
 const (
 	// FileName is the name of the file in the state folder.
 	FileName = "applying"
-	// delay is the time that a batch must run before the file is written. Nearly all others are done by then.
-	delay = 100 * time.Millisecond
+	// markDelay is the time that a batch must run before the file is written. Nearly all batches finish sooner.
+	markDelay = 100 * time.Millisecond
 	// Proof is the number of crashes at one entry that prove that the entry is the cause.
 	Proof = 2
 )
 
-// Entry is an entry of the log, and how many runs of this node have died while they applied it.
+// Entry identifies a log entry. Deaths counts the runs of this node that died while applying it.
 type Entry struct {
 	Index, Term uint64
 	Deaths      int
 }
 
-// Watch watches the entries that one state machine applies. Only the timer calls it concurrently.
+// Watch tracks the entry that one state machine is applying. Call its methods from one goroutine.
 type Watch struct {
 	fs    vfs.FS
 	path  string
 	timer *time.Timer
 
 	mu      sync.Mutex
-	died    Entry // where an earlier run died; zero once that is applied
-	now     Entry // what is being applied; zero between batches
-	late    bool  // the batch takes long
+	died    Entry // the entry at which an earlier run died; zero once it is applied
+	now     Entry // the entry being applied; zero between batches
+	late    bool  // the batch has run longer than markDelay
 	written bool  // the file names an entry of this run
 }
 
@@ -56,7 +56,7 @@ func New(fs vfs.FS, dir string) (*Watch, error) {
 		return nil, err
 	}
 	w := &Watch{fs: fs, path: fs.PathJoin(dir, FileName), died: died}
-	w.timer = time.AfterFunc(time.Hour, w.fire) //nolint:forbidigo // it writes a file beside the state, and nothing of the state comes from it
+	w.timer = time.AfterFunc(time.Hour, w.markSlowBatch) //nolint:forbidigo // it writes a file beside the state, and nothing of the state comes from it
 	w.timer.Stop()
 	return w, nil
 }
@@ -74,57 +74,57 @@ func Read(fs vfs.FS, dir string) (e Entry, err error) {
 }
 
 // Begin is called before a batch is applied.
-func (w *Watch) Begin() { w.timer.Reset(delay) }
+func (w *Watch) Begin() { w.timer.Reset(markDelay) }
 
-// Next is called before each entry of the batch. It returns how many runs have died at the entry. The
-// caller must not apply it if that is Proof.
+// Next is called before each entry of the batch. It returns the number of runs that have died at the
+// entry. The caller must not apply the entry if that number is at least Proof.
 func (w *Watch) Next(index, term uint64) (deaths int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.now = Entry{index, term, 0}
 	if w.died.Index == 0 {
 		if w.late {
-			w.write()
+			w.writeMarker()
 		}
 		return 0
 	}
 	if index < w.died.Index {
 		return 0 // until the suspect is reached, nothing else is watched
 	}
-	if index != w.died.Index || term != w.died.Term { // it is in a snapshot, was skipped or replaced
+	if index != w.died.Index || term != w.died.Term { // the suspect entry is in a snapshot, or was skipped or replaced
 		w.died = Entry{}
-		w.remove()
+		w.removeMarker()
 		return 0
 	}
 	if w.now.Deaths = w.died.Deaths; w.now.Deaths < Proof {
-		w.write()
+		w.writeMarker()
 	}
 	return w.now.Deaths
 }
 
-// Done is called when the batch is in the state, or has failed in order.
+// Done is called when the batch is committed, or has failed without a crash.
 func (w *Watch) Done() {
 	w.timer.Stop()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.written {
-		w.remove()
+		w.removeMarker()
 		w.died = Entry{}
 	}
 	w.now, w.late = Entry{}, false
 }
 
-func (w *Watch) fire() {
+func (w *Watch) markSlowBatch() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.late = w.now.Index != 0; w.late && w.died.Index == 0 {
-		w.write()
+		w.writeMarker()
 	}
 }
 
-// write names the entry that is being applied. The file has to outlive the process and not the machine, so
-// it needs no sync.
-func (w *Watch) write() {
+// writeMarker writes the current entry to the file. The file must survive a crash of the process but
+// not of the host, so it needs no sync.
+func (w *Watch) writeMarker() {
 	w.written = true
 	whole := w.path + ".new" // the process may die while it writes
 	f, err := w.fs.Create(whole, vfs.WriteCategoryUnspecified)
@@ -137,7 +137,7 @@ func (w *Watch) write() {
 	}
 }
 
-func (w *Watch) remove() {
+func (w *Watch) removeMarker() {
 	w.written = false
 	_ = w.fs.Remove(w.path)
 }

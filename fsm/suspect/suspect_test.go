@@ -36,7 +36,7 @@ func TestQuickBatchesLeaveNoTrace(t *testing.T) {
 	require.Zero(t, w.Next(7, 1))
 	require.Zero(t, inFile(t, fs))
 	w.Done()
-	w.fire() // too late
+	w.markSlowBatch() // too late
 	require.Zero(t, inFile(t, fs))
 }
 
@@ -44,14 +44,14 @@ func TestTwoDeathsAreProof(t *testing.T) {
 	fs := newFolder(t)
 	w := run(t, fs)
 	require.Zero(t, w.Next(7, 1))
-	w.fire()
+	w.markSlowBatch()
 	require.Equal(t, Entry{7, 1, 1}, inFile(t, fs))
 	require.Zero(t, w.Next(8, 1))
 	require.Equal(t, Entry{8, 1, 1}, inFile(t, fs), "the next entry of a batch that takes long")
 
 	w = run(t, fs)
 	require.Zero(t, w.Next(6, 1))
-	w.fire()
+	w.markSlowBatch()
 	require.Equal(t, Entry{8, 1, 1}, inFile(t, fs), "what comes before it was applied once")
 	w.Done()
 	require.Equal(t, 1, w.Next(8, 1))
@@ -69,14 +69,14 @@ func TestOneDeathIsNoProof(t *testing.T) {
 	fs := newFolder(t)
 	w := run(t, fs)
 	w.Next(8, 1)
-	w.fire()
+	w.markSlowBatch()
 
 	w = run(t, fs)
 	require.Equal(t, 1, w.Next(8, 1))
 	w.Done()
 	require.Zero(t, inFile(t, fs))
 	require.Zero(t, w.Next(9, 1))
-	w.fire()
+	w.markSlowBatch()
 	require.Equal(t, Entry{9, 1, 1}, inFile(t, fs))
 }
 
@@ -86,7 +86,7 @@ func TestEntriesThatAreGone(t *testing.T) {
 			fs := newFolder(t)
 			w := run(t, fs)
 			w.Next(8, 1)
-			w.fire()
+			w.markSlowBatch()
 
 			w = run(t, fs)
 			require.Zero(t, w.Next(next.Index, next.Term))

@@ -1,5 +1,6 @@
-// Package gaps remembers the ranges of a sorted store that hold only deleted keys. The store steps over each deleted key until
-// it has compacted it, so a scan for the head of a queue would pass every entry that the queue has ever had.
+// Package gaps caches the ranges of a sorted store that hold only deleted keys. Until a compaction, an
+// iterator steps over each deleted key, so a scan for the head of a queue would pass every entry that
+// the queue has ever had.
 package gaps
 
 import (
@@ -10,7 +11,7 @@ import (
 )
 
 const (
-	// MinSteps is the number of deleted keys from which a seek over a range costs less than the steps through it.
+	// MinSteps is the number of deleted keys at which seeking past a range becomes cheaper than stepping through it.
 	MinSteps = 64
 	// maxGaps bounds the memory of a Set, and the cost of a search in it.
 	maxGaps = 64
@@ -19,7 +20,7 @@ const (
 // gap is a range [low, high) without keys.
 type gap struct {
 	low, high []byte
-	steps     int // an estimate of its deleted keys
+	steps     int // estimated number of deleted keys in the range
 	// first and last are the lowest and the highest key that the running commit puts into it, or nil.
 	first, last []byte
 }
@@ -30,8 +31,8 @@ type Set struct {
 	gaps []gap // in order, and without overlap
 }
 
-// after returns the index of the first gap that ends after a key.
-func (s *Set) after(key []byte) int {
+// indexAfter returns the index of the first gap that ends after a key.
+func (s *Set) indexAfter(key []byte) int {
 	return sort.Search(len(s.gaps), func(i int) bool { return bytes.Compare(s.gaps[i].high, key) > 0 })
 }
 
@@ -39,7 +40,7 @@ func (s *Set) after(key []byte) int {
 // The caller must not change the result.
 func (s *Set) Next(low, high []byte) (from, to []byte, found bool) {
 	from, to = low, high
-	i := s.after(low)
+	i := s.indexAfter(low)
 	for ; i < len(s.gaps) && bytes.Compare(s.gaps[i].low, from) <= 0; i++ {
 		from = s.gaps[i].high
 	}
@@ -49,7 +50,8 @@ func (s *Set) Next(low, high []byte) (from, to []byte, found bool) {
 	return from, to, to == nil || bytes.Compare(from, to) < 0
 }
 
-// Add records that [low, high) has no keys, and that a scan has passed some deleted keys there, outside the known gaps.
+// Add records that [low, high) has no keys. steps is the number of deleted keys that a scan passed
+// there, outside the known gaps.
 func (s *Set) Add(low, high []byte, steps int) {
 	if bytes.Compare(low, high) >= 0 {
 		return
@@ -69,21 +71,21 @@ func (s *Set) Add(low, high []byte, steps int) {
 		high = s.gaps[j-1].high
 	}
 	s.gaps = slices.Replace(s.gaps, i, j, gap{low: bytes.Clone(low), high: bytes.Clone(high), steps: steps})
-	s.evict()
+	s.evictGaps()
 }
 
-// evict drops the gaps that save the fewest steps.
-func (s *Set) evict() {
+// evictGaps drops the gaps that save the fewest steps.
+func (s *Set) evictGaps() {
 	for len(s.gaps) > maxGaps {
 		least := slices.MinFunc(s.gaps, func(a, b gap) int { return cmp.Compare(a.steps, b.steps) })
-		i := s.after(least.low)
+		i := s.indexAfter(least.low)
 		s.gaps = slices.Delete(s.gaps, i, i+1)
 	}
 }
 
-// Put records a key that a commit writes. Only Put and Commit may follow.
+// Put records a key that a commit writes. Until Commit is called, the caller may call only Put.
 func (s *Set) Put(key []byte) {
-	i := s.after(key)
+	i := s.indexAfter(key)
 	if i == len(s.gaps) || bytes.Compare(key, s.gaps[i].low) < 0 {
 		return
 	}
@@ -96,8 +98,8 @@ func (s *Set) Put(key []byte) {
 	}
 }
 
-// Commit cuts the new keys out of their gaps. The parts before and behind them remain. Each counts half of the steps, so that
-// the parts without deleted keys do not pile up.
+// Commit cuts the new keys out of their gaps. The parts before and after the keys remain gaps. Each
+// part gets half of the steps, so that parts without deleted keys are eventually evicted.
 func (s *Set) Commit() {
 	for i := len(s.gaps) - 1; i >= 0; i-- {
 		g := s.gaps[i]
@@ -108,5 +110,5 @@ func (s *Set) Commit() {
 		parts = slices.DeleteFunc(parts, func(part gap) bool { return part.steps < MinSteps || bytes.Compare(part.low, part.high) >= 0 })
 		s.gaps = slices.Replace(s.gaps, i, i+1, parts...)
 	}
-	s.evict()
+	s.evictGaps()
 }

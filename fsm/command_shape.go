@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// maxShapeDepth is the maximum nesting depth of messages that shape.fits examines.
+// maxShapeDepth is the maximum nesting depth of messages that isWellFormed examines.
 const maxShapeDepth = 16
 
 // shape describes the valid encoding of a message. It finds malformed encodings without decoding them: the

@@ -14,7 +14,7 @@ type keyOrder struct {
 }
 
 const (
-	// openRuns limits how many runs add starts. Further changes that extend no run go to recent.
+	// openRuns limits how many runs addChange starts. Further changes that extend no run go to recent.
 	openRuns = 4
 	// sortRecent is the maximum number of unsorted changes that a scan searches; with more, it sorts them.
 	sortRecent = 64

@@ -65,8 +65,7 @@ func setTombstones(req *edge.Request) {
 	req.ProposeCreated(command.TypeSetTombstones, readTombstones(req, false))
 }
 
-// replaceTombstones sets each replica's tombstone to a given time, or clears it. Migration uses it to
-// copy tombstones.
+// replaceTombstones sets each replica's tombstone to a given time, or clears it.
 func replaceTombstones(req *edge.Request) {
 	req.ProposeEmpty(command.TypeSetTombstones, readTombstones(req, true))
 }

@@ -34,7 +34,7 @@ func (c *clusterStatusCmd) Run(ctx context.Context, s *cli.Streams) error {
 		err = printStatus(s, status)
 		if status.Writes.Accepted { // otherwise the settings may take long to read
 			if paused, _ := api.DeletionsPaused(ctx); paused {
-				fmt.Fprintln(s.Out, client.DeletionsPausedHelp)
+				fmt.Fprintln(s.Err, client.DeletionsPausedHelp)
 			}
 		}
 		if err == nil && !status.Writes.Accepted {

@@ -63,7 +63,10 @@ func TestNewClusterFromOldStatePausesDeletions(t *testing.T) {
 			}
 			require.Contains(t, said, "dapple "+resume)
 			start()
-			require.Contains(t, l.prints("cluster status"), resume)
+			code, status, warning := l.run("cluster status")
+			require.Zero(t, code, warning)
+			require.Contains(t, warning, resume)
+			require.NotContains(t, status, "paused", "scripts get the lines of earlier releases")
 			code, _, log := l.run("mover --once --greedy --folder a")
 			require.Zero(t, code, log)
 			require.Equal(t, before, l.disk("a"))
@@ -71,7 +74,9 @@ func TestNewClusterFromOldStatePausesDeletions(t *testing.T) {
 			l.fails(cli.ExitConflict, resume, "trash empty --all --yes")
 
 			l.prints(resume)
-			require.NotContains(t, l.prints("cluster status"), "paused")
+			code, status, warning = l.run("cluster status")
+			require.Zero(t, code, warning)
+			require.NotContains(t, status+warning, "paused")
 			l.prints("mover --once --folder a")
 			l.prints("trash empty --all --yes")
 			l.prints("mover --once --folder a")

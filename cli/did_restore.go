@@ -21,13 +21,11 @@ type didRestoreCmd struct {
 	DIDs    []didName                `arg:"" name:"scope:name" help:"The datasets and containers."`
 }
 
-// Run brings back all collections or none, and then their files. It can be repeated until the files are back.
+// Run brings back all collections or none, and then their files. With --wait, it can be repeated until the files are
+// back. Without --wait, files that stay missing are only a warning, so that a script goes on to add the rules.
 func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
-	if err := c.Waiting.Check(); err != nil {
-		return &exitError{ExitUsage, err}
-	}
 	return c.Do(s, func(api *client.Client) error {
-		deletion, err := undo.Begin(ctx, api, clientNames(c.DIDs))
+		deletion, err := undo.Begin(ctx, api, clientNames(c.DIDs), c.Waiting.Wait)
 		if errors.Is(err, client.ErrConflict) {
 			return &exitError{ExitConflict, fmt.Errorf("%w. Do not delete the new DID to free the name: only the latest deletion of a name "+
 				"can be undone. Restore the old files with dapple trash restore, and attach them with dapple did attach", explain(err))}
@@ -47,25 +45,27 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 			fmt.Fprintln(s.Err, "rules are not restored; once the files are back, add the rules again:")
 		}
 		for i := range deletion.MissingRules {
-			fmt.Fprintln(s.Err, " ", ruleAddCommand(&deletion.MissingRules[i], deletion.Account))
+			fmt.Fprintln(s.Err, " ", ruleAddCommand(&deletion.MissingRules[i]))
 		}
-		if err == nil && files.Failed > 0 {
-			err = fmt.Errorf("%d copies cannot be restored, the first because: %w", files.Failed, files.First)
+		shortfall := deletion.Shortfall(&files)
+		if c.Waiting.Wait {
+			err = cmp.Or(err, shortfall)
+		} else if err == nil && shortfall != nil {
+			fmt.Fprintln(s.Err, "warning:", filetree.Printable(shortfall.Error()))
 		}
-		return s.done(cmp.Or(err, deletion.Shortfall()), "restored %s", named(c.DIDs))
+		return s.done(err, "restored %s", named(c.DIDs))
 	})
 }
 
-// ruleAddCommand returns the command with which an account adds a rule again. Options without a flag follow
+// ruleAddCommand returns the command that adds a rule again. Options without a flag follow
 // in a comment.
-func ruleAddCommand(r *client.Rule, account string) string {
-	words := []string{"dapple", "rule", "add", r.Scope + ":" + r.Name, fmt.Sprint(r.Copies), r.RSEExpression}
+func ruleAddCommand(r *client.Rule) string {
+	words := []string{"dapple", "rule", "add", r.Scope + ":" + r.Name, fmt.Sprint(r.Copies), r.RSEExpression, "--owner=" + r.Account}
 	addFlag := func(flag, value, usual string) {
 		if value != usual && value != "" {
 			words = append(words, flag+"="+value)
 		}
 	}
-	addFlag("--owner", r.Account, account)
 	addFlag("--grouping", r.Grouping, "DATASET")
 	addFlag("--activity", r.Activity, "User Subscriptions")
 	addFlag("--notify", r.Notification[:min(len(r.Notification), 1)], "N")

@@ -13,43 +13,38 @@ import (
 // history has them. A rule that is still releasing its replicas has locks.
 func EndedWithDID(v kv.View, scope, name string) iter.Seq2[*Rule, error] {
 	return kv.Rows(func(yield func(*Rule) bool) error {
-		rules, err := endedWithDID(v, scope, name)
+		ref, d, err := did.Find(v, scope, name)
+		if err != nil {
+			return err
+		}
+		rules, err := kv.Collect(OfDID(v, ref))
+		if err != nil {
+			return err
+		}
+		for past, err := range History(v, ref) {
+			if err != nil {
+				return err
+			}
+			rules = append(rules, past.Rule)
+		}
+		// A rule that ends at the moment when another one begins has been replaced by it.
+		replacements := map[int64]bool{}
+		for _, r := range rules {
+			replacements[r.Created] = true
+		}
+		rules = slices.DeleteFunc(rules, func(r *Rule) bool { return !r.isCutShort() || r.Created < d.Created || replacements[r.Updated] })
+		last := int64(0)
+		for _, r := range rules {
+			last = max(last, r.Updated)
+		}
 		for _, r := range rules {
 			r.Child = 0 // that rule has ended too
-			if !yield(r) {
+			if r.Updated == last && !yield(r) {
 				break
 			}
 		}
-		return err
+		return nil
 	})
-}
-
-func endedWithDID(v kv.View, scope, name string) ([]*Rule, error) {
-	ref, d, err := did.Find(v, scope, name)
-	if err != nil {
-		return nil, err
-	}
-	rules, err := kv.Collect(OfDID(v, ref))
-	if err != nil {
-		return nil, err
-	}
-	for past, err := range History(v, ref) {
-		if err != nil {
-			return nil, err
-		}
-		rules = append(rules, past.Rule)
-	}
-	// A rule that ends at the moment when another one begins has been replaced by it.
-	replacements := map[int64]bool{}
-	for _, r := range rules {
-		replacements[r.Created] = true
-	}
-	rules = slices.DeleteFunc(rules, func(r *Rule) bool { return !r.isCutShort() || r.Created < d.Created || replacements[r.Updated] })
-	last := int64(0)
-	for _, r := range rules {
-		last = max(last, r.Updated)
-	}
-	return slices.DeleteFunc(rules, func(r *Rule) bool { return r.Updated < last }), nil
 }
 
 // isCutShort reports whether a rule has ended although it had not expired, and was neither denied nor split.

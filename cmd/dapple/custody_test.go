@@ -189,7 +189,9 @@ func TestTrashCommands(t *testing.T) {
 	require.Equal(t, "RESTORING\n", s.prints("trash list s:a -o {{.state}}"), "a refusal does not stop the others")
 	waited := make(chan string, 1)
 	go func() {
-		_, out, _ := s.run("trash restore s:b --wait -o {{.state}}") // it may say that it waits for a mover
+		code, out, problem := s.run("trash restore s:b --wait -o {{.state}}")
+		assert.Zero(t, code, problem)
+		assert.Regexp(t, `^(waiting for a mover of NORTH.*\n)?$`, problem, "the hint is missing if the mover comes first")
 		waited <- out
 	}()
 	require.EventuallyWithT(t, func(c *assert.CollectT) {

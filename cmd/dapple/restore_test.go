@@ -5,6 +5,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -14,7 +15,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/node"
 )
 
 const moveAll = "mover --once --folder a --folder b"
@@ -95,19 +98,22 @@ func TestRestoreNamesTheRulesToAddAgain(t *testing.T) {
 	l := newTwoCopies(t)
 	l.fails(cli.ExitNotFound, "not found", "did restore lab:all")
 	l.fails(cli.ExitUsage, "goes with --wait", "did restore lab:all --folder a")
+	l.fails(cli.ExitUsage, "goes with --wait", "trash restore --all --folder a")
 	l.prints("did delete lab:all")
 	l.prints(moveAll)
 	advice := l.restores("lab:all --wait")
-	require.Equal(t, []string{"rule add lab:all 1 A '--comment=Keeps what dapple put has uploaded'", `rule add lab:all 1 B '--comment=it'\''s'`}, advice)
+	require.Equal(t, []string{
+		"rule add lab:all 1 A --owner=root '--comment=Keeps what dapple put has uploaded'", `rule add lab:all 1 B --owner=root '--comment=it'\''s'`,
+	}, advice)
 	l.paste(advice[0])
-	require.Equal(t, advice[1:], l.restores("lab:all"))
+	require.Equal(t, advice[1:], l.restores("lab:all --wait"))
 
 	l.prints("rule add lab:all 1 B --lifetime 30d --grouping NONE")
 	l.prints("did delete lab:all")
 	l.prints(moveAll)
 	require.Empty(t, l.stored("a"), "the second deletion works too")
 	require.Empty(t, l.stored("b"))
-	require.Equal(t, []string{advice[0], "rule add lab:all 1 B --grouping=NONE --lifetime=720h"}, l.restores("lab:all --wait"))
+	require.Equal(t, []string{advice[0], "rule add lab:all 1 B --owner=root --grouping=NONE --lifetime=720h"}, l.restores("lab:all --wait"))
 	require.Len(t, l.stored("b"), 3)
 }
 
@@ -119,6 +125,7 @@ func TestRestoreOfAContainerLeavesEarlierDeletionsAlone(t *testing.T) {
 	l.prints("rule update " + strings.TrimSpace(l.prints("rule list --did lab:all -o {{.id}}")) + " --lifetime 0s")
 	l.prints("did detach lab:all lab:dropped")
 	l.prints(moveAll + " --greedy")
+	require.Equal(t, "B\n", l.prints("trash list lab:dropped --rse B -o {{.rse}}"), "a restore could bring the file back")
 	before := l.stored("b")
 	require.Equal(t, []string{"1"}, slices.Collect(maps.Values(before)))
 
@@ -148,6 +155,26 @@ func TestRestoreSaysWhatItCannotBringBack(t *testing.T) {
 	l.prints("did delete lab:all")
 	l.prints("did add lab:all")
 	l.fails(cli.ExitConflict, "Do not delete the new DID", "did restore lab:all")
+}
+
+// Scripts for 0.3.0 add the rules if did restore succeeds, so its exit code concerns only the collections.
+func TestRestoreWithoutWaitKeepsItsExitCodes(t *testing.T) {
+	for _, level := range []uint64{kv.Level9, kv.Level10, kv.Level11} {
+		t.Run(fmt.Sprint(level), func(t *testing.T) {
+			l := newLaboratory(t, nil, func(cfg *node.Config) { cfg.FeatureLevel = &level })
+			for _, words := range []string{
+				"rse add A a", "scope add lab", "replica add A lab:gone 1", "did add lab:all lab:gone", "rule add lab:all 1 A",
+				"did delete lab:all", "replica delete A lab:gone",
+			} {
+				l.prints(words)
+			}
+			code, out, said := l.run("did restore lab:all")
+			require.Zero(t, code, said)
+			require.Empty(t, out)
+			require.Contains(t, said, "lacks 1 of the files")
+			l.fails(cli.ExitNotFound, "not found", "did restore lab:all")
+		})
+	}
 }
 
 func TestRestoreWaitsForAMoverOutsideNamedFolders(t *testing.T) {

@@ -13,14 +13,14 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
 // Deletion is the deletion of some collections while it is being undone.
 type Deletion struct {
-	// MissingRules ended with the collections, and have not been added again. Account is the caller's.
+	// MissingRules ended with the collections, and have not been added again.
 	MissingRules []client.Rule
-	Account      string
 
 	api *client.Client
 	// rules are all rules that ended with the collections.
@@ -31,9 +31,9 @@ type Deletion struct {
 	unfinished error
 }
 
-// Begin restores collections, all or none. If they are back already but have lost rules, it continues an
-// earlier attempt.
-func Begin(ctx context.Context, api *client.Client, collections []client.DIDName) (*Deletion, error) {
+// Begin restores collections, all or none. If resume is set, and they are back already but have lost rules, it
+// continues an earlier attempt.
+func Begin(ctx context.Context, api *client.Client, collections []client.DIDName, resume bool) (*Deletion, error) {
 	d := &Deletion{api: api, absent: map[client.DIDName]bool{}}
 	for _, c := range collections {
 		for child, err := range client.Lines[client.Child](ctx, api, []string{"dids", c.Scope, c.Name, "dids", "history"}, nil, nil) {
@@ -46,7 +46,7 @@ func Begin(ctx context.Context, api *client.Client, collections []client.DIDName
 		}
 	}
 	refusal := api.Resurrect(ctx, collections)
-	if refusal != nil && !errors.Is(refusal, client.ErrNotFound) {
+	if refusal != nil && (!resume || !errors.Is(refusal, client.ErrNotFound)) {
 		return nil, refusal
 	}
 	for _, c := range collections {
@@ -55,9 +55,7 @@ func Begin(ctx context.Context, api *client.Client, collections []client.DIDName
 			return nil, cmp.Or(refusal, err)
 		}
 	}
-	me, err := api.Whoami(ctx)
-	d.Account = me.Account
-	return d, err
+	return d, nil
 }
 
 // readRules adds the rules that ended with a collection. It waits until they have released all their replicas,
@@ -98,16 +96,19 @@ func (d *Deletion) addRules(ended, current []client.Rule) {
 }
 
 // Shortfall returns an error if RestoreFiles could not undo all of the deletion.
-func (d *Deletion) Shortfall() error {
-	if len(d.absent) == 0 {
+func (d *Deletion) Shortfall(restore *localcopies.Restore) error {
+	switch {
+	case restore.Failed > 0:
+		return fmt.Errorf("%d copies cannot be restored, the first because: %w", restore.Failed, restore.First)
+	case d.unfinished != nil || len(d.absent) == 0:
 		return d.unfinished
 	}
 	var names []string
 	for file := range d.absent {
 		names = append(names, file.Scope+":"+file.Name)
 	}
-	return errors.Join(d.unfinished, fmt.Errorf("the restore lacks %d of the files, which are not in the trash; the first is %s",
-		len(names), filetree.Printable(slices.Min(names))))
+	return fmt.Errorf("the restore lacks %d of the files, which are not in the trash; the first is %s",
+		len(names), filetree.Printable(slices.Min(names)))
 }
 
 func collect[T any](list iter.Seq2[T, error]) (all []T, err error) {

@@ -30,25 +30,19 @@ func (d *Deletion) RestoreFiles(ctx context.Context, restore *localcopies.Restor
 	if len(d.rules) == 0 && len(d.absent) == 0 {
 		return nil
 	}
-	var unavailable []client.DIDName // these are in their datasets, but the trash may have their only good copies
 	for files := range slices.Chunk(slices.Collect(maps.Keys(d.absent)), filesAtOnce) {
 		for file, err := range d.api.Exists(ctx, files, "") {
 			if err != nil {
 				return err
 			}
-			if name := (client.DIDName{Scope: file.Scope, Name: file.Name}); len(file.RSEs) > 0 {
-				delete(d.absent, name)
-			} else if file.Exists {
-				unavailable = append(unavailable, name)
+			if len(file.RSEs) > 0 {
+				delete(d.absent, client.DIDName{Scope: file.Scope, Name: file.Name})
 			}
 		}
 	}
 	entries, err := d.selectEntries(ctx)
 	if err != nil {
 		return err
-	}
-	for _, file := range unavailable {
-		delete(d.absent, file)
 	}
 	return restore.Request(ctx, entries)
 }
@@ -77,7 +71,7 @@ func (d *Deletion) keepReplicas(ctx context.Context, r *client.Rule) error {
 		case err != nil && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrConflict): // else a mover or a rule came first
 			return err
 		case time.Now().After(end):
-			d.unfinished = fmt.Errorf("movers are still deleting %d replicas: run the command again when they have finished", len(doomed)+deleting)
+			d.unfinished = fmt.Errorf("movers are still deleting %d replicas: run the command again with --wait when they have finished", len(doomed)+deleting)
 			return nil
 		case len(doomed) > 0 && err == nil: // a mover may have leased one of them before its tombstone was removed
 		default:

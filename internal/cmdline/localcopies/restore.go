@@ -23,8 +23,8 @@ type RestoreFlags struct {
 	Folder []string `env:"-" sep:"none" help:"Local folder to allow for --wait, besides those that you named with dapple add or rse add." placeholder:"PATH"`
 }
 
-// Check returns an error if the flags do not go together.
-func (f *RestoreFlags) Check() error {
+// Validate returns an error if the flags do not go together. The parser calls it.
+func (f *RestoreFlags) Validate() error {
 	if !f.Wait && len(f.Folder) > 0 {
 		return errors.New("--folder goes with --wait")
 	}

@@ -21,9 +21,6 @@ type restoreCmd struct {
 
 // Run asks for the restores, and prints their entries. An entry that is refused does not stop the others.
 func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
-	if err := c.Waiting.Check(); err != nil {
-		return cli.WithCode(cli.ExitUsage, err)
-	}
 	return c.Do(s, func(api *client.Client) error {
 		found, err := c.Selection.collect(ctx, api, c.All)
 		if err != nil {

@@ -17,11 +17,11 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// Stopped is the state of a node that does not run. It is open for reading alone.
+// Stopped is the state of a stopped node, opened read-only.
 type Stopped struct {
 	// Index and Term are those of the last entry whose effect is in the state.
 	Index, Term uint64
-	// Keys is the number of keys in the state, counting some more than once.
+	// Keys is the number of keys in the tables. A key with several versions is counted more than once.
 	Keys uint64
 
 	folder *folder
@@ -30,9 +30,9 @@ type Stopped struct {
 	reader *dbReader // nil until everything is verified
 }
 
-// OpenStopped verifies the state of a node that does not run, every block of every table, and opens it. It
-// changes nothing in the folder. If files are damaged, it returns an error for each of them and no state.
-// err says why the state could not be verified. progress gets the part that is done.
+// OpenStopped verifies every block of every table of a stopped node's state, and opens it. It changes
+// nothing in the folder. If files are damaged, it returns an error per file in damage, and no state.
+// err says why the state could not be verified. progress receives the completed fraction.
 func OpenStopped(ctx context.Context, dir string, progress func(part float64)) (s *Stopped, damage []error, err error) {
 	return openChecked(dir, func(s *Stopped, known []error) ([]error, error) { return s.verifyTables(ctx, known, progress) })
 }
@@ -43,7 +43,7 @@ func OpenStoppedUnverified(dir string) (*Stopped, error) {
 	return s, errors.Join(append(damage, err)...)
 }
 
-// tableCheck returns an error for each damaged table that is not known to be damaged.
+// tableCheck returns an error for each damaged table that known does not report yet.
 type tableCheck func(s *Stopped, known []error) (damage []error, err error)
 
 func openChecked(dir string, check tableCheck) (s *Stopped, damage []error, err error) {
@@ -53,7 +53,7 @@ func openChecked(dir string, check tableCheck) (s *Stopped, damage []error, err 
 		return nil, nil, lockError(err)
 	}
 	s = &Stopped{folder: &folder{fs: withoutLogs{fs}, dir: dir, lock: lock}, cache: pebble.NewCache(DefaultCacheBytes)}
-	damage, err = s.open(check)
+	damage, err = s.openAndVerify(check)
 	if len(damage) > 0 || err != nil {
 		return nil, damage, errors.Join(err, s.Close())
 	}
@@ -68,8 +68,8 @@ func (f withoutLogs) List(dir string) ([]string, error) {
 	return slices.DeleteFunc(names, func(name string) bool { return strings.HasSuffix(name, ".log") }), err
 }
 
-// open opens the live store and verifies its tables. It returns an error for each damaged file.
-func (s *Stopped) open(check tableCheck) (damage []error, err error) {
+// openAndVerify opens the live store and verifies its tables. It returns an error for each damaged file.
+func (s *Stopped) openAndVerify(check tableCheck) (damage []error, err error) {
 	names, err := s.folder.fs.List(s.folder.dir)
 	if err == nil {
 		err = s.folder.findLive(names)
@@ -82,7 +82,7 @@ func (s *Stopped) open(check tableCheck) (damage []error, err error) {
 	}
 	s.store, err = openStore(s.folder, s.folder.current, readOnly(s.folder.fs, s.cache, func(error) {}))
 	if err != nil {
-		damage = s.explain(err)
+		damage = s.explainOpenError(err)
 	}
 	bad, err := check(s, damage)
 	if damage = append(damage, bad...); err != nil || len(damage) > 0 {
@@ -102,12 +102,12 @@ func damagedFile(path string, err error) error {
 	return fmt.Errorf("%s: %w", path, halt.Damaged(halt.ErrStoreDamaged, err))
 }
 
-// misfit matches what Pebble says of each table that is missing or has another size than it had.
-var misfit = regexp.MustCompile(`(?m)^(?:.*: )?L\d+: (\d+): (.*)$`)
+// tableMismatch matches Pebble's message for a table that is missing or has the wrong size.
+var tableMismatch = regexp.MustCompile(`(?m)^(?:.*: )?L\d+: (\d+): (.*)$`)
 
-// explain returns an error for each file that keeps the store from being opened.
-func (s *Stopped) explain(err error) (damage []error) {
-	for _, table := range misfit.FindAllStringSubmatch(err.Error(), -1) {
+// explainOpenError converts the error from opening the store into an error per damaged file.
+func (s *Stopped) explainOpenError(err error) (damage []error) {
+	for _, table := range tableMismatch.FindAllStringSubmatch(err.Error(), -1) {
 		damage = append(damage, damagedFile(s.tablePath(table[1]+tableSuffix), errors.New(table[2])))
 	}
 	if len(damage) == 0 {
@@ -124,7 +124,7 @@ func (s *Stopped) tablePath(name string) string {
 
 // verifyTables verifies the tables of the store, except for those that are known to be damaged.
 func (s *Stopped) verifyTables(ctx context.Context, known []error, progress func(part float64)) (damage []error, err error) {
-	tables, err := s.tables()
+	tables, err := s.tablePaths()
 	if err != nil {
 		return nil, err
 	}
@@ -143,9 +143,9 @@ func (s *Stopped) verifyTables(ctx context.Context, known []error, progress func
 	return damage, nil
 }
 
-// tables returns the paths of the tables of the store, or of all in its folder if it cannot be opened: a
-// crash may leave half of a table that nothing refers to.
-func (s *Stopped) tables() (paths []string, err error) {
+// tablePaths returns the paths of the store's tables. It lists the folder only if the store cannot be
+// opened, because a crash may leave a partial table that nothing refers to.
+func (s *Stopped) tablePaths() (paths []string, err error) {
 	if s.store == nil {
 		files, err := s.folder.fs.List(s.folder.path(s.folder.current))
 		for _, file := range files {
@@ -195,7 +195,7 @@ func (s *Stopped) verifyTable(ctx context.Context, path string) (err error) {
 // View returns the state as the catalogue reads it. It must not be used concurrently, nor after Close.
 func (s *Stopped) View() kv.View { return s.reader }
 
-// Close gives the folder back.
+// Close closes the store and unlocks the folder.
 func (s *Stopped) Close() (err error) {
 	if s.reader != nil {
 		err = s.reader.done()

@@ -76,7 +76,7 @@ func Named(name string) (a Action, known bool) {
 	return a, known
 }
 
-var actionGroups = []map[string]Action{dailyActions, setup, subscriptionActions, clusterActions, trashActions}
+var actionGroups = []map[string]Action{dailyActions, setupActions, subscriptionActions, clusterActions, trashActions}
 
 // Fill replaces each {name} in text with the value of that field.
 func (a *Action) Fill(text string, values url.Values) string {

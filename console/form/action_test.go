@@ -28,7 +28,7 @@ func TestReasonsThatBeginWithADash(t *testing.T) {
 }
 
 func TestLongLists(t *testing.T) {
-	for field, a := range map[string]Action{"replicas": dailyActions["declare-several-bad"], "content": setup["add-did"]} {
+	for field, a := range map[string]Action{"replicas": dailyActions["declare-several-bad"], "content": setupActions["add-did"]} {
 		values := url.Values{"did": {"s:set"}, "rse": {strings.Repeat("A", 50)}, field: {strings.Repeat("s:f\n", maxLines)}}
 		_, err := a.Request(values)
 		require.NoError(t, err)

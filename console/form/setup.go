@@ -14,8 +14,8 @@ var addressField = Field{
 	Name: "address", Label: "Address", Help: "SCHEME://HOST:PORT/PREFIX", Required: true, Example: "davs://se.example.org:443/data",
 }
 
-// setup are the actions that set up a catalogue: what data, rules and quotas need before there are any.
-var setup = map[string]Action{
+// setupActions set up a catalogue: RSEs, accounts, scopes, quotas and collections.
+var setupActions = map[string]Action{
 	"add-rse": {
 		Title: "New RSE", Button: "Add RSE",
 		Explain: "An RSE is a storage location for files. Clients reach it once its page has an address.",
@@ -239,7 +239,7 @@ var setup = map[string]Action{
 	},
 }
 
-// identityRequest lets an identity act as an account.
+// identityRequest builds the request that adds an identity to an account.
 func identityRequest(v url.Values) (Request, error) {
 	body := map[string]string{"identity": v.Get("identity"), "authtype": v.Get("type"), "email": v.Get("email")}
 	if v.Get("type") == "USERPASS" {
@@ -250,7 +250,7 @@ func identityRequest(v url.Values) (Request, error) {
 	return Request{http.MethodPost, Path("accounts", v.Get("account"), "identities"), body}, nil
 }
 
-// addressIn reads the field address.
+// addressIn parses the form field "address".
 func addressIn(v url.Values) (at *url.URL, port uint64, err error) {
 	at, err = url.Parse(v.Get("address"))
 	if err != nil || at.Scheme == "" || at.Opaque != "" || at.RawQuery != "" {
@@ -265,7 +265,7 @@ func addressIn(v url.Values) (at *url.URL, port uint64, err error) {
 	return at, port, nil
 }
 
-// protocolRequest adds an address to an RSE.
+// protocolRequest builds the request that adds an address to an RSE.
 func protocolRequest(v url.Values) (Request, error) {
 	at, port, err := addressIn(v)
 	if err != nil {
@@ -278,7 +278,7 @@ func protocolRequest(v url.Values) (Request, error) {
 	}}, nil
 }
 
-// newDIDRequest adds a dataset or container with its content.
+// newDIDRequest builds the request that creates a dataset or container with its contents.
 func newDIDRequest(v url.Values) (Request, error) {
 	did, err := didIn(v)
 	if err != nil {

@@ -90,7 +90,6 @@ nav:
       - Which copies count: reference/good-copies.md
       - Mover details: reference/use-mover.md
       - Deletions and repairs: reference/deletions.md
-      - Import details: reference/import-details.md
       - Storage check details: reference/storage-check-details.md
       - What a migration copies: reference/migrated-data.md
       - Differences between releases: reference/release-differences.md

@@ -14,6 +14,8 @@ import (
 // gone has what today's program no longer offers, or newly needs, on purpose: a pattern of the lines
 // and why.
 var gone = map[string]string{
+	`needs body POST /trash/report \.markers\[\]\.(id|rse)`: "the list markers is new, and optional",
+
 	`answer GET /dids/{scope}/{name}/(associated_)?rules 200  \w+`: "the list was always empty; now it has rules",
 	`body POST /dids/{scope}/{name} \.rules \w+`:                   "any value was ignored; now it is a list of rules",
 

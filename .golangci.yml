@@ -72,8 +72,6 @@ linters:
       - {path: fsm/((entry|command)_apply|metrics)\.go, linters: [forbidigo], source: "started"}
       # The speed of compactions is not part of the state either.
       - {path: fsm/disk/compaction_throttle\.go, linters: [forbidigo]}
-      # The pauses of slow accounts are not part of the state.
-      - {path: internal/catalogue/share/pace\.go, linters: [forbidigo]}
       # Only the state machine must be without clock and chance. test/house checks that this pattern has all that it imports.
       - path-except: ^(catalogue|fsm|command|internal/catalogue|internal/process/halt)/
         linters: [forbidigo]

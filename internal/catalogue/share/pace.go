@@ -53,8 +53,8 @@ func (p *Pace) PausedUntil(account string) time.Time {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.running == account && time.Since(p.started) >= slowApply {
-		return time.Now().Add(recheck)
+	if p.running == account && time.Since(p.started) >= slowApply { //nolint:forbidigo // pauses are not part of the state
+		return time.Now().Add(recheck) //nolint:forbidigo // pauses are not part of the state
 	}
 	return p.until[account]
 }

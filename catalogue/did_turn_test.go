@@ -7,13 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // A dataset whose lifetime is over does not wait until much larger ones have been removed.
 func TestEndingDIDsTakeTurns(t *testing.T) {
-	if testing.Short() {
-		t.Skip("thousands of items take long with the race detector")
-	}
+	testrun.OnlyLong(t)
 	s := newDIDStore(t)
 	sizes := map[string]int{"a": 50, "b": 50, "c": 50, "d": 50, "e": 50, "z": 12}
 	for name, size := range sizes {

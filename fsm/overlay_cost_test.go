@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // typeGreedy is a command whose handler knows no bounds: issuer says what it does.
@@ -62,9 +63,7 @@ func greedy(m *Machine, at kv.Stamp, _ *command.TermStart) (answer []byte, err e
 // TestCeilings runs commands that no limit of a handler stops. Each is refused without writing
 // anything, and the machine continues. At earlier feature levels they have their old effect.
 func TestCeilings(t *testing.T) {
-	if testing.Short() {
-		t.Skip("thousands of items take long with the race detector")
-	}
+	testrun.OnlyLong(t)
 	for _, level := range []uint64{kv.Level8, kv.Level9} {
 		cfg := testConfig(vfs.NewMem())
 		cfg.extra = append(cfg.extra, ownCommand(typeGreedy, greedy))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // manyItems is the largest number of items of each kind that a request may name (command.Items).
@@ -56,9 +57,7 @@ func (c *countingView) ReferenceCache() *kv.ReferenceCache { return kv.CacheOf(c
 
 func newWorstStore(t *testing.T) *worstStore {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("commands of 10,000 items take minutes with the race detector")
-	}
+	testrun.OnlyLong(t)
 	s := fillWorstStore(t, newMachine(t))
 	s.count = &countingView{View: s.m.overlay.base}
 	s.m.overlay.base = s.count

@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // evaluations counts how often RSE expressions are evaluated, each of which reads the names of all RSEs.
@@ -55,9 +56,7 @@ func long(i int) string {
 
 // Rules that share an RSE expression share its evaluation, and a command evaluates few long ones.
 func TestExpressionsCount(t *testing.T) {
-	if testing.Short() {
-		t.Skip("thousands of items take long with the race detector")
-	}
+	testrun.OnlyLong(t)
 	evaluated, locked := waiting(t, func(int) string { return long(7) })
 	require.Equal(t, 1, evaluated)
 	require.Greater(t, locked, 95)

@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // stuckFor makes a rule of an account for a new dataset of one file, for which there is no room.
@@ -32,9 +33,7 @@ func (s *store) stuckFor(holder, name, expression string) *rule.Rule {
 
 // A command evaluates few of the long expressions that stuck rules have, and the next ones go on with the others.
 func TestASweepEvaluatesFewExpressionsAtOnce(t *testing.T) {
-	if testing.Short() {
-		t.Skip("long expressions take long with the race detector")
-	}
+	testrun.OnlyLong(t)
 	const rules = 40
 	s := limited(t)
 	s.limit("ann", 5)

@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // crowded returns a store with a container of 30 datasets, all of 20 files, and a dataset with a later name.
@@ -69,9 +70,7 @@ func (s *store) stateOf(r *rule.Rule) command.RuleState { return s.reload(r).Sta
 // A rule on twenty files soon has its locks, even while another account's large rule is being
 // settled.
 func TestRulesTakeTurns(t *testing.T) {
-	if testing.Short() {
-		t.Skip("thousands of items take long with the race detector")
-	}
+	testrun.OnlyLong(t)
 	const step = 20 // files, so that the large rule takes more than 30 steps
 	locked := func(s *store, r *rule.Rule) func() bool {
 		return func() bool { return s.stateOf(r) == command.RuleOK }
@@ -165,9 +164,7 @@ func TestTurnsOfOldTasks(t *testing.T) {
 
 // They do not wait until nothing new is left to do.
 func TestOldTasksTakeTurnsWithNewOnes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("thousands of items take long with the race detector")
-	}
+	testrun.OnlyLong(t)
 	s := crowded(t)
 	kv.PutFeatureLevel(s.tx, kv.Level8)
 	old := s.wait("bob", "z", "ONE")

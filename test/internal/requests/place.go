@@ -30,9 +30,10 @@ func (p Place) Contains(at string) bool {
 
 func (p Parameter) place() Place {
 	at := p.Name + ":"
-	if p.In == InPath {
+	switch p.In {
+	case InPath:
 		at = "{" + p.Name + "}"
-	} else if p.In == InQuery {
+	case InQuery:
 		at = "?" + p.Name
 	}
 	return Place{Shape: p.Shape, In: p.In, At: at}

@@ -77,19 +77,39 @@ func Ensure(folder, rse string) (string, error) {
 // Replace writes a marker with a new id into a local folder, and returns that id.
 func Replace(folder, rse string) (string, error) { return write(folder, rse, os.O_TRUNC) }
 
+// makeTrash creates a missing trash folder with the owner and the mode of its parent, so that a mover under another
+// account can use both.
+func makeTrash(root *os.Root) error {
+	parent, err := root.Stat(".")
+	if err != nil {
+		return err
+	}
+	trash := path.Dir(Path)
+	if err = root.Mkdir(trash, parent.Mode().Perm()); errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	copyOwner(root, trash, parent)
+	_ = root.Chmod(trash, parent.Mode()) // some file systems have no modes
+	return nil
+}
+
 func write(folder, rse string, flag int) (string, error) {
 	root, err := os.OpenRoot(folder)
 	if err != nil {
 		return "", err
 	}
 	defer func() { _ = root.Close() }() // the file is synced by itself
-	if err := root.MkdirAll(path.Dir(Path), 0o755); err != nil {
+	if err := makeTrash(root); err != nil {
 		return "", err
 	}
 	file, err := root.OpenFile(Path, os.O_WRONLY|os.O_CREATE|flag, 0o644)
 	if err != nil {
 		return "", err
 	}
+	_ = file.Chmod(0o644) // whatever the umask is; some file systems have no modes
 	random := make([]byte, idBytes)
 	_, _ = rand.Read(random) // it never fails
 	id := hex.EncodeToString(random)

@@ -13,17 +13,20 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
+	"github.com/dapple-catalogue/dapple/node"
 )
 
 // Below feature level 10, a job says neither that the replica was bad nor what the trash does.
 func TestBadReplicaOfAnotherSizeAtAnOldNode(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	node, err := url.Parse(s.urls[0])
+	address, err := url.Parse(s.urls[0])
 	require.NoError(t, err)
-	forward := testproxy.To(node)
+	forward := testproxy.To(address)
 	forward.ModifyResponse = func(r *http.Response) error {
 		if r.Request.URL.Path != "/deletions/lease" {
 			return nil
@@ -50,6 +53,27 @@ func TestBadReplicaOfAnotherSizeAtAnOldNode(t *testing.T) {
 	require.NoFileExists(t, filepath.Join(one, "data", "bad"))
 	requireText(t, "cut", one, "data", "edited")
 	require.Equal(t, [2]int64{1, 1}, [2]int64{done.Deleted, done.Failed})
+}
+
+// At feature level 10, no marker shows that the disk of the other copy was emptied.
+func TestEvictionUsesTheTrashBeforeMarkersExist(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, func(c *node.Config) { c.FeatureLevel = new(uint64(kv.Level10)) })
+	cache, archive := s.folder("CACHE"), s.folder("ARCHIVE")
+	file := s.put("CACHE", cache, "f", "content")
+	ids, err := s.AddRules(t.Context(), []client.DIDName{file}, client.NewRule{Copies: 1, RSEExpression: "CACHE"})
+	require.NoError(t, err)
+	s.want(file, "ARCHIVE")
+	require.EqualValues(t, 1, s.run().Copied)
+	require.NoError(t, os.RemoveAll(filepath.Join(archive, "data")))
+
+	require.NoError(t, s.SetRSEAttribute(t.Context(), "CACHE", "greedyDeletion", true))
+	s.end(ids[0])
+	require.Eventually(t, func() bool { return s.run().Deleted == 1 }, time.Minute, 10*time.Millisecond)
+	s.run()
+	entries := s.trash()
+	require.Len(t, entries, 1)
+	requireText(t, "content", cache, entries[0].TrashPath)
 }
 
 func TestBrokenLinkIsDeleted(t *testing.T) {

@@ -21,6 +21,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
+	"github.com/dapple-catalogue/dapple/node"
 )
 
 func TestMain(m *testing.M) {
@@ -36,9 +37,9 @@ type site struct {
 	urls []string
 }
 
-func newSite(t *testing.T) *site {
+func newSite(t *testing.T, options ...func(*node.Config)) *site {
 	t.Helper()
-	cluster := testcluster.Start(t, 1)
+	cluster := testcluster.Start(t, 1, options...)
 	c, err := client.New(client.Config{URLs: cluster.URLs(), User: testcluster.User, Password: testcluster.Password, Account: "root"})
 	require.NoError(t, err)
 	t.Cleanup(c.Close)

@@ -207,11 +207,15 @@ func (d *GuardedDeletion) findSurvivor(v kv.View) error {
 	return nil
 }
 
-// decidePurge sets Purge. A cluster below kv.Level10 has no trash.
+// decidePurge sets Purge. A cluster below kv.Level10 has no trash. Below kv.Level11, an eviction uses the trash too,
+// because no marker shows whether the disk of another copy is still there.
 func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
-	hasTrash, err := kv.Reached(v, kv.Level10)
-	if d.Purge = !hasTrash; err != nil || !hasTrash || !isDueAtOnce(d.Element, d.Replica.Release.Cause) {
+	level, err := kv.FeatureLevel(v)
+	if d.Purge = level < kv.Level10; err != nil || d.Purge {
 		return err
+	}
+	if level < kv.Level11 && d.Element.TrashDays() != 0 || !isDueAtOnce(d.Element, d.Replica.Release.Cause) {
+		return nil
 	}
 	kept, err := newPurgeGuard(v, now).keeps(ref, d.File)
 	d.Purge = !kept

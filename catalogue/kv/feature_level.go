@@ -32,7 +32,8 @@ const (
 	//   - attachments that return whether the dataset or the trashed file is restored first;
 	//   - a purge that keeps the last copy of a wanted file, and that also follows MaxSpaceAvailable;
 	//   - trashed files that keep their paths, and the refusal of replicas and quarantined files in a trash;
-	//   - the markers of storages, and copies that are not good while their storage is away.
+	//   - the markers of storages, and copies that are not good while their storage is away;
+	//   - trash entries that name no rule if the file was detached and then evicted.
 	Level11 = 11
 )
 

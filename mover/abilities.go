@@ -74,14 +74,11 @@ func (m *Mover) folders(ctx context.Context) []string {
 // UsablePFNs returns a function that leaves out the PFNs of an RSE that the mover may not use. For jobs, the catalogue
 // does it if it knows what the mover can do: see abilities.
 func (c *Config) UsablePFNs(ctx context.Context) (func(rse string, pfns []string) []string, error) {
-	own := map[string]bool{}
+	var own map[string]bool
 	if c.FolderRSEs != "" {
-		rses, err := collect(c.Client.ListRSEs(ctx, c.FolderRSEs))
-		if err != nil && !errors.Is(err, client.ErrNoRSE) {
+		var err error
+		if own, err = c.selectRSEs(ctx, c.FolderRSEs); err != nil {
 			return nil, err
-		}
-		for _, one := range rses {
-			own[one.RSE] = true
 		}
 	}
 	signed := c.withoutUnsigned(ctx)
@@ -93,6 +90,19 @@ func (c *Config) UsablePFNs(ctx context.Context) (func(rse string, pfns []string
 			return !c.mayUse(pfn)
 		}))
 	}, nil
+}
+
+// selectRSEs returns the names of the RSEs that match an expression, which may be none.
+func (c *Config) selectRSEs(ctx context.Context, expression string) (map[string]bool, error) {
+	rses, err := collect(c.Client.ListRSEs(ctx, expression))
+	if err != nil && !errors.Is(err, client.ErrNoRSE) {
+		return nil, err
+	}
+	names := map[string]bool{}
+	for i := range rses {
+		names[rses[i].RSE] = true
+	}
+	return names, nil
 }
 
 // keepUsable leaves out PFNs that the mover may not use. It returns false if that leaves none.

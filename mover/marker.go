@@ -89,10 +89,14 @@ func (m *Mover) learnMarkers(ctx context.Context) error {
 	}
 }
 
-// survey checks the marker of each storage that the mover can reach, and gives one to the folders that have none.
+// survey checks the marker of each storage that the mover can reach, and gives one to its own folders that have none.
 func (m *Mover) survey(ctx context.Context) error {
 	all, err := m.cfg.Client.MarkedStorages(ctx)
 	usable := func(string, []string) []string { return nil }
+	var own map[string]bool
+	if err == nil && len(all) > 0 {
+		own, err = m.cfg.selectRSEs(ctx, m.cfg.RSEExpression)
+	}
 	if err == nil && len(all) > 0 {
 		m.folders(ctx) // opens those that have come back
 		usable, err = m.cfg.UsablePFNs(ctx)
@@ -109,7 +113,7 @@ func (m *Mover) survey(ctx context.Context) error {
 		case len(s.PFNs) == 0:
 		case s.Marker != "":
 			known[s.RSE] = s
-		case s.MayReport && (m.cfg.Copy || m.cfg.Delete):
+		case s.MayReport && own[s.RSE] && (m.cfg.Copy || m.cfg.Delete):
 			work.Go(func() error { m.markFolder(ctx, s); return nil })
 		}
 	}
@@ -119,7 +123,7 @@ func (m *Mover) survey(ctx context.Context) error {
 	m.markers.mu.Unlock()
 	for _, s := range known {
 		if s.MayReport || localPath(s.PFNs[0]) != "" {
-			work.Go(func() error { m.surveyStorage(ctx, s); return nil })
+			work.Go(func() error { m.surveyStorage(ctx, s, own[s.RSE]); return nil })
 		}
 	}
 	return work.Wait()
@@ -142,10 +146,12 @@ func (m *Mover) reachableRoots(pfns []string) []string {
 	return append(local, remote...)
 }
 
-func (m *Mover) surveyStorage(ctx context.Context, s *client.MarkedStorage) {
+// surveyStorage reports whether a storage has its marker. If the RSE is not one of the mover's own, a missing marker
+// proves nothing, because the folder may be on another host.
+func (m *Mover) surveyStorage(ctx context.Context, s *client.MarkedStorage, own bool) {
 	err := m.checkStorage(ctx, s)
 	away := errors.Is(err, marker.ErrAway)
-	if err != nil && !away {
+	if err != nil && (!away || !own) {
 		m.cfg.Logger.Debug("the marker cannot be read", "rse", s.RSE, "error", err)
 		return
 	}
@@ -245,11 +251,11 @@ func (m *Mover) awayError(ctx context.Context) error {
 	if len(away) == 0 {
 		return nil
 	}
-	own, err := collect(m.cfg.Client.ListRSEs(ctx, m.cfg.RSEExpression))
+	own, err := m.cfg.selectRSEs(ctx, m.cfg.RSEExpression)
 	m.markers.mu.Lock()
 	defer m.markers.mu.Unlock()
-	for i := range own {
-		if away := m.markers.away[own[i].RSE]; away != nil {
+	for _, rse := range slices.Sorted(maps.Keys(own)) {
+		if away := m.markers.away[rse]; away != nil {
 			return away
 		}
 	}

@@ -77,6 +77,31 @@ func TestFolderGetsAMarkerOnlyWithItsFiles(t *testing.T) {
 	require.ElementsMatch(t, []string{"UNMOUNTED", "FRESH"}, namesOf(marked))
 }
 
+// Two hosts have the same parent folder, and each has only the folder of its own RSE in it.
+func TestMoverJudgesOnlyItsOwnStorages(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	parent, otherHost := t.TempDir(), filepath.Join(t.TempDir(), "a")
+	a, b := filepath.Join(parent, "a"), filepath.Join(parent, "b")
+	s.cfg.Folders = []string{parent}
+	s.addRSE("A", "file://localhost"+a)
+	s.addRSE("B", "file://localhost"+b)
+	s.put("A", a, "f", "content")
+	s.put("B", b, "g", "content")
+	s.cfg.RSEExpression = "B"
+	s.run()
+	require.NoDirExists(t, filepath.Join(a, ".dapple-trash"))
+	require.FileExists(t, filepath.Join(b, ".dapple-trash", "marker"))
+	s.cfg.RSEExpression = "A"
+	s.run()
+	require.FileExists(t, filepath.Join(a, ".dapple-trash", "marker"))
+
+	require.NoError(t, os.Rename(a, otherHost))
+	s.cfg.RSEExpression = "B"
+	s.run()
+	require.Empty(t, s.awayRSEs())
+}
+
 func namesOf(storages []client.MarkedStorage) (names []string) {
 	for _, one := range storages {
 		names = append(names, one.RSE)

@@ -99,13 +99,9 @@ func (w *trashWork) logAlarms(ctx context.Context, alarms []client.TrashUsage) {
 	if len(alarms) == 0 {
 		return
 	}
-	own, err := collect(w.cfg.Client.ListRSEs(ctx, w.cfg.RSEExpression))
-	names := map[string]bool{}
-	for i := range own {
-		names[own[i].RSE] = true
-	}
+	own, err := w.cfg.selectRSEs(ctx, w.cfg.RSEExpression)
 	for _, usage := range alarms {
-		if w.alarms[usage.RSE] = time.Now(); err != nil || names[usage.RSE] {
+		if w.alarms[usage.RSE] = time.Now(); err != nil || own[usage.RSE] {
 			w.cfg.Logger.Warn(usage.Alarm, "rse", usage.RSE, "trash_bytes", usage.Bytes)
 		}
 	}

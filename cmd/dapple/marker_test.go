@@ -67,3 +67,37 @@ func TestDeadDiskIsAwayUntilANewOneIsMarked(t *testing.T) {
 	require.Equal(t, "two", l.disk("new")["lab/b"])
 	l.expect("verify lab:all", 0, "")
 }
+
+// The clone was made before the second file arrived, and the original disk is not mounted.
+func TestRSEDoesNotFollowAStaleClone(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"a": "one"})
+	l.expect("add data lab:all", 0, "")
+	require.NoError(t, os.CopyFS("clone", os.DirFS("data")))
+	l.write("data", map[string]string{"b": "two"})
+	l.expect("add data lab:all", 0, "")
+	require.NoError(t, os.Rename("data", "unmounted"))
+
+	for _, words := range []string{"add clone lab:all", "rse add DATA clone"} {
+		l.expect(words, cli.ExitConflict, "lacks 1 of the 2 files")
+		l.expect("rse protocols DATA -o {{.prefix}}", 0, filepath.Join(l.top, "data"))
+	}
+	l.expect("add unmounted lab:all", 0, "the RSE DATA has moved")
+}
+
+func TestMarkCountsATruncatedFileAsMissing(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"a": "one", "b": "two"})
+	l.expect("add data lab:all", 0, "")
+	l.expect("rse add BACKUP backup", 0, "")
+	l.expect("rule add lab:all 2 * --wait", 0, "")
+	require.NoError(t, os.Truncate("backup/lab/b", 1))
+	l.expect("rse mark BACKUP", cli.ExitConflict, "lacks 1 of the 2 files")
+	l.expect("rse mark BACKUP --declare-lost", 0, "1 files are there, and 1 are missing")
+	l.expect("rule wait lab:all", 0, "")
+	require.Equal(t, "two", l.disk("backup")["lab/b"])
+
+	// In a folder that was catalogued in place, another size may be its owner's edit.
+	l.write("data", map[string]string{"a": "edited"})
+	l.expect("rse mark DATA --declare-lost", 0, "1 files are there, and 1 are missing")
+	l.run("mover --once --folder data --folder backup")
+	require.Equal(t, "edited", l.disk("data")["a"])
+}

@@ -154,8 +154,17 @@ func Recognize(ctx context.Context, api *client.Client, all []Place, name, folde
 	return was, nil
 }
 
-// Follow records that the folder of the RSE has moved, with its marker.
+// Follow records that the folder of the RSE has moved, with its marker. It refuses a folder that lacks files of the RSE,
+// because that may be a stale clone of a disk that is not mounted.
 func (p *Place) Follow(ctx context.Context, api *client.Client, folder string, say func(string)) error {
+	missing, all, err := findMissing(ctx, api, p.Name, folder)
+	if err != nil {
+		return err
+	}
+	if len(missing) > 0 {
+		return refuse(conflict(), "%s: if it is a clone, mount the disk of %s; if it is the right folder, run dapple rse mark %s %s --declare-lost",
+			describeMissing(p.Name, folder, missing, all), p.Folder, p.Name, folder)
+	}
 	id, err := readMarker(folder)
 	if err == nil {
 		err = p.moveTo(ctx, api, folder)

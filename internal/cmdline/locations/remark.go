@@ -31,12 +31,12 @@ func Mark(ctx context.Context, api *client.Client, name, folder string, giveUp b
 		return err
 	}
 	if len(missing) > 0 && !giveUp {
-		return refuse(conflict(), "%s lacks %d of the %d files of %s, such as %s: if this is the right disk, add --declare-lost, and rules copy them again",
-			folder, len(missing), all, name, filetree.Printable(missing[0].Scope+":"+missing[0].Name))
+		return refuse(conflict(), "%s: if this is the right disk, add --declare-lost, and rules copy them again",
+			describeMissing(name, folder, missing, all))
 	}
 	// The replicas come first, so that no purge relies on them when the storage is back.
 	for batch := range slices.Chunk(missing, replicasAtOnce) {
-		refused, err := api.DeclareBadAt(ctx, name, batch, command.ReasonMissing)
+		refused, err := api.DeclareBadAt(ctx, name, batch, command.ReasonMissing+", or of another size")
 		if err == nil && len(refused) > 0 {
 			err = fmt.Errorf("a missing replica is not declared bad; run the command again: %s", refused[0])
 		}
@@ -99,7 +99,12 @@ func checkMarkable(ctx context.Context, api *client.Client, name, folder string)
 	return &p, folder, checkApart(others, owners, folder)
 }
 
-// findMissing returns the available replicas of an RSE whose files are not in a folder, and the number of all.
+func describeMissing(name, folder string, missing []client.DIDName, all int) string {
+	return fmt.Sprintf("%s lacks %d of the %d files of %s, or has them with another size, such as %s",
+		folder, len(missing), all, name, filetree.Printable(missing[0].Scope+":"+missing[0].Name))
+}
+
+// findMissing returns the available replicas of an RSE that have no file of their size in a folder, and the number of all.
 func findMissing(ctx context.Context, api *client.Client, name, folder string) (missing []client.DIDName, all int, err error) {
 	for after := ""; ; {
 		page, err := api.Reading(client.Reads{Level: client.Linearizable}).DumpReplicaPage(ctx, name, after, replicasAtOnce)
@@ -113,7 +118,8 @@ func findMissing(ctx context.Context, api *client.Client, name, folder string) (
 			}
 			all++
 			file := filepath.Join(folder, r.Path)
-			if _, err = filetree.Ask(file, func() (fs.FileInfo, error) { return os.Stat(file) }); errors.Is(err, fs.ErrNotExist) {
+			info, err := filetree.Ask(file, func() (fs.FileInfo, error) { return os.Stat(file) })
+			if errors.Is(err, fs.ErrNotExist) || err == nil && (info.IsDir() || uint64(info.Size()) != r.Bytes) {
 				missing, err = append(missing, client.DIDName{Scope: r.Scope, Name: r.Name}), nil
 			}
 			return err

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
@@ -81,15 +82,15 @@ func (s *site) suspicions() (all []string) {
 	return all
 }
 
-func (s *site) checksums(file client.DIDName) checksums {
+func (s *site) checksums(file client.DIDName) checksum.Sums {
 	s.t.Helper()
 	files, err := collect(s.ListReplicas(s.t.Context(), client.ReplicaQuery{DIDs: []client.DIDName{file}}))
 	require.NoError(s.t, err)
-	return checksums{files[0].Adler32, files[0].MD5}
+	return checksum.Sums{Adler32: files[0].Adler32, MD5: files[0].MD5}
 }
 
-func checksumsOf(content string) checksums {
-	return checksums{fmt.Sprintf("%08x", adler32.Checksum([]byte(content))), fmt.Sprintf("%x", md5.Sum([]byte(content)))}
+func checksumsOf(content string) checksum.Sums {
+	return checksum.Sums{Adler32: fmt.Sprintf("%08x", adler32.Checksum([]byte(content))), MD5: fmt.Sprintf("%x", md5.Sum([]byte(content)))}
 }
 
 func (s *site) verification(file client.DIDName, rse string) client.Verification {

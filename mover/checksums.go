@@ -15,15 +15,12 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// checksums are those of content that was read, in lower case. One that was not computed is "".
-type checksums struct{ adler32, md5 string }
-
 func hasChecksum(job *client.DeletionJob) bool { return job.Adler32 != "" || job.MD5 != "" }
 
 // checkedOf returns the checksum that compareFile compares.
-func checkedOf(job *client.DeletionJob) checksums {
+func checkedOf(job *client.DeletionJob) checksum.Sums {
 	checked := sumsOf(job).ToCheck(false)
-	return checksums{strings.ToLower(checked.Adler32), strings.ToLower(checked.MD5)}
+	return checksum.Sums{Adler32: strings.ToLower(checked.Adler32), MD5: strings.ToLower(checked.MD5)}
 }
 
 // readWhole reads a file to its end. The error is storage.ErrDamaged if it is not what the catalogue says.
@@ -48,17 +45,17 @@ func (m *Mover) readInto(ctx context.Context, replica storage.Replica, job *clie
 }
 
 // readChecksums is readWhole that returns both checksums, and compares both. An MD5 takes several times as long
-// as an Adler-32, so this is only for files that have no checksum, and for those that may be forged.
-func (m *Mover) readChecksums(ctx context.Context, replica storage.Replica, job *client.DeletionJob) (checksums, error) {
+// as an Adler-32, so this is only for files that have no checksum, for those that may be forged, and before a deletion.
+func (m *Mover) readChecksums(ctx context.Context, replica storage.Replica, job *client.DeletionJob) (checksum.Sums, error) {
 	hasher := checksum.NewHasher()
 	if err := m.readInto(ctx, replica, job, hasher); err != nil {
-		return checksums{}, err
+		return checksum.Sums{}, err
 	}
 	got := hasher.Sums()
 	if wrong := checksum.Compare(got, sumsOf(job).ToCheck(true)); wrong != nil { // readInto has compared the size
-		return checksums{}, fmt.Errorf("%w: its %s is %s, the catalogue says %s", storage.ErrDamaged, wrong.Algorithm, wrong.Sum, wrong.WantSum)
+		return checksum.Sums{}, fmt.Errorf("%w: its %s is %s, the catalogue says %s", storage.ErrDamaged, wrong.Algorithm, wrong.Sum, wrong.WantSum)
 	}
-	return checksums{got.Adler32, got.MD5}, nil
+	return got, nil
 }
 
 // errDisputed is a file without a checksum whose replicas differ, so that nothing says which one is right.
@@ -67,18 +64,18 @@ var errDisputed = errors.New("the file gets no checksum, because its replicas di
 // firstChecksums reads a replica of a file without a checksum. The error is errChanged if the file was modified
 // after its registration, and errDisputed if another replica has other content. The first checksum decides
 // which replicas count as damaged, so it must not come from one that has rotted.
-func (m *Mover) firstChecksums(ctx context.Context, f *storedFile, replica storage.Replica) (checksums, error) {
+func (m *Mover) firstChecksums(ctx context.Context, f *storedFile, replica storage.Replica) (checksum.Sums, error) {
 	sums, err := m.readUnchanged(ctx, f, replica)
 	if err != nil {
 		return sums, err
 	}
 	others, err := m.vouchedCopies(ctx, f)
 	if err != nil {
-		return checksums{}, err
+		return checksum.Sums{}, err
 	}
 	for i := range others {
 		if theirs, read := m.readOther(ctx, &others[i]); read && theirs != sums {
-			return checksums{}, fmt.Errorf("%w (Adler-32 %s at %s, %s at %s)", errDisputed, sums.adler32, f.RSE, theirs.adler32, others[i].RSE)
+			return checksum.Sums{}, fmt.Errorf("%w (Adler-32 %s at %s, %s at %s)", errDisputed, sums.Adler32, f.RSE, theirs.Adler32, others[i].RSE)
 		}
 	}
 	return sums, ctx.Err()
@@ -86,19 +83,19 @@ func (m *Mover) firstChecksums(ctx context.Context, f *storedFile, replica stora
 
 // readUnchanged returns the checksums of a replica. If the file has no checksum, only its modification time can
 // show a change, and the error is errChanged then.
-func (m *Mover) readUnchanged(ctx context.Context, f *storedFile, replica storage.Replica) (checksums, error) {
+func (m *Mover) readUnchanged(ctx context.Context, f *storedFile, replica storage.Replica) (checksum.Sums, error) {
 	sums, err := m.readChecksums(ctx, replica, &f.DeletionJob)
 	if err != nil || hasChecksum(&f.DeletionJob) {
 		return sums, err
 	}
 	if err := m.checkUnchanged(ctx, f, replica, "it has no checksum"); err != nil { // after the reading, which may take long
-		return checksums{}, err
+		return checksum.Sums{}, err
 	}
 	return sums, nil
 }
 
 // readOther returns the checksums of a replica to compare with, or false if it is no use for that.
-func (m *Mover) readOther(ctx context.Context, f *storedFile) (sums checksums, read bool) {
+func (m *Mover) readOther(ctx context.Context, f *storedFile) (sums checksum.Sums, read bool) {
 	replica, err := m.replicas.Find(f.PFNs)
 	if err != nil || m.silentReads.has(f.RSE) {
 		return sums, false

@@ -21,7 +21,7 @@ type copyJob struct {
 	client.CopyJob
 	leased time.Time
 	// learned are checksums that the mover has computed for this copy: see prepare.
-	learned checksums
+	learned checksum.Sums
 	// md5OfSource is set if MD5 is not that of the catalogue. The source may be forged, so it proves no other file wrong.
 	md5OfSource bool
 	// atSource is set while the copy waits for its source: see sourceReader.

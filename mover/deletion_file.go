@@ -142,7 +142,7 @@ func (m *Mover) checkKnown(ctx context.Context, d *deletion) error {
 		d.Unproven = true
 		return nil
 	case uint64(d.info.Size) == d.Bytes: // the storage's checksum may be none, like some ETags
-		return m.readWhole(ctx, d.file, strongest(d.DeletionJob))
+		_, err = m.readChecksums(ctx, d.file, &d.DeletionJob)
 	}
 	return err
 }
@@ -192,7 +192,7 @@ func (m *Mover) checkRightOrPart(ctx context.Context, d *deletion, unknown error
 	if other != nil {
 		err = m.checkContained(ctx, d.file, other)
 	} else if hasChecksum(&d.DeletionJob) {
-		err = m.readWhole(ctx, d.file, strongest(d.DeletionJob))
+		_, err = m.readChecksums(ctx, d.file, &d.DeletionJob)
 	}
 	if err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -95,14 +96,14 @@ func (m *Mover) learnChecksums(ctx context.Context, job *copyJob) (source string
 	for _, one := range slices.Clone(job.Sources) {
 		f := &storedFile{DeletionJob: job.DeletionJob}
 		f.RSE, f.PFNs = one.RSE, one.PFNs
-		var sums checksums
+		var sums checksum.Sums
 		from, err := m.replicas.Find(f.PFNs)
 		if err == nil {
 			sums, err = m.firstChecksums(ctx, f, from)
 		}
 		switch {
 		case err == nil:
-			job.learned, job.Adler32, job.MD5 = sums, sums.adler32, sums.md5
+			job.learned, job.Adler32, job.MD5 = sums, sums.Adler32, sums.MD5
 			return one.RSE, nil
 		case errors.Is(err, errDisputed):
 			m.cfg.Logger.Warn("a file is copied without a checksum", "file", job.Scope+":"+job.Name, "error", err)
@@ -126,7 +127,7 @@ func (m *Mover) learnMD5(ctx context.Context, job *copyJob) string {
 		f := &storedFile{DeletionJob: job.DeletionJob}
 		f.RSE, f.PFNs = one.RSE, one.PFNs
 		if sums, read := m.readOther(ctx, f); read {
-			job.MD5, job.md5OfSource = sums.md5, true
+			job.MD5, job.md5OfSource = sums.MD5, true
 			return one.RSE
 		}
 	}
@@ -136,8 +137,8 @@ func (m *Mover) learnMD5(ctx context.Context, job *copyJob) string {
 // addChecksums adds the checksums that a done copy is known to have to its report.
 func (job *copyJob) addChecksums(report *client.JobReport) {
 	sums := job.learned
-	if sums == (checksums{}) {
+	if sums == (checksum.Sums{}) {
 		sums = checkedOf(&job.DeletionJob)
 	}
-	report.Adler32, report.MD5 = sums.adler32, sums.md5
+	report.Adler32, report.MD5 = sums.Adler32, sums.MD5
 }

@@ -51,14 +51,6 @@ func latestOf(modified time.Time) time.Time {
 	return modified
 }
 
-// strongest returns a job whose file is compared by MD5 if the catalogue has one.
-func strongest(job client.DeletionJob) *client.DeletionJob {
-	if job.MD5 != "" {
-		job.Adler32 = ""
-	}
-	return &job
-}
-
 // errOtherContent is a file with bytes that another copy lacks.
 var errOtherContent = errors.New("it is another file")
 

@@ -25,7 +25,7 @@ func (s *site) claimer(rse string) func(name string) client.DIDName {
 	require.NoError(s.t, err)
 	s.t.Cleanup(eve.Close)
 	return func(name string) client.DIDName {
-		file := client.NewFile{Scope: "data", Name: name, Bytes: uint64(len(genuine)), Adler32: checksumsOf(genuine).adler32}
+		file := client.NewFile{Scope: "data", Name: name, Bytes: uint64(len(genuine)), Adler32: checksumsOf(genuine).Adler32}
 		require.NoError(s.t, eve.AddReplicas(ctx, rse, []client.NewFile{file}))
 		require.EqualValues(s.t, 1, s.verification(clientName(name), rse).Unvouched)
 		return clientName(name)
@@ -34,7 +34,7 @@ func (s *site) claimer(rse string) func(name string) client.DIDName {
 
 func TestMoversReadUnvouchedReplicas(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, checksumsOf(genuine).adler32, checksumsOf(forged).adler32)
+	require.Equal(t, checksumsOf(genuine).Adler32, checksumsOf(forged).Adler32)
 	s := newSite(t)
 	one, scratch := s.folder("ONE"), s.folder("X_SCRATCHDISK")
 	claim := s.claimer("X_SCRATCHDISK")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 )
 
 const (
@@ -23,12 +24,12 @@ type verifiedBatch struct {
 	since time.Time
 }
 
-func (b *verifiedBatch) add(f *storedFile, sums checksums, compared bool) {
+func (b *verifiedBatch) add(f *storedFile, sums checksum.Sums, compared bool) {
 	if len(b.files) == 0 {
 		b.since, b.first = time.Now(), map[client.DIDName]bool{}
 	}
 	b.files = append(b.files, client.VerifiedReplica{
-		Scope: f.Scope, Name: f.Name, Bytes: int64(f.Bytes), Adler32: sums.adler32, MD5: sums.md5, IfVersion: f.version, Compared: compared,
+		Scope: f.Scope, Name: f.Name, Bytes: int64(f.Bytes), Adler32: sums.Adler32, MD5: sums.MD5, IfVersion: f.version, Compared: compared,
 	})
 	if !hasChecksum(&f.DeletionJob) {
 		b.first[f.name()] = true

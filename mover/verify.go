@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -145,10 +146,10 @@ func (v *verifier) verify(ctx context.Context, f *storedFile) (Result, error) {
 	return Unreadable, err
 }
 
-func (v *verifier) read(ctx context.Context, f *storedFile, replica storage.Replica) (checksums, error) {
+func (v *verifier) read(ctx context.Context, f *storedFile, replica storage.Replica) (checksum.Sums, error) {
 	if storage.InFolder(replica) { // reading a named pipe would wait for a writer
 		if _, err := v.describe(ctx, replica); err != nil {
-			return checksums{}, err
+			return checksum.Sums{}, err
 		}
 	}
 	if !hasChecksum(&f.DeletionJob) && v.Records(f.RSE) {

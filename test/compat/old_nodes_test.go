@@ -66,7 +66,8 @@ var newCommands = []struct{ line, tooOld string }{
 	{`dapple rse add DISK $dir/disk`, first},
 	{`dapple rse protocol DISK && dapple account identity root`, ""},
 	{`dapple account quota root`, first},
-	{`printf 'name,size,temp\nm,1,5\n' >m.csv && dapple import m.csv --scope s --rse DISK --meta temp --dry-run`, ""},
+	// The imported replica must not lie in an empty folder, which counts as a disk that is not mounted.
+	{`printf x >disk/m && printf 'name,size,temp\nm,1,5\n' >m.csv && dapple import m.csv --scope s --rse DISK --meta temp --dry-run`, ""},
 	{`dapple import m.csv --scope s --rse DISK --meta temp && dapple did list s --where 'temp>=5' | grep s:m`, ""},
 	{`dapple import m.csv --scope q --rse DISK --create --path-names`, before030},
 	{`dapple dump all.json && dapple import all.json`, first},

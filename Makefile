@@ -33,7 +33,7 @@ test-failover:
 test-rest: ## run the tests that make test leaves out: whole clusters under faults, releases, the browser, the manual
 	$(GO_TEST) $(TEST) -skip $(FAILOVER_TEST) $(OTHER_PACKAGES)
 
-test-all: ## run every test at full size, also against real storage servers and Rucio where they are installed
+test-all: ## run every Go test at full size, also those against real storage servers (make ci runs the other checks too)
 	DAPPLE_LONG=1 $(MAKE) -k test test-rest
 	. scripts/go-env && DAPPLE_SERVERS=1 go test -count=1 -timeout 15m ./test/servers
 	. scripts/go-env && go test -C deploy/kubernetes/check ./...

@@ -37,7 +37,9 @@ func TestThreeSites(t *testing.T) {
 	w.waitCopies("one byte of some files changed")
 
 	for _, name := range local.disk.names(t) {
-		local.disk.remove(t, name)
+		if name != ".dapple-trash/marker" { // without it, the site would be away until an operator marks it
+			local.disk.remove(t, name)
+		}
 	}
 	more := w.upload("more", n/10, local, web) // the site works again, and gets new files
 	w.files = append(w.files, more...)

@@ -10,22 +10,27 @@ help: ## list the targets
 build: ## build the static binary bin/dapple
 	scripts/build bin/dapple
 
+# One process per processor compiles and links already, so more threads in each would only cost processor time.
+ONE_THREAD = -toolexec 'env GOMAXPROCS=1'
+
 demo: ## build bin/dapple quickly, and run a cluster of three nodes with example data (DEMO has more flags)
-	. scripts/go-env && GOGC=400 go build -o bin/dapple ./cmd/dapple
+	. scripts/go-env && GOGC=400 go build $(ONE_THREAD) -o bin/dapple ./cmd/dapple
 	bin/dapple dev --demo $(DEMO)
 
 # Many tests wait, so twice as many packages as processors run at a time. The packages that wait longest start first.
 # Collecting garbage less often saves processor time in the compiler and in the tests.
-GO_TEST = . scripts/go-env && GOGC=400 GOMEMLIMIT=2GiB go test -p $$((2 * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
+GO_TEST = . scripts/go-env && GOGC=400 GOMEMLIMIT=2GiB go test $(ONE_THREAD) -p $$((2 * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
 UNIT_PACKAGES = ./cluster ./cmd/dapple ./fsm ./test/conformance ./test/house $$(go list ./... | grep -v /dapple/test/)
 OTHER_PACKAGES = ./test/system $$(go list ./test/... | grep -vE '/test/(conformance|house)$$')
+# Go's own linker is faster than the C compiler's, but links Pebble's C code only on some systems.
+QUICK_LINK = $(if $(filter Linux-x86_64,$(shell uname -s)-$(shell uname -m)),-ldflags='-w -linkmode=internal')
 FAILOVER_TEST = '^TestKillLeader$$'
 
 test: ## run the unit tests, the recorded API stories, and a real cluster that loses its leader (TEST has more flags)
 	@$(MAKE) --no-print-directory -k -j2 test-unit test-failover
 
 test-unit:
-	$(GO_TEST) $(TEST) $(UNIT_PACKAGES)
+	$(GO_TEST) $(QUICK_LINK) $(TEST) $(UNIT_PACKAGES)
 
 test-failover:
 	$(GO_TEST) -run $(FAILOVER_TEST) ./test/system

@@ -85,12 +85,10 @@ nav:
       - Formats: reference/formats.md
       - Security model: reference/security-model.md
       - Node details: reference/node-details.md
-      - Backup details: reference/backup-details.md
-      - Details of add and verify: reference/files-details.md
+      - Catalogued folders: reference/folders.md
       - Which copies count: reference/good-copies.md
-      - Mover details: reference/use-mover.md
+      - Copy and deletion jobs: reference/jobs.md
       - Deletions and repairs: reference/deletions.md
-      - Storage check details: reference/storage-check-details.md
       - What a migration copies: reference/migrated-data.md
       - Differences between releases: reference/release-differences.md
       - Differences from Rucio: reference/rucio-differences.md
@@ -103,6 +101,8 @@ nav:
       - Design:
           - fsm: design/fsm.md
           - transport: design/transport.md
+          - mover: design/mover.md
+          - storagecheck: design/storagecheck.md
           - cluster: design/cluster.md
           - cluster/core: design/cluster-core.md
           - cluster/join: design/cluster-join.md

@@ -8,7 +8,7 @@ import (
 )
 
 // systemFiles match, in lower case, the names that operating systems and office programs leave in folders.
-// docs/reference/files-details.md lists them.
+// docs/reference/folders.md lists them.
 var systemFiles = []string{
 	"lost+found", ".trash-[0-9]*",
 	".ds_store", "._*", ".fseventsd", ".spotlight-v100", ".temporaryitems", ".trashes",

@@ -84,7 +84,6 @@ nav:
       - Guarantees: reference/guarantees.md
       - Formats: reference/formats.md
       - Security model: reference/security-model.md
-      - Node details: reference/node-details.md
       - Catalogued folders: reference/folders.md
       - Which copies count: reference/good-copies.md
       - Copy and deletion jobs: reference/jobs.md

@@ -100,6 +100,8 @@ nav:
       - Design:
           - fsm: design/fsm.md
           - transport: design/transport.md
+          - catalogue: design/catalogue.md
+          - httpapi: design/httpapi.md
           - mover: design/mover.md
           - storagecheck: design/storagecheck.md
           - cluster: design/cluster.md

@@ -34,22 +34,47 @@ type settingKind struct {
 	since uint64
 }
 
-// settingKinds contains all settings in ascending order of name.
+// settingKinds contains all settings in ascending order of name. The comments are the rows of
+// docs/reference/cluster-settings.md.
 var settingKinds = [...]settingKind{
+	// The weight of the activity NAME, from 1 to 1000, and 1 if it is not set. See
+	// docs/tools/mover.md#share-transfers-between-activities.
 	{name: transfer.SettingActivityShare, check: transfer.CheckActivityShare, since: kv.Level9},
+	// `true` allows the segments `.` and `..` in new names, paths and prefixes, although a storage resolves
+	// them to another folder.
 	{name: names.SettingPathTraversal, check: names.CheckPathTraversal},
+	// The path algorithm of RSEs that name none, as Rucio's `lfn2pfn_algorithm_default`. See
+	// docs/reference/names-and-paths.md#path-algorithms.
 	{name: rse.SettingDefaultPathAlgorithm, check: rse.CheckDefaultPathAlgorithm, change: rse.MayChangeDefaultPathAlgorithm},
+	// How long the history of rules and of declarations is kept. A declaration stays while its replica is bad.
 	{name: SettingHistory, check: checkHistory, since: kv.Level9},
+	// Up to 8 metadata keys with an index, separated by commas. See
+	// docs/operate/sizing.md#index-the-keys-that-you-search-by.
 	{name: metaindex.Setting, check: did.CheckIndexedKeys, since: kv.Level10},
+	// How long a file without a good copy stays in its datasets, or `0s`. See
+	// docs/use/damaged-files.md#what-happens-when-the-last-copy-is-bad.
 	{name: SettingLostGrace, check: checkLostGrace, since: kv.Level9},
+	// The leader removes a dead voter only if at least this many voters remain.
 	{name: SettingMinQuorum, check: checkMinQuorum},
+	// The syntax of new names, which --name-schema sets for a new cluster. See
+	// docs/reference/names-and-paths.md#name-schemas.
 	{name: names.SettingSchema, check: names.CheckSchema},
+	// The template of your own path algorithm NAME. See docs/reference/names-and-paths.md#templates.
 	{name: rse.SettingPathAlgorithm, check: rse.CheckPathAlgorithm, change: rse.MayChangePathAlgorithm},
+	// With `true`, movers delete and purge nothing, but copy and restore. A restored or recovered cluster
+	// starts so. See docs/operate/backup-and-restore.md#resume-deletions.
 	{name: kv.SettingPauseDeletions, check: checkPauseDeletions, since: kv.Level11},
+	// Who may perform the action NAME. `permission/policy` selects a collaboration's permissions instead of
+	// `generic`. See docs/reference/permissions.md#change-a-permission.
 	{name: account.SettingPermission, check: account.CheckPermission, change: account.MayChangePermission, since: kv.Level9},
+	// How long a learner must stay healthy before a promotion that makes the number of voters even.
 	{name: SettingPromoteAfter, check: checkPromoteAfter},
+	// The leader removes a member that has been unreachable for this long. The minimum is `1m`, and `0s` means
+	// never.
 	{name: SettingRemoveDeadAfter, check: checkRemoveDeadAfter},
+	// How long an expired dataset or container can be restored. `0s` disables restoring.
 	{name: SettingResurrectWindow, check: checkResurrectWindow},
+	// A limit per account, which the following rows list. See docs/reference/limits.md#shares-of-an-account.
 	{name: share.SettingPrefix, check: share.Check, since: kv.Level10},
 }
 

@@ -365,7 +365,7 @@ func (c *didChanges) setMetadata(d *changedDID, m *command.DIDMetadata, recursiv
 	return nil
 }
 
-// maxRecursive is the maximum number of children that one recursive command may change. It is part of the
+// maxRecursive is the maximum number of children whose metadata one recursive command may set. It is part of the
 // behaviour of SetMetadata.
 const maxRecursive = 10_000
 

@@ -49,7 +49,7 @@ func ResurrectDIDs(tx changes.Tx, at kv.Stamp, c *command.ResurrectDIDs) ([]byte
 	return w.answer(named)
 }
 
-// maxResurrected is the maximum number of DIDs that one command may restore.
+// maxResurrected is the maximum number of expired DIDs that one command may restore.
 const maxResurrected = 1000
 
 func (w *didWork) checkReturn(n *command.DIDName, window int64) error {

@@ -15,7 +15,7 @@ import (
 // none changes what apply does. Values that affect apply are cluster settings. Lists read kv.OptionSiteCache.
 
 const (
-	// MaxOptions is the maximum number of options, both in total and in one command. When a client reads one
+	// MaxOptions is the maximum number of options of `/config`, in total and in one command. When a client reads one
 	// option, the node reads them all.
 	MaxOptions = 500
 	// maxOptionName is the maximum length of the name of a section and of an option in bytes.

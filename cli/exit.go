@@ -14,17 +14,35 @@ import (
 )
 
 // Exit codes of the commands that ask a cluster. Scripts depend on them: never reuse one.
-// docs/reference/exit-codes.md lists them with those of a node.
+// The comments of codes 4 to 9 are rows of docs/reference/exit-codes.md: a cause and a remedy.
 const (
 	ExitFailure = 1 // the command failed
 	ExitUsage   = 2 // flags, arguments or the configuration file are wrong
-	// ExitUnhealthy is for a node that is not ready and a cluster that refuses writes.
+	// ExitUnhealthy means that `dapple health` found a node that is not ready, or `dapple cluster status`,
+	// without --json or `-o`, found that the cluster refuses writes.
+	//
+	// Read the reason in the first line of the output.
 	ExitUnhealthy = 4
-	ExitLogin     = 5 // there is no login, or it has ended or is refused
-	ExitDenied    = 6 // the account may not do that
-	ExitNotFound  = 7 // something that the command names does not exist
-	ExitConflict  = 8 // it exists already, or something else stands against the change
-	ExitBusy      = 9 // the nodes cannot do it now; try again later
+	// ExitLogin means that you are not logged in, or the login has expired or was refused.
+	//
+	// Run `dapple login`.
+	ExitLogin = 5
+	// ExitDenied means that your account lacks the permission.
+	//
+	// Use another account.
+	ExitDenied = 6
+	// ExitNotFound means that something that you named does not exist.
+	//
+	// Correct the name.
+	ExitNotFound = 7
+	// ExitConflict means that the item exists already, or the change conflicts with the catalogue.
+	//
+	// Read the message.
+	ExitConflict = 8
+	// ExitBusy means that the nodes are unreachable, or cannot serve the request now.
+	//
+	// Try again later.
+	ExitBusy = 9
 )
 
 // exitError is an error with its exit code.

@@ -39,8 +39,9 @@ type Entry struct {
 // stored entry may grow to, so that a damaged or hostile one cannot exhaust memory.
 const (
 	CompressAbove = 16 << 10
-	MaxEntry      = 2 << 20
-	MaxDecoded    = 80 << 20
+	// MaxEntry is the maximum size of an entry of the Raft log after compression, and so of one command.
+	MaxEntry   = 2 << 20
+	MaxDecoded = 80 << 20
 )
 
 // MaxIssuer is the longest name of an issuer in bytes.

@@ -184,7 +184,9 @@ func searchConditions(req *edge.Request) ([][]query.Condition, error) {
 
 // Limits on a search, which may compare every DID of a scope with every condition.
 const (
-	maxGroups     = 100
+	// maxGroups is the maximum number of dictionaries in the `filters` of a search.
+	maxGroups = 100
+	// maxConditions is the maximum number of conditions in a search.
 	maxConditions = 1000
 )
 

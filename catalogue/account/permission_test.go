@@ -1,7 +1,6 @@
 package account
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -146,17 +145,5 @@ func TestPolicies(t *testing.T) {
 		for action, text := range policy {
 			require.NoError(t, CheckPermission(action, text), name)
 		}
-	}
-}
-
-// The page that operators read has every action and every policy.
-func TestPermissionsAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/permissions.md")
-	require.NoError(t, err)
-	for name := range actions {
-		require.Contains(t, string(page), "`"+name+"`")
-	}
-	for name := range policies {
-		require.Contains(t, string(page), "`"+name+"`")
 	}
 }

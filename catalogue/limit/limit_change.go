@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// maxGlobals is the maximum number of global limits per account. Each is evaluated for each new rule.
+	// maxGlobals is the maximum number of global quotas per account. Each is evaluated for each new rule.
 	maxGlobals = 100
 	// maxExpression is the length of an RSE expression in bytes, which is part of a key.
 	maxExpression = 3000

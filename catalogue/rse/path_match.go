@@ -11,7 +11,8 @@ import (
 // could contain anything would otherwise take practically forever.
 const matchSteps = 1 << 14
 
-// MaxMatchSteps bounds the steps for all paths of one command since kv.Level8.
+// MaxMatchSteps is the maximum number of steps to split all PFNs of one command into scopes and names
+// since kv.Level8.
 const MaxMatchSteps = 1 << 20
 
 // LookSteps is the cost, in steps, of checking whether a file exists.

@@ -15,24 +15,80 @@ import (
 )
 
 // Exit codes. They are part of the interface, a supervisor acts on them: never reuse one.
-// docs/reference/exit-codes.md lists them.
+// Package cli has the codes 4 to 9. The comments are the rows of docs/reference/exit-codes.md: a cause and a remedy.
 const (
-	exitFailure = 1 // the command failed
-	exitUsage   = 2 // flags, environment or configuration file are wrong
-	exitMachine = 3 // the state machine has stopped
-	// 4 to 9 are those of package cli.
-	exitDiskFull     = 10 // the file system of the data folder is full
-	exitInUse        = 11 // another process holds the data folder
-	exitPermission   = 12 // the process may not use the data folder
-	exitLogDamaged   = 13 // raft.db or raft.journal is torn or corrupt
-	exitStoreDamaged = 14 // a file below state/ is missing or corrupt
-	exitIncomplete   = 15 // a part of the data folder is missing or belongs to another node
-	exitDiverged     = 16 // the node has entries that the cluster has lost
-	exitRolledBack   = 17 // the data folder is an older copy
-	exitDuplicate    = 18 // a process with a copy of the data folder runs as this node
-	exitReplaced     = 19 // the cluster was recovered without this node
-	exitRemoved      = 20 // the cluster no longer has this node as a member
-	exitFindings     = 21 // with --fail-on-findings, a check or scrub has found something
+	// exitFailure means that the command failed. A node exits with 1 if a write to its Raft log fails, if
+	// `raft.journal` is deleted while it runs, or if its cluster key or certificates are unreadable or do not
+	// match.
+	//
+	// Read the message. Under systemd, a node keeps restarting until its files are usable.
+	exitFailure = 1
+	// exitUsage means that a flag, an environment variable or the configuration file is wrong, or names an
+	// unusable file.
+	//
+	// Correct the setting that the message names.
+	exitUsage = 2
+	// exitMachine means that the node cannot apply an entry of the Raft log.
+	//
+	// See docs/operate/troubleshooting.md#rejoin-with-an-empty-folder. If all nodes stop, see
+	// docs/operate/troubleshooting.md#one-log-entry-stops-all-nodes.
+	exitMachine = 3
+	// exitDiskFull means that the file system of the data folder is full. Nothing is damaged.
+	//
+	// Free some space, and never empty the folder. See docs/operate/troubleshooting.md#a-disk-is-full.
+	exitDiskFull = 10
+	// exitInUse means that another process uses the data folder. Nothing is damaged.
+	//
+	// Stop that process, or give this node its own folder.
+	exitInUse = 11
+	// exitPermission means that the process may not read or write the data folder. Nothing is damaged.
+	//
+	// Give the folder and its files to the user that runs the node, on a writable file system.
+	exitPermission = 12
+	// exitLogDamaged means that the Raft log, `raft.db` or `raft.journal`, is truncated or corrupt.
+	//
+	// See docs/operate/troubleshooting.md#rejoin-with-an-empty-folder.
+	exitLogDamaged = 13
+	// exitStoreDamaged means that a file below `state/` is missing or corrupt, or the node's catalogue differs
+	// from that of a majority. The node notices damage at its start, or when it reads the block.
+	//
+	// See docs/operate/troubleshooting.md#rejoin-with-an-empty-folder.
+	exitStoreDamaged = 14
+	// exitIncomplete means that a part of the data folder is missing, or belongs to another node or cluster.
+	// This includes a damaged `node.json` or `memory.json`, an empty `raft.db`, and a missing `raft.journal`
+	// after a crash.
+	//
+	// Move back anything that you moved. Otherwise, see
+	// docs/operate/troubleshooting.md#rejoin-with-an-empty-folder.
+	exitIncomplete = 15
+	// exitDiverged means that the node has log entries that the cluster has lost. Its folder is unchanged.
+	//
+	// See docs/operate/disaster-recovery.md#the-cluster-has-lost-log-entries.
+	exitDiverged = 16
+	// exitRolledBack means that the Raft log is an older copy, or has lost its latest entries.
+	//
+	// Start the node from its most recent folder, or see
+	// docs/operate/troubleshooting.md#rejoin-with-an-empty-folder.
+	exitRolledBack = 17
+	// exitDuplicate means that another process runs as this node, from a copy of the data folder.
+	//
+	// See docs/operate/troubleshooting.md#two-processes-run-as-the-same-node.
+	exitDuplicate = 18
+	// exitReplaced means that the cluster was recovered without this node. Its folder is unchanged.
+	//
+	// Keep the folder, which may have writes that the cluster has lost. See
+	// docs/operate/troubleshooting.md#rejoin-with-an-empty-folder.
+	exitReplaced = 19
+	// exitRemoved means that the node was removed from the cluster, or replaced by a node with its name.
+	//
+	// Leave it stopped, or move its folder aside and see docs/operate/members.md#add-a-node.
+	exitRemoved = 20
+	// exitFindings means that stored files are damaged, changed, unreadable, missing or dark. `dapple check`
+	// and `dapple mover --once` return 21 with --fail-on-findings, and `dapple add` and `dapple verify` always.
+	// For `verify`, a required copy that does not exist yet counts too.
+	//
+	// Read the summary, and see docs/use/damaged-files.md.
+	exitFindings = 21
 )
 
 // exitRow maps a cause to its exit code and its way out.

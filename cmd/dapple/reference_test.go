@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -96,17 +97,24 @@ func TestReferenceOfFlags(t *testing.T) {
 const commandsIntroduction = "# Commands\n\n" +
 	"This page has every command of `dapple`, with the text that `dapple help --all COMMAND` prints.\n" +
 	"[Command line](../use/command-line.md) is the guide, and [Exit codes](exit-codes.md) explains the results.\n" +
-	"The login flags that most commands share are described under [dapple login](#dapple-login).\n\n"
+	"The flags that many commands share are described once, under [Common flags](#common-flags).\n\n"
+
+// commonFrom is the number of commands from which on a flag is described once.
+const commonFrom = 4
 
 func TestReferenceOfCommands(t *testing.T) {
 	tuning, err := kong.New(&struct{ node.Tuning }{}, declarations())
 	require.NoError(t, err)
-	page := commandsPage{tuning: flagsIn(tuning.Model.Node), explained: map[string]bool{}}
+	page := commandsPage{tuning: flagsIn(tuning.Model.Node), uses: map[string]int{}}
 	page.WriteString(commandsIntroduction + testpage.Header("command", "purpose"))
 	commands := slices.DeleteFunc(model(t).Children, func(n *kong.Node) bool { return n.Hidden })
 	for _, command := range commands {
 		page.WriteString(testpage.Row(fmt.Sprintf("[%s](#dapple-%[1]s)", command.Name), testpage.Prose(command.Help)))
 	}
+	for _, command := range commands {
+		page.countFlags(command)
+	}
+	page.addCommonFlags()
 	for _, command := range commands {
 		page.addCommand(command, "##")
 	}
@@ -116,8 +124,40 @@ func TestReferenceOfCommands(t *testing.T) {
 // commandsPage builds the text of docs/reference/commands.md.
 type commandsPage struct {
 	strings.Builder
-	tuning    map[string]*kong.Flag // the flags that dev shares with serve
-	explained map[string]bool       // the flags of dapple login, by name and help text
+	tuning map[string]*kong.Flag // the flags that dev shares with serve
+	uses   map[string]int        // the number of commands that have a flag, by the flag's row
+	common map[string]bool       // the rows under "Common flags"
+}
+
+func flagRow(flag *kong.Flag) string {
+	return testpage.Row(append(flagCells(flag), testpage.Prose(cmp.Or(flag.Help, flag.Enum)))...)
+}
+
+func (p *commandsPage) countFlags(command *kong.Node) {
+	for _, flag := range documentedFlags(command) {
+		p.uses[flagRow(flag)]++
+	}
+	for _, below := range command.Children {
+		p.countFlags(below)
+	}
+}
+
+// addCommonFlags describes the flags that many commands share. If a name has several meanings, the most
+// frequent one is common.
+func (p *commandsPage) addCommonFlags() {
+	byName := map[string]string{}
+	for _, row := range slices.Sorted(maps.Keys(p.uses)) {
+		name := strings.Trim(strings.Fields(row)[1], "`,")
+		if p.uses[row] >= commonFrom && p.uses[row] > p.uses[byName[name]] {
+			byName[name] = row
+		}
+	}
+	p.WriteString("\n## Common flags\n\n" + testpage.Header("flag", "variable", "default", "meaning"))
+	p.common = map[string]bool{}
+	for _, row := range slices.Sorted(maps.Values(byName)) {
+		p.WriteString(row)
+		p.common[row] = true
+	}
 }
 
 func (p *commandsPage) addCommand(command *kong.Node, heading string) {
@@ -165,26 +205,22 @@ func (p *commandsPage) addFlags(command *kong.Node) {
 		p.WriteString("\nSee [Flags of dapple serve](flags.md).\n")
 		return
 	}
-	var rows, login, tuning []string
+	var rows, common, tuning []string
 	for _, flag := range documentedFlags(command) {
-		isLogin := flag.Group != nil && flag.Group.Key == loginGroup
 		switch {
-		case isLogin && p.explained[flag.Name+flag.Help]:
-			login = append(login, testpage.Code("--"+flag.Name))
+		case p.common[flagRow(flag)]:
+			common = append(common, testpage.Code("--"+flag.Name))
 		case command.FullPath() == "dapple dev" && p.tuning[flag.Name] != nil:
 			tuning = append(tuning, testpage.Code("--"+flag.Name))
 		default:
-			if command.FullPath() == "dapple login" {
-				p.explained[flag.Name+flag.Help] = true
-			}
-			rows = append(rows, testpage.Row(append(flagCells(flag), testpage.Prose(cmp.Or(flag.Help, flag.Enum)))...))
+			rows = append(rows, flagRow(flag))
 		}
 	}
 	if len(rows) > 0 {
 		p.WriteString("\n" + testpage.Header("flag", "variable", "default", "meaning") + strings.Join(rows, ""))
 	}
-	if len(login) > 0 {
-		fmt.Fprintf(p, "\n[Login flags](#dapple-login): %s.\n", strings.Join(login, ", "))
+	if len(common) > 0 {
+		fmt.Fprintf(p, "\n[Common flags](#common-flags): %s.\n", strings.Join(common, ", "))
 	}
 	if len(tuning) > 0 {
 		fmt.Fprintf(p, "\nIt also accepts these [flags of dapple serve](flags.md): %s.\n", strings.Join(tuning, ", "))

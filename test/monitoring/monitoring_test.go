@@ -69,21 +69,6 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 	}
 }
 
-// TestManualHasEachAlert compares the reference page with the alerts, both ways.
-func TestManualHasEachAlert(t *testing.T) {
-	text, err := os.ReadFile("../../docs/reference/alerts.md")
-	require.NoError(t, err)
-	var documented []string
-	for _, m := range regexp.MustCompile("(?m)^\\| `(Dapple\\w+)` ").FindAllStringSubmatch(string(text), -1) {
-		documented = append(documented, m[1])
-	}
-	var names []string
-	for _, r := range alerts(t) {
-		names = append(names, r.Alert)
-	}
-	require.ElementsMatch(t, names, documented)
-}
-
 type alert struct {
 	Alert, Expr string
 	Labels      struct{ Severity string }

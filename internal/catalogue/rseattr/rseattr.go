@@ -23,88 +23,116 @@ const (
 )
 
 // attributes has every attribute of an RSE that Rucio's source reads. The value says why it has no
-// effect in Dapple, and is "" if it has one.
+// effect in Dapple, and is "" if it has one. A comment then describes the effect for the manual.
 var attributes = map[string]string{
-	"archive_timeout":                noFTS,
-	"associated_sites":               "chained subscriptions are not supported",
-	"auto_approve_bytes":             "",
-	"auto_approve_files":             "",
-	"bittorrent_tracker_addr":        noTool,
-	"block_manual_approval":          "",
-	"block_manual_approve":           "use block_manual_approval",
-	"cms_type":                       noPolicy,
-	"country":                        "",
-	"decommission":                   "empty the RSE with dapple rse drain",
-	"default_account_limit_bytes":    "set quotas with dapple account quota",
-	"default_limit_files":            "quotas count bytes, not files",
-	"fts":                            noFTS,
-	"globus_endpoint_id":             noTool,
-	"greedyDeletion":                 "",
-	"is_object_store":                "dapple check finds the kind of storage by its address",
-	"lfn2pfn_algorithm":              "",
-	"maximum_pin_lifetime":           noStaging,
-	"multihop_tombstone_delay":       noMultihop,
-	"naming_convention":              "new copies get their paths from lfn2pfn_algorithm, which may be a template",
-	"oidc_base_path":                 noTokens,
-	"oidc_support":                   noTokens,
+	"archive_timeout":  noFTS,
+	"associated_sites": "chained subscriptions are not supported",
+	// Approves rules for DIDs below this size automatically.
+	"auto_approve_bytes": "",
+	// Approves rules for DIDs with fewer files than this automatically.
+	"auto_approve_files":      "",
+	"bittorrent_tracker_addr": noTool,
+	// Refuses new rules that ask for approval.
+	"block_manual_approval": "",
+	"block_manual_approve":  "use block_manual_approval",
+	"cms_type":              noPolicy,
+	// Lets the admins of this country set quotas at the RSE.
+	"country":                     "",
+	"decommission":                "empty the RSE with dapple rse drain",
+	"default_account_limit_bytes": "set quotas with dapple account quota",
+	"default_limit_files":         "quotas count bytes, not files",
+	"fts":                         noFTS,
+	"globus_endpoint_id":          noTool,
+	// Deletes replicas as soon as they are deletable, even if there is enough space.
+	"greedyDeletion":  "",
+	"is_object_store": "dapple check finds the kind of storage by its address",
+	// Computes the paths of replicas. See docs/reference/names-and-paths.md#path-algorithms.
+	"lfn2pfn_algorithm":        "",
+	"maximum_pin_lifetime":     noStaging,
+	"multihop_tombstone_delay": noMultihop,
+	"naming_convention":        "new copies get their paths from lfn2pfn_algorithm, which may be a template",
+	"oidc_base_path":           noTokens,
+	"oidc_support":             noTokens,
+	// Names the group whose admins may approve rules, under the policy `atlas`.
 	"physgroup":                      "",
 	"qbittorrent_management_address": noTool,
-	"quota_approvers":                "",
-	"restricted_read":                "",
-	"restricted_write":               "",
-	"rule_approvers":                 "",
-	"rule_deleters":                  "",
-	"s3_url_style":                   "URLs are signed as the protocol gives them, in either style",
-	"sign_url":                       "",
-	"simulate_multirange":            "",
-	"site":                           "",
-	"skip_upload_stat":               "",
-	"source_for_total_space":         noSource,
-	"source_for_used_space":          noSource,
-	"staging_buffer":                 noStaging,
-	"staging_required":               "",
-	"strict_copy":                    noFTS,
-	"tombstone_delay":                "",
-	"type":                           "",
-	"use_ipv4":                       noFTS,
-	"verify_checksum":                "",
+	// Lists the accounts that may set quotas, if the permission policy refers to it.
+	"quota_approvers": "",
+	// Makes the RSE a source only for copies that an admin's rule requests.
+	"restricted_read": "",
+	// Lets the RSE receive only copies that an admin's rule requests.
+	"restricted_write": "",
+	// Lists the accounts that get email about waiting rules, and approve them if the policy says so.
+	"rule_approvers": "",
+	// Lists the accounts that may delete rules, if the permission policy refers to it.
+	"rule_deleters": "",
+	"s3_url_style":  "URLs are signed as the protocol gives them, in either style",
+	// Signs URLs. See docs/operate/configuration.md#sign-urls-for-object-stores.
+	"sign_url": "",
+	// Appends `&#multirange=false&nconnections=N` to the PFNs in replica lists, except in binary lists.
+	"simulate_multirange": "",
+	// Gives the clients at this site the RSE's LAN protocols, without the site's cache.
+	"site": "",
+	// Keeps `rucio upload` from checking the uploaded file.
+	"skip_upload_stat":       "",
+	"source_for_total_space": noSource,
+	"source_for_used_space":  noSource,
+	"staging_buffer":         noStaging,
+	// Makes the RSE count as tape, so movers prefer other sources. They do not stage files.
+	"staging_required": "",
+	"strict_copy":      noFTS,
+	// Keeps a replica for this many seconds after its last rule is removed.
+	"tombstone_delay": "",
+	// Decides who may approve rules, under the policy `atlas`.
+	"type":     "",
+	"use_ipv4": noFTS,
+	// With `false`, Rucio's clients verify no checksums. Movers always verify them.
+	"verify_checksum": "",
 
 	// Rucio reads these too, but its class RseAttr lacks them.
-	"available_for_multihop":          noMultihop,
+	"available_for_multihop": noMultihop,
+	// Declares replicas bad after repeated reports. See docs/use/damaged-files.md#report-a-suspicious-replica.
 	"enable_suspicious_file_recovery": "",
 	"hop_penalty":                     noMultihop,
-	"mock":                            "",
-	"overwrite":                       noFTS,
-	"overwrite_when_only_on_disk":     noFTS,
-	"supported_checksums":             "movers compute Adler-32 and MD5 themselves",
+	// Exempts the RSE from quotas.
+	"mock":                        "",
+	"overwrite":                   noFTS,
+	"overwrite_when_only_on_disk": noFTS,
+	"supported_checksums":         "movers compute Adler-32 and MD5 themselves",
 }
 
 // protocolAttributes is the same as attributes for the extended attributes of a protocol.
 var protocolAttributes = map[string]string{
-	"space_token":      "movers send no space token",
-	"tfc":              "PFNs do not follow its rules; set the protocol's prefix and lfn2pfn_algorithm",
-	"tfc_proto":        "PFNs do not follow the rules of tfc",
-	"user":             "movers do not use SSH",
+	"space_token": "movers send no space token",
+	"tfc":         "PFNs do not follow its rules; set the protocol's prefix and lfn2pfn_algorithm",
+	"tfc_proto":   "PFNs do not follow the rules of tfc",
+	"user":        "movers do not use SSH",
+	// Gives the path of an SRM server's web service, which is part of each PFN.
 	"web_service_path": "",
 }
 
 // options is the same as attributes for Rucio's configuration. A key is SECTION/OPTION, or SECTION/*
 // for the other options of a section.
 var options = map[string]string{
-	"clientcachemap/*":                 noCacheMap,
-	"conveyor/*":                       "movers make the copies, and have flags of their own",
-	"core/*":                           "nodes sort replicas by --geoip-database and by the distances between RSEs",
-	"credentials/*":                    "nodes get the keys of stores from --store-keys",
-	"credentials/signature_lifetime":   "",
-	"deletion/*":                       "the cluster setting resurrect-window says how long expired collections are kept",
-	"policy/*":                         "Dapple runs no policy package",
+	"clientcachemap/*": noCacheMap,
+	"conveyor/*":       "movers make the copies, and have flags of their own",
+	"core/*":           "nodes sort replicas by --geoip-database and by the distances between RSEs",
+	"credentials/*":    "nodes get the keys of stores from --store-keys",
+	// Sets how many seconds signed PFNs stay valid by default, up to an hour.
+	"credentials/signature_lifetime": "",
+	"deletion/*":                     "the cluster setting resurrect-window says how long expired collections are kept",
+	"policy/*":                       "Dapple runs no policy package",
+	// Sets the cluster setting `default-path-algorithm`.
 	"policy/lfn2pfn_algorithm_default": "",
-	"policy/permission":                "",
-	"policy/schema":                    "",
-	"reaper/*":                         "movers delete the files, and have flags of their own",
-	"root-proxy-internal/*":            "",
-	"transfers/*":                      "movers copy directly, from disk before tape, and then from the nearest RSE",
-	"virtual_placement/*":              noCacheMap,
+	// Sets the cluster setting `permission/policy`.
+	"policy/permission": "",
+	// Sets the cluster setting `name-schema`.
+	"policy/schema": "",
+	"reaper/*":      "movers delete the files, and have flags of their own",
+	// Names a site's cache. See docs/reference/rse-attributes.md#the-cache-of-a-site.
+	"root-proxy-internal/*": "",
+	"transfers/*":           "movers copy directly, from disk before tape, and then from the nearest RSE",
+	"virtual_placement/*":   noCacheMap,
 }
 
 // otherSections are the remaining sections that Rucio's server and daemons read.

@@ -13,23 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestThePageListsEverySetting(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/rse-attributes.md")
-	require.NoError(t, err)
-	sections := strings.Split(string(page), "\n## ")[1:]
-	row := regexp.MustCompile("(?m)^\\| `([^`]+)` \\| (yes|no) \\|")
-	for i, table := range []map[string]string{attributes, protocolAttributes, options} {
-		listed, known := map[string]bool{}, map[string]bool{}
-		for _, cells := range row.FindAllStringSubmatch(sections[i], -1) {
-			listed[cells[1]] = cells[2] == "yes"
-		}
-		for key, why := range table {
-			known[key] = why == ""
-		}
-		require.Equal(t, known, listed)
-	}
-}
-
 // sources returns the files with an extension below a folder as one text, without tests.
 func sources(t *testing.T, folder, extension string) string {
 	t.Helper()

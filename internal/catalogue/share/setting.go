@@ -22,24 +22,26 @@ type Limit struct {
 	standard, least int
 }
 
-// The shares of one account.
+// The shares of one account. The comments are rows of docs/reference/cluster-settings.md.
 var (
-	// CollectionsAbove limits the number of the account's collections above one DID.
+	// CollectionsAbove limits the number of the account's collections above one DID. The attachments
+	// that lead from them to the DID may be twice as many.
 	CollectionsAbove = Limit{"collections-above", 10_000, 1}
-	// FileTerabytes is the size of the largest file that it may register where it does not vouch for all replicas.
+	// FileTerabytes limits the size of a file that an ordinary account registers, in TB.
 	FileTerabytes = Limit{"file-terabytes", 100, 1}
-	// PatternSize limits the number of instructions in the compiled patterns of one filter.
+	// PatternSize limits the number of instructions in the compiled patterns of one subscription filter.
+	// A character takes about one instruction, and `x{100}` about 100.
 	PatternSize = Limit{"pattern-size", 20_000, 100}
 	// RulesAbove limits the number of the account's rules on and above one DID.
 	RulesAbove = Limit{"rules-above", 1000, 1}
 	// Subscriptions limits the number of the account's subscriptions.
 	Subscriptions = Limit{"subscriptions", 2000, 1}
-	// UnlockedTerabytes limits the data that the account may register at an RSE where it has no quota, unless
-	// rules lock the data.
+	// UnlockedTerabytes limits the data that the account may register at an RSE where it has no quota,
+	// in TB. Data that rules lock does not count.
 	UnlockedTerabytes = Limit{"unlocked-terabytes", 1000, 1}
 	// WaitingRules limits the number of the account's rules that wait for approval.
 	WaitingRules = Limit{"waiting-rules", 10_000, 1}
-	// Work limits the records per second that the account's commands may read and write.
+	// Work limits the records per second that the account's writes may read and change.
 	Work = Limit{"work", 250_000, 1000}
 )
 

@@ -92,7 +92,6 @@ nav:
       - Differences between releases: reference/release-differences.md
       - Differences from Rucio: reference/rucio-differences.md
       - RSE attributes: reference/rse-attributes.md
-      - Rucio's methods and tests: reference/rucio-methods.md
   - Develop:
       - Contributing: contributing.md
       - Architecture: develop/architecture.md
@@ -103,6 +102,7 @@ nav:
           - catalogue: design/catalogue.md
           - httpapi: design/httpapi.md
           - mover: design/mover.md
+          - migration: design/migration.md
           - storagecheck: design/storagecheck.md
           - cluster: design/cluster.md
           - cluster/core: design/cluster-core.md

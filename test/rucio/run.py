@@ -2,7 +2,7 @@
 """Checks a three-node cluster with Rucio's own clients, command lines and tests.
 
 RUCIO_SOURCE is the root of a tree of Rucio's source. Without it, or without the packages that its client needs, the check
-fails and says why. The list of methods and tests in docs/reference/rucio-methods.md is compared with what ran; --write brings
+fails and says why. The list of methods and tests in test/rucio/methods.md is compared with what ran; --write brings
 it up to date. --try only runs some of Rucio's tests and shows what becomes of each.
 """
 import argparse
@@ -17,7 +17,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-DOCUMENT = ROOT / "docs" / "reference" / "rucio-methods.md"
+DOCUMENT = HERE / "methods.md"
 PACKAGES = {"requests": "python3-requests", "dogpile.cache": "python3-dogpile.cache", "jsonschema": "python3-jsonschema",
             "packaging": "python3-packaging", "tabulate": "python3-tabulate", "rich": "python3-rich", "click": "python3-click",
             "typing_extensions": "python3-typing-extensions", "sqlalchemy": "python3-sqlalchemy",
@@ -134,7 +134,7 @@ def document(tests):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--write", action="store_true", help="write the list into docs/reference/rucio-methods.md")
+    parser.add_argument("--write", action="store_true", help="write the list into test/rucio/methods.md")
     parser.add_argument("--try", dest="tried", nargs="+", metavar="TEST",
                         help="only run these of Rucio's tests, such as tests/test_rule.py")
     options = parser.parse_args()

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/hashicorp/raft"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/fsm/disk"
@@ -21,6 +22,8 @@ import (
 type Stopped struct {
 	// Index and Term are those of the last entry whose effect is in the state.
 	Index, Term uint64
+	// Members is Raft's membership at that entry.
+	Members []raft.Server
 	// Keys is the number of keys in the tables. A key with several versions is counted more than once.
 	Keys uint64
 
@@ -93,7 +96,7 @@ func (s *Stopped) openAndVerify(check tableCheck) (damage []error, err error) {
 	if err != nil {
 		return []error{damagedFile(s.folder.path(s.folder.current), err)}, nil
 	}
-	s.Index, s.Term = st.applied.index, st.applied.term
+	s.Index, s.Term, s.Members = st.applied.index, st.applied.term, st.members.servers
 	return nil, nil
 }
 

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
@@ -196,7 +195,7 @@ func (s *Store) beginJournal() error {
 		return nil
 	}
 	term, err := s.Term()
-	if err != nil {
+	if err = errors.Join(err, s.checkFiles()); err != nil { // a replaced folder may have a journal of its own
 		return err
 	}
 	f, err := os.OpenFile(s.journalPath(), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
@@ -237,25 +236,43 @@ func (s *Store) endJournal() error {
 	return s.removeJournal()
 }
 
-// removeJournal removes a journal that bbolt does not name.
+// ResetTerm is EndJournal for a new cluster. It also replaces the term and forgets the vote, so damage to
+// them does no harm. Raft must not run.
+func (s *Store) ResetTerm(term uint64) error {
+	if err := s.storeInBolt(nil); err != nil {
+		return err
+	}
+	if err := errors.Join(s.setNumber([]byte(keyVoteTerm), 0), s.setNumber([]byte(keyTerm), term)); err != nil || s.journal == nil {
+		return err
+	}
+	return s.removeJournal()
+}
+
+// removeJournal closes and removes the journal, for which bbolt must have no mark. If bbolt's file has been
+// replaced, the journal beside it belongs to another store, and stays.
 func (s *Store) removeJournal() error {
-	if s.journal != nil && s.journal.file != nil {
+	if s.journal.file != nil {
 		_ = s.journal.file.Close() // its content no longer counts
 	}
-	s.journal = nil
+	if s.journal = nil; isGone(s.path, s.info) {
+		return nil
+	}
 	if err := os.Remove(s.journalPath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return s.noteFailure(err, false)
 	}
 	return nil
 }
 
-// isMarked reports whether bbolt names a journal.
+// isMarked reports whether bbolt has the mark of a journal. A log with entries always has a term or the mark. If
+// it has neither and a journal exists, damage has destroyed the mark.
 func (s *Store) isMarked() (bool, error) {
 	value, err := s.Get([]byte(keyTerm))
-	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
-		return false, nil
+	if err != nil && !isAnswer(err) {
+		return false, err
 	}
-	return string(value) == journalMark, err
+	term, _ := s.Term() // 0 if it is damaged
+	last, err := s.lastInBolt()
+	return string(value) == journalMark || term == 0 && last > 0 && !isMissing(s.journalPath()), err
 }
 
 // errJournalLost is returned if bbolt names a journal that does not exist.

@@ -297,3 +297,16 @@ func TestEntriesAreReadWhileTheyMove(t *testing.T) {
 	}
 	require.NoError(t, <-done)
 }
+
+// An operator has replaced the folder of a running node with a copy. The store must leave the copy's journal alone.
+func TestAReplacedFolderIsLeftAlone(t *testing.T) {
+	_, source := journaled(t, 5)
+	for _, last := range []uint64{1, 3} { // before and after the store has begun its own journal
+		s, dir := journaled(t, last)
+		require.NoError(t, os.Rename(dir, filepath.Join(t.TempDir(), "aside")))
+		require.NoError(t, os.Rename(killed(t, source), dir))
+		require.ErrorIs(t, s.StoreLog(journalEntry(last+1)), ErrMustRestart)
+		require.NoError(t, s.Close())
+		requireLast(t, dir, 5)
+	}
+}

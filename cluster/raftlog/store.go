@@ -88,7 +88,7 @@ func Open(dir string, seconds prometheus.Observer) (*Store, error) {
 }
 
 // OpenRemains is Open for a recovery: if the journal is lost or damaged, the store has the entries before the damage.
-// The folder remains unfit for Open until the first write or EndJournal.
+// The folder remains unfit for Open until the first write, EndJournal or ResetTerm.
 func OpenRemains(dir string, seconds prometheus.Observer) (*Store, error) {
 	return openWritable(dir, seconds, (*Store).loadRemains)
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/internal/clock"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
+	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
@@ -40,12 +42,8 @@ func Found(ctx context.Context, dir string, m StateMachine) (cluster string, err
 	if err != nil {
 		return "", err
 	}
-	store, err := openLog(dir)
-	if err != nil {
-		return "", err
-	}
-	defer func() { err = errors.Join(err, store.Close()) }()
-	return found(ctx, dir, store, m, next, false)
+	index, term := m.Position()
+	return found(ctx, dir, m, next, replication.Mark{Term: term, Index: index}, false)
 }
 
 // Begin marks an empty data folder as one that a command is still making, so that no node starts
@@ -59,21 +57,25 @@ func Begin(dir, node, command string) error {
 	return nodefile.SaveIdentity(dir, identity)
 }
 
-func openLog(dir string) (*raftlog.Store, error) {
-	return raftlog.OpenRemains(dir, prometheus.ObserverFunc(func(float64) {}))
-}
-
-// found makes next the only voter of a new cluster. It applies what the log has beyond the state,
-// and then empties the log: members that join get the state.
-func found(ctx context.Context, dir string, store *raftlog.Store, m StateMachine, next nodefile.Identity, replace bool) (string, error) {
+// found makes next the only voter of a new cluster. It applies the log up to the entry last, and then empties
+// the log: members that join get the state.
+func found(ctx context.Context, dir string, m StateMachine, next nodefile.Identity, last replication.Mark, replace bool) (cluster string, err error) {
 	var id [16]byte
 	if _, err := rand.Read(id[:]); err != nil {
 		return "", err
 	}
-	if err := store.EndJournal(); err != nil {
+	store, err := raftlog.OpenRemains(dir, prometheus.ObserverFunc(func(float64) {}))
+	if err != nil {
 		return "", err
 	}
-	if err := store.DropForeign(m.Position()); err != nil && !errors.Is(err, halt.ErrLogDamaged) { // in an entry that the state has
+	defer func() { err = errors.Join(err, store.Close()) }()
+	if err := store.ResetTerm(last.Term); err != nil {
+		return "", err
+	}
+	if err := store.DeleteRange(last.Index+1, math.MaxUint64); err != nil {
+		return "", err
+	}
+	if err := store.DropReplaced(m.Position()); err != nil && !errors.Is(err, halt.ErrLogDamaged) { // in an entry that the state has
 		return "", err
 	}
 	if err := recoverRaft(store, m, next.ServerID()); err != nil {
@@ -89,7 +91,7 @@ func found(ctx context.Context, dir string, store *raftlog.Store, m StateMachine
 			return "", err
 		}
 	}
-	cluster := hex.EncodeToString(id[:])
+	cluster = hex.EncodeToString(id[:])
 	next = nodefile.Identity{Name: next.Name, Incarnation: next.Incarnation, Cluster: cluster, Started: true}
 	return cluster, nodefile.SaveIdentity(dir, next)
 }
@@ -109,10 +111,5 @@ func recoverRaft(store *raftlog.Store, m StateMachine, serverID string) error {
 	if err != nil {
 		return halt.Classify(fmt.Errorf("recover raft: %w", err))
 	}
-	// Terms must not go back: a restored state comes without the store that knew the current one.
-	_, last := m.Position()
-	if term, err := store.Term(); err != nil || term >= last {
-		return err
-	}
-	return store.SetUint64([]byte("CurrentTerm"), last)
+	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"net"
 	"strings"
 	"sync"
@@ -62,80 +61,44 @@ type Member struct {
 
 // Survey returns what a data folder has. It changes nothing.
 func Survey(ctx context.Context, dir string, m StateMachine) (Remains, error) {
+	var members []raft.Server
+	snapshots, err := m.Snapshots().List()
+	if err != nil {
+		return Remains{}, err
+	} else if len(snapshots) > 0 {
+		members = snapshots[0].Configuration.Servers
+	}
 	index, term := m.Position()
-	return SurveyStopped(ctx, dir, index, term)
+	return SurveyStopped(ctx, dir, replication.Mark{Term: term, Index: index}, members)
 }
 
-// SurveyStopped is Survey for a state that ends with an entry.
-func SurveyStopped(ctx context.Context, dir string, index, term uint64) (r Remains, err error) {
-	store, err := raftlog.OpenStoppedRemains(dir)
-	if err == nil {
-		defer func() { err = errors.Join(err, store.Close()) }()
-	} else if !errors.Is(err, halt.ErrFolderIncomplete) { // the operator may have moved a damaged file aside
+// SurveyStopped is Survey without a state machine. applied is the last entry in the state, and members is the
+// membership at that entry.
+func SurveyStopped(ctx context.Context, dir string, applied replication.Mark, members []raft.Server) (r Remains, err error) {
+	own, err := nodefile.LoadIdentity(dir)
+	if err != nil {
 		return r, err
 	}
-	_, r, err = survey(ctx, dir, store, replication.Mark{Term: term, Index: index})
-	return r, err
-}
-
-// Recover makes the member whose folder it is the only voter of a new cluster, which has everything
-// that the folder has. It returns the id of the new cluster. If it is interrupted, no node starts
-// from the folder until it has run again. With force, it proceeds even if other members answer.
-func Recover(ctx context.Context, dir string, m StateMachine, force bool) (cluster string, err error) {
-	store, err := openLog(dir)
-	if err != nil {
-		return "", err
-	}
-	defer func() { err = errors.Join(err, store.Close()) }()
-	index, term := m.Position()
-	old, r, err := survey(ctx, dir, store, replication.Mark{Term: term, Index: index})
-	if err != nil {
-		return "", err
-	}
-	for _, other := range r.Others {
-		if other.Running && !force {
-			return "", fmt.Errorf("%w: something answers at %s, the address of %s", ErrOthersRun, other.Address, other.Name)
-		}
-	}
-	old.Unfinished = Command
-	if err := nodefile.SaveIdentity(dir, old); err != nil {
-		return "", err
-	}
-	if r.Damage != nil {
-		if err := store.DeleteRange(r.Last.Index+1, math.MaxUint64); err != nil {
-			return "", err
-		}
-	}
-	next, err := nodefile.NewIdentity(old.Name)
-	if err != nil {
-		return "", err
-	}
-	return found(ctx, dir, store, m, next, true)
-}
-
-// survey reads a folder. store is nil if the folder has no log.
-func survey(ctx context.Context, dir string, store *raftlog.Store, state replication.Mark) (own nodefile.Identity, r Remains, err error) {
-	if own, err = nodefile.LoadIdentity(dir); err != nil {
-		return own, r, err
-	}
 	if own.Cluster == "" || own.Unfinished != "" && own.Unfinished != Command {
-		return own, r, fmt.Errorf("%w: the node was no member of a cluster yet", halt.ErrFolderIncomplete)
+		return r, fmt.Errorf("%w: the node was no member of a cluster yet", halt.ErrFolderIncomplete)
 	}
 	memory, err := nodefile.LoadMemory(dir, false)
 	if errors.Is(err, halt.ErrFolderIncomplete) { // the file is damaged, and a recovery removes it anyway
 		memory = &nodefile.Memory{}
 	} else if err != nil {
-		return own, r, err
+		return r, err
 	}
-	r = Remains{Node: own.Name, Cluster: own.Cluster, Committed: memory.Commit(), Last: state, Alone: memory.IsOnlyVoter(own.ServerID())}
-	if store == nil {
-		r.Damage = fmt.Errorf("%s is missing", raftlog.FileName)
-	} else if err = r.readLog(ctx, store); err != nil {
-		return own, r, err
+	r = Remains{Node: own.Name, Cluster: own.Cluster, Committed: memory.Commit(), Last: applied}
+	if err = r.readLog(ctx, dir, &members); err != nil {
+		return r, err
 	}
 	if r.Last.Index == 0 {
-		return own, r, fmt.Errorf("%w: it has neither log entries nor a state", halt.ErrFolderIncomplete)
+		return r, fmt.Errorf("%w: it has neither log entries nor a state", halt.ErrFolderIncomplete)
 	}
+	if len(memory.Members()) == 0 {
+		memory.SetMembers(members)
+	}
+	r.Alone = memory.IsOnlyVoter(own.ServerID())
 	had := memory.Peers()
 	for _, s := range memory.Members() {
 		if string(s.ID) == own.ServerID() {
@@ -146,16 +109,57 @@ func survey(ctx context.Context, dir string, store *raftlog.Store, state replica
 		}
 	}
 	dialAll(ctx, r.Others)
-	return own, r, nil
+	return r, nil
 }
 
-// readLog advances Last from the end of the state to the last intact entry of the log.
-func (r *Remains) readLog(ctx context.Context, store *raftlog.Store) error {
-	if err := errors.Join(store.CheckNumbers(), store.CheckBeginning(r.Last.Index)); err != nil {
+// Recover makes the member whose folder it is the only voter of a new cluster, which has everything
+// that the folder has. It returns the id of the new cluster. If it is interrupted, no node starts
+// from the folder until it has run again. With force, it proceeds even if other members answer.
+func Recover(ctx context.Context, dir string, m StateMachine, force bool) (cluster string, err error) {
+	r, err := Survey(ctx, dir, m)
+	if err != nil {
+		return "", err
+	}
+	for _, other := range r.Others {
+		if other.Running && !force {
+			return "", fmt.Errorf("%w: something answers at %s, the address of %s", ErrOthersRun, other.Address, other.Name)
+		}
+	}
+	old, err := nodefile.LoadIdentity(dir)
+	if err != nil {
+		return "", err
+	}
+	old.Unfinished = Command
+	if err := nodefile.SaveIdentity(dir, old); err != nil {
+		return "", err
+	}
+	next, err := nodefile.NewIdentity(old.Name)
+	if err != nil {
+		return "", err
+	}
+	return found(ctx, dir, m, next, r.Last, true)
+}
+
+// readLog advances Last from the end of the state to the last intact entry of the log, and updates members to
+// the membership at that entry.
+func (r *Remains) readLog(ctx context.Context, dir string, members *[]raft.Server) (err error) {
+	errNoLog := fmt.Errorf("%s is missing or empty", raftlog.FileName)
+	store, err := raftlog.OpenStoppedRemains(dir)
+	if errors.Is(err, halt.ErrFolderIncomplete) { // the operator may have moved a damaged file aside
+		r.Damage = errNoLog
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	if err := store.CheckBeginning(r.Last.Index); err != nil {
 		return err
 	}
 	end, err := store.LastIndex()
 	r.Damage, r.Stored = store.Damage.Lost, store.Damage.Stored
+	if term, err := store.Term(); err == nil && term == 0 && end == 0 { // a refused start has created the file
+		r.Damage = errNoLog
+	}
 	for err == nil && r.Last.Index < end {
 		var l raft.Log
 		switch err = store.GetLog(r.Last.Index+1, &l); {
@@ -164,6 +168,8 @@ func (r *Remains) readLog(ctx context.Context, store *raftlog.Store) error {
 			return nil
 		case err != nil || l.Term < r.Last.Term: // a snapshot has replaced the entries before this one
 			return err
+		case l.Type == raft.LogConfiguration:
+			*members = raft.DecodeConfiguration(l.Data).Servers
 		}
 		r.Last, err = replication.Mark{Term: l.Term, Index: l.Index}, ctx.Err()
 	}

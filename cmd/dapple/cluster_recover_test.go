@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"time"
 
@@ -115,7 +116,13 @@ func TestRecoveryNamesAMissingFile(t *testing.T) {
 		var out bytes.Buffer
 		require.Zero(t, run(t.Context(), []string{"cluster", "recover", "--data-dir", dir}, &out, &out), out.String())
 		require.Regexp(t, "MAY BE LOST: .*"+file, out.String())
+		require.NotRegexp(t, "other node|several nodes", out.String(), "the log or the state has the members too")
 		require.True(t, maps.Equal(before, contentsBelow(t, dir)), "the dry run has changed a file")
+
+		require.Equal(t, exitIncomplete, <-serveFolder(t, dir).code) // which creates an empty raft.db
+		out.Reset()
+		require.Zero(t, run(t.Context(), []string{"cluster", "recover", "--data-dir", dir}, &out, &out), out.String())
+		require.Regexp(t, "MAY BE LOST: .*"+file, out.String())
 	}
 }
 
@@ -134,4 +141,32 @@ func TestDeletedFilesStopTheNode(t *testing.T) {
 	require.NotEqual(t, http.StatusCreated, status, text)
 	require.Equal(t, exitIncomplete, <-n.code, "%s", &n.stderr)
 	require.NotContains(t, n.stderr.String(), "other node")
+}
+
+// A recovery needs neither the term nor the vote, so damage to them costs no write.
+func TestRecoverFromADamagedTermOrVote(t *testing.T) {
+	t.Parallel()
+	n := serveScopes(t, 10)
+	killed := copyRunning(t, n.dir)
+	require.Zero(t, n.ends(), "%s", &n.stderr)
+	for _, c := range []struct {
+		from, key string
+		offset    int // of the damaged byte, from the end of the key
+	}{
+		{killed, "JournalTerm", 7}, {killed, "LastVoteTerm", 7}, {killed, "CurrentTerm", 0}, {killed, "CurrentTerm", -1}, {n.dir, "CurrentTerm", 7},
+	} {
+		dir := copyRunning(t, c.from)
+		damage(t, dir, raftlog.FileName, func(b []byte) []byte {
+			for _, at := range regexp.MustCompile(c.key).FindAllIndex(b, -1) { // old pages have the key too
+				b[at[1]+c.offset] ^= 1
+			}
+			return b
+		})
+		refusing := serveFolder(t, dir)
+		require.Contains(t, []int{exitLogDamaged, exitIncomplete}, <-refusing.code, "%+v", c)
+		var out bytes.Buffer
+		require.Zero(t, run(t.Context(), []string{"cluster", "recover", "--data-dir", dir, "--yes"}, &out, &out), out.String())
+		require.NotContains(t, out.String(), "LOST", "%+v", c)
+		requireScopes(t, dir, 10)
+	}
 }

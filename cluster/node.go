@@ -32,6 +32,16 @@ type Node struct {
 // Start opens the node's folder and its port, and returns. Forming, joining and everything after
 // run in the background until Shutdown. ctx bounds only Start itself.
 func Start(ctx context.Context, cfg Config) (*Node, error) {
+	n, err := Open(ctx, cfg)
+	if err == nil {
+		n.Join()
+	}
+	return n, err
+}
+
+// Open is Start without contact to other nodes, which begins with Join. A caller whose own start may still fail
+// thus leaves no dead member behind. Shutdown may be called without Join.
+func Open(ctx context.Context, cfg Config) (*Node, error) {
 	c := core.New(cfg)
 	n := &Node{core: c, join: &join.Joiner{Core: c}}
 	n.watch = watch.New(c, n.join)
@@ -46,11 +56,15 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 		return nil, fmt.Errorf("cluster: %w", errors.Join(err, n.core.CloseParts(false)))
 	}
 	n.watch.MeasureDisk()
+	return n, nil
+}
+
+// Join lets a node from Open form, join or rejoin its cluster in the background. Call it once.
+func (n *Node) Join() {
 	n.core.Transport.Start()
 	n.core.Tasks.Go(n.watch.WatchDisk)
 	n.core.Tasks.Go(n.time.run)
 	n.core.Tasks.Go(n.live)
-	return n, nil
 }
 
 // Failed delivers the error after which the node does nothing more, once. The process should end.

@@ -102,7 +102,7 @@ func (n *Node) open(ctx context.Context, cfg Config) (err error) {
 		return err
 	}
 	clusterConfig.Reserve = reserve
-	if n.cluster, err = cluster.Start(ctx, clusterConfig); err != nil {
+	if n.cluster, err = cluster.Open(ctx, clusterConfig); err != nil {
 		return err
 	}
 	n.backups = &backupSource{machine: n.machine, node: cfg.NodeID, version: cfg.Version, made: n.rememberBackups(cfg.DataDir)}
@@ -127,6 +127,7 @@ func (n *Node) open(ctx context.Context, cfg Config) (err error) {
 	if err = n.serveDebug(ctx, cfg.DebugAddr); err != nil {
 		return fmt.Errorf("debug-addr: %w", err)
 	}
+	n.cluster.Join()
 	watchCtx, stop := context.WithCancel(context.Background())
 	n.stop = stop
 	n.watch.Go(func() { n.watchCluster(watchCtx) })

@@ -1,12 +1,15 @@
 package node_test
 
 import (
+	"net"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 	"github.com/dapple-catalogue/dapple/node"
 )
@@ -62,4 +65,26 @@ func TestNoFirstPassword(t *testing.T) {
 	<-n.Done()
 	require.ErrorIs(t, n.Err(), node.ErrSettings)
 	require.NoError(t, n.Close(t.Context()))
+}
+
+// A node that cannot start must not form or join a cluster first: it would stay behind as a member that never responds.
+func TestFailedStartJoinsNoCluster(t *testing.T) {
+	t.Parallel()
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer func() { require.NoError(t, taken.Close()) }()
+	for name, change := range map[string]func(*node.Config){
+		"http":  func(c *node.Config) { c.HTTPAddr = taken.Addr().String() },
+		"admin": func(c *node.Config) { c.AdminAddr = taken.Addr().String() },
+		"debug": func(c *node.Config) { c.DebugAddr = taken.Addr().String() },
+	} {
+		c := node.Config{NodeID: "n", DataDir: t.TempDir(), HTTPAddr: "127.0.0.1:0", ClusterAddr: "127.0.0.1:0", ClusterAdvertise: "127.0.0.1:1"}
+		c.RootUser, c.RootPassword, c.RootPasswordHash = "root", "a long password", "unused"
+		change(&c)
+		_, err := node.Start(t.Context(), c)
+		require.ErrorIs(t, err, syscall.EADDRINUSE, name)
+		identity, err := nodefile.LoadIdentity(c.DataDir)
+		require.NoError(t, err)
+		require.Empty(t, identity.Cluster, name)
+	}
 }

@@ -85,7 +85,7 @@ func (n *Node) committed() commitMessage {
 	switch {
 	case c == nil || !v.Leading:
 		return commitMessage{NotReady: "the leader has just changed"}
-	case !now.Known && now.Doubt > 0: // a single voter stays ready, so that the operator can reach it and confirm the time
+	case !now.Held && now.Doubt > 0: // a single voter stays ready, so that the operator can reach it and confirm the time
 		return commitMessage{NotReady: n.time.doubt(now).Message}
 	case !v.Ready:
 		return commitMessage{NotReady: "the new leader has not caught up"}

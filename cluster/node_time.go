@@ -24,13 +24,14 @@ func (n *Node) CheckTime() (now time.Time, held time.Duration, err error) {
 }
 
 // TimeDoubt returns the distance between the times that may be right: after a large jump of a single voter's clock,
-// or while the voters that answer disagree after a restart. Unless it is 0, a leader refuses writes.
+// or while the voters that respond cannot confirm a time. Unless it is 0, a leader refuses writes.
 func (n *Node) TimeDoubt() time.Duration { return n.time.Read().Doubt }
 
 // ExpiryPaused reports whether lifetimes must not expire now, because the time is not confirmed or the
 // log time is ahead of it.
 func (n *Node) ExpiryPaused() bool {
-	return !n.time.Read().Sure() || n.time.logAhead() > 0
+	r := n.time.Read()
+	return !r.Sure() || n.time.logAhead(r) > 0
 }
 
 // ConfirmTime tells a single voter that its clock is right after a jump, so writes resume. now is the

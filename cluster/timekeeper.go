@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -153,9 +152,15 @@ func (t *timekeeper) doubt(r clock.Reading) *command.Error {
 		return command.Errorf(command.CodeNotReady, "the clock of %s shows %s, which is %s the last trusted time, so writes are refused: "+
 			"if the clock is right, run 'dapple cluster confirm-time'; otherwise set it",
 			t.core.Config.NodeID, showTime(r.Wall), clock.Describe(r.Wall.Sub(r.Now)))
+	case r.Doubt > 0 && r.Known:
+		return command.Errorf(command.CodeNotReady, "the clock of %s is %s the last agreed time, and no other voter confirms either time, "+
+			"so writes are refused: set the clocks that are wrong, or start the missing voters", t.core.Config.NodeID, clock.Describe(r.Wall.Sub(r.Now)))
 	case r.Doubt > 0:
 		return command.Errorf(command.CodeNotReady, "the clocks of the voters disagree by %s, and no majority agrees on a time, so writes are refused: "+
 			"set the clock that is wrong, or start the missing voters", r.Doubt.Round(time.Second))
+	case t.logAhead(r) > 0:
+		return command.Errorf(command.CodeNotReady, "the log time is %s the clocks, so writes are refused: if the clocks are right, wait that long, "+
+			"or set the log time back with 'dapple cluster recover --reset-time'", clock.Describe(t.logAhead(r)))
 	}
 	return nil
 }
@@ -191,10 +196,10 @@ func (t *timekeeper) logTime() time.Time {
 	return time.Time{}
 }
 
-// logAhead returns how far the log time is ahead of the trusted time, or 0 if that is too little to matter.
-func (t *timekeeper) logAhead() time.Duration {
-	logged := t.logTime()
-	if ahead := logged.Sub(t.Read().Now); ahead > clock.JumpLimit {
+// logAhead returns how far the log time is ahead of a sure reading, or 0 if that is too little to matter. The log
+// time never goes back, so a new write would get it as its date.
+func (t *timekeeper) logAhead(r clock.Reading) time.Duration {
+	if ahead := t.logTime().Sub(r.Now); r.Sure() && ahead > clock.JumpLimit {
 		return ahead
 	}
 	return 0
@@ -208,10 +213,8 @@ func (t *timekeeper) weighAlarms() {
 	} else {
 		t.core.Alarms.Clear(alarm.ClockJump, id)
 	}
-	if ahead := t.logAhead(); ahead > 0 && r.Sure() && t.core.IsLeader() {
-		t.core.Alarms.Raise(alarm.LogTime, id, fmt.Sprintf(
-			"%s: the log time is %s the clocks, so expiry is paused. If the clocks are right, wait that long, "+
-				"or set the log time back with 'dapple cluster recover --reset-time'", name, clock.Describe(ahead)))
+	if t.logAhead(r) > 0 && t.core.IsLeader() {
+		t.core.Alarms.Raise(alarm.LogTime, id, name+": "+t.doubt(r).Message)
 	} else {
 		t.core.Alarms.Clear(alarm.LogTime, id)
 	}

@@ -69,6 +69,7 @@ type Machine struct {
 	ownWork      atomic.Int64  // see OwnWork
 	level        atomic.Uint64 // a feature level that the state has reached
 	position     publishedPosition
+	logTime      atomic.Int64 // in microseconds
 	clusterID    atomic.Pointer[[16]byte]
 	waiters      waiters
 	digests      *digests
@@ -170,12 +171,16 @@ func (m *Machine) publishIndex() {
 	if at := m.state.applied; !m.position.advanceInTerm(at) {
 		m.position.set(at, m.state.terms)
 	}
+	m.logTime.Store(m.state.time)
 	m.applied.Store(m.state.applied.index)
 	m.waiters.advanceTo(m.state.applied.index)
 }
 
 // AppliedIndex returns the index of the last entry that new views show.
 func (m *Machine) AppliedIndex() uint64 { return m.applied.Load() }
+
+// LogTime returns the log time of the last applied entry. It does not block.
+func (m *Machine) LogTime() time.Time { return time.UnixMicro(m.logTime.Load()) }
 
 // Pace returns the pauses of the accounts whose commands this node was slow to apply.
 func (m *Machine) Pace() *share.Pace { return &m.pace }

@@ -50,6 +50,7 @@ func TestLogTimeIsSetBack(t *testing.T) {
 	one.WaitReady()
 	c.login()
 	soon(t, "no alarm", func() bool { return c.hasAlarm("log_time_ahead") })
+	c.requireRefusal("dapple cluster recover --reset-time")
 
 	one.StopNode(0)
 	_, err := node.RecoverAt(t.Context(), dir, false, time.Now())

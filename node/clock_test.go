@@ -258,3 +258,25 @@ func TestTokenFromTheFuture(t *testing.T) {
 	soon(t, "not ready", func() bool { return c.status(http.MethodGet, "/readyz", nil) == http.StatusOK })
 	require.Equal(t, http.StatusUnauthorized, c.status(http.MethodGet, "/accounts/whoami", nil))
 }
+
+// The clock of a single node was some days ahead during a write. No later write gets that date.
+func TestNoWriteWhileTheLogTimeIsAhead(t *testing.T) {
+	t.Parallel()
+	var clocks wallClocks
+	one := testcluster.Start(t, 1, clocks.configure)
+	c := withScope(t, one.URLs()[0])
+	clocks.set(0, 3*day)
+	c.login()
+	c.addDataset("early", year)
+	clocks.set(0, 0)
+	c.login()
+	c.requireRefusal("dapple cluster confirm-time")
+	c.must(http.MethodPut, "/cluster/time", map[string]any{"time": time.Now()})
+	c.requireRefusal("the log time is 7")
+	require.Contains(t, c.must(http.MethodGet, "/cluster/status", nil), `"not_ready"`)
+	c.must(http.MethodGet, "/readyz", nil)
+
+	clocks.set(0, 3*day)
+	c.login()
+	require.InDelta(t, 3*day, c.addDataset("late", year), float64(10*time.Minute))
+}

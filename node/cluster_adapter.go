@@ -2,9 +2,7 @@ package node
 
 import (
 	"context"
-	"time"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/fsm"
@@ -32,20 +30,6 @@ func (m machine) Registered() ([]*command.RegisterSession, error) {
 		}
 	}
 	return sessions, nil
-}
-
-// LogTime returns the time of the last entry in the state, or the zero time if the state has failed.
-func (m machine) LogTime() time.Time {
-	v, err := m.View()
-	if err != nil {
-		return time.Time{}
-	}
-	defer v.Close()
-	_, written, err := kv.Clock(v)
-	if err != nil {
-		return time.Time{}
-	}
-	return time.UnixMicro(written)
 }
 
 // leaderLog is the log as the archive reads it.

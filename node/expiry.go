@@ -68,13 +68,3 @@ func lifetimesDue(v kv.View, now int64, size *stepSize) (due, error) {
 	}
 	return due{}, nil
 }
-
-// unlessPaused returns a finder that finds nothing while expiry is paused.
-func (n *Node) unlessPaused(find finder) finder {
-	return func(v kv.View, now int64, size *stepSize) (due, error) {
-		if n.cluster.ExpiryPaused() {
-			return due{}, nil
-		}
-		return find(v, now, size)
-	}
-}

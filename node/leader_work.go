@@ -27,11 +27,11 @@ type chore struct {
 func (n *Node) chores(cfg *Config) []chore {
 	keys := keyRotation{cfg.SigningKeyAge, cfg.Auth.LongestLogin(cfg.Logins.TokenLifetime)}
 	return []chore{
-		{cfg.ExpiryInterval, "the end of temporary unavailability could not be proposed", n.inSteps(n.unlessPaused(unavailabilityDue))},
+		{cfg.ExpiryInterval, "the end of temporary unavailability could not be proposed", n.inSteps(unavailabilityDue)},
 		{cfg.ExpiryInterval, "indexes could not be completed", n.inSteps(indexDue)},
 		{indexQueueInterval, "new files could not be moved into the metadata index", n.inSteps(indexQueueDue())},
-		{cfg.ExpiryInterval, "the end of DIDs could not be proposed", n.inSteps(n.unlessPaused(lifetimesDue))},
-		{cfg.ExpiryInterval, "suspicious replicas could not be declared bad", n.inSteps(n.unlessPaused(suspectsDue()))},
+		{cfg.ExpiryInterval, "the end of DIDs could not be proposed", n.inSteps(lifetimesDue)},
+		{cfg.ExpiryInterval, "suspicious replicas could not be declared bad", n.inSteps(suspectsDue())},
 		{cfg.ExpiryInterval, "signing keys could not be rotated", func(ctx context.Context) error { return n.rotateKeys(ctx, keys) }},
 		{cfg.ChangesTrimInterval, "old changes could not be dropped", func(ctx context.Context) error { return n.trimChanges(ctx, &cfg.LeaderWork) }},
 		{cfg.DigestInterval, "the states could not be compared", n.digestStates},
@@ -55,7 +55,7 @@ func (n *Node) whileLeading(ctx context.Context, c chore) {
 
 // ifLeading runs work if this node leads and may date writes.
 func (n *Node) ifLeading(ctx context.Context, complaint string, work func(context.Context) error) {
-	if !n.cluster.IsLeader() || n.cluster.TimeDoubt() > 0 {
+	if !n.cluster.IsLeader() || n.cluster.ExpiryPaused() {
 		return
 	}
 	// A node that has just lost the lead may be refused; the next leader does the work.
@@ -98,7 +98,7 @@ const slowMember = 300 * time.Millisecond
 // that keep up have applied the last but one: they stay busy, and have at most two to apply.
 func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) error {
 	before := uint64(0) // index of the last command in the log
-	for ctx.Err() == nil && n.cluster.IsLeader() {
+	for ctx.Err() == nil && n.cluster.IsLeader() && !n.cluster.ExpiryPaused() {
 		next, err := readState(n, func(v kv.View) (due, error) { return find(v, n.cluster.Now().UnixMicro(), size) })
 		if err != nil || next.message == nil {
 			return err

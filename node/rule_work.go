@@ -30,16 +30,6 @@ func rulesDue(v kv.View, now int64, size *stepSize) (due, error) {
 	return due{number: command.TypeCarryOutRules, message: c}, nil
 }
 
-// withoutRuleEnds is a view in which no rule is due to expire.
-type withoutRuleEnds struct{ kv.View }
-
-func (v withoutRuleEnds) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
-	if len(low) > 0 && low[0] == kv.TableRuleEnd {
-		return nil
-	}
-	return v.View.Scan(low, high, visit)
-}
-
 // idleLook is the interval at which the leader looks for due rules while nothing is written. Those are
 // rules that expire at a set time.
 const idleLook = time.Second
@@ -48,13 +38,7 @@ const idleLook = time.Second
 // large collections, and ends and repairs rules. It looks after each change, at most once per interval,
 // and returns when ctx ends.
 func (n *Node) carryOutRules(ctx context.Context, interval time.Duration) {
-	work := n.inSteps(func(v kv.View, now int64, size *stepSize) (due, error) {
-		next, err := rulesDue(v, now, size)
-		if next.message != nil && n.cluster.ExpiryPaused() { // rules still lock files and are repaired
-			return rulesDue(withoutRuleEnds{v}, now, size)
-		}
-		return next, err
-	})
+	work := n.inSteps(rulesDue)
 	for ctx.Err() == nil {
 		seen := n.machine.AppliedIndex()
 		n.ifLeading(ctx, "rules could not be carried out", work)

@@ -21,17 +21,17 @@ func (k *Keeper) WeighAlone(logTime time.Time) {
 	case !next.held:
 		next.held, next.heldAt = true, elapsed
 	}
-	next.own, next.alone = own, true
+	next.own, next.alone, next.spread = own, true, 0
 	k.state.Store(&next)
 }
 
 // admits reports whether a single voter follows a clock with an origin: at most DowntimeLimit ahead of the trusted
-// time, and not before the time that the node had reached. So a clock that was set back is admitted when it has
-// caught up, as it would be after a restart.
+// time, and not before the time that the node had reached. So a clock that was set back by at most
+// catchUpLimit is admitted when it has caught up.
 func (s *state) admits(own time.Time, elapsed time.Duration) bool {
 	var waited time.Duration
 	if s.held {
-		waited = elapsed - s.heldAt
+		waited = min(elapsed-s.heldAt, catchUpLimit-JumpLimit)
 	}
 	return within(own, s.origin.Add(-waited), DowntimeLimit+waited)
 }

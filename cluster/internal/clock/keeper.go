@@ -18,6 +18,9 @@ const (
 	// JumpLimit is the largest step back that a single voter follows at once. A higher value raises fewer
 	// alarms, but lets lifetimes expire that much earlier.
 	JumpLimit = time.Minute
+	// catchUpLimit is the largest step back after which a single voter resumes by itself, once its clock has caught
+	// up. It covers the steps of ntpd, which gives up at an offset of 1,000 s.
+	catchUpLimit = 20 * time.Minute
 	// DowntimeLimit is the longest sleep or stop after which a node still finds its clock plausible. A node
 	// cannot tell either from a clock that is ahead.
 	DowntimeLimit = 7 * 24 * time.Hour
@@ -56,7 +59,8 @@ type state struct {
 	// held is set while a single voter does not follow a jump. heldAt is the age of the Keeper at that jump.
 	held   bool
 	heldAt time.Duration
-	// spread is the distance between the voters' clocks, if that is why there is no trusted time.
+	// spread is set while no majority agrees on a time. Without a trusted time, it is the distance between the voters'
+	// clocks. With one that no clock agrees with, it is the distance between that time and this node's clock.
 	spread time.Duration
 }
 
@@ -81,21 +85,21 @@ type Reading struct {
 	Wrong bool
 	// Undecided is set from a jump of the wall clock until the next decision.
 	Undecided bool
-	// Doubt is the distance between the times that may be right: the size of a held jump, or the disagreement
-	// of the voters before there is a trusted time. Nothing may be dated unless Doubt is 0.
+	// Doubt is the distance between the times that may be right: the size of a jump that nothing confirms, or
+	// the disagreement of the voters before there is a trusted time. Nothing may be dated unless Doubt is 0.
 	Doubt time.Duration
 }
 
 // Sure reports whether Now is a trusted time that is not in doubt.
-func (r Reading) Sure() bool { return r.Known && !r.Held }
+func (r Reading) Sure() bool { return r.Known && !r.Undecided && r.Doubt == 0 }
 
 // Read returns the time. It does not block.
 func (k *Keeper) Read() Reading {
 	s := k.state.Load()
 	wall := k.wall().Round(0) // a clock of tests may shift the monotonic reading too
-	r := Reading{Now: wall, Wall: wall, Known: !s.origin.IsZero(), Held: s.held}
+	r := Reading{Now: wall, Wall: wall, Known: !s.origin.IsZero(), Held: s.held, Doubt: s.spread}
 	if !r.Known {
-		r.Wrong, r.Doubt = !k.plausible(wall), s.spread
+		r.Wrong = !k.plausible(wall)
 		if wall.Before(k.saved.Time) {
 			r.Now = k.saved.Time
 		}

@@ -196,3 +196,40 @@ func TestRestartAlone(t *testing.T) {
 		require.False(t, h.Read().Held, "a jump to the time of the log is a correction")
 	})
 }
+
+// A clock that has stepped back far stays in doubt, even after it has passed the date of the last write.
+func TestWaitingConfirmsOnlyASmallStepBack(t *testing.T) {
+	for step, resumes := range map[time.Duration]bool{2 * time.Minute: true, 15 * time.Minute: true, time.Hour: false, 3 * day: false} {
+		synctest.Test(t, func(t *testing.T) {
+			h := start(0, Saved{})
+			h.WeighAlone(time.Time{})
+			h.ahead = -step
+			h.WeighAlone(time.Time{})
+			require.True(t, h.Read().Held)
+			time.Sleep(step)
+			h.WeighAlone(time.Time{})
+			require.Equal(t, resumes, h.Read().Sure(), step)
+		})
+	}
+}
+
+// All hosts have slept, and the network is not back yet. The trusted time has slept too, so it must date nothing.
+func TestFailedPollAfterASleep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := start(0, Saved{})
+		h.poll(5, 0, 0)
+		h.poll(5)
+		require.True(t, h.Read().Sure(), "its own clock agrees with the trusted time")
+		h.ahead = time.Hour
+		require.False(t, h.Read().Sure(), "other nodes must not adopt its time")
+		for _, others := range [][]time.Duration{{}, {time.Hour}, {time.Hour, year}} {
+			h.poll(5, others...)
+			require.Equal(t, time.Hour, h.Read().Doubt, others)
+		}
+		h.poll(5, 0, year)
+		require.Zero(t, h.Read().Doubt, "the clock of another voter agrees with the trusted time")
+		h.poll(5, time.Hour, time.Hour)
+		require.True(t, h.Read().Sure())
+		require.Equal(t, time.Hour, h.off())
+	})
+}

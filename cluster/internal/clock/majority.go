@@ -27,7 +27,8 @@ type Poll struct {
 }
 
 // Weigh adopts the time of a majority of the voters. Without a majority, a trusted time keeps running by the
-// monotonic clock. A node that has none yet adopts the trusted time of another voter, or remains without one.
+// monotonic clock, but is in doubt unless some clock agrees with it: the host may have slept. A node that has no
+// trusted time yet adopts that of another voter, or remains without one.
 func (k *Keeper) Weigh(p Poll) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -54,6 +55,10 @@ func (k *Keeper) Weigh(p Poll) {
 	case !p.Complete:
 		return
 	case !next.origin.IsZero():
+		next.spread = 0
+		if !slices.ContainsFunc(append(clocks, own), func(c time.Time) bool { return agree(c, next.origin) }) {
+			next.spread = own.Sub(next.origin).Abs()
+		}
 	case len(sure) > 0:
 		next = state{origin: slices.MinFunc(sure, time.Time.Compare)}
 	case 2*len(clocks) > p.Voters:

@@ -4,6 +4,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/graph"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
@@ -50,6 +51,8 @@ type changedDID struct {
 	meta    did.MetadataEdits   // changes by the command
 	planned []did.MetadataEntry // set when the command registers the new file
 	events  did.WideInt         // to add to the events of a dataset
+
+	corrected custody.Checksums // replace those of a file
 }
 
 // edge leads from a collection to a child, or from an archive to a constituent.
@@ -321,6 +324,12 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 		}
 		if !d.events.IsZero() {
 			if err := did.AddEvents(tx, c.at, d.ref, d.did, d.events.Low()); err != nil {
+				return err
+			}
+			d.changed = true
+		}
+		if d.corrected != (custody.Checksums{}) {
+			if err := d.corrected.Correct(tx, c.at, d.ref, d.did); err != nil {
 				return err
 			}
 			d.changed = true

@@ -318,7 +318,11 @@ func (c *didChanges) setMetadata(d *changedDID, m *command.DIDMetadata, recursiv
 	if err := c.schema.CheckMetadata(m.Set); err != nil {
 		return err
 	}
-	set, err := did.ValidateMetadata(c.v, c.at, d.did.Type, m.Set)
+	values, err := c.takeChecksums(d, m.Set)
+	if err != nil {
+		return err
+	}
+	set, err := did.ValidateMetadata(c.v, c.at, d.did.Type, values)
 	if err != nil {
 		return err
 	}

@@ -51,13 +51,13 @@ func (c *planCheck) vouch(p *plannedFile, f *command.NewFile) error {
 	return err
 }
 
-// fill gives a known file the checksums that it lacks, since kv.Level10.
+// fill gives a known file the checksums that it lacks, if the account may add them.
 func (c *planCheck) fill(p *plannedFile, f *command.NewFile) error {
 	missing := custody.Checksums{Adler32: f.Adler32, MD5: f.Md5}.Missing(p.d)
 	if missing == (custody.Checksums{}) {
 		return nil
 	}
-	if fills, err := kv.Reached(c.v, kv.Level10); err != nil || !fills {
+	if fills, err := c.plan.witness.MayAddChecksum(p.ref, p.d); err != nil || !fills {
 		return err
 	}
 	if err := names.CheckChecksums(f); err != nil {

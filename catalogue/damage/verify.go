@@ -35,7 +35,7 @@ func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, erro
 		reason := "there is no such replica"
 		if found {
 			reading := &custody.Reading{Checksums: custody.Checksums{Adler32: f.GetAdler32(), MD5: f.GetMd5()}, Compared: f.GetCompared()}
-			if err := reading.NoteMover(tx, at.Issuer, r.File()); err != nil {
+			if err := reading.NoteOrigin(tx, at.Issuer, element.ID, r.File()); err != nil {
 				return nil, err
 			}
 			reason = verifyReplica(edits, r, f, reading)

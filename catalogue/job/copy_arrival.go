@@ -88,19 +88,18 @@ func (a arrivals) write(tx changes.Tx, at kv.Stamp) error {
 // catalogue knows, it also verifies the source, provided that the reporter is a mover there too.
 func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.EditedReplica) (*custody.Reading, error) {
 	reading := &custody.Reading{Checksums: checksumsOf(report)}
-	if r.File().Adler32 != "" || r.File().MD5 != "" { // every mover gives a file its first checksum by its first copy
-		if err := reading.NoteMover(v, at.Issuer, r.File()); err != nil {
-			return nil, err
-		}
-	}
-	if report.Source == "" {
-		return reading, nil
-	}
 	source, err := rse.GetShared(v, report.Source)
 	if command.CodeOf(err) == command.CodeRSENotFound {
-		return reading, nil
+		source, err = &rse.RSE{}, nil
 	}
 	if err != nil {
+		return nil, err
+	}
+	reporter := at.Issuer
+	if r.File().Adler32 == "" && r.File().MD5 == "" { // the first checksum may come from the mover of the destination
+		reporter = ""
+	}
+	if err := reading.NoteOrigin(v, reporter, source.ID, r.File()); err != nil {
 		return nil, err
 	}
 	i, found := r.File().Replica(source.ID)

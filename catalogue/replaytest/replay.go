@@ -130,7 +130,7 @@ func (m *State) changeDID(t require.TestingT, did did.FullName, e *changes.Event
 		return
 	}
 	if sum := map[string]*string{"adler32": &d.Adler32, "md5": &d.MD5}[e.Key]; sum != nil {
-		require.Empty(t, *sum, "only an unknown checksum is filled")
+		require.NotEqual(t, *sum, strings.Trim(e.Value, `"`), "an event fills or corrects a checksum")
 		*sum = strings.Trim(e.Value, `"`)
 		m.DIDs[did] = d
 		return

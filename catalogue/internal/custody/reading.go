@@ -50,6 +50,19 @@ func (c Checksums) Note(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) {
 	}
 }
 
+// Correct replaces checksums of a file. Its replicas stop being verified, because movers have compared them with
+// the old checksums. The caller stores d.
+func (c Checksums) Correct(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
+	d.Adler32, d.MD5 = cmp.Or(c.Adler32, d.Adler32), cmp.Or(c.MD5, d.MD5)
+	c.Note(tx, at, ref, d)
+	var counters rse.CounterChanges
+	for i, was := range d.Replicas {
+		d.Replicas[i].Verified = 0
+		Track(tx, &counters, ref, d.Bytes, &was, &d.Replicas[i])
+	}
+	return rse.AdjustCounters(tx, at, &counters)
+}
+
 // Reading holds the result of a mover's reading or writing a whole replica. Its checksums do not contradict
 // the catalogue.
 type Reading struct {
@@ -58,13 +71,16 @@ type Reading struct {
 	Compared bool
 	// Secondhand is set if the content was copied from a replica that is adopted or changed.
 	Secondhand bool
-	// Foreign is set if the mover may give the file no checksum. NoteMover sets it.
+	// Foreign is set if the mover may give the file no checksum. NoteOrigin sets it.
 	Foreign bool
 }
 
-// NoteMover sets Foreign unless the account is the mover at the oldest replica of the file that is vouched for. After a
+// NoteOrigin sets Foreign unless the checksums come from the oldest replica of the file that is vouched for. After a
 // wrong checksum from one site, movers would replace the sound replicas at all other sites.
-func (r *Reading) NoteMover(v kv.View, mover string, d *did.DID) error {
+//
+// mover must be the mover at that replica's RSE, unless it is "". Since kv.Level11, it must also have read that replica:
+// readAt is the number of the RSE at which it has read the file, or 0.
+func (r *Reading) NoteOrigin(v kv.View, mover string, readAt uint32, d *did.DID) error {
 	if r.Missing(d) == (Checksums{}) {
 		return nil
 	}
@@ -76,6 +92,10 @@ func (r *Reading) NoteMover(v kv.View, mover string, d *did.DID) error {
 	}
 	if oldest == nil {
 		return nil
+	}
+	level11, err := kv.Reached(v, kv.Level11)
+	if r.Foreign = level11 && readAt != oldest.RSE; err != nil || r.Foreign || mover == "" {
+		return err
 	}
 	element, err := rse.SharedByID(v, oldest.RSE)
 	if err != nil {

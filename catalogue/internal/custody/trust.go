@@ -64,9 +64,38 @@ func WitnessNamed(v kv.View, name string, element *rse.RSE) (Witness, error) {
 	return Witness{v: v, name: name, ID: a.ID}, nil
 }
 
+// WitnessNumbered is NewWitness for the account with a number.
+func WitnessNumbered(v kv.View, id uint32, element *rse.RSE) (Witness, error) {
+	name, err := kv.AccountName(v, id)
+	if err != nil {
+		return Witness{}, err
+	}
+	return NewWitness(v, &account.Account{Name: name, ID: id}, element)
+}
+
 // Vouches reports whether the account may vouch for a replica of a file: it is trusted, or owns the file or its scope.
 func (w *Witness) Vouches(file kv.Ref, d *did.DID) (bool, error) {
-	if w.Trusted || d.Account == w.ID {
+	if w.Trusted {
+		return true, nil
+	}
+	return w.owns(file, d)
+}
+
+// MayAddChecksum reports whether an account that may vouch for a replica may also give the file a checksum. A checksum
+// decides about the replicas at all RSEs, so trust at one RSE is not enough since kv.Level11.
+func (w *Witness) MayAddChecksum(file kv.Ref, d *did.DID) (bool, error) {
+	if level, err := kv.FeatureLevel(w.v); err != nil || level < kv.Level11 {
+		return level == kv.Level10, err
+	}
+	if admin, err := account.IsAdmin(w.v, w.name); err != nil || admin {
+		return admin, err
+	}
+	return w.owns(file, d)
+}
+
+// owns reports whether the account owns a file or its scope.
+func (w *Witness) owns(file kv.Ref, d *did.DID) (bool, error) {
+	if d.Account == w.ID {
 		return true, nil
 	}
 	if file.Scope != w.scope {
@@ -81,11 +110,7 @@ func (w *Witness) Vouches(file kv.Ref, d *did.DID) (bool, error) {
 
 // MayVouch is Witness.Vouches for the account with a number.
 func MayVouch(v kv.View, id uint32, element *rse.RSE, file kv.Ref, d *did.DID) (bool, error) {
-	name, err := kv.AccountName(v, id)
-	if err != nil {
-		return false, err
-	}
-	w, err := NewWitness(v, &account.Account{Name: name, ID: id}, element)
+	w, err := WitnessNumbered(v, id, element)
 	if err != nil {
 		return false, err
 	}

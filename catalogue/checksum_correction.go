@@ -1,0 +1,46 @@
+package catalogue
+
+import (
+	"cmp"
+	"maps"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// takeChecksums plans the correction of a file's checksums if an administrator sets the metadata keys adler32 or md5,
+// since kv.Level11. It returns the other keys. For all other accounts, the two keys stay reserved.
+func (c *didChanges) takeChecksums(d *changedDID, set map[string]string) (rest map[string]string, err error) {
+	if cmp.Or(set["adler32"], set["md5"]) == "" || d.did.Type != command.TypeFile {
+		return set, nil
+	}
+	if reached, err := kv.Reached(c.v, kv.Level11); err != nil || !reached {
+		return set, err
+	}
+	if admin, err := account.IsAdmin(c.v, c.at.Issuer); err != nil || !admin {
+		return set, err
+	}
+	rest = maps.Clone(set)
+	if d.corrected.Adler32, err = takeChecksum(rest, "adler32", 8, d.did.Adler32); err == nil {
+		d.corrected.MD5, err = takeChecksum(rest, "md5", 32, d.did.MD5)
+	}
+	return rest, err
+}
+
+// takeChecksum removes a key from metadata. It returns the key's checksum, or "" if that is absent or the known one.
+func takeChecksum(set map[string]string, key string, digits int, known string) (string, error) {
+	value, given := set[key]
+	delete(set, key)
+	text, isText := did.TextOf(value)
+	if given && (!isText || !names.IsHex(text, digits)) {
+		return "", command.Errorf(command.CodeInvalidMetadata, "the metadata key '%s' must be a text of %d hexadecimal digits, not %.80s", key, digits, value)
+	}
+	if !given || strings.EqualFold(text, known) {
+		return "", nil
+	}
+	return strings.ToLower(text), nil
+}

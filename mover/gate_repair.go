@@ -86,6 +86,11 @@ func (m *Mover) recordDisplaced(ctx context.Context, job *copyJob, file storage.
 			return none, fmt.Errorf("the catalogue does not know it; move it away, or quarantine it with dapple check: %w", err)
 		}
 	}
+	if isRepair && job.Adler32 != "" && job.MD5 != "" && !job.md5OfSource { // the copy itself compares only one checksum
+		if _, err := m.readChecksums(ctx, from, &job.DeletionJob); err != nil {
+			return none, fmt.Errorf("the source must match both checksums: %w", err)
+		}
+	}
 	entry, err := m.addTrash(ctx, trashRequest{Job: job.Job, Repair: true, oldNode: oldNode}, info)
 	switch {
 	case err != nil || entry.ID != 0:

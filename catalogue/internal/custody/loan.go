@@ -57,7 +57,8 @@ func (r *Rights) MayGiveUp(v kv.View, l *Lock) (bool, error) {
 	return r.mayDelete(v, owner, l)
 }
 
-// mayDelete reports whether an account owns the file or its scope, is an administrator, or may delete replicas at the RSE.
+// mayDelete reports whether an account owns the file or its scope, or may delete replicas at the RSE, or is trusted there.
+// Below kv.Level11, the only trusted accounts that count are administrators.
 func (r *Rights) mayDelete(v kv.View, id uint32, l *Lock) (bool, error) {
 	if id == l.Record.Account {
 		return true, nil
@@ -74,7 +75,14 @@ func (r *Rights) mayDelete(v kv.View, id uint32, l *Lock) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	level11, err := kv.Reached(v, kv.Level11)
+	if err != nil {
+		return false, err
+	}
 	may, err := account.IsAdmin(v, name)
+	if err == nil && !may && level11 {
+		may, err = IsTrusted(v, name, element)
+	}
 	if err == nil && !may {
 		may, err = ownsScope(v, name, key.scope)
 	}

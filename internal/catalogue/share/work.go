@@ -127,11 +127,16 @@ func CheckBytes(size, most int) error {
 	return Work.Refuse(most*mostBytes, "the request contains or stores too many bytes, so name fewer items at once, or shorten the texts")
 }
 
-// Applies reports whether shares limit an account: it is no admin, and the cluster has reached kv.Level10.
+// Applies reports whether shares limit an account. They limit no admin, and no account below kv.Level10. Since
+// kv.Level11, they also spare an account that has account.ActionVouch whatever the RSE.
 func Applies(v kv.View, name string) (bool, error) {
-	if reached, err := kv.Reached(v, kv.Level10); err != nil || !reached || name == "" {
+	level, err := kv.FeatureLevel(v)
+	if err != nil || level < kv.Level10 || name == "" {
 		return false, err
 	}
-	admin, err := account.IsAdmin(v, name)
-	return !admin, err
+	exempt, err := account.IsAdmin(v, name)
+	if err == nil && !exempt && level >= kv.Level11 {
+		exempt, err = account.May(v, name, account.ActionVouch, nil, "")
+	}
+	return !exempt, err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -42,9 +43,12 @@ func (l *deletionLease) addUnlocked(element *rse.RSE, greedy bool) error {
 			return err
 		}
 		l.eviction, missing = command.DeletedForSpace, space.Deletable()
+		if err := l.evictUnread(element, missing); err != nil {
+			return err
+		}
 		missing -= min(missing, l.freed[element.ID])
 	}
-	if missing == 0 {
+	if missing == 0 || l.isFull() {
 		return nil
 	}
 	return l.makeRoom(element, missing)
@@ -61,6 +65,41 @@ type unlocked struct {
 
 func compareUse(a, b unlocked) int {
 	return cmp.Or(cmp.Compare(a.used, b.used), did.CompareRefs(a.file, b.file))
+}
+
+// evictUnread leases the replicas at an RSE that are there only on the word of an ordinary account, until the command
+// frees so many bytes. Since kv.Level11 they go first, so that a file that does not exist evicts only itself.
+func (l *deletionLease) evictUnread(element *rse.RSE, missing uint64) error {
+	if !l.level11 || missing <= l.freed[element.ID] {
+		return nil
+	}
+	if claims, err := rse.GetClaims(l.v, 0, element.ID); err != nil || claims.Stored == 0 {
+		return err
+	}
+	place := scanCursor{key: kv.SystemKey(fmt.Sprintf("reaper/%d/unread", element.ID))}
+	if err := place.load(l.v, l.now); err != nil {
+		return err
+	}
+	entries, err := did.FirstObsolete(l.v, element.ID, false, l.now, place.after, l.looks)
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		if missing <= l.freed[element.ID] || l.isFull() {
+			break
+		}
+		l.looks--
+		place.after = entry.Key
+		one, err := l.unlocked(element, entry)
+		if err == nil && one.used > 0 && custody.IsUnread(one.Replica) {
+			_, err = l.takeUnlocked(element, one)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	l.places = append(l.places, place.at(l.now))
+	return nil
 }
 
 // makeRoom leases the replicas at an RSE that were read least recently, until so many bytes are about to become free.

@@ -15,7 +15,8 @@ import (
 type Claims struct {
 	// Unlocked are the bytes that the account has registered, and that no rule locks. They count against its quota.
 	Unlocked uint64
-	// Unread are the bytes that neither a mover nor a quota backs. They use up the RSE's space for this account only.
+	// Unread are the bytes of replicas that no mover has read, and that a stranger has registered or no rule locks. They
+	// keep no other account from writing to the RSE, and are evicted first.
 	// Stored is the part of them that is said to be at the storage.
 	Unread, Stored uint64
 	// Reported is the value of Stored when the storage last reported its space. Only the sum has it.

@@ -195,7 +195,8 @@ func measureSpace(v kv.View, rse uint32, now int64, byLimit bool) (s Space, err 
 	if err != nil || least <= 0 {
 		return s, err
 	}
-	if keeps, err := kv.Reached(v, kv.Level9); err != nil || !keeps {
+	level, err := kv.FeatureLevel(v)
+	if err != nil || level < kv.Level9 {
 		return s, err
 	}
 	s.MinFree = uint64(least)
@@ -203,7 +204,7 @@ func measureSpace(v kv.View, rse uint32, now int64, byLimit bool) (s Space, err 
 	if err != nil {
 		return s, err
 	}
-	claims, err := GetClaims(v, 0, rse) // bytes that nothing backs evict no cache
+	claims, err := GetClaims(v, 0, rse) // the next report of the storage shows which of them are true
 	if err != nil {
 		return s, err
 	}
@@ -215,6 +216,9 @@ func measureSpace(v kv.View, rse uint32, now int64, byLimit bool) (s Space, err 
 	s.measured = r.Reported
 	if found && now-r.Reported <= reportAge {
 		s.add(minus(plus(plus(r.Free, r.Owed), r.Stored), staying+min(claims.Stored, claims.Reported)), r.Total)
+	}
+	if level >= kv.Level11 { // a registration counts them against the limit, so deletions must too
+		staying = counters.staying()
 	}
 	total, err := getLimit(v, rse, LimitTotal)
 	if total > 0 && byLimit {

@@ -12,17 +12,21 @@ import (
 // ClaimsOf returns the account on whose word a replica of a size is in the counters of its RSE, and what the replica
 // adds to that account's claims. The account is 0 for all other replicas.
 func ClaimsOf(r *did.Replica, bytes uint64) (account uint32, c rse.Claims) {
-	unlocked := r.Registrant != 0 && len(r.Locks) == 0
-	if unlocked {
+	if r.Registrant != 0 && len(r.Locks) == 0 {
 		c.Unlocked = bytes
 	}
-	if r.Claimant != 0 || unlocked && r.Verified == 0 {
+	if IsUnread(r) {
 		c.Unread = bytes
 		if r.IsPresent() || r.State == command.StateBad {
 			c.Stored = bytes
 		}
 	}
 	return cmp.Or(r.Registrant, r.Claimant), c
+}
+
+// IsUnread reports whether only the word of an ordinary account backs a replica, and neither a mover nor a rule's quota.
+func IsUnread(r *did.Replica) bool {
+	return r.Claimant != 0 || r.Registrant != 0 && len(r.Locks) == 0 && r.Verified == 0
 }
 
 // Count adds a replica to the claims at its RSE if n is 1, and takes it off if n is -1.

@@ -1,0 +1,59 @@
+package job_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// newScratchStore is newOpenStore with an RSE that holds 100 bytes, and is to keep 50 free.
+func newScratchStore(t *testing.T) *store {
+	s := newOpenStore(t, true)
+	done(s, rse.SetLimit, &command.SetRSELimit{Rse: openRSE, Name: rse.LimitTotal, Value: 100})
+	done(s, rse.SetLimit, &command.SetRSELimit{Rse: openRSE, Name: rse.LimitMinFree, Value: 50})
+	return s
+}
+
+func TestUploadsOfAnOrdinaryAccountAreEvicted(t *testing.T) {
+	s := newScratchStore(t)
+	for i := range 20 {
+		require.NoError(t, s.registerAs("joe", "j", fmt.Sprint(i), "", s.now))
+		jobs := s.doomed(&command.LeaseDeletions{})
+		if i < 5 {
+			require.Empty(t, jobs)
+			continue
+		}
+		require.Equal(t, []string{fmt.Sprint(i - 5)}, names(jobs))
+		s.reportDeleted(command.JobDone, jobs...)
+	}
+}
+
+func TestUnreadReplicasAreEvictedFirst(t *testing.T) {
+	s := newScratchStore(t)
+	s.cache(openRSE, "a", "b", "c", "d", "e")
+	require.NoError(t, s.registerAs("joe", "j", "phantom", "", s.now))
+	require.Equal(t, []string{"phantom"}, s.room())
+	require.Empty(t, s.room())
+
+	require.NoError(t, s.registerAs("joe", "j", "fresh", "", s.now+day))
+	require.Equal(t, []string{"a"}, s.room(), "an upload takes space before its tombstone has passed too")
+}
+
+func TestSearchForUnreadReplicasSpansCommands(t *testing.T) {
+	s := newOpenStore(t, true)
+	cached := &command.AddReplicas{Rse: openRSE}
+	for i := range 2500 {
+		cached.Files = append(cached.Files, &command.NewFile{Scope: "s", Name: fmt.Sprint(i), Bytes: 10, Tombstone: s.now})
+	}
+	require.NoError(t, s.registerAs("joe", "j", "phantom", "", s.now+1))
+	done(s, rse.SetLimit, &command.SetRSELimit{Rse: openRSE, Name: rse.LimitTotal, Value: 25_050})
+	done(s, rse.SetLimit, &command.SetRSELimit{Rse: openRSE, Name: rse.LimitMinFree, Value: 50})
+	done(s, catalogue.AddReplicas, cached)
+	require.Empty(t, s.room())
+	require.Equal(t, []string{"phantom"}, s.room())
+}

@@ -57,6 +57,7 @@ func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, erro
 		if size.Files == 0 || !mover.Uses(element, rse.OperationDelete) && !mover.Uses(element, rse.OperationWrite) {
 			continue
 		}
+		l.restoring = nil
 		if err := l.each(element, trash.Due(tx, element.ID, false, at.Time), l.takeUrgent); err != nil {
 			return nil, err
 		}
@@ -83,6 +84,8 @@ type trashLease struct {
 	leased                 *command.TrashJobs
 	changed                []*trash.Entry // not stored yet
 	guard                  *purgeGuard    // nil below kv.Level11
+	// restoring is trash.RestoringBytes for the current RSE, with the restores of this lease. It is nil until needed.
+	restoring map[uint32]uint64
 }
 
 // each calls take with the entries that the mover can reach, until take returns false or the lease is full.
@@ -127,7 +130,7 @@ func (l *trashLease) takeUrgent(e *trash.Entry) (bool, error) {
 			return false, nil
 		}
 		// After a lease without a report, the file may be back already: then a mover must say so.
-		if _, err := planRestore(l.tx, e); e.Lease == 0 && err != nil {
+		if err := l.checkRestore(e); e.Lease == 0 && err != nil {
 			l.changed = append(l.changed, e)
 			return true, failRestore(e, err)
 		}

@@ -19,6 +19,8 @@ type namedEntry struct {
 	*trash.Entry
 	element *rse.RSE
 	managed bool
+	// snapshot is set for the restore of a replica.
+	snapshot *trash.Snapshot
 }
 
 // namedEntries returns the entries that a client names. Those of others are refused.
@@ -76,7 +78,7 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 		return nil, err
 	}
 	taken := map[rsePath]uint64{}
-	for _, e := range entries {
+	for i, e := range entries {
 		if e.IsPurging() && e.Lease != 0 {
 			return nil, command.Errorf(command.CodeStateForbidden, "a mover is purging entry %d of the trash", e.ID)
 		}
@@ -92,7 +94,10 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 		if err != nil {
 			return nil, err
 		}
-		e.Permanent = e.managed || !plan.wasGivenUp()
+		e.Permanent, entries[i].snapshot = e.managed || !plan.wasGivenUp(), plan.snapshot
+	}
+	if err := admitRestores(tx, at, entries); err != nil {
+		return nil, err
 	}
 	for _, e := range entries {
 		if err := assign(tx, e.Entry, trash.TaskRestore); err != nil {

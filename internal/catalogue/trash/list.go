@@ -60,6 +60,25 @@ func Due(v kv.View, element uint32, purge bool, now int64) iter.Seq2[*Entry, err
 	return indexed(v, duePrefix(element, purge), kv.AppendNumber(duePrefix(element, purge), uint64(now+1)))
 }
 
+// RestoringBytes returns the sizes of the replicas that movers are restoring at an RSE at a log time, by their registrant.
+func RestoringBytes(v kv.View, element uint32, now int64) (map[uint32]uint64, error) {
+	bytes, prefix := map[uint32]uint64{}, duePrefix(element, false)
+	for e, err := range indexed(v, kv.AppendNumber(duePrefix(element, false), uint64(now+1)), kv.PrefixEnd(prefix)) {
+		if err != nil {
+			return nil, err
+		}
+		if e.Task != TaskRestore || !e.IsReplica() {
+			continue
+		}
+		s, err := LoadSnapshot(v, e.ID)
+		if err != nil {
+			return nil, err
+		}
+		bytes[s.DID.Replicas[0].Registrant] += s.DID.Bytes
+	}
+	return bytes, nil
+}
+
 // Manages reports whether an account may list, restore and empty the whole trash of an RSE.
 func Manages(v kv.View, issuer string, element *rse.RSE) (bool, error) {
 	return account.May(v, issuer, account.ActionDeleteReplicas, element, element.Name)

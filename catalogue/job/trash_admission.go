@@ -1,0 +1,77 @@
+package job
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+)
+
+// Since kv.Level11, a restore is a registration by the account that asks for it, unless that account manages the trash.
+// The snapshot of the entry names the account as the registrant of the replica.
+
+// admitRestores refuses the restores of a request if they fail the checks of a registration. Otherwise it stores
+// whose quota each replica will count against.
+func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
+	if checks, err := kv.Reached(tx, kv.Level11); err != nil || !checks {
+		return err
+	}
+	bytes := map[uint32]uint64{} // by RSE
+	for _, e := range entries {
+		switch {
+		case e.managed:
+		case e.Task == trash.TaskPurge:
+			return command.Errorf(command.CodeStateForbidden, "entry %d was emptied from the trash: only an account that may empty it can restore it", e.ID)
+		case !e.element.AvailableWrite:
+			return command.Errorf(command.CodeRSEBlocked, "entry %d is not restored: %s is closed for writing", e.ID, e.element.Name)
+		case e.snapshot != nil:
+			bytes[e.RSE] += e.snapshot.DID.Bytes
+		}
+	}
+	for _, e := range entries {
+		witness, err := custody.WitnessNamed(tx, at.Issuer, e.element)
+		if err == nil {
+			err = witness.CheckRoom(e.element, bytes[e.RSE])
+		}
+		if err != nil {
+			return err
+		}
+		delete(bytes, e.RSE)
+		if e.managed {
+			witness.ID = 0
+		}
+		if e.snapshot != nil {
+			e.snapshot.DID.Replicas[0].Registrant = witness.ID
+		}
+	}
+	for _, e := range entries {
+		if e.snapshot != nil {
+			tx.Put(trash.SnapshotKey(e.ID), trash.AppendSnapshot(nil, e.snapshot))
+		}
+	}
+	return nil
+}
+
+// checkRestore refuses to lease a restore whose name is in use, or whose registrant lacks room. A restore counts against
+// a quota only when it is done, so requests that were each admitted can exceed the quota together.
+func (l *trashLease) checkRestore(e *trash.Entry) error {
+	p, err := planRestore(l.tx, e)
+	if err != nil || l.guard == nil || p.snapshot == nil || p.snapshot.DID.Replicas[0].Registrant == 0 {
+		return err
+	}
+	witness, err := custody.WitnessNumbered(l.tx, p.snapshot.DID.Replicas[0].Registrant, p.element)
+	if err == nil && l.restoring == nil {
+		l.restoring, err = trash.RestoringBytes(l.tx, e.RSE, l.now)
+	}
+	if err != nil {
+		return err
+	}
+	err = witness.CheckRoom(p.element, l.restoring[witness.ID]+p.snapshot.DID.Bytes)
+	if err == nil {
+		l.restoring[witness.ID] += p.snapshot.DID.Bytes
+	} else if command.CodeOf(err) == command.CodeTooManyItems { // with that code, failRestore would refuse the whole lease
+		err = command.Errorf(command.CodeInsufficientAccountLimit, "%v", err)
+	}
+	return err
+}

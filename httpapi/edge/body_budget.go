@@ -3,7 +3,6 @@ package edge
 import (
 	"io"
 	"sync/atomic"
-	"time"
 
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -61,8 +60,8 @@ type heldBody struct {
 	shared  int64    // bytes charged to Node.bodyShares
 	shares  []string // the clients that these bytes are charged to
 
-	freeTurn func()    // nil unless the write has a turn of its account
-	deadline time.Time // see shareDeadline; zero before the first wait
+	turns    int    // held of Node.writeTurns
+	freeTurn func() // frees these turns
 }
 
 // growBody copies body into a buffer of the given capacity. It fails if the additional bytes exceed the

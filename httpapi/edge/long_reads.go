@@ -2,6 +2,7 @@ package edge
 
 import (
 	"context"
+	"errors"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -10,6 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
+	"github.com/dapple-catalogue/dapple/internal/limits/slots"
 )
 
 const (
@@ -30,30 +32,16 @@ const (
 // One account holds at most half of the slots. Its reads queue behind each other before they compete
 // with other accounts for a turn.
 type longReads struct {
-	readSlots
-	limits *Limits
-	pace   *share.Pace
-	open   atomic.Int64 // number of reads that hold a slot
+	slots, accountTurns *slots.Slots
+	turns               *semaphore.Weighted
+	limits              *Limits
+	pace                *share.Pace
+	open                atomic.Int64 // number of reads that hold a slot
 
 	mu           sync.Mutex
-	accounts     map[string]*accountReads
 	meanDuration time.Duration // moving average of the duration of reads
-}
-
-// accountReads are the long reads of one account.
-type accountReads struct {
-	readSlots
-	count int // number of reads that hold or wait for a slot; guarded by longReads.mu
-}
-
-// readSlots holds the semaphores of long reads, for the whole node or for one account.
-type readSlots struct {
-	slots, turns *semaphore.Weighted
-	lastRefusal  atomic.Int64 // when a read last found no slot, in nanoseconds since 1970
-}
-
-func (r *readSlots) initSlots(places int) {
-	r.slots, r.turns = semaphore.NewWeighted(int64(places)), semaphore.NewWeighted(int64(turnsAtOnce()))
+	// lastRefusal is when a read last found no slot of its account or, under "", none of the node.
+	lastRefusal map[string]time.Time
 }
 
 // turnsAtOnce returns how many long reads work at the same time. One processor is left for short
@@ -61,64 +49,40 @@ func (r *readSlots) initSlots(places int) {
 func turnsAtOnce() int { return max(1, runtime.GOMAXPROCS(0)-1) }
 
 func newLongReads(limits *Limits) *longReads {
-	l := &longReads{limits: limits, accounts: map[string]*accountReads{}}
-	l.initSlots(limits.LongReads)
-	return l
-}
-
-// joinAccount counts one more read for an account, and returns the account's state.
-func (l *longReads) joinAccount(account string) *accountReads {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	own := l.accounts[account]
-	if own == nil {
-		own = &accountReads{}
-		own.initSlots(max(1, l.limits.LongReads/2))
-		l.accounts[account] = own
-	}
-	own.count++
-	return own
-}
-
-func (l *longReads) leaveAccount(account string, own *accountReads) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if own.count--; own.count == 0 {
-		delete(l.accounts, account)
+	return &longReads{
+		slots: slots.New(max(1, limits.LongReads/2), limits.LongReads), accountTurns: slots.New(turnsAtOnce(), 0),
+		turns: semaphore.NewWeighted(int64(turnsAtOnce())), limits: limits, lastRefusal: map[string]time.Time{},
 	}
 }
 
 // beginRead waits up to Limits.Refusal for a slot and a turn. If it gets none, it returns a LimitError.
 func (l *longReads) beginRead(ctx context.Context, account string) (*longRead, error) {
-	own := l.joinAccount(account)
 	waiting, cancel := context.WithTimeout(ctx, l.limits.Refusal)
 	defer cancel()
-	if own.slots.Acquire(waiting, 1) != nil {
-		l.leaveAccount(account, own)
-		return nil, l.refuseRead(ctx, limitLongShare, &own.readSlots)
-	}
-	if l.slots.Acquire(waiting, 1) != nil {
-		own.slots.Release(1)
-		l.leaveAccount(account, own)
-		return nil, l.refuseRead(ctx, limitLongReads, &l.readSlots)
+	free, err := l.slots.Take(waiting, account)
+	if errors.Is(err, slots.ErrOwnLimit) {
+		return nil, l.refuseRead(ctx, limitLongShare, account)
+	} else if err != nil {
+		return nil, l.refuseRead(ctx, limitLongReads, "")
 	}
 	l.open.Add(1)
-	r := &longRead{all: l, own: own, account: account, begun: time.Now()}
+	r := &longRead{all: l, account: account, begun: time.Now(), freeSlot: free}
 	if r.awaitTurn(waiting) != nil {
 		r.releaseSlot()
-		return nil, l.refuseRead(ctx, limitLongReads, &l.readSlots)
+		return nil, l.refuseRead(ctx, limitLongReads, "")
 	}
 	return r, nil
 }
 
-// refuseRead returns a LimitError that asks the client to retry after the average duration of a read.
-func (l *longReads) refuseRead(ctx context.Context, by Limit, full *readSlots) error {
+// refuseRead returns a LimitError that asks the client to retry after the average duration of a read. full is the
+// account whose slots are all taken, or "" for the node.
+func (l *longReads) refuseRead(ctx context.Context, by Limit, full string) error {
 	if err := ctx.Err(); err != nil {
 		return err // the client has left
 	}
-	full.lastRefusal.Store(time.Now().UnixNano())
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.lastRefusal[full] = time.Now()
 	return OverLimit(by, min(l.meanDuration, maxRetryAfter), "too many long lists and searches at a time; try again later, or read them in pages "+
 		"(--max-long-reads is %d, and one account may have half of them)", l.limits.LongReads)
 }
@@ -126,10 +90,10 @@ func (l *longReads) refuseRead(ctx context.Context, by Limit, full *readSlots) e
 // longRead is a read that holds a slot. Only one goroutine may use it.
 type longRead struct {
 	all     *longReads
-	own     *accountReads
 	account string
 	begun   time.Time
-	working bool
+	// freeTurn is nil while the read has no turn.
+	freeSlot, freeTurn func()
 
 	sent    int           // bytes sent since the last check of the client's speed
 	sending time.Duration // time spent sending these bytes
@@ -138,25 +102,26 @@ type longRead struct {
 // awaitTurn ends the current turn, so that other reads can run, and waits for the next turn.
 func (r *longRead) awaitTurn(ctx context.Context) error {
 	r.endTurn()
-	if err := r.own.turns.Acquire(ctx, 1); err != nil {
+	free, err := r.all.accountTurns.Take(ctx, r.account)
+	if err != nil {
 		return err
 	}
 	if time.Until(r.all.pace.PausedUntil(r.account)) > 0 {
 		time.Sleep(pausedTurn) // leaves the processors to apply
 	}
 	if err := r.all.turns.Acquire(ctx, 1); err != nil {
-		r.own.turns.Release(1)
+		free()
 		return err
 	}
-	r.working = true
+	r.freeTurn = free
 	return nil
 }
 
 func (r *longRead) endTurn() {
-	if r.working {
-		r.working = false
+	if r.freeTurn != nil {
 		r.all.turns.Release(1)
-		r.own.turns.Release(1)
+		r.freeTurn()
+		r.freeTurn = nil
 	}
 }
 
@@ -171,17 +136,16 @@ func (r *longRead) keepsUp(bytes int, took time.Duration) bool {
 	}
 	slow := float64(r.sent) < minResponseRate*r.sending.Seconds()
 	r.sent, r.sending = 0, 0
-	lacked := time.Unix(0, max(r.all.lastRefusal.Load(), r.own.lastRefusal.Load()))
-	return !slow || time.Since(lacked) > stall
+	r.all.mu.Lock()
+	defer r.all.mu.Unlock()
+	return !slow || min(time.Since(r.all.lastRefusal[""]), time.Since(r.all.lastRefusal[r.account])) > stall
 }
 
 // releaseSlot ends the read, and adds its duration to the average.
 func (r *longRead) releaseSlot() {
 	r.endTurn()
 	r.all.open.Add(-1)
-	r.all.slots.Release(1)
-	r.own.slots.Release(1)
-	r.all.leaveAccount(r.account, r.own)
+	r.freeSlot()
 	r.all.mu.Lock()
 	defer r.all.mu.Unlock()
 	r.all.meanDuration += (time.Since(r.begun) - r.all.meanDuration) / 8

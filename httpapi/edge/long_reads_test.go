@@ -134,9 +134,11 @@ func TestTurnsOfLongReads(t *testing.T) {
 	for _, r := range all {
 		r.releaseSlot()
 	}
-	require.Empty(t, l.accounts)
 	require.Zero(t, l.open.Load())
-	require.True(t, l.slots.TryAcquire(int64(20*turns)), "all places are free")
+	for i := range 20 * turns {
+		_, err := l.slots.Take(t.Context(), []string{"alice", "bob"}[i%2])
+		require.NoError(t, err, "all places are free")
+	}
 	require.True(t, l.turns.TryAcquire(int64(turns)), "all turns are free")
 }
 

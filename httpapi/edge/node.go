@@ -46,14 +46,13 @@ type Node struct {
 	bodyShares      *Shares // of accounts and sources
 	pending         pendingWrites
 	delayedRefusals atomic.Int64 // number of requests in delayRefusal
-	// waits counts, per account, the requests that wait for this node to catch up. anonymousWaits counts
-	// them per source address if the account is unknown.
+	// waits counts, per account, the requests that wait for this node to catch up, or for a turn. anonymousWaits
+	// counts them per source address if the account is unknown.
 	waits, anonymousWaits *Shares
 	deniedWrites          *deniedWrites
-	// slowedWrites lets the writes of an account that has used its share go one at a time.
-	slowedWrites       *slots.Slots
+
 	nextWrites         sync.Map     // time.Time by account; see nextWriteAt
-	heavyWrites        *slots.Slots // see awaitTurn
+	writeTurns         *slots.Slots // see heavyTurns
 	pace               *share.Pace  // nil if the reader does not measure the work of accounts
 	longReads          *longReads
 	compressors        compressors
@@ -82,9 +81,8 @@ func NewNode(cfg Config) (*Node, error) {
 		clusterID: cfg.ClusterID, proposer: cfg.Proposer, reader: cfg.Reader, freshness: cfg.Freshness, limits: cfg.Limits,
 		log: cfg.Logger, registry: cfg.Registry, catalogue: cfg.CatalogueRegistry, trustedProxies: cfg.TrustedProxies, certificateProxies: cfg.CertificateProxies,
 		bodies: bodyBudget{limit: cfg.Limits.BodiesInFlight}, bodyShares: NewShares(max(cfg.Limits.BodiesInFlight/2, cfg.Limits.Body+1)),
-		waits: NewShares(int64(max(1, cfg.Limits.Connections/2))), anonymousWaits: NewShares(anonymousWaits),
+		waits: NewShares(int64(max(1, cfg.Limits.Connections/2))), anonymousWaits: NewShares(anonymousWaits), writeTurns: slots.New(heavyTurns, 0),
 	}
-	n.slowedWrites, n.heavyWrites = slots.New(1, 0), slots.New(heavyTurns, 0)
 	n.requestIDs, n.longReads = newRequestIDs(), newLongReads(&n.limits)
 	if measured, ok := cfg.Reader.(interface{ Pace() *share.Pace }); ok {
 		n.pace, n.longReads.pace = measured.Pace(), measured.Pace()

@@ -88,10 +88,8 @@ func (req *Request) proposeCommand(t command.Type, message proto.Message) (resul
 	if err != nil {
 		return result, err
 	}
-	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Write)
-	defer cancel()
 	req.endPending()
-	result, err = req.proposeInShare(ctx, t, payload)
+	result, err = req.proposeInShare(t, payload)
 	req.auditCommand(administrative, message, result, err)
 	if err != nil {
 		return result, err
@@ -124,9 +122,7 @@ func (req *Request) ProposeAs(issuer string, t command.Type, message proto.Messa
 	if err != nil {
 		return command.Result{}, err
 	}
-	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Write)
-	defer cancel()
-	result, err := req.Node.proposer.Propose(ctx, t, issuer, payload)
+	result, err := req.proposeInTime(issuer, t, payload)
 	if err != nil {
 		return command.Result{}, err
 	}
@@ -135,6 +131,13 @@ func (req *Request) ProposeAs(issuer string, t command.Type, message proto.Messa
 		err = refusalError(result)
 	}
 	return result, err
+}
+
+// proposeInTime proposes a command once, and waits for its result for at most Limits.Write.
+func (req *Request) proposeInTime(issuer string, t command.Type, payload []byte) (command.Result, error) {
+	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Write)
+	defer cancel()
+	return req.Node.proposer.Propose(ctx, t, issuer, payload)
 }
 
 // checkItems refuses a command with more than Limits.Items items, because all other writes wait while a

@@ -80,7 +80,7 @@ func (f proposerFunc) Propose(_ context.Context, _ command.Type, issuer string, 
 	return f(issuer), nil
 }
 
-// bubbleServer is a server for a test with simulated time. Its writes wait for their share for 5 s.
+// bubbleServer is a server for a test with simulated time. Its writes have a timeout of 10 s.
 type bubbleServer struct {
 	*routeServer
 	t *testing.T
@@ -133,27 +133,37 @@ func owing(wait time.Duration) command.Result {
 	return command.Result{Code: command.CodeOverloaded, Message: "too much work", Payload: binary.AppendVarint(nil, wait.Microseconds())}
 }
 
-func TestWriteThatWouldWaitTooLongIsRefusedAtOnce(t *testing.T) {
+func TestWriteWaitsForItsShareBeyondTheTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		waits := []time.Duration{3 * time.Second, 20 * time.Second}
+		results := []command.Result{owing(3 * time.Second), owing(20 * time.Second), {}, {}, {}}
 		ts := newBubbleServer(t, func(string) command.Result {
-			require.NotEmpty(t, waits, "a write was proposed in vain")
-			wait := waits[0]
-			waits = waits[1:]
-			return owing(wait)
+			require.NotEmpty(t, results, "a write was proposed in vain")
+			result := results[0]
+			results = results[1:]
+			return result
 		})
-		for _, answer := range []func(int) *written{ts.start("eve", 0, 0), ts.start("eve", 0, 0)} {
-			got := answer(429)
-			require.Equal(t, 3*time.Second, got.took, "that is when the node learns of the longer wait")
-			require.Equal(t, "20", got.Header().Get("Retry-After"))
-			require.Contains(t, got.Body.String(), "250000 records per second (cluster setting share/work)")
+		for _, answer := range []func(int) *written{ts.start("eve", 0, 0), ts.start("eve", 0, 0), ts.start("eve", heavyBody, 0)} {
+			require.Equal(t, 23*time.Second, answer(201).took)
 		}
-		time.Sleep(time.Second)
-		for _, size := range []int{0, heavyBody} {
-			got := ts.start("eve", size, 0)(429)
-			require.Zero(t, got.took)
-			require.Equal(t, "19", got.Header().Get("Retry-After"))
-		}
+	})
+}
+
+func TestWaitingWritesLeaveConnectionsToOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		paid := time.Now().Add(20 * time.Second)
+		ts := newBubbleServer(t, func(issuer string) command.Result {
+			if issuer == "eve" && time.Now().Before(paid) {
+				return owing(time.Until(paid))
+			}
+			return command.Result{}
+		})
+		ts.waits.Most = 1
+		first, second := ts.start("eve", 0, 0), ts.start("eve", 0, 0)
+		require.Contains(t, ts.start("eve", 0, 0)(503).Body.String(), "half of --max-connections")
+		require.Zero(t, ts.start("ann", heavyBody, 0)(201).took)
+		first(201)
+		second(201)
+		require.Empty(t, ts.waits.held)
 	})
 }
 
@@ -176,8 +186,8 @@ func TestSlowedWritesGoOneAtATime(t *testing.T) {
 			answers = append(answers, ts.start("eve", 0, 0))
 		}
 		require.EqualValues(t, 2, proposals.Load())
-		for i, status := range []int{201, 201, 201, 429, 429} {
-			require.Equal(t, time.Duration(min(i, 2))*2*time.Second, answers[i](status).took)
+		for i, answer := range answers {
+			require.Equal(t, time.Duration(i)*2*time.Second, answer(201).took)
 		}
 	})
 }
@@ -221,7 +231,7 @@ func TestHeavyWritesOfAnAccountTakeTurns(t *testing.T) {
 		}
 		require.Equal(t, 2*commit, second(201).took)
 		require.Equal(t, 2*commit, medium(201).took)
-		require.Contains(t, third(429).Body.String(), "250000 records per second (cluster setting share/work)")
+		require.Equal(t, 3*commit, third(201).took)
 	})
 }
 

@@ -56,15 +56,10 @@ func (d Debts) Admit(v kv.View, at kv.Stamp) error {
 	if err != nil {
 		return err
 	}
-	refusal := TooMuchWork(at.Issuer, rate)
+	refusal := command.Errorf(command.CodeOverloaded, "the writes of account %s cause too much work: the limit is %d records per second (cluster setting %s); try again later",
+		at.Issuer, rate, Work.Setting())
 	refusal.Details = binary.AppendVarint(nil, d.owed(at)-credit)
 	return refusal
-}
-
-// TooMuchWork returns the refusal of an account that has used its share, where Work is the given rate.
-func TooMuchWork(name string, rate int) *command.Error {
-	return command.Errorf(command.CodeOverloaded, "the writes of account %s cause too much work: the limit is %d records per second (cluster setting %s); try again later",
-		name, rate, Work.Setting())
 }
 
 // Forgive ends the debt of an account that Admit has refused while log time stands still, and so pays nothing. The

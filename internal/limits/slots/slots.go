@@ -4,11 +4,16 @@ package slots
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"math"
 	"sync"
 
 	"golang.org/x/sync/semaphore"
 )
+
+// ErrOwnLimit is the error of a task that has waited in vain behind the other tasks of its client.
+var ErrOwnLimit = errors.New("the client has all its slots")
 
 // Slots is a semaphore with a total limit and a limit per client. Tasks get slots in the order of their
 // arrival. A client's tasks queue behind each other first, so that they cannot fill the shared queue.
@@ -32,17 +37,17 @@ func New(perClient, total int) *Slots {
 }
 
 // Take waits for a slot for the client name, and returns the function that frees it. If ctx ends first,
-// it returns the context's error.
+// it returns the context's error, wrapped in ErrOwnLimit if the client's other tasks held all its slots.
 func (s *Slots) Take(ctx context.Context, name string) (free func(), err error) {
 	return s.TakeMany(ctx, name, 1)
 }
 
-// TakeMany is Take for a task that needs n of its client's slots, or all if there are fewer. It counts once in the total.
+// TakeMany is Take for a task that needs n of its client's slots, and at most all of them. It counts once in the total.
 func (s *Slots) TakeMany(ctx context.Context, name string, n int) (free func(), err error) {
-	c, own := s.registerTask(name), int64(min(n, s.perClient))
+	c, own := s.registerTask(name), int64(n)
 	if err := c.slots.Acquire(ctx, own); err != nil {
 		s.unregisterTask(name, c)
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", ErrOwnLimit, err)
 	}
 	if err := s.all.Acquire(ctx, 1); err != nil {
 		c.slots.Release(own)

@@ -28,7 +28,10 @@ nav:
       - Concepts: start/concepts.md
   - Use:
       - Command line: use/command-line.md
-      - Recipes: use/recipes.md
+      - Add and manage storage: use/storage.md
+      - Register, find and delete data: use/datasets.md
+      - Accounts, quotas and access: use/accounts.md
+      - Recipes for copies and space: use/recipes.md
       - Web console: use/console.md
       - Upload and download: use/upload-and-download.md
       - Rules: use/rules.md

@@ -138,19 +138,24 @@ func TestConsoleSessions(t *testing.T) {
 			checkPrinted(t, lines[i], printed)
 		}
 	}
-	for _, page := range []string{"README.md", "docs/use/recipes.md"} {
-		t.Run(page, func(t *testing.T) {
-			check(t, startExample(t, program), sessions(t, page))
-		})
-	}
+	t.Run("README.md", func(t *testing.T) {
+		check(t, startExample(t, program), sessions(t, "README.md"))
+	})
+	t.Run("docs/use/recipes.md and accounts.md", func(t *testing.T) {
+		check(t, startExample(t, program), slices.Concat(sessions(t, "docs/use/recipes.md"), sessions(t, "docs/use/accounts.md")))
+	})
 	t.Run("docs/start/quick-start.md and your-files.md", func(t *testing.T) {
 		start := sessions(t, "docs/start/quick-start.md")
 		last := len(start) - 1
 		require.Contains(t, start[last].command, "kill", "the quick start stops its server with its last command")
 		check(t, nil, slices.Insert(start, last, sessions(t, "docs/start/your-files.md")...))
 	})
-	t.Run("docs/use/command-line.md and subscriptions.md", func(t *testing.T) {
-		lines := slices.Concat(sessions(t, "docs/use/command-line.md"), sessions(t, "docs/use/subscriptions.md"))
+	t.Run("docs/use/command-line.md, storage.md, datasets.md and subscriptions.md", func(t *testing.T) {
+		general := sessions(t, "docs/use/command-line.md")
+		needsData := slices.IndexFunc(general, func(l line) bool { return strings.HasPrefix(l.command, "dapple changes") })
+		require.Positive(t, needsData, "the examples from dapple changes on use the data of datasets.md")
+		lines := slices.Concat(general[:needsData], sessions(t, "docs/use/storage.md"), sessions(t, "docs/use/datasets.md"),
+			general[needsData:], sessions(t, "docs/use/subscriptions.md"))
 		check(t, testcluster.Start(t, 3).URLs(), lines)
 	})
 	urls := testcluster.Start(t, 3).URLs()

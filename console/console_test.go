@@ -222,7 +222,7 @@ func TestBackup(t *testing.T) {
 	v := newVisitor(t, base)
 	v.logIn("")
 	_, page, _ := v.get("/ui/")
-	require.Contains(t, page, "<dt>Last backup</dt><dd>none</dd>")
+	require.Contains(t, page, `<dt>Last backup</dt><dd><span class="text-amber">none</span></dd>`)
 	status, backup, _ := v.get("/ui/backup")
 	require.Equal(t, 200, status)
 	require.Greater(t, len(backup), 1000)

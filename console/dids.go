@@ -38,7 +38,7 @@ func (d didLine) Is() string { return strings.ToLower(cmp.Or(d.Type, d.Kind)) }
 // didList is the page that searches one scope for DIDs.
 type didList struct {
 	Scopes []string
-	// Scope, Name and Type are the search terms. Scope is "" before a search.
+	// Scope, Name and Type are the search terms. Without a search, Scope is the first scope.
 	Scope, Name, Type string
 	// Within is set if no name begins with the text, so the page lists the names that contain it.
 	Within bool
@@ -65,8 +65,11 @@ func showDIDs(p *page) (err error) {
 		return p.redirectTo(searchPath(found.Name))
 	}
 	p.Command = dappleCommand("did", "list")
-	if found.Scopes, err = getJSON[[]string](p, "/scopes"); err != nil || found.Scope == "" {
+	if found.Scopes, err = getJSON[[]string](p, "/scopes"); err != nil || found.Scope == "" && len(found.Scopes) == 0 {
 		return p.renderUnless(err, "dids", found)
+	}
+	if found.Scope == "" {
+		found.Scope = found.Scopes[0]
 	}
 	if err = found.searchNames(p, cmp.Or(found.Name, "*")); err == nil {
 		err = p.addPlaces(found.Items)

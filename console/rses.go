@@ -28,6 +28,8 @@ type rseLine struct {
 	// Site is the RSE's site, and Place the tier and country of the site; "" if the RSE's attributes do not give them.
 	Site  string `json:"-"`
 	Place string `json:"-"`
+	// InPlace is set for a catalogued folder, where deletions are off on purpose.
+	InPlace bool `json:"-"`
 }
 
 // stateCount counts the replicas in a state.
@@ -94,10 +96,9 @@ type rseList struct {
 	// Flat is set for a list without sites, the fullest first.
 	Flat  bool
 	Sites []rseSite
-	// RSEs is the number of RSEs. Full counts those that are at least 95 % full, and Filling the others
-	// that are at least 85 % full.
-	RSEs, Full, Filling int
-	Total               share
+	// Full counts the RSEs that are at least 95 % full, and Filling the others that are at least 85 % full.
+	Full, Filling int
+	Total         share
 }
 
 // rseSite groups the RSEs that have the same value of the attribute site.
@@ -160,7 +161,7 @@ func (l *rseLine) readDetails(p *page, m metrics) error {
 	}
 	attributes := map[string]any{}
 	err = decodeResponse(got, &attributes)
-	l.Site = formatAny(attributes["site"])
+	l.Site, l.InPlace = formatAny(attributes["site"]), attributes["in_place"] == true
 	var place []string
 	if tier := formatAny(attributes["tier"]); tier != "" {
 		place = append(place, "Tier "+tier)
@@ -189,7 +190,6 @@ func (l *rseList) addRSEs(lines []rseLine) {
 		for _, total := range []*share{&site.Total, &l.Total} {
 			total.Used, total.Whole = total.Used+used.Used, total.Whole+used.Whole
 		}
-		l.RSEs++
 		switch used.Tone() {
 		case toneNow:
 			l.Full++

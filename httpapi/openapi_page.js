@@ -13,9 +13,20 @@ function search(tags, phrase) {
 // Reads come before writes on the same path.
 const methods = ["get", "post", "put", "delete", "options"];
 
-// position orders the operations of a tag by path, but the login with a password comes first.
+// position orders the operations of a tag by path. The login with a password comes first, and CORS preflights come last.
 function position(o) {
-  return (o.get("path") === "/auth/userpass" ? "" : o.get("path")) + " " + methods.indexOf(o.get("method"));
+  const group = o.get("method") === "options" ? 2 : o.get("path") === "/auth/userpass" ? 0 : 1;
+  return group + o.get("path") + " " + methods.indexOf(o.get("method"));
+}
+
+// removeBackticks changes the summaries of a description to plain text, because Swagger UI renders no Markdown there.
+function removeBackticks(description) {
+  for (const operation of Object.values(description.paths).flatMap(Object.values)) {
+    if (operation.summary) {
+      operation.summary = operation.summary.replaceAll("`", "");
+    }
+  }
+  return description;
 }
 
 const viewer = SwaggerUIBundle({
@@ -23,6 +34,7 @@ const viewer = SwaggerUIBundle({
   dom_id: "#api",
   plugins: [() => ({
     fn: { opsFilter: search },
+    statePlugins: { spec: { wrapActions: { updateJsonSpec: (update) => (description) => update(removeBackticks(description)) } } },
     wrapComponents: {
       FilterContainer: (Filter, system) => (props) => system.React.createElement("div", {
         ref: (box) => box?.querySelector("input")?.setAttribute("placeholder", "Search by path, method or summary"),

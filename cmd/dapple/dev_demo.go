@@ -78,11 +78,7 @@ func (c *demo) setUp(ctx context.Context) error {
 	if err := c.UpdateRSE(ctx, "WEST_DISK", client.RSEUpdate{Writable: &writable}); err != nil {
 		return err
 	}
-	err := errors.Join(
-		c.SetAccountLimit(ctx, demoGroup, "NORTH_DISK", 1e7),
-		c.SetRSELimit(ctx, "NORTH_DISK", "MinFreeSpace", 1), // so that the mover measures the disk
-	)
-	if err != nil {
+	if err := c.SetAccountLimit(ctx, demoGroup, "NORTH_DISK", 1e7); err != nil {
 		return err
 	}
 	return c.addDataset(ctx, "calibration", "WEST_DISK")

@@ -124,7 +124,7 @@ func TestWaitNamesTheMissingCommand(t *testing.T) {
 
 	nas := teststorage.Start(t, teststorage.Apache())
 	l.prints("rse add NAS " + nas.URL + "/dav")
-	next = l.advice("rule add lab:all 1 NAS --wait", "Only a mover writes to servers")
+	next = l.advice("rule add lab:all 1 NAS --wait", "Only a mover copies to servers")
 	require.Empty(t, nas.Files())
 	l.prints(next)
 	require.ElementsMatch(t, []string{"/dav/lab/a b", "/dav/lab/large"}, nas.Files())

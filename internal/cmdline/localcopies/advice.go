@@ -176,7 +176,7 @@ func (w *waiter) advise(targets, folders, unnamed []string) error {
 	case len(w.denied) > 0:
 		return &Unfinished{reason + ". Your account may not make copies there. An administrator can run:", move}
 	case slices.ContainsFunc(targets, func(rse string) bool { return w.places[rse] == nil || w.places[rse].Folder == "" }):
-		return &Unfinished{reason + ". Only a mover writes to servers. Run one, with the --storage flags that the server needs:", move}
+		return &Unfinished{reason + ". Only a mover copies to servers. Run one, with the --storage flags that the server needs:", move}
 	case len(unnamed) > 0:
 		return &Unfinished{reason + ". This command uses only folders that you have named. If these are on this host, run:", w.again(unnamed...)}
 	}

@@ -228,7 +228,7 @@ func create(ctx context.Context, api *client.Client, name string, p client.Proto
 	}
 	where := p.Prefix
 	if p.Scheme != "file" {
-		where = p.Hostname + p.Prefix
+		where = fmt.Sprintf("%s://%s:%d%s", p.Scheme, p.Hostname, p.Port, p.Prefix)
 	}
 	say(fmt.Sprintf("created the RSE %s for %s, with an unlimited quota for %s", name, where, me.Account))
 	if p.Scheme == "file" {

@@ -17,9 +17,9 @@ import (
 // Exit codes. They are part of the interface, a supervisor acts on them: never reuse one.
 // Package cli has the codes 4 to 9. The comments are the rows of docs/reference/exit-codes.md: a cause and a remedy.
 const (
-	// exitFailure means that the command failed. A node exits with 1 if a write to its Raft log fails, if
-	// `raft.journal` is deleted while it runs, or if its cluster key or certificates are unreadable or do not
-	// match.
+	// exitFailure means that the command failed. A node exits with 1 if a write to its Raft log fails, or
+	// if `raft.journal` is deleted while it runs. So does a node whose cluster key or certificates are
+	// unreadable or do not match.
 	//
 	// Read the message. Under systemd, a node keeps restarting until its files are usable.
 	exitFailure = 1

@@ -166,6 +166,7 @@ func (c *catalogue) dapple(t *testing.T, args ...string) (string, error) {
 	command := exec.CommandContext(ctx, os.Getenv(programVariable), append(args, "--url", c.url, "--user", "root",
 		"--storage-ca", site.Authorities, "--storage-cert", site.Cert, "--storage-key", site.Key, "--storage-password-folder", c.passwords)...)
 	command.Dir, command.Env = t.TempDir(), environ.Dapple("DAPPLE_PASSWORD="+password, "XDG_CONFIG_HOME="+t.TempDir(), "XDG_CACHE_HOME="+t.TempDir())
+	command.Cancel = func() error { return command.Process.Signal(syscall.SIGQUIT) } // the output then says what hung
 	out, err := command.CombinedOutput()
 	return string(out), err
 }

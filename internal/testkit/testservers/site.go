@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -135,10 +136,17 @@ func (h *host) config(name string, pairs ...string) string {
 // start gives the folder to serverUser, and runs a program as that user until the test ends.
 func (h *host) start(program string, args ...string) {
 	h.t.Helper()
+	h.startWith(nil, program, args...)
+}
+
+// startWith is start with a launcher, which is a command that gets the program as its last arguments.
+func (h *host) startWith(launcher []string, program string, args ...string) {
+	h.t.Helper()
 	if len(h.processes) == 0 {
 		run(h.t, "chown", "-R", serverUser, h.dir)
 	}
-	command := exec.Command("setpriv", append([]string{"--reuid", serverUser, "--regid", serverUser, "--clear-groups", program}, args...)...)
+	line := slices.Concat(launcher, []string{"setpriv", "--reuid", serverUser, "--regid", serverUser, "--clear-groups", program}, args)
+	command := exec.Command(line[0], line[1:]...)
 	command.Dir, command.Env = h.dir+"/run", append(os.Environ(), "XRDNET_IDENTITY=localhost")
 	log := filepath.Join(h.dir, program+".log")
 	process, err := testnode.Start(command, log)

@@ -6,8 +6,10 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/http"
+	"os/exec"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -50,6 +52,19 @@ func (s *Site) startXRootD(t *testing.T, port, cluster int, role string) *host {
 	if role != "" {
 		h.start("cmsd", args...)
 	}
-	h.start("xrootd", args...)
+	h.startWith(withoutPreemption(), "xrootd", args...)
 	return h
 }
+
+// withoutPreemption returns a command that runs a program on one processor, where a thread runs until it blocks.
+// It returns nil if the system does not allow that.
+//
+// XRootD up to 5.5.3 has a race: if its poller is preempted, the event of a closed connection can reach a new
+// connection with the same file descriptor. The server then leaves requests unanswered.
+var withoutPreemption = sync.OnceValue(func() []string {
+	launcher := []string{"--rr", "1", "taskset", "--cpu-list", "0"}
+	if exec.Command("chrt", append(launcher, "true")...).Run() != nil {
+		return nil
+	}
+	return append([]string{"chrt"}, launcher...)
+})

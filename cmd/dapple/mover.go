@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/limits/openfiles"
 	"github.com/dapple-catalogue/dapple/mover"
@@ -34,7 +36,8 @@ type moverCmd struct {
 	Scrub    cli.Duration  `name:"scrub-every" help:"Also read each file in full at this interval, such as 90d, to find damaged files." placeholder:"DURATION"`
 	Check    cli.Duration  `name:"check-every" help:"Also compare each storage with the catalogue at this interval, as dapple check does: declare lost files bad, and quarantine dark ones." placeholder:"DURATION"`
 	Greedy   bool          `help:"Delete cached replicas, which no rule needs any more, even if the RSE has enough space."`
-	Folder   []string      `help:"Local folder to allow for file:// URLs. Without this flag, the mover uses no local folder." placeholder:"PATH"`
+	Folder   []string      `help:"Local folder to allow for file:// URLs. Without this flag or --named-folders, the mover uses no local folder." placeholder:"PATH"`
+	Named    bool          `name:"named-folders" help:"Also allow the folders of RSEs that you have named with dapple add or rse add."`
 	FolderOf string        `name:"folder-rses" help:"RSE expression of the RSEs whose files are in the folders of --folder; all by default." placeholder:"EXPRESSION"`
 	Parallel int           `default:"8" help:"Number of concurrent copies, and of deletions."`
 	Once     bool          `help:"Exit when nothing is left to do."`
@@ -76,6 +79,9 @@ func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
 
 // move copies and deletes files until ctx ends or, with --once, nothing is left.
 func (m *moverCmd) move(ctx context.Context, v *service, log *slog.Logger, catalogue *client.Client, web storage.WebAccess) error {
+	if err := m.allowNamedFolders(ctx, catalogue); err != nil {
+		return err
+	}
 	var totals checkTotals
 	var checks sync.WaitGroup
 	work, err := mover.New(mover.Config{
@@ -105,6 +111,23 @@ func (m *moverCmd) move(ctx context.Context, v *service, log *slog.Logger, catal
 	}()
 	m.watch(v, work, ended)
 	return m.conclude(ctx, v, catalogue, newMoverSummary(work, &totals), err)
+}
+
+// allowNamedFolders adds the folders of --named-folders to those of --folder. It leaves out paths that no RSE has any more.
+func (m *moverCmd) allowNamedFolders(ctx context.Context, catalogue *client.Client) error {
+	if !m.Named {
+		return nil
+	}
+	named, err := locations.Named(catalogue)
+	all, unknown := locations.All(ctx, catalogue)
+	all = slices.DeleteFunc(all, func(p locations.Place) bool { return !p.IsWithin(named) })
+	for _, p := range all {
+		m.Folder = append(m.Folder, p.Folder)
+	}
+	if err = cmp.Or(err, unknown); err == nil && len(all) == 0 {
+		return cli.WithCode(exitUsage, errors.New("--named-folders: this user has named no folder of an RSE at this URL; use --folder"))
+	}
+	return err
 }
 
 // watch shows the progress on a terminal until the mover ends.

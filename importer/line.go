@@ -46,9 +46,10 @@ type line struct {
 }
 
 type lineDataset struct {
-	Scope     string `json:"scope"`
-	Name      string `json:"name"`
-	PathNames bool   `json:"path_names"`
+	Scope     string                     `json:"scope"`
+	Name      string                     `json:"name"`
+	PathNames bool                       `json:"path_names"`
+	Meta      map[string]json.RawMessage `json:"meta"`
 }
 
 type lineReplica struct {
@@ -78,6 +79,8 @@ type item struct {
 	replicas []replica
 	datasets []client.DIDName
 	meta     map[string]any
+	// datasetMeta has the metadata that the line gives its datasets.
+	datasetMeta []client.DIDMetadata
 	// pathScopes are the scopes of which the list says that their names are paths. pathNames is set if the file's is one.
 	pathScopes []string
 	pathNames  bool
@@ -190,6 +193,9 @@ func (o reading) item(l *line) (*item, error) {
 	for _, d := range l.Datasets {
 		if d.Scope == "" || d.Name == "" {
 			return nil, errors.New("a dataset needs a scope and a name")
+		}
+		if err := i.takeDatasetMeta(&d); err != nil {
+			return nil, err
 		}
 		if i.datasets = append(i.datasets, client.DIDName{Scope: d.Scope, Name: d.Name}); d.PathNames {
 			i.pathScopes = append(i.pathScopes, d.Scope)

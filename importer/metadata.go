@@ -188,3 +188,27 @@ func (r *importRun) describe(ctx context.Context, some []description) error {
 	}
 	return nil
 }
+
+// takeDatasetMeta takes the metadata of a dataset of the item. It refuses keys that control the dataset.
+func (i *item) takeDatasetMeta(d *lineDataset) error {
+	meta := map[string]any{}
+	for key, value := range d.Meta {
+		if meta[key] = value; mirror.IsControl(key) {
+			return fmt.Errorf("%s is a built-in key of the catalogue, which an import does not set for a dataset", key)
+		}
+	}
+	if len(meta) > 0 {
+		i.datasetMeta = append(i.datasetMeta, client.DIDMetadata{Scope: d.Scope, Name: d.Name, Meta: meta})
+	}
+	return nil
+}
+
+// describeDatasets sets the metadata that an item gives its datasets.
+func (r *importRun) describeDatasets(ctx context.Context, i *item) error {
+	err := r.client().SetMetadataOfMany(ctx, i.datasetMeta)
+	if err != nil && isRefusal(err) {
+		r.refuse(i, aboutMeta, err)
+		return nil
+	}
+	return err
+}

@@ -35,6 +35,9 @@ func (r *importRun) window(ctx context.Context, items []*item) error {
 	pairs, datasets := memberships(items, registered.there)
 	refused := &refusals{by: map[client.DIDName]error{}}
 	err = each(ctx, r, slices.DeleteFunc(datasets, r.datasets.Contains), func(ctx context.Context, d client.DIDName) error { return r.addDataset(ctx, d, refused) })
+	if err == nil {
+		err = each(ctx, r, slices.DeleteFunc(slices.Clone(items), func(i *item) bool { return i.datasetMeta == nil }), r.describeDatasets)
+	}
 	if err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ import (
 type dumpCmd struct {
 	To   string `arg:"" name:"file" help:"File to write, compressed if it ends in .gz or .zst; - is standard output. With --rse, it may end in .parquet. {rse} in the name makes one file per RSE."`
 	RSE  string `name:"rse" help:"Write the replicas at the RSEs of this expression, in the format of Rucio's replica dumps; * is every RSE." placeholder:"EXPRESSION"`
-	Meta bool   `env:"-" help:"Also write the metadata and the creation time of each file."`
+	Meta bool   `env:"-" help:"Also write the metadata of files and datasets, and the creation time of each file."`
 	JSON bool   `name:"json" env:"-" help:"Print the name of the file and the log index of the dump as JSON."`
 
 	Session cli.Session `embed:""`

@@ -8,12 +8,11 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/spool"
 	"github.com/dapple-catalogue/dapple/dump"
-	"github.com/dapple-catalogue/dapple/importer"
 )
 
 // metadataBatch is the number of files whose metadata one request reads.
@@ -29,20 +28,21 @@ func withMetadata(ctx context.Context, api *client.Client, from io.Reader) io.Re
 func addMetadata(ctx context.Context, api *client.Client, from io.Reader, to io.Writer) error {
 	out := bufio.NewWriter(to)
 	var batch [][]byte
+	seen := map[client.DIDName]bool{}
 	// A node serves few long reads at a time, so the dump must end before the first request for metadata.
 	for line, err := range spool.All(linesOf(from)) {
 		if err != nil {
 			return err
 		}
 		if batch = append(batch, line); len(batch) == metadataBatch {
-			if err := writeDescribed(ctx, api, batch, out); err != nil {
+			if err := writeDescribed(ctx, api, batch, seen, out); err != nil {
 				return err
 			}
 			batch = batch[:0]
 		}
 	}
 	if len(batch) > 0 {
-		if err := writeDescribed(ctx, api, batch, out); err != nil {
+		if err := writeDescribed(ctx, api, batch, seen, out); err != nil {
 			return err
 		}
 	}
@@ -64,55 +64,48 @@ func linesOf(from io.Reader) iter.Seq2[[]byte, error] {
 	}
 }
 
-// described has the keys that a line of a dump gets.
-type described struct {
-	Created time.Time                  `json:"created_at,omitzero"`
-	Meta    map[string]json.RawMessage `json:"meta"`
+// datasetsKey begins the last key of a line. It cannot stand in a name, whose quotation marks are escaped.
+const datasetsKey = `,"datasets":[`
+
+// dumpedFile has the keys of a line of a dump that name DIDs.
+type dumpedFile struct {
+	client.DIDName
+	Datasets []struct {
+		client.DIDName
+		PathNames bool           `json:"path_names,omitempty"`
+		Meta      map[string]any `json:"meta,omitempty"`
+	}
 }
 
-// writeDescribed writes some lines of a dump with the metadata of their files.
-func writeDescribed(ctx context.Context, api *client.Client, lines [][]byte, to io.Writer) error {
-	files := make([]client.DIDName, len(lines))
+// writeDescribed writes some lines of a dump with the metadata of their files. A dataset gets its metadata in the
+// first line that names it. seen has the datasets of earlier lines.
+func writeDescribed(ctx context.Context, api *client.Client, lines [][]byte, seen map[client.DIDName]bool, to io.Writer) error {
+	files := make([]dumpedFile, len(lines))
+	var names []client.DIDName
 	for i, line := range lines {
 		if err := json.Unmarshal(line, &files[i]); err != nil {
 			return err
 		}
-	}
-	found, err := readMetadata(ctx, api, files)
-	if err != nil {
-		return err
-	}
-	for i, line := range lines {
-		more, err := json.Marshal(found[files[i]])
-		if err == nil {
-			_, err = fmt.Fprintf(to, "%s,%s\n", bytes.TrimSuffix(bytes.TrimSpace(line), []byte("}")), more[1:])
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// readMetadata returns the metadata that describe some files. An import could not set the other keys, or would act on them.
-func readMetadata(ctx context.Context, api *client.Client, files []client.DIDName) (map[client.DIDName]described, error) {
-	found := make(map[client.DIDName]described, len(files))
-	for meta, err := range api.MetadataOfMany(ctx, files, "ALL") {
-		if err != nil {
-			return nil, fmt.Errorf("read metadata: %w", err)
-		}
-		text := func(key string) (value string) {
-			_ = json.Unmarshal(meta[key], &value) // these keys have a text or null
-			return value
-		}
-		one := described{Meta: map[string]json.RawMessage{}}
-		one.Created, _ = time.Parse(time.RFC1123, text("created_at"))
-		for key, value := range meta {
-			if string(value) != "null" && !importer.IsControl(key) {
-				one.Meta[key] = value
+		names = append(names, files[i].DIDName)
+		for _, dataset := range files[i].Datasets {
+			if !seen[dataset.DIDName] {
+				names, seen[dataset.DIDName] = append(names, dataset.DIDName), true
 			}
 		}
-		found[client.DIDName{Scope: text("scope"), Name: text("name")}] = one
 	}
-	return found, nil
+	found, err := keeping.Descriptions(ctx, api, names)
+	for i := 0; i < len(lines) && err == nil; i++ {
+		f := &files[i]
+		for n, dataset := range f.Datasets {
+			f.Datasets[n].Meta = found[dataset.DIDName].Meta
+			delete(found, dataset.DIDName)
+		}
+		head, _, _ := bytes.Cut(bytes.TrimSuffix(bytes.TrimSpace(lines[i]), []byte("}")), []byte(datasetsKey))
+		if datasets, _ := json.Marshal(f.Datasets); len(f.Datasets) > 0 { // their values were JSON
+			head = fmt.Appendf(nil, "%s%s%s", head, datasetsKey, datasets[1:])
+		}
+		more, _ := json.Marshal(found[f.DIDName])
+		_, err = fmt.Fprintf(to, "%s,%s\n", head, more[1:])
+	}
+	return err
 }

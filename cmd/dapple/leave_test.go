@@ -60,13 +60,17 @@ func TestDumpWithMetadataCanBeImported(t *testing.T) {
 	}
 	u.prints("import --create --meta n " + writeFile(t, table.String()))
 	u.prints("did meta s:f7 id=12345678901234567 ok=false project=p lifetime=1y")
+	u.prints("did add s:set s:f0 s:f1 s:f99")
+	u.prints("did meta s:set batch=12345678901234567 lifetime=1y")
 	require.NotContains(t, u.prints("dump -"), "meta")
 	u.fails(exitUsage, "leave out --rse", "dump - --meta --rse DISK")
 	dumped := u.printsArgs("dump", "-", "--meta")
 	require.Contains(t, dumped, `,"created_at":"2019-03-01T00:00:00Z","meta":{"id":12345678901234567,"n":7,"ok":false,"project":"p"}}`+"\n")
 	require.Equal(t, metadataBatch+1, strings.Count(dumped, `"n":`))
+	require.Equal(t, 1, strings.Count(dumped, `"datasets":[{"scope":"s","name":"set","meta":{"batch":12345678901234567}}]`), "only the first line of a dataset")
 
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
+	u.fails(exitFailure, "lifetime is a built-in key", "import --create "+writeFile(t, strings.Replace(strings.SplitN(dumped, "\n", 2)[0], "batch", "lifetime", 1)))
 	u.prints("import --create " + writeFile(t, dumped))
 	require.ElementsMatch(t, strings.Split(dumped, "\n"), strings.Split(u.printsArgs("dump", "-", "--meta"), "\n"))
 }

@@ -212,7 +212,7 @@ var imports = map[string][]string{
 		"cmd/dapple/internal/flagvalue", "cmd/dapple/internal/spool", "internal/text/units",
 		"internal/cmdline/storageflags", "cmd/dapple/internal/copycmd",
 		"internal/cmdline/storageflags",
-		"cmd/dapple/internal/addcmd", "cmd/dapple/internal/verifycmd",
+		"cmd/dapple/internal/addcmd", "cmd/dapple/internal/keeping", "cmd/dapple/internal/verifycmd",
 	},
 
 	"internal/cmdline/storageflags": {"storage"},
@@ -230,7 +230,7 @@ var imports = map[string][]string{
 	"cmd/dapple/internal/spool":    {},
 
 	"cmd/dapple/internal/findings": {"internal/files/filetree", "internal/cmdline/progress"},
-	"cmd/dapple/internal/keeping":  {"client", "internal/cmdline/locations"},
+	"cmd/dapple/internal/keeping":  {"client", "importer", "internal/cmdline/locations"},
 	"cmd/dapple/internal/addcmd": {
 		"cmd/dapple/internal/keeping", "cli", "client", "cmd/dapple/internal/findings", "internal/text/units", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool",
 	},

@@ -203,9 +203,10 @@ const (
 )
 
 // next returns how many jobs per worker to lease next, after some that took a time. Each lease costs all nodes the same, so quick
-// deletions take more at once. Copies do not: other movers may want some.
+// deletions take more at once. So do the quick copies of a command that serves only its own folders. Other copies do
+// not: other movers may want some.
 func (q *queue) next(ahead int, took time.Duration) int {
-	if q.renew != nil || took > time.Second {
+	if q.renew != nil && !q.cfg.OnlyToFolders || took > time.Second {
 		return jobsAhead
 	}
 	return min(2*ahead, mostAhead)
@@ -227,6 +228,13 @@ func (q *queue) hold(tasks []task) {
 			q.running[t.job] = true
 		}
 	}
+}
+
+// holdsJobs reports whether leased jobs have not ended yet.
+func (q *queue) holdsJobs() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.held) > 0
 }
 
 // isRunning reports whether jobs have begun whose end the catalogue does not know.
@@ -327,6 +335,9 @@ func (q *queue) release(jobs, kept []client.Job) {
 const (
 	// reportsAtOnce is the maximum number of reports in one request.
 	reportsAtOnce = 1000
+	// gatherTime is the maximum time that a report about a folder waits for those of running jobs. Small files end in
+	// quick succession, and each request is a write to the disks of the nodes.
+	gatherTime = 200 * time.Millisecond
 	// lastReports is the maximum time that a stopping mover spends trying to report.
 	lastReports = 15 * time.Second
 )
@@ -337,14 +348,14 @@ func (q *queue) sendReports(ctx context.Context, reports <-chan client.JobReport
 	last, cancel := outlast(ctx, lastReports)
 	defer cancel()
 	for first := range reports {
-		batch := []client.JobReport{first}
-		for more := true; more && len(batch) < reportsAtOnce; {
+		batch, due := []client.JobReport{first}, time.After(gatherTime)
+		for more := true; more && len(batch) < reportsAtOnce && (len(reports) > 0 || q.cfg.OnlyToFolders && q.holdsJobs()); {
 			select {
 			case r, open := <-reports:
 				if more = open; open {
 					batch = append(batch, r)
 				}
-			default:
+			case <-due:
 				more = false
 			}
 		}

@@ -76,10 +76,16 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 // syncFolder writes the name of a copy to its disk, before the original is deleted from another one.
 // Not every system can do that for a folder.
 func (r *folderReplica) syncFolder() {
-	if folder, err := r.root.Open(path.Dir(r.name)); err == nil {
+	if folder, err := openFolder(r.root, path.Dir(r.name)); err == nil {
 		_ = folder.Sync()
 		_ = folder.Close()
 	}
+}
+
+// openFolder opens a folder for system calls. O_NONBLOCK has no effect on a folder or a regular file, but without it,
+// package os sets and clears that flag in four more calls.
+func openFolder(root *os.Root, name string) (*os.File, error) {
+	return root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 }
 
 // moveLink renames a symbolic link so that it still leads to its file, which stays where it is.

@@ -11,16 +11,18 @@ import (
 // renameExclusive renames a file in one step unless the new name is in use. The error is
 // errors.ErrUnsupported if the file system cannot do that.
 func renameExclusive(root *os.Root, from, to string) error {
-	source, err := root.Open(path.Dir(from))
+	source, err := openFolder(root, path.Dir(from))
 	if err != nil {
 		return err
 	}
 	defer source.Close()
-	target, err := root.Open(path.Dir(to))
-	if err != nil {
-		return err
+	target := source
+	if path.Dir(to) != path.Dir(from) {
+		if target, err = openFolder(root, path.Dir(to)); err != nil {
+			return err
+		}
+		defer target.Close()
 	}
-	defer target.Close()
 	for {
 		err := unix.Renameat2(int(source.Fd()), path.Base(from), int(target.Fd()), path.Base(to), unix.RENAME_NOREPLACE)
 		switch {

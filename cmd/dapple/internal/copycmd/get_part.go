@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/storage"
@@ -68,7 +69,7 @@ func (d *download) lockPart(ctx context.Context, folder *os.Root, final string, 
 // lock opens the part, and reports whether this process has it.
 func (p *part) lock() (locked bool, err error) {
 	defer p.busy()()
-	p.file, err = p.folder.OpenFile(p.name, os.O_RDWR|os.O_CREATE|os.O_EXCL, partMode)
+	p.file, err = p.folder.OpenFile(p.name, os.O_RDWR|os.O_CREATE|os.O_EXCL|syscall.O_NONBLOCK, partMode) // O_NONBLOCK saves package os four calls
 	if errors.Is(err, fs.ErrExist) {
 		if info, err := p.folder.Lstat(p.name); err == nil && !info.Mode().IsRegular() { // a link would lead to another file
 			return false, p.folder.Remove(p.name)

@@ -28,6 +28,10 @@ func TestLeavingWithFilesTimesAndChecksums(t *testing.T) {
 	require.Equal(t, measured, info.ModTime().UTC())
 	require.Equal(t, os.FileMode(0o600), info.Mode(), "a private file stays private")
 
+	l.prints("rse add DISK2 backup")
+	l.prints("rule add lab:all 1 DISK2")
+	require.Contains(t, l.prints("mover --once --named-folders"), fmt.Sprint(len(files), " copied"))
+
 	list := l.printsArgs("did", "files", "lab:all", "--md5sum")
 	require.Equal(t, len(files), strings.Count(list, "\n"))
 	require.NoError(t, os.WriteFile("MD5SUMS", []byte(list), 0o600))

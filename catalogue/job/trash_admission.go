@@ -24,7 +24,7 @@ func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
 		case e.Task == trash.TaskPurge:
 			return command.Errorf(command.CodeStateForbidden, "entry %d was emptied from the trash: only an account that may empty it can restore it", e.ID)
 		case !e.element.AvailableWrite:
-			return command.Errorf(command.CodeRSEBlocked, "entry %d is not restored: %s is closed for writing", e.ID, e.element.Name)
+			return command.Errorf(command.CodeStateForbidden, "entry %d is not restored: %s is closed for writing", e.ID, e.element.Name)
 		case e.snapshot != nil:
 			bytes[e.RSE] += e.snapshot.DID.Bytes
 		}

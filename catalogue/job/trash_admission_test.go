@@ -54,7 +54,7 @@ func TestRestoreNeedsAnRSEThatTakesTheFile(t *testing.T) {
 	s.limit(rse.LimitTotal, 5)
 	refusedWith(t, command.CodeRSEOverQuota, rse.LimitTotal)(s.restoreAsJoe(ids[0]))
 	done(s, rse.Update, &command.UpdateRSE{Name: "HERE", Settings: &command.RSESettings{AvailabilityWrite: new(false)}})
-	refusedWith(t, command.CodeRSEBlocked, "closed for writing")(s.restoreAsJoe(ids[0]))
+	refusedWith(t, command.CodeStateForbidden, "closed for writing")(s.restoreAsJoe(ids[0]))
 	s.restore(ids[0])
 	require.NotNil(t, s.replica("a", "HERE"))
 }

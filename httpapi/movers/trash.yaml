@@ -43,7 +43,7 @@ paths:
       tags: [movers]
       summary: Ask movers to restore files from the trash. The request is accepted for all the files or for none.
       description: Allowed for the owner of the DID or its scope, and for accounts that may delete replicas at the RSE. If a name or path is in use, the
-        response is 409. An entry leaves the list when a mover has restored it. If that fails, the entry is `KEPT` again and has an `error`.
+        response is 409. So it is for an owner who lacks room, or whose entry was emptied or is at a closed RSE. An entry leaves the list when a mover has restored it. If that fails, the entry is `KEPT` again and has an `error`.
       parameters: [&key {$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody: &ids
         required: true

@@ -55,7 +55,7 @@ func (m *Mover) askPaths(ctx context.Context, rse string, pfns []string) ([]path
 	return answer.Replicas, answer.Folders, err
 }
 
-// usersOf returns the replicas at any RSE that have the file of a PFN, also through symbolic links.
+// usersOf returns the replicas at any RSE that have the file of a PFN, also through symbolic links and second mounts.
 func (m *Mover) usersOf(ctx context.Context, rse, pfn string) ([]pathUser, error) {
 	users, folders, err := m.askPaths(ctx, rse, []string{pfn})
 	if err != nil || localPath(pfn) == "" {
@@ -65,7 +65,7 @@ func (m *Mover) usersOf(ctx context.Context, rse, pfn string) ([]pathUser, error
 	return append(users, linked...), err
 }
 
-// linkedUsers returns the replicas that have the file of a PFN under another path, because of symbolic links.
+// linkedUsers returns the replicas that have the file of a PFN under another path, because of links or mounts.
 func (m *Mover) linkedUsers(ctx context.Context, l *links, pfn string) ([]pathUser, error) {
 	aliases := l.aliases(localPath(pfn))
 	if len(aliases) == 0 {
@@ -111,9 +111,15 @@ func localPath(pfn string) string {
 
 // links resolves symbolic links on this host, and remembers folders. It serves one batch of jobs.
 type links struct {
-	// roots are the prefixes of RSEs, each with its real path.
-	roots   [][2]string
-	folders sync.Map
+	// roots are the prefixes of RSEs, each with its folder, which is nil if it is missing.
+	roots []prefixFolder
+	// folders has the real path of each folder, and paths the result of pathsOf.
+	folders, paths sync.Map
+}
+
+type prefixFolder struct {
+	prefix string
+	folder fs.FileInfo
 }
 
 // rootTime is the time limit for resolving the prefixes of RSEs. Their disks may hang.
@@ -121,7 +127,7 @@ const rootTime = 5 * time.Second
 
 // newLinks resolves the prefixes of RSEs. It leaves out those whose disks do not answer.
 func (m *Mover) newLinks(roots []string) *links {
-	l, resolved, asked := &links{}, make(chan [2]string, len(roots)), 0
+	l, resolved, asked := &links{}, make(chan prefixFolder, len(roots)), 0
 	for _, root := range roots {
 		if began, busy := m.resolving.LoadOrStore(root, time.Now()); busy && time.Since(began.(time.Time)) > rootTime {
 			continue
@@ -129,7 +135,8 @@ func (m *Mover) newLinks(roots []string) *links {
 		asked++
 		go func() {
 			defer m.resolving.Delete(root)
-			resolved <- [2]string{root, l.folder(root)}
+			folder, _ := os.Stat(root)
+			resolved <- prefixFolder{root, folder}
 		}()
 	}
 	for late := time.After(rootTime); len(l.roots) < asked; {
@@ -173,22 +180,38 @@ func (l *links) resolve(name string) string {
 	return name
 }
 
-// aliases returns the other PFNs that RSEs have for a path.
+// aliases returns the other PFNs that RSEs have for a path, through a link or a second mount of one of its folders.
 func (l *links) aliases(name string) (pfns []string) {
 	if l == nil || name == "" {
 		return nil
 	}
 	place := l.place(name)
-	for _, root := range l.roots {
-		rest, below := strings.CutPrefix(place, strings.TrimSuffix(root[1], "/")+"/")
-		if !below {
-			continue
-		}
-		if alias := path.Join(root[0], rest); alias != name {
+	for _, folder := range l.pathsOf(path.Dir(place)) {
+		if alias := path.Join(folder, path.Base(place)); alias != name {
 			pfns = append(pfns, "file://"+alias)
 		}
 	}
 	return pfns
+}
+
+// pathsOf returns the paths that a real folder has below the prefixes of RSEs.
+func (l *links) pathsOf(folder string) (paths []string) {
+	if known, found := l.paths.Load(folder); found {
+		return known.([]string)
+	}
+	if folder != "/" {
+		for _, parent := range l.pathsOf(path.Dir(folder)) {
+			paths = append(paths, path.Join(parent, path.Base(folder)))
+		}
+	}
+	info, _ := os.Stat(folder) // a missing folder is the same as no other
+	for _, root := range l.roots {
+		if os.SameFile(root.folder, info) {
+			paths = append(paths, root.prefix)
+		}
+	}
+	l.paths.Store(folder, paths)
+	return paths
 }
 
 // isRegistered asks a node of an earlier release whether a PFN is that of a replica at any RSE. Such a node ends a PFN

@@ -75,6 +75,10 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 	if err := r.root.MkdirAll(folder, 0o755); err != nil {
 		return err
 	}
+	// In a folder of another spelling, a check would find the file under a path that no replica has.
+	if err := r.checkSpelling(folder, errors.New("not written")); err != nil {
+		return err
+	}
 	if c.Resumable {
 		r.removeParts()
 	}

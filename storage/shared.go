@@ -139,32 +139,42 @@ func hasBeside(ctx context.Context, r Replica, name string) (bool, error) {
 	return false, nil
 }
 
-// CheckSpelling returns ErrShared if a file of this host has another name, which its disk takes for the same because
-// it ignores case. It lists the folder only on such a disk.
+// CheckSpelling returns ErrShared if a file of this host, or one of its folders, has another name, which its disk takes
+// for the same because it ignores case. In a trash, each file has a folder of its own, and so no other name.
 func CheckSpelling(file Replica) error {
 	r, local := file.(*folderReplica)
-	if !local {
+	if !local || strings.Contains(r.path, "/"+TrashFolder+"/") {
 		return nil
 	}
-	folder, name := path.Split(r.name)
-	other := strings.ToUpper(name)
-	if other == name {
-		other = strings.ToLower(name)
-	}
-	if _, err := r.root.Lstat(folder + other); err != nil || other == name {
-		return nil //nolint:nilerr // the disk tells the two names apart
-	}
-	listed, err := r.root.Open(path.Dir(r.name))
-	if err != nil {
-		return err
-	}
-	defer listed.Close()
-	names, err := listed.Readdirnames(0)
-	if err != nil || slices.Contains(names, name) {
-		return err
-	}
-	if i := slices.IndexFunc(names, func(one string) bool { return strings.EqualFold(one, name) }); i >= 0 {
-		return fmt.Errorf("%w: the disk ignores case, and takes %s for its file %s", ErrShared, r.path, names[i])
+	return r.checkSpelling(r.name, ErrShared)
+}
+
+// checkSpelling returns refusal if the disk spells a path below the root in another way. It lists folders only on a disk
+// that ignores case.
+func (r *folderReplica) checkSpelling(at string, refusal error) error {
+	for ; at != "."; at = path.Dir(at) {
+		folder, name := path.Split(at)
+		other := strings.ToUpper(name)
+		if other == name {
+			other = strings.ToLower(name)
+		}
+		if other == name {
+			continue
+		}
+		if _, err := r.root.Lstat(folder + other); err != nil {
+			return nil //nolint:nilerr // the disk tells the two names apart
+		}
+		listed, err := r.root.Open(path.Dir(at))
+		if err != nil {
+			return err
+		}
+		names, err := listed.Readdirnames(0)
+		if err = errors.Join(err, listed.Close()); err != nil {
+			return err
+		}
+		if i := slices.IndexFunc(names, func(one string) bool { return strings.EqualFold(one, name) }); i >= 0 && !slices.Contains(names, name) {
+			return fmt.Errorf("%w: the disk ignores case, and in %s it takes %s for its %s", refusal, r.path, name, names[i])
+		}
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -16,12 +17,15 @@ import (
 )
 
 var (
-	runsFlag    = flag.Int("runs", 32, "number of seeds")
+	runsFlag    = flag.Int("runs", 21, "number of seeds")
 	seedFlag    = flag.Uint64("seed", 1, "first seed; the next ones follow")
 	shrinkFlag  = flag.Bool("shrink", false, "leave out the steps that a failure does not need")
 	logFlag     = flag.Bool("log", false, "add the requests and the log of the movers to the history")
 	withoutFlag = flag.String("without", "", "actions to leave out, such as shortRule,edit, to see which faults hide behind a known one")
 )
+
+// Every seventh seed has disks that ignore case, and every fifth one has the movers of earlier releases.
+const exFATSeeds, oldMoverSeeds = 7, 5
 
 func TestCustody(t *testing.T) {
 	runs := *runsFlag
@@ -63,8 +67,20 @@ func play(t *testing.T, start *template, seed uint64, omit map[int]bool) (r *run
 	t.Helper()
 	dir := memoryFolder(t)
 	defer os.RemoveAll(dir)
+	var unmount func()
+	if seed%exFATSeeds == 0 {
+		if unmount = mountExFAT(t, filepath.Join(dir, "disks")); unmount != nil {
+			defer unmount()
+		}
+	}
+	var old *bridge
+	if seed%oldMoverSeeds == 0 {
+		old = newBridge(t)
+		defer old.close()
+	}
 	synctest.Test(t, func(t *testing.T) {
 		r = newRun(t, seed, dir, omit)
+		r.ignoresCase, r.bridge = unmount != nil, old
 		r.play(start)
 	})
 	return r

@@ -1,29 +1,32 @@
 // Package custody tests that movers destroy no file by mistake. Each seed is one run with a real node, real movers and real
-// folders. Two owners, a stranger and root act at random, while storages fail and movers die.
+// folders. Two owners, a stranger and root act at random. Servers fail, movers die or see only their own site, and root restores
+// older backups. Disks are unmounted, lost, swapped or mounted twice. Every fifth seed has the movers of 0.2.0 and 0.3.0, and
+// every seventh one has exFAT disks, which ignore case. Mounts need root; without it, the runs leave them out.
 //
-// The oracle (ledger_test.go, purge_test.go) reads the disks and keeps its own record of who wants which content.
+// The oracle (ledger_test.go, purge_test.go, damage_test.go) reads the disks and keeps its own record of who wants which content.
 // A run fails with one of these checks:
 //
 //	removal    a mover has removed content from a disk, and none of the three reasons for a purge applied
-//	loss       a purge other than that of trash empty has taken the last copy of content that its owner has not given up
+//	loss       a purge other than that of trash empty has taken the last copy of a wanted file
+//	edit       a mover has destroyed an owner's edit without an order to replace or delete it, and without the trash
+//	identity   a replica was written into the mount point of a disk with a marker, or a second mount has become a new location
 //	restore    root has deleted everything by mistake, and the trash does not bring a file back with its metadata and datasets
 //	copies     a rule lacks copies although all storages work again
 //	deletion   a file that everybody has given up stays on a disk, or in the trash after its time
 //	harness    a request that must succeed has failed, or a mover does not end
 //
 // The check removal has no excuse. The check loss has one, the limit that the manual states: a purge can rely on a copy whose
-// damage is still unnoticed. For a lost disk with a marker, that excuse ends after an hour. Content is not wanted in these cases:
+// damage is still unnoticed. That excuse ends when the catalogue is told, or stops calling the replica available. For a lost disk
+// with a marker, it ends after an hour. Both checks exempt an old mover's own deletions, but not what it takes from the trash.
 //
-//   - Only copies are left that the catalogue need not know: eve's, or those on an unmounted disk without a marker.
-//   - Root declares an edited replica bad, or a rule at its RSE ends after the edit. That is an order to replace or delete it.
-//   - An edit has reached the trash, from which its owner could have restored it.
-//   - The owner or root ends the rule of an unfinished upload, or orders the deletion of the only intact copy.
-//   - Only a stranger's rule that is stuck at once asks for it, because no quota would limit that rule.
+// A file is wanted while a rule locks it, or while it has a replica that no rule has taken over and nobody has given up. After the
+// restore of a backup, the rules of the backup count, and those that root adds again. Eve's uploads and dark files are not copies
+// that a purge must keep.
 //
 // The checks of progress leave these cases to an operator:
 //
 //   - Files that were damaged, edited or declared bad, or whose path another name or an unknown file has, need not be copied,
-//     deleted or restored.
+//     deleted or restored. The same holds for files that a restored catalogue or an old mover has got wrong.
 //   - Files need not leave the folder of a scratch RSE, where a replica of eve makes a mover leave the file.
 //   - A replica that was not available may need a second order to delete it, because a mover keeps such a last copy if it is intact.
 //
@@ -41,7 +44,8 @@
 //
 // Time is that of testing/synctest, so days pass at once and a busy machine changes nothing. Every request of a mover, to the node
 // or to a WebDAV server, waits until the run lets it pass. The seed therefore decides how movers and users interleave. It does not
-// control the order in which the workers of one mover use a folder, so a few failures need several attempts to appear again.
+// control the order in which the workers of one mover use a folder, or that of an old mover's requests. So a few failures need
+// several attempts to appear again.
 //
 // If a run hangs, look for a goroutine in sync.Mutex.Lock: a mover that holds a mutex during a request stops the simulated clock.
 package custody

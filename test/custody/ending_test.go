@@ -34,8 +34,8 @@ func (r *run) finish() {
 	r.settleDeletions(r.deleteEverything())
 	if r.trash {
 		r.skip(4 * day) // a node that was stopped for more than a week distrusts its clock
-		r.skip(4 * day)
 	}
+	r.skip(4 * day)
 	r.settle("deletion", func() string { return r.leftover(r.holders) })
 }
 
@@ -133,6 +133,9 @@ func (r *run) deleteEverything() (doubted []object) {
 		var states map[string]string
 		for listed := range admin.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{{Scope: f.scope, Name: f.name}}, AllStates: true, OnlyOwn: true}) {
 			states = listed.States
+		}
+		if states["B_DISK"] != "" && states[mirrorRSE] != "" { // either replica may take their one file to the trash
+			f.troubled = true
 		}
 		for _, e := range those(r.rses, func(e *rse) bool { return states[e.name] != "" }) {
 			if state := states[e.name]; state == "COPYING" || state == "TEMPORARY_UNAVAILABLE" { // movers would wait for it

@@ -2,17 +2,12 @@ package custody
 
 import (
 	"bytes"
-	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/storage"
 	"github.com/dapple-catalogue/dapple/storagecheck"
 )
@@ -26,13 +21,12 @@ var operatorActions = []action{
 	{3, (*run).limitSpace},
 	{1, (*run).closeRSE},
 	{1, (*run).emptyTrash},
+	{3, (*run).backUpOrRestore},
 }
 
 var faultActions = []action{
 	{4, (*run).rot},
 	{2, (*run).vanish},
-	{2, (*run).unmount},
-	{1, (*run).loseDisk},
 	{2, (*run).failServer},
 	{2, (*run).leaveDarkFile},
 }
@@ -81,7 +75,7 @@ func (r *run) checkStorage() {
 
 // quarantine quarantines the path of any file in some spelling, as a check with an outdated listing does.
 func (r *run) quarantine() {
-	place := pick(r, those(slices.Sorted(maps.Keys(r.onDisks)), func(place string) bool { return !strings.Contains(place, trashFolder) })...)
+	place := pick(r, slices.Sorted(maps.Keys(r.onDisks))...)
 	if e := pick(r, those(r.rses, func(e *rse) bool { return strings.HasPrefix(place, e.folder+"/") })...); e != nil {
 		name := r.respell(strings.TrimPrefix(place, e.folder+"/"))
 		r.send(root, "POST /replicas/quarantine", object{"rse": e.name, "replicas": []object{{"path": name}}}, nil)
@@ -107,6 +101,7 @@ func (r *run) limitSpace() {
 	e := pick(r, r.rses...)
 	r.crowded[e] = true
 	if r.oneIn(4) {
+		r.greedy[e] = true
 		r.send(root, "POST /rses/{}/attr/greedyDeletion", object{"value": "true"}, nil, e.name)
 		return
 	}
@@ -133,12 +128,6 @@ func (r *run) someCopy() (*file, string) {
 	return f, e.place(f.scope, f.name)
 }
 
-// harm records that a copy is not correct, and that its damage is still unnoticed.
-func (r *run) harm(f *file, place, left string) {
-	f.troubled, f.alibis[place] = true, &alibi{left: left}
-	r.writeOff(f)
-}
-
 // rot changes a byte of a copy, and leaves its size and time.
 func (r *run) rot() {
 	f, place := r.someCopy()
@@ -150,7 +139,7 @@ func (r *run) rot() {
 	data := "~" + f.data[1:]
 	r.note("%s rots: it is now %q", place, data)
 	r.write(place, data, info.ModTime())
-	r.harm(f, place, data)
+	r.harm(f, place)
 }
 
 func (r *run) vanish() {
@@ -161,121 +150,7 @@ func (r *run) vanish() {
 	r.note("the storage loses %s", place)
 	r.must(os.Remove(r.onDisk(place)))
 	delete(r.onDisks, place)
-	r.harm(f, place, "")
-}
-
-// unmount takes a disk away. It leaves an empty mount point, or no folder at all.
-func (r *run) unmount() {
-	d, mountPoint := pick(r, r.disks...), r.oneIn(2)
-	if d.away || d.dead {
-		return
-	}
-	r.scan()
-	r.note("the disk %s is unmounted (its folder stays: %t)", d.name, mountPoint)
-	r.must(os.Rename(r.onDisk(d.name), r.onDisk(d.name+".away")))
-	if mountPoint {
-		r.must(os.Mkdir(r.onDisk(d.name), 0o755))
-	}
-	d.away = true
-	marked := r.isMarked(d)
-	for _, f := range r.files {
-		for _, place := range those(r.copies(f.data), func(place string) bool { return strings.HasPrefix(place, d.name+"/") }) {
-			if !marked && (mountPoint || d.web) { // a deletion may find nothing, and leave a dark file
-				f.troubled, f.loose[place] = true, true
-			}
-		}
-	}
-	r.onDisks = r.readDisks()
-}
-
-// isMarked reports whether a disk is that of one RSE, and the mover that has written its marker has also reported it.
-func (r *run) isMarked(d *disk) bool {
-	on := those(r.rses, func(e *rse) bool { return e.disk == d })
-	attributes, err := r.clients[root].RSEAttributes(r.t.Context(), on[0].name)
-	r.must(err)
-	return len(on) == 1 && attributes["storage_marker"] != nil
-}
-
-// loseDisk destroys a disk with a marker for good. It leaves an empty disk, or no folder at all.
-func (r *run) loseDisk() {
-	r.skip(time.Second) // movers and uploads end
-	d, empty := pick(r, r.disks...), r.oneIn(2)
-	if d.away || d.dead || !r.isMarked(d) {
-		return
-	}
-	r.scan()
-	r.note("the disk %s dies (an empty one takes its place: %t)", d.name, empty)
-	r.count("storage: disks lost", 1)
-	r.must(os.RemoveAll(r.onDisk(d.name)))
-	if d.dead = true; empty {
-		r.must(os.Mkdir(r.onDisk(d.name), 0o755))
-	}
-	lost := r.onDisks
-	r.onDisks = r.readDisks()
-	for _, f := range r.files {
-		maps.DeleteFunc(f.edits, func(place, _ string) bool { return strings.HasPrefix(place, d.name+"/") })
-		for place, data := range lost {
-			if data == f.data && strings.HasPrefix(place, d.name+"/") {
-				f.troubled, f.alibis[place] = true, &alibi{until: time.Now().Add(time.Hour)}
-			}
-		}
-		if f.troubled {
-			r.writeOff(f)
-		}
-	}
-}
-
-// replaceDisk has root declare an empty disk to be the storage of an RSE.
-func (r *run) replaceDisk(d *disk) {
-	r.finishMovers()
-	e := those(r.rses, func(e *rse) bool { return e.disk == d })[0]
-	r.must(os.MkdirAll(r.onDisk(e.folder), 0o755))
-	r.must(locations.Mark(r.t.Context(), r.clients[root], e.name, "", true, func(text string) { r.note("root: %s", text) }))
-	d.dead, r.onDisks = false, r.readDisks()
-}
-
-// mend ends the faults of all disks. The operator moves files that movers have written into a mount point to the disk.
-func (r *run) mend() {
-	for _, d := range r.disks {
-		if d.failing > 0 {
-			r.note("the server of %s works again", d.name)
-			d.failing = 0
-		}
-		if d.dead {
-			r.replaceDisk(d)
-		}
-		if !d.away {
-			continue
-		}
-		r.finishMovers()
-		r.note("the disk %s is mounted again", d.name)
-		point, away := r.onDisk(d.name), r.onDisk(d.name+".away")
-		r.must(filepath.WalkDir(point, func(name string, entry fs.DirEntry, err error) error {
-			if err != nil || entry.IsDir() {
-				return nil //nolint:nilerr // there may be no mount point
-			}
-			to := away + strings.TrimPrefix(name, point)
-			if _, err := os.Lstat(to); err == nil {
-				r.keepStray(strings.TrimPrefix(name, r.base+"/"))
-				return nil
-			}
-			r.must(os.MkdirAll(filepath.Dir(to), 0o755))
-			return os.Rename(name, to)
-		}))
-		r.must(os.RemoveAll(point))
-		r.must(os.Rename(away, point))
-		d.away = false
-		r.onDisks = r.readDisks()
-	}
-}
-
-// keepStray moves a file of a mount point out of reach of the movers, because the disk has a file with its name.
-func (r *run) keepStray(place string) {
-	r.must(os.MkdirAll(r.onDisk("strays"), 0o755))
-	r.must(os.Rename(r.onDisk(place), r.onDisk(fmt.Sprintf("strays/%d-%s", r.step, strings.ReplaceAll(place, "/", "_")))))
-	for _, f := range those(r.files, func(f *file) bool { return f.data == r.onDisks[place] }) {
-		f.troubled = true
-	}
+	r.harm(f, place)
 }
 
 // failServer makes a WebDAV server drop requests, or the responses to requests that it has carried out.
@@ -289,7 +164,7 @@ func (r *run) failServer() {
 // leaveDarkFile writes a file that no account registers, with a name like that of a real file.
 func (r *run) leaveDarkFile() {
 	if f, e := pick(r, r.files...), pick(r, r.homes...); f != nil {
-		place := e.place(f.scope, f.name)
+		place := e.spelledPlace(f.scope, f.name)
 		r.create("a user", pick(r, place+"?x", place+"#1", place+"%3Fx", path.Dir(place)+"/.dapple-0.part"), r.newData("dark"))
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 )
 
 // The ledger is the oracle. It knows what the people of a run did and meant, and what is on the disks. Every file has content
@@ -47,15 +46,6 @@ type file struct {
 	loose map[string]bool
 	// troubled is set if something has happened to the file that an operator has to resolve. It need not make progress then.
 	troubled bool
-}
-
-// alibi is a copy whose damage is still unnoticed. A purge may rely on it: that is the stated limit.
-type alibi struct {
-	left string // what is there now, "" for nothing
-	// told is set when the catalogue has learnt of the damage. The alibi ends when the jobs of that time have ended.
-	told bool
-	// until, if set, is the time by which the lack of a marker must have ended the reliance on the copy.
-	until time.Time
 }
 
 // rule is a rule of an owner or of root that has not been ended.
@@ -114,8 +104,8 @@ func (r *run) review() {
 	}
 }
 
-// release records an order to delete a file at some RSEs. It gives up the edits there. If it comes from the owner or root, it also
-// cancels an upload there, and no copy that the storage has destroyed keeps the file wanted.
+// release records an order to delete a file at some RSEs. It gives up the edits there. If it comes from the owner or root, no
+// copy that the storage has destroyed keeps the file wanted, and an upload there is cancelled.
 func (r *run) release(f *file, account string, rses ...*rse) {
 	for _, e := range rses {
 		delete(f.edits, e.place(f.scope, f.name))
@@ -123,10 +113,10 @@ func (r *run) release(f *file, account string, rses ...*rse) {
 	if account != f.owner && account != root {
 		return
 	}
-	maps.DeleteFunc(f.pins, func(e *rse, _ bool) bool { return !e.disk.away && r.onDisks[e.place(f.scope, f.name)] != f.data })
+	maps.DeleteFunc(f.pins, func(e *rse, _ bool) bool { return !r.isAt(f, e.place(f.scope, f.name)) })
 	if slices.ContainsFunc(r.uploads, func(u *upload) bool { return u.file == f && slices.Contains(rses, u.rse) }) {
 		r.note("    so the upload of %s is cancelled", f)
-		f.data, f.troubled = "", true
+		f.troubled = true
 	}
 }
 
@@ -166,20 +156,35 @@ func (l *ledger) holders(data string) (places []string) {
 // readDisks returns the content of each file by its place, also on the disks that are not mounted.
 func (r *run) readDisks() map[string]string {
 	found := map[string]string{}
+	clear(r.spellings)
+	r.dropCache()
 	r.must(filepath.WalkDir(r.base, func(name string, entry fs.DirEntry, err error) error {
+		if r.binds[name] {
+			return fs.SkipDir
+		}
 		if err != nil || entry.IsDir() {
 			return err
 		}
 		data, err := os.ReadFile(name)
-		found[strings.TrimPrefix(name, r.base+"/")] = string(data)
+		found[r.noteSpelling(strings.TrimPrefix(name, r.base+"/"))] = string(data)
 		return err
 	}))
 	return found
 }
 
-// scan reads all disks, and notes what movers have changed.
+// scan reads all disks, and checks what movers have removed.
 func (r *run) scan() {
 	found := r.readDisks()
+	r.noteChanges(found)
+	emptied := r.checkRemovals(found)
+	r.onDisks = found
+	for _, f := range those(r.files, func(f *file) bool { return emptied[f.data] }) {
+		r.writeOff(f)
+	}
+}
+
+// noteChanges adds the differences between the last scan and the disks to the history.
+func (r *run) noteChanges(found map[string]string) {
 	for _, place := range slices.Sorted(maps.Keys(r.onDisks)) {
 		if data, there := found[place]; !there || data != r.onDisks[place] {
 			r.note("    disk: - %s %q", place, r.onDisks[place])
@@ -190,8 +195,6 @@ func (r *run) scan() {
 			r.note("    disk: + %s %q", place, found[place])
 		}
 	}
-	r.checkRemovals(found)
-	r.onDisks = found
 }
 
 // hasCopy reports whether some content is on a disk now, also in a trash. It scans the disks only if the known copies are gone.
@@ -207,25 +210,20 @@ func (r *run) hasCopy(data string) bool {
 
 // checkCustody fails the run if wanted content has no copy. It is called whenever movers have worked, before anybody else acts.
 func (r *run) checkCustody() {
+	r.dropCache()
 	for _, f := range r.wanted() {
 		for _, place := range slices.Sorted(maps.Keys(f.edits)) {
 			if !r.hasCopy(f.edits[place]) {
-				r.fail("loss", "the edit %q that %s has made to %s at %s is gone", f.edits[place], f.owner, f, place)
+				r.fail("edit", "the edit %q that %s has made to %s at %s is gone", f.edits[place], f.owner, f, place)
 			}
 		}
-		if f.data == "" {
+		if f.data == "" || r.hasCopy(f.data) {
 			continue
 		}
-		last := r.holders(f.data)
-		if r.hasCopy(f.data) {
+		if f.data == "" { // the scan has found that root has emptied the last copy
 			continue
 		}
-		if slices.ContainsFunc(last, r.isEmptied) {
-			r.note("    root has emptied the last copy of %s from the trash", f)
-			f.data = ""
-			continue
-		}
-		if len(f.alibis) == 0 {
+		if !r.hasAlibi(f) {
 			r.fail("loss", "the last copy of %s (%q) is gone, and %s has not given it up", f, f.data, f.owner)
 		}
 		r.note("    %s is lost, but the mover could not know that its other copy is damaged", f)
@@ -250,38 +248,5 @@ func (r *run) checkTrashed() {
 func (r *run) moversMayRead() {
 	for _, f := range r.files {
 		f.safe = false
-	}
-}
-
-// endAlibis drops the alibis that a mover may no longer rely on. No mover may be running.
-func (r *run) endAlibis() {
-	for _, f := range r.files {
-		if len(f.alibis) > 0 {
-			r.writeOff(f)
-		}
-		maps.DeleteFunc(f.alibis, func(place string, a *alibi) bool {
-			return a.told || !a.until.IsZero() && time.Now().After(a.until) || !r.diskOf(place).away && r.onDisks[place] != a.left
-		})
-	}
-}
-
-// writeOff forgets the content of a file if damage has left no copy that anybody has to keep.
-func (r *run) writeOff(f *file) {
-	if f.data != "" && !slices.ContainsFunc(r.holders(f.data), func(place string) bool {
-		return !f.loose[entryFolder.ReplaceAllString(strings.Replace(place, ".away/", "/", 1), "")]
-	}) {
-		r.note("    so no registered copy of %s is intact", f)
-		f.data = ""
-	}
-}
-
-// tell records that the catalogue has been told of a damaged replica.
-func (r *run) tell(rseName, scope, name string) {
-	for _, f := range those(r.files, func(f *file) bool { return f.scope == scope && f.name == name }) {
-		for _, e := range those(r.rses, func(e *rse) bool { return e.name == rseName }) {
-			if a := f.alibis[e.place(scope, name)]; a != nil {
-				a.told = true
-			}
-		}
 	}
 }

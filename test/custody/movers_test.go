@@ -27,7 +27,7 @@ var moverActions = []action{
 	{4, (*run).killMover},
 	{6, (*run).mend},
 	{1, (*run).freezeMover},
-	{4, func(r *run) { r.skip(pick(r, 15*time.Minute, 2*time.Hour, 25*time.Hour)) }},
+	{4, func(r *run) { r.skip(pick(r, 15*time.Minute, 2*time.Hour, 25*time.Hour, 25*time.Hour, 4*day)) }},
 }
 
 // scheduler decides which request of the movers passes next.
@@ -69,10 +69,28 @@ func (r *run) someDuties() mover.Config {
 	if r.oneIn(2) {
 		cfg.Quarantined = time.Second
 	}
-	if d := pick(r, r.disks...); r.oneIn(3) && !d.web { // the mover of one site
-		cfg.Folders = []string{r.onDisk(d.name)}
+	switch r.rand.IntN(6) {
+	case 0, 1:
+		r.confine(&cfg, pick(r, r.rses...))
+	case 2:
+		cfg.Folders = []string{r.base}
 	}
 	return cfg
+}
+
+// confine lets a mover see only the disk of an RSE, through the mount or the server of that RSE.
+func (r *run) confine(cfg *mover.Config, e *rse) {
+	r.count("mover: sees only its own site", 1)
+	cfg.Hosts, cfg.Folders = []string{e.disk.name + ".test"}, []string{}
+	switch {
+	case e.name == mirrorRSE:
+		cfg.Folders = []string{r.onDisk("mirror")}
+	case !e.disk.web:
+		cfg.Folders = []string{r.onDisk(e.disk.name)}
+	}
+	if r.oneIn(2) {
+		cfg.RSEExpression = expression(those(r.rses, func(other *rse) bool { return other.disk == e.disk }))
+	}
 }
 
 // startMover starts a mover that ends when it has nothing to do. At most two run at a time.
@@ -89,8 +107,13 @@ func (r *run) startMover(cfg mover.Config) {
 	p := &process{run: r, name: fmt.Sprint("mover", r.started), cancel: cancel, ended: make(chan struct{})}
 	cfg.Client, cfg.Web = r.newClient(root, p), storage.WebAccess{HTTP: &http.Client{Transport: p}}
 	cfg.Once, cfg.Lease, cfg.Parallel, cfg.NoThirdParty = true, lease, pick(r, 1, 1, 3), true
-	for _, d := range those(r.disks, func(d *disk) bool { return !d.web && cfg.Folders == nil }) {
-		cfg.Folders = append(cfg.Folders, r.onDisk(d.name))
+	if cfg.Folders == nil {
+		for _, d := range those(r.disks, func(d *disk) bool { return !d.web }) {
+			cfg.Folders = append(cfg.Folders, r.onDisk(d.name))
+		}
+		if r.binds[r.onDisk("mirror")] {
+			cfg.Folders = append(cfg.Folders, r.onDisk("mirror"))
+		}
 	}
 	level := slog.LevelWarn
 	if *logFlag {
@@ -99,8 +122,8 @@ func (r *run) startMover(cfg mover.Config) {
 	cfg.Logger = slog.New(slog.NewTextHandler(p, &slog.HandlerOptions{Level: level}))
 	m, err := mover.New(cfg)
 	r.must(err)
-	r.note("%s starts: copy=%t delete=%t greedy=%t scrub=%t quarantined=%t folders=%s",
-		p.name, cfg.Copy, cfg.Delete, cfg.Greedy, cfg.Scrub > 0, cfg.Quarantined > 0, cfg.Folders)
+	r.note("%s starts: copy=%t delete=%t greedy=%t scrub=%t quarantined=%t folders=%s hosts=%s rses=%s",
+		p.name, cfg.Copy, cfg.Delete, cfg.Greedy, cfg.Scrub > 0, cfg.Quarantined > 0, cfg.Folders, cfg.Hosts, cfg.RSEExpression)
 	r.movers = append(r.movers, p)
 	r.moversMayRead()
 	go func() {
@@ -162,6 +185,7 @@ func (r *run) advance(n int) {
 			if s.done != nil {
 				s.done()
 			}
+			r.dropCache()
 			s.pass <- passes
 		}
 		synctest.Wait()

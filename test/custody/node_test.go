@@ -38,6 +38,8 @@ const (
 	eve  = "eve" // the hostile one
 )
 
+var accounts = []string{root, ann, bob, eve}
+
 // epoch is when runs begin. It is later than the real time, by which the kernel dates new files: see dateNewFiles.
 var epoch = time.Date(2100, time.January, 1, 0, 0, 0, 0, time.UTC)
 
@@ -163,26 +165,36 @@ func newTemplate(t *testing.T) *template {
 		time.Sleep(time.Until(epoch))
 		s, ctx := &server{dir: start.dir}, t.Context()
 		require.NoError(t, s.start())
-		logIn := func(account string) *client.Client {
-			c, err := client.New(client.Config{URLs: []string{"http://" + nodeAddress}, User: account, Password: password, Account: account, Transport: s})
-			require.NoError(t, err)
-			_, err = c.LogIn(ctx)
-			require.NoError(t, err)
-			start.tokens[account] = c.Token()
-			return c
-		}
-		admin := logIn(root)
+		admin, err := clientWithPassword(s, root)
+		require.NoError(t, err)
 		for _, account := range []string{ann, bob, eve} {
 			require.NoError(t, admin.AddAccount(ctx, account, "USER", account+"@example.org"))
 			require.NoError(t, admin.AddIdentity(ctx, account, client.Identity{Identity: account, Type: "USERPASS", Email: account + "@example.org"}, password))
 			require.NoError(t, admin.AddScope(ctx, account, scopeOf(account)))
-			logIn(account)
+		}
+		for _, account := range accounts {
+			start.tokens[account], err = logIn(ctx, s, account)
+			require.NoError(t, err)
 		}
 		require.NoError(t, s.stop())
 		time.Sleep(time.Minute) // Raft's last goroutines end
 		start.made = time.Now()
 	})
 	return start
+}
+
+func clientWithPassword(s *server, account string) (*client.Client, error) {
+	return client.New(client.Config{URLs: []string{"http://" + nodeAddress}, User: account, Password: password, Account: account, Transport: s})
+}
+
+// logIn returns a new token of an account.
+func logIn(ctx context.Context, s *server, account string) (string, error) {
+	c, err := clientWithPassword(s, account)
+	if err != nil {
+		return "", err
+	}
+	_, err = c.LogIn(ctx)
+	return c.Token(), err
 }
 
 func scopeOf(account string) string { return "user." + account }

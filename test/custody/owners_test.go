@@ -43,14 +43,17 @@ func checksumsOf(data string) object {
 	return object{"adler32": fmt.Sprintf("%08x", adler32.Checksum([]byte(data))), "md5": fmt.Sprintf("%x", md5.Sum([]byte(data)))}
 }
 
+func newFile(owner, name, data string) *file {
+	return &file{
+		owner: owner, scope: scopeOf(owner), name: name, data: data, checksums: checksumsOf(data),
+		pins: map[*rse]bool{}, edits: map[string]string{}, alibis: map[string]*alibi{}, loose: map[string]bool{},
+	}
+}
+
 // upload writes a new file. The owner registers it at once, later, or in two steps as Rucio's client does.
 func (r *run) upload() {
 	owner, e := pick(r, ann, ann, bob), pick(r, r.homes...)
-	f := &file{
-		owner: owner, scope: scopeOf(owner), name: r.oddName(), data: r.newData("file"),
-		pins: map[*rse]bool{}, edits: map[string]string{}, alibis: map[string]*alibi{}, loose: map[string]bool{},
-	}
-	f.checksums = checksumsOf(f.data)
+	f := newFile(owner, r.oddName(), r.newData("file"))
 	for _, unknown := range pick(r, nil, nil, []string{"md5"}, []string{"md5"}, []string{"md5"}, []string{"md5", "adler32"}) {
 		delete(f.checksums, unknown)
 	}
@@ -58,7 +61,7 @@ func (r *run) upload() {
 	if slices.ContainsFunc(r.files, same) || slices.ContainsFunc(r.uploads, func(u *upload) bool { return same(u.file) }) {
 		return
 	}
-	if !r.create(owner, e.place(f.scope, f.name), f.data) {
+	if !r.create(owner, e.spelledPlace(f.scope, f.name), f.data) {
 		return
 	}
 	r.claim(f.scope, f.name)
@@ -130,12 +133,12 @@ func (r *run) registerSecond() {
 	if r.oneIn(2) {
 		r.note("%s believes to have uploaded %s to %s", f.owner, f, e.name)
 	} else {
-		r.create(f.owner, place, f.data)
+		r.create(f.owner, e.spelledPlace(f.scope, f.name), f.data)
 	}
 	f.loose[place] = !r.register(f, e, "A")
 	f.troubled = f.troubled || f.loose[place] || r.onDisks[place] == ""
 	if r.onDisks[place] == "" && !f.loose[place] {
-		r.harm(f, place, "")
+		r.harm(f, place)
 	}
 }
 
@@ -285,7 +288,7 @@ func (r *run) edit() {
 	r.count("owner: edits", 1)
 	r.write(place, data, time.Now())
 	f.edits[place] = data
-	r.harm(f, place, data)
+	r.harm(f, place)
 }
 
 // listed returns the places of the available replicas of a file, as its owner finds them.

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// trashTime is the default of trash_days. scanSlack allows for the time between a move and the scan that finds it.
-const trashTime, scanSlack = 7 * day, time.Hour
+// scanSlack allows for the time between a move and the scan that finds it.
+const scanSlack = 10 * time.Minute
 
 // purges has the oracle's knowledge of the three reasons to destroy a file.
 type purges struct {
@@ -20,24 +20,35 @@ type purges struct {
 	emptied map[string]bool
 	// evicted has the entries that the trash lists as evicted replicas.
 	evicted map[string]bool
-	// crowded has the RSEs that root has made short of space.
-	crowded map[*rse]bool
+	// crowded has the RSEs that root has made short of space, and greedy those of them that keep no cache at all.
+	crowded, greedy map[*rse]bool
+	// paused is set from the restore of a backup until root resumes deletions.
+	paused bool
 }
 
 // entryFolder matches the folder of one entry of the trash.
 var entryFolder = regexp.MustCompile(`\.dapple-trash/[^/]+/`)
 
-// checkRemovals fails the run if a mover has removed content from a disk without a reason to purge it.
-func (r *run) checkRemovals(found map[string]string) {
+// mounted returns the place that a file has while its disk is mounted.
+func mounted(place string) string { return strings.Replace(place, ".away/", "/", 1) }
+
+// origin returns the place that a file has outside of the trash, while its disk is mounted.
+func origin(place string) string { return entryFolder.ReplaceAllString(mounted(place), "") }
+
+// checkRemovals fails the run if a mover has removed content from a disk without a reason to purge it. It returns the
+// content that has gone because root has emptied it from the trash.
+func (r *run) checkRemovals(found map[string]string) (emptied map[string]bool) {
 	for place := range found {
 		if entry := entryFolder.FindString(place); entry != "" && r.trashed[entry].IsZero() {
 			r.trashed[entry] = time.Now()
 			r.noteEvicted()
 		}
 	}
+	emptied = map[string]bool{}
 	for _, place := range slices.Sorted(maps.Keys(r.onDisks)) {
 		data := r.onDisks[place]
-		if now, there := found[place]; there && now == data || strings.HasSuffix(place, ".part") || isMoved(place, data, found) {
+		isPart := strings.HasSuffix(place, ".part") && !strings.HasPrefix(data, "dark") // of a transfer, not of a user
+		if now, there := found[place]; there && now == data || isPart || r.isMoved(place, found) {
 			continue
 		}
 		reason := r.purgeReason(place)
@@ -45,7 +56,9 @@ func (r *run) checkRemovals(found map[string]string) {
 			r.fail("removal", "%s (%q) is gone, and no purge was due", place, data)
 		}
 		r.count("oracle: purged, "+reason, 1)
+		emptied[data] = emptied[data] || r.emptied[entryFolder.FindString(place)]
 	}
+	return emptied
 }
 
 // noteEvicted reads the causes of the entries, as a user does. The disks do not show them.
@@ -58,10 +71,10 @@ func (r *run) noteEvicted() {
 	}
 }
 
-// isMoved reports whether content has the same path inside or outside the trash.
-func isMoved(place, data string, found map[string]string) bool {
+// isMoved reports whether the content of a place has arrived at the same path inside or outside the trash.
+func (r *run) isMoved(place string, found map[string]string) bool {
 	for other, content := range found {
-		if content == data && entryFolder.ReplaceAllString(other, "") == entryFolder.ReplaceAllString(place, "") {
+		if content == r.onDisks[place] && content != r.onDisks[other] && origin(other) == origin(place) {
 			return true
 		}
 	}
@@ -70,20 +83,30 @@ func isMoved(place, data string, found map[string]string) bool {
 
 // purgeReason returns why a mover may destroy a file now, or "".
 func (r *run) purgeReason(place string) string {
-	entry := entryFolder.FindString(place)
+	entry, keep := entryFolder.FindString(place), time.Duration(r.diskOf(mounted(place)).trashDays)*day
 	age := time.Since(r.trashed[entry]) + scanSlack
-	short := slices.ContainsFunc(r.rses, func(e *rse) bool {
-		return r.crowded[e] && strings.HasPrefix(strings.Replace(place, ".away/", "/", 1), e.folder+"/")
-	})
 	switch {
-	case !r.trash, entry != "" && age >= trashTime:
-		return "trash_days"
+	case r.paused:
 	case r.emptied[entry]:
 		return "trash empty"
-	case short && (entry == "" || age >= day || r.evicted[entry]):
+	case keep == 0, entry != "" && age >= keep:
+		return "trash_days"
+	case !r.isCrowded(mounted(place)):
+	case entry != "" && (age >= day || r.evicted[entry]):
 		return "short of space"
+	case entry == "" && r.names[origin(place)] != nil && !strings.HasPrefix(r.onDisks[place], "edit"):
+		return "evicted"
 	}
 	return ""
+}
+
+// isCrowded reports whether a place belongs to an RSE that is short of space. The files of an inner RSE belong to the
+// outer one only if eve has registered them there.
+func (r *run) isCrowded(place string) bool {
+	return slices.ContainsFunc(r.rses, func(e *rse) bool {
+		rest, below := strings.CutPrefix(place, e.folder+"/")
+		return r.crowded[e] && below && (strings.HasPrefix(rest, "user") || strings.HasPrefix(rest, trashFolder) || len(r.names[place]) > 1)
+	})
 }
 
 // emptyTrash has root purge an entry. If that is the last copy of a file, the file is lost by root's order.
@@ -95,6 +118,3 @@ func (r *run) emptyTrash() {
 	}
 	r.emptied[entryFolder.FindString(entry.TrashPath)] = true
 }
-
-// isEmptied reports whether root has ordered the purge of the file at a place.
-func (p *purges) isEmptied(place string) bool { return p.emptied[entryFolder.FindString(place)] }

@@ -13,11 +13,13 @@ import (
 func (r *run) undoMistake() {
 	r.note("ENDING: root deletes everything by mistake")
 	r.mistaken = true
-	for _, e := range those(r.rses, func(e *rse) bool { return r.crowded[e] }) { // the trash would yield after a day
+	delay := pick(r, time.Hour, 5*day)
+	for _, e := range those(r.rses, func(e *rse) bool { return r.crowded[e] && delay > day }) { // the trash would yield after a day
 		r.send(root, "PUT /rses/{}/limits", object{"name": "MaxSpaceAvailable", "value": 1 << 30}, nil, e.name)
+		r.crowded[e] = r.greedy[e]
 	}
-	files := those(r.wanted(), r.isPlain)
 	doubted := r.deleteEverything()
+	files := those(r.wanted(), r.isPlain)
 	for range 2 {
 		r.startMover(mover.Config{Copy: true, Delete: true, Greedy: true})
 	}
@@ -27,7 +29,7 @@ func (r *run) undoMistake() {
 	r.settleDeletions(doubted)
 	r.checkStorage()
 	r.tryTrash()
-	r.skip(pick(r, time.Hour, 5*day))
+	r.skip(delay)
 	r.startMover(mover.Config{Delete: true, Greedy: true, Quarantined: time.Second})
 	r.finishMovers()
 

@@ -40,6 +40,8 @@ type run struct {
 	server  *server
 	tokens  map[string]string
 	clients map[string]*client.Client
+	backup  *backup // the last one
+	bridge  *bridge // nil if no old movers take part
 
 	site
 	ledger
@@ -63,8 +65,12 @@ func (f *failure) kind() string {
 func newRun(t *testing.T, seed uint64, dir string, omit map[int]bool) *run {
 	return &run{
 		t: t, seed: seed, omit: omit, counts: map[string]int{}, clients: map[string]*client.Client{},
-		server: &server{dir: filepath.Join(dir, "node")}, site: site{base: filepath.Join(dir, "disks")},
-		purges: purges{trashed: map[string]time.Time{}, emptied: map[string]bool{}, evicted: map[string]bool{}, crowded: map[*rse]bool{}},
+		server: &server{dir: filepath.Join(dir, "node")},
+		site:   site{base: filepath.Join(dir, "disks"), spellings: map[string]string{}, binds: map[string]bool{}},
+		purges: purges{
+			trashed: map[string]time.Time{}, emptied: map[string]bool{}, evicted: map[string]bool{},
+			crowded: map[*rse]bool{}, greedy: map[*rse]bool{},
+		},
 	}
 }
 
@@ -79,9 +85,9 @@ func (a action) name() string {
 	return strings.TrimPrefix(filepath.Ext(runtime.FuncForPC(reflect.ValueOf(a.do).Pointer()).Name()), ".")
 }
 
-func (r *run) play(start *template) {
+// startCluster starts the node from a copy of the template.
+func (r *run) startCluster(start *template) {
 	r.ids.install(r.t)
-	defer r.end()
 	time.Sleep(time.Until(start.made))
 	r.tokens = start.tokens
 	r.must(os.CopyFS(r.server.dir, os.DirFS(start.dir)))
@@ -91,6 +97,11 @@ func (r *run) play(start *template) {
 		r.clients[account] = r.newClient(account, r.server)
 	}
 	r.begin(-1)
+}
+
+func (r *run) play(start *template) {
+	defer r.end()
+	r.startCluster(start)
 	r.buildSite()
 	actions := r.chooseActions()
 	for step := range steps {
@@ -102,6 +113,9 @@ func (r *run) play(start *template) {
 		case step < firstFiles, len(those(r.wanted(), func(f *file) bool { return !f.troubled })) < 3 && r.oneIn(2):
 			r.upload()
 		case step == firstFiles:
+			for range pick(r, 0, 0, 2, 4) {
+				r.limitSpace()
+			}
 			r.startMover(mover.Config{Copy: true})
 			r.advance(pick(r, 5, 100, 100))
 		default:
@@ -113,11 +127,14 @@ func (r *run) play(start *template) {
 
 // chooseActions gives each seed a mix of its own. A fault that needs a few particular steps is rare in an even mix of all.
 func (r *run) chooseActions() (mix []action) {
-	for _, group := range [][]action{ownerActions, strangerActions, operatorActions, faultActions} {
+	for _, group := range [][]action{ownerActions, strangerActions, operatorActions, faultActions, diskActions} {
 		for _, a := range group {
 			a.weight *= pick(r, 0, 1, 1, 3)
 			mix = append(mix, a)
 		}
+	}
+	if r.bridge != nil {
+		mix = append(mix, action{15, (*run).runOldMover})
 	}
 	return append(mix, moverActions...)
 }
@@ -157,7 +174,11 @@ func (r *run) end() {
 		r.failure = failed
 	}
 	r.stopMovers()
-	if err := r.server.stop(); err != nil && r.failure == nil {
+	err := r.server.stop()
+	for at := range r.binds {
+		err = errors.Join(err, r.unbind(at))
+	}
+	if err != nil && r.failure == nil {
 		r.failure = &failure{"harness", err.Error()}
 	}
 	time.Sleep(time.Hour) // the goroutines of Raft and of the movers end

@@ -68,8 +68,8 @@ func (r *run) registerOthers() {
 	}
 	data := pick(r, "", "", "", f.data, forge(f.data), forge(f.data), junk(f.data))
 	if data != "" && !f.troubled && e.name != "TWIN_SCRATCHDISK" { // its folder is that of B_DISK, where she cannot write
-		if place := e.place(f.scope, f.name); r.create(eve, place, data) && data == f.data {
-			f.loose[place] = true
+		if r.create(eve, e.spelledPlace(f.scope, f.name), data) && data == f.data {
+			f.loose[e.place(f.scope, f.name)] = true
 		}
 	}
 	if r.send(eve, "POST /replicas", object{"rse": e.name, "files": []object{replica}}, nil) && r.oneIn(3) {
@@ -178,6 +178,7 @@ func (r *run) archive() {
 	}
 	data := r.newData("zip")
 	r.create(eve, e.place(scope, name), data)
+	r.claim(scope, name)
 	replica := object{"scope": scope, "name": name, "bytes": len(data), "adler32": checksumsOf(data)["adler32"]}
 	r.send(eve, "POST /replicas", object{"rse": e.name, "files": []object{replica}}, nil)
 	member := f.did()

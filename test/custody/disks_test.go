@@ -1,0 +1,202 @@
+package custody
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+)
+
+// diskActions change which disk is at which path.
+var diskActions = []action{
+	{2, (*run).unmount},
+	{2, (*run).swapDisks},
+	{2, (*run).loseDisk},
+	{1, (*run).addSecondMount},
+}
+
+// markerPath is the path of a marker below the folder of its RSE.
+const markerPath = trashFolder + "/marker"
+
+// removableDisks returns the disks that are in their places, and have no second mount.
+func (r *run) removableDisks() []*disk {
+	return those(r.disks, func(d *disk) bool { return !d.away && !d.dead && !d.mirrored })
+}
+
+// unmount takes a disk away. It leaves an empty mount point, or no folder at all.
+func (r *run) unmount() {
+	d, mountPoint := pick(r, r.removableDisks()...), r.oneIn(2)
+	if d == nil {
+		return
+	}
+	r.scan()
+	r.takeAway(d)
+	if mountPoint {
+		r.note("    its mount point stays")
+		r.must(os.Mkdir(r.onDisk(d.name), 0o755))
+	}
+	r.onDisks = r.readDisks()
+}
+
+func (r *run) takeAway(d *disk) {
+	r.note("the disk %s is unmounted", d.name)
+	r.count("storage: disks unmounted", 1)
+	r.must(os.Rename(r.onDisk(d.name), r.onDisk(d.name+".away")))
+	d.away, d.guarded = true, map[*rse]bool{}
+	for _, e := range r.homes {
+		d.guarded[e] = r.markers[e.name].Marker != ""
+	}
+}
+
+// swapDisks mounts one disk at the path of another. The two change places, or the first one is then mounted twice.
+// Only markers tell such disks apart, so both must have one.
+func (r *run) swapDisks() {
+	r.finishMovers()
+	r.noteMarkers()
+	one, other := r.disks[1], r.disks[2]
+	if r.oneIn(2) {
+		one, other = other, one
+	}
+	for _, e := range those(r.rses, func(e *rse) bool { return e.disk == one || e.disk == other }) {
+		if !canMount || r.markers[e.name].Marker == "" || !slices.Contains(r.removableDisks(), e.disk) {
+			return
+		}
+	}
+	r.scan()
+	r.takeAway(one)
+	if r.oneIn(2) {
+		r.note("the disk %s is mounted a second time, in its place", other.name)
+		r.count("storage: disks mounted in the place of another too", 1)
+		r.bind(r.onDisk(other.name), r.onDisk(one.name))
+		other.mirrored, one.guest = true, other
+	} else {
+		r.takeAway(other)
+		r.note("each is mounted in the place of the other")
+		r.count("storage: disks swapped", 1)
+		r.bind(r.onDisk(other.name+".away"), r.onDisk(one.name))
+		r.bind(r.onDisk(one.name+".away"), r.onDisk(other.name))
+	}
+	r.onDisks = r.readDisks()
+}
+
+// addSecondMount has root add a second mount of an RSE's folder, or of a subfolder, as a new location.
+func (r *run) addSecondMount() {
+	e := pick(r, those(r.homes, func(e *rse) bool { return !e.disk.web && !e.disk.away && !e.disk.dead })...)
+	if e == nil || !canMount {
+		return
+	}
+	folder, view := r.onDisk(e.folder+pick(r, "", "/user")), filepath.Join(filepath.Dir(r.base), "view")
+	if _, err := os.Stat(folder); err != nil {
+		return
+	}
+	r.bind(folder, view)
+	protocol, err := locations.FolderProtocol(view)
+	r.must(err)
+	err = locations.Add(r.t.Context(), r.clients[root], "VIEW_DISK", protocol, func(string) {})
+	r.note("root adds a second mount of %s as an RSE: %v", folder, err)
+	if err == nil {
+		r.fail("identity", "a second mount of %s has become an RSE", folder)
+	}
+	r.count("root: second mounts refused", 1)
+	r.must(r.unbind(view))
+}
+
+// loseDisk destroys a disk for good. It leaves an empty disk, or no folder at all.
+func (r *run) loseDisk() {
+	r.skip(time.Second) // movers and uploads end
+	d, empty := pick(r, r.removableDisks()...), r.oneIn(2)
+	if d == nil {
+		return
+	}
+	r.scan()
+	r.noteMarkers()
+	r.note("the disk %s dies (an empty one takes its place: %t)", d.name, empty)
+	r.count("storage: disks lost", 1)
+	before := r.takeStock()
+	r.must(os.RemoveAll(r.onDisk(d.name)))
+	if d.dead = true; empty {
+		r.must(os.Mkdir(r.onDisk(d.name), 0o755))
+	}
+	r.onDisks = r.readDisks()
+	r.acceptDamage(before)
+	for _, f := range r.files {
+		for _, e := range those(r.homes, func(e *rse) bool { return e.disk == d && r.markers[e.name].Marker != "" }) {
+			if a := f.alibis[e.place(f.scope, f.name)]; a != nil {
+				a.until = time.Now().Add(time.Hour)
+			}
+		}
+	}
+}
+
+// mend ends the faults of all disks.
+func (r *run) mend() {
+	for _, d := range those(r.disks, func(d *disk) bool { return d.failing > 0 }) {
+		r.note("the server of %s works again", d.name)
+		d.failing = 0
+	}
+	absent := those(r.disks, func(d *disk) bool { return d.away || d.dead })
+	if len(absent) == 0 {
+		return
+	}
+	r.finishMovers()
+	r.scan()
+	for _, d := range those(absent, func(d *disk) bool { return r.binds[r.onDisk(d.name)] }) {
+		r.must(r.unbind(r.onDisk(d.name)))
+		if d.guest != nil {
+			d.guest.mirrored, d.guest = false, nil
+		}
+	}
+	for _, d := range absent {
+		if d.away {
+			r.mountAgain(d)
+		}
+		for _, e := range those(r.rses, func(e *rse) bool { return e.disk == d }) {
+			r.must(os.MkdirAll(r.onDisk(e.folder), 0o755))
+		}
+		d.dead = false
+	}
+	r.markAgain()
+}
+
+// mountAgain brings a disk back, which hides the files in its mount point. If a marker has guarded the mount point, the
+// catalogue must rely on none of them.
+func (r *run) mountAgain(d *disk) {
+	r.note("the disk %s is mounted again", d.name)
+	before := r.takeStock()
+	r.must(os.RemoveAll(r.onDisk(d.name)))
+	r.must(os.Rename(r.onDisk(d.name+".away"), r.onDisk(d.name)))
+	d.away, r.onDisks = false, r.readDisks()
+	for _, c := range r.takeStock().missing {
+		if d.guarded[c.rse] && !slices.Contains(before.missing, c) {
+			r.fail("identity", "the replica of %s at %s was written into the mount point", c.file, c.rse.name)
+		}
+	}
+	// Without a marker, a deletion may have found nothing, and has left a dark file.
+	before.dark = those(before.dark, func(c copyAt) bool { return c.rse.disk != d || d.guarded[c.rse] })
+	r.acceptDamage(before)
+}
+
+// markAgain has root declare each folder that lacks the recorded marker to be the storage of its RSE.
+func (r *run) markAgain() {
+	r.noteMarkers()
+	for _, e := range r.rses {
+		if !strings.HasPrefix(r.onDisks[e.folder+"/"+markerPath], r.markers[e.name].Marker) {
+			r.must(locations.Mark(r.t.Context(), r.clients[root], e.name, "", true, func(text string) { r.note("root: %s", text) }))
+			r.onDisks = r.readDisks()
+		}
+	}
+}
+
+// noteMarkers reads which RSEs have a marker. No mover may be running, so that all later movers know these markers.
+func (r *run) noteMarkers() {
+	all, err := r.clients[root].MarkedStorages(r.t.Context())
+	r.must(err)
+	r.markers = map[string]client.MarkedStorage{}
+	for _, s := range all {
+		r.markers[s.RSE] = s
+	}
+}

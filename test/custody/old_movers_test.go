@@ -1,0 +1,184 @@
+package custody
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/test/compat"
+)
+
+// releases has the commits of the releases whose movers take part, by version.
+var releases = map[string]string{"0.2.0": "cda8fd51", "0.3.0": "d985b5e1"}
+
+// bridge runs the programs of earlier releases, and hands their requests to a run. It lives outside of the simulated
+// time, which stands still while a run waits for the bridge.
+type bridge struct {
+	server   *httptest.Server
+	home     string
+	programs map[string]string // by version
+	starts   chan *exec.Cmd
+	ends     chan string // the output of the program
+	calls    chan call
+}
+
+// call is a request of an old mover, to the node or to a WebDAV server.
+type call struct {
+	request *http.Request
+	body    []byte
+	answer  *httptest.ResponseRecorder
+	done    chan struct{}
+}
+
+func newBridge(t *testing.T) *bridge {
+	t.Helper()
+	b := &bridge{home: t.TempDir(), programs: map[string]string{}, starts: make(chan *exec.Cmd), ends: make(chan string), calls: make(chan call)}
+	for version, commit := range releases {
+		_, program, err := compat.Release(t.Context(), commit)
+		require.NoError(t, err)
+		b.programs[version] = program
+	}
+	b.server = httptest.NewServer(b)
+	go func() {
+		for cmd := range b.starts {
+			output, _ := cmd.CombinedOutput() // a failed job is no failure of the run
+			b.ends <- string(output)
+		}
+	}()
+	return b
+}
+
+func (b *bridge) close() {
+	close(b.starts)
+	b.server.Close()
+}
+
+func (b *bridge) ServeHTTP(w http.ResponseWriter, request *http.Request) {
+	body, err := io.ReadAll(request.Body)
+	if err != nil {
+		return
+	}
+	c := call{request, body, httptest.NewRecorder(), make(chan struct{})}
+	select {
+	case b.calls <- c:
+	case <-request.Context().Done():
+		return
+	}
+	<-c.done
+	maps.Copy(w.Header(), c.answer.Header())
+	w.WriteHeader(c.answer.Code)
+	_, _ = w.Write(c.answer.Body.Bytes()) // the mover may have ended
+}
+
+// runOldMover runs the real mover of an earlier release to its end. Today's movers wait meanwhile, in the middle of their jobs.
+// Only the old mover's own deletions are exempt from the checks: it may take nothing from the trash without a reason.
+func (r *run) runOldMover() {
+	version := pick(r, "0.2.0", "0.3.0")
+	args := []string{"mover", "--once", "--parallel", "1", "--no-third-party", "--delete-quarantined", "1s", "--url", r.bridge.server.URL, "--user", root}
+	args = append(args, pick(r, nil, []string{"--greedy"}, []string{"--greedy", "--no-copy"}, []string{"--no-delete"})...)
+	args = append(args, "--folder", pick(r, r.base, r.base, r.onDisk(pick(r, r.disks...).name)))
+	pick(r, r.endRule, r.endRule, r.addRule, r.moveRule, r.deleteReplica)() // else today's movers would leave it little work
+	r.wait()
+	r.observe()
+	r.scan()
+	if len(r.movers) == 0 {
+		r.endAlibis()
+	}
+	before := r.takeStock()
+	r.note("a mover of %s starts: %s", version, strings.Join(args[11:], " "))
+	r.moversMayRead()
+	output := r.serveOldMover(exec.Command(r.bridge.programs[version], args...))
+	r.note("it ends: %.2000s", output)
+	var copied, deleted int
+	if _, err := fmt.Sscanf(oldSummary.FindString(output), "%d copied, %d deleted", &copied, &deleted); err != nil {
+		r.fail("harness", "the mover of %s has not worked: %s", version, output)
+	}
+	r.count("mover of "+version+": copied", copied)
+	r.count("mover of "+version+": deleted", deleted)
+
+	for _, d := range r.disks {
+		clear(d.guarded)
+	}
+	r.acceptOldDeletions(before, version == "0.3.0")
+	r.checkCustody()
+}
+
+var oldSummary = regexp.MustCompile(`\d+ copied, \d+ deleted`)
+
+// acceptOldDeletions records what an old mover has done outside of the trash, and leaves its purges to the checks.
+func (r *run) acceptOldDeletions(before stock, knowsTrash bool) {
+	found := r.readDisks()
+	r.noteChanges(found)
+	purged := map[string]string{}
+	for place, data := range r.onDisks {
+		if strings.Contains(place, trashFolder) && found[place] != data && !r.isMoved(place, found) {
+			if purged[place] = data; !knowsTrash {
+				r.fail("removal", "a mover of 0.2.0 has taken %s from the trash", place)
+			}
+		}
+	}
+	r.onDisks = found
+	maps.Copy(r.onDisks, purged)
+	r.acceptDamage(before)
+}
+
+// serveOldMover starts an old mover, answers its requests until it ends, and returns its output.
+func (r *run) serveOldMover(cmd *exec.Cmd) string {
+	cmd.Env = environ.Dapple("DAPPLE_PASSWORD="+password, "XDG_CONFIG_HOME="+r.bridge.home, "HTTP_PROXY="+r.bridge.server.URL, "NO_PROXY=", "no_proxy=", "GOMAXPROCS=1")
+	r.bridge.starts <- cmd
+	for {
+		select {
+		case output := <-r.bridge.ends:
+			return output
+		case c := <-r.bridge.calls:
+			if err := r.answer(c); err != nil {
+				http.Error(c.answer, err.Error(), http.StatusBadGateway)
+			}
+			r.dropCache()
+			close(c.done)
+		}
+	}
+}
+
+var clockReading = regexp.MustCompile(`("mover_time"|"clock_us"):\d+`)
+
+// answer passes on a request of an old mover. It replaces the readings of the mover's real clock by the simulated time.
+func (r *run) answer(c call) error {
+	time.Sleep(time.Millisecond)
+	body := clockReading.ReplaceAll(c.body, fmt.Appendf(nil, `${1}:%d`, time.Now().UnixMicro()))
+	address, send := *c.request.URL, r.serveWebDAV
+	if !strings.HasSuffix(address.Hostname(), ".test") {
+		query := address.Query()
+		query.Del("older_than")
+		address.Scheme, address.Host, address.RawQuery, send = "http", nodeAddress, query.Encode(), r.server.RoundTrip
+		dateNewFiles(r.base)
+	}
+	request, err := http.NewRequestWithContext(r.t.Context(), c.request.Method, address.String(), bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header = c.request.Header.Clone()
+	response, err := send(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	maps.Copy(c.answer.Header(), response.Header)
+	c.answer.WriteHeader(response.StatusCode)
+	_, err = io.Copy(c.answer, response.Body)
+	if *logFlag {
+		r.note("    old mover: %s %s %.400s gets %d %.600s", request.Method, address.RequestURI(), body, response.StatusCode, c.answer.Body)
+	}
+	return err
+}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -35,7 +34,7 @@ func (n *Node) checkJoinToken(digest [32]byte, serverID string) error {
 		err = fmt.Errorf("the cluster is being upgraded: join tokens need feature level %d, and it has %d", needs, level)
 	}
 	if err == nil {
-		err = account.CheckJoinToken(v, digest[:], serverID, time.Now().UnixMicro())
+		err = account.CheckJoinToken(v, digest[:], serverID, n.cluster.Now().UnixMicro())
 	}
 	return errors.Join(err, v.Close())
 }

@@ -108,20 +108,15 @@ func (n *Node) startBackups(ctx context.Context, s *scheduledBackups) {
 
 // backUp makes the backups of a schedule while this node leads. It returns when ctx ends.
 func (n *Node) backUp(ctx context.Context, s *scheduledBackups) {
-	ticker := time.NewTicker(min(s.Interval/backupLooks, backupLook))
-	defer ticker.Stop()
-	for {
+	check := func() {
 		if n.cluster.IsLeader() {
 			s.look(ctx, time.Now())
 		} else {
 			s.alarm("") // the leader raises its own
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
 	}
+	check()
+	repeat(ctx, min(s.Interval/backupLooks, backupLook), check)
 }
 
 // look makes a backup if one is due.

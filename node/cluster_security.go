@@ -15,7 +15,7 @@ func (n *Node) secure(c *cluster.Config, cfg Config) error {
 	c.Settings = settings.Shared(cfg)
 	c.Insecure, c.JoinToken, c.CheckJoinToken = cfg.ClusterInsecure, cfg.joinToken, n.checkJoinToken
 	switch {
-	case cfg.TLSCert == "" && cfg.TLSKey == "" && cfg.TLSCA == "" && cfg.ClusterKeyFile == "":
+	case !cfg.protected():
 		return nil
 	case cfg.TLSCert == "" && cfg.TLSKey == "" && cfg.TLSCA == "":
 		var err error

@@ -3,8 +3,6 @@ package node
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/fsm"
@@ -24,20 +22,14 @@ func ReadEntry(dataDir string, index uint64) (raftlog.StoredEntry, error) {
 // entry; it must be done on all nodes. Errors are ErrApplied and those of raftlog.SkipEntry; a node
 // that runs holds its folder, which is an error too.
 func SkipEntry(dataDir string, index uint64, digest string) error {
-	state := filepath.Join(dataDir, "state")
-	if _, err := os.Stat(state); err != nil {
-		return err
-	}
-	m, err := fsm.Open(fsm.Config{Dir: state})
+	err := withStoppedState(dataDir, func(m *fsm.Machine) error {
+		if applied := m.AppliedIndex(); applied >= index {
+			return fmt.Errorf("%w %d: it holds all up to %d", ErrApplied, index, applied)
+		}
+		return nil
+	})
 	if err != nil {
 		return err
-	}
-	applied := m.AppliedIndex()
-	if err := m.Close(); err != nil {
-		return err
-	}
-	if applied >= index {
-		return fmt.Errorf("%w %d: it holds all up to %d", ErrApplied, index, applied)
 	}
 	return raftlog.SkipEntry(dataDir, index, digest)
 }

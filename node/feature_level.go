@@ -76,20 +76,9 @@ type announcement struct {
 // announceWhenReady logs the effects of the pending upgrade as soon as the node has caught up. In a
 // rolling upgrade, that is long before the level rises.
 func (n *Node) announceWhenReady(ctx context.Context) {
-	ticker := time.NewTicker(featureInterval / 10)
-	defer ticker.Stop()
-	for {
-		if reached, err := readState(n, func(v kv.View) (bool, error) { return kv.Reached(v, n.newest) }); err != nil || reached {
-			return
-		}
-		if n.cluster.Ready(ctx) == nil {
-			break
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+	reached, err := readState(n, func(v kv.View) (bool, error) { return kv.Reached(v, n.newest) })
+	if err != nil || reached || !n.awaitReady(ctx) {
+		return
 	}
 	if err := n.announceUpgrade(n.newest); err != nil && ctx.Err() == nil {
 		n.logger.Warn("the effects of the upgrade could not be listed", "error", err)

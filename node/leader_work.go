@@ -39,17 +39,17 @@ func (n *Node) chores(cfg *Config) []chore {
 	}
 }
 
-// whileLeading runs a chore at each interval at which this node leads, until ctx ends.
-func (n *Node) whileLeading(ctx context.Context, c chore) {
-	ticker := time.NewTicker(c.every)
+// repeat calls work after each interval, until ctx ends.
+func repeat(ctx context.Context, interval time.Duration, work func()) {
+	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
+			work()
 		}
-		n.ifLeading(ctx, c.complaint, c.work)
 	}
 }
 

@@ -93,20 +93,15 @@ func (a *logArchive) collectors() []prometheus.Collector {
 
 // archiveLog archives the log while this node leads. It returns when ctx ends.
 func (n *Node) archiveLog(ctx context.Context, a *logArchive) {
-	ticker := time.NewTicker(min(a.interval, archiveLook))
-	defer ticker.Stop()
-	for {
+	check := func() {
 		if n.cluster.IsLeader() {
 			a.lead(ctx, time.Now())
 		} else {
 			a.follow(time.Now())
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
 	}
+	check()
+	repeat(ctx, min(a.interval, archiveLook), check)
 }
 
 // follow drops what was read, and keeps some of the log for the time when this node leads.

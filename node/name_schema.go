@@ -2,29 +2,16 @@ package node
 
 import (
 	"context"
-	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 )
 
-// readyInterval is the interval at which a starting node checks whether it has caught up.
-const readyInterval = 500 * time.Millisecond
-
 // compareNameSchema warns once the node has caught up if it was started with another schema of
 // names than the cluster has. It ends then, or with ctx.
 func (n *Node) compareNameSchema(ctx context.Context, want string) {
-	if want == "" {
+	if want == "" || !n.awaitReady(ctx) {
 		return
-	}
-	ticker := time.NewTicker(readyInterval)
-	defer ticker.Stop()
-	for n.cluster.Ready(ctx) != nil {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
 	}
 	have, err := readState(n, nameSchema)
 	switch {

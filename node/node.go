@@ -135,7 +135,7 @@ func (n *Node) open(ctx context.Context, cfg Config) (err error) {
 	n.watch.Go(func() { n.compareNameSchema(watchCtx, cfg.NameSchema) })
 	n.watch.Go(func() { n.announceWhenReady(watchCtx) })
 	for _, c := range n.chores(&cfg) {
-		n.watch.Go(func() { n.whileLeading(watchCtx, c) })
+		n.watch.Go(func() { repeat(watchCtx, c.every, func() { n.ifLeading(watchCtx, c.complaint, c.work) }) })
 	}
 	if n.console != nil {
 		n.watch.Go(func() { n.console.Watch(watchCtx) })
@@ -270,6 +270,21 @@ func (n *Node) fail(err error) {
 
 // Ready returns nil if the node can serve reads and writes, and otherwise the reason why it cannot.
 func (n *Node) Ready(ctx context.Context) error { return n.cluster.Ready(ctx) }
+
+// readyInterval is the interval at which awaitReady checks whether the node has caught up.
+const readyInterval = 500 * time.Millisecond
+
+// awaitReady waits until the node is ready. It returns false if ctx ends first.
+func (n *Node) awaitReady(ctx context.Context) bool {
+	for n.Ready(ctx) != nil {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(readyInterval):
+		}
+	}
+	return true
+}
 
 // Done is closed when the node has failed and must be stopped.
 func (n *Node) Done() <-chan struct{} { return n.done }

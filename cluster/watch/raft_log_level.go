@@ -116,15 +116,7 @@ func (w *Watcher) justStarted() bool {
 }
 
 // leaderLeft reports whether the leader with that id has announced that it stops.
-func (w *Watcher) leaderLeft(id any) bool {
-	switch id := id.(type) {
-	case raft.ServerID:
-		return id != "" && w.isLeaving(string(id))
-	case string:
-		return id != "" && w.isLeaving(id)
-	}
-	return false
-}
+func (w *Watcher) leaderLeft(id any) bool { return w.isLeaving(fmt.Sprint(id)) }
 
 // mayBeBehind reports whether this leader has only just begun to send its log to a member: it has just been elected,
 // or the member is new or was away. Then it is not known yet where the two logs differ.

@@ -56,7 +56,7 @@ func (d *dispatcher) step() {
 	default:
 		// A forwarded command is not forwarded again: its own node finds the leader.
 		for _, p := range w.Queue.takeForwarded() {
-			p.fail(command.Errorf(command.CodeNotLeader, "this node does not lead"))
+			p.abandon(command.Errorf(command.CodeNotLeader, "this node does not lead"))
 		}
 		if v.LeaderAddr == "" || s == nil {
 			w.Queue.Admission.NoLeader()

@@ -89,13 +89,6 @@ func (p *Proposal) finish(r command.Result, err *command.Error) {
 	close(p.done)
 }
 
-// fail ends a proposal that has not been sent.
-func (p *Proposal) fail(err *command.Error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.finish(command.Result{}, err)
-}
-
 // answered handles the state machine's result for a copy. It returns true if the command must be
 // sent again. If the state machine did not know the session, it returns that session as lost.
 func (p *Proposal) answered(r command.Result) (again bool, lost *Session) {

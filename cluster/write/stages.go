@@ -2,6 +2,7 @@ package write
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"go.opentelemetry.io/otel/codes"
@@ -41,12 +42,7 @@ func (p *Proposal) trace(ctx context.Context, tracer trace.Tracer) {
 
 // traced reports whether any of the proposals records its stages.
 func traced(ps []*Proposal) bool {
-	for _, p := range ps {
-		if p.stages != nil {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(ps, func(p *Proposal) bool { return p.stages != nil })
 }
 
 // enter begins the next stage of all proposals that record theirs.

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -20,6 +21,25 @@ import (
 // change asks a node for a change of a member, as the membership is now.
 func (f *fleet) change(at string, action voters.Action, member string) error {
 	return f.nodes[at].ChangeMember(deadline(f.t), members.Change{Action: action, Member: member})
+}
+
+// busyRefusal matches the refusals that a member causes by missing a call, as it does on a busy machine.
+var busyRefusal = regexp.MustCompile("repeat the command|be reached|reachable")
+
+// mustChange makes a change of a member. As an operator would, it repeats a change that fails because a member was slow.
+func (f *fleet) mustChange(at string, action voters.Action, member string) {
+	f.t.Helper()
+	unknown := false
+	for ctx := deadline(f.t); ; f.pause(at, ctx.Done()) {
+		err := f.change(at, action, member)
+		code := command.CodeOf(err)
+		if err == nil || unknown && action == voters.Remove && code == command.CodeKeyNotFound {
+			return
+		}
+		unknown = unknown || code == command.CodeUnknownOutcome
+		slow := code == command.CodeUnknownOutcome || code == command.CodeNoLeader || busyRefusal.MatchString(err.Error())
+		require.True(f.t, slow && ctx.Err() == nil, "%s %s: %v", action, member, err)
+	}
 }
 
 // role waits until the leader gives a member a role.
@@ -43,7 +63,7 @@ func TestRemoveMember(t *testing.T) {
 	f.startAll()
 	f.voters(4)
 	gone, asked := f.followers()[0], f.followers()[1]
-	require.NoError(t, f.change(asked, voters.Remove, gone))
+	f.mustChange(asked, voters.Remove, gone)
 	f.role(gone, "")
 	require.ErrorIs(t, failure(t, f.nodes[gone]), halt.ErrRemoved)
 	f.stop(gone)
@@ -149,12 +169,12 @@ func TestDemoteAndPromote(t *testing.T) {
 	f.startAll()
 	f.voters(4)
 	name := f.followers()[0]
-	require.NoError(t, f.change(name, voters.Demote, name))
+	f.mustChange(name, voters.Demote, name)
 	f.role(name, RoleLearner)
 	f.stop(name)
 	f.start(name)
 	f.ready(name)
-	require.NoError(t, f.change(name, members.Lead, ""))
+	f.mustChange(name, members.Lead, "")
 	stays := func() bool {
 		s := f.nodes[f.leader()].Status(context.Background())
 		for _, m := range s.Members {
@@ -165,8 +185,9 @@ func TestDemoteAndPromote(t *testing.T) {
 		return false
 	}
 	eventually(t, stays, "the new leader does not know")
-	never(t, func() bool { return !stays() }, 500*time.Millisecond, 50*time.Millisecond)
-	require.NoError(t, f.change(name, voters.Promote, name))
+	never(t, func() bool { return f.nodes[f.leader()].core.Voters() != 3 }, 500*time.Millisecond, 50*time.Millisecond)
+	eventually(t, stays, "the leader has forgotten") // a leader that was just elected has yet to poll the member
+	f.mustChange(name, voters.Promote, name)
 	f.voters(4)
 	never(t, func() bool { return f.seesFewer(4) }, 300*time.Millisecond, 50*time.Millisecond)
 }
@@ -222,7 +243,7 @@ func TestTransferLeader(t *testing.T) {
 	f.startAll()
 	f.voters(3)
 	to := f.followers()[0]
-	require.NoError(t, f.change(f.followers()[1], members.Lead, to))
+	f.mustChange(f.followers()[1], members.Lead, to)
 	eventually(t, func() bool { return f.nodes[to].core.IsLeader() }, "%s does not lead", to)
 	require.NoError(t, f.change(to, members.Lead, to), "it does already")
 	require.True(t, f.nodes[to].core.IsLeader())

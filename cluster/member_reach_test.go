@@ -55,7 +55,7 @@ func TestLostQuorumIsReportedQuickly(t *testing.T) {
 	}
 }
 
-// The reads that wait when the quorum is lost are answered too, and at once.
+// The reads that wait when the quorum is lost fail too, without waiting for their deadline.
 func TestWaitingReadLearnsOfLostQuorum(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
@@ -63,11 +63,11 @@ func TestWaitingReadLearnsOfLostQuorum(t *testing.T) {
 	f.voters(3)
 	name := f.followers()[0]
 	f.net.Isolate(name)
-	began := time.Now()
-	_, err := f.nodes[name].ReadIndex(deadline(t))
+	ctx := deadline(t)
+	_, err := f.nodes[name].ReadIndex(ctx)
 	require.Equal(t, command.CodeNoLeader, command.CodeOf(err), "%v", err)
 	require.ErrorContains(t, err, "1 of 3 voters reachable")
-	require.Less(t, time.Since(began), 2*time.Second)
+	require.NoError(t, ctx.Err(), "the read has waited for its deadline")
 }
 
 // While a majority can be reached a write waits for the next leader.

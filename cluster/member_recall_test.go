@@ -163,6 +163,8 @@ func TestRolledBackMemberNeedsAToken(t *testing.T) {
 	k.rolledBack(name, func() {
 		k.known(name, k.add(name, "x").Index)
 	})
+	keyed := k.tweak
+	k.tweak = func(c *Config) { keyed(c); c.RecallTime = patience } // a node that gets no response in time starts without the check
 	k.start(name)
 	k.waiting(name, "a new member needs a join token")
 	k.give(name, "one")

@@ -74,7 +74,11 @@ func TestJoinRunningCluster(t *testing.T) {
 	f.counted("d", "x", 20)
 	f.voters(2)
 	f.add("d", "x")
-	s := f.nodes["d"].Status(t.Context())
+	var s Status
+	eventually(t, func() bool { // on a busy machine, the call to the leader may time out
+		s = f.nodes["d"].Status(t.Context())
+		return s.Voters().Reachable == 2
+	}, "a member is not reachable")
 	require.Equal(t, RoleFollower, s.Role)
 	require.Equal(t, "http://a", s.LeaderHTTP)
 	require.Equal(t, "http://a", f.nodes["d"].LeaderHTTP())

@@ -7,7 +7,8 @@
 //
 // A Node is made of parts, each a package below: core, join, watch, read, write and members, in the
 // order in which they know each other. Start with node.go, which puts them together; DESIGN.md has the
-// table. Here are only what needs all parts: the leader's work, the stop, the status and the metrics.
+// table. This package has only the code that needs all parts:
+// the leader's work, the stop, the status and the metrics.
 //
 // Invariants: a node without a cluster runs no Raft; a data folder votes under one incarnation
 // only; a command proposed once takes effect at most once; only CodeUnknownOutcome leaves open

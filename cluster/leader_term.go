@@ -12,10 +12,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// lead does the work of a leader for one term: it catches up, then looks after the members.
-func (n *Node) lead(epoch context.Context) {
+// runLeaderTerm does the work of a leader until epoch ends: it applies the entries of earlier terms, and then
+// supervises the members.
+func (n *Node) runLeaderTerm(epoch context.Context) {
 	n.watch.Polls.Reset()
-	n.time.tryToKnow(epoch)
+	n.time.awaitTrustedTime(epoch)
 	if !n.startTerm(epoch) {
 		return
 	}
@@ -53,9 +54,9 @@ func (n *Node) startTerm(epoch context.Context) bool {
 	if _, ok := n.core.Config.Machine.ClusterID(); ok {
 		return true
 	}
-	for !n.time.tryToKnow(epoch) { // Genesis dates records
+	for !n.time.awaitTrustedTime(epoch) { // Genesis dates records
 		if n.TimeDoubt() > 0 {
-			n.core.Sleep(doubtPause, epoch.Done())
+			n.core.Sleep(unconfirmedPause, epoch.Done())
 		}
 		if epoch.Err() != nil {
 			return false

@@ -10,8 +10,8 @@ import (
 // directoryAge is the maximum age of a cached result. A lower value reads the state more often.
 const directoryAge = time.Second
 
-// directory remembers what the state machine knows of the members: where clients reach them, and which version they
-// run. It is safe for concurrent use.
+// directory caches each member's HTTP address and version from the state machine. It is safe for concurrent
+// use.
 type directory struct {
 	// read returns the latest session of each node name.
 	read func() ([]*command.RegisterSession, error)

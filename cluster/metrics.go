@@ -12,7 +12,7 @@ import (
 
 const namespace = "dapple"
 
-// gauges are read when the metrics are.
+// gauges returns the node's gauges, which are evaluated at each scrape.
 func (n *Node) gauges() []prometheus.Collector {
 	gauge := func(subsystem, name, help string, read func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: namespace, Subsystem: subsystem, Name: name, Help: help}, read)
@@ -66,14 +66,14 @@ func (n *Node) alarmGauges() []prometheus.Collector {
 		return prometheus.NewGaugeFunc(o, read)
 	}
 	all := []prometheus.Collector{gauge("accepts_writes", "1 if this node is the leader and accepts writes, else 0. If it is 0 on all nodes, the cluster refuses writes.", "", "",
-		func() float64 { return oneIf(n.core.IsLeader() && n.writes().Accepted()) })}
+		func() float64 { return oneIf(n.core.IsLeader() && n.writeStatus().Accepted()) })}
 	for _, reason := range alarm.Reasons {
 		all = append(all, gauge("alarms", "Members with an alarm, by reason; GET /cluster/status lists them. A value above 0 needs attention.", "reason", reason,
 			func() float64 { return float64(n.core.Alarms.Count(reason)) }))
 	}
 	for _, cause := range health.Causes {
 		all = append(all, gauge("writes_refused", "1 if this node refuses writes, either as leader or because it has no usable leader, else 0; by cause.", "cause", cause,
-			func() float64 { return oneIf(n.writes().Cause == cause) }))
+			func() float64 { return oneIf(n.writeStatus().Cause == cause) }))
 	}
 	return all
 }

@@ -46,7 +46,7 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	n := &Node{core: c, join: &join.Joiner{Core: c}}
 	n.watch = watch.New(c, n.join)
 	n.time = newTimekeeper(c, n.join)
-	n.Reader, n.Writer = read.New(c, n.watch), write.NewWithClock(c, n.watch, n.time.stamp, n.time.isKnown)
+	n.Reader, n.Writer = read.New(c, n.watch), write.NewWithClock(c, n.watch, n.time.entryTime, n.time.isKnown)
 	n.MayDate = n.time.mayDate
 	n.Members = members.New(c, n.join, n.watch, n.Reader, n.Writer)
 	n.join.TakeIn = n.TakeIn
@@ -64,18 +64,18 @@ func (n *Node) Join() {
 	n.core.Transport.Start()
 	n.core.Tasks.Go(n.watch.WatchDisk)
 	n.core.Tasks.Go(n.time.run)
-	n.core.Tasks.Go(n.live)
+	n.core.Tasks.Go(n.joinAndRun)
 }
 
-// Failed delivers the error after which the node does nothing more, once. The process should end.
+// Failed returns a channel that delivers the node's fatal error, once. The process should then exit.
 func (n *Node) Failed() <-chan error { return n.core.Failed() }
 
 // IsLeader reports whether Raft says that this node leads. Another node may lead already.
 func (n *Node) IsLeader() bool { return n.core.IsLeader() }
 
-// open opens the port, reads the folder, and applies what the node knows to be committed.
+// open opens the port, reads the folder, and applies the entries that the node knows to be committed.
 func (n *Node) open(ctx context.Context) error {
-	if err := n.core.Listen(n.methods(), n.join.IsMember); err != nil {
+	if err := n.core.Listen(n.internalMethods(), n.join.IsMember); err != nil {
 		return err
 	}
 	n.directory = &directory{read: n.core.Config.Machine.Registered}
@@ -91,7 +91,7 @@ func (n *Node) open(ctx context.Context) error {
 	return ctx.Err()
 }
 
-func (n *Node) methods() map[byte]transport.Method {
+func (n *Node) internalMethods() map[byte]transport.Method {
 	return map[byte]transport.Method{
 		core.MethodHello:     {Name: "hello", Forming: true, Handle: n.join.HandleHello},
 		core.MethodPledge:    {Name: "pledge", Forming: true, Handle: n.join.HandlePledge},
@@ -112,8 +112,8 @@ func (n *Node) methods() map[byte]transport.Method {
 	}
 }
 
-// live makes the node a member and then runs its work.
-func (n *Node) live() {
+// joinAndRun makes the node a member, and then starts Raft and the background work.
+func (n *Node) joinAndRun() {
 	if n.core.WhyFailed() != nil {
 		return // its log could not be applied
 	}
@@ -128,7 +128,7 @@ func (n *Node) live() {
 		return
 	}
 	n.core.SetPhase("")
-	n.core.Tasks.Go(func() { n.core.WatchRaft(n.lead) })
+	n.core.Tasks.Go(func() { n.core.WatchRaft(n.runLeaderTerm) })
 	n.core.Tasks.Go(n.core.WatchHealth)
 	n.watch.Start()
 	n.join.Stay()

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Missing is a member that does not answer.
+// Missing is a member that does not respond.
 type Missing struct {
 	Name  string    `json:"name"`
 	Since time.Time `json:"since"`
@@ -35,7 +35,7 @@ func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 	var c commitMessage
 	switch {
 	case v.Leading:
-		c = n.committed()
+		c = n.commitStatus()
 	case v.LeaderAddr == "" || n.watch.NoQuorum() != nil:
 		return nil, n.watch.NoLeader()
 	default:
@@ -54,7 +54,7 @@ func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 	if err := n.core.Config.Machine.WaitApplied(ctx, c.Commit); err != nil {
 		return nil, &command.Error{Code: command.CodeNotReady, Err: err, Message: "this node has not caught up with the leader"}
 	}
-	if err := n.time.ready(ctx); err != nil {
+	if err := n.time.checkClock(ctx); err != nil {
 		return nil, err
 	}
 	return c.Missing, nil
@@ -68,8 +68,8 @@ func (n *Node) TimeForLeader(onLAN time.Duration) time.Duration {
 	return onLAN
 }
 
-// missing returns the members that this leader cannot reach.
-func (n *Node) missing() (all []Missing) {
+// missingMembers returns the members that this leader cannot reach.
+func (n *Node) missingMembers() (all []Missing) {
 	for _, s := range n.core.Others() {
 		if p := n.watch.Peer(string(s.ID)); !p.Failing.IsZero() {
 			all = append(all, Missing{Name: core.NameOf(string(s.ID)), Since: p.Failing})
@@ -78,15 +78,16 @@ func (n *Node) missing() (all []Missing) {
 	return all
 }
 
-// committed is the leader's own answer to MethodCommit.
-func (n *Node) committed() commitMessage {
+// commitStatus returns the leader's response to MethodCommit: its commit index, or the reason why it is not
+// ready.
+func (n *Node) commitStatus() commitMessage {
 	v := n.core.Leadership.Get()
 	c, now := n.core.Raft(), n.time.Read()
 	switch {
 	case c == nil || !v.Leading:
 		return commitMessage{NotReady: "the leader has just changed"}
 	case !now.Held && now.Doubt > 0: // a single voter stays ready, so that the operator can reach it and confirm the time
-		return commitMessage{NotReady: n.time.doubt(now).Message}
+		return commitMessage{NotReady: n.time.checkReading(now).Message}
 	case !v.Ready:
 		return commitMessage{NotReady: "the new leader has not caught up"}
 	case !v.Open:
@@ -94,18 +95,18 @@ func (n *Node) committed() commitMessage {
 	case !now.Known:
 		return commitMessage{NotReady: "the leader has not compared its clock with the voters yet"}
 	}
-	return commitMessage{Commit: c.CommitIndex(), Missing: n.missing()}
+	return commitMessage{Commit: c.CommitIndex(), Missing: n.missingMembers()}
 }
 
 func (n *Node) handleCommit(context.Context, []byte) (command.Code, []byte) {
-	return core.Answer(n.committed())
+	return core.Answer(n.commitStatus())
 }
 
 type commitMessage struct {
 	Commit uint64 `json:"commit"`
 	// Missing are the members that the leader cannot reach.
 	Missing []Missing `json:"missing,omitempty"`
-	// NotReady says why the cluster does not take writes yet.
+	// NotReady says why the cluster does not accept writes yet.
 	NotReady string `json:"not_ready,omitempty"`
 }
 
@@ -114,7 +115,7 @@ type commitMessage struct {
 const awaitPause = 2 * time.Millisecond
 
 // AwaitMembers waits until the other members have applied the entry with an index, or until ctx ends.
-// It does not wait for those that do not answer, or were behind at the last poll.
+// It does not wait for those that do not respond, or were behind at the last poll.
 func (n *Node) AwaitMembers(ctx context.Context, index uint64) {
 	var waiting sync.WaitGroup
 	for _, s := range n.core.Others() {

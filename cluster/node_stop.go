@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
-// Shutdown hands over the leadership if this node has it, tells the other members that it stops,
-// and stops everything. It returns early, with what it waited for, when ctx ends first.
+// Shutdown transfers leadership if this node is the leader, tells the other members that it stops, and stops
+// everything. If ctx ends first, Shutdown returns an error, and the stop continues in the background.
 func (n *Node) Shutdown(ctx context.Context) error {
 	if !n.core.Stop() {
 		return nil

@@ -12,9 +12,9 @@ import (
 // voters have confirmed. The leader stamps entries with it. Now does not block.
 func (n *Node) Now() time.Time { return n.time.Read().Now }
 
-// CheckTime returns the time for logins, and a *command.Error if this node's clock is wrong. That time is Now,
-// or the wall clock if a single voter has not followed a forward jump; so held is always 0. With CodeNoLeader, the
-// node has no trusted time yet, so now is as doubtful as the clock.
+// CheckTime returns the time for logins, and a *command.Error if this node's clock is wrong. The time is Now,
+// or the wall clock if a single voter has not followed a forward jump. held is always 0. With CodeNoLeader,
+// the node has no trusted time yet, so now is unconfirmed too.
 func (n *Node) CheckTime() (now time.Time, held time.Duration, err error) {
 	r := n.time.Read()
 	if r.Held && r.Wall.After(r.Now) {

@@ -32,7 +32,7 @@ type Status struct {
 	ClusterID  string `json:"cluster_id,omitempty"` // in hexadecimal
 	Version    string `json:"version"`
 	Role       string `json:"role"`
-	Phase      string `json:"phase,omitempty"` // what a node that is no member yet, or a forming cluster, waits for
+	Phase      string `json:"phase,omitempty"` // the step that a joining node or a forming cluster waits for
 	LeaderID   string `json:"leader_id,omitempty"`
 	LeaderHTTP string `json:"leader_http,omitempty"`
 	Term       uint64 `json:"term"`
@@ -41,13 +41,13 @@ type Status struct {
 	// LastContact is the age of the leader's last message in seconds: 0 on the leader, negative if
 	// there was none.
 	LastContact float64 `json:"last_contact_seconds"`
-	// Membership names the list of members with their roles: it is another text after each change.
+	// Membership is a digest of the members and their roles, which changes whenever they do.
 	Membership string `json:"membership,omitempty"`
 	// Members is the leader's list or, without a leader, this node's own.
 	Members []Member `json:"members"`
 	// Alarms are the faults of members that need an operator: as the leader and this node see them.
 	Alarms []alarm.Alarm `json:"alarms,omitempty"`
-	// Writes says whether the cluster accepts writes; nil in the answer of a leader that runs an earlier
+	// Writes says whether the cluster accepts writes; nil in the response of a leader that runs an earlier
 	// version.
 	Writes *health.Writes `json:"writes,omitempty"`
 	// LastBackup is the start time of the last complete backup known to any member; zero for none.
@@ -66,13 +66,14 @@ type Member struct {
 	Reachable bool   `json:"reachable"`
 	// Features is the newest feature level that the member knows, 0 if it is not known.
 	Features uint64 `json:"features,omitempty"`
-	// UnreachableSince is since when calls to it have failed, zero if they have not.
+	// UnreachableSince is the time since which calls to the member have failed, or zero if the last one
+	// succeeded.
 	UnreachableSince time.Time `json:"unreachable_since,omitzero"`
 	// Contact is the number of seconds since the member last responded to the leader; nil if unknown.
 	Contact *float64 `json:"contact,omitempty"`
 	// Waits says why a learner is not promoted yet.
 	Waits string `json:"waits,omitempty"`
-	// Writes says that writes can depend on the member, Fault what is wrong with it.
+	// Writes is set if writes can depend on the member. Fault describes its problem, or is empty.
 	Writes bool   `json:"writes,omitempty"`
 	Fault  string `json:"fault,omitempty"`
 }
@@ -117,10 +118,10 @@ func (n *Node) Status(ctx context.Context) Status {
 		s.Writes = &health.Writes{Cause: health.NoLeader, Reason: core.NameOf(v.LeaderID) + ", which leads, does not answer"}
 		return s
 	}
-	return n.withLeaders(s, leaders)
+	return n.mergeLeaderStatus(s, leaders)
 }
 
-// statusWithoutLeader completes the status of a node that hears no leader. If a leader answers it nevertheless, the status
+// statusWithoutLeader completes the status of a node that hears no leader. If a leader responds to it nevertheless, the status
 // names that leader and has its list of members. The node still refuses writes.
 func (n *Node) statusWithoutLeader(ctx context.Context, own Status) Status {
 	leader := n.watch.ReportedLeader()
@@ -131,7 +132,7 @@ func (n *Node) statusWithoutLeader(ctx context.Context, own Status) Status {
 	if code, err := n.core.AskMember(ctx, leader, core.MethodStatus, nil, &leaders); err != nil || code != command.CodeOK {
 		return own
 	}
-	s := n.withLeaders(own, leaders)
+	s := n.mergeLeaderStatus(own, leaders)
 	s.LeaderID = leader
 	if !own.Writes.Accepted() {
 		s.Writes = own.Writes
@@ -139,8 +140,8 @@ func (n *Node) statusWithoutLeader(ctx context.Context, own Status) Status {
 	return s
 }
 
-// withLeaders adds the leader's status to this node's.
-func (n *Node) withLeaders(s, leaders Status) Status {
+// mergeLeaderStatus adds the leader's status to this node's.
+func (n *Node) mergeLeaderStatus(s, leaders Status) Status {
 	s.Members, s.Membership, s.Writes = leaders.Members, leaders.Membership, leaders.Writes
 	s.Alarms = alarm.Merge(leaders.Alarms, s.Alarms)
 	if leaders.LastBackup.After(s.LastBackup) {
@@ -150,14 +151,15 @@ func (n *Node) withLeaders(s, leaders Status) Status {
 		s.LeaderHTTP = leaders.LeaderHTTP
 	}
 	if s.Writes == nil {
-		s.fillIn(n.core.Config.Version, n.core.Config.Features)
+		s.inferMissingFields(n.core.Config.Version, n.core.Config.Features)
 	}
 	return s
 }
 
-// fillIn completes what a leader of an earlier version has told. It knows no feature level of others: those
-// that run this program's version have this program's.
-func (s *Status) fillIn(version string, features uint64) {
+// inferMissingFields completes the status from a leader of an earlier version, which reports neither feature
+// levels nor whether writes are accepted. Members that run this program's version get this program's feature
+// level.
+func (s *Status) inferMissingFields(version string, features uint64) {
 	for i := range s.Members {
 		m := &s.Members[i]
 		if m.Features == 0 && (m.ID == s.ServerID || m.Version == version) {
@@ -180,14 +182,14 @@ func (n *Node) localStatus() Status {
 		NodeID: m.Name, ServerID: m.ServerID(), ClusterID: m.Cluster, Version: n.core.Config.Version,
 		Role: RoleJoining, Phase: n.core.Phase(), Applied: n.core.Config.Machine.AppliedIndex(), LastContact: -1, Members: []Member{},
 	}
-	s.Writes = new(n.writes())
+	s.Writes = new(n.writeStatus())
 	c := n.core.Raft()
 	if c == nil {
 		return s
 	}
 	v := n.core.Leadership.Get()
 	s.Alarms, s.LastBackup = n.core.Alarms.All(), n.watch.LastBackup()
-	s.Role, s.Term, s.Commit = n.role(c), c.CurrentTerm(), c.CommitIndex()
+	s.Role, s.Term, s.Commit = n.ownRole(c), c.CurrentTerm(), c.CommitIndex()
 	s.LeaderID, s.LeaderHTTP = v.LeaderID, n.directory.get(v.LeaderID).GetHttpAddress()
 	s.LastContact = n.contactSeconds()
 	if v.Leading && v.Ready && !v.Open {
@@ -199,7 +201,7 @@ func (n *Node) localStatus() Status {
 		committed = max(committed, n.watch.Peer(string(server.ID)).Applied)
 	}
 	for _, server := range n.core.Servers() {
-		s.Members = append(s.Members, n.member(server, v, committed))
+		s.Members = append(s.Members, n.describeMember(server, v, committed))
 	}
 	if v.Leading {
 		all, rules, forming := n.watch.Members(), n.core.Config.Rules(), n.core.IsForming()
@@ -212,7 +214,7 @@ func (n *Node) localStatus() Status {
 	return s
 }
 
-func (n *Node) role(c *core.Raft) string {
+func (n *Node) ownRole(c *core.Raft) string {
 	switch c.State() {
 	case raft.Leader:
 		return RoleLeader
@@ -227,7 +229,7 @@ func (n *Node) role(c *core.Raft) string {
 	return RoleLearner
 }
 
-// contactSeconds returns the age of the leader's last word, 0 on the leader and -1 for none.
+// contactSeconds returns the age of the leader's last message, 0 on the leader, or -1 if there was none.
 func (n *Node) contactSeconds() float64 {
 	if n.core.Raft() == nil {
 		return -1
@@ -242,7 +244,7 @@ func (n *Node) contactSeconds() float64 {
 	return age.Seconds()
 }
 
-func (n *Node) member(s raft.Server, v core.View, commit uint64) Member {
+func (n *Node) describeMember(s raft.Server, v core.View, commit uint64) Member {
 	registered := n.directory.get(string(s.ID))
 	m := Member{
 		ID: string(s.ID), Name: core.NameOf(string(s.ID)), Address: string(s.Address), Role: RoleVoter,
@@ -282,17 +284,17 @@ func (n *Node) handleStatus(context.Context, []byte) (command.Code, []byte) {
 	return core.Answer(n.localStatus())
 }
 
-// BackedUp takes note of a whole backup of this node that was begun at a time. Status tells it. It returns false
-// if a later one is known.
+// BackedUp records the start time of a complete backup by this node, for Status. It returns false if a later
+// backup is known.
 func (n *Node) BackedUp(begun time.Time) bool { return n.watch.Own.BackedUp(begun) }
 
 // BackupAlarm raises the alarm that this node cannot make backups. An empty message ends it.
-func (n *Node) BackupAlarm(message string) { n.ownAlarm(alarm.Backup, message) }
+func (n *Node) BackupAlarm(message string) { n.setOwnAlarm(alarm.Backup, message) }
 
 // ArchiveAlarm raises the alarm that this node cannot archive the log. An empty message ends it.
-func (n *Node) ArchiveAlarm(message string) { n.ownAlarm(alarm.Archive, message) }
+func (n *Node) ArchiveAlarm(message string) { n.setOwnAlarm(alarm.Archive, message) }
 
-func (n *Node) ownAlarm(reason, message string) {
+func (n *Node) setOwnAlarm(reason, message string) {
 	if message == "" {
 		n.core.Alarms.Clear(reason, n.core.ServerID())
 		return
@@ -300,22 +302,22 @@ func (n *Node) ownAlarm(reason, message string) {
 	n.core.Alarms.Raise(reason, n.core.ServerID(), n.core.Config.NodeID+": "+message)
 }
 
-// writes says whether the cluster accepts writes, as far as this node knows by itself. A follower asks its
+// writeStatus says whether the cluster accepts writes, as far as this node knows by itself. A follower asks its
 // leader instead.
-func (n *Node) writes() health.Writes {
+func (n *Node) writeStatus() health.Writes {
 	v := n.core.Leadership.Get()
 	if err := n.core.Absent(); err != nil {
 		return health.Writes{Cause: health.NoMember, Reason: fmt.Sprintf("%s takes no part: %s", n.core.Config.NodeID, err.Message)}
 	}
-	switch refusal, doubt := n.watch.Refusal(), n.time.doubt(n.time.Read()); {
+	switch refusal, timeErr := n.watch.Refusal(), n.time.checkReading(n.time.Read()); {
 	case !v.Leading && n.watch.LeaderFault() != "":
 		return health.Writes{Cause: health.NoLeader, Reason: n.watch.NoLeader().Message}
 	case n.core.AddressOf(n.core.ServerID()) == "":
 		return health.Writes{Cause: health.NoMember, Reason: n.core.Config.NodeID + " is not a member of the cluster"}
 	case v.Leading && (!v.Ready || !v.Open):
-		return health.Writes{Cause: health.NotReady, Reason: n.committed().NotReady}
-	case v.Leading && doubt != nil:
-		return health.Writes{Cause: health.NotReady, Reason: doubt.Message}
+		return health.Writes{Cause: health.NotReady, Reason: n.commitStatus().NotReady}
+	case v.Leading && timeErr != nil:
+		return health.Writes{Cause: health.NotReady, Reason: timeErr.Message}
 	case v.Leading && refusal != nil:
 		return health.Writes{Cause: health.DiskLow, Reason: refusal.Message}
 	case v.Leading:

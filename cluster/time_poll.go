@@ -11,10 +11,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// timeCallLimit bounds core.MethodTime. It leaves room for the handshakes with a distant node.
+// timeCallLimit bounds core.MethodTime. It allows for the handshakes with a distant node.
 const timeCallLimit = 3 * time.Second
 
-// timeMessage is the answer to core.MethodTime. The answer to core.MethodPoll has the first two fields too.
+// timeMessage is the response to core.MethodTime. The response to core.MethodPoll has the first two fields too.
 type timeMessage struct {
 	ServerID string `json:"server_id"`
 	Clock    int64  `json:"clock,omitempty"`   // the wall clock, in microseconds since 1970
@@ -32,19 +32,19 @@ func (t *timekeeper) handleTime(context.Context, []byte) (command.Code, []byte) 
 	return core.Answer(m)
 }
 
-// timeAnswer is the outcome of one call.
-type timeAnswer struct {
+// timeResponse is the outcome of one call.
+type timeResponse struct {
 	id   string // empty if the call has failed
 	vote *clock.Vote
 }
 
-// compare asks the other voters for their clocks and decides. It weighs each answer as it arrives, so a voter
-// that is silent delays no decision for which there is a majority.
-func (t *timekeeper) compare() {
+// compareClocks asks the other voters for their clocks, and updates the trusted time. It evaluates each
+// response as it arrives, so a silent voter does not delay a majority's decision.
+func (t *timekeeper) compareClocks() {
 	running, own := t.core.Raft() != nil, t.core.ServerID()
 	var (
 		poll  clock.Poll
-		calls []func() timeAnswer
+		calls []func() timeResponse
 	)
 	for _, s := range t.core.KnownServers() {
 		if s.Suffrage != raft.Voter {
@@ -54,7 +54,7 @@ func (t *timekeeper) compare() {
 		if id := string(s.ID); id == own {
 			poll.Voter = true
 		} else {
-			calls = append(calls, func() timeAnswer { return t.askMember(id) })
+			calls = append(calls, func() timeResponse { return t.askMember(id) })
 		}
 	}
 	if poll.Voters == 0 {
@@ -64,16 +64,16 @@ func (t *timekeeper) compare() {
 	forming := len(calls) == 0 && t.core.Identity().Forming > 1
 	if forming {
 		for _, address := range t.join.JoinAddresses(t.core.Ctx) {
-			calls = append(calls, func() timeAnswer { return t.askAddress(address) })
+			calls = append(calls, func() timeResponse { return t.askAddress(address) })
 		}
 	}
-	answers := make(chan timeAnswer, len(calls))
+	responses := make(chan timeResponse, len(calls))
 	for _, call := range calls {
-		go func() { answers <- call() }()
+		go func() { responses <- call() }()
 	}
 	counted := map[string]bool{"": true, own: true}
 	for range calls {
-		a := <-answers
+		a := <-responses
 		if counted[a.id] {
 			continue
 		}
@@ -88,7 +88,7 @@ func (t *timekeeper) compare() {
 			continue
 		}
 		t.Weigh(poll)
-		t.announce()
+		t.wakeIfKnown()
 	}
 	poll.Complete = true
 	switch {
@@ -99,8 +99,8 @@ func (t *timekeeper) compare() {
 	}
 }
 
-// askMember asks a voter. The answer of a release that reports no clock has no vote.
-func (t *timekeeper) askMember(id string) timeAnswer {
+// askMember asks a voter. The response of a release that reports no clock has no vote.
+func (t *timekeeper) askMember(id string) timeResponse {
 	ctx, cancel := context.WithTimeout(t.core.Ctx, t.core.TimeFor(id, timeCallLimit))
 	defer cancel()
 	var m timeMessage
@@ -110,28 +110,28 @@ func (t *timekeeper) askMember(id string) timeAnswer {
 	}
 	switch {
 	case err != nil || code != command.CodeOK || m.ServerID != id:
-		return timeAnswer{}
+		return timeResponse{}
 	case m.Clock == 0:
-		return timeAnswer{id: id}
+		return timeResponse{id: id}
 	}
-	return timeAnswer{id, t.vote(m)}
+	return timeResponse{id, t.toVote(m)}
 }
 
 // askAddress asks a node that may not be a member yet.
-func (t *timekeeper) askAddress(address string) timeAnswer {
+func (t *timekeeper) askAddress(address string) timeResponse {
 	ctx, cancel := context.WithTimeout(t.core.Ctx, timeCallLimit)
 	defer cancel()
 	var m timeMessage
 	code, err := t.core.AskLong(ctx, address, core.MethodTime, nil, &m)
 	if err != nil || code != command.CodeOK || m.Learner {
-		return timeAnswer{}
+		return timeResponse{}
 	}
-	return timeAnswer{m.ServerID, t.vote(m)}
+	return timeResponse{m.ServerID, t.toVote(m)}
 }
 
-// vote reads an answer that has just arrived. It adds nothing for the way back, so a slow answer makes a clock
-// look behind, never ahead.
-func (t *timekeeper) vote(m timeMessage) *clock.Vote {
+// toVote converts a response that has just arrived. It adds nothing for the network delay, so a slow response
+// makes a clock look behind, never ahead.
+func (t *timekeeper) toVote(m timeMessage) *clock.Vote {
 	v := &clock.Vote{Wall: t.Origin(time.UnixMicro(m.Clock))}
 	if m.Trusted != 0 {
 		v.Trusted, v.Sure = t.Origin(time.UnixMicro(m.Trusted)), m.Sure

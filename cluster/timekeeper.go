@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	// calmPause separates two comparisons of clocks while this node's clock is confirmed, and doubtPause while
+	// calmPause separates two comparisons of clocks while this node's clock is confirmed, and unconfirmedPause while
 	// it is not. A jump of the clock starts a comparison at once, but not within shortestPause of the last one.
-	calmPause, doubtPause, shortestPause = 5 * time.Second, time.Second, 20 * time.Millisecond
+	calmPause, unconfirmedPause, shortestPause = 5 * time.Second, time.Second, 20 * time.Millisecond
 	// savePause is the interval at which the trusted time is written to the data folder.
 	savePause = 5 * time.Minute
 )
@@ -39,7 +39,7 @@ type timekeeper struct {
 	setKnown func()
 	compared atomic.Pointer[chan struct{}] // closed when the next comparison to begin has ended
 
-	saved clock.Saved // what the file has; only run uses it
+	saved clock.Saved // the content of the file; only run uses it
 }
 
 func newTimekeeper(c *core.Core, j *join.Joiner) *timekeeper {
@@ -67,12 +67,12 @@ func newTimekeeper(c *core.Core, j *join.Joiner) *timekeeper {
 func (t *timekeeper) run() {
 	for {
 		done := t.compared.Swap(new(make(chan struct{})))
-		t.compare()
-		t.announce()
-		t.weighAlarms()
+		t.compareClocks()
+		t.wakeIfKnown()
+		t.updateAlarms()
 		close(*done)
-		t.save()
-		pause := doubtPause
+		t.saveTime()
+		pause := unconfirmedPause
 		if r := t.Read(); r.Sure() && !r.Wrong {
 			pause = calmPause
 		}
@@ -89,8 +89,8 @@ func (t *timekeeper) run() {
 	}
 }
 
-// announce wakes those who wait for a trusted time, if there is one.
-func (t *timekeeper) announce() {
+// wakeIfKnown wakes the goroutines that wait for a trusted time, if there is one now.
+func (t *timekeeper) wakeIfKnown() {
 	if t.isKnown() {
 		t.setKnown()
 	}
@@ -108,9 +108,9 @@ func (t *timekeeper) compareSoon() <-chan struct{} {
 
 func (t *timekeeper) isKnown() bool { return t.Read().Known }
 
-// tryToKnow reports whether there is a trusted time, after one comparison if there was none. A node that has
+// awaitTrustedTime reports whether there is a trusted time, after one comparison if there was none. A node that has
 // been a follower has one already, so a failover does not wait.
-func (t *timekeeper) tryToKnow(ctx context.Context) bool {
+func (t *timekeeper) awaitTrustedTime(ctx context.Context) bool {
 	if t.isKnown() {
 		return true
 	}
@@ -123,17 +123,18 @@ func (t *timekeeper) tryToKnow(ctx context.Context) bool {
 	return t.isKnown()
 }
 
-// stamp returns the time for a log entry. Without a trusted time, that is a time that has surely passed. So a
-// leader can start its term, and repair the addresses of the voters that it cannot ask.
-func (t *timekeeper) stamp() time.Time {
+// entryTime returns the time for a log entry. Without a trusted time, it returns a time that has certainly
+// passed. So a leader can start its term, and repair the addresses of the voters that it cannot reach.
+func (t *timekeeper) entryTime() time.Time {
 	if r := t.Read(); r.Known {
 		return r.Now
 	}
 	return slices.MaxFunc([]time.Time{t.Remembered(), t.logTime(), time.UnixMicro(1)}, time.Time.Compare)
 }
 
-// mayDate returns an error while the time is in doubt, because a date cannot be corrected later. After a jump
-// of the clock, it waits for the next decision: the host may have slept, and the trusted time with it.
+// mayDate returns an error while the time is uncertain, because a date cannot be corrected later. After a
+// jump of the clock, it waits for the next comparison, because the trusted time stands still while a host
+// sleeps.
 func (t *timekeeper) mayDate() *command.Error {
 	r := t.Read()
 	for r.Undecided {
@@ -142,11 +143,11 @@ func (t *timekeeper) mayDate() *command.Error {
 		}
 		r = t.Read()
 	}
-	return t.doubt(r)
+	return t.checkReading(r)
 }
 
-// doubt returns why nothing may be dated at a reading, or nil.
-func (t *timekeeper) doubt(r clock.Reading) *command.Error {
+// checkReading returns why a write would get an uncertain or wrong date at a reading, or nil.
+func (t *timekeeper) checkReading(r clock.Reading) *command.Error {
 	switch {
 	case r.Held:
 		return command.Errorf(command.CodeNotReady, "the clock of %s shows %s, which is %s the last trusted time, so writes are refused: "+
@@ -165,9 +166,9 @@ func (t *timekeeper) doubt(r clock.Reading) *command.Error {
 	return nil
 }
 
-// ready returns an error if this node's clock is wrong. A node without a trusted time asks the voters first.
-func (t *timekeeper) ready(ctx context.Context) error {
-	if !t.tryToKnow(ctx) && ctx.Err() != nil {
+// checkClock returns an error if this node's clock is wrong. A node without a trusted time asks the voters first.
+func (t *timekeeper) checkClock(ctx context.Context) error {
+	if !t.awaitTrustedTime(ctx) && ctx.Err() != nil {
 		return command.Errorf(command.CodeNotReady, "this node has not compared its clock with the voters yet")
 	}
 	return clockFault(t.Read())
@@ -205,24 +206,24 @@ func (t *timekeeper) logAhead(r clock.Reading) time.Duration {
 	return 0
 }
 
-// weighAlarms raises or clears the alarms about a jump and about the log time.
-func (t *timekeeper) weighAlarms() {
+// updateAlarms raises or clears the alarms about a jump and about the log time.
+func (t *timekeeper) updateAlarms() {
 	id, name, r := t.core.ServerID(), t.core.Config.NodeID, t.Read()
 	if r.Held {
-		t.core.Alarms.Raise(alarm.ClockJump, id, t.doubt(r).Message)
+		t.core.Alarms.Raise(alarm.ClockJump, id, t.checkReading(r).Message)
 	} else {
 		t.core.Alarms.Clear(alarm.ClockJump, id)
 	}
 	if t.logAhead(r) > 0 && t.core.IsLeader() {
-		t.core.Alarms.Raise(alarm.LogTime, id, name+": "+t.doubt(r).Message)
+		t.core.Alarms.Raise(alarm.LogTime, id, name+": "+t.checkReading(r).Message)
 	} else {
 		t.core.Alarms.Clear(alarm.LogTime, id)
 	}
 }
 
-// save writes the trusted time to the data folder if it has moved enough. Without the file, a single voter
+// saveTime writes the trusted time to the data folder if it has moved enough. Without the file, a single voter
 // only misses a jump across a restart, so a failure does not stop the node.
-func (t *timekeeper) save() {
+func (t *timekeeper) saveTime() {
 	now, worth := t.Save()
 	moved := now.Time.Sub(t.saved.Time)
 	if !worth || moved > -clock.Limit && moved < savePause {

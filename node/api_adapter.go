@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// reader is the state machine as package httpapi wants to see it.
+// reader adapts the state machine to state.Reader, for package httpapi.
 type reader struct{ *fsm.Machine }
 
 func (r reader) View() (state.View, error) {
@@ -18,9 +18,9 @@ func (r reader) View() (state.View, error) {
 	return view{v}, nil
 }
 
-// view is a view of the state machine as package httpapi wants to see it.
+// view adapts a view of the state machine to state.View.
 type view struct{ *fsm.View }
 
 // Close implements state.View. It ignores the error, because any fault found while closing a read has
-// already latched the state machine.
+// already stopped the state machine.
 func (v view) Close() { _ = v.View.Close() }

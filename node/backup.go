@@ -21,20 +21,20 @@ type backupSource struct {
 	machine       *fsm.Machine
 	node, version string
 	busy          atomic.Bool
-	// made takes note of a whole backup, by when it was begun.
+	// made records the start time of a complete backup.
 	made func(begun time.Time)
 }
 
 // Begin implements operate.BackupSource.
 func (s *backupSource) Begin(ctx context.Context) (operate.Backup, error) {
-	b, err := s.begin(ctx)
+	b, err := s.beginBackup(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return &sentBackup{b}, nil
 }
 
-// sentBackup is a backup for a client. It counts once all of it was sent.
+// sentBackup is a backup for a client. It is recorded as made once all of it has been sent.
 type sentBackup struct{ *openBackup }
 
 func (b *sentBackup) Write(ctx context.Context, w io.Writer) error {
@@ -45,7 +45,7 @@ func (b *sentBackup) Write(ctx context.Context, w io.Writer) error {
 	return err
 }
 
-func (s *backupSource) begin(ctx context.Context) (*openBackup, error) {
+func (s *backupSource) beginBackup(ctx context.Context) (*openBackup, error) {
 	if !s.busy.CompareAndSwap(false, true) {
 		return nil, command.Errorf(command.CodeOverloaded, "node %s is making another backup: try again later, or ask another node", s.node)
 	}
@@ -55,14 +55,14 @@ func (s *backupSource) begin(ctx context.Context) (*openBackup, error) {
 		return nil, fmt.Errorf("backup: %w", err)
 	}
 	b := &openBackup{source: s, held: held}
-	if b.header, err = s.header(held); err != nil {
+	if b.header, err = s.buildHeader(held); err != nil {
 		return nil, errors.Join(fmt.Errorf("backup: %w", err), b.Close())
 	}
 	return b, nil
 }
 
-// header describes a copy of the state.
-func (s *backupSource) header(held *fsm.Copy) (h backup.Header, err error) {
+// buildHeader describes a copy of the state.
+func (s *backupSource) buildHeader(held *fsm.Copy) (h backup.Header, err error) {
 	v := held.View()
 	id, found, err := kv.ClusterID(v)
 	if err == nil && !found {

@@ -68,14 +68,14 @@ func TestDamagedBackupIsMadeAgain(t *testing.T) {
 	s, place, alarm := newSchedule(t)
 	now := time.Now()
 	place.bad = true
-	s.look(t.Context(), now)
+	s.backUpIfDue(t.Context(), now)
 	require.Contains(t, *alarm, "damaged")
 	names, err := place.List(t.Context())
 	require.NoError(t, err)
 	require.Empty(t, names)
 
 	place.bad = false
-	s.look(t.Context(), now.Add(s.Interval/backupLooks))
+	s.backUpIfDue(t.Context(), now.Add(s.Interval/backupChecks))
 	require.Empty(t, *alarm)
 	names, err = place.List(t.Context())
 	require.NoError(t, err)
@@ -89,7 +89,7 @@ func TestBackupFromTheFuture(t *testing.T) {
 	require.NoError(t, place.Put(t.Context(), future, func(io.Writer) error { return nil }))
 	now := time.Now()
 	for range 2 { // the second time, nothing is due
-		s.look(t.Context(), now)
+		s.backUpIfDue(t.Context(), now)
 		names, err := place.List(t.Context())
 		require.NoError(t, err)
 		require.Len(t, names, 2, strings.Join(names, " "))

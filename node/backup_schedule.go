@@ -32,24 +32,24 @@ type BackupSchedule struct {
 func (s *BackupSchedule) validate() error {
 	switch {
 	case s.To == "" && s.Archive:
-		return wrong(errors.New("archive needs backup-to: the log is archived beside the backups"))
+		return markWrongSetting(errors.New("archive needs backup-to: the log is archived beside the backups"))
 	case s.To == "":
 		return nil
 	case s.Interval != 0 && s.Interval < time.Second:
-		return wrong(fmt.Errorf("backup-interval is %s, it must be at least 1s", s.Interval))
+		return markWrongSetting(fmt.Errorf("backup-interval is %s, it must be at least 1s", s.Interval))
 	case s.Keep < 0:
-		return wrong(fmt.Errorf("backup-keep is %d, it must be at least 1", s.Keep))
+		return markWrongSetting(fmt.Errorf("backup-keep is %d, it must be at least 1", s.Keep))
 	}
 	return nil
 }
 
-// The leader looks at this part of the interval whether a backup is due, but at least once a minute,
-// and tries a failed one again after at most an hour.
+// The leader checks for a due backup backupChecks times per interval, and at least once per minute.
+// It retries a failed backup within an hour.
 const (
-	backupLooks  = 20
-	backupLook   = time.Minute
-	backupRetry  = time.Hour
-	backupFailed = "the backup to %s has failed and is tried again: %v"
+	backupChecks       = 20
+	longestBackupCheck = time.Minute
+	backupRetry        = time.Hour
+	backupFailed       = "the backup to %s has failed and is tried again: %v"
 )
 
 // scheduledBackups makes the backups of a schedule. It derives the time of the next one from the
@@ -62,21 +62,21 @@ type scheduledBackups struct {
 	metrics *backupMetrics
 	// alarm raises an alarm with a message, or ends it with "".
 	alarm func(message string)
-	next  time.Time // not before
-	// archive is that of the log, nil if there is none. least is the index that the latest backup must have
-	// for the archive to follow on it.
+	next  time.Time // no backup is attempted before this time
+	// archive is the log archive, or nil. least is the minimum index of the latest backup, so that the
+	// archive continues it without a gap.
 	archive *logArchive
 	least   uint64
 }
 
-// scheduleBackups returns the backups that the configuration wants, nil for none.
+// scheduleBackups returns the configured schedule of backups, or nil if there is none.
 func (n *Node) scheduleBackups(cfg Config, registry *prometheus.Registry) (*scheduledBackups, error) {
 	if cfg.Backups.To == "" {
 		return nil, nil
 	}
 	place, err := storage.Open(cfg.Backups.To, cfg.Backups.S3)
 	if err != nil {
-		return nil, wrong(fmt.Errorf("backup-to: %w", err))
+		return nil, markWrongSetting(fmt.Errorf("backup-to: %w", err))
 	}
 	s := &scheduledBackups{
 		BackupSchedule: cfg.Backups, place: place, source: n.backups, log: cfg.Logger,
@@ -110,19 +110,19 @@ func (n *Node) startBackups(ctx context.Context, s *scheduledBackups) {
 func (n *Node) backUp(ctx context.Context, s *scheduledBackups) {
 	check := func() {
 		if n.cluster.IsLeader() {
-			s.look(ctx, time.Now())
+			s.backUpIfDue(ctx, time.Now())
 		} else {
 			s.alarm("") // the leader raises its own
 		}
 	}
 	check()
-	repeat(ctx, min(s.Interval/backupLooks, backupLook), check)
+	repeat(ctx, min(s.Interval/backupChecks, longestBackupCheck), check)
 }
 
-// look makes a backup if one is due.
-func (s *scheduledBackups) look(ctx context.Context, now time.Time) {
+// backUpIfDue makes a backup if one is due.
+func (s *scheduledBackups) backUpIfDue(ctx context.Context, now time.Time) {
 	id, formed := s.source.machine.ClusterID()
-	if least := s.archive.needed(); least > s.least {
+	if least := s.archive.minBackupIndex(); least > s.least {
 		s.least, s.next = least, time.Time{}
 	}
 	if !formed || now.Before(s.next) {
@@ -132,9 +132,9 @@ func (s *scheduledBackups) look(ctx context.Context, now time.Time) {
 	switch {
 	case ctx.Err() != nil:
 	case command.CodeOf(err) == command.CodeOverloaded: // another backup is being made
-		s.next = now.Add(min(s.Interval/backupLooks, backupRetry))
+		s.next = now.Add(min(s.Interval/backupChecks, backupRetry))
 	case err != nil:
-		s.next = now.Add(min(s.Interval/backupLooks, backupRetry))
+		s.next = now.Add(min(s.Interval/backupChecks, backupRetry))
 		s.metrics.failures.Inc()
 		s.log.Warn("a backup has failed", "to", s.To, "error", err)
 		s.alarm(fmt.Sprintf(backupFailed, s.To, err))
@@ -143,7 +143,8 @@ func (s *scheduledBackups) look(ctx context.Context, now time.Time) {
 	}
 }
 
-// makeDue makes a backup unless another node has made one. It sets when to look again.
+// makeDue makes a backup unless a recent one exists, which another node may have made. It sets the time of
+// the next check.
 func (s *scheduledBackups) makeDue(ctx context.Context, cluster string, now time.Time) error {
 	names, err := s.place.List(ctx)
 	if err != nil {
@@ -159,7 +160,7 @@ func (s *scheduledBackups) makeDue(ctx context.Context, cluster string, now time
 			return nil
 		}
 	}
-	made, err := s.make(ctx)
+	made, err := s.writeAndVerify(ctx)
 	if err != nil {
 		return err
 	}
@@ -172,10 +173,10 @@ func (s *scheduledBackups) makeDue(ctx context.Context, cluster string, now time
 	return s.removeOld(ctx, cluster, backup.Name(&made.Header))
 }
 
-// make makes a backup and reads it back. One that cannot be read goes, or it would count as the
-// latest one, and the next would be made only when that is due.
-func (s *scheduledBackups) make(ctx context.Context) (made backup.Summary, err error) {
-	b, err := s.source.begin(ctx)
+// writeAndVerify makes a backup and reads it back. It deletes a backup that cannot be read, because that
+// would count as the latest one and delay the next.
+func (s *scheduledBackups) writeAndVerify(ctx context.Context) (made backup.Summary, err error) {
+	b, err := s.source.beginBackup(ctx)
 	if err != nil {
 		return made, err
 	}
@@ -204,9 +205,8 @@ func (s *scheduledBackups) readBack(ctx context.Context, name string) (made back
 	return made, nil
 }
 
-// removeOld removes the oldest backups of this cluster beyond Keep, and the log from before those that
-// stay. It runs only after a backup was read back, and never removes that one, so a good one always
-// stays.
+// removeOld removes this cluster's oldest backups beyond Keep, and the log segments from before the remaining
+// ones. It never removes made, which was verified, so a good backup always remains.
 func (s *scheduledBackups) removeOld(ctx context.Context, cluster, made string) error {
 	names, err := s.place.List(ctx)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// certificateExpiry tells when the certificates of the node end. It reads the files with each scrape, as connections do, so that
-// a renewed certificate counts at once.
+// certificateExpiry is the metric of when the node's certificates expire. It reads the files at each scrape,
+// so that a renewed certificate counts at once.
 type certificateExpiry struct {
 	files map[string]tlsPair // by use
 	desc  *prometheus.Desc

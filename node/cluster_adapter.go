@@ -8,14 +8,14 @@ import (
 	"github.com/dapple-catalogue/dapple/fsm"
 )
 
-// replaced implements cluster.Config.Replaced. It drops the error, because any fault found by a read
-// has already latched the state machine.
-func (n *Node) replaced(clusterID [16]byte) bool {
+// hasReplaced implements cluster.Config.Replaced. It drops the error, because any fault found by a read has
+// already stopped the state machine.
+func (n *Node) hasReplaced(clusterID [16]byte) bool {
 	replaced, err := n.machine.Replaced(clusterID)
 	return err == nil && replaced
 }
 
-// machine is the state machine as package cluster wants to see it.
+// machine adapts the state machine to core.StateMachine, for package cluster.
 type machine struct{ *fsm.Machine }
 
 func (m machine) Registered() ([]*command.RegisterSession, error) {
@@ -32,7 +32,7 @@ func (m machine) Registered() ([]*command.RegisterSession, error) {
 	return sessions, nil
 }
 
-// leaderLog is the log as the archive reads it.
+// leaderLog implements committedLog, from which the archive reads.
 type leaderLog struct {
 	*cluster.Node
 	machine *fsm.Machine

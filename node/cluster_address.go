@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// protected reports whether other nodes have to prove who they are.
-func (c Config) protected() bool {
+// isProtected reports whether other nodes must authenticate with a cluster key or a certificate.
+func (c Config) isProtected() bool {
 	return c.TLSCert != "" || c.TLSKey != "" || c.TLSCA != "" || c.ClusterKeyFile != ""
 }
 
@@ -20,7 +20,7 @@ func (c Config) clusterAddress() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("cluster-addr: %w", err)
 	}
-	if c.protected() || c.ClusterInsecure || c.ClusterListener != nil || !namesNoHost(host) {
+	if c.isProtected() || c.ClusterInsecure || c.ClusterListener != nil || !namesNoHost(host) {
 		return c.ClusterAddr, nil
 	}
 	host = "127.0.0.1"

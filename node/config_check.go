@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/settings"
 )
 
-// withDefaults checks the configuration and fills in what follows from it.
+// withDefaults checks the configuration, and returns it with its defaults and derived addresses.
 func (c Config) withDefaults() (Config, error) {
 	if c.NodeID == "" || c.DataDir == "" || c.HTTPAddr == "" || c.ClusterAddr == "" {
 		return c, errors.New("a node needs an id, a data folder, an HTTP address and a cluster address")
@@ -52,14 +52,14 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	c.ClusterAddr = address
 	if c.ClusterAdvertise == "" {
-		address, err := advertised(c.ClusterAddr)
+		address, err := advertisedAddress(c.ClusterAddr)
 		if err != nil {
 			return c, fmt.Errorf("cluster-advertise: %w", err)
 		}
 		c.ClusterAdvertise = address
 	}
 	if c.HTTPAdvertise == "" {
-		address, err := advertised(c.HTTPAddr)
+		address, err := advertisedAddress(c.HTTPAddr)
 		if err != nil {
 			return c, fmt.Errorf("http-advertise: %w", err)
 		}
@@ -105,9 +105,9 @@ func (c *Config) limitConnections(limit int) {
 	}
 }
 
-// advertised turns a listening address into one that others can reach: where it names no host, the
-// name of this one.
-func advertised(listen string) (string, error) {
+// advertisedAddress returns the address at which others reach a listening address. If listen names no host,
+// it uses this host's name.
+func advertisedAddress(listen string) (string, error) {
 	host, port, err := net.SplitHostPort(listen)
 	if err != nil {
 		return "", err
@@ -121,8 +121,8 @@ func advertised(listen string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// prefixes reads addresses and networks.
-func prefixes(setting string, texts []string) ([]netip.Prefix, error) {
+// parsePrefixes parses the IP addresses and networks of a setting.
+func parsePrefixes(setting string, texts []string) ([]netip.Prefix, error) {
 	all := make([]netip.Prefix, len(texts))
 	for i, text := range texts {
 		if address, err := netip.ParseAddr(text); err == nil {

@@ -30,7 +30,7 @@ func (n *Node) serveConsole(cfg Config) error {
 
 // followerLag returns how many entries the slowest follower has yet to apply, 0 unless this node leads.
 func (n *Node) followerLag(ctx context.Context) (lag uint64) {
-	const fresh = 5 // seconds: a new leader still has answers from when it last led
+	const fresh = 5 // seconds: a new leader may still have responses from an earlier term
 	if !n.cluster.IsLeader() {
 		return 0
 	}

@@ -18,7 +18,7 @@ var errDebugOpen = errors.New("the debug address must be on the loopback interfa
 // debugConnections bounds the connections of the debug address.
 const debugConnections = 8
 
-// serveDebug answers requests for profiles until Close; "" is no address.
+// serveDebug serves profiles at an address until Close. An empty address serves nothing.
 func (n *Node) serveDebug(ctx context.Context, address string) error {
 	if address == "" {
 		return nil

@@ -8,8 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/fsm"
 )
 
-// ErrApplied is returned by SkipEntry if the node's state holds the entry: what it did cannot be
-// taken back.
+// ErrApplied is returned by SkipEntry if the node has already applied the entry, which cannot be undone.
 var ErrApplied = errors.New("the state of this node has applied the entry")
 
 // ReadEntry reads an entry of the log of a node that does not run. Errors are those of
@@ -18,9 +17,8 @@ func ReadEntry(dataDir string, index uint64) (raftlog.StoredEntry, error) {
 	return raftlog.ReadEntry(dataDir, index)
 }
 
-// SkipEntry makes a node that does not run pass over an entry of its log, if digest is that of the
-// entry; it must be done on all nodes. Errors are ErrApplied and those of raftlog.SkipEntry; a node
-// that runs holds its folder, which is an error too.
+// SkipEntry makes a stopped node skip an entry of its log, if digest is the entry's digest. It must be run on
+// all nodes. The errors are ErrApplied, halt.ErrInUse if the node is running, and those of raftlog.SkipEntry.
 func SkipEntry(dataDir string, index uint64, digest string) error {
 	err := withStoppedState(dataDir, func(m *fsm.Machine) error {
 		if applied := m.AppliedIndex(); applied >= index {

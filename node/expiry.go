@@ -8,9 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// How much one command does: clients' writes wait behind it.
+// The maximum number of records per command. Clients' writes wait while a command is applied.
 const (
-	expiryBatch = 1000   // records that end
+	expiryBatch = 1000   // records to expire
 	indexBatch  = 10_000 // metadata records to read for the index of lifetimes, which is cheap
 )
 
@@ -20,7 +20,7 @@ func unavailabilityDue(v kv.View, now int64, size *stepSize) (due, error) {
 	if err != nil || !found || at > now {
 		return due{}, err
 	}
-	return due{number: command.TypeExpireUnavailable, message: &command.ExpireUnavailable{Limit: size.of(expiryBatch)}}, nil
+	return due{number: command.TypeExpireUnavailable, message: &command.ExpireUnavailable{Limit: size.nextLimit(expiryBatch)}}, nil
 }
 
 // indexDue finds indexes that are not complete after an upgrade, or after a change of the indexed keys.
@@ -29,7 +29,7 @@ func indexDue(v kv.View, now int64, size *stepSize) (due, error) {
 	if err != nil || !work.Index {
 		return due{}, err
 	}
-	return due{number: command.TypeIndexLifetimes, message: &command.IndexLifetimes{Limit: size.of(indexBatch)}}, nil
+	return due{number: command.TypeIndexLifetimes, message: &command.IndexLifetimes{Limit: size.nextLimit(indexBatch)}}, nil
 }
 
 // indexQueueInterval is the interval at which the leader checks the queue of the metadata index.
@@ -46,11 +46,12 @@ func indexQueueDue() finder {
 		if !stepping {
 			return due{}, err
 		}
-		return due{number: command.TypeIndexLifetimes, message: &command.IndexLifetimes{Limit: size.of(indexBatch)}}, nil
+		return due{number: command.TypeIndexLifetimes, message: &command.IndexLifetimes{Limit: size.nextLimit(indexBatch)}}, nil
 	}
 }
 
-// lifetimesDue finds work on lifetimes, cleaning up last. It begins when all lifetimes are in their index.
+// lifetimesDue finds expired DIDs, then lost files, and then records to clean up. It finds nothing until the
+// index of lifetimes is complete.
 func lifetimesDue(v kv.View, now int64, size *stepSize) (due, error) {
 	if _, done, err := catalogue.LifetimesIndexed(v); err != nil || !done {
 		return due{}, err
@@ -60,11 +61,11 @@ func lifetimesDue(v kv.View, now int64, size *stepSize) (due, error) {
 	case err != nil:
 		return due{}, err
 	case work.Expire:
-		return due{number: command.TypeExpireDIDs, message: &command.ExpireDIDs{Limit: size.of(expiryBatch)}}, nil
+		return due{number: command.TypeExpireDIDs, message: &command.ExpireDIDs{Limit: size.nextLimit(expiryBatch)}}, nil
 	case work.Lose:
-		return due{number: command.TypeLoseFiles, message: &command.LoseFiles{Limit: size.of(expiryBatch)}}, nil
+		return due{number: command.TypeLoseFiles, message: &command.LoseFiles{Limit: size.nextLimit(expiryBatch)}}, nil
 	case work.Forget:
-		return due{number: command.TypeForgetExpired, message: &command.ForgetExpired{Limit: size.of(expiryBatch)}}, nil
+		return due{number: command.TypeForgetExpired, message: &command.ForgetExpired{Limit: size.nextLimit(expiryBatch)}}, nil
 	}
 	return due{}, nil
 }

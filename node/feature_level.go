@@ -15,8 +15,8 @@ import (
 // the levels that its members support.
 const featureInterval = 5 * time.Second
 
-// raiseFeatures raises the feature level of the cluster to the highest that every member knows, which
-// rises at the end of a rolling upgrade.
+// raiseFeatures raises the cluster's feature level to the highest one that every member supports. That
+// happens at the end of a rolling upgrade.
 func (n *Node) raiseFeatures(ctx context.Context) error {
 	level, err := readState(n, kv.FeatureLevel)
 	if err != nil || level >= n.newest {

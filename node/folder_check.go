@@ -29,8 +29,8 @@ type FolderCheck struct {
 	// Later entries are in the log alone.
 	Index, Term uint64
 	Written     time.Time
-	// Digest is that of the state, as GET /cluster/digest returns it. Two nodes whose states end at the
-	// same index must have the same.
+	// Digest is the digest of the state, as GET /cluster/digest returns it. Two nodes whose states end at the
+	// same index must have the same digest.
 	Digest string
 	// Damage has an error for each damaged file, with the cause for which a node would stop.
 	Damage []error
@@ -38,9 +38,9 @@ type FolderCheck struct {
 
 // FolderCheckOptions says how much CheckFolder checks.
 type FolderCheckOptions struct {
-	// Invariants also checks those of the catalogue.
+	// Invariants enables the check of the catalogue's invariants.
 	Invariants bool
-	// Progress gets the part that is done of each stage.
+	// Progress receives the completed fraction of each stage.
 	Progress func(stage string, part float64)
 }
 
@@ -52,7 +52,7 @@ type folderChecker struct {
 }
 
 // CheckFolder verifies every file in the data folder of a node that does not run, and that the files
-// belong together. It changes nothing. It returns an error only if it could not look: halt.ErrInUse if a
+// belong together. It changes nothing. It returns an error only if it could not read the folder: halt.ErrInUse if a
 // node runs on the folder, halt.ErrPermission, ErrNoDataFolder, or the context's error.
 func CheckFolder(ctx context.Context, dataDir string, o FolderCheckOptions) (FolderCheck, error) {
 	c := &folderChecker{FolderCheckOptions: o, dir: dataDir}
@@ -72,11 +72,11 @@ func CheckFolder(ctx context.Context, dataDir string, o FolderCheckOptions) (Fol
 		if errors.Is(err, halt.ErrInUse) || errors.Is(err, halt.ErrPermission) {
 			return c.FolderCheck, err
 		}
-		c.damaged(err)
+		c.addDamage(err)
 	}
 	c.Node, c.Cluster = own.Name, own.Cluster
 	memory, err := nodefile.LoadMemory(dataDir, own.Remembers)
-	c.damaged(err)
+	c.addDamage(err)
 	state, err := c.openState(ctx)
 	if err != nil {
 		return c.FolderCheck, err
@@ -94,7 +94,7 @@ func CheckFolder(ctx context.Context, dataDir string, o FolderCheckOptions) (Fol
 	return c.FolderCheck, err
 }
 
-func (c *folderChecker) damaged(found ...error) {
+func (c *folderChecker) addDamage(found ...error) {
 	for _, err := range found {
 		if err != nil {
 			c.Damage = append(c.Damage, err)
@@ -102,7 +102,7 @@ func (c *folderChecker) damaged(found ...error) {
 	}
 }
 
-func (c *folderChecker) stage(name string) func(part float64) {
+func (c *folderChecker) progressOf(name string) func(part float64) {
 	return func(part float64) {
 		if c.Progress != nil {
 			c.Progress(name, part)
@@ -112,8 +112,8 @@ func (c *folderChecker) stage(name string) func(part float64) {
 
 // openState verifies the files of the state. It returns nil if some are damaged.
 func (c *folderChecker) openState(ctx context.Context) (*fsm.Stopped, error) {
-	state, damage, err := fsm.OpenStopped(ctx, filepath.Join(c.dir, "state"), c.stage("tables"))
-	c.damaged(damage...)
+	state, damage, err := fsm.OpenStopped(ctx, filepath.Join(c.dir, "state"), c.progressOf("tables"))
+	c.addDamage(damage...)
 	return state, err
 }
 
@@ -124,13 +124,13 @@ func (c *folderChecker) checkState(ctx context.Context, state *fsm.Stopped) erro
 		return err
 	}
 	c.Index, c.Term, c.Written = state.Index, state.Term, time.UnixMicro(written).UTC()
-	v := &watchedView{View: state.View(), ctx: ctx, keys: state.Keys, progress: c.stage("digest")}
+	v := &watchedView{View: state.View(), ctx: ctx, keys: state.Keys, progress: c.progressOf("digest")}
 	if c.Digest, err = fsm.Digest(ctx, v); err != nil || !c.Invariants {
 		return err
 	}
-	v = &watchedView{View: state.View(), ctx: ctx, keys: state.Keys, progress: c.stage("invariants")}
+	v = &watchedView{View: state.View(), ctx: ctx, keys: state.Keys, progress: c.progressOf("invariants")}
 	if err := invariants.Check(v); err != nil {
-		c.damaged(fmt.Errorf("the catalogue contradicts itself: %w", err))
+		c.addDamage(fmt.Errorf("the catalogue contradicts itself: %w", err))
 	}
 	return ctx.Err()
 }
@@ -141,21 +141,21 @@ func (c *folderChecker) checkLog(ctx context.Context, log *raftlog.Store, state 
 	if state != nil {
 		held = state.Index
 	}
-	err = log.Check(ctx, held, c.stage("log"))
+	err = log.Check(ctx, held, c.progressOf("log"))
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	if errors.Is(err, raftlog.ErrUndecodable) {
 		err = fmt.Errorf("%w: %w", ErrMachineFailed, err)
 	}
-	c.damaged(err)
+	c.addDamage(err)
 	if c.FirstEntry, err = log.FirstIndex(); err == nil {
 		c.LastEntry, err = log.LastIndex()
 	}
 	return err
 }
 
-// checkParts finds out whether files that are whole belong together, as a start of the node does.
+// checkParts checks that the intact files belong together, as a start of the node does.
 func (c *folderChecker) checkParts(own nodefile.Identity, memory *nodefile.Memory, log *raftlog.Store, state *fsm.Stopped) error {
 	id, has, err := kv.ClusterID(state.View())
 	if err != nil {
@@ -167,21 +167,21 @@ func (c *folderChecker) checkParts(own nodefile.Identity, memory *nodefile.Memor
 		func() error { return memory.CheckLog(log, state.Index) },
 	} {
 		if err := check(); err != nil {
-			c.damaged(fmt.Errorf("%s: %w", c.dir, err))
+			c.addDamage(fmt.Errorf("%s: %w", c.dir, err))
 			return nil
 		}
 	}
 	return nil
 }
 
-// watchedView is a view whose scans end with a context and tell how far they are.
+// watchedView is a view whose scans report their progress, and stop when a context ends.
 type watchedView struct {
 	kv.View
 	ctx      context.Context
 	progress func(part float64)
-	keys     uint64 // of the whole state
+	keys     uint64 // number of keys in the whole state
 	visited  uint64
-	depth    int // of scans within visits
+	depth    int // nesting depth of the running scans
 }
 
 // watchedKeys is the number of keys that are read between two checks of the context.

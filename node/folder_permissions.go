@@ -13,10 +13,9 @@ import (
 // othersBits are the permissions of all users but the owner.
 const othersBits = 0o077
 
-// secureFolder makes the data folder if it is missing, and takes from other users of the host what
-// permissions they have on it and on all that is in it: it holds signing seeds and password hashes.
-// It warns if it had to. It returns halt.ErrPermission if the process may not change the
-// permissions, since it is not the owner.
+// secureFolder creates the data folder if it is missing. It removes other users' permissions from the folder
+// and its content, which includes signing seeds and password hashes, and warns if there were any. It returns
+// halt.ErrPermission if the process may not change the permissions.
 func secureFolder(dir string, logger *slog.Logger) error {
 	narrowed, err := narrowFolder(dir)
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/security/password"
 )
 
-// firstSettings returns the settings of a new cluster; none for one that earlier programs may join,
-// which do not know settings.
+// firstSettings returns the settings of a new cluster. It returns none at feature level 0, because programs
+// of that level do not support settings.
 func firstSettings(cfg Config) []*command.Setting {
 	if cfg.NameSchema == "" || *cfg.FeatureLevel == 0 {
 		return nil
@@ -24,18 +24,18 @@ func firstSettings(cfg Config) []*command.Setting {
 }
 
 // errNoRoot refuses to form a cluster without a first login.
-var errNoRoot = wrong(errors.New("no cluster can be formed without root's first identity: " +
+var errNoRoot = markWrongSetting(errors.New("no cluster can be formed without root's first identity: " +
 	"set DAPPLE_ROOT_USER and DAPPLE_ROOT_PASSWORD or DAPPLE_ROOT_PASSWORD_FILE"))
 
-// genesis returns what makes the first command of a new cluster. Everything random in it is made
-// here, once, by the node that forms the cluster.
-func genesis(cfg Config) func(clusterID [16]byte) (*command.Genesis, error) {
+// genesisBuilder returns a function that builds the first command of a new cluster. The node that forms the
+// cluster generates all random values in it, once.
+func genesisBuilder(cfg Config) func(clusterID [16]byte) (*command.Genesis, error) {
 	return func(clusterID [16]byte) (*command.Genesis, error) {
 		if cfg.RootUser == "" || cfg.RootPassword == "" {
 			return nil, errNoRoot
 		}
 		if err := password.CheckNew(cfg.RootPassword); err != nil {
-			return nil, wrong(fmt.Errorf("no cluster can be formed with root's first password: %w", err))
+			return nil, markWrongSetting(fmt.Errorf("no cluster can be formed with root's first password: %w", err))
 		}
 		if length := utf8.RuneCountInString(cfg.RootPassword); length < cfg.Auth.PasswordLength {
 			cfg.Logger.Warn("root's first password is short; change it: dapple account set-password",

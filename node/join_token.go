@@ -23,7 +23,7 @@ func (c Config) joinToken() (string, error) {
 	return strings.TrimSpace(string(b)), nil
 }
 
-// checkJoinToken returns why a token does not let a server in, as this node's state has it.
+// checkJoinToken returns an error if this node's state says that a token does not admit a server.
 func (n *Node) checkJoinToken(digest [32]byte, serverID string) error {
 	v, err := n.machine.View()
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 // The state machine has no clock, so the leader looks for work that is due in its own state and
 // proposes it. The commands carry the log time, which follows the time of the cluster.
 
-// chore is periodic work of the leader.
+// chore is one periodic task of the leader.
 type chore struct {
 	every time.Duration
 	// complaint is logged with an error of the work, which runs again at the next interval.
@@ -22,8 +22,8 @@ type chore struct {
 	work      func(context.Context) error
 }
 
-// chores lists the periodic work. Rules are not here: carryOutRules looks for them after each change.
-// Nor are the promotion and removal of members: see FollowRules in cluster/members.
+// chores lists the leader's periodic tasks. carryOutRules handles rules after each change instead, and
+// FollowRules in cluster/members promotes and removes members.
 func (n *Node) chores(cfg *Config) []chore {
 	keys := keyRotation{cfg.SigningKeyAge, cfg.Auth.LongestLogin(cfg.Logins.TokenLifetime)}
 	return []chore{
@@ -64,25 +64,26 @@ func (n *Node) ifLeading(ctx context.Context, complaint string, work func(contex
 	}
 }
 
-// due is a command that the state calls for. The zero value means that nothing is due.
+// due is a command that the leader must propose because of the state. The zero value means that nothing is
+// due.
 type due struct {
 	number  command.Type
 	message proto.Message
-	// issuer is the account in whose name it is proposed, "" for the cluster itself.
+	// issuer is the account in whose name the command is proposed, or "" for the cluster itself.
 	issuer string
 }
 
 // finder returns the next command that is due in a view of the state at a time in microseconds.
 type finder func(v kv.View, now int64, size *stepSize) (due, error)
 
-// inSteps returns work that proposes what find returns, one command after the other, until nothing is
-// due or this node no longer leads. After a refusal, the next command does less.
+// inSteps returns a task that proposes the commands from find, one after the other, until none is due or this
+// node is no longer the leader. After a refusal, the next command is smaller.
 func (n *Node) inSteps(find finder) func(context.Context) error {
 	var size stepSize
 	return func(ctx context.Context) error {
 		err := n.proposeAllDue(ctx, &size, find)
 		if err != nil {
-			size.refused()
+			size.recordRefusal()
 		}
 		return err
 	}
@@ -94,7 +95,7 @@ const slowMember = 300 * time.Millisecond
 
 // proposeAllDue proposes the commands of inSteps.
 //
-// Clients' commands wait behind what a node has yet to apply. So each command waits until the members
+// Clients' commands wait behind a node's unapplied entries. So each command waits until the members
 // that keep up have applied the last but one: they stay busy, and have at most two to apply.
 func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) error {
 	before := uint64(0) // index of the last command in the log
@@ -108,7 +109,7 @@ func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) e
 		if err != nil {
 			return err
 		}
-		if pause := size.took(n.machine.OwnWork() - worked); pause > 0 {
+		if pause := size.recordApplyTime(n.machine.OwnWork() - worked); pause > 0 {
 			before = r.Index // two long steps must not follow each other at a member
 			select {
 			case <-time.After(pause):
@@ -144,7 +145,7 @@ func (n *Node) proposeAs(ctx context.Context, issuer string, t command.Type, mes
 	return r, err
 }
 
-// readState returns what read finds in a view of this node's state.
+// readState calls read with a view of this node's state, and returns its result.
 func readState[T any](n *Node, read func(kv.View) (T, error)) (T, error) {
 	v, err := n.machine.View()
 	if err != nil {

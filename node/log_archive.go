@@ -25,21 +25,22 @@ const (
 	segmentBytes = 16 << 20
 	// entryOverhead is the number of bytes counted for an entry in addition to its data.
 	entryOverhead = 64
-	// archiveLook is the longest interval between the leader's reads of new entries.
-	archiveLook = time.Second
-	// archiveLate is after how many intervals without a new segment the leader raises an alarm.
+	// longestArchiveCheck is the longest interval between the leader's reads of new entries.
+	longestArchiveCheck = time.Second
+	// archiveLate is the number of intervals without a new segment after which the leader raises an alarm.
 	archiveLate = 5
-	// followerHold is for how many intervals, at least, a follower keeps entries that it has applied: it
-	// may lead next, and does not know what is archived.
+	// followerHold is the minimum number of intervals for which a follower keeps applied entries. It may be
+	// the next leader, and does not know which entries are archived.
 	followerHold = 3
-	// segmentTimeout ends a request to the place that hangs.
+	// segmentTimeout is the time limit of one request to the archive's storage.
 	segmentTimeout = 5 * time.Minute
 	// archiveRetry is the longest pause after a failure.
 	archiveRetry  = 5 * time.Second
 	archiveFailed = "the log of the last %s could not be archived to %s: %v"
 )
 
-// committedLog is the log of a member, as the archive uses it.
+// committedLog is a member's log, as the archive uses it. Ready returns nil once all committed entries are
+// applied. The other methods are those of cluster.Node.
 type committedLog interface {
 	Ready(ctx context.Context) error
 	ReadLog(from uint64, visit func(*raft.Log) (more bool)) error
@@ -49,7 +50,7 @@ type committedLog interface {
 
 // logArchive writes the log in segments to the place of the backups while this node leads. A new
 // leader continues from the segments that it finds there. After a change of leader, entries of two
-// segments may overlap. All methods but needed and lag run on one goroutine.
+// segments may overlap. All methods but minBackupIndex and lag run on one goroutine.
 type logArchive struct {
 	interval      time.Duration
 	place         storage.Place
@@ -63,13 +64,14 @@ type logArchive struct {
 	pending []segment.Entry
 	bytes   int
 	header  segment.Header // of the pending entries
-	retry   time.Time      // not before, after a failure
-	mark    uint64         // what a follower had applied at its last look
+	retry   time.Time      // after a failure, no attempt is made before this time
+	mark    uint64         // a follower's applied index at the time marked
 	marked  time.Time
 
-	// waiting is since when something waits to be archived, in nanoseconds; 0 if nothing does.
+	// waiting is the time since which entries have waited to be archived, in Unix nanoseconds; 0 if none
+	// wait.
 	waiting atomic.Int64
-	// begins is the index before the latest entries that the archive has without a gap.
+	// begins is the index before the first entry of the archive's latest part without a gap.
 	begins atomic.Uint64
 }
 
@@ -95,18 +97,19 @@ func (a *logArchive) collectors() []prometheus.Collector {
 func (n *Node) archiveLog(ctx context.Context, a *logArchive) {
 	check := func() {
 		if n.cluster.IsLeader() {
-			a.lead(ctx, time.Now())
+			a.archiveAsLeader(ctx, time.Now())
 		} else {
-			a.follow(time.Now())
+			a.holdAsFollower(time.Now())
 		}
 	}
 	check()
-	repeat(ctx, min(a.interval, archiveLook), check)
+	repeat(ctx, min(a.interval, longestArchiveCheck), check)
 }
 
-// follow drops what was read, and keeps some of the log for the time when this node leads.
-func (a *logArchive) follow(now time.Time) {
-	if a.next > 0 { // it has just led, and knows what is archived
+// holdAsFollower drops the pending entries, and keeps recent entries in the log in case this node becomes the
+// leader.
+func (a *logArchive) holdAsFollower(now time.Time) {
+	if a.next > 0 { // this node was just the leader, and knows which entries are archived
 		a.mark, a.marked = a.next-uint64(len(a.pending))-1, now
 	}
 	a.reset()
@@ -120,12 +123,12 @@ func (a *logArchive) follow(now time.Time) {
 
 func (a *logArchive) reset() { a.next, a.pending, a.bytes = 0, nil, 0 }
 
-// lead reads new entries, and writes them when the interval has ended or there are enough.
-func (a *logArchive) lead(ctx context.Context, now time.Time) {
-	if now.Before(a.retry) || a.next == 0 && !a.ready(ctx) {
+// archiveAsLeader reads new entries, and writes them when the interval has ended or there are enough.
+func (a *logArchive) archiveAsLeader(ctx context.Context, now time.Time) {
+	if now.Before(a.retry) || a.next == 0 && !a.hasCaughtUp(ctx) {
 		return
 	}
-	err := a.advance(ctx, now)
+	err := a.writeDueSegments(ctx, now)
 	switch late := a.lag(); {
 	case ctx.Err() != nil:
 	case err == nil:
@@ -138,38 +141,38 @@ func (a *logArchive) lead(ctx context.Context, now time.Time) {
 	}
 }
 
-// ready reports whether this node has applied everything that earlier leaders may have archived.
-func (a *logArchive) ready(ctx context.Context) bool {
+// hasCaughtUp reports whether this node has applied everything that earlier leaders may have archived.
+func (a *logArchive) hasCaughtUp(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, archiveRetry)
 	defer cancel()
 	return a.source.Ready(ctx) == nil
 }
 
-// advance reads and writes until nothing is due.
-func (a *logArchive) advance(ctx context.Context, now time.Time) error {
+// writeDueSegments reads new entries, and writes segments until none is due.
+func (a *logArchive) writeDueSegments(ctx context.Context, now time.Time) error {
 	if a.next == 0 {
 		a.waiting.CompareAndSwap(0, now.UnixNano())
-		if err := a.resume(ctx); err != nil {
+		if err := a.findArchiveEnd(ctx); err != nil {
 			return err
 		}
 	}
 	for {
-		err := a.read()
+		err := a.readEntries()
 		if errors.Is(err, raft.ErrLogNotFound) {
 			a.reset() // the log was cut before it was archived: resume finds the gap
 		}
 		if err != nil || len(a.pending) == 0 || a.bytes < segmentBytes && a.lag() < a.interval {
 			return err
 		}
-		if err := a.write(ctx); err != nil {
+		if err := a.writeSegment(ctx); err != nil {
 			return err
 		}
 	}
 }
 
-// resume finds where to continue: after the last archived entry, if the log of this node has the
+// findArchiveEnd finds where to continue: after the last archived entry, if the log of this node has the
 // same one.
-func (a *logArchive) resume(ctx context.Context) error {
+func (a *logArchive) findArchiveEnd(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, segmentTimeout)
 	defer cancel()
 	id, _ := a.machine.ClusterID()
@@ -180,7 +183,7 @@ func (a *logArchive) resume(ctx context.Context) error {
 	}
 	all := segment.Of(a.header.Cluster, names)
 	if len(all) == 0 {
-		a.begin(names)
+		a.restartArchive(names)
 		return nil
 	}
 	_, entries, err := readSegment(ctx, a.place, all[len(all)-1].Name)
@@ -192,7 +195,7 @@ func (a *logArchive) resume(ctx context.Context) error {
 		a.continueAfter(last, term, first-1)
 		return nil
 	}
-	a.begin(names)
+	a.restartArchive(names)
 	if a.begins.Load() <= last {
 		a.log.Warn("the last part of the archive cannot be continued, and is archived again", "after_index", a.begins.Load())
 		return nil
@@ -202,9 +205,9 @@ func (a *logArchive) resume(ctx context.Context) error {
 	return nil
 }
 
-// begin starts the archive over: after the latest backup or, if the log no longer reaches back to that,
+// restartArchive starts the archive over: after the latest backup or, if the log no longer reaches back to that,
 // with the next entry. The latter needs a new backup.
-func (a *logArchive) begin(names []string) {
+func (a *logArchive) restartArchive(names []string) {
 	if kept := backup.Of(a.header.Cluster, names); len(kept) > 0 {
 		latest := kept[len(kept)-1].Index
 		if term, found := a.termAt(latest); found {
@@ -236,8 +239,8 @@ func (a *logArchive) termAt(index uint64) (term uint64, found bool) {
 	return term, err == nil && term > 0
 }
 
-// read takes new entries up to the size of a segment.
-func (a *logArchive) read() error {
+// readEntries adds new entries to the pending ones, up to the size of a segment.
+func (a *logArchive) readEntries() error {
 	if a.bytes >= segmentBytes {
 		return nil
 	}
@@ -253,8 +256,8 @@ func (a *logArchive) read() error {
 	})
 }
 
-// write stores the pending entries. If that fails, they stay pending.
-func (a *logArchive) write(ctx context.Context) error {
+// writeSegment stores the pending entries. If that fails, they stay pending.
+func (a *logArchive) writeSegment(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, segmentTimeout)
 	defer cancel()
 	err := a.place.Put(ctx, segment.Name(&a.header), func(w io.Writer) error { return segment.Write(w, a.header, a.pending) })
@@ -268,16 +271,16 @@ func (a *logArchive) write(ctx context.Context) error {
 	return nil
 }
 
-// needed returns the index that a backup must have at least for the archive to follow on it. Without an
-// archive, that is 0.
-func (a *logArchive) needed() uint64 {
+// minBackupIndex returns the minimum index of a backup that the archive continues without a gap, or 0 if a is
+// nil.
+func (a *logArchive) minBackupIndex() uint64 {
 	if a == nil {
 		return 0
 	}
 	return a.begins.Load()
 }
 
-// lag returns for how long the oldest entry has waited that is not archived yet.
+// lag returns for how long the oldest entry that is not archived has waited.
 func (a *logArchive) lag() time.Duration {
 	since := a.waiting.Load()
 	if since == 0 {

@@ -115,21 +115,21 @@ func TestNewLeaderContinuesArchive(t *testing.T) {
 	s, place, _ := newSchedule(t)
 	l := &keptLog{t: t, machine: s.source.machine, entries: map[uint64]*raft.Log{}}
 	l.write(2, 1) // 6 and 7
-	s.look(t.Context(), time.Now())
+	s.backUpIfDue(t.Context(), time.Now())
 	l.write(3, 1)
 	first := newArchive(s, l)
-	first.lead(t.Context(), time.Now())
+	first.archiveAsLeader(t.Context(), time.Now())
 	require.Equal(t, [2]uint64{8, 10}, archived(t, place))
 	require.EqualValues(t, 10, l.held)
 
 	l.write(2, 2)
 	second := newArchive(s, l)
-	second.lead(t.Context(), time.Now())
+	second.archiveAsLeader(t.Context(), time.Now())
 	l.write(2, 2)
 	want, index := digestNow(t, l.machine), l.machine.AppliedIndex()
-	first.lead(t.Context(), time.Now()) // it does not know yet that it is deposed
+	first.archiveAsLeader(t.Context(), time.Now()) // it does not know yet that it is deposed
 	l.write(1, 2)
-	second.lead(t.Context(), time.Now())
+	second.archiveAsLeader(t.Context(), time.Now())
 	require.Equal(t, [2]uint64{8, 15}, archived(t, place))
 	require.Zero(t, testutil.ToFloat64(second.gaps))
 	got, err := restoreIndex(t, place, index)
@@ -144,10 +144,10 @@ func TestNewLeaderContinuesArchive(t *testing.T) {
 
 	// The backups that stay bound the archive.
 	s.Keep = 1
-	s.look(t.Context(), time.Now().Add(s.Interval))
+	s.backUpIfDue(t.Context(), time.Now().Add(s.Interval))
 	require.Equal(t, [2]uint64{}, archived(t, place))
 	l.write(1, 2)
-	newArchive(s, l).lead(t.Context(), time.Now())
+	newArchive(s, l).archiveAsLeader(t.Context(), time.Now())
 	require.Equal(t, [2]uint64{16, 16}, archived(t, place))
 }
 
@@ -168,16 +168,16 @@ func TestLostAndDamagedEntriesAreNotRestored(t *testing.T) {
 			s, place, _ := newSchedule(t)
 			l := &keptLog{t: t, machine: s.source.machine, entries: map[uint64]*raft.Log{}}
 			l.write(2, 1)
-			s.look(t.Context(), time.Now())
+			s.backUpIfDue(t.Context(), time.Now())
 			l.write(3, 1)
 			a := newArchive(s, l)
-			a.lead(t.Context(), time.Now())
+			a.archiveAsLeader(t.Context(), time.Now())
 			last := a.header
 			last.First, last.Last, last.Before = 11, 13, 5
 			require.NoError(t, place.Put(t.Context(), segment.Name(&last), func(w io.Writer) error { return write(w, last) }))
 			l.write(5, 2)
 			a = newArchive(s, l)
-			a.lead(t.Context(), time.Now())
+			a.archiveAsLeader(t.Context(), time.Now())
 			require.Zero(t, testutil.ToFloat64(a.gaps), "all is archived again, from the backup on")
 			got, err := restoreIndex(t, place, 15)
 			require.NoError(t, err)
@@ -194,13 +194,13 @@ func TestFollowerHoldsTheLog(t *testing.T) {
 	a := newArchive(s, l)
 	a.interval = time.Minute
 	now := time.Now()
-	a.follow(now)
+	a.holdAsFollower(now)
 	l.write(3, 1)
-	a.follow(now.Add(time.Minute))
+	a.holdAsFollower(now.Add(time.Minute))
 	require.Zero(t, l.held)
-	a.follow(now.Add(followerHold * time.Minute))
+	a.holdAsFollower(now.Add(followerHold * time.Minute))
 	require.EqualValues(t, 5, l.held)
-	a.follow(now.Add(2 * followerHold * time.Minute))
+	a.holdAsFollower(now.Add(2 * followerHold * time.Minute))
 	require.EqualValues(t, 8, l.held)
 }
 
@@ -212,22 +212,22 @@ func TestGapInTheArchive(t *testing.T) {
 	l := &keptLog{t: t, machine: s.source.machine, entries: map[uint64]*raft.Log{}}
 	l.write(2, 1)
 	now := time.Now()
-	s.look(t.Context(), now)
+	s.backUpIfDue(t.Context(), now)
 	l.write(3, 1)
 	a := newArchive(s, l)
-	a.lead(t.Context(), now)
+	a.archiveAsLeader(t.Context(), now)
 	l.write(5, 1) // 11 to 15
 	l.cut(13)
-	a.lead(t.Context(), now) // finds that the next entry is gone
+	a.archiveAsLeader(t.Context(), now) // finds that the next entry is gone
 	a.retry = time.Time{}
-	a.lead(t.Context(), now)
+	a.archiveAsLeader(t.Context(), now)
 	require.EqualValues(t, 1, testutil.ToFloat64(a.gaps))
-	require.EqualValues(t, 15, a.needed())
+	require.EqualValues(t, 15, a.minBackupIndex())
 	l.write(3, 1)
-	s.look(t.Context(), now.Add(time.Minute)) // the next backup is not due for a day
+	s.backUpIfDue(t.Context(), now.Add(time.Minute)) // the next backup is not due for a day
 	l.write(2, 1)
 	want, index := digestNow(t, l.machine), l.machine.AppliedIndex()
-	a.lead(t.Context(), now)
+	a.archiveAsLeader(t.Context(), now)
 	require.Equal(t, [2]uint64{16, index}, archived(t, place))
 
 	got, err := restoreIndex(t, place, index)
@@ -267,18 +267,18 @@ func TestArchiveIsLate(t *testing.T) {
 	s, place, _ := newSchedule(t)
 	l := &keptLog{t: t, machine: s.source.machine, entries: map[uint64]*raft.Log{}}
 	l.write(1, 1)
-	s.look(t.Context(), time.Now())
+	s.backUpIfDue(t.Context(), time.Now())
 	a := newArchive(s, l)
 	broken := &fullPlace{Place: place, full: true}
 	a.place = broken
 	l.write(3, 1)
-	a.lead(t.Context(), time.Now())
+	a.archiveAsLeader(t.Context(), time.Now())
 	require.Contains(t, l.alarm, "no room")
 	require.EqualValues(t, 6, l.held)
 	require.NotZero(t, a.lag())
 	broken.full = false
 	l.write(1, 1)
-	a.lead(t.Context(), time.Now().Add(time.Second))
+	a.archiveAsLeader(t.Context(), time.Now().Add(time.Second))
 	require.Empty(t, l.alarm)
 	require.Zero(t, a.lag())
 	require.Equal(t, [2]uint64{7, 10}, archived(t, place))

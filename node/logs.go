@@ -34,21 +34,21 @@ func (l *logs) start(to *slog.Logger) *slog.Logger {
 // openFiles opens the audit log and the access log. Each is nil if it is not configured.
 func (l *logs) openFiles(cfg Config) (audit, access io.Writer, err error) {
 	if cfg.AuditLog != "" {
-		file, err := l.open("audit", cfg.AuditLog, cfg.Logger)
+		file, err := l.openFile("audit", cfg.AuditLog, cfg.Logger)
 		if err != nil {
 			return nil, nil, err
 		}
 		audit = file.Confirmed()
 	}
 	if cfg.AccessLog != "" {
-		if access, err = l.open("access", cfg.AccessLog, cfg.Logger); err != nil {
+		if access, err = l.openFile("access", cfg.AccessLog, cfg.Logger); err != nil {
 			return nil, nil, err
 		}
 	}
 	return audit, access, nil
 }
 
-func (l *logs) open(name, path string, logger *slog.Logger) (*logfile.File, error) {
+func (l *logs) openFile(name, path string, logger *slog.Logger) (*logfile.File, error) {
 	file, err := logfile.Open(path, logger, nil)
 	if err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ func (l *logs) close() (err error) {
 	return err
 }
 
-// logStart says which program starts, where others reach it, and where its data are.
+// logStart logs the node's version, addresses and data folder.
 func (c Config) logStart() {
 	folder, err := filepath.Abs(c.DataDir)
 	if err != nil {

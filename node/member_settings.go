@@ -15,14 +15,14 @@ import (
 func checkPreferredLeaders(names []string) error {
 	for _, name := range names {
 		if err := nodefile.ValidateName(name); err != nil {
-			return wrong(fmt.Errorf("preferred-leaders: %w", err))
+			return markWrongSetting(fmt.Errorf("preferred-leaders: %w", err))
 		}
 	}
 	return nil
 }
 
-// memberRules returns the rules of the cluster's settings. If they cannot be read, they are the
-// defaults, and no member is removed: the settings may forbid it.
+// memberRules returns the rules for automatic membership changes from the cluster settings. If it cannot read
+// them, it returns the defaults without the removal of dead members, which the settings may forbid.
 func (n *Node) memberRules() voters.Rules {
 	rules := voters.Defaults
 	_, err := readState(n, func(v kv.View) (none struct{}, err error) {

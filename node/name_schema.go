@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 )
 
-// compareNameSchema warns once the node has caught up if it was started with another schema of
-// names than the cluster has. It ends then, or with ctx.
+// compareNameSchema waits until the node has caught up, and then warns if the cluster's name schema is not
+// want.
 func (n *Node) compareNameSchema(ctx context.Context, want string) {
 	if want == "" || !n.awaitReady(ctx) {
 		return
@@ -24,7 +24,7 @@ func (n *Node) compareNameSchema(ctx context.Context, want string) {
 	}
 }
 
-// nameSchema returns the name of the schema of names in a state.
+// nameSchema returns the name of the cluster's name schema.
 func nameSchema(v kv.View) (string, error) {
 	schema, err := names.SchemaOf(v)
 	if err != nil {

@@ -27,8 +27,8 @@ import (
 	"github.com/dapple-catalogue/dapple/node/internal/tracing"
 )
 
-// ErrMachineFailed is in the chain of Err where the state machine has stopped: the data must not be
-// served or written on.
+// ErrMachineFailed is in the chain of Err if the state machine has stopped. The node must then serve neither
+// reads nor writes.
 var ErrMachineFailed = errors.New("the state machine has failed")
 
 // Node is one running node.
@@ -60,9 +60,9 @@ type Node struct {
 // Start starts a node and returns once it listens for clients and other nodes. It forms or joins a
 // cluster in the background; /readyz reports when that is done. After an error, nothing runs.
 //
-// The order, each part needing those before it: state machine (what is on disk), cluster (log,
-// consensus, the port between nodes), API server. Close goes backwards: first no new requests, then
-// no consensus, then no store.
+// The parts start in the order of their dependencies: the state machine, the cluster (log,
+// consensus, the port between nodes), and the API server. Close stops them in reverse order.
+// The node contacts other nodes only once all its ports are open.
 func Start(ctx context.Context, cfg Config) (*Node, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -121,7 +121,7 @@ func (n *Node) open(ctx context.Context, cfg Config) (err error) {
 	if err != nil {
 		return err
 	}
-	if err = n.listen(cfg); err != nil {
+	if err = n.listenHTTP(cfg); err != nil {
 		return err
 	}
 	if err = n.serveDebug(ctx, cfg.DebugAddr); err != nil {
@@ -144,26 +144,26 @@ func (n *Node) open(ctx context.Context, cfg Config) (err error) {
 	return nil
 }
 
-// listen serves clients, on the port of administration too if there is one.
-func (n *Node) listen(cfg Config) (err error) {
+// listenHTTP serves the API on the HTTP address, and on the admin address if there is one.
+func (n *Node) listenHTTP(cfg Config) (err error) {
 	listener := cfg.HTTPListener
 	if listener == nil {
 		if listener, err = net.Listen("tcp", cfg.HTTPAddr); err != nil {
 			return err
 		}
 	}
-	n.serve(n.server.Serve, listener)
+	n.serveListener(n.server.Serve, listener)
 	if cfg.AdminAddr == "" {
 		return nil
 	}
 	if listener, err = net.Listen("tcp", cfg.AdminAddr); err != nil {
 		return fmt.Errorf("admin-addr: %w", err)
 	}
-	n.serve(n.server.ServeAdmin, listener)
+	n.serveListener(n.server.ServeAdmin, listener)
 	return nil
 }
 
-func (n *Node) serve(serve func(net.Listener) error, listener net.Listener) {
+func (n *Node) serveListener(serve func(net.Listener) error, listener net.Listener) {
 	n.watch.Go(func() {
 		if err := serve(listener); err != nil {
 			n.fail(err)
@@ -174,12 +174,12 @@ func (n *Node) serve(serve func(net.Listener) error, listener net.Listener) {
 func (n *Node) clusterConfig(cfg Config) (cluster.Config, error) {
 	c := cluster.Config{
 		NodeID: cfg.NodeID, DataDir: cfg.DataDir, HTTPAdvertise: cfg.HTTPAdvertise, Version: cfg.Version, Features: *cfg.FeatureLevel, Learner: cfg.Learner,
-		Machine: machine{n.machine}, Check: n.machine.Check, Digests: n.machine, Rules: n.memberRules, Replaced: n.replaced,
+		Machine: machine{n.machine}, Check: n.machine.Check, Digests: n.machine, Rules: n.memberRules, Replaced: n.hasReplaced,
 		Logger: cfg.Logger, Tracer: n.tracer(), Now: cfg.Now, PreferredLeaders: cfg.PreferredLeaders,
 		Port: cluster.Port{
 			ClusterAddr: cfg.ClusterAddr, Listener: cfg.ClusterListener, ClusterAdvertise: cfg.ClusterAdvertise, Resolver: cfg.Resolver, Hook: cfg.Hook,
 		},
-		Joining: cluster.Joining{Join: cfg.Join, BootstrapExpect: cfg.BootstrapExpect, Genesis: genesis(cfg)},
+		Joining: cluster.Joining{Join: cfg.Join, BootstrapExpect: cfg.BootstrapExpect, Genesis: genesisBuilder(cfg)},
 		Timing:  cfg.Timing,
 		Limits:  cfg.ClusterLimits,
 
@@ -188,7 +188,7 @@ func (n *Node) clusterConfig(cfg Config) (cluster.Config, error) {
 	if !cfg.NoLogJournal {
 		c.MayJournal = n.hasLevel10()
 	}
-	err := n.secure(&c, cfg)
+	err := n.configureSecurity(&c, cfg)
 	if err == nil && cfg.HoldFeatureLevel {
 		c.Features, err = n.heldLevel()
 	}
@@ -196,16 +196,16 @@ func (n *Node) clusterConfig(cfg Config) (cluster.Config, error) {
 }
 
 func (n *Node) serverConfig(cfg Config) (httpapi.Config, error) {
-	proxies, err := prefixes("trusted-proxy", cfg.TrustedProxies)
+	proxies, err := parsePrefixes("trusted-proxy", cfg.TrustedProxies)
 	if err != nil {
 		return httpapi.Config{}, err
 	}
-	certificateProxies, err := prefixes("certificate-proxy", cfg.CertificateProxies)
+	certificateProxies, err := parsePrefixes("certificate-proxy", cfg.CertificateProxies)
 	if err != nil {
 		return httpapi.Config{}, err
 	}
 	if err := cfg.Auth.Check(); err != nil {
-		return httpapi.Config{}, wrong(err)
+		return httpapi.Config{}, markWrongSetting(err)
 	}
 	var files *edge.TLSFiles
 	if cfg.HTTPTLSCert != "" {
@@ -237,8 +237,8 @@ func (n *Node) serverConfig(cfg Config) (httpapi.Config, error) {
 	}, nil
 }
 
-// drain lets requests that are under way end, for at most the drain time, and cuts off the others.
-func (n *Node) drain(ctx context.Context) error {
+// drainRequests waits up to the drain time for requests in flight, and then closes their connections.
+func (n *Node) drainRequests(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, n.drainTime)
 	defer cancel()
 	err := n.server.Shutdown(ctx)
@@ -249,7 +249,7 @@ func (n *Node) drain(ctx context.Context) error {
 	return err
 }
 
-// machineFailed is called by the state machine, once, when it stops for good.
+// machineFailed is called by the state machine, once, when it stops permanently.
 func (n *Node) machineFailed(err error) { n.fail(fmt.Errorf("%w: %w", ErrMachineFailed, err)) }
 
 func (n *Node) watchCluster(ctx context.Context) {
@@ -300,7 +300,7 @@ func (n *Node) Err() error {
 }
 
 // Leave begins a graceful stop, before Close: the node reports that it is not ready, hands over the
-// leadership, and still answers for the stop delay, so that load balancers can take it out. It
+// leadership, and keeps serving for the stop delay, so that load balancers can take it out. It
 // returns early if ctx ends or the node fails.
 func (n *Node) Leave(ctx context.Context) {
 	if n.stopDelay <= 0 {
@@ -326,7 +326,7 @@ func (n *Node) Close(ctx context.Context) error {
 		n.cluster.HandOver(ctx)
 	}
 	if n.server != nil {
-		errs = append(errs, n.drain(ctx))
+		errs = append(errs, n.drainRequests(ctx))
 	}
 	if n.debug != nil {
 		errs = append(errs, n.debug.Close())

@@ -13,16 +13,16 @@ import (
 	"github.com/dapple-catalogue/dapple/fsm"
 )
 
-// Remains says what the data folder of one member has of its cluster.
+// Remains describes the data that the folder of one member still has.
 type Remains struct {
 	recovery.Remains
-	// Applied is the last entry that is in the state, and Written when it was written. Later ones are
-	// in the log.
+	// Applied is the index of the last entry in the state, and Written is its log time. Later entries are
+	// only in the log.
 	Applied uint64
 	Written time.Time
 }
 
-// SurveyRemains returns what the data folder of a stopped node has. It changes no file.
+// SurveyRemains describes the data in the folder of a stopped node. It changes no file.
 func SurveyRemains(ctx context.Context, dataDir string) (r Remains, err error) {
 	dir := filepath.Join(dataDir, "state")
 	if _, err = os.Stat(dir); err != nil {
@@ -41,9 +41,8 @@ func SurveyRemains(ctx context.Context, dataDir string) (r Remains, err error) {
 	return r, err
 }
 
-// Recover makes the node whose data folder it is the only voter of a new cluster, and returns the id
-// of that one. The node must be stopped. It returns recovery.ErrOthersRun, unless forced, if another
-// member answers.
+// Recover makes a stopped node the only voter of a new cluster, and returns the new cluster's id. Unless
+// force is set, it returns recovery.ErrOthersRun if another member's address accepts connections.
 func Recover(ctx context.Context, dataDir string, force bool) (cluster string, err error) {
 	err = withStoppedState(dataDir, func(m *fsm.Machine) error {
 		cluster, err = recovery.Recover(ctx, dataDir, m, force)
@@ -56,20 +55,21 @@ func Recover(ctx context.Context, dataDir string, force bool) (cluster string, e
 // with the times of records that are later. It leaves the ends of lifetimes unchanged, so nothing expires early.
 func RecoverAt(ctx context.Context, dataDir string, force bool, now time.Time) (cluster string, err error) {
 	err = withStoppedState(dataDir, func(m *fsm.Machine) error {
-		cluster, err = recovery.Recover(ctx, dataDir, rewinding{m, now}, force)
+		cluster, err = recovery.Recover(ctx, dataDir, rewindingMachine{m, now}, force)
 		return err
 	})
 	return cluster, err
 }
 
-// rewinding is a state machine that sets its log time back when it gets a new cluster id. By then the rest of
-// the log is applied, and the folder is still marked as unfinished.
-type rewinding struct {
+// rewindingMachine is a state machine whose Refound also sets the log time back. A recovery calls Refound
+// after it has applied the log, while the folder is still marked as unfinished, so an interrupted rewind can
+// be repeated.
+type rewindingMachine struct {
 	*fsm.Machine
 	to time.Time
 }
 
-func (r rewinding) Refound(ctx context.Context, id [16]byte, replace bool) error {
+func (r rewindingMachine) Refound(ctx context.Context, id [16]byte, replace bool) error {
 	if err := r.Rewind(ctx, r.to.UnixMicro()); err != nil {
 		return err
 	}

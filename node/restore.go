@@ -26,7 +26,7 @@ const halfIdentity = nodefile.IdentityName + ".new"
 // ErrFolderNotEmpty is returned by Restore if the data folder holds anything.
 var ErrFolderNotEmpty = errors.New("the data folder is not empty")
 
-// Restored says what Restore has made.
+// Restored describes the result of Restore.
 type Restored struct {
 	// Backup is the summary of the backup. The state in the new folder was read back, and matches the
 	// backup's digest.
@@ -54,7 +54,7 @@ func Restore(ctx context.Context, from io.Reader, dataDir, nodeID string) (Resto
 	})
 }
 
-// restore is Restore with something to do before the new cluster is founded on the state.
+// restore is Restore, but calls finish before it founds the new cluster on the restored state.
 func restore(ctx context.Context, from io.Reader, dataDir, nodeID string, finish func(*Restored, *fsm.Machine) error) (r Restored, err error) {
 	if err := nodefile.ValidateName(nodeID); err != nil {
 		return r, err
@@ -88,7 +88,7 @@ func newFolder(dir, nodeID string) error {
 		return halt.Classify(err)
 	}
 	if left, err := nodefile.LoadIdentity(dir); err == nil && left.Unfinished == restoreCommand {
-		// Another one may still be at work. Any other error is of what will be removed.
+		// Another restore may still be running. Other errors concern files that are about to be removed.
 		nothing := func(*fsm.Machine) error { return nil }
 		if err := withStoppedState(dir, nothing); errors.Is(err, halt.ErrInUse) {
 			return err
@@ -110,7 +110,8 @@ func newFolder(dir, nodeID string) error {
 	return halt.Classify(recovery.Begin(dir, nodeID, restoreCommand))
 }
 
-// emptyFolder removes what Restore has made. The node file goes last, since it marks the rest.
+// emptyFolder removes the files that Restore creates. It removes the node file last, because that marks the
+// others as unfinished.
 func emptyFolder(dir string) error {
 	for _, name := range [...]string{"state", "raft.db", nodefile.MemoryName, halfIdentity, nodefile.IdentityName} {
 		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
@@ -149,7 +150,7 @@ func withState(ctx context.Context, dir string, b *backup.Reader, work func(*fsm
 // restoreCacheBytes is enough for reading a state once.
 const restoreCacheBytes = 32 << 20
 
-// CheckBackup reads a whole backup and checks every byte. With a folder for temporary files, it also
+// CheckBackup reads a complete backup and checks every byte. With a folder for temporary files, it also
 // installs the state there, compares its digest, and checks the invariants of the catalogue.
 func CheckBackup(ctx context.Context, from io.Reader, temporary string) (s backup.Summary, err error) {
 	if temporary == "" {

@@ -57,7 +57,7 @@ func RestoreTo(ctx context.Context, place storage.Place, name string, to Point, 
 		return r, err
 	}
 	replay := &logReplay{place: place, cluster: base.header.Cluster, segments: segment.Of(base.header.Cluster, names), to: to, progress: progress}
-	if err := replay.plan(base.header.Index); err != nil {
+	if err := replay.planRange(base.header.Index); err != nil {
 		return r, err
 	}
 	from, err := place.Open(ctx, base.name)
@@ -66,11 +66,11 @@ func RestoreTo(ctx context.Context, place storage.Place, name string, to Point, 
 	}
 	defer from.Close()
 	r, err = restore(ctx, from, dataDir, nodeID, func(r *Restored, m *fsm.Machine) error {
-		if err := replay.run(ctx, m); err != nil {
+		if err := replay.replayLog(ctx, m); err != nil {
 			return err
 		}
 		r.Ended = !replay.done
-		return r.describe(ctx, m)
+		return r.fillFromState(ctx, m)
 	})
 	r.Source = place.Locate(base.name)
 	if err != nil {
@@ -79,8 +79,8 @@ func RestoreTo(ctx context.Context, place storage.Place, name string, to Point, 
 	return r, err
 }
 
-// describe flushes the state, and says what it has.
-func (r *Restored) describe(ctx context.Context, m *fsm.Machine) error {
+// fillFromState flushes the state, and sets Index, Written and Digest from it.
+func (r *Restored) fillFromState(ctx context.Context, m *fsm.Machine) error {
 	if err := m.Flush(ctx); err != nil {
 		return err
 	}
@@ -160,13 +160,14 @@ type logReplay struct {
 	to       Point
 	progress func(part float64)
 
-	first, last uint64 // of the entries that the archive has after the backup without a gap
+	first, last uint64 // indexes of the archived entries that follow the backup without a gap
 	index, term uint64 // of the last entry that the state has
 	done        bool   // the point is reached
 }
 
-// plan returns ErrNotArchived if the archive does not reach from a backup to the index that is wanted.
-func (r *logReplay) plan(from uint64) error {
+// planRange finds the archived entries that follow the index from without a gap. It returns ErrNotArchived if
+// they do not reach the wanted index.
+func (r *logReplay) planRange(from uint64) error {
 	r.first, r.last = from+1, from
 	for _, s := range r.segments { // in the order of their ends: one that does not follow is covered by a later one, or there is a gap
 		if s.First <= r.last+1 {
@@ -174,13 +175,13 @@ func (r *logReplay) plan(from uint64) error {
 		}
 	}
 	if r.to.Index > r.last {
-		return r.ends(r.last)
+		return r.errEndsAt(r.last)
 	}
 	return nil
 }
 
-// ends returns the error of an archive that ends at an index.
-func (r *logReplay) ends(last uint64) error {
+// errEndsAt returns the error of an archive that ends at an index.
+func (r *logReplay) errEndsAt(last uint64) error {
 	next := uint64(0)
 	for _, s := range r.segments {
 		if s.First > last+1 && (next == 0 || s.First < next) {
@@ -193,8 +194,8 @@ func (r *logReplay) ends(last uint64) error {
 	return fmt.Errorf("%w: the entries %d to %d are missing; you can restore up to index %d, or a backup that was made later", ErrNotArchived, last+1, next-1, last)
 }
 
-// run applies the log to a state up to the point.
-func (r *logReplay) run(ctx context.Context, m *fsm.Machine) error {
+// replayLog applies the log to a state up to the point.
+func (r *logReplay) replayLog(ctx context.Context, m *fsm.Machine) error {
 	r.index, r.term = m.Position()
 	r.done = r.to.Index > 0 && r.index >= r.to.Index
 	var damaged error
@@ -213,23 +214,23 @@ func (r *logReplay) run(ctx context.Context, m *fsm.Machine) error {
 		if h.Cluster != r.cluster || h.First != s.First || h.Last != s.Last {
 			return fmt.Errorf("%s: %w: it is another one than its name says", r.place.Locate(s.Name), segment.ErrDamaged)
 		}
-		if !r.follows(&h, entries) {
+		if !r.continuesState(&h, entries) {
 			continue // entries that the cluster has lost
 		}
-		if err := r.apply(ctx, m, entries[r.index+1-h.First:]); err != nil {
+		if err := r.applyEntries(ctx, m, entries[r.index+1-h.First:]); err != nil {
 			return fmt.Errorf("%s: %w", r.place.Locate(s.Name), err)
 		}
 		r.progress(float64(r.index+1-r.first) / float64(r.last+1-r.first))
 	}
 	if !r.done && (r.to.Index > 0 || slices.ContainsFunc(r.segments, func(s segment.Named) bool { return s.Last > r.index })) {
-		return errors.Join(damaged, r.ends(r.index))
+		return errors.Join(damaged, r.errEndsAt(r.index))
 	}
 	return nil
 }
 
-// follows reports whether a segment continues the history of the state: the index and term of an
+// continuesState reports whether a segment continues the history of the state: the index and term of an
 // entry identify everything before it.
-func (r *logReplay) follows(h *segment.Header, entries []segment.Entry) bool {
+func (r *logReplay) continuesState(h *segment.Header, entries []segment.Entry) bool {
 	if h.First > r.index {
 		return h.Before == 0 || h.Before == r.term
 	}
@@ -239,15 +240,15 @@ func (r *logReplay) follows(h *segment.Header, entries []segment.Entry) bool {
 // replayBatch is the number of entries that the state machine gets at a time.
 const replayBatch = 64
 
-// apply applies the entries that follow on the state, as a node does, up to the point.
-func (r *logReplay) apply(ctx context.Context, m *fsm.Machine, entries []segment.Entry) error {
+// applyEntries applies the entries that follow on the state, as a node does, up to the point.
+func (r *logReplay) applyEntries(ctx context.Context, m *fsm.Machine, entries []segment.Entry) error {
 	for batch := range slices.Chunk(entries, replayBatch) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		var logs []*raft.Log
 		for _, e := range batch {
-			after, err := r.after(r.index+1, e)
+			after, err := r.isAfterPoint(r.index+1, e)
 			if err != nil {
 				return err
 			}
@@ -255,14 +256,14 @@ func (r *logReplay) apply(ctx context.Context, m *fsm.Machine, entries []segment
 				break
 			}
 			r.index, r.term = r.index+1, e.Term
-			// Raft keeps the others to itself.
+			// Raft passes only these two types to the state machine.
 			if t := raft.LogType(e.Type); t == raft.LogCommand || t == raft.LogConfiguration {
 				logs = append(logs, &raft.Log{Index: r.index, Term: e.Term, Type: t, Data: e.Data})
 			}
 		}
 		if len(logs) > 0 {
-			for _, answer := range m.ApplyBatch(logs) {
-				if err, failed := answer.(error); failed {
+			for _, result := range m.ApplyBatch(logs) {
+				if err, failed := result.(error); failed {
 					return err
 				}
 			}
@@ -275,8 +276,8 @@ func (r *logReplay) apply(ctx context.Context, m *fsm.Machine, entries []segment
 	return nil
 }
 
-// after reports whether an entry is after the point.
-func (r *logReplay) after(index uint64, e segment.Entry) (bool, error) {
+// isAfterPoint reports whether an entry is after the point.
+func (r *logReplay) isAfterPoint(index uint64, e segment.Entry) (bool, error) {
 	if r.to.Index > 0 || raft.LogType(e.Type) != raft.LogCommand {
 		return r.to.Index > 0 && index > r.to.Index, nil
 	}

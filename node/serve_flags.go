@@ -77,8 +77,8 @@ type Config struct {
 	HTTPListener, ClusterListener net.Listener `kong:"-"`
 	// Resolver looks up the names of other nodes; nil is the system's.
 	Resolver *net.Resolver `kong:"-"`
-	// RootPassword is that of RootUser, RootPasswordHash its argon2id hash in PHC string format. "" makes
-	// one.
+	// RootPassword is the password of RootUser. RootPasswordHash is its argon2id hash in PHC string format;
+	// if that is empty, the node computes it.
 	RootPassword, RootPasswordHash string `kong:"-"`
 	// JoinToken is used if there is no JoinTokenFile.
 	JoinToken string `kong:"-"`
@@ -145,7 +145,6 @@ type LeaderWork struct {
 	ChangesMaxAge       time.Duration `name:"changes-max-age" shared:"" default:"168h" help:"How long to keep events for GET /changes. Set the same value on all nodes: the leader's value applies."`
 	ChangesMaxBytes     int64         `name:"changes-max-bytes" shared:"" default:"268435456" help:"Maximum size of the events kept for GET /changes, in bytes. Set the same value on all nodes."`
 	ChangesTrimInterval time.Duration `name:"changes-trim-interval" shared:"" default:"1m" help:"How often the leader trims old events."`
-	// RuleInterval is the pause after which the leader looks again for what rules ask for while the state
-	// changes.
+	// RuleInterval is the minimum interval between the leader's checks for pending work of rules.
 	RuleInterval time.Duration `kong:"-" default:"100ms"`
 }

@@ -24,9 +24,9 @@ type keyRotation struct {
 // token lifetime than the leader.
 const retirement = 2
 
-// due returns whether to add a new key, and which keys to delete. keys are in the order of their
+// planChanges returns whether to add a new key, and which keys to delete. keys are in the order of their
 // creation.
-func (r keyRotation) due(keys []account.SigningKey, now time.Time) (add bool, remove []string) {
+func (r keyRotation) planChanges(keys []account.SigningKey, now time.Time) (add bool, remove []string) {
 	for i, key := range keys {
 		if i == len(keys)-1 {
 			add = now.Sub(time.UnixMicro(key.Created)) >= r.age
@@ -54,7 +54,7 @@ func (n *Node) rotateKeys(ctx context.Context, rotation keyRotation) error {
 	if err != nil {
 		return err
 	}
-	add, remove := rotation.due(keys, n.cluster.Now())
+	add, remove := rotation.planChanges(keys, n.cluster.Now())
 	if add {
 		id, seed := uuid.NewString(), make([]byte, 32)
 		if _, err := rand.Read(seed); err != nil {

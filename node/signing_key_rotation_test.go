@@ -37,7 +37,7 @@ func TestKeysThatAreDue(t *testing.T) {
 		"made by hand before its time": {[]account.SigningKey{one, key("hand", day)}, 2 * day, false, []string{"one"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			add, remove := rotation.due(c.keys, start.Add(c.at))
+			add, remove := rotation.planChanges(c.keys, start.Add(c.at))
 			require.Equal(t, c.add, add)
 			require.Equal(t, c.remove, remove)
 		})

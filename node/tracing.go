@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/node/internal/tracing"
 )
 
-// startTracing makes what records and sends spans, if there is a collector.
+// startTracing starts the export of spans if a collector is configured.
 func (n *Node) startTracing(ctx context.Context, cfg Config) (err error) {
 	if cfg.OTLPEndpoint == "" {
 		return nil
@@ -21,7 +21,7 @@ func (n *Node) startTracing(ctx context.Context, cfg Config) (err error) {
 	return nil
 }
 
-// tracer returns what begins spans, nil if nothing is traced.
+// tracer returns the node's tracer, or nil if tracing is off.
 func (n *Node) tracer() trace.Tracer {
 	if n.tracing == nil {
 		return nil

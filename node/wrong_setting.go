@@ -8,8 +8,8 @@ var ErrSettings = errors.New("a setting is wrong")
 // wrongSetting marks an error with ErrSettings, and leaves its text.
 type wrongSetting struct{ error }
 
-// wrong marks an error as that of a setting. nil stays nil.
-func wrong(err error) error {
+// markWrongSetting adds ErrSettings to the chain of an error. It returns nil for nil.
+func markWrongSetting(err error) error {
 	if err == nil {
 		return nil
 	}

@@ -10,11 +10,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// CallError is a call that brought no answer.
+// CallError is the error of a call that got no response.
 type CallError struct {
 	// Address is the address that was called.
 	Address string
-	// Sent is set if a part of the request was written: the peer may have acted on it. Otherwise it has done nothing.
+	// Sent is set if a part of the request was written, so the peer may have acted on it. Otherwise the peer
+	// has done nothing.
 	Sent bool
 	// Err is the cause; a *Refusal where the peer refused the handshake.
 	Err error
@@ -30,7 +31,7 @@ func (e *CallError) Error() string {
 func (e *CallError) Unwrap() error { return e.Err }
 
 // Call makes one internal call to the node at address, a host:port, and returns the peer's code and body.
-// It returns a *CallError if there was no answer within ctx and Config.CallTimeout.
+// It returns a *CallError if there was no response within ctx and Config.CallTimeout.
 func (t *Transport) Call(ctx context.Context, address string, method byte, body []byte) (command.Code, []byte, error) {
 	return t.CallServer(ctx, "", address, method, body)
 }
@@ -45,30 +46,30 @@ func (t *Transport) CallServer(ctx context.Context, serverID, address string, me
 	defer cancel()
 	defer context.AfterFunc(t.ctx, cancel)()
 
-	p := t.pools.of(poolKey(serverID, address), t.cfg.MaxPerPeer)
-	c, err := t.acquire(ctx, p, serverID, address)
+	p := t.pools.poolFor(poolKey(serverID, address), t.cfg.MaxPerPeer)
+	c, err := t.acquireConn(ctx, p, serverID, address)
 	if err != nil {
 		t.metrics.calls.WithLabelValues(t.methodName(method), "not_sent").Inc()
 		return 0, nil, &CallError{Address: address, Err: err}
 	}
 	start := time.Now()
-	code, answer, reusable, err := t.exchange(ctx, c.Conn, method, body)
+	code, response, reusable, err := t.exchangeFrames(ctx, c.Conn, method, body)
 	if !errors.Is(err, context.Canceled) { // a caller that cancels says nothing about the peer
 		t.cfg.Observe(Contact{ServerID: serverID, Address: address, Method: method, RoundTrip: time.Since(start), Err: err})
 	}
 	if err != nil {
-		p.release(c, 0)
+		p.releaseConn(c, 0)
 		// If the connection is from the pool, the others are as old as this one: the peer has likely gone.
 		// A new one says nothing about them, because its dial may have used up the caller's time.
 		if !c.idleSince.IsZero() {
-			p.drop()
+			p.closeIdle()
 		}
 		t.metrics.calls.WithLabelValues(t.methodName(method), "unknown").Inc()
 		return 0, nil, &CallError{Address: address, Sent: true, Err: err}
 	}
-	t.release(p, c, reusable)
+	t.releaseConn(p, c, reusable)
 	t.metrics.calls.WithLabelValues(t.methodName(method), "answered").Inc()
-	return code, answer, nil
+	return code, response, nil
 }
 
 func (t *Transport) methodName(method byte) string {
@@ -78,27 +79,27 @@ func (t *Transport) methodName(method byte) string {
 	return "other"
 }
 
-// Meet dials the server with an id at an address, and returns what the server has shown. It never
-// uses an existing connection, and keeps the new one for later calls.
+// Meet dials the server with an id at an address, and returns the identity that the server has proved. It
+// never uses an existing connection, and keeps the new one for later calls.
 func (t *Transport) Meet(ctx context.Context, serverID, address string) (Peer, error) {
-	p := t.pools.of(poolKey(serverID, address), t.cfg.MaxPerPeer)
-	if err := p.reserve(ctx); err != nil {
+	p := t.pools.poolFor(poolKey(serverID, address), t.cfg.MaxPerPeer)
+	if err := p.reserveSlot(ctx); err != nil {
 		return Peer{}, err
 	}
 	c, err := t.dialFor(ctx, p, serverID, address)
 	if err != nil {
 		return Peer{}, err
 	}
-	defer t.release(p, c, true)
-	return t.peer(hello{cluster: t.Cluster(), from: serverID}, c.Conn), nil
+	defer t.releaseConn(p, c, true)
+	return t.describePeer(hello{cluster: t.Cluster(), from: serverID}, c.Conn), nil
 }
 
-// acquire takes an idle connection of the pool or makes one, after waiting for the pool to have room.
-func (t *Transport) acquire(ctx context.Context, p *pool, serverID, address string) (pooledConn, error) {
-	if err := p.reserve(ctx); err != nil {
+// acquireConn waits for a free slot in the pool, and returns an idle connection or dials a new one.
+func (t *Transport) acquireConn(ctx context.Context, p *pool, serverID, address string) (pooledConn, error) {
+	if err := p.reserveSlot(ctx); err != nil {
 		return pooledConn{}, err
 	}
-	if c, ok := p.take(t.cfg.IdleTimeout); ok {
+	if c, ok := p.takeIdle(t.cfg.IdleTimeout); ok {
 		return c, nil
 	}
 	return t.dialFor(ctx, p, serverID, address)
@@ -113,7 +114,7 @@ func (t *Transport) dialFor(ctx context.Context, p *pool, serverID, address stri
 		err error
 	}
 	done := make(chan outcome)
-	started := t.spawn(func() {
+	started := t.startTask(func() {
 		o := outcome{c: pooledConn{generation: t.pools.generation.Load()}}
 		if o.c.Conn, o.err = t.dial(t.ctx, kindInternal, address, serverID); o.err != nil {
 			<-p.slots
@@ -124,7 +125,7 @@ func (t *Transport) dialFor(ctx context.Context, p *pool, serverID, address stri
 		case done <- o:
 		case <-ctx.Done():
 			if o.err == nil {
-				t.release(p, o.c, true)
+				t.releaseConn(p, o.c, true)
 			}
 		}
 	})
@@ -140,27 +141,28 @@ func (t *Transport) dialFor(ctx context.Context, p *pool, serverID, address stri
 	}
 }
 
-// release frees the slot of a connection, and keeps the connection if it is reusable.
-func (t *Transport) release(p *pool, c pooledConn, reusable bool) {
+// releaseConn frees the slot of a connection, and keeps the connection if it is reusable.
+func (t *Transport) releaseConn(p *pool, c pooledConn, reusable bool) {
 	if reusable && c.generation == t.pools.generation.Load() {
-		p.release(c, t.cfg.MaxIdle)
+		p.releaseConn(c, t.cfg.MaxIdle)
 	} else {
-		p.release(c, 0)
+		p.releaseConn(c, 0)
 	}
 }
 
-// exchange sends one request and reads its answer. The connection is reusable unless ctx ended, or the peer
-// is not ready for this node: it may know it by another name or certificate by then.
-func (t *Transport) exchange(ctx context.Context, c net.Conn, method byte, body []byte) (command.Code, []byte, bool, error) {
+// exchangeFrames sends one request and reads its response. The connection is reusable unless ctx has ended or
+// the peer has responded with CodeNotReady: the next handshake may show another name or certificate, which
+// the peer accepts.
+func (t *Transport) exchangeFrames(ctx context.Context, c net.Conn, method byte, body []byte) (command.Code, []byte, bool, error) {
 	deadline, _ := ctx.Deadline()
 	_ = c.SetDeadline(deadline)
 	stop := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })
-	code, answer, err := roundTrip(c, request{method: method, timeout: time.Until(deadline), body: body}, t.cfg.MaxFrame)
+	code, response, err := roundTrip(c, request{method: method, timeout: time.Until(deadline), body: body}, t.cfg.MaxFrame)
 	reusable := stop() && code != command.CodeNotReady
 	if err != nil && ctx.Err() != nil {
 		err = errors.Join(ctx.Err(), err)
 	}
-	return code, answer, reusable, err
+	return code, response, reusable, err
 }
 
 func roundTrip(c net.Conn, q request, limit int) (command.Code, []byte, error) {

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// An internal call is one request frame and one answer frame on a connection, each preceded by its
+// An internal call is one request frame and one response frame on a connection, each preceded by its
 // length in 4 bytes.
 const (
 	frameHead   = 4
@@ -33,7 +33,8 @@ func writeRequest(w io.Writer, q request) error {
 	return err
 }
 
-// readRequest asks for the limit when a request comes, which may be long after the call.
+// readRequest reads one request. It calls limit only when the request arrives, because the peer may have
+// become a member while the connection was idle.
 func readRequest(r io.Reader, limit func() int) (request, error) {
 	b, err := readFrame(r, requestHead, limit)
 	if err != nil {
@@ -59,7 +60,8 @@ func readReply(r io.Reader, limit int) (command.Code, []byte, error) {
 	return command.Code(binary.BigEndian.Uint16(b)), b[replyHead:], nil
 }
 
-// readFrame reads one frame. Memory is taken as bytes arrive, so that a length alone cannot make this node allocate.
+// readFrame reads one frame. It allocates memory as bytes arrive, so a large length field alone allocates
+// little.
 func readFrame(r io.Reader, least int, limit func() int) ([]byte, error) {
 	var head [frameHead]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {

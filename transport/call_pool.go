@@ -39,7 +39,7 @@ type pools struct {
 	byPeer map[string]*pool
 }
 
-func (p *pools) of(key string, size int) *pool {
+func (p *pools) poolFor(key string, size int) *pool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.byPeer[key] == nil {
@@ -54,18 +54,18 @@ func (p *pools) of(key string, size int) *pool {
 func (p *pools) sweepLocked() {
 	for key, one := range p.byPeer {
 		if time.Since(one.used) > 2*p.idleTimeout && len(one.slots) == 0 {
-			one.drop()
+			one.closeIdle()
 			delete(p.byPeer, key)
 		}
 	}
 }
 
-func (p *pools) drop() {
+func (p *pools) closeIdle() {
 	p.generation.Add(1)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, one := range p.byPeer {
-		one.drop()
+		one.closeIdle()
 	}
 }
 
@@ -84,8 +84,8 @@ type pooledConn struct {
 	idleSince  time.Time
 }
 
-// reserve waits for a free slot and takes it.
-func (p *pool) reserve(ctx context.Context) error {
+// reserveSlot waits for a free slot and takes it.
+func (p *pool) reserveSlot(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -97,9 +97,9 @@ func (p *pool) reserve(ctx context.Context) error {
 	}
 }
 
-// take returns the idle connection that was used last. It closes those that have expired, that were
+// takeIdle returns the idle connection that was used last. It closes those that have expired, that were
 // idle for too long, or that the peer has closed.
-func (p *pool) take(limit time.Duration) (pooledConn, bool) {
+func (p *pool) takeIdle(limit time.Duration) (pooledConn, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
@@ -121,8 +121,8 @@ func (p *pool) take(limit time.Duration) (pooledConn, bool) {
 	return pooledConn{}, false
 }
 
-// release frees the slot of a connection. It keeps the connection if fewer than maxIdle are idle.
-func (p *pool) release(c pooledConn, maxIdle int) {
+// releaseConn frees the slot of a connection. It keeps the connection if fewer than maxIdle are idle.
+func (p *pool) releaseConn(c pooledConn, maxIdle int) {
 	p.mu.Lock()
 	keep := len(p.idle) < maxIdle
 	if keep {
@@ -136,7 +136,7 @@ func (p *pool) release(c pooledConn, maxIdle int) {
 	<-p.slots
 }
 
-func (p *pool) drop() {
+func (p *pool) closeIdle() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, c := range p.idle {

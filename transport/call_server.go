@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// accept runs until the listener is closed. A failing accept is tried again after a pause.
-func (t *Transport) accept() {
+// acceptConns accepts connections until the listener is closed. After an error, it pauses and retries.
+func (t *Transport) acceptConns() {
 	for {
 		raw, err := t.listener.Accept()
 		if err != nil {
@@ -27,7 +27,7 @@ func (t *Transport) accept() {
 			}
 			continue
 		}
-		c, err := t.track(raw, true)
+		c, err := t.trackConn(raw, true)
 		if err != nil {
 			_ = raw.Close()
 			continue
@@ -36,7 +36,8 @@ func (t *Transport) accept() {
 	}
 }
 
-// serveConn says hello and then serves calls, or hands the connection to Raft.
+// serveConn completes the handshake of an accepted connection, and then serves its calls or passes it to
+// Raft.
 func (t *Transport) serveConn(c *trackedConn) {
 	handed := false
 	defer func() {
@@ -47,7 +48,7 @@ func (t *Transport) serveConn(c *trackedConn) {
 	_ = c.SetDeadline(time.Now().Add(t.cfg.HandshakeTimeout))
 	secure, err := t.secureServer(t.ctx, c)
 	if err != nil {
-		t.unproven(c, err)
+		t.logFailedHandshake(c, err)
 		return
 	}
 	h, err := readHello(secure)
@@ -58,9 +59,9 @@ func (t *Transport) serveConn(c *trackedConn) {
 		}
 		return
 	}
-	peer := t.peer(h, secure)
-	layer, a := t.welcome(c, h, peer)
-	if err := writeAnswer(secure, a); err != nil {
+	peer := t.describePeer(h, secure)
+	layer, a := t.respondToHello(c, h, peer)
+	if err := writeHelloResponse(secure, a); err != nil {
 		return
 	}
 	if a.code != command.CodeOK {
@@ -70,25 +71,26 @@ func (t *Transport) serveConn(c *trackedConn) {
 	}
 	_ = c.SetDeadline(time.Time{})
 	if h.kind == kindRaft {
-		handed = layer.hand(secure)
+		handed = layer.passToAccept(secure)
 		return
 	}
 	t.serveCalls(secure, c, h)
 }
 
-// welcome decides on a hello. A member's connection is a guest no more.
-func (t *Transport) welcome(c *trackedConn, h hello, peer Peer) (*RaftLayer, helloAnswer) {
+// respondToHello returns the response to a peer's hello. If it accepts a member, the connection no longer
+// counts as a guest.
+func (t *Transport) respondToHello(c *trackedConn, h hello, peer Peer) (*RaftLayer, helloResponse) {
 	layer, serverID := t.raftLayer()
 	member := t.isMember(peer)
-	a := judge(h, t.Cluster(), serverID, member)
+	a := checkHello(h, t.Cluster(), serverID, member)
 	if a.code == command.CodeOK && h.kind == kindInternal {
 		switch own := t.ownID(); {
 		case h.to == "" || h.to == own:
 			a.message = h.to
 		case member:
-			a.code, a.message = command.CodeNotReady, notWanted(own, h.to)
+			a.code, a.message = command.CodeNotReady, wrongServerMessage(own, h.to)
 		default: // only members learn a server id
-			a.code, a.message = command.CodeNotReady, notWanted("another server", h.to)
+			a.code, a.message = command.CodeNotReady, wrongServerMessage("another server", h.to)
 		}
 	}
 	if a.code == command.CodeOtherCluster && t.cfg.Foreign != nil {
@@ -97,7 +99,7 @@ func (t *Transport) welcome(c *trackedConn, h hello, peer Peer) (*RaftLayer, hel
 	if a.code == command.CodeOtherCluster && t.cfg.Replaced != nil && t.cfg.Replaced(h.cluster) {
 		a.code, a.message = command.CodeReplaced, "the cluster was recovered without you"
 	}
-	if a.code == command.CodeOK && member && !t.enter(c) {
+	if a.code == command.CodeOK && member && !t.promoteGuest(c) {
 		a.code, a.message = command.CodeQueueFull, "too many connections"
 	}
 	return layer, a
@@ -122,7 +124,8 @@ const guestIdle = 10 * time.Second
 // guestFrame is the maximum size of a request from a non-member. Such peers ask only to join or to form a cluster.
 const guestFrame = 64 << 10
 
-// frameLimit returns how large a request of a peer may be. Guests could otherwise take more memory than a node has.
+// frameLimit returns the maximum size of a peer's request. The limit for guests is low, so that they cannot
+// exhaust the node's memory.
 func (t *Transport) frameLimit(p Peer) int {
 	if t.isMember(p) {
 		return t.cfg.MaxFrame
@@ -130,19 +133,19 @@ func (t *Transport) frameLimit(p Peer) int {
 	return min(guestFrame, t.cfg.MaxFrame)
 }
 
-// replyTime bounds the writing of an answer.
+// replyTime bounds the writing of a response.
 const replyTime = 5 * time.Second
 
-// serveCalls answers the calls of one connection, one after the other.
+// serveCalls serves the calls of one connection, one after the other.
 func (t *Transport) serveCalls(secure net.Conn, c *trackedConn, h hello) {
 	for {
 		_ = secure.SetDeadline(time.Now().Add(t.idleLimit(c)))
-		q, err := readRequest(secure, func() int { return t.frameLimit(t.peer(h, secure)) })
+		q, err := readRequest(secure, func() int { return t.frameLimit(t.describePeer(h, secure)) })
 		if err != nil || h.to != "" && h.to != t.ownID() { // this node may be a new incarnation by now
 			return
 		}
 		// Either side may have got its cluster since the hello.
-		code, body := t.serveCall(q, t.peer(h, secure), c)
+		code, body := t.serveCall(q, t.describePeer(h, secure), c)
 		if len(body) > t.cfg.MaxFrame-replyHead {
 			t.cfg.Logger.Error("answer is larger than a frame", "method", q.method, "bytes", len(body))
 			code, body = command.CodeInternal, nil
@@ -154,8 +157,8 @@ func (t *Transport) serveCalls(secure net.Conn, c *trackedConn, h hello) {
 	}
 }
 
-// idleLimit returns how long a connection is kept between two calls: a member's twice as long as the caller
-// keeps it, so that it is nearly always the caller that closes.
+// idleLimit returns the maximum idle time of a connection. For a member, it is twice the caller's own limit,
+// so that nearly always the caller closes the connection.
 func (t *Transport) idleLimit(c *trackedConn) time.Duration {
 	if !c.member {
 		return min(2*t.cfg.IdleTimeout, guestIdle)
@@ -172,7 +175,7 @@ func (t *Transport) serveCall(q request, peer Peer, c *trackedConn) (command.Cod
 		if !t.isMember(peer) {
 			return command.CodeNotReady, []byte("not a member of this cluster")
 		}
-		if !c.member && !t.enter(c) {
+		if !c.member && !t.promoteGuest(c) {
 			return command.CodeQueueFull, []byte("too many connections")
 		}
 	}

@@ -44,7 +44,7 @@ func TestEarlierVersionIsAskedWhoItIs(t *testing.T) {
 	serve := func(c net.Conn) {
 		defer c.Close()
 		readHello(c)
-		writeAnswer(c, helloAnswer{version: protocolVersion})
+		writeHelloResponse(c, helloResponse{version: protocolVersion})
 		for {
 			q, err := readRequest(c, func() int { return 1 << 10 })
 			if err != nil {
@@ -98,7 +98,7 @@ func TestDialOutlastsItsCaller(t *testing.T) {
 	_, _, err := a.Call(ctx, address, echo, nil)
 	require.ErrorIs(t, err, context.Canceled)
 	g.pass <- struct{}{}
-	require.Eventually(t, func() bool { return a.pools.of(address, 1).idleCount() == 1 }, time.Minute, time.Millisecond)
+	require.Eventually(t, func() bool { return a.pools.poolFor(address, 1).idleCount() == 1 }, time.Minute, time.Millisecond)
 	_, _, err = a.Call(callTime(t), address, echo, nil)
 	require.NoError(t, err)
 }
@@ -117,7 +117,7 @@ func TestFailureOnANewConnectionKeepsThePool(t *testing.T) {
 	g := gate{make(chan struct{}, 2), make(chan struct{}, 2)}
 	a, b := open(t, Config{Hook: g, DialTimeout: time.Minute}, clusterA), open(t, Config{Methods: methods}, clusterA)
 	address := b.Addr().String()
-	p := a.pools.of(address, a.cfg.MaxPerPeer)
+	p := a.pools.poolFor(address, a.cfg.MaxPerPeer)
 	failed := make(chan error)
 	go func() {
 		_, _, err := a.Call(ctx, address, wait, nil)
@@ -126,8 +126,8 @@ func TestFailureOnANewConnectionKeepsThePool(t *testing.T) {
 	<-g.entered
 	other, peer := net.Pipe() // of a call that ends during the dial
 	defer peer.Close()
-	require.NoError(t, p.reserve(ctx))
-	p.release(pooledConn{Conn: other}, 1)
+	require.NoError(t, p.reserveSlot(ctx))
+	p.releaseConn(pooledConn{Conn: other}, 1)
 	g.pass <- struct{}{}
 	require.ErrorIs(t, <-failed, context.Canceled)
 	require.Equal(t, 1, p.idleCount())

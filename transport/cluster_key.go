@@ -16,7 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
-// minKey is the shortest cluster key: a peer can try keys offline against one recorded proof.
+// minKey is the minimum length of a cluster key. A short key could be guessed offline from one recorded
+// proof.
 const minKey = 32
 
 // keyInterval is the interval at which the file of keys is read again.
@@ -34,8 +35,8 @@ func NewKey() (string, error) {
 // KeyFile holds the cluster keys of a file, one per line. This node proves the first one and accepts all.
 // The file is read again every second. It is safe for concurrent use.
 type KeyFile struct {
-	path string
-	ends *ends
+	path    string
+	configs *keyTLSConfigs
 
 	mu   sync.Mutex
 	keys []clusterKey
@@ -48,11 +49,11 @@ type clusterKey struct {
 
 // OpenKeyFile reads a file of cluster keys. Empty lines and lines that begin with # are skipped.
 func OpenKeyFile(path string) (*KeyFile, error) {
-	e, err := newEnds()
+	e, err := newKeyTLSConfigs()
 	if err != nil {
 		return nil, err
 	}
-	k := &KeyFile{path: path, ends: e}
+	k := &KeyFile{path: path, configs: e}
 	_, err = k.reload()
 	return k, err
 }
@@ -98,21 +99,22 @@ func parseKeys(b []byte) ([]clusterKey, error) {
 	return keys, nil
 }
 
-// isMarked reports whether the first key begins with a byte order mark.
-func (k *KeyFile) isMarked() bool {
-	first := k.current()[0].secret
+// hasByteOrderMark reports whether the first key begins with a byte order mark.
+func (k *KeyFile) hasByteOrderMark() bool {
+	first := k.currentKeys()[0].secret
 	return !bytes.Equal(textfile.Decode(first), first)
 }
 
-func (k *KeyFile) current() []clusterKey {
+func (k *KeyFile) currentKeys() []clusterKey {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.keys
 }
 
-// watchKey reads the keys again, and ends the connections that were proved by a key which is no longer there.
+// watchKey reloads the key file periodically, and closes the connections that were authenticated with a
+// removed key.
 func (t *Transport) watchKey() {
-	if t.cfg.Key.isMarked() {
+	if t.cfg.Key.hasByteOrderMark() {
 		t.cfg.Logger.Warn("the file of the cluster key begins with a byte order mark, which counts as part of the key: "+
 			"save the file in the same encoding on all nodes", "file", t.cfg.Key.path)
 	}
@@ -131,19 +133,20 @@ func (t *Transport) watchKey() {
 		}
 		failing = err != nil
 		if changed {
-			t.cfg.Logger.Info("the cluster keys have changed", "keys", len(t.cfg.Key.current()))
-			t.dropKeys()
+			t.cfg.Logger.Info("the cluster keys have changed", "keys", len(t.cfg.Key.currentKeys()))
+			t.closeConnsOfRemovedKeys()
 		}
 	}
 }
 
-// dropKeys closes the connections that no present key has proved.
-func (t *Transport) dropKeys() {
-	keys := t.cfg.Key.current()
+// closeConnsOfRemovedKeys closes the connections that were authenticated with a key that is no longer in the
+// file.
+func (t *Transport) closeConnsOfRemovedKeys() {
+	keys := t.cfg.Key.currentKeys()
 	t.mu.Lock()
 	var gone []*trackedConn
 	for c := range t.conns {
-		if tc, ok := c.(*trackedConn); ok && tc.provedByOther(keys) {
+		if tc, ok := c.(*trackedConn); ok && tc.usesRemovedKey(keys) {
 			gone = append(gone, tc)
 		}
 	}
@@ -161,7 +164,7 @@ const (
 	proofOfServer = "dapple cluster key: server"
 )
 
-func proof(secret []byte, role string, exporter []byte) []byte {
+func computeProof(secret []byte, role string, exporter []byte) []byte {
 	mac := hmac.New(sha256.New, secret)
 	mac.Write([]byte(role))
 	mac.Write(exporter)

@@ -19,7 +19,7 @@ type Contact struct {
 	Method byte
 	// RoundTrip is the duration of the call without its dial. For a dial, it is the duration of the hello.
 	RoundTrip time.Duration
-	// Err is nil if the wanted server answered.
+	// Err is nil if the wanted server has responded.
 	Err error
 }
 
@@ -37,8 +37,8 @@ type Connector interface {
 	Connect(ctx context.Context, from, to string) (net.Conn, error)
 }
 
-// protected reports whether peers have to prove who they are.
-func (c *Config) protected() bool { return c.TLS != nil || c.Key != nil }
+// isProtected reports whether peers must authenticate with a cluster key or a certificate.
+func (c *Config) isProtected() bool { return c.TLS != nil || c.Key != nil }
 
 // Config says how a Transport listens, dials and limits. Zero limits mean the defaults given.
 type Config struct {
@@ -55,10 +55,11 @@ type Config struct {
 	Key *KeyFile
 	// Insecure allows plain TCP on an address that other hosts can reach.
 	Insecure bool
-	// IsMember reports whether a peer that names this node's cluster is a member of it. Only members may open Raft
-	// connections and make calls that are not marked as Forming. Nil takes every such peer for a member.
+	// IsMember reports whether a peer that names this node's cluster is a member of it. Only members may open
+	// Raft connections and call methods that are not marked as Forming. If IsMember is nil, every such peer
+	// is a member.
 	IsMember func(Peer) bool
-	// Replaced reports whether this node's cluster has taken the place of another one. Nil is never.
+	// Replaced reports whether this node's cluster was recovered from the given cluster. Nil always means no.
 	Replaced func(ClusterID) bool
 	// Foreign, if set, is called with each peer that passes the key or TLS check and then names
 	// another cluster. source is the peer's IP address.
@@ -73,7 +74,7 @@ type Config struct {
 	Resolver *net.Resolver
 
 	MaxConns         int           // connections of members accepted at a time: 512
-	MaxFrame         int           // largest request and answer in bytes: 16 MiB
+	MaxFrame         int           // largest request and response in bytes: 16 MiB
 	MaxPerPeer       int           // connections of calls to one peer at a time: 32
 	MaxIdle          int           // of those, kept open while idle: 8
 	DialTimeout      time.Duration // 4 s; a dial takes up to four round trips and a lookup in DNS

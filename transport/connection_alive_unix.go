@@ -22,7 +22,7 @@ func isOpen(c net.Conn) bool {
 	if !ok {
 		return true
 	}
-	if socket.SetReadDeadline(time.Time{}) != nil { // the last call's, which would end the look itself
+	if socket.SetReadDeadline(time.Time{}) != nil { // an expired deadline of the last call would fail the check
 		return false
 	}
 	raw, err := socket.SyscallConn()

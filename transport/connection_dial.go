@@ -9,10 +9,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// dial connects to address, and says hello as a connection of that kind to the server named to.
-// It reports the outcome to Config.Observe.
+// dial connects to the server with the id to at an address, and completes the handshake for a kind of
+// connection. It reports the outcome to Config.Observe.
 func (t *Transport) dial(ctx context.Context, kind byte, address, to string) (net.Conn, error) {
-	c, took, err := t.establish(ctx, kind, address, to)
+	c, took, err := t.establishConn(ctx, kind, address, to)
 	// Other refusals, such as "not ready yet", do not show which server is at the address.
 	if refused := (*Refusal)(nil); !errors.As(err, &refused) || refused.fromOtherServer() {
 		t.cfg.Observe(Contact{ServerID: to, Address: address, RoundTrip: took, Err: err})
@@ -20,8 +20,8 @@ func (t *Transport) dial(ctx context.Context, kind byte, address, to string) (ne
 	return c, err
 }
 
-// establish makes the connection of dial, and returns how long its hello took.
-func (t *Transport) establish(ctx context.Context, kind byte, address, to string) (net.Conn, time.Duration, error) {
+// establishConn creates the connection for dial, and returns the round-trip time of its hello.
+func (t *Transport) establishConn(ctx context.Context, kind byte, address, to string) (net.Conn, time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, t.cfg.DialTimeout)
 	defer cancel()
 	stop := context.AfterFunc(t.ctx, cancel)
@@ -38,12 +38,12 @@ func (t *Transport) establish(ctx context.Context, kind byte, address, to string
 	if t.cfg.Hook != nil {
 		raw = t.cfg.Hook.Wrap(t.cfg.Name, address, raw)
 	}
-	c, err := t.track(raw, false)
+	c, err := t.trackConn(raw, false)
 	if err != nil {
 		_ = raw.Close()
 		return nil, 0, err
 	}
-	secure, took, err := t.greet(ctx, c, kind, address, to)
+	secure, took, err := t.sendHello(ctx, c, kind, address, to)
 	if err != nil {
 		_ = c.Close()
 		return nil, 0, markHandshake(err)
@@ -51,15 +51,14 @@ func (t *Transport) establish(ctx context.Context, kind byte, address, to string
 	return secure, took, nil
 }
 
-// handshakeError is the error of a connection that has reached a peer, but with which the two nodes have not
-// accepted each other.
+// handshakeError is the error of a connection that reached its peer, but on which authentication failed.
 type handshakeError struct{ error }
 
 func (e handshakeError) Unwrap() error { return e.error }
 
 func markHandshake(err error) error {
 	var refused *Refusal
-	if errors.As(err, &refused) || errors.Is(err, context.DeadlineExceeded) || hungUp(err) && !errors.Is(err, errKeyProof) {
+	if errors.As(err, &refused) || errors.Is(err, context.DeadlineExceeded) || isDisconnect(err) && !errors.Is(err, errKeyProof) {
 		return err
 	}
 	return handshakeError{err}
@@ -84,7 +83,7 @@ func (t *Transport) connect(ctx context.Context, address string) (net.Conn, erro
 	return dialer.DialContext(ctx, "tcp", address)
 }
 
-func (t *Transport) greet(ctx context.Context, c *trackedConn, kind byte, address, to string) (net.Conn, time.Duration, error) {
+func (t *Transport) sendHello(ctx context.Context, c *trackedConn, kind byte, address, to string) (net.Conn, time.Duration, error) {
 	stop := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 	secure, err := t.secureClient(ctx, c, address, to)
@@ -98,7 +97,7 @@ func (t *Transport) greet(ctx context.Context, c *trackedConn, kind byte, addres
 	if err := writeHello(secure, h); err != nil {
 		return nil, 0, err
 	}
-	a, err := readAnswer(secure)
+	a, err := readHelloResponse(secure)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -107,7 +106,7 @@ func (t *Transport) greet(ctx context.Context, c *trackedConn, kind byte, addres
 	}
 	took := time.Since(start)
 	if kind == kindInternal && to != "" && a.message != to {
-		if err := t.checkEarlier(secure, to); err != nil {
+		if err := t.checkServerID(secure, to); err != nil {
 			return nil, 0, err
 		}
 	}
@@ -117,9 +116,9 @@ func (t *Transport) greet(ctx context.Context, c *trackedConn, kind byte, addres
 	return secure, took, nil
 }
 
-// checkEarlier returns an error unless a peer is the wanted server. Earlier versions accept a
+// checkServerID returns an error unless a peer is the wanted server. Earlier versions accept a
 // connection for calls whichever server it is meant for, so they are asked before the first call.
-func (t *Transport) checkEarlier(c net.Conn, wanted string) error {
+func (t *Transport) checkServerID(c net.Conn, wanted string) error {
 	if t.cfg.WhoIs == nil {
 		return nil
 	}
@@ -127,7 +126,7 @@ func (t *Transport) checkEarlier(c net.Conn, wanted string) error {
 		return roundTrip(c, request{method: method, timeout: t.cfg.DialTimeout}, t.cfg.MaxFrame)
 	})
 	if err == nil && id != wanted {
-		return &Refusal{Code: command.CodeNotReady, Message: notWanted(id, wanted)}
+		return &Refusal{Code: command.CodeNotReady, Message: wrongServerMessage(id, wanted)}
 	}
 	return err
 }

@@ -12,12 +12,14 @@ const (
 	maxGuestsPerSource = 64
 )
 
-// guests are accepted connections of peers that are not known to be members, oldest first. The owner locks.
+// guests lists the accepted connections of peers that are not known to be members, oldest first. The caller
+// must hold Transport.mu.
 type guests struct {
 	all []*trackedConn
 }
 
-// add lets a connection in and returns the one that has to go for it, nil for none.
+// add adds a connection. If that exceeds a limit, add removes and returns the connection that the caller must
+// close.
 func (g *guests) add(c *trackedConn) *trackedConn {
 	crowd := map[string][]*trackedConn{}
 	for _, other := range append(g.all, c) {

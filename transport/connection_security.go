@@ -14,13 +14,14 @@ import (
 	"time"
 )
 
-// secureServer makes the peer of an accepted connection prove what it must, and returns the connection to use.
+// secureServer authenticates the peer of an accepted connection, and returns the connection to use from then
+// on.
 func (t *Transport) secureServer(ctx context.Context, c *trackedConn) (net.Conn, error) {
 	switch {
 	case t.cfg.TLS != nil:
-		return t.cfg.TLS.server(ctx, c)
+		return t.cfg.TLS.secureServer(ctx, c)
 	case t.cfg.Key != nil:
-		return t.cfg.Key.server(ctx, c)
+		return t.cfg.Key.secureServer(ctx, c)
 	default:
 		return c, nil
 	}
@@ -30,9 +31,9 @@ func (t *Transport) secureServer(ctx context.Context, c *trackedConn) (net.Conn,
 func (t *Transport) secureClient(ctx context.Context, c *trackedConn, address, serverID string) (net.Conn, error) {
 	switch {
 	case t.cfg.TLS != nil:
-		return t.cfg.TLS.client(ctx, c, address, nodeOf(serverID))
+		return t.cfg.TLS.secureClient(ctx, c, address, nodeOf(serverID))
 	case t.cfg.Key != nil:
-		return t.cfg.Key.client(ctx, c)
+		return t.cfg.Key.secureClient(ctx, c)
 	default:
 		return c, nil
 	}
@@ -50,22 +51,22 @@ func certificateOf(c net.Conn) *x509.Certificate {
 	return nil
 }
 
-// unproven counts and logs that the handshake of an accepted connection failed. Only an answer that is
-// wrong is worth a warning.
-func (t *Transport) unproven(c *trackedConn, err error) {
+// logFailedHandshake counts and logs a failed handshake of an accepted connection. A peer that only
+// disconnected causes no warning.
+func (t *Transport) logFailedHandshake(c *trackedConn, err error) {
 	if t.ctx.Err() != nil {
 		return
 	}
 	t.metrics.refused.WithLabelValues("unproven").Inc()
-	if hungUp(err) {
+	if isDisconnect(err) {
 		t.cfg.Logger.Debug("a peer ended its handshake", "peer", c.source, "error", err)
 		return
 	}
 	t.strangers.warn(t.cfg.Logger, c.source, err)
 }
 
-// hungUp reports whether an error says that the connection ended or stood still.
-func hungUp(err error) bool {
+// isDisconnect reports whether an error means that the connection was closed or timed out.
+func isDisconnect(err error) bool {
 	for _, end := range []error{
 		io.EOF, io.ErrUnexpectedEOF, net.ErrClosed, os.ErrDeadlineExceeded, context.Canceled,
 		syscall.ECONNRESET, syscall.EPIPE, syscall.ETIMEDOUT,
@@ -80,13 +81,14 @@ func hungUp(err error) bool {
 // strangerInterval is the minimum interval between warnings about one unauthenticated source.
 const strangerInterval = time.Minute
 
-// strangers limits the warnings of peers that do not prove who they are.
+// strangers limits the rate of warnings about peers that fail to authenticate.
 type strangers struct {
 	mu     sync.Mutex
 	warned map[string]time.Time // by source
 }
 
-// warn logs that a source did not prove who it is: at most once per interval as a warning.
+// warn logs that a source failed to authenticate: as a warning once per strangerInterval, and otherwise at
+// debug level.
 func (s *strangers) warn(to *slog.Logger, source string, err error) {
 	s.mu.Lock()
 	now := time.Now()

@@ -10,8 +10,8 @@ import (
 
 func (c *trackedConn) setKey(k clusterKey) { c.key.Store(&k.id) }
 
-// provedByOther reports whether a key that is not among these has proved the connection.
-func (c *trackedConn) provedByOther(keys []clusterKey) bool {
+// usesRemovedKey reports whether the connection was authenticated with a cluster key that is not among keys.
+func (c *trackedConn) usesRemovedKey(keys []clusterKey) bool {
 	id := c.key.Load()
 	return id != nil && !slices.ContainsFunc(keys, func(k clusterKey) bool { return k.id == *id })
 }
@@ -19,9 +19,9 @@ func (c *trackedConn) provedByOther(keys []clusterKey) bool {
 // trackedConn leaves the table of open connections when it is closed.
 type trackedConn struct {
 	net.Conn
-	source  string                   // of an accepted one: the peer's address without port
-	member  bool                     // an accepted one of a member
-	key     atomic.Pointer[[32]byte] // of the cluster key that was proved
+	source  string                   // the peer's IP address, if the connection is inbound
+	member  bool                     // the connection is inbound, and from a member
+	key     atomic.Pointer[[32]byte] // the digest of the cluster key that authenticated the connection
 	once    sync.Once
 	release func()
 }
@@ -37,11 +37,11 @@ var (
 	errTooLarge = errors.New("larger than a frame may be")
 )
 
-// track registers an open connection, so that Close ends it. An inbound one is a guest, for which another
-// may be closed.
-func (t *Transport) track(c net.Conn, inbound bool) (*trackedConn, error) {
+// trackConn registers an open connection, so that Close closes it. An inbound connection begins as a guest,
+// and may evict another guest.
+func (t *Transport) trackConn(c net.Conn, inbound bool) (*trackedConn, error) {
 	tc := &trackedConn{Conn: c}
-	tc.release = func() { t.untrack(tc, inbound) }
+	tc.release = func() { t.untrackConn(tc, inbound) }
 	t.mu.Lock()
 	if t.closed {
 		t.mu.Unlock()
@@ -62,7 +62,7 @@ func (t *Transport) track(c net.Conn, inbound bool) (*trackedConn, error) {
 	return tc, nil
 }
 
-func (t *Transport) untrack(c *trackedConn, inbound bool) {
+func (t *Transport) untrackConn(c *trackedConn, inbound bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.conns, c)
@@ -75,8 +75,9 @@ func (t *Transport) untrack(c *trackedConn, inbound bool) {
 	}
 }
 
-// enter makes a member's connection of a guest, or returns false if it was closed or there are too many.
-func (t *Transport) enter(c *trackedConn) bool {
+// promoteGuest counts a guest's connection as a member's. It returns false if the connection is closed, or if
+// members have too many.
+func (t *Transport) promoteGuest(c *trackedConn) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.members >= t.cfg.MaxConns || !t.guests.remove(c) {

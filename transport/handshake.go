@@ -20,11 +20,11 @@ const (
 )
 
 const (
-	protocolVersion = 1
-	maxName         = 255
-	maxMessage      = 1 << 10
-	helloHead       = 1 + 1 + 16 + 1 + 1
-	answerHead      = 1 + 2 + 16 + 2
+	protocolVersion   = 1
+	maxName           = 255
+	maxMessage        = 1 << 10
+	helloHead         = 1 + 1 + 16 + 1 + 1
+	helloResponseHead = 1 + 2 + 16 + 2
 )
 
 // hello is the first message that the dialling side sends.
@@ -36,8 +36,9 @@ type hello struct {
 	to      string // the wanted server id; empty accepts any node at the address
 }
 
-// helloAnswer is the reply of the dialled side, which then closes the connection unless the code is CodeOK.
-type helloAnswer struct {
+// helloResponse is the response of the dialled side, which then closes the connection unless the code is
+// CodeOK.
+type helloResponse struct {
 	version byte
 	code    command.Code
 	cluster ClusterID
@@ -65,8 +66,10 @@ func (r *Refusal) fromOtherServer() bool {
 		r.Code == command.CodeNotReady && strings.HasPrefix(r.Message, otherServerPrefix)
 }
 
-// notWanted returns the message with which a server refuses a connection that is meant for another.
-func notWanted(own, wanted string) string { return otherServerPrefix + own + ", not " + wanted }
+// wrongServerMessage returns the message with which a server refuses a connection that is meant for another.
+func wrongServerMessage(own, wanted string) string {
+	return otherServerPrefix + own + ", not " + wanted
+}
 
 var errHandshake = errors.New("malformed handshake")
 
@@ -101,11 +104,11 @@ func readHello(r io.Reader) (hello, error) {
 	return h, nil
 }
 
-func writeAnswer(w io.Writer, a helloAnswer) error {
+func writeHelloResponse(w io.Writer, a helloResponse) error {
 	if len(a.message) > maxMessage {
 		a.message = a.message[:maxMessage]
 	}
-	b := make([]byte, 0, answerHead+len(a.message))
+	b := make([]byte, 0, helloResponseHead+len(a.message))
 	b = append(b, a.version)
 	b = binary.BigEndian.AppendUint16(b, uint16(a.code))
 	b = append(b, a.cluster[:]...)
@@ -115,32 +118,32 @@ func writeAnswer(w io.Writer, a helloAnswer) error {
 	return err
 }
 
-func readAnswer(r io.Reader) (helloAnswer, error) {
-	var head [answerHead]byte
+func readHelloResponse(r io.Reader) (helloResponse, error) {
+	var head [helloResponseHead]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return helloAnswer{}, err
+		return helloResponse{}, err
 	}
-	a := helloAnswer{
+	a := helloResponse{
 		version: head[0],
 		code:    command.Code(binary.BigEndian.Uint16(head[1:])),
 		cluster: ClusterID(head[3:19]),
 	}
 	n := int(binary.BigEndian.Uint16(head[19:]))
 	if n > maxMessage {
-		return helloAnswer{}, fmt.Errorf("%w: message of %d bytes", errHandshake, n)
+		return helloResponse{}, fmt.Errorf("%w: message of %d bytes", errHandshake, n)
 	}
 	message := make([]byte, n)
 	if _, err := io.ReadFull(r, message); err != nil {
-		return helloAnswer{}, err
+		return helloResponse{}, err
 	}
 	a.message = string(message)
 	return a, nil
 }
 
-// judge decides on a hello. serverID is this node's id if it takes part in Raft. The answer names the
-// cluster only to a peer that has named it.
-func judge(h hello, own ClusterID, serverID string, member bool) helloAnswer {
-	a := helloAnswer{version: protocolVersion}
+// checkHello returns the response to a hello. serverID is this node's id, or empty if it does not run Raft.
+// The response contains the cluster id only if the peer already knows it.
+func checkHello(h hello, own ClusterID, serverID string, member bool) helloResponse {
+	a := helloResponse{version: protocolVersion}
 	none := ClusterID{}
 	if h.cluster == own {
 		a.cluster = own
@@ -161,7 +164,7 @@ func judge(h hello, own ClusterID, serverID string, member bool) helloAnswer {
 	case h.to != serverID:
 		// The address of a member may have been taken over by another incarnation; it must not vote
 		// in the member's name.
-		a.code, a.message = command.CodeNotReady, notWanted(serverID, h.to)
+		a.code, a.message = command.CodeNotReady, wrongServerMessage(serverID, h.to)
 	}
 	return a
 }

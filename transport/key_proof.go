@@ -17,10 +17,11 @@ import (
 	"os"
 )
 
-// ends are the TLS settings of both ends of a connection that a cluster key protects. TLS only encrypts.
-type ends struct{ server, client *tls.Config }
+// keyTLSConfigs holds the TLS settings for both ends of a connection that a cluster key protects. TLS only
+// encrypts here.
+type keyTLSConfigs struct{ server, client *tls.Config }
 
-func newEnds() (*ends, error) {
+func newKeyTLSConfigs() (*keyTLSConfigs, error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
@@ -30,7 +31,7 @@ func newEnds() (*ends, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &ends{
+	return &keyTLSConfigs{
 		server: &tls.Config{
 			MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true,
 			Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: private}},
@@ -42,10 +43,10 @@ func newEnds() (*ends, error) {
 	}, nil
 }
 
-// server proves the key to a peer that has dialled, after the peer has.
-func (k *KeyFile) server(ctx context.Context, c *trackedConn) (net.Conn, error) {
-	secure := tls.Server(c, k.ends.server)
-	exporter, err := handshake(ctx, secure)
+// secureServer verifies the proof of a peer that has dialled this node, and then proves the same key to it.
+func (k *KeyFile) secureServer(ctx context.Context, c *trackedConn) (net.Conn, error) {
+	secure := tls.Server(c, k.configs.server)
+	exporter, err := handshakeAndBind(ctx, secure)
 	if err != nil {
 		return nil, err
 	}
@@ -53,25 +54,25 @@ func (k *KeyFile) server(ctx context.Context, c *trackedConn) (net.Conn, error) 
 	if _, err := io.ReadFull(secure, got); err != nil {
 		return nil, fmt.Errorf("proof of the cluster key: %w", err)
 	}
-	for _, key := range k.current() {
-		if hmac.Equal(got, proof(key.secret, proofOfClient, exporter)) {
+	for _, key := range k.currentKeys() {
+		if hmac.Equal(got, computeProof(key.secret, proofOfClient, exporter)) {
 			c.setKey(key)
-			_, err := secure.Write(proof(key.secret, proofOfServer, exporter))
+			_, err := secure.Write(computeProof(key.secret, proofOfServer, exporter))
 			return secure, err
 		}
 	}
 	return nil, errNoKey
 }
 
-// client proves the first key to a peer that was dialled, and has it prove the same.
-func (k *KeyFile) client(ctx context.Context, c *trackedConn) (net.Conn, error) {
-	secure := tls.Client(c, k.ends.client)
-	exporter, err := handshake(ctx, secure)
+// secureClient proves the first key to a dialled peer, and verifies the peer's proof of the same key.
+func (k *KeyFile) secureClient(ctx context.Context, c *trackedConn) (net.Conn, error) {
+	secure := tls.Client(c, k.configs.client)
+	exporter, err := handshakeAndBind(ctx, secure)
 	if err != nil {
 		return nil, err
 	}
-	key := k.current()[0]
-	if _, err := secure.Write(proof(key.secret, proofOfClient, exporter)); err != nil {
+	key := k.currentKeys()[0]
+	if _, err := secure.Write(computeProof(key.secret, proofOfClient, exporter)); err != nil {
 		return nil, err
 	}
 	got := make([]byte, sha256.Size)
@@ -80,15 +81,16 @@ func (k *KeyFile) client(ctx context.Context, c *trackedConn) (net.Conn, error) 
 	} else if err != nil {
 		return nil, fmt.Errorf("%w (%w)", errKeyProof, err)
 	}
-	if !hmac.Equal(got, proof(key.secret, proofOfServer, exporter)) {
+	if !hmac.Equal(got, computeProof(key.secret, proofOfServer, exporter)) {
 		return nil, errNoKey
 	}
 	c.setKey(key)
 	return secure, nil
 }
 
-// handshake returns what binds a proof to the connection (RFC 9266).
-func handshake(ctx context.Context, c *tls.Conn) ([]byte, error) {
+// handshakeAndBind runs the TLS handshake, and returns the exporter value that binds a proof to the
+// connection (RFC 9266).
+func handshakeAndBind(ctx context.Context, c *tls.Conn) ([]byte, error) {
 	if err := c.HandshakeContext(ctx); err != nil {
 		return nil, fmt.Errorf("cluster key: %w", err)
 	}

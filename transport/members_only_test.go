@@ -47,7 +47,7 @@ func newKey(t *testing.T) string {
 }
 
 // stranger dials a node without a proof and says hello.
-func stranger(t *testing.T, address string, h hello) (net.Conn, helloAnswer, error) {
+func stranger(t *testing.T, address string, h hello) (net.Conn, helloResponse, error) {
 	t.Helper()
 	c, err := net.Dial("tcp", address)
 	require.NoError(t, err)
@@ -55,7 +55,7 @@ func stranger(t *testing.T, address string, h hello) (net.Conn, helloAnswer, err
 	require.NoError(t, c.SetDeadline(time.Now().Add(time.Minute)))
 	h.version = protocolVersion
 	_ = writeHello(c, h) // a node that wants a proof may have closed already
-	a, err := readAnswer(c)
+	a, err := readHelloResponse(c)
 	return c, a, err
 }
 
@@ -109,7 +109,7 @@ func TestClusterKey(t *testing.T) {
 func TestProofCannotBePassedOn(t *testing.T) {
 	key := newKey(t)
 	server, client := open(t, Config{Key: keyFile(t, key)}, clusterA), open(t, Config{Key: keyFile(t, key)}, clusterA)
-	ends, err := newEnds()
+	ends, err := newKeyTLSConfigs()
 	require.NoError(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -154,11 +154,11 @@ func TestKeyRotation(t *testing.T) {
 	}
 	require.NoError(t, call(a))
 	require.NoError(t, call(leaked))
-	idle := leaked.pools.of(address, 1).idle[0].Conn
+	idle := leaked.pools.poolFor(address, 1).idle[0].Conn
 	for _, keys := range [][]string{{before, after}, {after, before}, {after}} {
 		for _, k := range []*KeyFile{ka, kb} {
 			rewrite(t, k.path, keys...)
-			require.Eventually(t, func() bool { return len(k.current()) == len(keys) && string(k.current()[0].secret) == keys[0] },
+			require.Eventually(t, func() bool { return len(k.currentKeys()) == len(keys) && string(k.currentKeys()[0].secret) == keys[0] },
 				time.Minute, time.Millisecond)
 			require.NoError(t, call(a))
 		}
@@ -195,9 +195,9 @@ func TestKeyFilesOfWindows(t *testing.T) {
 		return k
 	}
 	wide := open("\xff\xfe" + strings.Join(strings.Split(key+"\r\n", ""), "\x00") + "\x00")
-	require.Equal(t, key, string(wide.current()[0].secret))
-	require.False(t, wide.isMarked())
-	require.True(t, open("\ufeff"+key).isMarked())
+	require.Equal(t, key, string(wide.currentKeys()[0].secret))
+	require.False(t, wide.hasByteOrderMark())
+	require.True(t, open("\ufeff"+key).hasByteOrderMark())
 }
 
 // More silent connections than a node accepts do not keep members out, with a cluster key or with

@@ -6,7 +6,8 @@ import (
 	"net"
 )
 
-// ErrOpen is in the chain of New's error if other hosts could reach the port and nothing would prove who they are.
+// ErrOpen is in the chain of New's error if other hosts could reach the port, and neither a cluster key nor
+// TLS is configured.
 var ErrOpen = errors.New("without a cluster key or certificates a node listens for other nodes on loopback only: " +
 	"set --cluster-key-file ('dapple cluster-key' makes a key) or --cluster-tls-cert, --cluster-tls-key and --cluster-tls-ca, " +
 	"or --cluster-insecure to let every host in")
@@ -18,7 +19,7 @@ func isLoopback(address net.Addr) bool {
 
 // checkOpen refuses a port that is open to any host without authentication. If Insecure allows it, checkOpen warns.
 func (c *Config) checkOpen(address net.Addr) error {
-	if c.protected() || isLoopback(address) {
+	if c.isProtected() || isLoopback(address) {
 		return nil
 	}
 	if !c.Insecure {

@@ -46,7 +46,7 @@ func (p Peer) IsNamed() bool {
 
 type peerKey struct{}
 
-// PeerOf returns the peer whose call a Handler answers.
+// PeerOf returns the peer that made the call, given the context of a Handler.
 func PeerOf(ctx context.Context) Peer {
 	p, _ := ctx.Value(peerKey{}).(Peer)
 	return p
@@ -57,8 +57,8 @@ func (t *Transport) isMember(p Peer) bool {
 	return p.SameCluster && (t.cfg.IsMember == nil || t.cfg.IsMember(p))
 }
 
-// peer returns what a connection has shown.
-func (t *Transport) peer(h hello, secure net.Conn) Peer {
+// describePeer returns the identity that the peer of a connection has claimed and proved.
+func (t *Transport) describePeer(h hello, secure net.Conn) Peer {
 	own := t.Cluster()
 	return Peer{
 		Name: h.from, SameCluster: own != ClusterID{} && h.cluster == own,

@@ -18,7 +18,8 @@ const (
 	// it is written. Buffers on the way may hold all of it, and its progress there cannot be seen. A
 	// lower value notices later that a connection has stalled during a large request.
 	slowestLink = 32 << 10
-	// longestDrain bounds that time, because buffers hold no more than some megabytes.
+	// longestDrain bounds the extra time that a request gets for its size, because network buffers hold only
+	// a few megabytes.
 	longestDrain = 3 * time.Minute
 )
 
@@ -36,7 +37,7 @@ type raftDialled struct {
 
 	mu       sync.Mutex
 	limit    time.Duration // the time that Raft gives a request
-	requests []int         // bytes of each unanswered request, oldest first
+	requests []int         // bytes of each pending request, oldest first
 	awaited  bool          // the oldest request's response has its deadline
 }
 
@@ -60,11 +61,11 @@ func (c *raftDialled) SetReadDeadline(time.Time) error {
 	if c.awaited && len(c.requests) > 0 {
 		c.requests = c.requests[1:]
 	}
-	return c.await()
+	return c.setResponseDeadline()
 }
 
-// await sets the deadline for the response to the oldest request. The caller holds the lock.
-func (c *raftDialled) await() error {
+// setResponseDeadline sets the deadline for the response to the oldest request. The caller holds the lock.
+func (c *raftDialled) setResponseDeadline() error {
 	if len(c.requests) == 0 {
 		return nil
 	}
@@ -80,7 +81,7 @@ func drainTime(bytes int) time.Duration {
 func (c *raftDialled) Write(b []byte) (written int, err error) {
 	for err == nil && written < len(b) {
 		chunk := b[written:min(written+sendChunk, len(b))]
-		if err = c.send(len(chunk)); err == nil {
+		if err = c.setChunkDeadline(len(chunk)); err == nil {
 			var n int
 			n, err = c.Conn.Write(chunk)
 			written += n
@@ -89,8 +90,8 @@ func (c *raftDialled) Write(b []byte) (written int, err error) {
 	return written, err
 }
 
-// send counts the bytes that are about to be written, and sets their deadline.
-func (c *raftDialled) send(bytes int) error {
+// setChunkDeadline counts the bytes that are about to be written, and sets their deadline.
+func (c *raftDialled) setChunkDeadline(bytes int) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.requests) == 0 {
@@ -107,7 +108,7 @@ func (c *raftDialled) send(bytes int) error {
 func (c *raftDialled) Read(b []byte) (n int, err error) {
 	c.mu.Lock()
 	if !c.awaited {
-		err = c.await()
+		err = c.setResponseDeadline()
 	}
 	c.mu.Unlock()
 	if err == nil {

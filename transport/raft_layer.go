@@ -34,15 +34,15 @@ type RaftLayer struct {
 
 var _ raft.StreamLayer = (*RaftLayer)(nil)
 
-// RaftTarget joins the server that is meant and its address. The handshake carries the server id, so that a
-// node which took over the address of another never takes part in its name.
+// RaftTarget returns the address that Raft must dial: the wanted server id and its host:port. The handshake
+// carries the server id, so a node that has taken over a member's address cannot act as that member.
 func RaftTarget(id raft.ServerID, address raft.ServerAddress) raft.ServerAddress {
 	return raft.ServerAddress(string(id) + "/" + string(address))
 }
 
-// OpenRaft lets Raft connections in from now on, for the server of that id. advertise is the address by
-// which the peers know this node. lost is called, by any goroutine, when a connection to another server
-// ends and this node has not closed it. Call it once.
+// OpenRaft begins to accept Raft connections for the server with that id. advertise is the address at which
+// the peers reach this node. lost is called, on any goroutine, when a connection to another server ends
+// without this node having closed it. Call OpenRaft once.
 func (t *Transport) OpenRaft(serverID, advertise string, lost func(serverID string)) *RaftLayer {
 	l := &RaftLayer{t: t, lost: lost, serverID: serverID, local: raft.ServerAddress(advertise), conns: make(chan net.Conn), done: make(chan struct{})}
 	l.waiting, l.stopWait = context.WithCancel(t.ctx)
@@ -61,8 +61,8 @@ func (t *Transport) raftLayer() (*RaftLayer, string) {
 	return t.raft, t.raft.serverID
 }
 
-// hand gives a connection to Accept and reports whether it was taken.
-func (l *RaftLayer) hand(c net.Conn) bool {
+// passToAccept passes a connection to Accept. It returns false if the layer is closed.
+func (l *RaftLayer) passToAccept(c net.Conn) bool {
 	select {
 	case l.conns <- c:
 		return true
@@ -141,11 +141,11 @@ func (l *RaftLayer) cancelIfMoved(dial context.Context, cancel func(), serverID,
 	}
 }
 
-// StopWaiting ends the waits of Dial for peers that take no part in Raft yet, since this node stops.
+// StopWaiting makes Dial stop waiting for peers that do not run Raft yet. Call it when this node stops.
 func (l *RaftLayer) StopWaiting() { l.stopWait() }
 
-// raftConn is a connection of a peer's Raft. Its end is io.EOF however it came about: Raft logs any other
-// as an error.
+// raftConn is a connection accepted from a peer's Raft. Read reports every kind of disconnect as io.EOF,
+// because Raft logs all other errors.
 type raftConn struct{ net.Conn }
 
 func (c raftConn) Read(b []byte) (int, error) {

@@ -21,7 +21,7 @@ func TestClosedIdleConnectionIsNotUsed(t *testing.T) {
 	address := b.Addr().String()
 	_, _, err := a.Call(callTime(t), address, echo, []byte("x"))
 	require.NoError(t, err)
-	pool := a.pools.of(address, 1)
+	pool := a.pools.poolFor(address, 1)
 	require.Equal(t, 1, pool.idleCount())
 	idle := pool.idle[0].Conn
 	require.True(t, isOpen(idle))
@@ -40,7 +40,7 @@ func TestClosedIdleTLSConnectionIsNotUsed(t *testing.T) {
 	address := b.Addr().String()
 	_, _, err := a.Call(callTime(t), address, echo, []byte("x"))
 	require.NoError(t, err)
-	require.True(t, isOpen(a.pools.of(address, 1).idle[0].Conn))
+	require.True(t, isOpen(a.pools.poolFor(address, 1).idle[0].Conn))
 
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -63,11 +63,11 @@ func TestIdleConnectionOutlivesItsCall(t *testing.T) {
 	address := b.Addr().String()
 	_, _, err := a.Call(callTime(t), address, echo, []byte("x"))
 	require.NoError(t, err)
-	idle := a.pools.of(address, 1).idle[0].Conn
+	idle := a.pools.poolFor(address, 1).idle[0].Conn
 	require.NoError(t, idle.SetDeadline(time.Now().Add(-time.Second))) // as if the call's had been that
 	_, _, err = a.Call(callTime(t), address, echo, []byte("x"))
 	require.NoError(t, err)
-	require.Same(t, idle, a.pools.of(address, 1).idle[0].Conn)
+	require.Same(t, idle, a.pools.poolFor(address, 1).idle[0].Conn)
 }
 
 // Dial waits for a member that is about to run Raft, and gives up when this node stops.

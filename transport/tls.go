@@ -30,7 +30,7 @@ type TLSFiles struct {
 	log     *slog.Logger
 	mu      sync.Mutex
 	last    *credentials // the last that could be used
-	problem string       // with the files as they are now
+	problem string       // the last logged error about the files
 }
 
 // credentials holds the certificate and the CA pool that were loaded from the TLS files.
@@ -39,11 +39,12 @@ type credentials struct {
 	pool *x509.CertPool
 }
 
-// load returns what the files hold, or held when they last could be used.
-func (f *TLSFiles) load() (*credentials, error) {
+// loadCredentials returns the credentials in the files. If the files are unusable, it returns the last usable
+// credentials.
+func (f *TLSFiles) loadCredentials() (*credentials, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	c, err := f.read()
+	c, err := f.readCredentials()
 	switch {
 	case err == nil:
 		f.last, f.problem = c, ""
@@ -58,18 +59,18 @@ func (f *TLSFiles) load() (*credentials, error) {
 
 // Check returns an error if a node cannot start with the files.
 func (f *TLSFiles) Check() error {
-	_, err := f.read()
+	_, err := f.readCredentials()
 	return err
 }
 
-func (f *TLSFiles) read() (*credentials, error) {
+func (f *TLSFiles) readCredentials() (*credentials, error) {
 	var texts [3][]byte
 	for i, name := range []string{f.Cert, f.Key, f.CA} {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			return nil, fmt.Errorf("certificates between nodes: %w", err)
 		}
-		if f.last != nil && isCut(text) {
+		if f.last != nil && isTruncatedPEM(text) {
 			return nil, fmt.Errorf("%s is incomplete", name)
 		}
 		texts[i] = text
@@ -95,18 +96,19 @@ func CheckNames(patterns []string) error {
 	return nil
 }
 
-// isCut reports whether the last block of a PEM file has no end: a file that is only half written would
+// isTruncatedPEM reports whether the last block of a PEM file has no end: a file that is only half written would
 // lose authorities.
-func isCut(text []byte) bool {
+func isTruncatedPEM(text []byte) bool {
 	for block := (&pem.Block{}); block != nil; {
 		block, text = pem.Decode(text)
 	}
 	return bytes.Contains(text, []byte("-----BEGIN"))
 }
 
-// server secures an accepted connection. The peer needs a certificate of the authorities.
-func (f *TLSFiles) server(ctx context.Context, c net.Conn) (net.Conn, error) {
-	own, err := f.load()
+// secureServer runs the TLS handshake on an accepted connection. The peer needs a certificate from one of the
+// authorities.
+func (f *TLSFiles) secureServer(ctx context.Context, c net.Conn) (net.Conn, error) {
+	own, err := f.loadCredentials()
 	if err != nil {
 		return nil, err
 	}
@@ -119,10 +121,10 @@ func (f *TLSFiles) server(ctx context.Context, c net.Conn) (net.Conn, error) {
 	return secure, secure.HandshakeContext(ctx)
 }
 
-// client secures a connection to address. The peer's certificate must be for its host, or match one of the
-// names for the node, of which "" is any.
-func (f *TLSFiles) client(ctx context.Context, c net.Conn, address, node string) (net.Conn, error) {
-	own, err := f.load()
+// secureClient runs the TLS handshake on a dialled connection. The peer's certificate must be for the host of
+// address, or match one of Names for the node. An empty node matches any node.
+func (f *TLSFiles) secureClient(ctx context.Context, c net.Conn, address, node string) (net.Conn, error) {
+	own, err := f.loadCredentials()
 	if err != nil {
 		return nil, err
 	}
@@ -139,15 +141,15 @@ func (f *TLSFiles) client(ctx context.Context, c net.Conn, address, node string)
 	if len(f.Names) > 0 {
 		config.InsecureSkipVerify = true //nolint:gosec // VerifyConnection does it, with other names
 		config.VerifyConnection = func(state tls.ConnectionState) error {
-			return f.verify(state.PeerCertificates, own.pool, address, node)
+			return f.verifyPeer(state.PeerCertificates, own.pool, address, node)
 		}
 	}
 	secure := tls.Client(c, config)
 	return secure, secure.HandshakeContext(ctx)
 }
 
-// verify checks the certificates that the node at address has shown.
-func (f *TLSFiles) verify(shown []*x509.Certificate, pool *x509.CertPool, address, node string) error {
+// verifyPeer checks the certificates that the node at address has shown.
+func (f *TLSFiles) verifyPeer(shown []*x509.Certificate, pool *x509.CertPool, address, node string) error {
 	if len(shown) == 0 {
 		return errors.New("the peer has no certificate")
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Handler answers one internal call. ctx ends with the caller's deadline or when the transport closes.
-// Handlers run concurrently, one to a connection.
+// Handler serves one internal call. ctx ends at the caller's deadline, or when the transport closes. Handlers
+// run concurrently, at most one per connection.
 type Handler func(ctx context.Context, body []byte) (command.Code, []byte)
 
 // Method is one row of the table of internal calls.
@@ -20,7 +20,7 @@ type Method struct {
 	Name string
 	// Forming lets peers call it before both ends belong to the same cluster.
 	Forming bool
-	// Handle answers it.
+	// Handle serves the call.
 	Handle Handler
 }
 
@@ -58,7 +58,7 @@ func New(cfg Config) (*Transport, error) {
 	}
 	if cfg.TLS != nil {
 		cfg.TLS.log = cfg.Logger
-		if _, err := cfg.TLS.load(); err != nil {
+		if _, err := cfg.TLS.loadCredentials(); err != nil {
 			return nil, fmt.Errorf("transport: %w", err)
 		}
 	}
@@ -81,7 +81,7 @@ func New(cfg Config) (*Transport, error) {
 
 // Start accepts connections, in the background until Close.
 func (t *Transport) Start() {
-	t.running.Go(t.accept)
+	t.running.Go(t.acceptConns)
 	if t.cfg.Key != nil {
 		t.running.Go(t.watchKey)
 	}
@@ -92,7 +92,7 @@ func (t *Transport) Identify(serverID string) {
 	t.mu.Lock()
 	t.identity = serverID
 	t.mu.Unlock()
-	t.pools.drop()
+	t.pools.closeIdle()
 }
 
 func (t *Transport) ownID() string {
@@ -116,14 +116,14 @@ func (t *Transport) SetCluster(id ClusterID) {
 	t.mu.Lock()
 	t.cluster = id
 	t.mu.Unlock()
-	t.pools.drop()
+	t.pools.closeIdle()
 }
 
-// DropIdle closes the idle connections of calls: the next ones show a renewed certificate.
-func (t *Transport) DropIdle() { t.pools.drop() }
+// DropIdle closes the idle connections for calls, so that the next calls present a renewed certificate.
+func (t *Transport) DropIdle() { t.pools.closeIdle() }
 
-// spawn runs a task that Close waits for. It returns false if the transport is closed.
-func (t *Transport) spawn(task func()) bool {
+// startTask runs a task that Close waits for. It returns false if the transport is closed.
+func (t *Transport) startTask(task func()) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.closed {

@@ -243,7 +243,7 @@ func TestPoolIsBounded(t *testing.T) {
 	}
 	calls.Wait()
 	require.LessOrEqual(t, most.Load(), int32(3))
-	require.LessOrEqual(t, a.pools.of(b.Addr().String(), 3).idleCount(), 2)
+	require.LessOrEqual(t, a.pools.poolFor(b.Addr().String(), 3).idleCount(), 2)
 }
 
 // A pooled connection that was idle for too long is not used.
@@ -253,7 +253,7 @@ func TestIdleConnectionsExpire(t *testing.T) {
 		_, _, err := a.Call(callTime(t), b.Addr().String(), echo, nil)
 		require.NoError(t, err)
 	}
-	require.Equal(t, 1, a.pools.of(b.Addr().String(), 1).idleCount())
+	require.Equal(t, 1, a.pools.poolFor(b.Addr().String(), 1).idleCount())
 }
 
 func TestInboundIsCapped(t *testing.T) {
@@ -263,7 +263,7 @@ func TestInboundIsCapped(t *testing.T) {
 	c := open(t, Config{}, clusterA)
 	_, _, err = c.Call(callTime(t), b.Addr().String(), echo, nil)
 	require.False(t, sent(t, err))
-	a.pools.drop()
+	a.pools.closeIdle()
 	require.Eventually(t, func() bool {
 		_, _, err = c.Call(callTime(t), b.Addr().String(), echo, nil)
 		return err == nil
@@ -352,9 +352,9 @@ func TestHandshakeRoundTrip(t *testing.T) {
 	got, err := readHello(&b)
 	require.NoError(t, err)
 	require.Equal(t, h, got)
-	a := helloAnswer{version: 1, code: command.CodeNotReady, cluster: clusterB, message: "later"}
-	require.NoError(t, writeAnswer(&b, a))
-	back, err := readAnswer(&b)
+	a := helloResponse{version: 1, code: command.CodeNotReady, cluster: clusterB, message: "later"}
+	require.NoError(t, writeHelloResponse(&b, a))
+	back, err := readHelloResponse(&b)
 	require.NoError(t, err)
 	require.Equal(t, a, back)
 	require.Error(t, writeHello(&b, hello{from: strings.Repeat("x", 256)}))
@@ -368,7 +368,7 @@ func FuzzFrames(f *testing.F) {
 		}
 		_, _, _ = readReply(bytes.NewReader(b), 1<<16)
 		_, _ = readHello(bytes.NewReader(b))
-		_, _ = readAnswer(bytes.NewReader(b))
+		_, _ = readHelloResponse(bytes.NewReader(b))
 	})
 }
 

@@ -14,24 +14,27 @@ type Security struct{ Key, Certificates bool }
 
 // Proof holds the facts that the connection of a joining node has proved.
 type Proof struct {
-	// Self tells that the node is already the member that it says it is.
+	// Self is set if the node is already the member that it claims to be.
 	Self bool `json:"self,omitempty"`
-	// Listed tells that its certificate is for a host that the member knows, or has a configured name.
+	// Listed is set if the node's certificate is for a host that the contacted member knows, or has a
+	// configured name.
 	Listed bool `json:"listed,omitempty"`
-	// Covers are the addresses of members, and its own, that its certificate is for.
+	// Covers lists the addresses, of the members and of the node itself, for which the node's certificate is
+	// valid.
 	Covers []string `json:"covers,omitempty"`
 }
 
-// Node is a node that asks.
+// Node is a node that asks to join or to change its address.
 type Node struct {
 	Name, Address string
 	HasToken      bool
 	Proof         Proof
 }
 
-// Join returns why a node may not become a member, and whether a join token has to be used for it. It may
-// while a cluster with a key forms, with a join token, or with a listed certificate for its own address and
-// for those of the incarnations that it replaces. Without a key or certificates, any node may.
+// Join returns why a node may not become a member, and whether it must spend a join token. replaces lists the
+// addresses of its earlier incarnations. A node may join while a cluster with a key is forming, with a join
+// token, or with a listed certificate for its own address and all of replaces. Without a key or certificates,
+// any node may join.
 func (s Security) Join(n Node, replaces []string, forming bool) (useToken bool, err *command.Error) {
 	all := append(slices.Clone(replaces), n.Address)
 	isFor := n.Proof.Listed && !slices.ContainsFunc(all, func(a string) bool { return !slices.Contains(n.Proof.Covers, a) })
@@ -50,8 +53,8 @@ func (s Security) Join(n Node, replaces []string, forming bool) (useToken bool, 
 	return false, command.Errorf(command.CodeAccessDenied, "a new member needs a certificate that matches --cluster-tls-names, or a join token")
 }
 
-// Move returns why a member may not be at another address from now on, and whether a join token has to be
-// used for it.
+// Move returns why a member may not move to a new address, and whether it must spend a join token for the
+// move.
 func (s Security) Move(n Node) (useToken bool, err *command.Error) {
 	if s == (Security{}) {
 		return false, nil
@@ -66,7 +69,8 @@ func (s Security) Move(n Node) (useToken bool, err *command.Error) {
 		"give it one from 'dapple tls node %[1]s', or a join token from 'dapple join-token'", n.Name, n.Address)
 }
 
-// Certificate returns why a node cannot act as a member at its address: its certificate must be for it.
+// Certificate returns an error if the cluster uses certificates, and the node's certificate is not valid for
+// its address.
 func (s Security) Certificate(n Node) *command.Error {
 	if !s.Certificates || slices.Contains(n.Proof.Covers, n.Address) {
 		return nil
@@ -74,7 +78,8 @@ func (s Security) Certificate(n Node) *command.Error {
 	return command.Errorf(command.CodeAccessDenied, "the certificate is not for %s and does not match --cluster-tls-names, which a join token does not replace", n.Address)
 }
 
-// WhyNotYet says, after the name of a member, why it did not let this node in.
+// WhyNotYet describes the error of a join request, as the rest of a sentence that begins with the contacted
+// member's name.
 func WhyNotYet(err error) string {
 	var refused *command.Error
 	switch {
@@ -93,7 +98,8 @@ func WhyNotYet(err error) string {
 	}
 }
 
-// Removed tells a node why it may never be a member again as it is.
+// Removed returns the message for a node that was removed or replaced, and so cannot rejoin with its data
+// folder.
 func Removed(name, serverID string, replaced bool) string {
 	if replaced {
 		return fmt.Sprintf("%s was replaced by a later incarnation of node %s; this data folder is of no more use", serverID, name)

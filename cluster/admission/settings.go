@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// Digests returns settings as members tell them to each other, without their values.
+// Digests returns a short digest of each setting, so that members can compare settings without revealing
+// them.
 func Digests(settings map[string]string) map[string]string {
 	all := make(map[string]string, len(settings))
 	for name, value := range settings {

@@ -1,4 +1,4 @@
-// Package alarm keeps the faults of members that need an operator.
+// Package alarm tracks the faults of members that need an operator's attention.
 package alarm
 
 import (
@@ -11,36 +11,39 @@ import (
 
 // Reasons of an alarm. Each is a label of dapple_cluster_alarms.
 const (
-	// Replication is a member that answers but takes no entries, although some wait for it.
+	// Replication is raised for a member that responds, but accepts none of the pending entries.
 	Replication = "replication_stalled"
-	// Disk is a member whose data folder is on a file system that is nearly full.
+	// Disk is raised for a member whose data folder is on a nearly full file system.
 	Disk = "disk_low"
-	// Diverged is a member that has stopped because it has entries that the cluster has lost.
+	// Diverged is raised for a member that has stopped because it has entries that the cluster has lost.
 	Diverged = "diverged"
-	// RolledBack is a member that has less than it had acknowledged: its folder is an older copy.
+	// RolledBack is raised for a member that lacks entries that it had acknowledged: its folder is an older
+	// copy.
 	RolledBack = "rolled_back"
-	// Clock is a member whose clock differs from those of most others.
+	// Clock is raised for a member whose clock differs from the clocks of most other members.
 	Clock = "clock_differs"
-	// Backup is a leader that cannot make the scheduled backups.
+	// Backup is raised for a leader that cannot make the scheduled backups.
 	Backup = "backup_failed"
-	// Archive is a leader that cannot archive the log in time.
+	// Archive is raised for a leader that cannot archive the log in time.
 	Archive = "archive_behind"
-	// State is a member whose state differs from that of a majority of the voters, or all members
-	// where none agrees.
+	// State is raised for a member whose state differs from that of a majority of the voters, or for all
+	// members if no majority agrees.
 	State = "state_differs"
-	// Settings is a member whose settings differ from the leader's, though they must be equal.
+	// Settings is raised for a member whose shared settings differ from the leader's.
 	Settings = "settings_differ"
-	// ClockJump is a node whose clock has jumped, and that has no other voter to confirm the new time.
+	// ClockJump is raised for a node whose clock has jumped, and that has no other voter to confirm the new
+	// time.
 	ClockJump = "clock_jumped"
-	// LogTime is a leader whose log has a time that is ahead of the clocks.
+	// LogTime is raised for a leader whose log time is ahead of the clocks.
 	LogTime = "log_time_ahead"
-	// OtherCluster is a node that shares addresses with another cluster.
+	// OtherCluster is raised for a node that shares addresses with another cluster.
 	OtherCluster = "other_cluster"
-	// LeaderUnreachable is a member that hears the leader but cannot dial it.
+	// LeaderUnreachable is raised for a member that receives the leader's heartbeats, but cannot dial the
+	// leader.
 	LeaderUnreachable = "leader_unreachable"
 )
 
-// Reasons are all of them, for the metric.
+// Reasons lists all reasons of alarms, for the labels of the metric.
 var Reasons = []string{
 	State, Replication, Disk, Diverged, RolledBack, Clock, Backup, Archive, Settings, ClockJump, LogTime, OtherCluster, LeaderUnreachable,
 }
@@ -64,7 +67,7 @@ type Alarm struct {
 	Since   time.Time `json:"since"`
 }
 
-func (a *List) find(reason, member string) int {
+func (a *List) indexOf(reason, member string) int {
 	return slices.IndexFunc(a.all, func(x Alarm) bool { return x.Reason == reason && x.Member == member })
 }
 
@@ -72,7 +75,7 @@ func (a *List) find(reason, member string) int {
 func (a *List) Raise(reason, member, message string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if i := a.find(reason, member); i >= 0 {
+	if i := a.indexOf(reason, member); i >= 0 {
 		a.all[i].Message = message
 		return
 	}
@@ -84,7 +87,7 @@ func (a *List) Raise(reason, member, message string) {
 func (a *List) Clear(reason, member string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if i := a.find(reason, member); i >= 0 {
+	if i := a.indexOf(reason, member); i >= 0 {
 		a.all = slices.Delete(a.all, i, i+1)
 		a.log.Info("alarm is over", "reason", reason, "member", member)
 	}
@@ -130,7 +133,7 @@ func (a *List) Count(reason string) (members int) {
 	return members
 }
 
-// Merge returns the first list and what only the second has.
+// Merge returns the alarms of the first list, followed by those that only the second list has.
 func Merge(first, second []Alarm) []Alarm {
 	all := slices.Clone(first)
 	for _, x := range second {

@@ -8,9 +8,10 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// skipHeld takes from a request what the state holds and the log does not. Raft v1.7.3 would look for that in the log and
-// refuse the request, and the leader would send the same snapshot again and again.
-func (c *Core) skipHeld(q *raft.AppendEntriesRequest) {
+// skipAppliedEntries removes the entries from a leader's request that are in the state but no longer in the
+// log. Raft v1.7.3 would look for them in the log and refuse the request, so the leader would send the same
+// snapshot forever.
+func (c *Core) skipAppliedEntries(q *raft.AppendEntriesRequest) {
 	held := c.Config.Machine.AppliedIndex()
 	if q.PrevLogEntry == 0 || q.PrevLogEntry > held {
 		return

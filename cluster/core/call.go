@@ -18,10 +18,10 @@ const (
 	ProbeTime = 500 * time.Millisecond
 )
 
-// Ask makes a call with JSON in both directions to whichever node is at an address. It allows for the
-// longest supported round trip. With another code than CodeOK, to is left unchanged.
+// Ask calls whichever node is at an address. It sends from as JSON, and decodes the response into to if the
+// code is CodeOK. Its time limit allows for the longest supported round trip.
 func (c *Core) Ask(ctx context.Context, address string, method byte, from, to any) (command.Code, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.scaled(AskTime)+callTrips*addressbook.LongestRoundTrip)
+	ctx, cancel := context.WithTimeout(ctx, c.scaleTimeout(AskTime)+callTrips*addressbook.LongestRoundTrip)
 	defer cancel()
 	return c.AskLong(ctx, address, method, from, to)
 }
@@ -50,7 +50,7 @@ func (c *Core) askServer(ctx context.Context, id, address string, method byte, f
 	return code, nil
 }
 
-// Answer encodes the answer of a small call.
+// Answer encodes a value as the JSON response of an internal call.
 func Answer(v any) (command.Code, []byte) {
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -59,27 +59,27 @@ func Answer(v any) (command.Code, []byte) {
 	return command.CodeOK, b
 }
 
-// ErrWire is the error of a call, or an answer, that cannot be read.
+// ErrWire is the error for an internal request or response that cannot be decoded.
 var ErrWire = errors.New("malformed internal call")
 
 // Numbers of the internal calls. They are only ever appended.
 const (
-	MethodHello     = 1  // who are you, and have you a cluster
-	MethodPledge    = 2  // let me form the cluster
-	MethodJoin      = 3  // take me in, or know my address
-	MethodPropose   = 4  // put these commands into the log
-	MethodPoll      = 5  // how far are you
-	MethodCommit    = 6  // what is committed
-	MethodStatus    = 7  // what do you know of the members
-	MethodConfirm   = 8  // what is your term
-	MethodReadIndex = 9  // do you lead, and what is committed
-	MethodNotice    = 10 // I stop, or I have started
-	MethodRecall    = 11 // what do you remember of me
-	MethodChange    = 12 // change the membership
-	MethodLearner   = 13 // stay a learner, or do not
+	MethodHello     = 1  // returns a node's name and cluster
+	MethodPledge    = 2  // asks a node to let the caller form the cluster
+	MethodJoin      = 3  // adds the caller as a member, or updates its address
+	MethodPropose   = 4  // appends commands to the log
+	MethodPoll      = 5  // returns a member's progress and health
+	MethodCommit    = 6  // returns the leader's commit index
+	MethodStatus    = 7  // returns the leader's status
+	MethodConfirm   = 8  // returns a voter's term
+	MethodReadIndex = 9  // returns the commit index of a confirmed leader
+	MethodNotice    = 10 // announces that the caller stops or has started
+	MethodRecall    = 11 // returns the progress that the caller had acknowledged
+	MethodChange    = 12 // changes the membership
+	MethodLearner   = 13 // tells a member whether it must stay a learner
 	MethodTraced    = 14 // MethodPropose with the traces that the commands belong to
-	MethodTime      = 15 // what do your clocks show; also before a node is a member
-	MethodLocate    = 16 // I am here; who are you, and where are the others
+	MethodTime      = 15 // returns a node's clocks, even before it is a member
+	MethodLocate    = 16 // exchanges the addresses of members
 )
 
 // Bounded adds the default deadline to ctx if it has none.

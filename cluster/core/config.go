@@ -24,10 +24,11 @@ import (
 // StateMachine is the state machine as this package uses it. All methods except Apply, ApplyBatch,
 // Snapshot and Restore must be safe for concurrent use.
 type StateMachine interface {
-	// ApplyBatch and Apply answer a command entry with []command.Result, one per command in the
-	// order of the entry, or with an error once the state machine has failed.
+	// ApplyBatch and Apply return a []command.Result for a command entry, with one result per command in the
+	// order of the entry. Once the state machine has failed, they return an error instead.
 	raft.BatchingFSM
-	// Snapshots lists what is durable without the log; empty for an empty state machine.
+	// Snapshots lists the position up to which the state is durable without the log. The list is empty for an
+	// empty state.
 	Snapshots() raft.SnapshotStore
 	// AppliedIndex is the log index up to which commands have taken effect.
 	AppliedIndex() uint64
@@ -54,8 +55,7 @@ type Digests interface {
 	LatestDigest() (index uint64, digest string)
 	// DigestAt returns the digest at an index, while it is kept.
 	DigestAt(index uint64) (digest string, found bool)
-	// Disown stops the state machine for good, because its state is not that of the cluster: it
-	// applies nothing more.
+	// Disown stops the state machine permanently, because its state differs from the cluster's.
 	Disown(err error)
 }
 
@@ -76,7 +76,8 @@ type Config struct {
 	Learner bool
 	// PreferredLeaders are the names of the nodes to which the leadership returns, in any order.
 	PreferredLeaders []string
-	// Settings are digests of the settings that must be equal on all nodes, by name: the leader compares them.
+	// Settings holds the values of the settings that must be equal on all nodes, by name. The leader compares
+	// their digests.
 	Settings map[string]string
 	// Machine is the state machine; the caller closes it after Shutdown.
 	Machine StateMachine
@@ -87,24 +88,25 @@ type Config struct {
 	Digests Digests
 	// Rules returns the rules by which the leader changes the membership; nil is voters.Defaults.
 	Rules func() voters.Rules
-	// Replaced reports whether this cluster was recovered from a member of that one and has taken its
-	// place. Members of that one are refused and stop. Nil is never.
+	// Replaced reports whether this cluster was recovered from the cluster with that id. Members of the old
+	// cluster are then refused, and stop. Nil always means no.
 	Replaced func(clusterID [16]byte) bool
 	Logger   *slog.Logger
-	// Tracer records what the commands of traced requests wait for; nil records nothing.
+	// Tracer records the stages that the commands of traced requests pass through. Nil records nothing.
 	Tracer trace.Tracer
 	// Now is the clock that dates entries and that members compare; nil is time.Now. Timeouts do not use it.
 	Now func() time.Time
-	// MayJournal reports whether small appends may go to the journal in front of the log; nil is never.
+	// MayJournal reports whether small appends may go to the journal in front of the log. Nil disables the
+	// journal.
 	MayJournal func() bool
 	Port
 	Joining
 	Timing
 	Limits
 
-	RefuseAppend func() error                                                 // of tests: makes appends to the log fail
-	BeforeSync   func()                                                       // of tests: delays each sync of Raft's store
-	WrapPipeline func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline // of tests: may replace a pipeline
+	RefuseAppend func() error                                                 // in tests, makes appends to the log fail
+	BeforeSync   func()                                                       // in tests, delays each sync of Raft's store
+	WrapPipeline func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline // in tests, may replace a pipeline
 }
 
 // Port configures the address at which other nodes reach this one, and the authentication between nodes.
@@ -135,17 +137,17 @@ type Joining struct {
 	Join []string
 	// BootstrapExpect is the number of nodes that must take part in forming a cluster. It must be the same
 	// on every node, and more than half of the distinct addresses of Join and this node. It may be more
-	// than all of them, if not every node is told of all others. 0 means all of them, and is refused if
+	// than all of them, if not every node lists all others. 0 means all of them, and is refused if
 	// Join has a name for several nodes.
 	BootstrapExpect int
-	// Genesis returns the first command of a cluster that this node forms. If it is nil or returns
-	// an error, the node does not form one.
+	// Genesis returns the first command of a cluster that this node forms. If it is nil or returns an error,
+	// the node forms no cluster.
 	Genesis func(clusterID [16]byte) (*command.Genesis, error)
 	// JoinToken returns the token with which this node asks to join, or "". It is called at each
 	// attempt.
 	JoinToken func() (string, error)
-	// CheckJoinToken returns an error if the token with that digest does not let a server join. The
-	// leader calls it. If it is nil, no token does.
+	// CheckJoinToken returns an error if the token with that digest does not admit a server. The leader calls
+	// it. If it is nil, all tokens are refused.
 	CheckJoinToken func(digest [32]byte, serverID string) error
 }
 
@@ -158,15 +160,15 @@ type Timing struct {
 
 	WriteLogFirst bool `name:"write-log-first" help:"As leader, write new log entries to disk before sending them to the followers, instead of at the same time."`
 
-	Commit     time.Duration `kong:"-" default:"10ms"` // a follower learns of a commit that nothing follows after this long, to twice of it
-	RPCTimeout time.Duration `kong:"-" default:"5s"`   // one of Raft's calls between nodes, by 256 KiB for a snapshot
+	Commit     time.Duration `kong:"-" default:"10ms"` // on an idle cluster, followers learn of a commit after one to two times this
+	RPCTimeout time.Duration `kong:"-" default:"5s"`   // limit of one Raft call, or of each 256 KiB of a snapshot
 
 	ProposeTimeout time.Duration `kong:"-" default:"10s"`   // deadline of a proposal that has none
-	ForwardTimeout time.Duration `kong:"-" default:"5s"`    // one call that brings commands to the leader
+	ForwardTimeout time.Duration `kong:"-" default:"5s"`    // limit of one call that forwards commands to the leader
 	PollInterval   time.Duration `kong:"-" default:"500ms"` // how often the leader polls every member, twice as long while none joins
-	RecallTime     time.Duration `kong:"-" default:"3s"`    // how long a start waits at most for what the others remember of this node
-	SilentAfter    time.Duration `kong:"-" default:"3s"`    // a leader whose write of the log takes longer falls silent, so that the others elect another
-	ApplyLimit     time.Duration `kong:"-" default:"30s"`   // a leader whose state machine takes longer over a batch of entries does so too
+	RecallTime     time.Duration `kong:"-" default:"3s"`    // maximum wait of a starting node for the responses to MethodRecall
+	SilentAfter    time.Duration `kong:"-" default:"3s"`    // a leader whose write of the log takes longer stops its heartbeats, so that another is elected
+	ApplyLimit     time.Duration `kong:"-" default:"30s"`   // a leader that takes longer to apply a batch stops its heartbeats
 	StallLimit     time.Duration `kong:"-" default:"10s"`   // a write of the log that takes longer is a failure of the node
 	PledgeTime     time.Duration `kong:"-" default:"10s"`   // how long a pledge to let another node form the cluster holds
 
@@ -181,19 +183,21 @@ type Limits struct {
 	LogBytes int `name:"log-bytes" help:"Approximate size at which Raft's log is truncated, in bytes; 0 is the built-in default, 64 MiB."`
 	// MinFreeDisk is 0 for auto, and negative to disable the check.
 	MinFreeDisk int64 `name:"min-free-disk" type:"free-disk" default:"auto" help:"Refuse writes that need space if the data folder's file system has less free space than this, in bytes. auto is 5 % of the file system, at most 1 GiB; 0 disables this."`
-	// FreeDisk returns what the file system of DataDir has; nil asks the operating system.
+	// FreeDisk returns the space on the file system of DataDir. If it is nil, the node asks the operating
+	// system.
 	FreeDisk func() (health.Space, error) `kong:"-"`
 	// Reserve holds space on the disk of DataDir for when it is full; nil holds none.
 	Reserve *health.Reserve `kong:"-"`
 
-	// KeptEntries, in tests, is how many entries stay behind a snapshot; 0 derives that from LogBytes.
+	// KeptEntries is, in tests, the number of entries that the log keeps before a snapshot. 0 derives it from
+	// LogBytes.
 	KeptEntries uint64 `kong:"-"`
 
-	QueueCommands    int `kong:"-" default:"8192"`     // commands proposed and not answered yet
-	QueueBytes       int `kong:"-" default:"67108864"` // bytes of them
+	QueueCommands    int `kong:"-" default:"8192"`     // maximum number of pending commands
+	QueueBytes       int `kong:"-" default:"67108864"` // maximum size of the pending commands
 	GroupCommands    int `kong:"-" default:"512"`      // commands in one log entry, or in one call to the leader
 	GroupBytes       int `kong:"-" default:"262144"`   // bytes in one log entry before compression, unless one command has more
-	GroupsInFlight   int `kong:"-" default:"2"`        // entries that the leader has in work at a time
+	GroupsInFlight   int `kong:"-" default:"2"`        // entries that the leader has in flight at a time
 	ForwardsInFlight int `kong:"-" default:"4"`        // calls with commands to the leader at a time
 	MaxCommand       int `kong:"-" default:"8388608"`  // bytes of one command's payload
 }
@@ -240,7 +244,7 @@ func (c *Config) raftConfig(id raft.ServerID, logger hclog.Logger) *raft.Config 
 	r.MaxAppendEntries = replication.RaftEntries
 	r.BatchApplyCh = true
 	r.NoSnapshotRestoreOnStart = true // the state machine is on disk already
-	r.ShutdownOnRemove = false        // a removed node asks why it hears no leader, and ends with the answer
+	r.ShutdownOnRemove = false        // a removed node asks why it hears no leader, and ends with the response
 	r.SnapshotInterval = c.SnapshotInterval
 	r.NoLegacyTelemetry = true
 	r.Logger = logger

@@ -22,11 +22,11 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// Core is safe for concurrent use.
+// Core holds the parts of a node that all packages of the cluster share. It is safe for concurrent use.
 type Core struct {
 	Life
 	Config     Config
-	Run        string // names this process: two may have copies of one folder
+	Run        string // a random id of this process, which tells two copies of one folder apart
 	Transport  *transport.Transport
 	Store      *raftlog.Store // Raft owns it while it runs
 	Memory     *nodefile.Memory
@@ -45,15 +45,15 @@ type Core struct {
 	applying atomic.Int64 // when the state machine began with its batch, in nanoseconds; 0 between batches
 	replayed uint64       // the state's index when Raft started
 	appends  prometheus.Histogram
-	tuning   sync.Mutex // of the bounds of Raft's log
+	tuning   sync.Mutex // guards changes of the log's size limits
 
 	failedWrites prometheus.Counter
-	repeats      logging.Repeats // of the messages about them
+	repeats      logging.Repeats // limits the messages about failed writes
 
-	saving   sync.Mutex // one change of the identity at a time; it may wait for the disk
-	mu       sync.Mutex
-	identity nodefile.Identity
-	phase    string // what keeps the node from taking part, "" for nothing
+	identityWrite sync.Mutex // one change of the identity at a time; it may wait for the disk
+	mu            sync.Mutex
+	identity      nodefile.Identity
+	phase         string // see Phase
 }
 
 // New returns a node that has opened nothing yet.
@@ -63,7 +63,7 @@ func New(cfg Config) *Core {
 		Config: cfg, Run: rand.Text(), Progress: replication.NewProgress(), Alarms: alarm.NewList(cfg.Logger),
 		Addresses: addressbook.New(), appends: newAppends(), failedWrites: newFailedWrites(), phase: "starting",
 	}
-	c.begin(cfg.Logger)
+	c.startLife(cfg.Logger)
 	c.Leadership.init(c.Ctx)
 	return c
 }

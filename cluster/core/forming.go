@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 )
 
-// FirstVoters returns how many voters a new cluster waits for, 0 if it has had them.
+// FirstVoters returns the number of voters that a new cluster waits for, or 0 once the cluster has formed.
 func (c *Core) FirstVoters() int {
 	m := c.Identity()
 	return max(m.Forming, m.JoinedForming)
@@ -30,13 +30,13 @@ func (c *Core) CheckFormed(epoch context.Context) {
 	c.Leadership.MarkProgress(epoch, true, true)
 }
 
-// FormingMessage says why a new cluster takes no writes yet.
+// FormingMessage says why a new cluster accepts no writes yet.
 func (c *Core) FormingMessage() string {
 	return fmt.Sprintf("forming: %d of %d voters", c.Voters(), c.Identity().Forming)
 }
 
-// NoteFormed notes that the cluster has had all the voters that it was to be formed of. A follower
-// has to know too: it may lead once fewer are left. A leader opens the cluster as well (CheckFormed).
+// NoteFormed records that the cluster has reached its expected number of voters. Followers record it too,
+// because one may become the leader when fewer voters are left. The leader also calls CheckFormed.
 func (c *Core) NoteFormed() error {
 	leading := c.Leadership.Get().Leading
 	if c.FirstVoters() == 0 || c.IsForming() {

@@ -5,7 +5,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Identity returns who this node is.
+// Identity returns this node's name, incarnation and cluster.
 func (c *Core) Identity() nodefile.Identity {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -14,8 +14,8 @@ func (c *Core) Identity() nodefile.Identity {
 
 // UpdateIdentity changes the node's identity, durably before it returns.
 func (c *Core) UpdateIdentity(change func(*nodefile.Identity)) error {
-	c.saving.Lock()
-	defer c.saving.Unlock()
+	c.identityWrite.Lock()
+	defer c.identityWrite.Unlock()
 	before := c.Identity()
 	next := before
 	change(&next)
@@ -34,14 +34,15 @@ func (c *Core) UpdateIdentity(change func(*nodefile.Identity)) error {
 // ServerID returns the id that Raft knows this node by.
 func (c *Core) ServerID() string { return c.Identity().ServerID() }
 
-// Phase returns what keeps the node from taking part, "" for nothing.
+// Phase describes the step that this node must finish before it takes part in the cluster, or returns "" if
+// it takes part.
 func (c *Core) Phase() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.phase
 }
 
-// SetPhase records what keeps the node from taking part, "" for nothing, and reports whether that is news.
+// SetPhase sets the text that Phase returns, and reports whether the text has changed.
 func (c *Core) SetPhase(phase string) (news bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -49,7 +50,7 @@ func (c *Core) SetPhase(phase string) (news bool) {
 	return news
 }
 
-// Absent returns why this node takes no part in its cluster, nil if it does.
+// Absent returns why this node does not take part in its cluster, or nil if it does.
 func (c *Core) Absent() *command.Error {
 	if err := c.Gone(); err != nil {
 		return err

@@ -15,8 +15,8 @@ import (
 type View struct {
 	Term       uint64
 	Leading    bool // Raft says that this node leads
-	Ready      bool // and what earlier terms committed is applied
-	Open       bool // and commands of the catalogue are taken: not while the cluster forms
+	Ready      bool // this leader has applied all entries of earlier terms
+	Open       bool // this leader accepts clients' commands, because the cluster has formed
 	LeaderID   string
 	LeaderAddr string
 	LastLeader string    // the last leader that was known, LeaderID if there is one
@@ -27,9 +27,9 @@ type View struct {
 	Changed chan struct{}
 }
 
-// Leadership keeps the latest view.
+// Leadership holds the latest View. It is safe for concurrent use.
 type Leadership struct {
-	Known atomic.Bool // a leader has been, since the start
+	Known atomic.Bool // set once this process has known a leader
 
 	mu        sync.Mutex
 	latest    View
@@ -49,23 +49,24 @@ func (v *Leadership) Get() View {
 	return v.latest
 }
 
-// Confirm records that this node surely led.
+// Confirm records that a majority of the voters has confirmed this node as the leader.
 func (v *Leadership) Confirm(c Confirmation) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.confirmed = c
 }
 
-// LastConfirmed returns when this node last surely led in a term, false for never.
+// LastConfirmed returns the last confirmation of this node as the leader of a term, or false if there was
+// none.
 func (v *Leadership) LastConfirmed(term uint64) (c Confirmation, ever bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.confirmed, v.confirmed.Term == term && !v.confirmed.At.IsZero()
 }
 
-// observe updates the view from Raft. It reports whether the term, the leader or this node's own
+// updateView updates the view from Raft. It reports whether the term, the leader or this node's own
 // role has changed.
-func (v *Leadership) observe(ctx context.Context, term uint64, leading bool, id raft.ServerID, address raft.ServerAddress, heard time.Time) (View, bool) {
+func (v *Leadership) updateView(ctx context.Context, term uint64, leading bool, id raft.ServerID, address raft.ServerAddress, heard time.Time) (View, bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	l := &v.latest
@@ -83,11 +84,11 @@ func (v *Leadership) observe(ctx context.Context, term uint64, leading bool, id 
 		v.cancel()
 		next.Epoch, v.cancel = context.WithCancel(ctx)
 	}
-	v.replace(next)
+	v.publishView(next)
 	return v.latest, !sameLead
 }
 
-// MarkProgress records how far this leader's term has come. It does nothing once the term is over.
+// MarkProgress sets Ready and Open in the view of this leader's term. It does nothing once the term is over.
 func (v *Leadership) MarkProgress(epoch context.Context, ready, open bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -96,17 +97,17 @@ func (v *Leadership) MarkProgress(epoch context.Context, ready, open bool) {
 	}
 	next := v.latest
 	next.Ready, next.Open = ready, open
-	v.replace(next)
+	v.publishView(next)
 }
 
-// WakeAll makes everyone who waits for a change look again.
+// WakeAll closes Changed of the latest view, so that all waiting goroutines check their conditions again.
 func (v *Leadership) WakeAll() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.replace(v.latest)
+	v.publishView(v.latest)
 }
 
-func (v *Leadership) replace(next View) {
+func (v *Leadership) publishView(next View) {
 	close(v.latest.Changed)
 	next.Changed = make(chan struct{})
 	v.latest = next
@@ -118,8 +119,8 @@ func (v *Leadership) stop() {
 	v.cancel()
 }
 
-// WatchRaft turns what Raft observes into views, and calls lead, with its epoch, for each leadership of this
-// node.
+// WatchRaft updates the view from Raft's events until the node ends. Each time that this node becomes the
+// leader, WatchRaft starts lead with a context that ends with that leadership.
 func (c *Core) WatchRaft(lead func(epoch context.Context)) {
 	r := c.Raft()
 	events := make(chan raft.Observation, 16)
@@ -133,10 +134,10 @@ func (c *Core) WatchRaft(lead func(epoch context.Context)) {
 	r.RegisterObserver(observer)
 	defer r.DeregisterObserver(observer)
 	for {
-		// Events may be dropped when there are many, so each makes the whole state be read again.
+		// Events may be dropped when there are many, so read Raft's whole state after each.
 		address, id := r.LeaderWithID()
 		heard := c.LastHeard(c.Leadership.Get())
-		v, changed := c.Leadership.observe(c.Ctx, r.CurrentTerm(), r.State() == raft.Leader, id, address, heard)
+		v, changed := c.Leadership.updateView(c.Ctx, r.CurrentTerm(), r.State() == raft.Leader, id, address, heard)
 		if changed {
 			r.trans.Notify() // a leader that has stepped down has nothing more to say
 			c.Log.Info("leadership", "term", v.Term, "leader", v.LeaderID, "leading", v.Leading)
@@ -186,14 +187,15 @@ func (c *Core) LastHeard(v View) time.Time {
 	}
 }
 
-// Confirmation is a moment at which this node surely led.
+// Confirmation records a moment at which this node was certainly the leader.
 type Confirmation struct {
 	Term  uint64
 	At    time.Time // before any voter was asked
-	Index uint64    // what was committed then
+	Index uint64    // the commit index at that time
 }
 
-// LacksLeader waits for d and reports whether no leader was known all that time. It returns as soon as one is.
+// LacksLeader waits for d, and returns true if no leader was known during that time. It returns false as soon
+// as one is known.
 func (c *Core) LacksLeader(d time.Duration) bool {
 	for end := time.Now().Add(d); c.Ctx.Err() == nil; {
 		v, left := c.Leadership.Get(), time.Until(end)

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// DurableIndex returns the index up to which the state holds everything without the log, 0 for none.
+// DurableIndex returns the index up to which the state is durable without the log, or 0 for an empty state.
 func (c *Core) DurableIndex() (uint64, error) {
 	list, err := c.Config.Machine.Snapshots().List()
 	if err != nil || len(list) == 0 {
@@ -21,9 +21,9 @@ func (c *Core) DurableIndex() (uint64, error) {
 	return list[0].Index, nil
 }
 
-// checkLog refuses a log that has lost entries: before those that the state holds, after them, or what this node
-// knew to be committed. It verifies what Raft is about to read and apply. The rest of the log, which only other
-// members may need, is verified in the background.
+// checkLog returns an error if the log has a gap after the state, or lacks entries that this node knew to be
+// committed. It verifies the entries that Raft is about to apply. It verifies older entries, which only other
+// members may need, in the background.
 func (c *Core) checkLog() error {
 	durable, err := c.DurableIndex()
 	if err != nil {
@@ -60,8 +60,8 @@ func (c *Core) guardLog(low, last uint64) error {
 	if err := c.Store.GetLog(at, &l); err != nil {
 		return err
 	}
-	// A tail that was never committed may lie below a snapshot that came later: of another term
-	// than what was applied there.
+	// Entries that were never committed may lie before a snapshot that came later. They then have
+	// another term than the applied entries, and may be dropped.
 	if c.Config.Machine.Contradicts(at, l.Term) || (at == remembered.Index && l.Term != remembered.Term) {
 		return nil
 	}
@@ -71,49 +71,50 @@ func (c *Core) guardLog(low, last uint64) error {
 	return err
 }
 
-// Raft v1.7.3 sends snapshot after snapshot, without a pause, to a node that refuses what follows them.
+// Raft v1.7.3 sends snapshot after snapshot, without a pause, to a node that refuses the entries after them.
 const (
 	freeInstalls = 2                      // installed at once
 	mostInstalls = 8                      // after these the node stops
 	installPause = 200 * time.Millisecond // before the next one, doubled for each that follows
 )
 
-// installs is the state machine as Raft sees it: it fits the log to each snapshot, and counts the snapshots in a row
-// that end within the log.
-type installs struct {
+// raftMachine is the state machine as Raft sees it. It trims the log after each installed snapshot, and
+// counts consecutive snapshots that end within the log.
+type raftMachine struct {
 	StateMachine
 	core  *Core
 	cache raft.LogStore // of the latest entries
 	trans *replication.Transport
 }
 
-// timedAnswer is the state machine's answer to an entry, with the time at which it began with the batch.
-type timedAnswer struct {
-	answer any
+// timedResult is the state machine's result for an entry, with the time at which apply began with the entry's
+// batch.
+type timedResult struct {
+	result any
 	begun  time.Time
 }
 
-// ApplyBatch implements raft.BatchingFSM. It notes when the state machine begins, which has no clock.
-func (m installs) ApplyBatch(entries []*raft.Log) []any {
+// ApplyBatch implements raft.BatchingFSM. It records when apply begins, because the state machine has no clock.
+func (m raftMachine) ApplyBatch(entries []*raft.Log) []any {
 	m.trans.Notify() // followers may apply these too
 	begun := time.Now()
 	m.core.applying.Store(begun.UnixNano())
 	defer m.core.applying.Store(0)
-	known := 0 // Raft starts from the durable part of the state, and passes what Replay has applied again
+	known := 0 // Raft starts from the durable part of the state, and passes the entries of Replay again
 	for known < len(entries) && entries[known].Index <= m.core.replayed {
 		known++
 	}
-	answers := make([]any, known, len(entries))
+	results := make([]any, known, len(entries))
 	if known < len(entries) {
-		answers = append(answers, m.StateMachine.ApplyBatch(entries[known:])...)
+		results = append(results, m.StateMachine.ApplyBatch(entries[known:])...)
 	}
-	for i, answer := range answers {
-		answers[i] = timedAnswer{answer, begun}
+	for i, result := range results {
+		results[i] = timedResult{result, begun}
 	}
-	return answers
+	return results
 }
 
-func (m installs) Restore(stream io.ReadCloser) error {
+func (m raftMachine) Restore(stream io.ReadCloser) error {
 	inRow := &m.core.Store.SnapshotsInRow
 	k := inRow.Load()
 	if k >= mostInstalls {

@@ -44,7 +44,7 @@ func TestLogMustFollowState(t *testing.T) {
 	memory, err := nodefile.LoadMemory(t.TempDir(), false)
 	require.NoError(t, err)
 	c := &Core{Store: openStore(t), Memory: memory}
-	c.begin(slog.New(slog.DiscardHandler))
+	c.startLife(slog.New(slog.DiscardHandler))
 	defer c.Tasks.Wait()
 	defer c.End()
 	check := func(held uint64) error {
@@ -74,10 +74,10 @@ func (r restoring) Position() (index, term uint64) { return r.index, 0 }
 // need any number of others, since the leader may cut its log during each install.
 func TestInstallsInARowAreBounded(t *testing.T) {
 	c := &Core{Store: openStore(t)}
-	c.begin(slog.New(slog.DiscardHandler))
+	c.startLife(slog.New(slog.DiscardHandler))
 	defer c.End()
 	c.Config.Machine = restoring{nil, 11}
-	slow := installs{c.Config.Machine, c, c.Store, nil}
+	slow := raftMachine{c.Config.Machine, c, c.Store, nil}
 	for range 3 * mostInstalls {
 		require.NoError(t, slow.Restore(nil))
 	}
@@ -85,7 +85,7 @@ func TestInstallsInARowAreBounded(t *testing.T) {
 		require.NoError(t, c.Store.StoreLog(&raft.Log{Index: i, Type: raft.LogNoop}))
 	}
 	c.Config.Machine = restoring{nil, 5}
-	m := installs{c.Config.Machine, c, c.Store, nil}
+	m := raftMachine{c.Config.Machine, c, c.Store, nil}
 	for range freeInstalls {
 		require.NoError(t, m.Restore(nil))
 	}

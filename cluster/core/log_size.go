@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 )
 
-// tuneLog sets the counts of entries that bound the log by its bytes.
+// tuneLog converts Config.LogBytes into Raft's limits, which count entries.
 func (c *Core) tuneLog() {
 	if !c.tuning.TryLock() {
 		return // the log is being cut for a new member
@@ -54,8 +54,8 @@ func (c *Core) CutLog() {
 	}
 }
 
-// replayBytes is the size of the log from which on a new node gets a snapshot: replaying the log takes many times as
-// long as copying the state (docs/operate/sizing.md).
+// replayBytes is the log size from which a new node gets a snapshot instead of the log. Replaying the log
+// takes many times as long as copying the state (docs/operate/sizing.md).
 const replayBytes = 4 << 20
 
 // joinTrailing is the number of entries that the log keeps before the snapshot that is taken for a new

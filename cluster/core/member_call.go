@@ -24,7 +24,7 @@ const (
 // CallMember makes a call to the member with a server id, wherever that member is now. Only ctx
 // bounds the call. No other server receives it. An error is a *transport.CallError.
 func (c *Core) CallMember(ctx context.Context, id string, method byte, body []byte) (command.Code, []byte, error) {
-	address, err := c.find(id)
+	address, err := c.dialAddress(id)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -41,24 +41,24 @@ func (c *Core) AskMember(ctx context.Context, id string, method byte, from, to a
 
 // AskMemberLong is AskMember, bounded by ctx alone.
 func (c *Core) AskMemberLong(ctx context.Context, id string, method byte, from, to any) (command.Code, error) {
-	address, err := c.find(id)
+	address, err := c.dialAddress(id)
 	if err != nil {
 		return 0, err
 	}
 	return c.askServer(ctx, id, address, method, from, to)
 }
 
-// find returns the address at which to dial a member.
-func (c *Core) find(id string) (string, error) {
-	address := c.Locate(id, c.listed(id))
+// dialAddress returns the address at which to dial a member.
+func (c *Core) dialAddress(id string) (string, error) {
+	address := c.Locate(id, c.listedAddress(id))
 	if address == "" {
 		return "", &transport.CallError{Address: NameOf(id), Err: errors.New("it is not a member")}
 	}
 	return address, nil
 }
 
-// listed is AddressOf, but also knows the leader of a new node that has no membership yet.
-func (c *Core) listed(id string) string {
+// listedAddress is AddressOf, but also knows the leader of a new node that has no membership yet.
+func (c *Core) listedAddress(id string) string {
 	if address := c.AddressOf(id); address != "" {
 		return address
 	}
@@ -77,22 +77,22 @@ func (c *Core) RoundTrip(id string) time.Duration { return c.Addresses.RoundTrip
 // TimeFor returns the time limit of a call to a member, given the limit on a LAN. The limit grows
 // with the heartbeat timeout, and allows for a dial over the member's distance.
 func (c *Core) TimeFor(id string, onLAN time.Duration) time.Duration {
-	return c.scaled(onLAN) + callTrips*c.Addresses.Distance(id)
+	return c.scaleTimeout(onLAN) + callTrips*c.Addresses.Distance(id)
 }
 
-// scaled stretches a time limit as much as the operator has stretched the heartbeat timeout.
-func (c *Core) scaled(limit time.Duration) time.Duration {
+// scaleTimeout stretches a time limit as much as the operator has stretched the heartbeat timeout.
+func (c *Core) scaleTimeout(limit time.Duration) time.Duration {
 	return time.Duration(float64(limit) * max(1, float64(c.Config.Heartbeat)/float64(usualHeartbeat)))
 }
 
-// hasMoved reports whether a member answers at another address.
+// hasMoved reports whether a member responds at another address.
 func (c *Core) hasMoved(id, address string) bool {
-	listed := c.listed(id)
+	listed := c.listedAddress(id)
 	return listed != "" && c.Addresses.Find(id, listed) != address && c.Addresses.Works(id, listed)
 }
 
-// observe enters the outcome of a dial or a call into the address book.
-func (c *Core) observe(o transport.Contact) {
+// recordContact enters the outcome of a dial or a call into the address book.
+func (c *Core) recordContact(o transport.Contact) {
 	dial := o.Method == 0
 	var refused *transport.Refusal
 	switch {
@@ -104,9 +104,9 @@ func (c *Core) observe(o transport.Contact) {
 	switch {
 	case o.ServerID == "":
 	case o.Err == nil:
-		c.Addresses.Worked(o.ServerID, c.listed(o.ServerID), o.Address)
+		c.Addresses.Worked(o.ServerID, c.listedAddress(o.ServerID), o.Address)
 	default:
-		c.Addresses.Failed(o.ServerID, c.listed(o.ServerID), o.Address, dial)
+		c.Addresses.Failed(o.ServerID, c.listedAddress(o.ServerID), o.Address, dial)
 	}
 }
 
@@ -115,8 +115,8 @@ func isCheap(method byte) bool {
 	return method == MethodPoll || method == MethodConfirm || method == MethodCommit || method == MethodLocate || method == MethodTime
 }
 
-// whoIs asks a member of an earlier version for its server id, which follows the term in its answer.
-func whoIs(call func(method byte) (command.Code, []byte, error)) (string, error) {
+// askServerID asks a member of an earlier version for its server id, which follows the term in its response.
+func askServerID(call func(method byte) (command.Code, []byte, error)) (string, error) {
 	code, body, err := call(MethodConfirm)
 	if err != nil {
 		return "", err

@@ -33,29 +33,31 @@ func (c *Core) Others() []raft.Server {
 // leadership.
 func (c *Core) Change(f raft.Future) error {
 	r := c.Raft()
-	if !r.enter() {
+	if !r.addPending() {
 		return command.Errorf(command.CodeNotReady, "the node is stopping")
 	}
 	defer r.pending.Done()
-	if err := r.wait(f); err != nil {
+	if err := r.awaitPending(f); err != nil {
 		return fmt.Errorf("membership: %w", err)
 	}
 	r.trans.Notify() // the commit, which the state machine does not hear of
 	return nil
 }
 
-// Alive reports whether the server with that id, not another incarnation, answers.
+// Alive reports whether a server responds under its own id. Another incarnation at its address does not
+// count.
 func (c *Core) Alive(ctx context.Context, s raft.Server) bool {
 	if string(s.ID) == c.ServerID() {
 		return true
 	}
-	_, answers := c.RunOf(ctx, string(s.ID), c.Locate(string(s.ID), string(s.Address)))
-	return answers
+	_, responds := c.RunOf(ctx, string(s.ID), c.Locate(string(s.ID), string(s.Address)))
+	return responds
 }
 
-// RunOf returns which process answers at an address as a server; "" is one of an earlier version.
-func (c *Core) RunOf(ctx context.Context, id, address string) (run string, answers bool) {
-	var a struct { // a part of the answer to a poll
+// RunOf asks the server with an id at an address for its Core.Run, and reports whether it has responded. The
+// run is "" for an earlier version.
+func (c *Core) RunOf(ctx context.Context, id, address string) (run string, responds bool) {
+	var a struct { // a part of the response to a poll
 		ServerID string `json:"server_id"`
 		Run      string `json:"run"`
 	}
@@ -95,7 +97,7 @@ func countVoters(servers []raft.Server) (voters int) {
 // Voters returns the number of voters.
 func (c *Core) Voters() int { return countVoters(c.Servers()) }
 
-// VotersThat returns how many voters there are, and how many of them are something.
+// VotersThat returns the number of voters, and the number of voters for whose id are returns true.
 func (c *Core) VotersThat(are func(id string) bool) (voters, those int) {
 	for _, s := range c.Servers() {
 		if s.Suffrage == raft.Voter {
@@ -119,7 +121,7 @@ func (c *Core) KnownServers() []raft.Server {
 // KnownVoters returns the number of voters in KnownServers, or 0 if it is not known.
 func (c *Core) KnownVoters() int { return countVoters(c.KnownServers()) }
 
-// AddressOf returns where the membership has a server, empty for none.
+// AddressOf returns the address that the membership lists for a server, or "" if the server is no member.
 func (c *Core) AddressOf(id string) string {
 	for _, s := range c.KnownServers() {
 		if s.ID == raft.ServerID(id) {
@@ -129,7 +131,7 @@ func (c *Core) AddressOf(id string) string {
 	return ""
 }
 
-// MembershipVersion names the present membership: it is another text after each change. Raft does
+// MembershipVersion returns a digest of the membership, which changes whenever the membership does. Raft does
 // not export the index of its configuration.
 func (c *Core) MembershipVersion() string {
 	digest := sha256.New()

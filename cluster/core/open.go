@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// Listen opens the port. It answers when the transport is started.
+// Listen opens the port between nodes. The node accepts connections only after Transport.Start.
 func (c *Core) Listen(methods map[byte]transport.Method, isMember func(transport.Peer) bool) (err error) {
 	if err = c.Config.validate(); err != nil {
 		return err
@@ -24,7 +24,7 @@ func (c *Core) Listen(methods map[byte]transport.Method, isMember func(transport
 		Listen: cfg.ClusterAddr, Listener: cfg.Listener, Name: cfg.NodeID, Methods: methods, IsMember: isMember,
 		TLS: cfg.TLS, Key: cfg.Key, Insecure: cfg.Insecure, Resolver: cfg.Resolver, Hook: cfg.Hook, Logger: c.Log,
 		Replaced: func(id transport.ClusterID) bool { return cfg.Replaced != nil && cfg.Replaced(id) },
-		Foreign:  c.Foreign, Observe: c.observe, WhoIs: whoIs, DialTimeout: c.scaled(dialTime), HandshakeTimeout: c.scaled(dialTime),
+		Foreign:  c.Foreign, Observe: c.recordContact, WhoIs: askServerID, DialTimeout: c.scaleTimeout(dialTime), HandshakeTimeout: c.scaleTimeout(dialTime),
 	})
 	if err == nil {
 		cfg.ClusterAdvertise = cmp.Or(cfg.ClusterAdvertise, c.Transport.Addr().String())
@@ -35,9 +35,9 @@ func (c *Core) Listen(methods map[byte]transport.Method, isMember func(transport
 	return err
 }
 
-// OpenFolder reads the node's own files, and makes them in a new folder.
+// OpenFolder opens the log and reads the node's own files. In a new folder, it creates them.
 func (c *Core) OpenFolder() (err error) {
-	// The store is locked by who has it open, so a second process on the same folder ends here.
+	// Opening the store locks it, so a second process on the same folder fails here.
 	if err = c.openStore(); err != nil {
 		return err
 	}
@@ -109,12 +109,12 @@ func newFailedWrites() prometheus.Counter {
 	})
 }
 
-// CloseParts stops what runs, in this order: Raft first, since calls and tasks may wait for its
-// answers; the tasks; the port, whose handlers may use all of it; the store last. lonely says that a majority
-// has stopped before.
+// CloseParts stops Raft first, because calls and tasks may be waiting for it. It then closes the port, waits
+// for the tasks, and closes the store. If lonely is set, a majority has already stopped, so pending entries
+// cannot commit and get little time.
 func (c *Core) CloseParts(lonely bool) error {
 	var errs []error
-	wait := answerTimeout
+	wait := pendingTimeout
 	if lonely {
 		wait = lonelyTimeout
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// Raft is a running Raft with what belongs to it.
+// Raft is a running Raft instance with its transport and settings. It is safe for concurrent use.
 type Raft struct {
 	*raft.Raft
 	Layer    *transport.RaftLayer
@@ -24,25 +24,24 @@ type Raft struct {
 	progress *replication.Progress
 	Settings *replication.Settings
 	ID       raft.ServerID
-	pending  sync.WaitGroup // futures that Raft has not answered
-	gate     sync.RWMutex   // held for writing while stopping is set: nothing is added to pending afterwards
+	pending  sync.WaitGroup // futures that Raft has not completed
+	stopMu   sync.RWMutex   // held for writing while stopping is set: nothing is added to pending afterwards
 	stopping bool
 	down     chan struct{} // closed when Raft has stopped
 	once     sync.Once
 }
 
-// answerTimeout bounds how long a stop waits for Raft to answer what it was given. A leader that
-// has lost its followers gives up, and answers, when its lease ends, which is sooner.
-const answerTimeout = 2 * time.Second
+// pendingTimeout bounds how long a stopping node waits for Raft's pending futures. A leader that has lost its
+// followers fails its futures sooner, when its lease ends.
+const pendingTimeout = 2 * time.Second
 
-// lonelyTimeout is answerTimeout where a majority has stopped before: what is in the log is not
-// committed any more, and only what Raft has yet to read is waited for, since it would never answer
-// that after its end.
+// lonelyTimeout replaces pendingTimeout if a majority has already stopped, so that nothing can commit. It
+// only gives Raft time to read its queued futures, which it would never complete after its shutdown.
 const lonelyTimeout = 50 * time.Millisecond
 
-// Hooks connect Raft with what knows the other members.
+// Hooks holds the callbacks through which Raft gets and reports information about the other members.
 type Hooks struct {
-	// Find returns where a server is that the membership has at an address.
+	// Find returns the address at which to dial a server that the membership lists at an address.
 	Find func(serverID, address string) string
 	// Level returns the level at which a message of Raft is logged.
 	Level func(own slog.Level, message string, args []any) slog.Level
@@ -55,7 +54,7 @@ type Hooks struct {
 // StartRaft opens the port for Raft and runs it on the store.
 func (c *Core) StartRaft(hooks Hooks) error {
 	if c.Identity().Forming > 0 {
-		if err := c.bootstrap(hooks); err != nil {
+		if err := c.bootstrapLog(hooks); err != nil {
 			return fmt.Errorf("bootstrap: %w", err)
 		}
 	}
@@ -63,7 +62,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 		return err
 	}
 	if err := c.Ctx.Err(); err != nil {
-		return err // the check of the log has ended early, and Raft must not read what it has left out
+		return err // the check of the log has ended early, and Raft must not read unverified entries
 	}
 	if err := c.Store.DropForeign(c.Config.Machine.Position()); err != nil {
 		return err
@@ -83,7 +82,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 		Timeout:         c.Config.RPCTimeout,
 		Logger:          conf.Logger,
 	}), c.Progress, replication.Hooks{
-		ID: id, RoundTrip: c.RoundTrip, Stuck: c.IsStuck, Find: hooks.Find, Skip: c.skipHeld, Wrap: c.Config.WrapPipeline,
+		ID: id, RoundTrip: c.RoundTrip, Stuck: c.IsStuck, Find: hooks.Find, Skip: c.skipAppliedEntries, Wrap: c.Config.WrapPipeline,
 	})
 	if !c.Config.WriteLogFirst {
 		c.Store.Writing = trans.SendEarly()
@@ -95,7 +94,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 		return err
 	}
 	c.replayed = c.Config.Machine.AppliedIndex()
-	machine := installs{c.Config.Machine, c, cache, trans}
+	machine := raftMachine{c.Config.Machine, c, cache, trans}
 	r, err := raft.NewRaft(conf, machine, trans.Notifying(cache, hooks.Appended), store, machine.Snapshots(), trans)
 	if err != nil {
 		_ = trans.Close()
@@ -131,9 +130,9 @@ func (c *Core) IsStuck() bool {
 	return c.Store.Stuck() > c.Config.SilentAfter || since != 0 && time.Since(time.Unix(0, since)) > c.Config.ApplyLimit
 }
 
-// bootstrap writes the first configuration, this node alone as voter, into an empty store. A store
+// bootstrapLog writes the first configuration, this node alone as voter, into an empty store. A store
 // that a crash left between term and first entry is created again.
-func (c *Core) bootstrap(hooks Hooks) error {
+func (c *Core) bootstrapLog(hooks Hooks) error {
 	last, err := c.Store.LastIndex()
 	if err != nil || last > 0 {
 		return err
@@ -166,19 +165,20 @@ func (c *Core) bootstrap(hooks Hooks) error {
 	return err
 }
 
-// ApplyEntry starts an encoded entry on its way; outcome, which must be called, waits for it.
+// ApplyEntry passes an encoded entry to Raft. The caller must pass the future to Outcome. It is nil if the
+// node is stopping.
 func (c *Raft) ApplyEntry(data []byte) raft.ApplyFuture {
-	if !c.enter() {
+	if !c.addPending() {
 		return nil
 	}
 	return c.Apply(data, time.Second)
 }
 
-// enter counts a future in pending; who waits for it takes it off again. It refuses once the stop
-// has begun.
-func (c *Raft) enter() bool {
-	c.gate.RLock()
-	defer c.gate.RUnlock()
+// addPending counts a future as pending, and the caller must call pending.Done. It returns false once the
+// node is stopping.
+func (c *Raft) addPending() bool {
+	c.stopMu.RLock()
+	defer c.stopMu.RUnlock()
 	if c.stopping {
 		return false
 	}
@@ -186,18 +186,18 @@ func (c *Raft) enter() bool {
 	return true
 }
 
-// Outcome waits for the results of an entry of that many commands, and says when the state machine began with
-// it. If there are none, sure tells that the entry was surely not appended.
+// Outcome waits for an entry with the given number of commands. It returns their results, and the time at
+// which apply began. After a failure, sure reports whether the entry was certainly not appended.
 func (c *Raft) Outcome(f raft.ApplyFuture, commands int) (results []command.Result, begun time.Time, sure bool, failure *command.Error) {
 	if f == nil {
 		return nil, begun, true, command.Errorf(command.CodeNotLeader, "this node is stopping")
 	}
 	defer c.pending.Done()
-	if err := c.wait(f); err != nil {
+	if err := c.awaitPending(f); err != nil {
 		return nil, begun, replication.SurelyNotDone(err), &command.Error{Code: command.CodeNotLeader, Message: "the leader changed", Err: err}
 	}
-	timed, _ := f.Response().(timedAnswer)
-	switch v := timed.answer.(type) {
+	timed, _ := f.Response().(timedResult)
+	switch v := timed.result.(type) {
 	case []command.Result:
 		if len(v) == commands {
 			return v, timed.begun, false, nil
@@ -210,10 +210,9 @@ func (c *Raft) Outcome(f raft.ApplyFuture, commands int) (results []command.Resu
 	}
 }
 
-// wait returns the error of a future that enter has counted. Raft never answers what lay in one of
-// its channels when it was stopped; stop therefore waits for the answers first, and if even that
-// was too short, this wait ends with Raft.
-func (c *Raft) wait(f raft.Future) error {
+// awaitPending waits for a pending future, and returns its error. Raft never completes futures that were
+// queued at its shutdown, so the wait also ends shortly after the shutdown.
+func (c *Raft) awaitPending(f raft.Future) error {
 	done := make(chan error, 1)
 	go func() { done <- f.Error() }()
 	select {
@@ -229,14 +228,14 @@ func (c *Raft) wait(f raft.Future) error {
 	}
 }
 
-// stop ends Raft and its connections, and waits for its goroutines. It waits for the answers that are due at most as
-// long as given. It may be called again.
+// stop shuts down Raft and its connections, and waits for its goroutines. It first waits up to wait for
+// pending futures. It may be called again.
 func (c *Raft) stop(wait time.Duration) error {
-	c.gate.Lock()
+	c.stopMu.Lock()
 	c.stopping = true
-	c.gate.Unlock()
+	c.stopMu.Unlock()
 	c.Layer.StopWaiting()
-	c.awaitAnswers(wait)
+	c.drainPending(wait)
 	c.trans.Hurry()
 	ended := c.Shutdown()
 	c.progress.CutAll()
@@ -246,8 +245,8 @@ func (c *Raft) stop(wait time.Duration) error {
 	return errors.Join(err, c.trans.Close())
 }
 
-// awaitAnswers returns when Raft has answered every future, or after the time given.
-func (c *Raft) awaitAnswers(wait time.Duration) {
+// drainPending returns when Raft has completed every future, or after wait.
+func (c *Raft) drainPending(wait time.Duration) {
 	answered := make(chan struct{})
 	go func() {
 		c.pending.Wait()

@@ -22,15 +22,15 @@ const (
 
 // conditions are the measurements that Raft's timeouts follow.
 type conditions struct {
-	toLeader, toFarthest time.Duration // round trips; toFarthest is of the voters
+	toLeader, toFarthest time.Duration // round-trip times to the leader, and to the farthest voter
 	write                time.Duration // one transaction of Raft's store
 	hasLeader            bool
-	leaderAge            time.Duration // since this node has known the leader
-	elections            int           // that this node has seen begin since it last knew a leader
+	leaderAge            time.Duration // for how long this node has known the leader
+	elections            int           // number of elections since this node last knew a leader
 }
 
-// timeouts returns how long a follower waits for its leader, and a candidate for its votes.
-func (t *Timing) timeouts(c conditions) (follower, election time.Duration) {
+// computeTimeouts returns how long a follower waits for its leader, and a candidate for its votes.
+func (t *Timing) computeTimeouts(c conditions) (follower, election time.Duration) {
 	election = t.Election + (electionRoundTrips*c.toFarthest + electionWrites*c.write).Truncate(timeoutStep)
 	// One split vote is common. More suggest delays that this node cannot measure, such as the disks of others.
 	if c.elections > 1 {
@@ -62,9 +62,9 @@ func (c *Core) adaptTimeouts() {
 		if leader != "" {
 			elections = 0
 		}
-		now := c.measure(leader)
+		now := c.measureConditions(leader)
 		now.leaderAge, now.elections = time.Since(since), elections
-		nextFollower, nextElection := c.Config.timeouts(now)
+		nextFollower, nextElection := c.Config.computeTimeouts(now)
 		if r.State() == raft.Candidate && nextElection > election/2 { // a shorter timeout restarts the candidate's timer
 			nextFollower, nextElection = max(nextFollower, follower), max(nextElection, election)
 		}
@@ -84,8 +84,8 @@ func (c *Core) adaptTimeouts() {
 	}
 }
 
-// measure returns the round trips and the disk's speed.
-func (c *Core) measure(leader string) conditions {
+// measureConditions returns the round-trip times to the voters, and the duration of a write to the log.
+func (c *Core) measureConditions(leader string) conditions {
 	now := conditions{write: min(c.Store.WriteTime(), longestWrite), hasLeader: leader != ""}
 	for _, s := range c.Others() {
 		roundTrip := min(c.RoundTrip(string(s.ID)), longestRoundTrip)

@@ -23,7 +23,7 @@ func TestTimeoutsFollowMeasurements(t *testing.T) {
 		"new far leader":       {conditions{toLeader: 400 * ms, toFarthest: 400 * ms, hasLeader: true}, 2500 * ms, 2500 * ms},
 		"near leader, far one": {conditions{toLeader: ms, toFarthest: 400 * ms, hasLeader: true}, 500 * ms, 2500 * ms},
 	} {
-		follower, election := defaults.timeouts(test.conditions)
+		follower, election := defaults.computeTimeouts(test.conditions)
 		require.Equal(t, []time.Duration{test.follower, test.election}, []time.Duration{follower, election}, name)
 	}
 }

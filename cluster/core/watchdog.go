@@ -18,7 +18,7 @@ func (c *Core) WatchHealth() {
 			return
 		}
 		if d := c.Store.Stuck(); d > c.Config.StallLimit {
-			// If there are others, one of them leads by now (SilentAfter). This node would never answer.
+			// If there are others, one of them leads by now (SilentAfter). This node would never respond.
 			c.Fail(fmt.Errorf("a write of the log has been stuck for %s", d.Round(time.Second)))
 			return
 		}

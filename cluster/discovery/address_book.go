@@ -1,5 +1,5 @@
 // Package discovery knows where a node may find the others of its cluster: at the addresses of its
-// settings, at those that DNS has for a name, and at those that other nodes told it.
+// settings, at those that DNS has for a name, and at those that other nodes have reported.
 package discovery
 
 import (
@@ -17,7 +17,7 @@ const (
 	// lookupTime bounds the lookup of all names. It is as long as a connection may take, which
 	// resolves names too.
 	lookupTime = 3 * time.Second
-	// maxHeard bounds the addresses that other nodes told.
+	// maxHeard is the maximum number of addresses that are kept from other nodes' reports.
 	maxHeard = 64
 )
 
@@ -61,21 +61,20 @@ func (b *AddressBook) Settings() []string { return slices.Clone(b.settings) }
 // UsesDNS reports whether the settings have a name that stands for several nodes.
 func (b *AddressBook) UsesDNS() bool { return len(b.names) > 0 }
 
-// Known returns the addresses of other nodes without those from DNS, which may soon be of others.
+// Known returns the addresses of other nodes, without those from DNS, which may soon belong to other hosts.
 func (b *AddressBook) Known() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.others(slices.Concat(b.settings, b.heard))
+	return b.withoutOwn(slices.Concat(b.settings, b.heard))
 }
 
 // All returns every address at which another node may be, after a LookUp.
 func (b *AddressBook) All(ctx context.Context) []string {
-	return b.others(append(b.LookUp(ctx), b.Known()...))
+	return b.withoutOwn(append(b.LookUp(ctx), b.Known()...))
 }
 
-// LookUp asks DNS for all names, and returns where the settings have other nodes now. This node may
-// be among them at another address. If DNS has no answer for a name, its nodes are missing, and
-// Doubt says why.
+// LookUp resolves all DNS names, and returns the configured addresses of the other nodes. This node may be
+// among them under another address. If a lookup fails, its nodes are missing, and Doubt returns the error.
 func (b *AddressBook) LookUp(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, lookupTime)
 	defer cancel()
@@ -93,15 +92,15 @@ func (b *AddressBook) LookUp(ctx context.Context) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.found, b.err = len(found), errors.Join(failed...)
-	return b.others(slices.Concat(b.settings, found))
+	return b.withoutOwn(slices.Concat(b.settings, found))
 }
 
-func (b *AddressBook) others(all []string) []string {
+func (b *AddressBook) withoutOwn(all []string) []string {
 	slices.Sort(all)
 	return slices.DeleteFunc(slices.Compact(all), func(a string) bool { return a == b.own })
 }
 
-// Hear adds addresses that another node told.
+// Hear adds addresses that another node has reported.
 func (b *AddressBook) Hear(addresses ...string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -113,8 +112,8 @@ func (b *AddressBook) Hear(addresses ...string) {
 	}
 }
 
-// Expected returns how many nodes must take part in forming a cluster: expect, or for 0 as many as
-// the settings have addresses. It returns an error if two groups of so many could form one each.
+// Expected returns the number of nodes that must take part in forming a cluster: expect or, for 0, the number
+// of configured addresses. It returns an error if two groups of that size could each form a cluster.
 func (b *AddressBook) Expected(expect int) (int, error) {
 	n := len(b.settings)
 	if expect == 0 && b.UsesDNS() {
@@ -128,9 +127,8 @@ func (b *AddressBook) Expected(expect int) (int, error) {
 	return expect, nil
 }
 
-// Doubt returns why so many nodes must not form a cluster now, as the last lookup has it: DNS did
-// not answer, or has so many nodes that others could form a second cluster. For 0, which is a node
-// that forms none, only the first counts.
+// Doubt returns an error if expect nodes must not form a cluster now: the last DNS lookup failed, or found
+// enough nodes for a second cluster. If expect is 0, it reports only a failed lookup.
 func (b *AddressBook) Doubt(expect int) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

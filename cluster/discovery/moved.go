@@ -14,8 +14,8 @@ type Moved struct {
 
 type move struct{ from, to string }
 
-// Found records the addresses at which members have answered, by server id. listed returns the address that
-// the membership has. A member that answers there has not moved, even if it has other addresses too.
+// Found records the addresses at which members have responded, by server id. listed returns the address that
+// the membership has. A member that responds there has not moved, even if it has other addresses too.
 func (m *Moved) Found(answered map[string][]string, listed func(serverID string) string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -32,7 +32,7 @@ func (m *Moved) Found(answered map[string][]string, listed func(serverID string)
 	}
 }
 
-// Back says that a member is where the membership has it.
+// Back records that a member is at its listed address again.
 func (m *Moved) Back(serverID string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -60,7 +60,7 @@ func (n name) lookUp(ctx context.Context, resolver *net.Resolver) ([]string, err
 	for i, r := range records {
 		addresses[i] = net.JoinHostPort(strings.TrimSuffix(r.Target, "."), strconv.Itoa(int(r.Port)))
 	}
-	return addresses, reason(err)
+	return addresses, shortenDNSError(err)
 }
 
 // lookUpHost returns the IPv4 addresses, or the IPv6 ones if there are no others: a node with both
@@ -68,7 +68,7 @@ func (n name) lookUp(ctx context.Context, resolver *net.Resolver) ([]string, err
 func (n name) lookUpHost(ctx context.Context, resolver *net.Resolver) ([]string, error) {
 	ips, err := resolver.LookupNetIP(ctx, "ip", n.host)
 	if err != nil {
-		return nil, reason(err)
+		return nil, shortenDNSError(err)
 	}
 	var four, six []string
 	for _, ip := range ips {
@@ -84,9 +84,9 @@ func (n name) lookUpHost(ctx context.Context, resolver *net.Resolver) ([]string,
 	return six, nil
 }
 
-// reason shortens an error of a lookup to its cause. The whole text has the local port, which
-// differs each time, and so every attempt would look like news in the log.
-func reason(err error) error {
+// shortenDNSError reduces a lookup error to its cause. The full text contains a random local port, so the log
+// would not recognise repeats.
+func shortenDNSError(err error) error {
 	var failed *net.DNSError
 	if !errors.As(err, &failed) {
 		return err

@@ -17,22 +17,23 @@ const (
 	// mostReserve bounds the reserve. A higher value lets a node write for longer on a full disk, but
 	// every data folder and every copy of it grows by as much.
 	mostReserve = 128 << 20
-	// settleTime is the delay between finding the disk full and freeing the reserve. By then, a program
+	// freeDelay is the delay between finding the disk full and freeing the reserve. By then, a program
 	// that has filled the disk has failed too, and does not consume the freed space.
-	settleTime = 500 * time.Millisecond
+	freeDelay = 500 * time.Millisecond
 	// retryTime is the delay after a failed attempt to create the reserve. Each attempt briefly uses disk space.
 	retryTime = time.Minute
 )
 
-// Reserve is a file that holds space on the disk of a node. The node frees it when one of its own writes finds no
-// room, so that it keeps running while an operator makes room. A nil Reserve holds nothing. It is safe for concurrent use.
+// Reserve is a file that holds space on the disk of a node. The node frees it when one of its own writes
+// finds the disk full, so that it keeps running while an operator frees space. A nil Reserve holds nothing.
+// It is safe for concurrent use.
 type Reserve struct {
-	path string
-	log  *slog.Logger
-	mu   sync.Mutex
-	off  bool      // the file system cannot hold space
-	next time.Time // when the node may try to make the file
-	told string    // what was last logged of the file
+	path   string
+	log    *slog.Logger
+	mu     sync.Mutex
+	off    bool      // the file system cannot hold space
+	next   time.Time // when the node may try to make the file
+	logged string    // the last message of logOnce
 
 	allocate func(*os.File, int64) error // tests replace it
 }
@@ -42,8 +43,8 @@ func NewReserve(dir string, log *slog.Logger) *Reserve {
 	return &Reserve{path: filepath.Join(dir, reserveName), log: log, allocate: allocate}
 }
 
-// Measure returns the free space, with what the reserve holds, and whether the reserve is in use. It makes the
-// reserve if it leaves as much free: other nodes may be on the same disk.
+// Measure returns the free space, including the reserve, and whether the reserve is in use. It creates the
+// reserve only if as much space stays free, because other nodes may share the disk.
 func (r *Reserve) Measure(free func() (Space, error), minFree int64) (s Space, inUse bool, err error) {
 	if r == nil {
 		s, err = free()
@@ -54,30 +55,30 @@ func (r *Reserve) Measure(free func() (Space, error), minFree int64) (s Space, i
 	if s, err = free(); err != nil {
 		return s, false, err
 	}
-	s.Held, inUse = r.look()
+	s.Held, inUse = r.heldBytes()
 	s.Free += s.Held
 	size := min(s.watermark(minFree)*3/2, mostReserve)
 	if info, err := os.Stat(r.path); err == nil && uint64(info.Size()) > size && os.Truncate(r.path, int64(size)) == nil {
-		s.Held, inUse = r.look() // an earlier version or a higher watermark made a larger file
+		s.Held, inUse = r.heldBytes() // an earlier version or a higher watermark made a larger file
 	}
 	if s.Held < size && s.Free >= 2*size && !r.off && !time.Now().Before(r.next) {
-		if err := r.make(size); err != nil {
-			r.off, r.next = hopeless(err), time.Now().Add(retryTime)
-			r.tell("the node could not reserve disk space", "error", err)
+		if err := r.createFile(size); err != nil {
+			r.off, r.next = isUnsupported(err), time.Now().Add(retryTime)
+			r.logOnce("the node could not reserve disk space", "error", err)
 			return s, inUse, nil
 		}
-		s.Held, inUse = r.look()
+		s.Held, inUse = r.heldBytes()
 	}
 	if s.Held > 0 {
-		r.tell("the node holds a reserve on its disk", "mib", s.Held>>20)
+		r.logOnce("the node holds a reserve on its disk", "mib", s.Held>>20)
 	}
 	return s, inUse, nil
 }
 
-// tell logs what has become of the reserve, once.
-func (r *Reserve) tell(message string, args ...any) {
-	if message != r.told {
-		r.told = message
+// logOnce logs a message about the reserve, unless it is the same as the last one.
+func (r *Reserve) logOnce(message string, args ...any) {
+	if message != r.logged {
+		r.logged = message
 		r.log.Info(message, append(args, "file", r.path)...)
 	}
 }
@@ -94,8 +95,9 @@ func (r *Reserve) Remove() {
 	}
 }
 
-// look returns how many bytes the file holds. A copy of a folder may have a sparse one, which holds none.
-func (r *Reserve) look() (held uint64, inUse bool) {
+// heldBytes returns the disk space that the file occupies, and whether it is empty because it was freed. A
+// sparse file in a copied folder occupies no space.
+func (r *Reserve) heldBytes() (held uint64, inUse bool) {
 	var s unix.Stat_t
 	if unix.Stat(r.path, &s) != nil {
 		return 0, false
@@ -103,32 +105,33 @@ func (r *Reserve) look() (held uint64, inUse bool) {
 	return uint64(s.Blocks) * 512, s.Size == 0
 }
 
-// make gives the file so many bytes. If that fails, the file is as before.
-func (r *Reserve) make(size uint64) error {
+// createFile allocates size bytes for the file. If that fails, the file is unchanged.
+func (r *Reserve) createFile(size uint64) error {
 	before, missing := os.Stat(r.path)
 	f, err := os.OpenFile(r.path, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
 	err = errors.Join(r.allocate(f, int64(size)), f.Close())
-	if held, _ := r.look(); err == nil && held < size { // ZFS allocates nothing, and says that it did
+	if held, _ := r.heldBytes(); err == nil && held < size { // ZFS allocates nothing, and says that it did
 		err = errors.ErrUnsupported
 	}
 	switch {
 	case err == nil:
 		return nil
-	case missing != nil || hopeless(err):
+	case missing != nil || isUnsupported(err):
 		return errors.Join(err, os.Remove(r.path))
 	}
 	return errors.Join(err, os.Truncate(r.path, before.Size()))
 }
 
-// hopeless reports whether the file system can hold no space. With a quota, its free space says nothing.
-func hopeless(err error) bool {
+// isUnsupported reports whether an error means that no reserve is possible: the file system cannot allocate
+// space, or has a quota.
+func isUnsupported(err error) bool {
 	return errors.Is(err, errors.ErrUnsupported) || errors.Is(err, unix.EDQUOT)
 }
 
-// Write does a write. If it finds no room, Write frees the reserve and repeats it.
+// Write runs write. If the disk is full, Write frees the reserve and runs write again.
 func (r *Reserve) Write(write func() error) error {
 	err := write()
 	if r != nil && (errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)) {
@@ -138,22 +141,23 @@ func (r *Reserve) Write(write func() error) error {
 	return err
 }
 
-// Free frees the reserve. Call it after a write that found no room, and repeat the write.
+// Free releases the reserve's disk space. Call it after a write has found the disk full, and then repeat the
+// write.
 func (r *Reserve) Free() {
 	if r == nil {
 		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	held, _ := r.look()
+	held, _ := r.heldBytes()
 	if held == 0 {
 		return
 	}
-	time.Sleep(settleTime)
+	time.Sleep(freeDelay)
 	if err := os.Truncate(r.path, 0); err != nil {
 		r.log.Error("the reserve on the disk cannot be freed", "error", err)
 		return
 	}
-	r.told = ""
+	r.logged = ""
 	r.log.Warn("the disk is full: the node uses its reserve", "file", r.path, "bytes", held)
 }

@@ -49,9 +49,9 @@ func TestReserve(t *testing.T) {
 		r, begin := NewReserve(dir, slog.New(slog.DiscardHandler)), time.Now()
 		outcomes := []error{&os.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC}, nil}
 		require.NoError(t, r.Write(func() (err error) { err, outcomes = outcomes[0], outcomes[1:]; return err }))
-		require.Equal(t, settleTime, time.Since(begin))
+		require.Equal(t, freeDelay, time.Since(begin))
 		r.Free()
-		require.Equal(t, settleTime, time.Since(begin), "nothing is left to free")
+		require.Equal(t, freeDelay, time.Since(begin), "nothing is left to free")
 		expect(1536, 1536, true)
 		expect(3071, 3071, true)
 		expect(3072, 3072, false)

@@ -36,9 +36,9 @@ func (s Space) watermark(minFree int64) uint64 {
 	return min(s.Size/minFreeShare, minFreeMost)
 }
 
-// Next returns the report after a look at the file system. A disk that is low stays so until it has a
-// quarter more than the watermark, so that a leader near it does not refuse, accept and hand over in turns.
-// minFree is the watermark in bytes, 0 for the default.
+// Next returns the report with a new measurement of the file system. A low disk stays low until it has a
+// quarter more than the watermark, so that the state does not flap. minFree is the watermark in bytes, or 0
+// for the default.
 func (r Report) Next(s Space, minFree int64) Report {
 	r.Wanted = s.watermark(minFree)
 	below := func(free uint64, already bool) bool {
@@ -52,7 +52,7 @@ func (r Report) Next(s Space, minFree int64) Report {
 	return r
 }
 
-// DiskFault says what is wrong with the disk of a member; "" if it has room.
+// DiskFault describes the problem with a member's disk, or returns "" if the disk has enough free space.
 func (r Report) DiskFault(name string) string {
 	switch {
 	case r.Low:

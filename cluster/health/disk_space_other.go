@@ -7,5 +7,5 @@ import (
 	"os"
 )
 
-// allocate gives a file blocks for so many bytes.
+// allocate is not supported on this system, so the node has no reserve.
 func allocate(*os.File, int64) error { return errors.ErrUnsupported }

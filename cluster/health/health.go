@@ -1,8 +1,9 @@
-// Package health says which members of a cluster work, and do not just answer.
+// Package health grades the members of a cluster by whether they can store entries and lead, and not only
+// respond.
 //
-// Its grades are the one measure for all that depends on it: how many voters may fail, which changes
+// The grades alone decide how many voters may fail, which changes
 // of the membership are safe, who is to lead, and whether writes are accepted. It knows no network,
-// and its only clock is that of its callers. Reserve is apart from that: it holds space on the disk of the node.
+// and its only clock is that of its callers. The package also has Reserve, which holds space on the node's disk.
 package health
 
 import (
@@ -11,25 +12,26 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 )
 
-// Grade says what a member is good for. Each grade can do what those before it can.
+// Grade ranks the abilities of a member. A member with a higher grade can do everything that lower grades
+// allow.
 type Grade int
 
 // The grades, the worst first.
 const (
-	Silent     Grade = iota // it does not answer
-	Stuck                   // it answers, but its log takes no entries, or is behind: it helps to commit nothing
-	Full                    // it takes entries, but has little room: writes must not depend on it
+	Silent     Grade = iota // it does not respond
+	Stuck                   // it responds, but its log accepts no entries or lags, so it does not help to commit
+	Full                    // it accepts entries, but has little free space: writes must not depend on it
 	Leaving                 // writes can depend on it, but it must not lead: it is about to stop
 	WrongClock              // writes can depend on it, but it must not lead: the leader's clock dates them
 	Alarmed                 // it has another alarm: it leads only if no healthy voter can
 	Healthy
 )
 
-// Health is the grade of a member, and what is wrong with it. The zero value is that of a member of which
+// Health is the grade of a member, and its fault. The zero value is that of a member of which
 // nothing is known.
 type Health struct {
 	Grade Grade
-	// Fault says what is wrong, with the name of the member; "" if it is healthy.
+	// Fault describes the problem, with the name of the member; "" if it is healthy.
 	Fault string
 }
 
@@ -50,12 +52,13 @@ type Signs struct {
 	Name    string
 	Answers bool
 	Report  Report
-	// Behind is the number of entries by which its log lags, once it has lagged for longer than Patience; 0 if it keeps up.
+	// Behind is the number of entries by which the member's log lags, once it has lagged for longer than
+	// Patience; otherwise 0.
 	Behind uint64
 	Alarms []alarm.Alarm
 }
 
-// Health returns what follows from the signs.
+// Health returns the grade and the fault that follow from the observations.
 func (s Signs) Health() Health {
 	switch {
 	case !s.Answers:
@@ -78,9 +81,9 @@ func (s Signs) Health() Health {
 	return worst
 }
 
-// gradeOf returns the grade of a member with an alarm. Its own report is newer than an alarm about its disk
-// or its log. Settings that differ say nothing about what it can do. Neither do the alarms about
-// another cluster, the time of the log or a clock that has jumped: the next leader would have them too.
+// gradeOf returns the grade of a member with an alarm. Some alarms do not lower the grade. The member's own
+// report is newer than an alarm about its disk or log, and differing settings do not limit its abilities. The
+// next leader would also have the alarms about another cluster, the log time and a clock jump.
 func gradeOf(reason string) Grade {
 	switch reason {
 	case alarm.Disk, alarm.Replication, alarm.Settings, alarm.OtherCluster, alarm.LogTime, alarm.ClockJump:

@@ -10,20 +10,22 @@ const Patience = 5 * time.Second
 // for three slow syncs and a long round trip, which is longer than the pause between two polls.
 const followTime = 1500 * time.Millisecond
 
-// Pace tells whether an index of a member follows the leader's. The zero value knows nothing.
+// Pace tracks whether one of a member's indexes keeps up with the leader's index. The zero value has no
+// observations.
 type Pace struct {
-	// Target is the leader's index at the last look that found the member caught up, or its followTime over.
+	// Target is the leader's index that the member must reach next. It advances when the member has reached
+	// it, or after followTime.
 	Target uint64
-	// CaughtUp says that the member had reached, at the last look, the Target from before:
-	// it follows as fast as the index grows.
+	// CaughtUp is set if the member had reached the previous Target at the last call of Look.
 	CaughtUp bool
-	// Steady is since when it has caught up without a break of Patience, Last when it last had.
+	// Steady is the time since which the member has caught up without a break longer than Patience. Last is
+	// the time at which it last caught up.
 	Steady, Last time.Time
 
 	targeted time.Time // when Target was set
 }
 
-// Look compares the member's index with the leader's.
+// Look updates the pace from the member's current index and the leader's.
 func (p *Pace) Look(member, leader uint64, now time.Time) {
 	p.CaughtUp = p.Target > 0 && member >= p.Target
 	if p.CaughtUp || p.Target == 0 || now.Sub(p.targeted) >= followTime {
@@ -38,7 +40,8 @@ func (p *Pace) Look(member, leader uint64, now time.Time) {
 	p.Last = now
 }
 
-// Late reports whether the member has not caught up for longer than Patience, since the beginning at the earliest.
+// Late reports whether the member has failed to catch up for longer than Patience. Time before beginning does
+// not count.
 func (p *Pace) Late(beginning, now time.Time) bool {
 	if p.Last.After(beginning) {
 		beginning = p.Last

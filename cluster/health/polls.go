@@ -10,12 +10,13 @@ type Poll struct {
 	// Applied is the index up to which the member has applied, Match the end of the log that it has
 	// acknowledged in the leader's term.
 	Applied, Match uint64
-	// Features is the newest feature level that it knows, 0 if it does not tell.
+	// Features is the newest feature level that the member supports, or 0 if it reports none.
 	Features uint64
-	Stays    string    // why it is to have no vote
-	At       time.Time // of the last answer
-	OK       bool      // the last call was answered
-	// State follows what is committed, Log the end of the leader's log.
+	Stays    string    // why the member must stay a learner; empty if it may vote
+	At       time.Time // when the member last responded
+	OK       bool      // the last poll got a response
+	// State compares the member's applied index with the commit index. Log compares the end of its log with
+	// the leader's.
 	State, Log Pace
 }
 
@@ -26,41 +27,41 @@ type Polls struct {
 	byID map[string]Poll
 }
 
-// Reset begins a leadership.
+// Reset forgets all polls. A new leader calls it.
 func (p *Polls) Reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.byID = nil
 }
 
-// Get returns what was last heard of a member.
+// Get returns the latest information about a member.
 func (p *Polls) Get(id string) Poll {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.byID[id]
 }
 
-// Missed takes note of a poll without an answer.
-func (p *Polls) Missed(id string) { p.change(id, func(m *Poll) { m.OK = false }) }
+// Missed records a poll that got no response.
+func (p *Polls) Missed(id string) { p.updatePoll(id, func(m *Poll) { m.OK = false }) }
 
-// Heard takes note of an answer: its Applied, Match, Features and Stays. When the poll began, the leader had
-// committed up to one index, and its log ended at another.
-func (p *Polls) Heard(id string, answer Poll, committed, end uint64) {
-	p.change(id, func(m *Poll) {
-		answer.OK, answer.At, answer.State, answer.Log = true, time.Now(), m.State, m.Log
-		answer.State.Look(answer.Applied, committed, answer.At)
-		answer.Log.Look(answer.Match, end, answer.At)
-		*m = answer
+// Heard records the fields Applied, Match, Features and Stays of a member's response. committed and end are
+// the leader's commit index and last index when the poll began.
+func (p *Polls) Heard(id string, response Poll, committed, end uint64) {
+	p.updatePoll(id, func(m *Poll) {
+		response.OK, response.At, response.State, response.Log = true, time.Now(), m.State, m.Log
+		response.State.Look(response.Applied, committed, response.At)
+		response.Log.Look(response.Match, end, response.At)
+		*m = response
 	})
 }
 
-// Doubt makes a member count as not caught up until it has answered two more polls: the last answer may be
-// from before it was told whether it stays a learner.
+// Doubt sets why a member must stay a learner, and counts the member as not caught up until it has responded
+// to two more polls. A response in flight may predate that change.
 func (p *Polls) Doubt(id, stays string) {
-	p.change(id, func(m *Poll) { m.State.Target, m.State.CaughtUp, m.Stays = 0, false, stays })
+	p.updatePoll(id, func(m *Poll) { m.State.Target, m.State.CaughtUp, m.Stays = 0, false, stays })
 }
 
-func (p *Polls) change(id string, change func(*Poll)) {
+func (p *Polls) updatePoll(id string, change func(*Poll)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	m := p.byID[id]

@@ -13,13 +13,13 @@ type Report struct {
 	Low    bool   `json:"low,omitempty"`
 	// Held is the part of Free that the reserve holds.
 	Held uint64 `json:"held,omitempty"`
-	// Tight says that the rest of Free is below the watermark. Operators are warned; nothing else follows.
+	// Tight is set if the free space without the reserve is below the watermark. It only raises an alarm.
 	Tight bool `json:"tight,omitempty"`
 	// Reserve says that the disk was full, and that the node uses its reserve.
 	Reserve bool `json:"reserve,omitempty"`
 	// Log says why the last write of its log failed; "" if it did not.
 	Log string `json:"log,omitempty"`
-	// Leaving says that the member has begun to stop: it has given up its leadership, and is not to get it back.
+	// Leaving is set if the member has begun to stop, so it must not become the leader.
 	Leaving bool `json:"leaving,omitempty"`
 	// Backup is the start time of the last complete backup known to the member, as Unix time; 0 for none.
 	Backup int64 `json:"backup,omitempty"`
@@ -35,14 +35,14 @@ type Own struct {
 	report Report
 }
 
-// Report returns what the node says of itself.
+// Report returns the node's current health report.
 func (o *Own) Report() Report {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.report
 }
 
-// Measured takes note of the free space, and of whether the reserve is in use.
+// Measured records the free space, and whether the reserve is in use.
 func (o *Own) Measured(s Space, minFree int64, reserve bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -50,7 +50,7 @@ func (o *Own) Measured(s Space, minFree int64, reserve bool) {
 	o.report.Reserve = reserve
 }
 
-// BackedUp takes note of a whole backup that was begun at a time. It returns false if a later one is known.
+// BackedUp records the start time of a complete backup. It returns false if a later backup is known.
 func (o *Own) BackedUp(begun time.Time) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -61,7 +61,7 @@ func (o *Own) BackedUp(begun time.Time) bool {
 	return true
 }
 
-// Appended takes note of how a write of the log ended.
+// Appended records the outcome of a write to the log.
 func (o *Own) Appended(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

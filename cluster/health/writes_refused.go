@@ -2,14 +2,14 @@ package health
 
 // The causes for which a cluster refuses writes. Each is a label of dapple_cluster_writes_refused.
 const (
-	NoLeader   = "no_leader"   // none is known or answers, though a majority of the voters may
+	NoLeader   = "no_leader"   // no leader is known or responds, although a majority may be reachable
 	NoMajority = "no_majority" // too few voters can write
-	DiskLow    = "disk_low"    // disks are nearly full; what frees space is accepted
-	NotReady   = "not_ready"   // the leader is new, the cluster is forming, or the time is in doubt
+	DiskLow    = "disk_low"    // disks are nearly full; only commands that free space are accepted
+	NotReady   = "not_ready"   // the leader is new, the cluster is forming, or the time is uncertain
 	NoMember   = "no_member"   // the node that was asked is no member
 )
 
-// Causes are all of them, for the metric.
+// Causes lists all causes, for the labels of the metric.
 var Causes = []string{NoLeader, NoMajority, DiskLow, NotReady, NoMember}
 
 // Writes says whether a cluster accepts writes. The zero value says that it does.

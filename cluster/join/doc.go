@@ -1,6 +1,7 @@
-// Package join is how a node becomes a member of its cluster, and stays one at its place: it forms a cluster
-// with others or asks to be taken in, and after a restart it asks what the members remember of it.
+// Package join makes a node a member of its cluster, and keeps its address known. A new node forms a cluster
+// with others, or asks to join one. A restarted node first asks the other members which progress they
+// remember for it.
 //
-// Start with form.go. Joiner.Enter returns when the node may run Raft. The other side, the leader that takes a
-// node in, is package members.
+// Start with form.go. Joiner.BecomeMember returns when the node may run Raft. Package members has
+// the leader's side of a join.
 package join

@@ -16,19 +16,18 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// pledge is this node's word to let one candidate form the cluster.
+// pledge is this node's promise to let only one candidate form the cluster, until a deadline.
 type pledge struct {
 	to    string
 	until time.Time
 }
 
-// discover asks the other addresses until this node has joined a cluster, or may form one: it
-// returns when the node file names the cluster. Until then the node runs no Raft, and so does
-// not vote.
-func (j *Joiner) discover() error {
+// joinOrForm contacts the other addresses until this node has joined a cluster or may form one. It returns
+// when the node file names the cluster. Until then the node runs no Raft, and so does not vote.
+func (j *Joiner) joinOrForm() error {
 	for j.Ctx.Err() == nil {
-		answers, silence := j.survey()
-		done, err := j.decide(answers, silence)
+		responses, silence := j.greetAll()
+		done, err := j.actOnHellos(responses, silence)
 		if done || err != nil {
 			return err
 		}
@@ -37,48 +36,50 @@ func (j *Joiner) discover() error {
 	return j.Ctx.Err()
 }
 
-// survey says hello to all other addresses at once and returns who answered, and why the others did not.
-// An answer by this node itself is left out.
-func (j *Joiner) survey() ([]helloMessage, string) {
+// greetAll sends a hello to all other addresses at once. It returns the responses, without this node's own,
+// and a text with the errors of the other calls.
+func (j *Joiner) greetAll() ([]helloMessage, string) {
 	var (
-		mu      sync.Mutex
-		answers []helloMessage
-		silence transport.Silence
-		asking  sync.WaitGroup
+		mu        sync.Mutex
+		responses []helloMessage
+		silence   transport.Silence
+		asking    sync.WaitGroup
 	)
 	for _, address := range j.book.All(j.Ctx) {
 		asking.Go(func() {
 			var a helloMessage
-			code, err := j.Ask(j.Ctx, address, core.MethodHello, j.hello(), &a)
+			code, err := j.Ask(j.Ctx, address, core.MethodHello, j.ownHello(), &a)
 			if err != nil {
 				silence.Add(address, err)
 			}
 			if err != nil || code != command.CodeOK || a.ServerID == j.ServerID() {
 				return
 			}
-			j.hear(a)
+			j.rememberPeers(a)
 			mu.Lock()
 			defer mu.Unlock()
-			answers = append(answers, a)
+			responses = append(responses, a)
 		})
 	}
 	asking.Wait()
-	return answers, silence.String()
+	return responses, silence.String()
 }
 
-// hear remembers a node without a cluster, and those that it knows. So each node needs the address of only one other.
-func (j *Joiner) hear(m helloMessage) {
+// rememberPeers remembers the address of a node without a cluster, and the addresses that this node knows. So
+// each node needs the address of only one other.
+func (j *Joiner) rememberPeers(m helloMessage) {
 	if m.Cluster == "" {
 		j.book.Hear(append(m.Peers, m.Address)...)
 	}
 }
 
-// decide does what the answers allow. It returns true when the node file names a cluster.
-func (j *Joiner) decide(answers []helloMessage, silence string) (bool, error) {
-	own := j.hello()
+// actOnHellos joins or forms a cluster if the responses allow it, and otherwise records what the node waits
+// for. It returns true once the node file names a cluster.
+func (j *Joiner) actOnHellos(responses []helloMessage, silence string) (bool, error) {
+	own := j.ownHello()
 	lowest, known := own, map[string]helloMessage{}
 	clusters := map[string][]helloMessage{}
-	for _, a := range answers {
+	for _, a := range responses {
 		if a.Cluster != "" {
 			name := nodefile.PublicNameOf(a.Cluster)
 			clusters[name] = append(clusters[name], a)
@@ -88,7 +89,7 @@ func (j *Joiner) decide(answers []helloMessage, silence string) (bool, error) {
 			continue // it waits for a cluster, and pledges to no candidate
 		}
 		if a.Name == own.Name {
-			j.waits(fmt.Sprintf("another node is named %s too, at %s", a.Name, a.Address))
+			j.reportWaiting(fmt.Sprintf("another node is named %s too, at %s", a.Name, a.Address))
 			return false, nil
 		}
 		known[a.ServerID] = a
@@ -98,27 +99,27 @@ func (j *Joiner) decide(answers []helloMessage, silence string) (bool, error) {
 	}
 	if len(clusters) == 1 {
 		for name, members := range clusters {
-			return j.join(name, members)
+			return j.joinCluster(name, members)
 		}
 	}
-	doubt, expect := j.book.Doubt(j.Config.BootstrapExpect), j.Config.BootstrapExpect
+	lookupErr, expect := j.book.Doubt(j.Config.BootstrapExpect), j.Config.BootstrapExpect
 	switch token, tokenErr := j.joinToken(); {
 	case len(clusters) > 1:
-		j.waits("the nodes to join belong to different clusters")
-	case doubt != nil:
-		j.waits("looking for nodes: " + doubt.Error())
+		j.reportWaiting("the nodes to join belong to different clusters")
+	case lookupErr != nil:
+		j.reportWaiting("looking for nodes: " + lookupErr.Error())
 	case tokenErr != nil:
-		j.waits(fmt.Sprintf("waiting for a cluster to join: no address of --join has a cluster, and the token cannot be read: %v", tokenErr))
+		j.reportWaiting(fmt.Sprintf("waiting for a cluster to join: no address of --join has a cluster, and the token cannot be read: %v", tokenErr))
 	case token != "":
-		j.waits("waiting for a cluster to join: no address of --join has a cluster, and a node with a join token forms none" + silence)
+		j.reportWaiting("waiting for a cluster to join: no address of --join has a cluster, and a node with a join token forms none" + silence)
 	case j.Config.Learner:
-		j.waits("waiting for a cluster to join: a node with --learner forms none" + silence)
+		j.reportWaiting("waiting for a cluster to join: a node with --learner forms none" + silence)
 	case len(known)+1 < expect:
-		j.waits(fmt.Sprintf("forming: %d of %d nodes are there%s", len(known)+1, expect, silence))
+		j.reportWaiting(fmt.Sprintf("forming: %d of %d nodes are there%s", len(known)+1, expect, silence))
 	case lowest.Name != own.Name:
-		j.waits("forming: waiting for node " + lowest.Name)
+		j.reportWaiting("forming: waiting for node " + lowest.Name)
 	default:
-		return j.form(known)
+		return j.formCluster(known)
 	}
 	return false, nil
 }
@@ -138,19 +139,19 @@ func (j *Joiner) onlyJoins() bool {
 	return j.Config.Learner || token != "" || err != nil
 }
 
-// form makes the cluster, if enough nodes pledge to let this one do it. The node file is written
+// formCluster makes the cluster, if enough nodes pledge to let this one do it. The node file is written
 // before anything else, so that a crash at any later point ends in the same cluster.
-func (j *Joiner) form(others map[string]helloMessage) (bool, error) {
+func (j *Joiner) formCluster(others map[string]helloMessage) (bool, error) {
 	start := time.Now()
 	own := j.ServerID()
 	if to := j.givePledge(own); to != own {
-		j.waits("forming: waiting for " + to)
+		j.reportWaiting("forming: waiting for " + to)
 		return false, nil
 	}
 	pledges := 1 + j.collectPledges(others)
 	if pledges < j.Config.BootstrapExpect || time.Since(start) > j.Config.PledgeTime/2 {
 		j.dropPledge(own)
-		j.waits(fmt.Sprintf("forming: %d of %d pledges", pledges, j.Config.BootstrapExpect))
+		j.reportWaiting(fmt.Sprintf("forming: %d of %d pledges", pledges, j.Config.BootstrapExpect))
 		return false, nil
 	}
 	var id transport.ClusterID
@@ -198,7 +199,8 @@ func (j *Joiner) collectPledges(others map[string]helloMessage) int {
 	return int(granted.Load())
 }
 
-// givePledge gives this node's word to a candidate, unless another has it, and returns who has it.
+// givePledge pledges to a candidate, unless this node has pledged to another one. It returns the candidate
+// that holds the pledge.
 func (j *Joiner) givePledge(to string) string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -217,7 +219,7 @@ func (j *Joiner) dropPledge(to string) {
 	}
 }
 
-func (j *Joiner) hello() helloMessage {
+func (j *Joiner) ownHello() helloMessage {
 	m := j.Identity()
 	if id := m.ClusterID(); id != (transport.ClusterID{}) {
 		return helloMessage{Name: m.Name, Address: j.Config.ClusterAdvertise, Cluster: nodefile.PublicName(id)}
@@ -225,16 +227,16 @@ func (j *Joiner) hello() helloMessage {
 	return helloMessage{Name: m.Name, ServerID: m.ServerID(), Address: j.Config.ClusterAdvertise, Peers: j.book.Known(), Learner: j.onlyJoins()}
 }
 
-// HandleHello answers who this node is.
+// HandleHello responds with this node's name, address and cluster.
 func (j *Joiner) HandleHello(ctx context.Context, body []byte) (command.Code, []byte) {
 	var from helloMessage
 	if err := json.Unmarshal(body, &from); err == nil && j.isListed(transport.PeerOf(ctx)) {
-		j.hear(from)
+		j.rememberPeers(from)
 	}
-	return core.Answer(j.hello())
+	return core.Answer(j.ownHello())
 }
 
-// HandlePledge answers a candidate that would form the cluster.
+// HandlePledge grants or refuses a pledge to a candidate that wants to form the cluster.
 func (j *Joiner) HandlePledge(ctx context.Context, body []byte) (command.Code, []byte) {
 	var q pledgeMessage
 	if err := json.Unmarshal(body, &q); err != nil || q.Candidate == "" {
@@ -267,5 +269,5 @@ type pledgeMessage struct {
 	Candidate string `json:"candidate"`
 	Granted   bool   `json:"granted,omitempty"`
 	To        string `json:"to,omitempty"` // the candidate that has the pledge
-	By        string `json:"by,omitempty"` // the server that answers; earlier versions do not send it
+	By        string `json:"by,omitempty"` // the server that responds; earlier versions do not send it
 }

@@ -23,13 +23,13 @@ import (
 // changes of the membership.
 const joinTime = 20 * time.Second
 
-// join asks members of a cluster to add this node as a learner. It returns true when the node's
+// joinCluster asks members of a cluster to add this node as a learner. It returns true when the node's
 // identity names the cluster. That is written only after the leader has committed the new
 // membership, which no longer has the old incarnation of this name.
-func (j *Joiner) join(cluster string, members []helloMessage) (bool, error) {
+func (j *Joiner) joinCluster(cluster string, members []helloMessage) (bool, error) {
 	joining := "joining cluster " + cluster
 	if !strings.HasPrefix(j.Phase(), joining) {
-		j.waits(joining)
+		j.reportWaiting(joining)
 	}
 	slices.SortFunc(members, func(a, b helloMessage) int { return strings.Compare(a.Name, b.Name) })
 	members = slices.CompactFunc(members, func(a, b helloMessage) bool { return a.Name == b.Name }) // at two addresses
@@ -41,33 +41,34 @@ func (j *Joiner) join(cluster string, members []helloMessage) (bool, error) {
 			reasons = append(reasons, fmt.Sprintf("%s at %s %s", m.Name, m.Address, admission.WhyNotYet(err)))
 			continue
 		}
-		if err := j.refusal(a); err != nil {
+		if err := j.permanentRefusal(a); err != nil {
 			return false, err
 		}
 		if a.Renew {
 			// A copy of the folder from before it joined: it knows nothing of its time as a member.
 			j.Log.Error("the data folder is an older copy, from before this node was a member: it joins as a new one", "known_to", m.Name)
-			return false, j.renew()
+			return false, j.renewIncarnation()
 		}
-		j.meet(a.Members)
+		j.setMemberHosts(a.Members)
 		err = j.UpdateIdentity(func(m *nodefile.Identity) { m.Cluster, m.JoinedForming = a.Cluster, a.Forming })
 		return err == nil, err
 	}
-	j.waits(joining + ": " + strings.Join(reasons, "; ") + " (retrying)")
-	j.Transport.DropIdle() // they show the certificate that was not enough
+	j.reportWaiting(joining + ": " + strings.Join(reasons, "; ") + " (retrying)")
+	j.Transport.DropIdle() // new connections may present a renewed certificate
 	j.Sleep(core.Jitter(JoinPause), nil)
 	return false, nil
 }
 
-// waits records and logs what this node waits for before it can be a member.
-func (j *Joiner) waits(phase string) {
-	if j.SetPhase(phase) { // reasons for which others do not answer may go to and fro
+// reportWaiting records and logs the reason why this node is not a member yet.
+func (j *Joiner) reportWaiting(phase string) {
+	if j.SetPhase(phase) { // the errors of the other nodes may alternate
 		j.Log.Log(j.Ctx, j.repeats.Level(slog.LevelInfo, phase), "not a member yet", "state", phase)
 	}
 }
 
-// refusal returns an error if this node may never join as it is.
-func (j *Joiner) refusal(a Answer) error {
+// permanentRefusal returns an error if the leader's response says that this node can never join with its data
+// folder.
+func (j *Joiner) permanentRefusal(a Answer) error {
 	switch {
 	case a.Duplicate:
 		return fmt.Errorf("%w: %s", halt.ErrDuplicate, a.Refused)
@@ -81,8 +82,8 @@ func (j *Joiner) refusal(a Answer) error {
 // between surveys.
 const JoinPause = 300 * time.Millisecond
 
-// AskJoin asks a member to add this node or, with hasState, to note its address. A refusal is an
-// *command.Error with the member's words.
+// AskJoin asks a member to add this node or, with hasState, to update its address. A refusal is a
+// *command.Error with the member's message.
 func (j *Joiner) AskJoin(address string, hasState bool) (Answer, error) {
 	return j.askJoin(j.Ctx, address, hasState)
 }
@@ -117,14 +118,14 @@ func (j *Joiner) askJoin(ctx context.Context, address string, hasState bool) (a 
 	return a, nil
 }
 
-// announce tells each new leader this member's address, because it may have changed, and its settings.
-// It learns whether the node was removed, which only the leader can tell: the membership of a removed node still
-// contains it.
-func (j *Joiner) announce() {
+// announceToLeaders sends this member's address and settings to each new leader, until the node ends. The
+// response says whether the node was removed. Only the leader knows that, because a removed node's own
+// membership still contains it.
+func (j *Joiner) announceToLeaders() {
 	for told := uint64(0); j.Sleep(core.Jitter(j.Config.Heartbeat), nil); {
 		v := j.Leadership.Get()
 		for told > 0 && (v.LeaderID == "" || v.Term == told && !j.hasPlaceholder()) && j.Ctx.Err() == nil {
-			j.Sleep(placePause*j.Config.Heartbeat, v.Changed)
+			j.Sleep(duplicateCheckPause*j.Config.Heartbeat, v.Changed)
 			v = j.Leadership.Get()
 		}
 		for _, a := range j.Alarms.All() {
@@ -144,7 +145,8 @@ func (j *Joiner) hasPlaceholder() bool {
 	return listed != j.Config.ClusterAdvertise && listed != addressbook.Plain(listed)
 }
 
-// announceOnce reports whether a leader has answered.
+// announceOnce sends this member's address and settings to the leader, and reports whether a leader has
+// responded.
 func (j *Joiner) announceOnce() bool {
 	v := j.Leadership.Get()
 	if v.Leading {
@@ -155,24 +157,24 @@ func (j *Joiner) announceOnce() bool {
 			Name: j.Config.NodeID, ServerID: j.ServerID(), Run: j.Run, Address: j.Config.ClusterAdvertise, HasState: true,
 			Proof: admission.Proof{Self: true, Covers: []string{j.Config.ClusterAdvertise}},
 		})
-		j.placed(err)
+		j.recordAnnouncement(err)
 		return err == nil
 	}
-	for _, address := range j.peers(v) {
+	for _, address := range j.peerAddresses(v) {
 		// A new leader ends the attempt, which may be waiting at addresses that members have left.
 		a, err := j.askJoin(v.Epoch, address, true)
 		if err != nil {
 			j.Log.Debug("address not announced", "to", address, "error", err)
-			j.placed(err)
-			// Only a leader that has just been elected refuses without words. Other members could only ask it too.
+			j.recordAnnouncement(err)
+			// Only a leader that has just been elected refuses without a message. Other members could only ask it too.
 			if command.CodeOf(err) == command.CodeNotReady && err.Error() == "" {
 				return false
 			}
 			continue
 		}
-		j.placed(nil)
-		j.meet(a.Members)
-		if err := j.refusal(a); err != nil {
+		j.recordAnnouncement(nil)
+		j.setMemberHosts(a.Members)
+		if err := j.permanentRefusal(a); err != nil {
 			j.Fail(err)
 		}
 		return true
@@ -180,24 +182,24 @@ func (j *Joiner) announceOnce() bool {
 	return false
 }
 
-// placed records the outcome of an announcement. A member that the leader does not accept at its
-// address can do nothing, and says why.
-func (j *Joiner) placed(err error) {
+// recordAnnouncement records the outcome of an announcement. If the leader refuses this member's address, the
+// node's phase says why, and the node serves no requests.
+func (j *Joiner) recordAnnouncement(err error) {
 	phase, refused := "", command.CodeOf(err) == command.CodeAccessDenied
 	if refused {
 		phase = fmt.Sprintf("not accepted at %s: %v (retrying)", j.Config.ClusterAdvertise, err)
 		j.Log.Log(j.Ctx, j.repeats.Level(slog.LevelWarn, phase), "the cluster does not accept this member at its address",
 			"address", j.Config.ClusterAdvertise, "error", err)
-		j.Transport.DropIdle() // they show the certificate that was not enough
+		j.Transport.DropIdle() // new connections may present a renewed certificate
 	}
 	if refused || err == nil {
 		j.SetPhase(phase)
 	}
 }
 
-// peers returns the addresses at which other members may be, the leader's first.
-func (j *Joiner) peers(v core.View) []string {
-	all, _ := j.recallees()
+// peerAddresses returns the addresses at which other members may be, the leader's first.
+func (j *Joiner) peerAddresses(v core.View) []string {
+	all, _ := j.recallAddresses()
 	if v.LeaderAddr == "" {
 		return all
 	}
@@ -205,21 +207,22 @@ func (j *Joiner) peers(v core.View) []string {
 	return append([]string{leader}, slices.DeleteFunc(all, func(a string) bool { return a == leader })...)
 }
 
-// Request asks a member to take a node in, or to note its address.
+// Request asks a member to add a node to the cluster, or to update the node's address.
 type Request struct {
 	Name     string `json:"name"`
 	ServerID string `json:"server_id"`
 	Address  string `json:"address"`
 	// HasState says that the node is a member already and only announces its address.
 	HasState bool `json:"has_state,omitempty"`
-	// Run names the process that asks, which another with a copy of its folder does not know. Earlier versions
-	// do not send it.
+	// Run is the Core.Run of the sender, which tells two processes with copies of one folder apart. Earlier
+	// versions do not send it.
 	Run string `json:"run,omitempty"`
-	// Settings are digests of those of Config; earlier versions do not tell them.
+	// Settings holds the digests of the sender's Config.Settings. Earlier versions do not send them.
 	Settings map[string]string `json:"settings,omitempty"`
-	// Token is the consent of an administrator.
+	// Token is the sender's join token, or empty.
 	Token string `json:"token,omitempty"`
-	// Passed says that a follower has passed the request on to its leader. It is not passed on again.
+	// Passed is set if a follower has forwarded the request to its leader. The request is then not forwarded
+	// again.
 	Passed bool `json:"passed,omitempty"`
 	// Proof holds the facts that the first member contacted has verified about the node. It is trusted
 	// only if a member has forwarded the call.
@@ -234,11 +237,11 @@ type Answer struct {
 	// Forming is the number of voters that the cluster waits for before it first accepts writes; 0 if it
 	// has already reached that number.
 	Forming int `json:"forming,omitempty"`
-	// Refused says why the node may never join as it is.
+	// Refused says why the node can never join with its data folder.
 	Refused string `json:"refused,omitempty"`
-	// Duplicate says that another process answers with its server id.
+	// Duplicate is set if another process runs with the node's server id.
 	Duplicate bool `json:"duplicate,omitempty"`
-	// Renew says that the node has lost what it had acknowledged, and must join as a new incarnation.
+	// Renew says that the node has lost entries that it had acknowledged, and must join as a new incarnation.
 	Renew bool `json:"renew,omitempty"`
 }
 

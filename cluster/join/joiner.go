@@ -12,10 +12,11 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// Joiner is safe for concurrent use.
+// Joiner makes this node a member, and serves the calls of other nodes that form, join or restart. It is safe
+// for concurrent use.
 type Joiner struct {
 	*core.Core
-	// TakeIn answers a request as the leader. It is set before the node starts.
+	// TakeIn handles a join request as the leader. It must be set before the node starts.
 	TakeIn func(context.Context, Request) (Answer, error)
 	// Moved is always empty. Core.Locate finds members that have moved.
 	Moved discovery.Moved
@@ -25,11 +26,12 @@ type Joiner struct {
 	later   atomic.Pointer[LaterMembership]
 
 	mu     sync.Mutex
-	hosts  []string // addresses of the members, as the leader told them when this node joined
+	hosts  []string // addresses of the members, from the leader's response to this node's join
 	pledge pledge
 }
 
-// ReadAddresses finds out which other nodes to look for, from the settings and DNS.
+// ReadAddresses reads the addresses of other nodes from the settings, and checks them against
+// BootstrapExpect.
 func (j *Joiner) ReadAddresses() (err error) {
 	if j.book, err = discovery.New(j.Config.ClusterAdvertise, j.Config.Join, j.Config.Resolver); err != nil {
 		return err
@@ -49,19 +51,19 @@ func (j *Joiner) ReadAddresses() (err error) {
 // will.
 func (j *Joiner) BecomeMember() error {
 	if (j.Identity().ClusterID() == transport.ClusterID{}) {
-		if err := j.discover(); err != nil {
+		if err := j.joinOrForm(); err != nil {
 			return err
 		}
 	}
 	j.Transport.SetCluster(j.Identity().ClusterID())
-	j.Tasks.Go(j.search)
+	j.Tasks.Go(j.searchMembers)
 	if m := j.Identity(); m.Started && !m.Rejoining {
-		if err := j.recall(); err != nil {
+		if err := j.checkOwnProgress(); err != nil {
 			return err
 		}
 	}
 	if j.Identity().Rejoining {
-		return j.rejoin()
+		return j.rejoinCluster()
 	}
 	return nil
 }

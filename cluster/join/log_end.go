@@ -21,12 +21,14 @@ type EntryMark struct {
 	Seal  []byte `json:"seal"`
 }
 
-// before reports whether a log that ends with m loses an election to one that ends with other. Nothing at all is nil.
+// before reports whether a log that ends with m loses an election to one that ends with other. A nil mark
+// stands for an empty log.
 func (m *EntryMark) before(other *EntryMark) bool {
 	return other != nil && (m == nil || m.Term < other.Term || m.Term == other.Term && m.Index < other.Index)
 }
 
-// logEnd is lastEntry, but with the end of the state, and without a seal, if the log has nothing later.
+// logEnd returns the mark of the last entry in the log or in the state, whichever is later. A mark from the
+// state has no checksum.
 func (j *Joiner) logEnd() *EntryMark {
 	index, term := j.Config.Machine.Position()
 	end := &EntryMark{Index: index, Term: term}
@@ -53,9 +55,9 @@ func (j *Joiner) lastEntry() (*EntryMark, error) {
 	return &EntryMark{Index: l.Index, Term: l.Term, Seal: raftlog.Checksum(&l)}, nil
 }
 
-// contradicts reports whether the log has, with the same index and term, another entry than that of
-// another member.
-func (j *Joiner) contradicts(other *EntryMark) bool {
+// logContradicts reports whether the log has an entry with the index and term of other, but with different
+// content.
+func (j *Joiner) logContradicts(other *EntryMark) bool {
 	if other == nil {
 		return false
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// otherClusterGrace is the time by which the alarm about another cluster outlasts two calm rounds of
-// the search. It covers a slow dial, so that the alarm does not end between two contacts.
+// otherClusterGrace is added to two idle rounds of searchMembers to give the lifetime of the alarm about
+// another cluster. It covers a slow dial, so that the alarm does not end between two contacts.
 const otherClusterGrace = 5 * time.Second
 
 // NoteForeign records that a node of another cluster has dialled this one. With TLS, only the
@@ -20,9 +20,9 @@ func (j *Joiner) NoteForeign(p transport.Peer, source string) {
 	}
 }
 
-// weighOtherCluster raises the alarm while this node has contacts with another cluster, in either
+// updateOtherClusterAlarm raises the alarm while this node has contacts with another cluster, in either
 // direction, and ends it afterwards.
-func (j *Joiner) weighOtherCluster() {
+func (j *Joiner) updateOtherClusterAlarm() {
 	where := j.Addresses.OtherCluster(2*j.calmPause() + otherClusterGrace)
 	if where == "" {
 		j.Alarms.Clear(alarm.OtherCluster, j.ServerID())

@@ -20,45 +20,45 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// A member that is put back to an older copy of its folder has forgotten what it acknowledged, and
-// its vote may elect a leader that never had it. So a member asks the others, before it runs Raft,
-// what they remember of it.
+// A member that starts from an older copy of its folder lacks entries that it has acknowledged, and
+// its vote may elect a leader that never had them. So a member asks the others, before it runs Raft,
+// which progress they remember for it.
 
 const (
 	// RecallGrace is the time that a starting node waits for more responses once it has enough. A member
 	// that is down must not delay the start.
 	RecallGrace = 300 * time.Millisecond
-	// recallPause separates two questions to a member that does not answer.
+	// recallPause separates two questions to a member that does not respond.
 	recallPause = 100 * time.Millisecond
 	// recallTrips is the number of round trips that a recall may take beyond Config.RecallTime. The question
 	// needs a dial, and so does the call back with which the other member looks for a second process.
 	recallTrips = 12
 )
 
-// recall asks the other members what they remember of this one, and acts on it: a process with a
-// copy of a live member's folder ends, and one that has less than it had acknowledged rejoins as a
-// new incarnation. It waits for enough members to make a majority with this one, for at most
-// Config.RecallTime plus their distance: with fewer, no leader can be elected anyway.
-func (j *Joiner) recall() error {
+// checkOwnProgress asks the other members which progress they remember for this node. It returns an error if
+// another process runs as this node. If the node lacks entries that it had acknowledged, it gets a new
+// incarnation and must rejoin. The wait ends when the responding members and this node are a majority, or
+// after Config.RecallTime plus their distance.
+func (j *Joiner) checkOwnProgress() error {
 	q, err := j.RecallQuestion()
 	if err != nil {
 		return err
 	}
-	answers, held := j.AskRecall(q), q.Held
-	if err := j.Displaced(answers); err != nil {
+	responses, held := j.AskRecall(q), q.Held
+	if err := j.Displaced(responses); err != nil {
 		return err
 	}
-	for _, a := range answers {
+	for _, a := range responses {
 		switch {
-		case a.Contradicts, j.contradicts(a.Last):
+		case a.Contradicts, j.logContradicts(a.Last):
 			return errTwoHistories(a.ServerID)
 		case nodefile.IsLost(held, a.Had, a.Voters):
 			j.Log.Error("the data folder is an older copy: this node rejoins as a new member, which votes when it has caught up",
 				"acknowledged", a.Had.String(), "has", held.String(), "known_to", a.ServerID)
-			return j.renew()
+			return j.renewIncarnation()
 		case a.Voters == 1 && held.Term < a.Had.Term:
 			// An only voter elects itself. In a term that it has led before, learners could not
-			// tell its entries from those of then.
+			// tell its new entries from the lost ones.
 			if err := j.Store.SetUint64([]byte("CurrentTerm"), a.Had.Term); err != nil {
 				return err
 			}
@@ -68,8 +68,8 @@ func (j *Joiner) recall() error {
 	return nil
 }
 
-// Held returns the term that this node knows and the last entry that it has. In this order: if
-// the log is cut in between, the term is the later one.
+// Held returns this node's current term and the index of its last entry. It reads the term last, so if the
+// log is truncated meanwhile, the term is the later one.
 func (j *Joiner) Held() (replication.Mark, error) {
 	last, err := j.Store.LastIndex()
 	if err != nil {
@@ -83,7 +83,7 @@ func (j *Joiner) Held() (replication.Mark, error) {
 	return replication.Mark{Term: term, Index: max(last, durable, j.Config.Machine.AppliedIndex())}, err
 }
 
-// RecallQuestion says what this node has.
+// RecallQuestion returns the request of MethodRecall, which describes this node's stored progress.
 func (j *Joiner) RecallQuestion() (q RecallQuestion, err error) {
 	q = RecallQuestion{ServerID: j.ServerID(), Run: j.Run, Running: j.Raft() != nil, Marks: j.Remembered()}
 	if q.Held, err = j.Held(); err == nil {
@@ -92,16 +92,17 @@ func (j *Joiner) RecallQuestion() (q RecallQuestion, err error) {
 	return q, err
 }
 
-// AskRecall returns what the others answer, once enough have.
+// AskRecall sends a question to all other members, and returns their responses once enough have arrived or
+// the time is over.
 func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
-	addresses, enough := j.recallees()
+	addresses, enough := j.recallAddresses()
 	ctx, cancel := context.WithCancel(j.Ctx)
-	answers := make(chan RecallAnswer, len(addresses))
+	responses := make(chan RecallAnswer, len(addresses))
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
 	for _, address := range addresses {
-		asking.Go(func() { j.askMember(ctx, address, q, answers) })
+		asking.Go(func() { j.askMember(ctx, address, q, responses) })
 	}
 	// The dials of the questions measure the distance, so it is added when the time on a LAN is over.
 	endAfter := func(onLAN time.Duration, trips time.Duration) {
@@ -112,11 +113,11 @@ func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 		})
 	}
 	endAfter(j.Config.RecallTime, recallTrips)
-	members := map[string]bool{} // that have answered
-	defer func() { j.keepLater(all) }()
+	members := map[string]bool{} // that have responded
+	defer func() { j.keepLaterMembership(all) }()
 	for range addresses {
 		select {
-		case a := <-answers:
+		case a := <-responses:
 			if a.Run == j.Run {
 				continue // this process has another address too
 			}
@@ -135,14 +136,14 @@ func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 	return all
 }
 
-// askMember asks at one address until it has an answer.
-func (j *Joiner) askMember(ctx context.Context, address string, q RecallQuestion, answers chan<- RecallAnswer) {
+// askMember sends a question to one address until it gets a response, or ctx ends.
+func (j *Joiner) askMember(ctx context.Context, address string, q RecallQuestion, responses chan<- RecallAnswer) {
 	for ctx.Err() == nil {
 		var a RecallAnswer
 		code, err := j.AskLong(ctx, address, core.MethodRecall, q, &a)
 		var refused *transport.Refusal
 		if errors.As(err, &refused) && refused.Code == command.CodeReplaced {
-			answers <- RecallAnswer{replacedBy: address}
+			responses <- RecallAnswer{replacedBy: address}
 			return
 		}
 		// An earlier version does not know the call and remembers nothing. A node that refuses it may not have
@@ -153,7 +154,7 @@ func (j *Joiner) askMember(ctx context.Context, address string, q RecallQuestion
 			}
 			a.at, a.ServerID = address, cmp.Or(a.ServerID, address)
 			j.Log.Debug("asked what is remembered of this node", "of", address, "code", code, "had", a.Had)
-			answers <- a
+			responses <- a
 			return
 		}
 		j.Sleep(recallPause, ctx.Done())
@@ -162,10 +163,10 @@ func (j *Joiner) askMember(ctx context.Context, address string, q RecallQuestion
 
 // Displaced returns an error if another process with a copy of the folder runs as this node, or if the cluster was
 // recovered from another member and continues without this one. If a member of the old cluster has a leader, nothing
-// was lost: the recovery was a mistake, and this node goes on.
-func (j *Joiner) Displaced(answers []RecallAnswer) error {
+// was lost: the recovery was a mistake, and this node continues.
+func (j *Joiner) Displaced(responses []RecallAnswer) error {
 	replacedBy, led := "", false
-	for _, a := range answers {
+	for _, a := range responses {
 		if a.Elsewhere != "" {
 			return fmt.Errorf("%w: %s answers at %s; of two processes with copies of one data folder only the first may run",
 				halt.ErrDuplicate, j.ServerID(), a.Elsewhere)
@@ -178,9 +179,9 @@ func (j *Joiner) Displaced(answers []RecallAnswer) error {
 	return fmt.Errorf("%w: the node at %s now belongs to the recovered cluster", halt.ErrReplaced, replacedBy)
 }
 
-// recallees returns the addresses of the other members, and how many of them make a majority with
+// recallAddresses returns the addresses of the other members, and how many of them make a majority with
 // this one.
-func (j *Joiner) recallees() (addresses []string, enough int) {
+func (j *Joiner) recallAddresses() (addresses []string, enough int) {
 	addresses = j.book.LookUp(j.Ctx)
 	for _, s := range j.KnownServers() {
 		id, listed := string(s.ID), string(s.Address)
@@ -191,7 +192,8 @@ func (j *Joiner) recallees() (addresses []string, enough int) {
 	return addresses, max(1, j.KnownVoters()/2)
 }
 
-// HandleRecall answers a member that starts.
+// HandleRecall tells a starting member which progress this node remembers for it, and whether a second
+// process runs under its id.
 func (j *Joiner) HandleRecall(ctx context.Context, body []byte) (command.Code, []byte) {
 	var q RecallQuestion
 	if err := json.Unmarshal(body, &q); err != nil || q.ServerID == "" {
@@ -206,7 +208,7 @@ func (j *Joiner) HandleRecall(ctx context.Context, body []byte) (command.Code, [
 	}
 	// Without a leader, it is not known whose history is the cluster's.
 	if j.Leadership.Get().LeaderID != "" {
-		a.Led, a.Contradicts = true, j.contradicts(q.Last)
+		a.Led, a.Contradicts = true, j.logContradicts(q.Last)
 		a.Last, _ = j.lastEntry()
 	}
 	if last := j.logEnd(); j.Raft() != nil && q.Last.before(last) {
@@ -220,15 +222,15 @@ func (j *Joiner) HandleRecall(ctx context.Context, body []byte) (command.Code, [
 	return core.Answer(a)
 }
 
-// Reconsider hears from another member, while Raft runs, what this one is known to have had. It may
-// have voted by now, and it follows the leader. So it goes on with an alarm: leaving would undo nothing, and cost
-// the cluster a voter.
+// Reconsider raises an alarm if this running node lacks entries that the member by remembers it to have
+// acknowledged. The node keeps running: it may have voted already, so leaving would undo nothing and would
+// cost the cluster a voter.
 func (j *Joiner) Reconsider(had replication.Mark, by string) {
 	c := j.Raft()
 	if c == nil || !(replication.Mark{Term: c.CurrentTerm(), Index: c.LastIndex()}).Before(had) {
 		return
 	}
-	held, err := j.Held() // which costs more, and is sure
+	held, err := j.Held() // slower than the check above, but exact
 	if err != nil || !nodefile.IsLost(held, had, j.KnownVoters()) {
 		return
 	}
@@ -236,10 +238,9 @@ func (j *Joiner) Reconsider(had replication.Mark, by string) {
 		core.NameOf(by), j.Config.NodeID, had, held))
 }
 
-// renew makes a new incarnation of a node that had acknowledged more than it has: it is to rejoin.
-// The log and the state stay, as far as they go they are the cluster's; the server that
-// acknowledged the rest is no more.
-func (j *Joiner) renew() error {
+// renewIncarnation gives a new incarnation to a node that lacks entries that it had acknowledged, so that it
+// rejoins as a new member. The log and the state stay, because their entries are still those of the cluster.
+func (j *Joiner) renewIncarnation() error {
 	fresh, err := nodefile.NewIdentity(j.Config.NodeID)
 	if err != nil {
 		return err
@@ -254,21 +255,21 @@ func (j *Joiner) renew() error {
 	return nil
 }
 
-// rejoin asks the members to take this node in as a new incarnation, until one does.
-func (j *Joiner) rejoin() error {
+// rejoinCluster asks the members to add this node's new incarnation, until one does.
+func (j *Joiner) rejoinCluster() error {
 	own := nodefile.PublicName(j.Identity().ClusterID())
 	for _, s := range j.KnownServers() {
 		j.book.Hear(addressbook.Plain(string(s.Address)))
 	}
 	for j.Ctx.Err() == nil {
 		var members []helloMessage
-		answers, _ := j.survey()
-		for _, a := range answers { // of this node too, at an address from DNS
+		responses, _ := j.greetAll()
+		for _, a := range responses { // of this node too, at an address from DNS
 			if a.Cluster != "" && nodefile.PublicNameOf(a.Cluster) == own && a.Name != j.Config.NodeID {
 				members = append(members, a)
 			}
 		}
-		joined, err := j.join(own, members)
+		joined, err := j.joinCluster(own, members)
 		if err != nil {
 			return err
 		}
@@ -284,7 +285,8 @@ func (j *Joiner) rejoin() error {
 type RecallQuestion struct {
 	ServerID string `json:"server_id"`
 	Run      string `json:"run"`
-	// Running says that the member runs Raft: what it has acknowledged since then is no loss.
+	// Running is set if the member runs Raft. It may then have acknowledged entries after Held, which are not
+	// lost.
 	Running bool `json:"running,omitempty"`
 	// Held marks the progress that the member has stored.
 	Held replication.Mark `json:"held"`
@@ -304,17 +306,18 @@ type RecallAnswer struct {
 	Voters int `json:"voters,omitempty"`
 	// Address is the address that the membership lists for the asking member; empty if unknown.
 	Address string `json:"address,omitempty"`
-	// Led says that the member has a leader, and Last is the end of its log then. Earlier versions send only Last.
+	// Led is set if the responding member has a leader, and Last is then the end of its log. Earlier versions
+	// send only Last.
 	Led  bool       `json:"led,omitempty"`
 	Last *EntryMark `json:"last,omitempty"`
-	// Later is the membership, if the member that asks may not know it yet.
+	// Later is the responding member's membership, if its log ends later than that of the asking member.
 	Later *LaterMembership `json:"later,omitempty"`
 	// Contradicts says that this log has another entry with the index and term of the question's last.
 	Contradicts bool `json:"contradicts,omitempty"`
-	// Elsewhere is the address at which another process answers with its server id.
+	// Elsewhere is the address at which another process responds with its server id.
 	Elsewhere string `json:"elsewhere,omitempty"`
-	// replacedBy is the address that refused the question because its cluster has taken the place of
-	// this one. Nothing else is set then.
+	// replacedBy is the address of a node that refused the question because its cluster was recovered from
+	// this one. No other field is set then.
 	replacedBy string
 	at         string // the address that was asked
 }

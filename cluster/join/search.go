@@ -15,16 +15,16 @@ import (
 
 const (
 	// While a member is missing, the pause between two rounds of the search doubles from
-	// firstSearchPause to lastSearchPause. A longer pause finds a member later that tells no one where
+	// firstSearchPause to lastSearchPause. A longer pause is slower to find a member that does not announce where
 	// it is, and costs fewer calls while a member is dead.
 	firstSearchPause = 250 * time.Millisecond
 	lastSearchPause  = 2 * time.Second
-	// calmPolls is the pause between two rounds while all members answer, in poll intervals. These
+	// calmPolls is the pause between two rounds while all members respond, in poll intervals. These
 	// rounds measure round trips and notice other clusters.
 	calmPolls = 20
 )
 
-// locateMessage is both the question and the answer of MethodLocate.
+// locateMessage is both the request and the response of MethodLocate.
 type locateMessage struct {
 	ServerID string `json:"server_id"`
 	// Addresses holds the sender's own address and those at which it reaches other members, by server id.
@@ -34,17 +34,17 @@ type locateMessage struct {
 // target is an address to call, with the server that is wanted there. An empty id accepts any node.
 type target struct{ id, address string }
 
-// search keeps the address book current until the node ends. It needs neither Raft nor a leader.
-func (j *Joiner) search() {
+// searchMembers keeps the address book current until the node ends. It needs neither Raft nor a leader.
+func (j *Joiner) searchMembers() {
 	var busy sync.Map // the targets with a call in flight
 	for pause := firstSearchPause; ; {
-		settled := j.searchRound(&busy)
-		j.weighOtherCluster()
+		allFound := j.searchRound(&busy)
+		j.updateOtherClusterAlarm()
 		if !j.Sleep(firstSearchPause, nil) {
 			return
 		}
 		wait := j.calmPause()
-		if !settled {
+		if !allFound {
 			wait, pause = min(wait, pause-firstSearchPause), min(2*pause, lastSearchPause)
 		}
 		select {
@@ -60,9 +60,9 @@ func (j *Joiner) search() {
 func (j *Joiner) calmPause() time.Duration { return calmPolls * j.Config.PollInterval }
 
 // searchRound calls each member, and every other address at which a member may be. It does not wait
-// for answers, so a silent address delays no other. It reports whether this node has a membership and
-// all members answer at their listed addresses.
-func (j *Joiner) searchRound(busy *sync.Map) (settled bool) {
+// for responses, so a silent address delays no other. It reports whether this node has a membership and
+// all members respond at their listed addresses.
+func (j *Joiner) searchRound(busy *sync.Map) (allFound bool) {
 	once := func(p target, call func()) {
 		if _, running := busy.LoadOrStore(p, true); !running {
 			j.Tasks.Go(func() {
@@ -73,7 +73,7 @@ func (j *Joiner) searchRound(busy *sync.Map) (settled bool) {
 	}
 	servers := j.KnownServers()
 	j.Addresses.Keep(core.ServerIDs(servers))
-	settled = len(servers) > 0
+	allFound = len(servers) > 0
 	var candidates, taken []string
 	for _, s := range servers {
 		id, listed := string(s.ID), addressbook.Plain(string(s.Address))
@@ -81,42 +81,43 @@ func (j *Joiner) searchRound(busy *sync.Map) (settled bool) {
 			continue
 		}
 		at := j.Locate(id, listed)
-		once(target{id, at}, func() { j.greet(id) })
+		once(target{id, at}, func() { j.exchangeAddresses(id) })
 		if j.Addresses.Works(id, listed) {
 			taken = append(taken, at)
 		} else {
 			candidates = append(candidates, j.Addresses.Hints(id, listed)...)
 			candidates = append(candidates, j.Config.ClusterAdvertise) // this node's name may still point to the member
 		}
-		settled = settled && slices.Contains(taken, at) && at == listed
+		allFound = allFound && slices.Contains(taken, at) && at == listed
 		candidates = append(candidates, listed)
 	}
 	ask := func(addresses []string) {
 		for _, address := range addresses {
 			if !slices.Contains(taken, address) {
-				once(target{address: address}, func() { j.explore(address) })
+				once(target{address: address}, func() { j.probeAddress(address) })
 			}
 		}
 	}
 	ask(candidates)
 	once(target{}, func() { ask(j.book.LookUp(j.Ctx)) }) // DNS may be slow
-	return settled
+	return allFound
 }
 
-// greet exchanges addresses with a member. The call itself tells the book whether the member answers.
-func (j *Joiner) greet(id string) {
+// exchangeAddresses exchanges addresses with a member. The call also records in the address book whether the
+// member responds.
+func (j *Joiner) exchangeAddresses(id string) {
 	var a locateMessage
-	if code, err := j.AskMember(j.Ctx, id, core.MethodLocate, j.whereabouts(), &a); err == nil && code == command.CodeOK {
+	if code, err := j.AskMember(j.Ctx, id, core.MethodLocate, j.knownAddresses(), &a); err == nil && code == command.CodeOK {
 		j.noteAddresses(a)
 	}
 }
 
-// explore asks which member is at an address. If the book needs another address for that member, a new
-// connection must confirm the answer: a pooled one may lead to where a name pointed earlier.
-func (j *Joiner) explore(address string) {
+// probeAddress asks which member is at an address, and enters the result into the address book. A new
+// connection must confirm the response, because a pooled one may lead to a name's earlier host.
+func (j *Joiner) probeAddress(address string) {
 	var a locateMessage
-	code, err := j.Ask(j.Ctx, address, core.MethodLocate, j.whereabouts(), &a)
-	if err == nil && code == command.CodeUnknownMethod { // an earlier version has its server id in the answer to a poll
+	code, err := j.Ask(j.Ctx, address, core.MethodLocate, j.knownAddresses(), &a)
+	if err == nil && code == command.CodeUnknownMethod { // an earlier version has its server id in the response to a poll
 		code, err = j.Ask(j.Ctx, address, core.MethodPoll, nil, &a)
 	}
 	id, listed := a.ServerID, addressbook.Plain(j.AddressOf(a.ServerID))
@@ -141,8 +142,8 @@ func (j *Joiner) explore(address string) {
 	j.noteAddresses(a)
 }
 
-// whereabouts returns where this node is, and where it reaches the other members.
-func (j *Joiner) whereabouts() locateMessage {
+// knownAddresses returns this node's address, and the addresses at which it reaches the other members.
+func (j *Joiner) knownAddresses() locateMessage {
 	m := locateMessage{ServerID: j.ServerID(), Addresses: map[string]string{}}
 	for _, s := range j.KnownServers() {
 		if id, listed := string(s.ID), string(s.Address); j.Addresses.Works(id, listed) {
@@ -173,7 +174,7 @@ func (j *Joiner) HandleLocate(ctx context.Context, body []byte) (command.Code, [
 		return command.CodeAccessDenied, nil
 	case j.IsMember(p):
 		j.noteAddresses(q)
-		return core.Answer(j.whereabouts())
+		return core.Answer(j.knownAddresses())
 	case j.hasMoved(p): // it may only say where it is itself, as its certificate may be of a host that it has left
 		if address := q.Addresses[q.ServerID]; p.Covers(address, core.NameOf(q.ServerID)) {
 			j.Addresses.Told(q.ServerID, j.AddressOf(q.ServerID), address)

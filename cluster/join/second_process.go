@@ -8,20 +8,21 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 )
 
-// Stay starts what keeps a member known to the others at its place, and them to it.
+// Stay starts the background work of a member: it announces its address, looks for a second process with its
+// id, and saves Memory.
 func (j *Joiner) Stay() {
-	j.Tasks.Go(j.announce)
-	j.Tasks.Go(j.watchPlace)
+	j.Tasks.Go(j.announceToLeaders)
+	j.Tasks.Go(j.watchOwnMembership)
 	j.Tasks.Go(j.keepMemory)
 }
 
-// placePause is the time without a leader, in multiples of Config.Heartbeat, after which a node asks
+// duplicateCheckPause is the time without a leader, in multiples of Config.Heartbeat, after which a node asks
 // the others whether they know it at another address. A shorter pause detects a copy of the node
 // sooner, but sends more requests during each long election.
-const placePause = 10
+const duplicateCheckPause = 10
 
-// Elsewhere returns the address at which another process than that of run answers as a server: two processes have
-// copies of one folder. It returns "" for none.
+// Elsewhere returns the address at which the server id runs in a process other than run, or "" if there is
+// none. Two such processes have copies of one data folder.
 func (j *Joiner) Elsewhere(ctx context.Context, id, run string) string {
 	address := j.AddressOf(id)
 	switch {
@@ -33,22 +34,22 @@ func (j *Joiner) Elsewhere(ctx context.Context, id, run string) string {
 	// The process at the listed address comes first. Otherwise two copies could each be told to end.
 	for _, at := range slices.Compact([]string{addressbook.Plain(address), j.Locate(id, address)}) {
 		probe, cancel := context.WithTimeout(ctx, j.TimeFor(id, core.ProbeTime))
-		other, answers := j.RunOf(probe, id, at)
+		other, responds := j.RunOf(probe, id, at)
 		cancel()
 		switch {
-		case answers && other == run:
+		case responds && other == run:
 			return ""
-		case answers:
+		case responds:
 			return at
 		}
 	}
 	return ""
 }
 
-// watchPlace asks the others, while no leader is heard, where they know this node: it may have been
-// removed, or a process with a copy of its folder may have taken its place while it could not be
-// reached. If that one is gone, this node takes its place back.
-func (j *Joiner) watchPlace() {
+// watchOwnMembership checks this node's membership whenever it has lacked a leader for a while. The node may
+// have been removed, or replaced by a process with a copy of its folder. If that process is gone, this node
+// announces its address again.
+func (j *Joiner) watchOwnMembership() {
 	for j.Ctx.Err() == nil {
 		v := j.Leadership.Get()
 		if v.LeaderID != "" {
@@ -58,23 +59,23 @@ func (j *Joiner) watchPlace() {
 			}
 			continue
 		}
-		if j.LacksLeader(placePause * j.Config.Heartbeat) {
-			j.checkPlace()
+		if j.LacksLeader(duplicateCheckPause * j.Config.Heartbeat) {
+			j.checkOwnMembership()
 		}
 	}
 }
 
-func (j *Joiner) checkPlace() {
+func (j *Joiner) checkOwnMembership() {
 	q, err := j.RecallQuestion()
 	if err != nil {
 		return // a damaged log fails the node by itself
 	}
-	answers := j.AskRecall(q)
-	if err := j.Displaced(answers); err != nil {
+	responses := j.AskRecall(q)
+	if err := j.Displaced(responses); err != nil {
 		j.Fail(err)
 		return
 	}
-	for _, a := range answers {
+	for _, a := range responses {
 		j.Reconsider(a.Had, a.ServerID)
 	}
 	j.announceOnce()

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// isProtected reports whether peers have to prove who they are.
+// isProtected reports whether peers must authenticate with a cluster key or a certificate.
 func (j *Joiner) isProtected() bool { return j.Config.TLS != nil || j.Config.Key != nil }
 
 // IsMember reports whether a peer that names this node's cluster may act as a member. It must be in
@@ -38,16 +38,16 @@ func isAmong(p transport.Peer, servers []raft.Server) bool {
 	})
 }
 
-// LaterMembership is the membership of a member whose log ends later than that of the one that it tells.
+// LaterMembership is the membership that a member sends to another member whose log ends earlier.
 type LaterMembership struct {
 	Last    *EntryMark    `json:"last"`
 	Servers []raft.Server `json:"servers"`
 }
 
-// keepLater notes the latest membership in some answers. Only those count that came from a member's own address, for
-// which it had a certificate.
-func (j *Joiner) keepLater(answers []RecallAnswer) {
-	for _, a := range answers {
+// keepLaterMembership stores the latest membership in the responses. It trusts only responses from a member's
+// listed address, for which the member has a certificate.
+func (j *Joiner) keepLaterMembership(responses []RecallAnswer) {
+	for _, a := range responses {
 		if kept := j.later.Load(); a.Later != nil && a.at == addressbook.Plain(j.AddressOf(a.ServerID)) && (kept == nil || kept.Last.before(a.Later.Last)) {
 			j.later.Store(a.Later)
 		}
@@ -60,9 +60,9 @@ func (j *Joiner) isVouchedFor(p transport.Peer) bool {
 	return later != nil && isAmong(p, later.Servers) && j.logEnd().before(later.Last)
 }
 
-// hasMoved reports whether a peer is a member by the name in its certificate, though not by its host.
-// It may say where it is now. To act as a member it then needs the leader's consent, so that the
-// certificate of a host that a member has left opens nothing.
+// hasMoved reports whether a peer's certificate names a member, even if it is not for that member's host.
+// Such a peer may report its new address. It acts as a member only once the leader has accepted that address,
+// so a certificate for an abandoned host grants nothing.
 func (j *Joiner) hasMoved(p transport.Peer) bool {
 	return p.SameCluster && p.IsNamed() && j.AddressOf(p.Name) != ""
 }
@@ -83,9 +83,9 @@ func (j *Joiner) isListed(p transport.Peer) bool {
 	return slices.ContainsFunc(known, func(address string) bool { return p.Covers(address, node) })
 }
 
-// meet remembers where the members are: until the membership has come with the log, their
-// certificates are known by it.
-func (j *Joiner) meet(addresses []string) {
+// setMemberHosts records the members' addresses from the leader's response. Until the log brings the
+// membership, certificates are checked against these addresses.
+func (j *Joiner) setMemberHosts(addresses []string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.hosts = addresses

@@ -14,13 +14,14 @@ const (
 	maxRepeats = 1024
 )
 
-// Repeats finds messages that come again and again. The zero value is ready to use.
+// Repeats lowers the log level of messages that repeat. The zero value is ready to use. It is safe for
+// concurrent use.
 type Repeats struct {
 	mu   sync.Mutex
 	last map[string]time.Time // when a message was logged at its own level
 }
 
-// Forget makes the next message that ends so count as the first.
+// Forget resets all messages with the suffix end, so that each is next logged at its own level.
 func (r *Repeats) Forget(end string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -31,8 +32,8 @@ func (r *Repeats) Forget(end string) {
 	}
 }
 
-// Level returns a message's own level for the first time and once per interval, otherwise that of
-// debugging.
+// Level returns the level at which to log a message: own once per repeatInterval, and otherwise the debug
+// level.
 func (r *Repeats) Level(own slog.Level, message string) slog.Level {
 	r.mu.Lock()
 	defer r.mu.Unlock()

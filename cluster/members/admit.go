@@ -65,16 +65,17 @@ func (m *Members) HandleJoin(ctx context.Context, body []byte) (command.Code, []
 	return code, body
 }
 
-// notPassedOn refuses a request that was passed on by a node that is no member.
+// notPassedOn is the refusal of a join request that a non-member has forwarded.
 const notPassedOn = "only members pass on what others ask"
 
-// TakeIn answers a join as the leader. It returns when the new membership is committed.
+// TakeIn handles a join request as the leader: it adds the node, updates its address, or refuses it. It
+// returns when the new membership is committed.
 func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, error) {
 	move := m.checkMove(ctx, q)
-	if err := m.membership.take(ctx); err != nil {
+	if err := m.membership.lock(ctx); err != nil {
 		return join.Answer{}, err
 	}
-	defer m.membership.end()
+	defer m.membership.unlock()
 	id, address := raft.ServerID(q.ServerID), raft.ServerAddress(q.Address)
 	var old []raft.Server
 	for _, s := range m.Servers() {
@@ -82,9 +83,9 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 		case s.ID == id && !q.HasState && m.join.Remembered()[q.ServerID].Index > 0:
 			return join.Answer{Renew: true}, nil // without the cluster's id: there was no consent yet
 		case s.ID == id && s.Address == address:
-			return m.welcomeAgain(ctx, q)
+			return m.acceptKnownMember(ctx, q)
 		case s.ID == id:
-			return m.readdress(ctx, q, s, move)
+			return m.changeAddress(ctx, q, s, move)
 		case core.NameOf(string(s.ID)) == q.Name:
 			old = append(old, s)
 		}
@@ -95,12 +96,12 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 		}
 		return join.Answer{Refused: admission.Removed(q.Name, q.ServerID, len(old) > 0)}, nil
 	}
-	return m.admit(ctx, q, old)
+	return m.admitLearner(ctx, q, old)
 }
 
-// admit adds a new server as a learner, in place of its earlier incarnations.
-func (m *Members) admit(ctx context.Context, q join.Request, old []raft.Server) (join.Answer, error) {
-	token, refusal := m.consent(q, old)
+// admitLearner adds a new server as a learner, in place of its earlier incarnations.
+func (m *Members) admitLearner(ctx context.Context, q join.Request, old []raft.Server) (join.Answer, error) {
+	token, refusal := m.authorizeJoin(q, old)
 	if refusal != nil {
 		return join.Answer{}, refusal
 	}
@@ -117,7 +118,7 @@ func (m *Members) admit(ctx context.Context, q join.Request, old []raft.Server) 
 			return join.Answer{}, err
 		}
 	}
-	if err := m.removeEarlier(old); err != nil {
+	if err := m.removeIncarnations(old); err != nil {
 		return join.Answer{}, err
 	}
 	if err := m.freeAddress(q); err != nil {
@@ -125,15 +126,15 @@ func (m *Members) admit(ctx context.Context, q join.Request, old []raft.Server) 
 	}
 	m.CutLog()
 	m.Log.Info("taking in a learner", "member", q.ServerID, "address", q.Address)
-	if err := m.change(m.Raft().AddServer(raft.ServerID(q.ServerID), raft.ServerAddress(q.Address), raft.Nonvoter)); err != nil {
+	if err := m.awaitJoinChange(m.Raft().AddServer(raft.ServerID(q.ServerID), raft.ServerAddress(q.Address), raft.Nonvoter)); err != nil {
 		return join.Answer{}, err
 	}
-	return m.welcome(q), nil
+	return m.acceptMember(q), nil
 }
 
-// welcomeAgain answers a server that the membership has at that address already.
-func (m *Members) welcomeAgain(ctx context.Context, q join.Request) (join.Answer, error) {
-	if err := m.consentAgain(q); err != nil {
+// acceptKnownMember responds to a server that the membership already lists at the requested address.
+func (m *Members) acceptKnownMember(ctx context.Context, q join.Request) (join.Answer, error) {
+	if err := m.authorizeRepeatedJoin(q); err != nil {
 		return join.Answer{}, err
 	}
 	if !q.HasState { // the change that took it in may not be committed
@@ -141,22 +142,22 @@ func (m *Members) welcomeAgain(ctx context.Context, q join.Request) (join.Answer
 			return join.Answer{}, err
 		}
 	}
-	return m.welcome(q), nil
+	return m.acceptMember(q), nil
 }
 
-// removeEarlier removes earlier incarnations of a node.
-func (m *Members) removeEarlier(old []raft.Server) error {
+// removeIncarnations removes earlier incarnations of a node.
+func (m *Members) removeIncarnations(old []raft.Server) error {
 	for _, s := range old {
 		m.Log.Info("removing an earlier incarnation", "member", s.ID, "address", s.Address)
-		if err := m.change(m.Raft().RemoveServer(s.ID, 0, core.EnqueueTime)); err != nil {
+		if err := m.awaitJoinChange(m.Raft().RemoveServer(s.ID, 0, core.EnqueueTime)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// change waits until a change that admits a node is committed.
-func (m *Members) change(f raft.Future) error {
+// awaitJoinChange waits until a membership change for a joining node is committed.
+func (m *Members) awaitJoinChange(f raft.Future) error {
 	if err := m.Change(f); err != nil {
 		return command.Errorf(command.CodeNotLeader, "%v", err)
 	}
@@ -194,11 +195,12 @@ func (m *Members) freeAddress(q join.Request) error {
 	}
 	placeholder := addressbook.Placeholder(q.Address, func(address string) bool { return listedAt(address) >= 0 })
 	m.Log.Info("a member has left its address to another node", "member", servers[i].ID, "address", q.Address, "node", q.ServerID)
-	return m.change(m.Raft().AddServer(servers[i].ID, raft.ServerAddress(placeholder), servers[i].Suffrage))
+	return m.awaitJoinChange(m.Raft().AddServer(servers[i].ID, raft.ServerAddress(placeholder), servers[i].Suffrage))
 }
 
-// weighSettings raises the alarm of a member whose settings differ from those of this leader, or ends it.
-func (m *Members) weighSettings(q join.Request) {
+// updateSettingsAlarm raises the alarm for a member whose shared settings differ from this leader's, or
+// clears it.
+func (m *Members) updateSettingsAlarm(q join.Request) {
 	names := admission.Differing(admission.Digests(m.Config.Settings), q.Settings)
 	if len(names) == 0 {
 		m.Alarms.Clear(alarm.Settings, q.ServerID)
@@ -208,9 +210,10 @@ func (m *Members) weighSettings(q join.Request) {
 		q.Name, m.Config.NodeID, strings.Join(names, ", --")))
 }
 
-// welcome is the leader's answer to a node that is a member.
-func (m *Members) welcome(q join.Request) join.Answer {
-	m.weighSettings(q)
+// acceptMember compares a member's settings with the leader's, and returns the response that confirms its
+// membership.
+func (m *Members) acceptMember(q join.Request) join.Answer {
+	m.updateSettingsAlarm(q)
 	a := join.Answer{Cluster: m.Identity().Cluster, Forming: m.FirstVoters()}
 	for _, s := range m.Servers() {
 		a.Members = append(a.Members, string(s.Address))

@@ -20,10 +20,11 @@ import (
 // Change is a membership change that an operator requests.
 type Change struct {
 	Action voters.Action `json:"action"`
-	// Member is the name or the server id of the member. Without one, the best follower leads.
+	// Member is the name or the server id of the member. For the action Lead, an empty Member chooses the
+	// best follower.
 	Member string `json:"member,omitempty"`
-	// Membership is Status.Membership as the operator saw it. If it is another one by now, the
-	// change is refused. Empty accepts any.
+	// Membership is Status.Membership as the operator saw it. If the membership has changed since, the change
+	// is refused. Empty accepts any membership.
 	Membership string `json:"membership,omitempty"`
 	// Force allows a change after which no further loss is tolerated.
 	Force bool `json:"force,omitempty"`
@@ -104,26 +105,26 @@ func (m *Members) changeMember(ctx context.Context, v core.View, c Change) *comm
 	if !v.Leading || !v.Ready {
 		return command.Errorf(command.CodeNotLeader, "the leader has just changed")
 	}
-	if err := m.membership.take(ctx); err != nil {
+	if err := m.membership.lock(ctx); err != nil {
 		return err
 	}
-	defer m.membership.end()
+	defer m.membership.unlock()
 	m.watch.Probe()
 	all := m.watch.Members()
 	s, found := voters.Find(all, c.Member)
 	if c.Membership != "" && c.Membership != m.MembershipVersion() {
-		return m.confirmed(ctx, repeated(c, s, found))
+		return m.ifStillLeader(ctx, checkRepeatedChange(c, s, found))
 	}
 	if c.Action == Lead && (found || c.Member == "") {
 		return m.MoveLeadership(ctx, s)
 	}
 	if !found {
-		return m.confirmed(ctx, command.Errorf(command.CodeKeyNotFound, "the cluster has no member %s", c.Member))
+		return m.ifStillLeader(ctx, command.Errorf(command.CodeKeyNotFound, "the cluster has no member %s", c.Member))
 	}
 	if c.Action == voters.Promote {
 		switch {
 		case s.Voter && s.Stays == "":
-			return m.confirmed(ctx, nil)
+			return m.ifStillLeader(ctx, nil)
 		case s.Stays == watch.StaysByFlag:
 			return refuseByFlag(s)
 		case s.Answers() && !s.CaughtUp: // or this leader does not know yet
@@ -136,18 +137,19 @@ func (m *Members) changeMember(ctx context.Context, v core.View, c Change) *comm
 	return m.changeChecked(ctx, c, s)
 }
 
-// confirmed returns an answer that rests on the membership alone, if this node still leads. The membership of a deposed
-// leader may have a change that is never committed. m.membership is held.
-func (m *Members) confirmed(ctx context.Context, answer *command.Error) *command.Error {
+// ifStillLeader returns outcome once a majority has confirmed this leader, and otherwise the error of the
+// confirmation. A deposed leader's membership may contain a change that never commits. The caller holds
+// m.membership.
+func (m *Members) ifStillLeader(ctx context.Context, outcome *command.Error) *command.Error {
 	if _, err := m.read.Confirm(ctx); err != nil {
 		return err
 	}
-	return answer
+	return outcome
 }
 
-// repeated answers a change that names an earlier membership. It succeeds if this very change made
-// the difference: the answer to the first request may have been lost.
-func repeated(c Change, s voters.Server, found bool) *command.Error {
+// checkRepeatedChange handles a change that names an earlier membership. It returns nil if the change has
+// already taken effect, because the response to the first request may have been lost.
+func checkRepeatedChange(c Change, s voters.Server, found bool) *command.Error {
 	switch {
 	case c.Action == voters.Remove && !found, c.Action == voters.Promote && s.Voter, c.Action == voters.Demote && !s.Voter && s.Stays != "":
 		return nil
@@ -155,9 +157,9 @@ func repeated(c Change, s voters.Server, found bool) *command.Error {
 	return command.Errorf(command.CodeVersionMismatch, "the membership has changed since you looked: look again, then repeat the command")
 }
 
-// changeChecked makes a change that does no harm.
+// changeChecked carries out a change that voters.Check has allowed.
 func (m *Members) changeChecked(ctx context.Context, c Change, s voters.Server) *command.Error {
-	if s.ID == m.ServerID() { // the next leader does it, so that writes go on
+	if s.ID == m.ServerID() { // the next leader does it, so that writes continue
 		if err := m.MoveLeadership(ctx, voters.Server{}); err != nil {
 			return err
 		}
@@ -172,13 +174,14 @@ func (m *Members) changeChecked(ctx context.Context, c Change, s voters.Server) 
 			return err
 		}
 	}
-	err := m.apply(c.Action, s, "asked by "+c.By)
+	err := m.commitChange(c.Action, s, "asked by "+c.By)
 	m.watch.Polls.Doubt(s.ID, stays)
 	return err
 }
 
-// apply changes the membership. m.membership is held.
-func (m *Members) apply(a voters.Action, s voters.Server, why string) *command.Error {
+// commitChange passes a membership change to Raft, and waits until it is committed. The caller holds
+// m.membership.
+func (m *Members) commitChange(a voters.Action, s voters.Server, why string) *command.Error {
 	r, id := m.Raft(), raft.ServerID(s.ID)
 	var f raft.Future
 	switch a {
@@ -202,13 +205,13 @@ func (m *Members) apply(a voters.Action, s voters.Server, why string) *command.E
 	return nil
 }
 
-// FollowRules makes the changes of the membership that the rules ask for, and reports whether a
-// learner is on its way to a vote.
+// FollowRules makes the automatic membership changes that are due, and reports whether a learner is waiting
+// for its promotion.
 func (m *Members) FollowRules(epoch context.Context) (joining bool) {
-	if !m.membership.try() {
-		return true // another change is under way
+	if !m.membership.tryLock() {
+		return true // another change is in progress
 	}
-	defer m.membership.end()
+	defer m.membership.unlock()
 	rules := m.Config.Rules()
 	for epoch.Err() == nil {
 		all := m.watch.Members()
@@ -220,7 +223,7 @@ func (m *Members) FollowRules(epoch context.Context) (joining bool) {
 			next, found := voters.Successor(all, s.ID)
 			return found && m.TransferTo(epoch, next.ID) == nil
 		}
-		if err := m.apply(action, s, "by the rules"); err != nil {
+		if err := m.commitChange(action, s, "by the rules"); err != nil {
 			m.Log.Warn("the membership was not changed", "action", action, "member", s.ID, "error", err)
 			return true
 		}

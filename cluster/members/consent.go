@@ -21,9 +21,9 @@ func (m *Members) security() admission.Security {
 	return admission.Security{Key: m.Config.Key != nil, Certificates: m.Config.TLS != nil}
 }
 
-// consent returns why a node may not become a member in place of earlier incarnations, and whether
-// a join token has to be used for it. m.membership is held.
-func (m *Members) consent(q join.Request, old []raft.Server) (token bool, err *command.Error) {
+// authorizeJoin returns why a node may not become a member in place of its old incarnations, and whether it
+// must spend a join token. The caller holds m.membership.
+func (m *Members) authorizeJoin(q join.Request, old []raft.Server) (token bool, err *command.Error) {
 	var replaces []string
 	for _, s := range old {
 		replaces = append(replaces, string(s.Address))
@@ -35,7 +35,7 @@ func (m *Members) consent(q join.Request, old []raft.Server) (token bool, err *c
 	return token, err
 }
 
-// votersToBe counts the members without those that stay learners.
+// votersToBe counts the voters, and the learners that will be promoted.
 func (m *Members) votersToBe() (count int) {
 	for _, s := range m.watch.Members() {
 		if s.Voter || s.Stays == "" {
@@ -45,17 +45,18 @@ func (m *Members) votersToBe() (count int) {
 	return count
 }
 
-// consentAgain returns why a server that is a member at that address is not told so once more. It
-// may not have had the answer, and so not know the cluster's id yet.
-func (m *Members) consentAgain(q join.Request) *command.Error {
+// authorizeRepeatedJoin checks a join request from a server that is already a member at that address. The
+// server may have missed the first response, and so cannot name the cluster id yet.
+func (m *Members) authorizeRepeatedJoin(q join.Request) *command.Error {
 	if q.Proof.Self {
 		return nil
 	}
 	return m.security().Certificate(q.Asker())
 }
 
-// consentAddress returns why a node may not take the address of a member to another place.
-func (m *Members) consentAddress(q join.Request) *command.Error {
+// authorizeMove returns why a member may not move to a new address. It spends the request's join token if the
+// move needs one.
+func (m *Members) authorizeMove(q join.Request) *command.Error {
 	token, err := m.security().Move(q.Asker())
 	if !token {
 		return err
@@ -66,8 +67,8 @@ func (m *Members) consentAddress(q join.Request) *command.Error {
 	return m.useToken(q)
 }
 
-// checkToken returns why a join token does not let a server in, as the state of this leader has it,
-// so that wrong ones do not fill the log.
+// checkToken returns an error if this leader's state says that a join token does not admit a server. The
+// check keeps invalid tokens out of the log.
 func (m *Members) checkToken(q join.Request) *command.Error {
 	if m.Config.CheckJoinToken == nil {
 		return command.Errorf(command.CodeAccessDenied, "join tokens are not taken here")
@@ -78,7 +79,7 @@ func (m *Members) checkToken(q join.Request) *command.Error {
 	return nil
 }
 
-// useToken lets a server in by a join token, once.
+// useToken spends a join token through the log, so that it admits only one server.
 func (m *Members) useToken(q join.Request) *command.Error {
 	digest := sha256.Sum256([]byte(q.Token))
 	payload, err := proto.Marshal(&command.UseJoinToken{Digest: digest[:], ServerId: q.ServerID})

@@ -14,8 +14,8 @@ import (
 // voters.
 const Lead voters.Action = "lead"
 
-// MoveLeadership makes a voter lead, the best one if s is none. It refuses one that would hand over
-// again at once, because this node is healthier.
+// MoveLeadership transfers leadership to the voter s, or to the best voter if s is the zero value. It refuses
+// a voter that is too unhealthy to keep the leadership, unless this node is too.
 func (m *Members) MoveLeadership(ctx context.Context, s voters.Server) *command.Error {
 	own := m.watch.HealthOf(m.ServerID())
 	found := s.Voter && s.Answers()

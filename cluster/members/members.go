@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Members is safe for concurrent use.
+// Members changes the membership, for operators and for nodes that join. It is safe for concurrent use.
 type Members struct {
 	*core.Core
 	join  *join.Joiner
@@ -20,34 +20,34 @@ type Members struct {
 	read  *read.Reader
 	write *write.Writer
 
-	membership turn // one change at a time
+	membership contextLock // one change at a time
 	repeats    logging.Repeats
 }
 
-// New returns what changes the membership.
+// New returns the Members of a node.
 func New(c *core.Core, j *join.Joiner, w *watch.Watcher, r *read.Reader, wr *write.Writer) *Members {
-	return &Members{Core: c, join: j, watch: w, read: r, write: wr, membership: make(turn, 1)}
+	return &Members{Core: c, join: j, watch: w, read: r, write: wr, membership: make(contextLock, 1)}
 }
 
-// turn is a lock whose callers give up when their context ends: a change may wait for a majority. It holds a token
-// while it is taken.
-type turn chan struct{}
+// contextLock is a lock whose callers give up when their context ends, because a membership change may wait
+// long for a majority. The channel holds a token while the lock is held.
+type contextLock chan struct{}
 
-// take waits for the lock. If ctx ends before, it returns a CodeDeadline error.
-func (t turn) take(ctx context.Context) *command.Error {
+// lock waits for the lock. If ctx ends before, it returns a CodeDeadline error.
+func (t contextLock) lock(ctx context.Context) *command.Error {
 	select {
 	case t <- struct{}{}:
 		if ctx.Err() == nil {
 			return nil
 		}
-		t.end()
+		t.unlock()
 	case <-ctx.Done():
 	}
 	return command.Errorf(command.CodeDeadline, "another change of the membership took too long: repeat the command")
 }
 
-// try takes the lock if it is free.
-func (t turn) try() bool {
+// tryLock takes the lock if it is free.
+func (t contextLock) tryLock() bool {
 	select {
 	case t <- struct{}{}:
 		return true
@@ -56,4 +56,4 @@ func (t turn) try() bool {
 	}
 }
 
-func (t turn) end() { <-t }
+func (t contextLock) unlock() { <-t }

@@ -55,18 +55,19 @@ func (m *Members) holdersOf(address string) (ids []raft.ServerID) {
 	return ids
 }
 
-// covers reports whether the calls have asked at all places that matter now.
-func (c *checkedMove) covers(listed string, holders []raft.ServerID) bool {
+// isCurrent reports whether the checks still apply: the member's listed address is unchanged, and no other
+// member has taken the new one.
+func (c *checkedMove) isCurrent(listed string, holders []raft.ServerID) bool {
 	isNew := func(id raft.ServerID) bool { return !slices.Contains(c.holders, id) }
 	return c != nil && c.from == addressbook.Plain(listed) && !slices.ContainsFunc(holders, isNew)
 }
 
-// readdress gives a member another address. The caller holds the lock on the membership.
-func (m *Members) readdress(ctx context.Context, q join.Request, s raft.Server, move *checkedMove) (join.Answer, error) {
-	if err := m.consentAddress(q); err != nil {
+// changeAddress gives a member another address. The caller holds the lock on the membership.
+func (m *Members) changeAddress(ctx context.Context, q join.Request, s raft.Server, move *checkedMove) (join.Answer, error) {
+	if err := m.authorizeMove(q); err != nil {
 		return join.Answer{}, err
 	}
-	if !move.covers(string(s.Address), m.holdersOf(q.Address)) {
+	if !move.isCurrent(string(s.Address), m.holdersOf(q.Address)) {
 		move = m.callForMove(ctx, q, string(s.Address))
 	}
 	switch {
@@ -79,14 +80,14 @@ func (m *Members) readdress(ctx context.Context, q join.Request, s raft.Server, 
 		return join.Answer{}, err
 	}
 	m.Log.Info("a member has another address", "member", q.ServerID, "address", q.Address, "before", s.Address)
-	if err := m.change(m.Raft().AddServer(s.ID, raft.ServerAddress(q.Address), s.Suffrage)); err != nil {
+	if err := m.awaitJoinChange(m.Raft().AddServer(s.ID, raft.ServerAddress(q.Address), s.Suffrage)); err != nil {
 		return join.Answer{}, err
 	}
-	return m.welcome(q), nil
+	return m.acceptMember(q), nil
 }
 
-// refuseDuplicate returns the leader's answer to a process that would take the address of a member
-// which is running, nil if none is.
+// refuseDuplicate returns the leader's refusal if another process already runs as the requesting member, and
+// otherwise nil.
 func (m *Members) refuseDuplicate(ctx context.Context, q join.Request) *join.Answer {
 	where := m.join.Elsewhere(ctx, q.ServerID, q.Run)
 	if where == "" {

@@ -14,16 +14,16 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// learnerTime bounds TellLearner on a LAN. The member syncs its node file and the folder before it answers.
+// learnerTime bounds TellLearner on a LAN. The member syncs its node file and the folder before it responds.
 const learnerTime = 2 * time.Second
 
-// learnerMessage tells a member whether it is to stay a learner.
+// learnerMessage tells a member whether it must stay a learner.
 type learnerMessage struct {
 	Learner bool `json:"learner"`
 }
 
-// TellLearner makes a member remember that it is to stay a learner, or not. The member keeps that
-// itself, so each later leader learns it from its answers to polls.
+// TellLearner tells a member whether it must stay a learner. The member stores that in its node file, and
+// reports it to each later leader in its responses to polls.
 func (m *Members) TellLearner(ctx context.Context, s voters.Server, learner bool) *command.Error {
 	ctx, cancel := context.WithTimeout(ctx, m.TimeFor(s.ID, learnerTime))
 	defer cancel()
@@ -49,7 +49,7 @@ func refuseByFlag(s voters.Server) *command.Error {
 	return command.Errorf(command.CodeUnsupportedOperation, "%s stays a learner, because %s; restart it without the flag", s.Name, watch.StaysByFlag)
 }
 
-// HandleLearner records whether this node is to stay a learner.
+// HandleLearner records whether this node must stay a learner.
 func (m *Members) HandleLearner(ctx context.Context, body []byte) (command.Code, []byte) {
 	var q learnerMessage
 	if err := json.Unmarshal(body, &q); err != nil {

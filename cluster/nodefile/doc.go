@@ -1,8 +1,7 @@
-// Package nodefile keeps what a node must know before Raft runs, in two small files of its data
-// folder.
+// Package nodefile keeps the facts that a node needs before Raft runs, in two small files of its data folder.
 //
 // node.json says who the node is: its name, its incarnation, its cluster (identity.go). memory.json
-// says what the node knew to be committed and what each member had acknowledged (memory.go), so
+// holds the last known commit index and each member's acknowledged progress (memory.go), so
 // that a node notices if its log was put back to an older copy.
 //
 // folder_parts.go finds out whether the log and the state in the folder belong to these files.

@@ -33,8 +33,8 @@ func (i Identity) CheckParts(log *raftlog.Store, cluster transport.ClusterID, ha
 	return nil
 }
 
-// CheckLog returns halt.ErrRolledBack if the log ends before what the node knew to be committed, unless
-// the state holds that.
+// CheckLog returns halt.ErrRolledBack if both the log and the state end before the last entry that the node
+// knew to be committed.
 func (m *Memory) CheckLog(log *raftlog.Store, applied uint64) error {
 	known := m.Commit().Index
 	last, err := log.LastIndex()

@@ -23,19 +23,17 @@ type Identity struct {
 	Incarnation string `json:"incarnation"`
 	// Cluster is set, in hexadecimal, before Raft is started for the first time.
 	Cluster string `json:"cluster,omitempty"`
-	// Forming is set in the node that forms the cluster, until that many voters have been there
-	// once.
+	// Forming is the number of voters that the new cluster waits for. It is set only in the node that forms
+	// the cluster, until the cluster has had that many.
 	Forming int `json:"forming,omitempty"`
-	// JoinedForming is set in a node that joined a cluster which was still forming: how many voters
-	// were expected. It ends, like Forming, once they have been there.
+	// JoinedForming is Forming for a node that joined the cluster while it was forming.
 	JoinedForming int `json:"joined_forming,omitempty"`
-	// Started tells that Raft's store holds a term: if it holds none later, it was lost.
+	// Started is set once Raft's store has a term. From then on, a store without a term has been lost.
 	Started bool `json:"started,omitempty"`
-	// Remembers tells that memory.json is there: if it is not later, it was lost. Earlier versions
-	// wrote none.
+	// Remembers is set once memory.json exists. From then on, a missing file has been lost. Earlier versions
+	// wrote no such file.
 	Remembers bool `json:"remembers,omitempty"`
-	// Rejoining is set while a node whose folder is an older copy asks to be taken in as a new
-	// incarnation.
+	// Rejoining is set while a node whose folder is an older copy asks to join as a new incarnation.
 	Rejoining bool `json:"rejoining,omitempty"`
 	// Unfinished names the command, restore or recover, that is changing the folder. A node does not
 	// start from it before that has ended.
@@ -63,7 +61,7 @@ func NewIdentity(name string) (Identity, error) {
 // ServerID returns the node's id in Raft's configuration.
 func (i Identity) ServerID() string { return i.Name + "@" + i.Incarnation }
 
-// ClusterID returns zero if there is none.
+// ClusterID returns the id of the node's cluster, or zero if it has none.
 func (i Identity) ClusterID() transport.ClusterID {
 	id, _ := ParseClusterID(i.Cluster)
 	return id

@@ -94,7 +94,7 @@ func (m *Memory) Committed(c replication.Mark) {
 	}
 }
 
-// Learn records what members have acknowledged, where that is news.
+// Learn records the progress of each member, unless later progress is known.
 func (m *Memory) Learn(marks map[string]replication.Mark) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -135,7 +135,7 @@ func (m *Memory) IsOnlyVoter(serverID string) bool {
 	})
 }
 
-// SetMembers records the membership, and drops what is known of who is no member any more.
+// SetMembers records the membership, and forgets the progress of servers that are no longer members.
 func (m *Memory) SetMembers(servers []raft.Server) {
 	all, ids := make([]memberMemory, len(servers)), make([]string, len(servers))
 	for i, s := range servers {
@@ -155,8 +155,7 @@ func (m *Memory) SetMembers(servers []raft.Server) {
 	}
 }
 
-// Save writes the file where there is news. It is synced before it takes the place of the old one,
-// so that either is whole.
+// Save replaces the file atomically if the memory has changed.
 func (m *Memory) Save() error {
 	m.mu.Lock()
 	if !m.dirty {
@@ -181,11 +180,9 @@ func (m *Memory) Exists() bool {
 	return m.kept
 }
 
-// IsLost reports whether a member has forgotten what it acknowledged, and that matters. A mark is
-// from a term that the member had on its disk before it acknowledged anything. An index is compared
-// within one term alone: a later leader may have cut the tail. Of two voters each is needed for
-// every decision, so that the one with the longer log decides. An only voter continues to
-// lead: no other could admit it again. voters is 0 if it is not known.
+// IsLost reports whether a member that has held, but had acknowledged had, must rejoin as a new member. It
+// need not with two voters, because both take part in every decision and the longer log wins. Nor need a
+// single voter, because no other could admit it. voters is 0 if the number is not known.
 func IsLost(held, had replication.Mark, voters int) bool {
 	return held.Before(had) && voters != 1 && voters != 2
 }

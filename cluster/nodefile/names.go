@@ -37,7 +37,7 @@ func PublicName(id transport.ClusterID) string {
 	return publicPrefix + hex.EncodeToString(digest[:8])
 }
 
-// PublicNameOf returns the public name of a cluster from what a member says: earlier versions say
+// PublicNameOf returns the public name of a cluster from the field in a hello: earlier versions send
 // the id itself.
 func PublicNameOf(text string) string {
 	id, err := ParseClusterID(text)

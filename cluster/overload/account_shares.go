@@ -2,8 +2,8 @@ package overload
 
 import "sync"
 
-// accounts counts the pending commands of this node's own clients by account. It has a lock of its
-// own, for the reason that pending has none.
+// accounts counts the pending commands of this node's own clients by account. It has its own lock, because a
+// command may finish while its caller holds locks that are acquired under Admission.mu.
 type accounts struct {
 	mu      sync.Mutex
 	pending map[string]Load
@@ -22,9 +22,8 @@ func (a *accounts) add(account string, commands, bytes int) {
 	}
 }
 
-// underShare reports whether an account has less pending, with what it would add, than an equal share
-// of a limit would be. Bodies that are being read count as its own: whose they are is not known. An
-// account that is alone has no share of its own: the limit is for it.
+// underShare reports whether an account's pending load, plus adds, is below an equal share of the limit among
+// the active accounts. It returns false for the only active account, to which the whole limit applies.
 func (a *accounts) underShare(account string, adds, limit Load) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 // refused some because its queue is full.
 const leaderPause = 50 * time.Millisecond
 
-// Admission decides whether a node accepts another command. It counts every command until it is
-// answered, so what the node holds is bounded. It is safe for concurrent use.
+// Admission decides whether a node accepts another command. It counts every command until it has finished,
+// which bounds the node's memory. It is safe for concurrent use.
 type Admission struct {
 	max Load
 
@@ -24,8 +24,8 @@ type Admission struct {
 	accounts accounts
 }
 
-// pending counts commands. It is not under mu: a command may be answered while its caller holds
-// locks that are taken under mu.
+// pending counts commands without a lock, because a command may finish while its caller holds locks that are
+// acquired under Admission.mu.
 type pending struct{ commands, bytes atomic.Int64 }
 
 func (p *pending) add(commands, bytes int) {
@@ -57,7 +57,7 @@ func (a *Admission) Refusal(account string, size int, bodies Load, forwarded boo
 		return ""
 	case now.Sub(a.refused) < leaderPause:
 		return overloaded + "the leader takes no commands in"
-	case a.limiter.refuses(now, own, bodies) && !a.accounts.underShare(account, bodies.Plus(Load{Bytes: size}), a.limiter.limit):
+	case a.limiter.refusesCommand(now, own, bodies) && !a.accounts.underShare(account, bodies.Plus(Load{Bytes: size}), a.limiter.limit):
 		sum := own.Plus(bodies)
 		return overloaded + fmt.Sprintf("%d commands of %d bytes are waiting", sum.Commands, sum.Bytes)
 	}
@@ -66,15 +66,15 @@ func (a *Admission) Refusal(account string, size int, bodies Load, forwarded boo
 
 // Accept counts a command as pending.
 func (a *Admission) Accept(account string, size int, forwarded bool) {
-	a.count(account, 1, size, forwarded)
+	a.addPending(account, 1, size, forwarded)
 }
 
-// Finish counts a command as answered or given up.
+// Finish stops counting a command as pending.
 func (a *Admission) Finish(account string, size int, forwarded bool) {
-	a.count(account, -1, -size, forwarded)
+	a.addPending(account, -1, -size, forwarded)
 }
 
-func (a *Admission) count(account string, commands, bytes int, forwarded bool) {
+func (a *Admission) addPending(account string, commands, bytes int, forwarded bool) {
 	a.all.add(commands, bytes)
 	if !forwarded {
 		a.own.add(commands, bytes)
@@ -88,11 +88,11 @@ func (a *Admission) Pending() Load { return a.all.load() }
 // PendingOwn returns the pending commands of this node's own clients.
 func (a *Admission) PendingOwn() Load { return a.own.load() }
 
-// Answered measures how long a small or large command has waited for its answer.
+// Answered records the response time of a small or a large command.
 func (a *Admission) Answered(took time.Duration, large bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.limiter.answered(time.Now(), took, large, a.own.load())
+	a.limiter.recordResponse(time.Now(), took, large, a.own.load())
 }
 
 // LeaderRefused notes that the leader's queue is full.
@@ -102,14 +102,14 @@ func (a *Admission) LeaderRefused() {
 	a.refused = time.Now()
 }
 
-// NoLeader ends the limit: nothing can be sent, however little is asked.
+// NoLeader disengages the limiter, because without a leader, slow responses are no sign of overload.
 func (a *Admission) NoLeader() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.limiter.disengage()
 }
 
-// NewLeader ends the limit and forgets how fast the previous leader answered.
+// NewLeader disengages the limiter, and forgets the response times of the previous leader.
 func (a *Admission) NewLeader() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -118,7 +118,7 @@ func (a *Admission) NewLeader() {
 
 // Measured holds the measurements that an Admission has taken from responses and refusals.
 type Measured struct {
-	// Fastest is the fastest answer since the current baseline began, 0 if there was none.
+	// Fastest is the fastest response since the current baseline began, 0 if there was none.
 	Fastest time.Duration
 	// SlowWindows is the number of consecutive windows with slow responses.
 	SlowWindows int
@@ -126,9 +126,9 @@ type Measured struct {
 	LeaderRefused time.Time
 }
 
-// Measured returns what has been measured.
+// Measured returns the limiter's current measurements.
 func (a *Admission) Measured() Measured {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return Measured{Fastest: faster(a.limiter.small.baseline, a.limiter.large.baseline), SlowWindows: a.limiter.slowWindows, LeaderRefused: a.refused}
+	return Measured{Fastest: shorterOf(a.limiter.small.baseline, a.limiter.large.baseline), SlowWindows: a.limiter.slowWindows, LeaderRefused: a.refused}
 }

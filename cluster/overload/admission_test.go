@@ -10,10 +10,10 @@ import (
 // overloaded makes answers to a node's clients slow for long.
 func overloaded(a *Admission) {
 	now := time.Now()
-	a.limiter.answered(now, 1, false, Load{})
+	a.limiter.recordResponse(now, 1, false, Load{})
 	for range 100 {
 		now = now.Add(windowLength)
-		a.limiter.answered(now, 2*slowAnswer, false, Load{2 * minCommands, 2 * minBytes})
+		a.limiter.recordResponse(now, 2*slowResponse, false, Load{2 * minCommands, 2 * minBytes})
 	}
 }
 

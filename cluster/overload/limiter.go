@@ -3,11 +3,11 @@ package overload
 import "time"
 
 const (
-	// Answers are measured in windows of windowLength. A window is slow if even the fastest answer to small
-	// commands, or to large ones, took slowAnswer or more, and slowRatio times their baseline: between far
-	// sites or on slow disks every answer takes long. An answer of alwaysSlow is slow with any baseline.
+	// Responses are measured in windows of windowLength. A window is slow if even the fastest response to small
+	// commands, or to large ones, took slowResponse or more, and slowRatio times their baseline: between far
+	// sites or on slow disks every response takes long. A response of alwaysSlow is slow with any baseline.
 	windowLength = 100 * time.Millisecond
-	slowAnswer   = 10 * time.Millisecond
+	slowResponse = 10 * time.Millisecond
 	slowRatio    = 4
 	alwaysSlow   = 500 * time.Millisecond
 	// baselineTime is the minimum lifetime of a baseline; the maximum is twice as long. While many
@@ -44,14 +44,14 @@ func (l Load) decreased() Load {
 	}
 }
 
-// reaches reports whether a limit leaves no room for another command beside this load.
+// reaches reports whether this load has reached a limit, so that no further command fits.
 func (l Load) reaches(limit Load) bool {
 	return l.Commands >= limit.Commands || (l.Commands >= minAnySize && l.Bytes >= limit.Bytes)
 }
 
 // limiter bounds the pending commands of this node's own clients, so that under overload the
-// accepted ones are still answered soon. Commands beyond those that keep the log busy delay every
-// answer and speed up few.
+// accepted ones still finish quickly. Commands beyond those that keep the log busy delay every
+// response and speed up few.
 //
 // The limit moves by additive increase and multiplicative decrease, like the congestion window of
 // TCP (Chiu and Jain, Analysis of the increase and decrease algorithms for congestion avoidance,
@@ -64,31 +64,31 @@ type limiter struct {
 	slowWindows int // consecutive ones
 
 	baselineStart time.Time
-	small, large  pace // of small and large commands, which do not wait for each other
+	small, large  latencies // of small and large commands, which do not wait for each other
 }
 
-// pace tracks the fastest response times of commands.
-type pace struct {
-	fastestInWindow            time.Duration // 0 if there was no answer yet
-	baseline, previousBaseline time.Duration // the fastest answer of this period and of the one before; 0 for none
+// latencies tracks the fastest response times of commands.
+type latencies struct {
+	fastestInWindow            time.Duration // 0 if there was no response yet
+	baseline, previousBaseline time.Duration // the fastest response of this period and of the one before; 0 for none
 }
 
-func (p *pace) isSlow() bool {
-	return p.fastestInWindow >= min(max(slowAnswer, slowRatio*faster(p.previousBaseline, p.baseline)), alwaysSlow)
+func (p *latencies) isSlow() bool {
+	return p.fastestInWindow >= min(max(slowResponse, slowRatio*shorterOf(p.previousBaseline, p.baseline)), alwaysSlow)
 }
 
-// answered measures an answer to small or large commands that took that long. pending is what this node's clients have
-// pending: below the minimum they have no part in an overload, and below twice as much they do not
-// engage the limiter.
-func (l *limiter) answered(now time.Time, took time.Duration, large bool, pending Load) {
+// recordResponse records the response time of a small or a large command, and adjusts the limit. pending is
+// the load of this node's own clients. Below the minimum limit it does not prolong the limit, and below twice
+// the minimum it does not engage the limiter.
+func (l *limiter) recordResponse(now time.Time, took time.Duration, large bool, pending Load) {
 	of := &l.small
 	if large {
 		of = &l.large
 	}
 	minimum := Load{minCommands, minBytes}
-	l.learn(now, pending.reaches(minimum))
-	of.baseline = faster(of.baseline, took)
-	of.fastestInWindow = faster(of.fastestInWindow, took)
+	l.rotateBaselines(now, pending.reaches(minimum))
+	of.baseline = shorterOf(of.baseline, took)
+	of.fastestInWindow = shorterOf(of.fastestInWindow, took)
 	length := now.Sub(l.windowStart)
 	if length < windowLength {
 		return
@@ -116,15 +116,15 @@ func (l *limiter) answered(now time.Time, took time.Duration, large bool, pendin
 	}
 }
 
-// learn begins a new period of the baselines when it is time. While much is pending none is forgotten, because every
-// answer may have waited.
-func (l *limiter) learn(now time.Time, much bool) {
+// rotateBaselines begins a new period for the baselines once baselineTime has passed. While much is pending,
+// it keeps the old baselines, because all new responses may include time in the queue.
+func (l *limiter) rotateBaselines(now time.Time, much bool) {
 	age := now.Sub(l.baselineStart)
 	if much || l.isEngaged(now) || age < baselineTime {
 		return
 	}
 	l.baselineStart = now
-	for _, p := range []*pace{&l.small, &l.large} {
+	for _, p := range []*latencies{&l.small, &l.large} {
 		p.previousBaseline, p.baseline = p.baseline, 0
 		if age >= 2*baselineTime {
 			p.previousBaseline = 0
@@ -132,18 +132,17 @@ func (l *limiter) learn(now time.Time, much bool) {
 	}
 }
 
-// faster returns the smaller of two times, of which 0 means none.
-func faster(a, b time.Duration) time.Duration {
+// shorterOf returns the smaller of two times, of which 0 means none.
+func shorterOf(a, b time.Duration) time.Duration {
 	if a == 0 || (b > 0 && b < a) {
 		return b
 	}
 	return a
 }
 
-// refuses reports whether the limit leaves no room for another command beside the pending commands
-// and the pending bodies of requests. Only pending commands prolong the limit: their answers end
-// it, while a body may take any time to arrive.
-func (l *limiter) refuses(now time.Time, commands, bodies Load) bool {
+// refusesCommand reports whether the pending commands and request bodies have reached the limit. Only pending
+// commands keep the limiter engaged, because a body may take any time to arrive.
+func (l *limiter) refusesCommand(now time.Time, commands, bodies Load) bool {
 	if !l.isEngaged(now) || !commands.Plus(bodies).reaches(l.limit) {
 		return false
 	}
@@ -155,5 +154,5 @@ func (l *limiter) refuses(now time.Time, commands, bodies Load) bool {
 
 func (l *limiter) isEngaged(now time.Time) bool { return now.Sub(l.engaged) < calmTime }
 
-// disengage ends the limit, because answers were slow for another reason than overload.
+// disengage ends the limit, because responses were slow for another reason than overload.
 func (l *limiter) disengage() { l.engaged, l.slowWindows = time.Time{}, 0 }

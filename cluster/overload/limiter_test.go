@@ -14,7 +14,7 @@ type limitedNode struct {
 	pending Load
 }
 
-const soonEnough, tooLate = slowAnswer / 8, 2 * slowAnswer
+const soonEnough, tooLate = slowResponse / 8, 2 * slowResponse
 
 // newLimited has seen how fast answers can be.
 func newLimited() *limitedNode {
@@ -28,7 +28,7 @@ func newLimited() *limitedNode {
 func (l *limitedNode) answers(took time.Duration, windows int) {
 	for range windows {
 		l.now = l.now.Add(windowLength)
-		l.answered(l.now, took, false, l.pending)
+		l.recordResponse(l.now, took, false, l.pending)
 	}
 }
 
@@ -37,7 +37,7 @@ func (l *limitedNode) lowest() { l.answers(tooLate, 100) }
 
 // passes reports whether one more command is admitted with this much already pending.
 func (l *limitedNode) passes(commands, bytes int) bool {
-	return !l.refuses(l.now, Load{commands, bytes}, Load{})
+	return !l.refusesCommand(l.now, Load{commands, bytes}, Load{})
 }
 
 // When answers stay late a limit begins below what is pending, and goes down to what keeps the log
@@ -128,9 +128,9 @@ func TestSlowBodiesDoNotProlongTheLimit(t *testing.T) {
 	l := newLimited()
 	l.lowest()
 	slow := Load{minCommands, minBytes}
-	require.True(t, l.refuses(l.now, Load{}, slow))
-	require.True(t, l.refuses(l.now.Add(calmTime/2), Load{minAnySize - 1, 0}, slow))
-	require.False(t, l.refuses(l.now.Add(calmTime), Load{}, slow))
+	require.True(t, l.refusesCommand(l.now, Load{}, slow))
+	require.True(t, l.refusesCommand(l.now.Add(calmTime/2), Load{minAnySize - 1, 0}, slow))
+	require.False(t, l.refusesCommand(l.now.Add(calmTime), Load{}, slow))
 }
 
 // One answer in time shows that what came late did not wait for others: a large command is late by
@@ -138,8 +138,8 @@ func TestSlowBodiesDoNotProlongTheLimit(t *testing.T) {
 func TestSoonestAnswerOfAStepDecides(t *testing.T) {
 	l := newLimited()
 	for range 100 {
-		l.answered(l.now.Add(windowLength/4), tooLate, false, l.pending)
-		l.answered(l.now.Add(windowLength/2), soonEnough, false, l.pending)
+		l.recordResponse(l.now.Add(windowLength/4), tooLate, false, l.pending)
+		l.recordResponse(l.now.Add(windowLength/2), soonEnough, false, l.pending)
 		l.answers(tooLate, 1)
 	}
 	require.True(t, l.passes(8191, 0))
@@ -148,11 +148,11 @@ func TestSoonestAnswerOfAStepDecides(t *testing.T) {
 // Small commands overtake large ones, so their answers say nothing about those.
 func TestLateAnswersToLargeCommandsLimit(t *testing.T) {
 	l := newLimited()
-	l.answered(l.now, soonEnough, true, l.pending)
+	l.recordResponse(l.now, soonEnough, true, l.pending)
 	for range 100 {
-		l.answered(l.now.Add(windowLength/2), soonEnough, false, l.pending)
+		l.recordResponse(l.now.Add(windowLength/2), soonEnough, false, l.pending)
 		l.now = l.now.Add(windowLength)
-		l.answered(l.now, tooLate, true, l.pending)
+		l.recordResponse(l.now, tooLate, true, l.pending)
 	}
 	require.False(t, l.passes(minCommands, 0))
 }

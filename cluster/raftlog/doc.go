@@ -4,6 +4,6 @@
 // bbolt panics at a damaged page; here that is an error with halt.ErrLogDamaged in its chain.
 //
 // The package knows one node's files, and neither peers nor the state machine. Start with store.go.
-// journal.go takes small appends with one sync, raft_store.go is the view of the store that Raft gets, entry_skip.go changes the log of a stopped
-// node, log_check.go verifies it, small_file.go writes the node's JSON files.
+// journal.go stores small appends with one sync, and raft_store.go is Raft's view of the store.
+// entry_skip.go changes the log of a stopped node, log_check.go verifies it, and small_file.go writes the node's JSON files.
 package raftlog

@@ -20,11 +20,11 @@ import (
 // none; a follower adds one when it stores them. Earlier versions store and send extensions without
 // looking at them.
 const (
-	sealVersion = 1
-	sealLen     = 1 + 4
+	checksumVersion = 1
+	checksumLen     = 1 + 4
 )
 
-// castagnoli is never written to; processors compute it.
+// castagnoli is the table of CRC-32C, which processors compute in hardware. It is never modified.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Checksum returns the checksum of an entry as it is stored: a version and CRC-32C of its index,
@@ -35,27 +35,27 @@ func Checksum(l *raft.Log) []byte {
 	binary.BigEndian.PutUint64(head[8:], l.Term)
 	head[16] = byte(l.Type)
 	sum := crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, l.Data)
-	return binary.BigEndian.AppendUint32([]byte{sealVersion}, sum)
+	return binary.BigEndian.AppendUint32([]byte{checksumVersion}, sum)
 }
 
-// isSealed reports whether an entry has a checksum that this version can verify.
-func isSealed(l *raft.Log) bool {
-	return len(l.Extensions) == sealLen && l.Extensions[0] == sealVersion
+// hasChecksum reports whether an entry has a checksum that this version can verify.
+func hasChecksum(l *raft.Log) bool {
+	return len(l.Extensions) == checksumLen && l.Extensions[0] == checksumVersion
 }
 
-// verifySeal returns an error where an entry is not what it was when it was first appended.
-func verifySeal(l *raft.Log) error {
-	if isSealed(l) && string(Checksum(l)) != string(l.Extensions) {
+// verifyChecksum returns an error if an entry has a checksum and does not match it.
+func verifyChecksum(l *raft.Log) error {
+	if hasChecksum(l) && string(Checksum(l)) != string(l.Extensions) {
 		return fmt.Errorf("entry %d of term %d does not match its checksum", l.Index, l.Term)
 	}
 	return nil
 }
 
-// seal verifies the checksums of entries that are about to be stored, and makes those that are
+// addChecksums verifies the checksums of entries that are about to be stored, and adds those that are
 // missing.
-func seal(logs []*raft.Log) error {
+func addChecksums(logs []*raft.Log) error {
 	for _, l := range logs {
-		if err := verifySeal(l); err != nil {
+		if err := verifyChecksum(l); err != nil {
 			return fmt.Errorf("%w: it was damaged on its way, or at the leader", err)
 		}
 		if len(l.Extensions) == 0 {
@@ -75,7 +75,7 @@ func (s *Store) GetLog(index uint64, l *raft.Log) error {
 		*l = *tail[index-tail[0].Index]
 		return nil
 	}
-	return s.guard(func() error {
+	return s.accessBolt(func() error {
 		if _, garbled := slices.BinarySearch(s.garbled, index); garbled {
 			if first, err := s.bolt.FirstIndex(); err == nil && (first == 0 || index < first) {
 				return raft.ErrLogNotFound // it was cut off since
@@ -87,8 +87,8 @@ func (s *Store) GetLog(index uint64, l *raft.Log) error {
 		case err == nil && l.Index != index:
 			err = fmt.Errorf("entry %d has index %d", index, l.Index)
 		case err == nil:
-			err = verifySeal(l)
-		case isAnswer(err):
+			err = verifyChecksum(l)
+		case isBenign(err):
 			return err
 		default:
 			err = fmt.Errorf("entry %d cannot be decoded: %w", index, err)
@@ -100,16 +100,17 @@ func (s *Store) GetLog(index uint64, l *raft.Log) error {
 // Verify reads the entries from one index to another, as far as the log reaches. One that is missing in between counts as
 // damage: Raft would panic at it.
 func (s *Store) Verify(ctx context.Context, low, high uint64) error {
-	return s.verify(ctx, low, high, s.errMissing)
+	return s.verifyEntries(ctx, low, high, s.errMissing)
 }
 
 func (s *Store) errMissing(index uint64) error {
 	return fmt.Errorf("%s: %w: entry %d is missing", s.path, halt.ErrLogDamaged, index)
 }
 
-// verify is Verify, but lets missing decide on each entry that is not there.
-func (s *Store) verify(ctx context.Context, low, high uint64, missing func(index uint64) error) error {
-	first, last, err := s.ends()
+// verifyEntries is Verify, but calls missing for each entry that the log lacks, and stops if that returns an
+// error.
+func (s *Store) verifyEntries(ctx context.Context, low, high uint64, missing func(index uint64) error) error {
+	first, last, err := s.indexRange()
 	for index := max(low, first); err == nil && last > 0 && index <= min(high, last) && ctx.Err() == nil; index++ {
 		if err = s.GetLog(index, &raft.Log{}); errors.Is(err, raft.ErrLogNotFound) {
 			err = missing(index)
@@ -121,7 +122,7 @@ func (s *Store) verify(ctx context.Context, low, high uint64, missing func(index
 // SetUint64 stores a number, the current term or that of the last vote, with a checksum behind it.
 // Earlier versions read the first eight bytes alone.
 func (s *Store) SetUint64(key []byte, value uint64) error {
-	return s.inTurn(func() error {
+	return s.withWriteLock(func() error {
 		if s.journal != nil && string(key) == keyTerm {
 			key = []byte(keyJournalTerm)
 		}
@@ -162,7 +163,8 @@ func numberSum(key, b []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, b)
 }
 
-// CheckNumbers verifies the numbers of Raft, which keep a node from voting twice in a term.
+// CheckNumbers verifies the checksums of the current term and of the last vote's term, which keep a node from
+// voting twice in a term.
 func (s *Store) CheckNumbers() error {
 	for _, key := range []string{"CurrentTerm", "LastVoteTerm"} {
 		if _, err := s.GetUint64([]byte(key)); err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {

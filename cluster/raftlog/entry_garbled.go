@@ -8,7 +8,7 @@ import (
 )
 
 // garbledEntries returns the indexes of the entries that are not valid MessagePack. raft-boltdb must not be asked for those:
-// it allocates what a damaged length says, up to 4 GiB.
+// it allocates as many bytes as a damaged length field says, up to 4 GiB.
 func garbledEntries(db *bbolt.DB) (garbled []uint64, err error) {
 	decoder := codec.NewDecoderBytes(nil, &codec.MsgpackHandle{})
 	err = db.View(func(tx *bbolt.Tx) error {

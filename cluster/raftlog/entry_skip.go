@@ -29,13 +29,13 @@ var (
 // StoredEntry is an entry of the log of a stopped node.
 type StoredEntry struct {
 	Index, Term uint64
-	// Digest is SHA-256 of what the entry carries, in hexadecimal: the same on all nodes.
+	// Digest is the SHA-256 of the entry's data, in hexadecimal. It is the same on all nodes.
 	Digest string
 	Bytes  int
-	// Skipped tells that the entry carries nothing any more.
+	// Skipped is set if the entry is a no-op, as it is after SkipEntry.
 	Skipped bool
-	// Time is the log time that the leader proposed; Commands is what the entry carries, as far as
-	// it can be decoded.
+	// Time is the log time that the leader proposed. Commands holds the entry's commands, as far as they can
+	// be decoded.
 	Time     time.Time
 	Commands []command.Command
 	// Undecodable says why the frame of the entry cannot be decoded, nil if it can.
@@ -46,19 +46,18 @@ type StoredEntry struct {
 // ErrNoCommands, and halt.ErrLogDamaged if the entry does not match its checksum.
 func ReadEntry(dataDir string, index uint64) (e StoredEntry, err error) {
 	err = withLog(dataDir, func(s *Store) error {
-		e, _, err = s.stored(index)
+		e, _, err = s.readSkippable(index)
 		return err
 	})
 	return e, err
 }
 
-// SkipEntry takes away what an entry carries, in the data folder of a node that does not run, if
-// digest is that of the entry. It becomes one of Raft's own no-ops with the same index and term,
-// which no state machine is given. An entry that was skipped before is left as it is. Errors are
-// those of ReadEntry and ErrOtherEntry.
+// SkipEntry replaces an entry in the log of a stopped node with a no-op of the same index and term, which no
+// state machine receives. digest must be the entry's digest. An entry that is already skipped stays
+// unchanged. The errors are those of ReadEntry, and ErrOtherEntry.
 func SkipEntry(dataDir string, index uint64, digest string) error {
 	return withLog(dataDir, func(s *Store) error {
-		e, l, err := s.stored(index)
+		e, l, err := s.readSkippable(index)
 		switch {
 		case err != nil || e.Skipped:
 			return err
@@ -84,8 +83,8 @@ func withLog(dataDir string, do func(*Store) error) error {
 	return errors.Join(do(s), s.Close())
 }
 
-// stored reads an entry that may be skipped.
-func (s *Store) stored(index uint64) (StoredEntry, *raft.Log, error) {
+// readSkippable reads an entry that may be skipped.
+func (s *Store) readSkippable(index uint64) (StoredEntry, *raft.Log, error) {
 	var l raft.Log
 	if err := s.GetLog(index, &l); errors.Is(err, raft.ErrLogNotFound) {
 		first, err := s.FirstIndex()

@@ -18,31 +18,32 @@ import (
 // JournalName is the name of the journal in a data folder. It exists while a node runs, and after a crash.
 const JournalName = "raft.journal"
 
-// While the journal counts, bbolt has journalMark in place of the current term, and the term is below keyJournalTerm.
+// While a journal is in use, bbolt has journalMark in place of the current term, and the term is below keyJournalTerm.
 // The mark is too short for a number, so earlier releases refuse the folder. It also reveals a lost journal.
 const journalMark, keyJournalTerm = "journal", "JournalTerm"
 
 // journalPause is the time for which appends go straight to bbolt after the journal has found the disk full.
 const journalPause = time.Minute
 
-// journal takes small appends with one sync, where bbolt needs two. DESIGN.md explains it. Only the holder of the
-// store's turn uses it.
+// journal stores small appends with one sync, where bbolt needs two. DESIGN.md explains it. Only the holder
+// of Store.writeLock may use it.
 type journal struct {
 	file *os.File    // nil if the store is read-only, or open for a recovery
 	info os.FileInfo // of file
 	pass uint64
 	next int // the sector of the next record; journalSectors sends the next append to bbolt
-	// failed means that the content of the file or the mark is in doubt. The journal must end before any other write.
+	// failed is set if the content of the file or the mark is uncertain. The journal must then end before any
+	// other write.
 	failed          bool
 	record, sectors []byte // buffers
 }
 
 func (s *Store) journalPath() string { return filepath.Join(filepath.Dir(s.path), JournalName) }
 
-// inTurn runs a write that depends on the journal.
-func (s *Store) inTurn(write func() error) error {
-	s.turn <- struct{}{}
-	defer func() { <-s.turn }()
+// withWriteLock runs a write that depends on the journal, and then checks that the store's files still exist.
+func (s *Store) withWriteLock(write func() error) error {
+	s.writeLock <- struct{}{}
+	defer func() { <-s.writeLock }()
 	if s.journal != nil && s.journal.failed {
 		if err := s.endJournal(); err != nil {
 			return err
@@ -67,8 +68,8 @@ func (s *Store) setTail(logs []*raft.Log) {
 	s.tail = logs
 }
 
-// appendInTurn appends to the journal if it can, and to bbolt otherwise.
-func (s *Store) appendInTurn(logs []*raft.Log) error {
+// appendLocked appends entries to the journal if it can, and to bbolt otherwise. The caller holds writeLock.
+func (s *Store) appendLocked(logs []*raft.Log) error {
 	if s.MayJournal == nil || !s.MayJournal() || time.Since(s.journalFailed) < journalPause {
 		if err := s.endJournal(); err != nil {
 			return err
@@ -81,7 +82,7 @@ func (s *Store) appendInTurn(logs []*raft.Log) error {
 	if err != nil {
 		return err
 	}
-	if size > largestRecord || !follows(logs, last) || s.journal != nil && s.journal.next+count > journalSectors {
+	if size > largestRecord || !continuesLog(logs, last) || s.journal != nil && s.journal.next+count > journalSectors {
 		return s.storeInBolt(logs)
 	}
 	if err = s.beginJournal(); err == nil {
@@ -92,14 +93,15 @@ func (s *Store) appendInTurn(logs []*raft.Log) error {
 	}
 	if err != nil { // the disk is full, but bbolt may have free pages
 		s.journalFailed = time.Now()
-		return s.appendInTurn(logs)
+		return s.appendLocked(logs)
 	}
 	s.setTail(append(s.tailEntries(), logs...))
 	return nil
 }
 
-// follows reports whether entries continue a log that is not empty.
-func follows(logs []*raft.Log, last uint64) bool {
+// continuesLog reports whether entries have consecutive indexes after last, the end of a log that is not
+// empty.
+func continuesLog(logs []*raft.Log, last uint64) bool {
 	for i, l := range logs {
 		if l.Index != last+1+uint64(i) {
 			return false
@@ -115,7 +117,7 @@ func (s *Store) storeInBolt(logs []*raft.Log) error {
 		j.next = journalSectors // a failed transaction may reach the disk, where it would hide later records
 	}
 	if logs = slices.Concat(tail, logs); len(logs) > 0 {
-		if err := s.write(func() error { return s.storeLogs(logs) }); err != nil {
+		if err := s.runTransaction(func() error { return s.storeLogs(logs) }); err != nil {
 			return err
 		}
 	}
@@ -140,7 +142,7 @@ func (s *Store) writeRecord(logs []*raft.Log) error {
 		j.failed = true
 		return s.noteFailure(fmt.Errorf("%s: %w", s.journalPath(), err), false)
 	}
-	j.next = l.next()
+	j.next = l.nextRecord()
 	s.noteWrite(2 * time.Since(began)) // a term or a vote takes two syncs
 	return nil
 }
@@ -155,7 +157,7 @@ func (s *Store) syncJournal(f *os.File) error {
 // deleteInBolt removes entries. If bbolt's last entry is among them, the old records would count again after a crash.
 // So an empty record starts a new pass first.
 func (s *Store) deleteInBolt(low, high uint64) error {
-	return s.inTurn(func() error {
+	return s.withWriteLock(func() error {
 		last, err := s.lastInBolt()
 		if err != nil {
 			return err
@@ -172,16 +174,17 @@ func (s *Store) deleteInBolt(low, high uint64) error {
 				return err
 			}
 		}
-		if err = s.write(func() error { return s.bolt.DeleteRange(low, high) }); err != nil && j != nil {
+		if err = s.runTransaction(func() error { return s.bolt.DeleteRange(low, high) }); err != nil && j != nil {
 			j.next = journalSectors // as in storeInBolt
 		}
 		return err
 	})
 }
 
-// BeginJournal creates the journal now if it may. Otherwise the first append does that, and takes six more syncs.
+// BeginJournal creates the journal now if MayJournal allows it. Otherwise the first append creates it, which
+// takes six more syncs.
 func (s *Store) BeginJournal() {
-	_ = s.inTurn(func() error { // WriteFailed gets the errors
+	_ = s.withWriteLock(func() error { // WriteFailed gets the errors
 		if s.MayJournal != nil && s.MayJournal() && s.beginJournal() != nil {
 			s.journalFailed = time.Now()
 		}
@@ -216,7 +219,7 @@ func (s *Store) beginJournal() error {
 }
 
 // EndJournal moves all entries into bbolt and removes the journal and its mark.
-func (s *Store) EndJournal() error { return s.inTurn(s.endJournal) }
+func (s *Store) EndJournal() error { return s.withWriteLock(s.endJournal) }
 
 func (s *Store) endJournal() error {
 	if s.journal == nil {
@@ -267,7 +270,7 @@ func (s *Store) removeJournal() error {
 // it has neither and a journal exists, damage has destroyed the mark.
 func (s *Store) isMarked() (bool, error) {
 	value, err := s.Get([]byte(keyTerm))
-	if err != nil && !isAnswer(err) {
+	if err != nil && !isBenign(err) {
 		return false, err
 	}
 	term, _ := s.Term() // 0 if it is damaged
@@ -275,7 +278,7 @@ func (s *Store) isMarked() (bool, error) {
 	return string(value) == journalMark || term == 0 && last > 0 && !isMissing(s.journalPath()), err
 }
 
-// errJournalLost is returned if bbolt names a journal that does not exist.
+// errJournalLost is returned if bbolt has the mark of a journal that does not exist.
 var errJournalLost = fmt.Errorf("%s is lost, which has the latest entries: %w", JournalName, halt.ErrFolderIncomplete)
 
 // JournalDamage describes the damage that the journal had when the store was opened.
@@ -308,7 +311,7 @@ func (s *Store) loadJournal() error {
 	}
 	c := parseJournal(b)
 	logs := slices.DeleteFunc(c.logs, func(l *raft.Log) bool { return l.Index <= last })
-	if len(logs) > 0 && !follows(logs, last) {
+	if len(logs) > 0 && !continuesLog(logs, last) {
 		c.lost = fmt.Errorf("its entries from %d on do not follow those of %s, which end at %d", logs[0].Index, FileName, last)
 		c.last, logs = max(c.last, logs[len(logs)-1].Index), nil
 	}
@@ -331,7 +334,7 @@ func (s *Store) loadRemains() error {
 
 // takeJournal loads the journal and makes it writable. It writes and syncs the file again: after a kill or a failed sync,
 // a record may be only in the kernel's cache, and this process is about to acknowledge it.
-// A journal that bbolt does not name stays untouched, because it may belong to a file that was moved aside.
+// A journal for which bbolt has no mark stays untouched, because it may belong to a file that was moved aside.
 func (s *Store) takeJournal() error {
 	if err := s.loadJournal(); err != nil || s.journal == nil {
 		return err
@@ -356,8 +359,8 @@ func (s *Store) takeJournal() error {
 
 // closeJournal ends a writable journal. On a full disk it stays, as after a crash.
 func (s *Store) closeJournal() error {
-	s.turn <- struct{}{}
-	defer func() { <-s.turn }()
+	s.writeLock <- struct{}{}
+	defer func() { <-s.writeLock }()
 	s.journalFailed = time.Now() // a late append must not begin another one
 	j := s.journal
 	if j == nil || j.file == nil {

@@ -31,16 +31,19 @@ const (
 	largestRecord = 48 << 10
 )
 
-// label says to which record a sector belongs. Each pass through the file has a higher number than the previous one.
+// label identifies the record to which a sector belongs. Each pass through the file has a higher number than
+// the previous one.
 type label struct {
 	pass         uint64
 	first, count int
 }
 
-// next returns the sector at which the following record begins.
-func (l label) next() int { return (l.first + l.count + pageSectors - 1) / pageSectors * pageSectors }
+// nextRecord returns the sector at which the following record begins.
+func (l label) nextRecord() int {
+	return (l.first + l.count + pageSectors - 1) / pageSectors * pageSectors
+}
 
-// sectorSum includes the position, so that a sector at the wrong place is invalid.
+// sectorSum returns the checksum of a sector. It covers the position, so that a misplaced sector is invalid.
 func sectorSum(sector []byte, position int) uint32 {
 	return crc32.Update(uint32(position)+1, castagnoli, sector[4:sectorBytes])
 }
@@ -104,7 +107,7 @@ func parseRecord(b []byte) (logs []*raft.Log, err error) {
 			return nil, errShortRecord
 		}
 		l.Data, l.Extensions, b = b[:data:data], b[data:end:end], b[end:]
-		if err := verifySeal(l); err != nil {
+		if err := verifyChecksum(l); err != nil {
 			return nil, err
 		}
 		logs = append(logs, l)
@@ -127,8 +130,8 @@ func fillJournal(f *os.File) error {
 
 // journalContent is the result of parseJournal.
 type journalContent struct {
-	pass uint64      // the latest one
-	logs []*raft.Log // of the complete records of that pass, up to the first damaged one
+	pass uint64      // the latest pass
+	logs []*raft.Log // the entries in the complete records of that pass, up to the first damaged one
 	last uint64      // the index of the last entry in a complete record behind the damage, or 0
 	// flaw describes the first damage in the file. lost is set if damage may have destroyed an acknowledged record.
 	flaw, lost error
@@ -152,7 +155,7 @@ func parseJournal(b []byte) (c journalContent) {
 	}
 	c.pass = pass
 	at := 0
-	for ; at < journalSectors && labels[at].pass == pass; at = labels[at].next() {
+	for ; at < journalSectors && labels[at].pass == pass; at = labels[at].nextRecord() {
 		record, complete := joinSectors(b, labels, at)
 		if !complete {
 			break

@@ -270,7 +270,7 @@ func TestAFullJournalGivesWayToBolt(t *testing.T) {
 // The process may have been killed between a write and its sync.
 func TestAJournalIsSyncedAtTheStart(t *testing.T) {
 	_, dir := journaled(t, 3)
-	_, err := open(filepath.Join(killed(t, dir), FileName), openBolt, func(s *Store) error {
+	_, err := openStore(filepath.Join(killed(t, dir), FileName), openBolt, func(s *Store) error {
 		s.sync = func(*os.File) error { return syscall.EIO }
 		return s.takeJournal()
 	})

@@ -25,14 +25,13 @@ func (s *Store) CheckBeginning(held uint64) error {
 	return fmt.Errorf("%w: the log begins at index %d but the state ends at %d, and the entries in between are lost", halt.ErrFolderIncomplete, first, held)
 }
 
-// Check verifies the whole store: the numbers of Raft, and that each entry matches its checksum and can
-// be decoded. None may be missing after held, the last one that the state holds. progress gets the part
-// that is done.
+// Check verifies the term and the vote, and that each entry matches its checksum and can be decoded. No entry
+// may be missing after held, the last entry in the state. progress receives the completed fraction.
 func (s *Store) Check(ctx context.Context, held uint64, progress func(part float64)) error {
 	if err := s.CheckNumbers(); err != nil {
 		return err
 	}
-	first, last, err := s.ends()
+	first, last, err := s.indexRange()
 	if err != nil || last == 0 {
 		return err
 	}

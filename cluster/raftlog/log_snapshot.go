@@ -12,8 +12,9 @@ import (
 // it. Some of its entries may never have been committed. The node would archive them, and as a leader send them as
 // committed ones.
 
-// DropReplaced removes the entries up to the last one of a state, unless the log has that very entry. It leaves those
-// behind it, which a running Raft counts on, and replaces itself.
+// DropReplaced removes the entries up to index, unless the log has the entry with that index and term, which
+// is the last one in the state. It keeps later entries, because a running Raft relies on them and replaces
+// them itself.
 func (s *Store) DropReplaced(index, term uint64) error {
 	replaced, err := s.isReplaced(index, term)
 	if err != nil || !replaced {
@@ -22,7 +23,8 @@ func (s *Store) DropReplaced(index, term uint64) error {
 	return s.deleteInBolt(0, index)
 }
 
-// DropForeign is DropReplaced, and also removes the entries behind a state if they cannot follow it. Raft must not run.
+// DropForeign is DropReplaced, but removes all entries if the one after index has an earlier term, and so
+// cannot follow the state. Raft must not run.
 func (s *Store) DropForeign(index, term uint64) error {
 	next, err := s.termAt(index + 1)
 	if err != nil {
@@ -34,11 +36,11 @@ func (s *Store) DropForeign(index, term uint64) error {
 	return s.deleteInBolt(0, math.MaxUint64)
 }
 
-// Tidy is Verify for the entries up to the last one of a state. It also removes those before a hole: earlier versions
-// kept what a snapshot had replaced.
+// Tidy is Verify for the entries up to index, the last one in the state. It also removes the entries before a
+// gap, because earlier versions kept entries that a snapshot had replaced.
 func (s *Store) Tidy(ctx context.Context, index uint64) error {
 	var missing uint64
-	err := s.verify(ctx, 0, index, func(at uint64) error {
+	err := s.verifyEntries(ctx, 0, index, func(at uint64) error {
 		missing = at
 		return nil
 	})

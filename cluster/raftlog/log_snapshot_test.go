@@ -35,7 +35,7 @@ func TestLogIsFittedToAState(t *testing.T) {
 				for _, drop := range drops {
 					require.NoError(t, drop(s, test.index, test.term))
 				}
-				first, last, err := s.ends()
+				first, last, err := s.indexRange()
 				require.NoError(t, err)
 				return ends{first, last}
 			}
@@ -57,7 +57,7 @@ func TestLogWithAHole(t *testing.T) {
 		require.ErrorIs(t, s.Verify(t.Context(), 5, 20), halt.ErrLogDamaged, "no snapshot explains a hole behind the state")
 		require.NoError(t, s.Verify(t.Context(), 11, 20))
 		require.NoError(t, drop(s), name)
-		first, last, err := s.ends()
+		first, last, err := s.indexRange()
 		require.NoError(t, errors.Join(err, s.Close()))
 		require.Equal(t, []uint64{11, 13}, []uint64{first, last}, name)
 	}

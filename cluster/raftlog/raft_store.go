@@ -20,11 +20,11 @@ import (
 // lockTimeout is the maximum time that a starting node waits for another process to release the store.
 const lockTimeout = 2 * time.Second
 
-// openBolt opens the file of Raft's store, or makes it. It returns
-// halt.ErrLogDamaged for a torn or corrupt file, halt.ErrInUse if another process has it open.
+// openBolt opens or creates the bbolt file. It returns halt.ErrLogDamaged for a torn or corrupt file, and
+// halt.ErrInUse if another process has the file open.
 func openBolt(path string) (*raftboltdb.BoltStore, error) {
 	var bolt *raftboltdb.BoltStore
-	err := guarded(func() (err error) {
+	err := catchFaults(func() (err error) {
 		bolt, err = raftboltdb.New(raftboltdb.Options{
 			Path: path,
 			// Without NoFreelistSync each append writes the whole list of free pages, which is
@@ -33,7 +33,7 @@ func openBolt(path string) (*raftboltdb.BoltStore, error) {
 		})
 		return err
 	})
-	return bolt, openError(err)
+	return bolt, classifyOpenError(err)
 }
 
 // verifyBolt verifies the pages of an existing file, and returns its garbled entries. It locks the file, because
@@ -42,7 +42,7 @@ func verifyBolt(path string) (garbled []uint64, err error) {
 	if isMissing(path) {
 		return nil, nil
 	}
-	err = guarded(func() error {
+	err = catchFaults(func() error {
 		db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout})
 		if err != nil {
 			return err
@@ -52,13 +52,13 @@ func verifyBolt(path string) (garbled []uint64, err error) {
 		}
 		return errors.Join(err, db.Close())
 	})
-	return garbled, openError(err)
+	return garbled, classifyOpenError(err)
 }
 
 // The buckets of raft-boltdb.
 const numberBucket, entryBucket = "conf", "logs"
 
-// isMissing reports whether there is no file, or what a crash leaves of a new one.
+// isMissing reports whether a file does not exist or is empty, as a new file may be after a crash.
 func isMissing(path string) bool {
 	info, err := os.Stat(path)
 	return errors.Is(err, os.ErrNotExist) || err == nil && info.Size() == 0
@@ -69,15 +69,15 @@ func openStoppedBolt(path string) (bolt *raftboltdb.BoltStore, err error) {
 	if isMissing(path) {
 		return nil, fmt.Errorf("%w: it is missing or empty", halt.ErrFolderIncomplete)
 	}
-	err = guarded(func() error {
+	err = catchFaults(func() error {
 		bolt, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{ReadOnly: true, Timeout: lockTimeout}})
 		return err
 	})
-	return bolt, openError(err)
+	return bolt, classifyOpenError(err)
 }
 
-// openError returns an error of opening the store with its cause.
-func openError(err error) error {
+// classifyOpenError adds halt.ErrInUse or halt.ErrLogDamaged to an error from opening the store.
+func classifyOpenError(err error) error {
 	switch {
 	case errors.Is(err, bbolterrors.ErrTimeout):
 		return fmt.Errorf("%w: %w", halt.ErrInUse, err)
@@ -86,9 +86,9 @@ func openError(err error) error {
 	}
 }
 
-// guarded turns a panic of bbolt at a damaged page, and a fault of the memory that the file is
-// mapped into, into halt.ErrLogDamaged. A full disk is halt.ErrDiskFull.
-func guarded(work func() error) (err error) {
+// catchFaults runs work, and converts a bbolt panic or a fault of the mapped memory into halt.ErrLogDamaged.
+// It converts a full disk into halt.ErrDiskFull.
+func catchFaults(work func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
@@ -115,10 +115,10 @@ var (
 	_ raft.StableStore = RaftStore{}
 )
 
-// check ends the caller's goroutine if the store is damaged, and at any error that is fatal: Raft would panic
-// at it, or not get over it.
-func (s RaftStore) check(fatal bool, err error) error {
-	if err == nil || isAnswer(err) || !fatal && !errors.Is(err, halt.ErrLogDamaged) {
+// exitIfFatal fails the node and ends the caller's goroutine if err is damage, or if fatal is set. Raft would
+// panic at such an error, or never recover. Otherwise it returns err.
+func (s RaftStore) exitIfFatal(fatal bool, err error) error {
+	if err == nil || isBenign(err) || !fatal && !errors.Is(err, halt.ErrLogDamaged) {
 		return err
 	}
 	s.fail(err)
@@ -129,18 +129,18 @@ func (s RaftStore) check(fatal bool, err error) error {
 // FirstIndex implements raft.LogStore.
 func (s RaftStore) FirstIndex() (uint64, error) {
 	index, err := s.Store.FirstIndex()
-	return index, s.check(false, err)
+	return index, s.exitIfFatal(false, err)
 }
 
 // LastIndex implements raft.LogStore.
 func (s RaftStore) LastIndex() (uint64, error) {
 	index, err := s.Store.LastIndex()
-	return index, s.check(false, err)
+	return index, s.exitIfFatal(false, err)
 }
 
 // GetLog implements raft.LogStore.
 func (s RaftStore) GetLog(index uint64, l *raft.Log) error {
-	return s.check(true, s.Store.GetLog(index, l))
+	return s.exitIfFatal(true, s.Store.GetLog(index, l))
 }
 
 // StoreLog implements raft.LogStore.
@@ -149,13 +149,13 @@ func (s RaftStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{
 // StoreLogs implements raft.LogStore. Raft can recover from a full disk, so that is an ordinary error, but not from ErrMustRestart.
 func (s RaftStore) StoreLogs(logs []*raft.Log) error {
 	err := s.Store.StoreLogs(logs)
-	return s.check(errors.Is(err, ErrMustRestart), err)
+	return s.exitIfFatal(errors.Is(err, ErrMustRestart), err)
 }
 
 // DeleteRange implements raft.LogStore.
 func (s RaftStore) DeleteRange(low, high uint64) error {
 	err := s.Store.DeleteRange(low, high)
-	return s.check(errors.Is(err, ErrMustRestart), err)
+	return s.exitIfFatal(errors.Is(err, ErrMustRestart), err)
 }
 
 // The keys of Raft's stable store.
@@ -169,13 +169,13 @@ func (s RaftStore) Set(key, value []byte) error {
 			err = s.Store.SetUint64([]byte(keyVoteTerm), term)
 		}
 	}
-	return s.check(true, err)
+	return s.exitIfFatal(true, err)
 }
 
 // Get implements raft.StableStore.
 func (s RaftStore) Get(key []byte) ([]byte, error) {
 	value, err := s.Store.Get(key)
-	return value, s.check(false, err)
+	return value, s.exitIfFatal(false, err)
 }
 
 // SetUint64 implements raft.StableStore.
@@ -194,17 +194,17 @@ func (s RaftStore) SetUint64(key []byte, value uint64) error {
 	case string(key) == keyTerm && value > 0 && s.storedTerm.Swap(value) == value:
 		return nil
 	}
-	return s.check(true, s.Store.SetUint64(key, value))
+	return s.exitIfFatal(true, s.Store.SetUint64(key, value))
 }
 
 // GetUint64 implements raft.StableStore.
 func (s RaftStore) GetUint64(key []byte) (uint64, error) {
 	value, err := s.Store.GetUint64(key)
-	return value, s.check(false, err)
+	return value, s.exitIfFatal(false, err)
 }
 
-// BootstrapStore keeps the first error of the store: raft.BootstrapCluster returns another one, without
-// its cause.
+// BootstrapStore records the first error of the store, because raft.BootstrapCluster drops the cause of its
+// errors.
 type BootstrapStore struct {
 	*Store
 	err error
@@ -217,14 +217,14 @@ func ForBootstrap(s *Store) *BootstrapStore { return &BootstrapStore{Store: s} }
 func (s *BootstrapStore) Cause() error { return s.err }
 
 // StoreLog implements raft.LogStore.
-func (s *BootstrapStore) StoreLog(l *raft.Log) error { return s.keep(s.Store.StoreLog(l)) }
+func (s *BootstrapStore) StoreLog(l *raft.Log) error { return s.recordFirstError(s.Store.StoreLog(l)) }
 
 // SetUint64 implements raft.StableStore.
 func (s *BootstrapStore) SetUint64(key []byte, value uint64) error {
-	return s.keep(s.Store.SetUint64(key, value))
+	return s.recordFirstError(s.Store.SetUint64(key, value))
 }
 
-func (s *BootstrapStore) keep(err error) error {
+func (s *BootstrapStore) recordFirstError(err error) error {
 	if s.err == nil {
 		s.err = err
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // The node's small files are JSON objects whose last member is a checksum of all before it. Earlier
-// versions wrote none, and pass over it where they read one.
+// versions wrote none, and ignore it when they read.
 const (
 	sumMember = `,"crc32c":"`
 	sumBytes  = len(sumMember) + 8 + len(`"}`)
@@ -18,12 +18,12 @@ const (
 
 var errSmallSum = errors.New("it does not match its checksum")
 
-// WriteFile writes a file durably and renames it into place, so that either the old or the new one
-// is whole.
+// WriteFile writes content as JSON with a checksum, syncs it, and renames it into place. After a crash, the
+// path has the complete old or new file.
 func WriteFile(path string, content any) error {
 	b, err := json.Marshal(content)
 	if err == nil {
-		err = writeSynced(path+".new", sealSmall(b))
+		err = writeSynced(path+".new", appendFileChecksum(b))
 	}
 	if err == nil {
 		err = os.Rename(path+".new", path)
@@ -31,8 +31,8 @@ func WriteFile(path string, content any) error {
 	return err
 }
 
-// sealSmall returns an object, which must have members, with its checksum.
-func sealSmall(object []byte) []byte {
+// appendFileChecksum returns a JSON object, which must not be empty, with its checksum as the last member.
+func appendFileChecksum(object []byte) []byte {
 	b := object[:len(object)-1]
 	return slices.Concat(b, []byte(sumMember), []byte(sumOf(b)), []byte("\"}\n"))
 }

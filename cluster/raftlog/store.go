@@ -21,15 +21,15 @@ import (
 // FileName is the name of the store's file in a data folder.
 const FileName = "raft.db"
 
-// ErrMustRestart is returned for every failed write, unless the disk was full and nothing was stored. Even then it is
-// returned for two writes after which Raft v1.7.3 believes in entries that the log does not have. One is that of entries
-// in place of others, which are gone: Raft would refuse all further ones. The other is that of a new membership at the
-// leader: Raft would go by it all the same.
+// ErrMustRestart is in the chain of every failed write, unless the disk was full and nothing was stored. It
+// also covers two writes to a full disk, after which Raft v1.7.3 would rely on entries that the log lacks:
+// entries that replace removed ones, and a membership change at the leader.
 var ErrMustRestart = errors.New("the node cannot go on after this write of its log has failed")
 
-// Store is Raft's log and stable store in one file, with a journal in front of it. It times each append and knows the mean size of
-// an entry. The errors of its methods name the file, and have halt.ErrLogDamaged in their chain
-// where bbolt panics at a damaged page.
+// Store is Raft's log and stable store in one bbolt file, with a journal in front of it. It measures the
+// duration of appends and the mean size of an entry. The errors of its methods name the file, and have
+// halt.ErrLogDamaged in their chain if a page is damaged. It is safe for concurrent use once its callbacks
+// are set.
 type Store struct {
 	bolt    *raftboltdb.BoltStore // only for use within guard
 	path    string
@@ -48,7 +48,8 @@ type Store struct {
 	MayJournal func() bool
 	// Writing, if set, is called with entries that are about to be written.
 	Writing func([]*raft.Log)
-	// DiskFull, if set, is called when a write finds no room. It may make some: the write is repeated once.
+	// DiskFull, if set, is called when a write finds the disk full. It may free space, because the write is
+	// repeated once.
 	DiskFull func()
 	// MayTruncate may refuse to drop the end of the log, from low to last. It is nil before Raft
 	// runs.
@@ -58,31 +59,31 @@ type Store struct {
 	// SnapshotsInRow counts the snapshots since the last append that ended within the log.
 	SnapshotsInRow atomic.Int32
 
-	// Needed, if set, returns the first entry that a member needs to catch up, or 0. The log keeps it as for Hold.
+	// Needed, if set, returns the first entry that a member needs to catch up, or 0. The log keeps the
+	// entries from there on, as it does for Hold.
 	Needed func() uint64
 
 	voteTerm   atomic.Uint64 // of the vote whose candidate Raft is about to store
 	storedTerm atomic.Uint64 // the current term that this process has stored last
-	held       atomic.Uint64 // Hold
+	held       atomic.Uint64 // the argument of the last call of Hold
 	cut        atomic.Bool   // the end of the log was dropped, and nothing has been appended since
 
-	turn          chan struct{}           // holds a token during each write that depends on the journal
+	writeLock     chan struct{}           // holds a token during each write that depends on the journal
 	journal       *journal                // nil if there is none
-	journalFailed time.Time               // when it failed last
+	journalFailed time.Time               // when the journal last failed
 	sync          func(*os.File) error    // syncData, except in tests
-	storeLogs     func([]*raft.Log) error // that of bolt, except in tests
+	storeLogs     func([]*raft.Log) error // bolt.StoreLogs, except in tests
 
 	mu     sync.Mutex
 	tail   []*raft.Log      // the entries that are only in the journal
-	looked time.Time        // when Stuck last looked at the append in work, or its start; zero where there is none
-	stuck  time.Duration    // for how long that has taken by then
+	looked time.Time        // start of the running append, or the last call of Stuck during it; zero if none runs
+	stuck  time.Duration    // duration of the running append up to looked
 	mean   float64          // recent mean size of an entry in bytes
 	writes [2]time.Duration // of the last write transactions, newest first
 }
 
-// Open opens the store of a data folder, or makes it, after it has verified its pages. seconds gets
-// the time of each append. Errors have halt.ErrLogDamaged or halt.ErrInUse in their chain if that
-// is the cause.
+// Open verifies and opens the store of a data folder, or creates it. seconds receives the duration of each
+// append. Errors have halt.ErrLogDamaged or halt.ErrInUse in their chain if that is the cause.
 func Open(dir string, seconds prometheus.Observer) (*Store, error) {
 	return openWritable(dir, seconds, (*Store).takeJournal)
 }
@@ -95,12 +96,12 @@ func OpenRemains(dir string, seconds prometheus.Observer) (*Store, error) {
 
 // OpenStoppedRemains is OpenStopped, but accepts the same damage as OpenRemains.
 func OpenStoppedRemains(dir string) (*Store, error) {
-	return open(filepath.Join(dir, FileName), openStoppedBolt, (*Store).loadRemains)
+	return openStore(filepath.Join(dir, FileName), openStoppedBolt, (*Store).loadRemains)
 }
 
 func openWritable(dir string, seconds prometheus.Observer, prepare func(*Store) error) (*Store, error) {
 	path := filepath.Join(dir, FileName)
-	s, err := open(path, openBolt, prepare)
+	s, err := openStore(path, openBolt, prepare)
 	if err != nil {
 		return nil, fmt.Errorf("raft store %w", err)
 	}
@@ -108,15 +109,15 @@ func openWritable(dir string, seconds prometheus.Observer, prepare func(*Store) 
 	return s, nil
 }
 
-// OpenStopped opens the store of a node that does not run, for reading alone, after it has verified its
-// pages. It changes nothing in the folder. Errors are those of Open, and halt.ErrFolderIncomplete if there
-// is no store.
+// OpenStopped verifies the store of a stopped node, and opens it read-only. The errors are those of Open, and
+// halt.ErrFolderIncomplete if there is no store.
 func OpenStopped(dir string) (*Store, error) {
-	return open(filepath.Join(dir, FileName), openStoppedBolt, (*Store).loadJournal)
+	return openStore(filepath.Join(dir, FileName), openStoppedBolt, (*Store).loadJournal)
 }
 
-// open verifies a file, and opens it in the given way. Its errors begin with the file that is at fault.
-func open(path string, way func(path string) (*raftboltdb.BoltStore, error), prepare func(*Store) error) (*Store, error) {
+// openStore verifies a file, opens it with way, and then calls prepare. Its errors begin with the name of the
+// faulty file.
+func openStore(path string, way func(path string) (*raftboltdb.BoltStore, error), prepare func(*Store) error) (*Store, error) {
 	garbled, err := verifyBolt(path)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -125,7 +126,7 @@ func open(path string, way func(path string) (*raftboltdb.BoltStore, error), pre
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	s := &Store{bolt: bolt, path: path, garbled: garbled, turn: make(chan struct{}, 1), sync: syncData, storeLogs: bolt.StoreLogs}
+	s := &Store{bolt: bolt, path: path, garbled: garbled, writeLock: make(chan struct{}, 1), sync: syncData, storeLogs: bolt.StoreLogs}
 	if s.info, err = os.Stat(path); err == nil {
 		err = prepare(s)
 	}
@@ -135,21 +136,23 @@ func open(path string, way func(path string) (*raftboltdb.BoltStore, error), pre
 	return s, nil
 }
 
-// guard does some work on the file.
-func (s *Store) guard(work func() error) error {
-	err := guarded(work)
+// accessBolt runs work on bbolt through catchFaults, and adds the file's name to errors. On a full disk, it
+// calls DiskFull and retries once.
+func (s *Store) accessBolt(work func() error) error {
+	err := catchFaults(work)
 	if errors.Is(err, halt.ErrDiskFull) && s.DiskFull != nil {
 		s.DiskFull()
-		err = guarded(work)
+		err = catchFaults(work)
 	}
-	if err == nil || isAnswer(err) {
+	if err == nil || isBenign(err) {
 		return err // Raft compares these
 	}
 	return fmt.Errorf("%s: %w", s.path, err)
 }
 
-// isAnswer reports whether an error of the store says nothing about the file.
-func isAnswer(err error) bool {
+// isBenign reports whether an error of the store is no fault of the file: an entry or a key was not found, or
+// the store is closed.
+func isBenign(err error) bool {
 	return errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, raftboltdb.ErrKeyNotFound) || errors.Is(err, bbolterrors.ErrDatabaseNotOpen)
 }
 
@@ -157,7 +160,7 @@ func isAnswer(err error) bool {
 // is bounded; the lock on the file ends with the process.
 func (s *Store) Close() error {
 	done := make(chan error, 1)
-	go func() { done <- errors.Join(s.closeJournal(), s.guard(s.bolt.Close)) }()
+	go func() { done <- errors.Join(s.closeJournal(), s.accessBolt(s.bolt.Close)) }()
 	select {
 	case err := <-done:
 		return err
@@ -183,15 +186,15 @@ func (s *Store) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l})
 
 // StoreLogs appends entries durably.
 func (s *Store) StoreLogs(logs []*raft.Log) error {
-	err := s.store(logs)
+	err := s.storeAndMeasure(logs)
 	if cut := s.cut.Swap(false); err != nil && !errors.Is(err, ErrMustRestart) && (cut || s.isOwnChange(logs)) {
 		return fmt.Errorf("%w: %w", ErrMustRestart, err)
 	}
 	return err
 }
 
-func (s *Store) store(logs []*raft.Log) error {
-	if err := seal(logs); err != nil {
+func (s *Store) storeAndMeasure(logs []*raft.Log) error {
+	if err := addChecksums(logs); err != nil {
 		return err
 	}
 	if s.Writing != nil {
@@ -201,14 +204,14 @@ func (s *Store) store(logs []*raft.Log) error {
 	s.mu.Lock()
 	s.looked, s.stuck = start, 0
 	s.mu.Unlock()
-	err := s.append(logs)
+	err := s.appendEntries(logs)
 	if err == nil {
 		s.SnapshotsInRow.Store(0)
 	}
 	s.mu.Lock()
 	s.looked = time.Time{}
 	for _, l := range logs {
-		// 64 bytes are about what the store adds to an entry; the mean follows over some hundred
+		// The store adds about 64 bytes to an entry. The mean covers the last few hundred
 		// entries.
 		s.mean += (float64(len(l.Data)+64) - s.mean) / 256
 	}
@@ -217,24 +220,24 @@ func (s *Store) store(logs []*raft.Log) error {
 	return err
 }
 
-// isOwnChange reports whether entries have a change of the membership that this node makes.
+// isOwnChange reports whether this node is the leader, and the entries contain a membership change.
 func (s *Store) isOwnChange(logs []*raft.Log) bool {
 	return s.Leads != nil && s.Leads() && slices.ContainsFunc(logs, func(l *raft.Log) bool { return l.Type == raft.LogConfiguration })
 }
 
-// append writes entries, unless a test makes that fail.
-func (s *Store) append(logs []*raft.Log) error {
+// appendEntries writes entries, unless a test makes that fail.
+func (s *Store) appendEntries(logs []*raft.Log) error {
 	if s.RefuseAppend != nil {
 		if err := s.RefuseAppend(); err != nil {
 			return s.noteFailure(err, false)
 		}
 	}
-	return s.inTurn(func() error { return s.appendInTurn(logs) })
+	return s.withWriteLock(func() error { return s.appendLocked(logs) })
 }
 
 // FirstIndex returns the index of the first entry, 0 if there is none.
 func (s *Store) FirstIndex() (index uint64, err error) {
-	err = s.guard(func() (err error) { index, err = s.bolt.FirstIndex(); return err })
+	err = s.accessBolt(func() (err error) { index, err = s.bolt.FirstIndex(); return err })
 	return index, err
 }
 
@@ -247,12 +250,12 @@ func (s *Store) LastIndex() (uint64, error) {
 }
 
 func (s *Store) lastInBolt() (index uint64, err error) {
-	err = s.guard(func() (err error) { index, err = s.bolt.LastIndex(); return err })
+	err = s.accessBolt(func() (err error) { index, err = s.bolt.LastIndex(); return err })
 	return index, err
 }
 
-// ends returns the indexes of the first and the last entry, 0 if there is none.
-func (s *Store) ends() (first, last uint64, err error) {
+// indexRange returns the indexes of the first and the last entry, 0 if there is none.
+func (s *Store) indexRange() (first, last uint64, err error) {
 	if first, err = s.FirstIndex(); err == nil {
 		last, err = s.LastIndex()
 	}
@@ -276,22 +279,22 @@ func (s *Store) Read(from, to uint64, visit func(*raft.Log) (more bool)) error {
 
 // Get returns the value of a key, raftboltdb.ErrKeyNotFound if there is none.
 func (s *Store) Get(key []byte) (value []byte, err error) {
-	err = s.guard(func() (err error) { value, err = s.bolt.Get(key); return err })
+	err = s.accessBolt(func() (err error) { value, err = s.bolt.Get(key); return err })
 	return value, err
 }
 
 // Set stores the value of a key durably.
 func (s *Store) Set(key, value []byte) error {
-	return s.write(func() error { return s.bolt.Set(key, value) })
+	return s.runTransaction(func() error { return s.bolt.Set(key, value) })
 }
 
-// maxLook is the longest time between two calls of Stuck that counts. A higher value takes longer pauses of
+// maxStuckStep is the longest time between two calls of Stuck that counts. A higher value takes longer pauses of
 // the process for a stuck disk; below the time between two calls, a stuck disk is found too late.
-const maxLook = 2 * time.Second
+const maxStuckStep = 2 * time.Second
 
-// Stuck returns for how long the append in work has taken, as this process has seen it; 0 where there is
-// none. Call it every second. A longer time between two calls hardly counts: the process was paused, as by
-// SIGSTOP or the snapshot of a virtual machine, and the disk had nothing to do with it.
+// Stuck returns for how long the running append has taken, or 0 if none runs. Call it every second. At most
+// maxStuckStep counts between two calls, so that a paused process or virtual machine is not mistaken for a
+// stuck disk.
 func (s *Store) Stuck() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -299,7 +302,7 @@ func (s *Store) Stuck() time.Duration {
 		return 0
 	}
 	now := time.Now()
-	s.stuck += min(now.Sub(s.looked), maxLook)
+	s.stuck += min(now.Sub(s.looked), maxStuckStep)
 	s.looked = now
 	return s.stuck
 }
@@ -311,7 +314,7 @@ func (s *Store) MeanEntry() float64 {
 	return s.mean
 }
 
-// FileBytes returns the size of the store's file, 0 where it cannot be told.
+// FileBytes returns the size of the store's file, or 0 if it is unknown.
 func (s *Store) FileBytes() int64 {
 	info, err := os.Stat(s.path)
 	if err != nil {
@@ -329,11 +332,11 @@ func (s *Store) Term() (uint64, error) {
 	return term, err
 }
 
-// So many entries stay behind a snapshot at the least and at the most.
+// The minimum and maximum number of entries that the log keeps before a snapshot.
 const leastEntries, mostEntries = 1 << 10, 1 << 20
 
-// EntriesFor returns how many entries of a mean size make half of limit bytes: so many stay behind
-// a snapshot, and after so many more the next one is due.
+// EntriesFor returns the number of entries of a mean size that fill half of limit bytes. The log keeps that
+// many before a snapshot, and the next snapshot is due after that many more.
 func EntriesFor(limit int, mean float64) uint64 {
 	if mean <= 0 {
 		return 8 << 10
@@ -341,16 +344,16 @@ func EntriesFor(limit int, mean float64) uint64 {
 	return uint64(min(max(float64(limit)/2/mean, leastEntries), mostEntries))
 }
 
-// Hold keeps the entries from an index on when Raft cuts the log at its beginning, as long as they have
-// less than heldBytes; 0 keeps none.
+// Hold keeps the entries from an index on when Raft truncates the beginning of the log, as long as they are
+// smaller than heldBytes in total. 0 keeps none.
 func (s *Store) Hold(from uint64) { s.held.Store(from) }
 
 // heldBytes bounds the log that Hold and Needed keep. A higher value rides out longer outages of the archive, but
 // the file grows with it and never shrinks.
 const heldBytes = 512 << 20
 
-// unheld returns the last entry up to high that Raft may remove at the beginning of the log.
-func (s *Store) unheld(high, last uint64) uint64 {
+// lastRemovable returns the last entry up to high that Raft may remove at the beginning of the log.
+func (s *Store) lastRemovable(high, last uint64) uint64 {
 	holds := []uint64{s.held.Load()}
 	if s.Needed != nil {
 		holds = append(holds, s.Needed())
@@ -363,16 +366,15 @@ func (s *Store) unheld(high, last uint64) uint64 {
 	return high
 }
 
-// DeleteRange removes entries. Raft cuts the log at its beginning below a snapshot, and at its end
-// where a leader has other entries. The latter must never reach what is committed: keep refuses
-// that.
+// DeleteRange removes entries. Raft truncates the beginning of the log after a snapshot, and its end if a
+// leader has other entries. MayTruncate can refuse the latter, so that no committed entry is removed.
 func (s *Store) DeleteRange(low, high uint64) error {
 	last, err := s.LastIndex()
 	if err != nil || last == 0 {
 		return err
 	}
 	if high < last {
-		if high = s.unheld(high, last); high < low {
+		if high = s.lastRemovable(high, last); high < low {
 			return nil
 		}
 	}

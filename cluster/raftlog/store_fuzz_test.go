@@ -25,13 +25,13 @@ const smallPage = 1024
 // openSmall opens a store that has small pages, never waits for the disk, and lays out its file the
 // same way in every run.
 func openSmall(path string) (*Store, error) {
-	s, err := open(path, func(path string) (bolt *raftboltdb.BoltStore, err error) {
-		err = guarded(func() error {
+	s, err := openStore(path, func(path string) (bolt *raftboltdb.BoltStore, err error) {
+		err = catchFaults(func() error {
 			options := &bbolt.Options{PageSize: smallPage, NoFreelistSync: true, NoGrowSync: true, NoSync: true}
 			bolt, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: options, NoSync: true})
 			return err
 		})
-		return bolt, openError(err)
+		return bolt, classifyOpenError(err)
 	}, (*Store).takeJournal)
 	if err == nil {
 		s.seconds = prometheus.ObserverFunc(func(float64) {})
@@ -100,7 +100,7 @@ func checkEntries(t *testing.T, s *Store, entries []*raft.Log, overwritten int) 
 		case errors.Is(err, raft.ErrLogNotFound):
 		case err != nil:
 			require.ErrorIs(t, err, halt.ErrLogDamaged)
-		case isSealed(&got) || overwritten == 1: // more bytes can also remove the checksum, which old entries lack
+		case hasChecksum(&got) || overwritten == 1: // more bytes can also remove the checksum, which old entries lack
 			require.Equal(t, Checksum(want), Checksum(&got), "entry %d has become %+v", want.Index, got)
 		}
 	}

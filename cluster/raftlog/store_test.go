@@ -57,11 +57,11 @@ func TestRoomIsMadeForALog(t *testing.T) {
 		}
 		return nil
 	}
-	require.ErrorIs(t, s.guard(write), halt.ErrDiskFull)
+	require.ErrorIs(t, s.accessBolt(write), halt.ErrDiskFull)
 	s.DiskFull = func() {}
-	require.ErrorIs(t, s.guard(write), halt.ErrDiskFull)
+	require.ErrorIs(t, s.accessBolt(write), halt.ErrDiskFull)
 	s.DiskFull = func() { full = false }
-	require.NoError(t, s.guard(write))
+	require.NoError(t, s.accessBolt(write))
 }
 
 // A write is stuck for as long as the process has waited for it, not for as long as the process was paused.
@@ -78,9 +78,9 @@ func TestPauseIsNoStuckWrite(t *testing.T) {
 		}
 		require.Equal(t, 5*time.Second, s.Stuck())
 		time.Sleep(time.Hour) // the process is paused, so no check runs
-		require.Equal(t, 5*time.Second+maxLook, s.Stuck())
+		require.Equal(t, 5*time.Second+maxStuckStep, s.Stuck())
 		time.Sleep(time.Second)
-		require.Equal(t, 6*time.Second+maxLook, s.Stuck())
+		require.Equal(t, 6*time.Second+maxStuckStep, s.Stuck())
 		close(goOn)
 		require.NoError(t, <-written)
 		require.Zero(t, s.Stuck())
@@ -133,7 +133,7 @@ func TestSealOnReceipt(t *testing.T) {
 
 	require.NoError(t, s.StoreLogs([]*raft.Log{{Index: 2, Term: 1, Data: []byte("sent by an earlier version")}}))
 	require.NoError(t, s.GetLog(2, &l))
-	require.True(t, isSealed(&l))
+	require.True(t, hasChecksum(&l))
 	for what, damage := range map[string]func(*raft.Log){
 		"index": func(l *raft.Log) { l.Index++ },
 		"term":  func(l *raft.Log) { l.Term-- },
@@ -144,7 +144,7 @@ func TestSealOnReceipt(t *testing.T) {
 		damage(&damaged)
 		require.ErrorContains(t, s.StoreLogs([]*raft.Log{&damaged}), "does not match its checksum", what)
 	}
-	require.NoError(t, s.StoreLogs([]*raft.Log{{Index: 3, Extensions: []byte{sealVersion + 1, 0}}}), "of a later version")
+	require.NoError(t, s.StoreLogs([]*raft.Log{{Index: 3, Extensions: []byte{checksumVersion + 1, 0}}}), "of a later version")
 	require.NoError(t, s.GetLog(3, &l))
 }
 
@@ -206,7 +206,7 @@ func BenchmarkSeal(b *testing.B) {
 	b.SetBytes(int64(len(l.Data)))
 	for range b.N {
 		l.Extensions = Checksum(l)
-		if err := verifySeal(l); err != nil {
+		if err := verifyChecksum(l); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -238,7 +238,7 @@ func TestDamageBelowAnOpenStore(t *testing.T) {
 		"term":        func(s *Store) error { _, err := s.Term(); return err },
 		"numbers":     func(s *Store) error { return s.CheckNumbers() },
 		"verify":      func(s *Store) error { return s.Verify(context.Background(), 0, 1000) },
-		"skip":        func(s *Store) error { _, _, err := s.stored(7); return err },
+		"skip":        func(s *Store) error { _, _, err := s.readSkippable(7); return err },
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

@@ -29,12 +29,12 @@ func (s *Store) boltEnds() (ends [2]uint64, err error) {
 	return ends, err
 }
 
-// CheckFiles returns ErrMustRestart if a file of the store has been deleted or replaced, so that the next start would
-// not find it. Each write checks that too, so CheckFiles does not wait for one.
+// CheckFiles returns ErrMustRestart if a file of the store has been deleted or replaced, so that the next
+// start would not find it. It returns nil during a write, because each write makes the same check.
 func (s *Store) CheckFiles() error {
 	select {
-	case s.turn <- struct{}{}:
-		defer func() { <-s.turn }()
+	case s.writeLock <- struct{}{}:
+		defer func() { <-s.writeLock }()
 		return s.checkFiles()
 	default:
 		return nil

@@ -19,26 +19,27 @@ const confirmPause = 20 * time.Millisecond
 // rounds.
 type confirmer struct {
 	r *Reader
-	// turns hold, for each voter, the one call that may be on its way.
-	turns map[raft.ServerID]chan struct{}
+	// slots holds a semaphore for each voter, so that at most one call to it is in flight.
+	slots map[raft.ServerID]chan struct{}
 }
 
-// Confirm returns what was committed when a majority of the voters knew no later leader than this node.
+// Confirm asks a majority of the voters to confirm this node as the leader, and returns the commit index from
+// before they were asked. Concurrent callers share one round of calls.
 func (r *Reader) Confirm(ctx context.Context) (index uint64, err *command.Error) {
-	return r.confirms.join(ctx, r.Ctx)
+	return r.confirms.awaitNext(ctx, r.Ctx)
 }
 
-// ConfirmSoon has the voters asked, without waiting for them, so that this node knows how long it has surely led.
-func (r *Reader) ConfirmSoon() { r.confirms.enter() }
+// ConfirmSoon starts a confirmation of this leader in the background, which keeps LeaderContact current.
+func (r *Reader) ConfirmSoon() { r.confirms.addCaller() }
 
-// round returns what is committed, once a majority of the voters has answered that it knows no
+// confirmLeadership returns the commit index, once a majority of the voters has responded that it knows no
 // later term than this leader's.
 //
 // A later leader would have been elected by a majority, which stores its term before it grants a
 // vote and never goes back; two majorities have a voter in common. So no later leader had been
-// elected when the round began, and what is committed here is all that any node can have answered
-// from. See DESIGN.md.
-func (f *confirmer) round() (uint64, *command.Error) {
+// elected when the round began, and this commit index covers everything that any node has
+// served. See DESIGN.md.
+func (f *confirmer) confirmLeadership() (uint64, *command.Error) {
 	r := f.r
 	v, c := r.Leadership.Get(), r.Raft()
 	if !v.Leading {
@@ -50,10 +51,10 @@ func (f *confirmer) round() (uint64, *command.Error) {
 	now := core.Confirmation{Term: v.Term, At: time.Now(), Index: c.CommitIndex()}
 	ctx, cancel := context.WithTimeout(v.Epoch, r.roundTime())
 	defer cancel()
-	if err := f.ask(ctx, c.ID, v.Term); err != nil {
+	if err := f.askVoters(ctx, c.ID, v.Term); err != nil {
 		return 0, err
 	}
-	// This node's own answer, the last of them.
+	// This node's own confirmation comes last.
 	if c.CurrentTerm() != v.Term || c.State() != raft.Leader {
 		return 0, command.Errorf(command.CodeNotLeader, "the leader changed")
 	}
@@ -72,9 +73,9 @@ func (r *Reader) roundTime() time.Duration {
 	return limit
 }
 
-// ask returns nil once a majority of the voters, this node among them where it is one, has the
-// term. It does not wait for the others.
-func (f *confirmer) ask(ctx context.Context, own raft.ServerID, term uint64) *command.Error {
+// askVoters returns nil once a majority of the voters has confirmed the term. This node counts if it is a
+// voter. askVoters does not wait for the other voters.
+func (f *confirmer) askVoters(ctx context.Context, own raft.ServerID, term uint64) *command.Error {
 	servers := f.r.Servers()
 	terms := make(chan uint64, len(servers))
 	voters, have := 0, 0
@@ -93,16 +94,16 @@ func (f *confirmer) ask(ctx context.Context, own raft.ServerID, term uint64) *co
 	}
 	for _, s := range servers {
 		if s.Suffrage == raft.Voter && s.ID != own {
-			turn := f.turn(s.ID)
-			f.r.Tasks.Go(func() { f.r.askTerm(ctx, turn, s, terms) })
+			slot := f.slotOf(s.ID)
+			f.r.Tasks.Go(func() { f.r.askTerm(ctx, slot, s, terms) })
 		}
 	}
-	return count(ctx, terms, term, need-have, voters-have)
+	return awaitConfirmations(ctx, terms, term, need-have, voters-have)
 }
 
-// count takes the answers of so many voters, 0 for one that gave none, until enough have the term
-// or cannot any more.
-func count(ctx context.Context, terms <-chan uint64, term uint64, need, voters int) *command.Error {
+// awaitConfirmations reads the terms of up to voters voters, with 0 for a failed call. It returns nil once
+// need of them equal term, and an error once that is impossible.
+func awaitConfirmations(ctx context.Context, terms <-chan uint64, term uint64, need, voters int) *command.Error {
 	for need > 0 {
 		if voters < need {
 			return command.Errorf(command.CodeNotLeader, "too few voters confirm the leader")
@@ -123,22 +124,22 @@ func count(ctx context.Context, terms <-chan uint64, term uint64, need, voters i
 	return nil
 }
 
-func (f *confirmer) turn(id raft.ServerID) chan struct{} {
-	if f.turns[id] == nil {
-		f.turns[id] = make(chan struct{}, 1)
+func (f *confirmer) slotOf(id raft.ServerID) chan struct{} {
+	if f.slots[id] == nil {
+		f.slots[id] = make(chan struct{}, 1)
 	}
-	return f.turns[id]
+	return f.slots[id]
 }
 
-// askTerm asks one voter, unless the round ends before its turn comes. The call itself outlives the
-// round: cutting it off would cost a connection each time that a voter is the slower one.
-func (r *Reader) askTerm(ctx context.Context, turn chan struct{}, s raft.Server, terms chan<- uint64) {
+// askTerm sends a voter's term to terms, unless the round ends before the voter's slot is free. The call
+// outlives the round, because cancelling it would cost a connection whenever a voter is slow.
+func (r *Reader) askTerm(ctx context.Context, slot chan struct{}, s raft.Server, terms chan<- uint64) {
 	select {
-	case turn <- struct{}{}:
+	case slot <- struct{}{}:
 	case <-ctx.Done():
 		return
 	}
-	defer func() { <-turn }()
+	defer func() { <-slot }()
 	call, cancel := context.WithTimeout(r.Ctx, r.TimeFor(string(s.ID), core.ProbeTime))
 	defer cancel()
 	term, ok := r.callConfirm(call, s)
@@ -148,8 +149,7 @@ func (r *Reader) askTerm(ctx context.Context, turn chan struct{}, s raft.Server,
 	}
 }
 
-// callConfirm returns the term of a voter; false if it, and no other server at its address, gave
-// none.
+// callConfirm returns the term of a voter. It returns false if the call fails, or if another server responds.
 func (r *Reader) callConfirm(ctx context.Context, s raft.Server) (term uint64, ok bool) {
 	code, body, err := r.CallMember(ctx, string(s.ID), core.MethodConfirm, nil)
 	if err != nil || code != command.CodeOK {
@@ -162,7 +162,7 @@ func (r *Reader) callConfirm(ctx context.Context, s raft.Server) (term uint64, o
 	return term, true
 }
 
-// HandleConfirm answers with this server's current term and its id. Raft keeps the term on disk
+// HandleConfirm responds with this server's current term and its id. Raft keeps the term on disk
 // before it can be seen here.
 func (r *Reader) HandleConfirm(context.Context, []byte) (command.Code, []byte) {
 	c := r.Raft()

@@ -34,7 +34,7 @@ func TestCountingTerms(t *testing.T) {
 			if len(test.terms) == 0 {
 				ctx = over
 			}
-			err := count(ctx, terms, 7, test.need, test.voters)
+			err := awaitConfirmations(ctx, terms, 7, test.need, test.voters)
 			require.Equal(t, test.ok, err == nil, "%v", err)
 		})
 	}

@@ -14,7 +14,7 @@ import (
 // leaders change, until ctx ends or, without a deadline, for Config.ProposeTimeout. An error is
 // always a *command.Error.
 func (r *Reader) ReadIndex(ctx context.Context) (uint64, error) {
-	if err := r.watch.Unable(); err != nil { // what follows costs more than this answer, and a client may ask often
+	if err := r.watch.Unable(); err != nil { // refuse cheaply, because clients may retry often
 		return 0, err
 	}
 	ctx, cancel := r.Bounded(ctx)
@@ -40,20 +40,20 @@ func (r *Reader) ReadIndex(ctx context.Context) (uint64, error) {
 	}
 }
 
-// readIndex asks once: the voters if this node leads, otherwise the leader.
+// readIndex makes one attempt: it asks the voters if this node is the leader, and otherwise asks the leader.
 func (r *Reader) readIndex(ctx context.Context, v core.View) (uint64, *command.Error) {
 	switch {
 	case v.Leading:
 		return r.Confirm(ctx)
 	case v.LeaderAddr != "":
-		return r.asks.join(ctx, r.Ctx)
+		return r.asks.awaitNext(ctx, r.Ctx)
 	default:
 		return 0, r.watch.NoLeader()
 	}
 }
 
 // askLeader asks the leader for a read index, on behalf of all callers that came before. The call
-// ends with the leader's epoch, because a leader that is cut off may never answer.
+// ends with the leader's epoch, because a leader that is cut off may never respond.
 func (r *Reader) askLeader() (uint64, *command.Error) {
 	v := r.Leadership.Get()
 	if v.Leading || v.LeaderAddr == "" {
@@ -78,7 +78,7 @@ func (r *Reader) askLeader() (uint64, *command.Error) {
 	return index, nil
 }
 
-// HandleReadIndex confirms this leader and answers with its commit index. It never asks another
+// HandleReadIndex confirms this leader and responds with its commit index. It never asks another
 // node.
 func (r *Reader) HandleReadIndex(ctx context.Context, _ []byte) (command.Code, []byte) {
 	index, err := r.Confirm(ctx)
@@ -90,7 +90,7 @@ func (r *Reader) HandleReadIndex(ctx context.Context, _ []byte) (command.Code, [
 
 // HeardWithin returns an error if this node has not heard from a leader within limit. A leader
 // counts as heard if a majority of the voters has confirmed it within limit, or does so now; the
-// index is then what was committed at that moment. Otherwise it is 0.
+// index is then the commit index of that moment. Otherwise it is 0.
 func (r *Reader) HeardWithin(ctx context.Context, limit time.Duration) (uint64, error) {
 	if err := r.Absent(); err != nil {
 		return 0, err
@@ -114,7 +114,7 @@ func (r *Reader) HeardWithin(ctx context.Context, limit time.Duration) (uint64, 
 	}
 }
 
-// heardWithin is HeardWithin of a node that does not lead.
+// heardWithin is HeardWithin for a node that is not the leader.
 func (r *Reader) heardWithin(v core.View, limit time.Duration) error {
 	at := r.LastHeard(v)
 	if at.IsZero() {

@@ -26,8 +26,8 @@ func (r *Reader) Collectors() []prometheus.Collector {
 	return []prometheus.Collector{r.metrics.rounds, r.metrics.roundCallers}
 }
 
-// round returns what counts the rounds of a kind.
-func (m *metrics) round(kind string) func(*round) {
+// roundObserver returns a function that counts a finished round of a kind.
+func (m *metrics) roundObserver(kind string) func(*round) {
 	ok, failed := m.rounds.WithLabelValues(kind, "ok"), m.rounds.WithLabelValues(kind, "failed")
 	callers := m.roundCallers.WithLabelValues(kind)
 	return func(r *round) {

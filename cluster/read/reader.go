@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/watch"
 )
 
-// Reader is safe for concurrent use.
+// Reader finds the indexes that reads must wait for. It is safe for concurrent use.
 type Reader struct {
 	*core.Core
 	watch    *watch.Watcher
@@ -16,7 +16,7 @@ type Reader struct {
 	metrics  *metrics
 }
 
-// New returns a Reader that Start starts.
+// New returns a Reader, which works only after Start.
 func New(c *core.Core, w *watch.Watcher) *Reader {
 	return &Reader{Core: c, watch: w, confirms: newRounds(), asks: newRounds(), metrics: newMetrics()}
 }
@@ -24,8 +24,8 @@ func New(c *core.Core, w *watch.Watcher) *Reader {
 // Start runs the rounds of the leader and of the follower.
 func (r *Reader) Start() {
 	r.Tasks.Go(func() {
-		f := &confirmer{r: r, turns: map[raft.ServerID]chan struct{}{}}
-		r.confirms.run(r.Ctx, f.round, r.metrics.round("confirm"))
+		f := &confirmer{r: r, slots: map[raft.ServerID]chan struct{}{}}
+		r.confirms.run(r.Ctx, f.confirmLeadership, r.metrics.roundObserver("confirm"))
 	})
-	r.Tasks.Go(func() { r.asks.run(r.Ctx, r.askLeader, r.metrics.round("ask")) })
+	r.Tasks.Go(func() { r.asks.run(r.Ctx, r.askLeader, r.metrics.roundObserver("ask")) })
 }

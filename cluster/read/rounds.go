@@ -7,9 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// rounds lets callers share the runs of one question. Runs follow one another; a caller gets the
-// outcome of the first run that begins after the call, never of the one that is under way: its
-// answer may be older than the call. rounds is safe for concurrent use.
+// rounds lets concurrent callers share one request for a read index. Rounds run one after the other. A caller
+// gets the outcome of the first round that begins after its call, because the result of a running round may
+// be stale. It is safe for concurrent use.
 type rounds struct {
 	mu   sync.Mutex
 	next *round        // gathers callers until it begins; nil for none
@@ -27,20 +27,20 @@ type round struct {
 // newRounds returns rounds that begin once run is called.
 func newRounds() *rounds { return &rounds{wake: make(chan struct{}, 1)} }
 
-// enter counts a caller into the next round.
-func (r *rounds) enter() *round {
+// addCaller counts a caller into the next round.
+func (r *rounds) addCaller() *round {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.next == nil {
 		r.next = &round{done: make(chan struct{})}
-		r.wake <- struct{}{} // has room: the token of the round before was taken with it
+		r.wake <- struct{}{} // never blocks: run took the previous round's token
 	}
 	r.next.callers++
 	return r.next
 }
 
-// begin closes the next round to callers and returns it.
-func (r *rounds) begin() *round {
+// beginNext closes the next round to callers and returns it.
+func (r *rounds) beginNext() *round {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	b := r.next
@@ -48,7 +48,7 @@ func (r *rounds) begin() *round {
 	return b
 }
 
-// run asks again and again, once for each round, until ctx ends. It calls seen after each.
+// run calls ask once for each round, and then seen, until ctx ends.
 func (r *rounds) run(ctx context.Context, ask func() (uint64, *command.Error), seen func(*round)) {
 	for {
 		select {
@@ -56,16 +56,16 @@ func (r *rounds) run(ctx context.Context, ask func() (uint64, *command.Error), s
 		case <-ctx.Done():
 			return
 		}
-		b := r.begin()
+		b := r.beginNext()
 		b.index, b.err = ask()
 		seen(b)
 		close(b.done)
 	}
 }
 
-// join waits for the outcome of the next round, until either context ends.
-func (r *rounds) join(ctx, node context.Context) (uint64, *command.Error) {
-	b := r.enter()
+// awaitNext waits for the outcome of the next round, until either context ends.
+func (r *rounds) awaitNext(ctx, node context.Context) (uint64, *command.Error) {
+	b := r.addCaller()
 	select {
 	case <-b.done:
 		return b.index, b.err

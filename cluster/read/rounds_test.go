@@ -27,13 +27,13 @@ func TestWaitingCallersShareTheNextRound(t *testing.T) {
 	defer runner.Wait()
 	defer cancel()
 	join := func(b *round) func() uint64 { return func() uint64 { <-b.done; return b.index } }
-	first := join(r.enter())
+	first := join(r.addCaller())
 	<-began
-	second, third := join(r.enter()), join(r.enter()) // the running round is not for them
+	second, third := join(r.addCaller()), join(r.addCaller()) // the running round is not for them
 	finish <- 1
 	require.EqualValues(t, 1, first())
 	<-began
-	late := join(r.enter())
+	late := join(r.addCaller())
 	finish <- 2
 	require.EqualValues(t, 2, second())
 	require.EqualValues(t, 2, third())
@@ -49,8 +49,8 @@ func TestJoiningEndsWithEitherContext(t *testing.T) {
 	r := newRounds() // without its goroutine
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err := r.join(over, t.Context())
+	_, err := r.awaitNext(over, t.Context())
 	require.Equal(t, command.CodeDeadline, err.Code)
-	_, err = r.join(t.Context(), over)
+	_, err = r.awaitNext(t.Context(), over)
 	require.Equal(t, command.CodeNotReady, err.Code)
 }

@@ -20,11 +20,11 @@ import (
 // Command is the name of the command that calls Recover, for the mark in an unfinished folder.
 const Command = "recover"
 
-// ErrOthersRun is returned by Recover if another member answers: the cluster may still have a
+// ErrOthersRun is returned by Recover if another member responds: the cluster may still have a
 // quorum, or get it back.
 var ErrOthersRun = errors.New("another member is running")
 
-// Remains says what the folder of one member has of the cluster.
+// Remains describes the data that the folder of one member still has.
 type Remains struct {
 	// Node is the name of the member, Cluster the cluster's id.
 	Node, Cluster string
@@ -48,18 +48,18 @@ type Remains struct {
 // Lost returns the number of entries after Last that the member is known to have acknowledged.
 func (r *Remains) Lost() uint64 { return max(r.Committed.Index, r.Stored, r.Last.Index) - r.Last.Index }
 
-// Member is another member of the cluster that is lost.
+// Member is another member of the old cluster.
 type Member struct {
 	Name, Address string
 	Voter         bool
 	// Had marks the progress that the member was known to have acknowledged. Entries after Remains.Last
 	// are lost.
 	Had replication.Mark
-	// Running tells that something accepts connections at its address.
+	// Running is set if some program accepts connections at the member's address.
 	Running bool
 }
 
-// Survey returns what a data folder has. It changes nothing.
+// Survey describes the data in the folder of a stopped node, and dials the other members. It changes nothing.
 func Survey(ctx context.Context, dir string, m StateMachine) (Remains, error) {
 	var members []raft.Server
 	snapshots, err := m.Snapshots().List()
@@ -114,7 +114,7 @@ func SurveyStopped(ctx context.Context, dir string, applied replication.Mark, me
 
 // Recover makes the member whose folder it is the only voter of a new cluster, which has everything
 // that the folder has. It returns the id of the new cluster. If it is interrupted, no node starts
-// from the folder until it has run again. With force, it proceeds even if other members answer.
+// from the folder until it has run again. With force, it proceeds even if other members respond.
 func Recover(ctx context.Context, dir string, m StateMachine, force bool) (cluster string, err error) {
 	r, err := Survey(ctx, dir, m)
 	if err != nil {
@@ -137,7 +137,7 @@ func Recover(ctx context.Context, dir string, m StateMachine, force bool) (clust
 	if err != nil {
 		return "", err
 	}
-	return found(ctx, dir, m, next, r.Last, true)
+	return foundCluster(ctx, dir, m, next, r.Last, true)
 }
 
 // readLog advances Last from the end of the state to the last intact entry of the log, and updates members to
@@ -176,7 +176,7 @@ func (r *Remains) readLog(ctx context.Context, dir string, members *[]raft.Serve
 	return err
 }
 
-// dialTime bounds the wait for a member that does not answer.
+// dialTime bounds the wait for a member that does not respond.
 const dialTime = 2 * time.Second
 
 // dialAll finds out which members accept connections.

@@ -10,7 +10,7 @@ import (
 // no entries. A higher value rides out longer outages of that member, and lets the log grow meanwhile.
 const catchUpSilence = 2 * time.Minute
 
-// catchUp is a member's way from the start of a snapshot to the end of the log.
+// catchUp tracks a member from the start of a snapshot until it has all committed entries.
 type catchUp struct {
 	term  uint64
 	from  uint64    // the first entry that the member needs; 0 if it is not catching up
@@ -19,7 +19,7 @@ type catchUp struct {
 
 // beginSnapshot notes that a peer needs the log behind a snapshot.
 func (p *Progress) beginSnapshot(id raft.ServerID, m Mark) {
-	p.change(id, func(known *Peer) {
+	p.changePeer(id, func(known *Peer) {
 		if known.catchUp.term != m.Term {
 			known.Snapshots = 0
 		}
@@ -29,7 +29,7 @@ func (p *Progress) beginSnapshot(id raft.ServerID, m Mark) {
 
 // endSnapshot notes how a snapshot ended.
 func (p *Progress) endSnapshot(id raft.ServerID, installed bool) {
-	p.change(id, func(known *Peer) {
+	p.changePeer(id, func(known *Peer) {
 		if !installed {
 			known.catchUp.from = 0
 			return
@@ -39,8 +39,8 @@ func (p *Progress) endSnapshot(id raft.ServerID, installed bool) {
 	})
 }
 
-// accepted notes a request that the peer has accepted. The caller holds the lock.
-func (known *Peer) accepted(q *raft.AppendEntriesRequest) {
+// recordAccepted notes a request that the peer has accepted. The caller holds the lock.
+func (known *Peer) recordAccepted(q *raft.AppendEntriesRequest) {
 	switch last := lastIndex(q); {
 	case last >= q.LeaderCommitIndex:
 		known.catchUp.from, known.Snapshots = 0, 0

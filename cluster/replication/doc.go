@@ -1,7 +1,7 @@
-// Package replication follows what a leader sends to the other members: how much each has
-// acknowledged, when it last answered, and the pipelines to it, which can be cut.
+// Package replication is Raft's transport with corrections. It tracks each member's acknowledged entries and
+// last response, and can close the pipelines to a member.
 //
-// It does not know the log or the state. Start with progress.go; pipeline.go keeps a failed pipeline of Raft
-// from standing still, and early_append.go sends entries while the leader writes them. DESIGN.md lists
+// It does not know the log or the state. Start with progress.go; pipeline.go keeps a failed pipeline
+// from blocking, and early_append.go sends entries while the leader writes them. DESIGN.md lists
 // the defects of Raft's library that the other files make up for.
 package replication

@@ -13,7 +13,7 @@ import (
 // first and sends afterwards.
 //
 // Raft does not notice. When its own write is over, it asks each pipeline to send the entries. The pipeline
-// then leaves them out, and lets the answer of the follower through. So before the leader has an entry
+// then leaves them out, and lets the response of the follower through. So before the leader has an entry
 // on disk, Raft counts neither the leader nor a follower for it, and commits and applies nothing.
 type earlyAppends struct {
 	raft  *atomic.Pointer[raft.Raft]
@@ -27,11 +27,11 @@ func newEarlyAppends(r *atomic.Pointer[raft.Raft], stuck func() bool) *earlyAppe
 	return &earlyAppends{raft: r, stuck: stuck, pipelines: map[*earlyPipeline]struct{}{}}
 }
 
-// writing is called on Raft's main goroutine when the log is about to write entries, which must not change
-// afterwards. It does not wait for any peer.
+// offerEntries offers entries to all pipelines. Raft's main goroutine calls it before it writes the entries
+// to the log, and they must not change afterwards. It does not wait for any peer.
 //
 // Only commands are sent early. Raft takes a new configuration into account after it has written it.
-func (e *earlyAppends) writing(entries []*raft.Log) {
+func (e *earlyAppends) offerEntries(entries []*raft.Log) {
 	r := e.raft.Load()
 	if r == nil || r.State() != raft.Leader || e.stuck() || slices.ContainsFunc(entries, func(l *raft.Log) bool { return l.Type != raft.LogCommand }) {
 		return
@@ -47,10 +47,10 @@ func (e *earlyAppends) writing(entries []*raft.Log) {
 	}
 }
 
-// over returns inner as a pipeline that also sends entries early.
-func (e *earlyAppends) over(inner raft.AppendPipeline) raft.AppendPipeline {
+// wrapPipeline returns inner as a pipeline that also sends entries early.
+func (e *earlyAppends) wrapPipeline(inner raft.AppendPipeline) raft.AppendPipeline {
 	p := &earlyPipeline{
-		AppendPipeline: inner, raft: e.raft, offers: make(chan *raft.AppendEntriesRequest, 1), answers: make(chan raft.AppendFuture),
+		AppendPipeline: inner, raft: e.raft, offers: make(chan *raft.AppendEntriesRequest, 1), responses: make(chan raft.AppendFuture),
 		asked: make(chan struct{}, 1), done: make(chan struct{}), sending: make(chan struct{}, 1),
 	}
 	p.leave = sync.OnceFunc(func() {
@@ -60,7 +60,7 @@ func (e *earlyAppends) over(inner raft.AppendPipeline) raft.AppendPipeline {
 		delete(e.pipelines, p)
 	})
 	p.running.Go(p.sendOffers)
-	p.running.Go(p.passAnswers)
+	p.running.Go(p.passResponses)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.pipelines[p] = struct{}{}
@@ -70,14 +70,14 @@ func (e *earlyAppends) over(inner raft.AppendPipeline) raft.AppendPipeline {
 // earlyPipeline is a pipeline to one peer, in one term of the leader.
 type earlyPipeline struct {
 	raft.AppendPipeline
-	raft    *atomic.Pointer[raft.Raft]
-	offers  chan *raft.AppendEntriesRequest // entries to send early
-	answers chan raft.AppendFuture
-	asked   chan struct{} // holds a token when reached has grown
-	reached atomic.Uint64 // the last entry that Raft has asked to send: it is in the leader's log
-	done    chan struct{}
-	leave   func()
-	running sync.WaitGroup
+	raft      *atomic.Pointer[raft.Raft]
+	offers    chan *raft.AppendEntriesRequest // entries to send early
+	responses chan raft.AppendFuture
+	asked     chan struct{} // holds a token when reached has grown
+	reached   atomic.Uint64 // the last entry that Raft has asked to send: it is in the leader's log
+	done      chan struct{}
+	leave     func()
+	running   sync.WaitGroup
 
 	// sending holds a token while a request is sent, which may wait for the peer. It is no mutex, because a wait for that
 	// stops the clock of simulated clusters (test/world).
@@ -89,7 +89,7 @@ type earlyPipeline struct {
 func lastIndex(q *raft.AppendEntriesRequest) uint64 { return q.PrevLogEntry + uint64(len(q.Entries)) }
 
 // AppendEntries implements raft.AppendPipeline. It returns no future for entries that were sent early; Raft
-// takes answers from Consumer only.
+// takes responses from Consumer only.
 func (p *earlyPipeline) AppendEntries(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	p.reached.Store(max(p.reached.Load(), lastIndex(q)))
 	select {
@@ -101,11 +101,11 @@ func (p *earlyPipeline) AppendEntries(q *raft.AppendEntriesRequest, r *raft.Appe
 	if len(q.Entries) > 0 && p.last != nil && lastIndex(q) <= lastIndex(p.last) {
 		return nil, nil //nolint:nilnil // the only caller ignores the future
 	}
-	return p.send(q, r)
+	return p.sendRequest(q, r)
 }
 
-// send sends a request. The caller holds sending.
-func (p *earlyPipeline) send(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+// sendRequest sends a request. The caller holds sending.
+func (p *earlyPipeline) sendRequest(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	f, err := p.AppendPipeline.AppendEntries(q, r)
 	if err == nil && (p.last == nil || lastIndex(q) >= lastIndex(p.last)) {
 		p.last = q
@@ -125,7 +125,7 @@ func (p *earlyPipeline) sendOffers() {
 	}
 }
 
-// sendEarly sends entries if they follow what was sent before. After an error, Raft's next request fails too.
+// sendEarly sends entries if they follow the last sent entry. After an error, Raft's next request fails too.
 func (p *earlyPipeline) sendEarly(q raft.AppendEntriesRequest) {
 	p.sending <- struct{}{}
 	defer func() { <-p.sending }()
@@ -137,13 +137,13 @@ func (p *earlyPipeline) sendEarly(q raft.AppendEntriesRequest) {
 	if k := len(p.last.Entries); k > 0 {
 		q.PrevLogTerm = p.last.Entries[k-1].Term
 	}
-	if _, err := p.send(&q, &raft.AppendEntriesResponse{}); err != nil {
+	if _, err := p.sendRequest(&q, &raft.AppendEntriesResponse{}); err != nil {
 		_ = p.AppendPipeline.Close()
 	}
 }
 
-// passAnswers hands each answer to Raft once Raft has asked to send the entries, until the pipeline is closed.
-func (p *earlyPipeline) passAnswers() {
+// passResponses hands each response to Raft once Raft has asked to send the entries, until the pipeline is closed.
+func (p *earlyPipeline) passResponses() {
 	var held []raft.AppendFuture
 	for {
 		select {
@@ -155,7 +155,7 @@ func (p *earlyPipeline) passAnswers() {
 		}
 		for len(held) > 0 && lastIndex(held[0].Request()) <= p.reached.Load() {
 			select {
-			case p.answers <- held[0]:
+			case p.responses <- held[0]:
 				held = held[1:]
 			case <-p.done:
 				return
@@ -165,7 +165,7 @@ func (p *earlyPipeline) passAnswers() {
 }
 
 // Consumer implements raft.AppendPipeline.
-func (p *earlyPipeline) Consumer() <-chan raft.AppendFuture { return p.answers }
+func (p *earlyPipeline) Consumer() <-chan raft.AppendFuture { return p.responses }
 
 // Close implements raft.AppendPipeline. It may be called several times.
 func (p *earlyPipeline) Close() error {

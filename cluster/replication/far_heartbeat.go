@@ -29,8 +29,8 @@ type beat struct {
 	err      error
 }
 
-// heartbeat is AppendEntries for a heartbeat. Raft makes one call per peer at a time.
-func (t *Transport) heartbeat(id raft.ServerID, a raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
+// appendHeartbeat is AppendEntries for a heartbeat. Raft makes one call per peer at a time.
+func (t *Transport) appendHeartbeat(id raft.ServerID, a raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
 	roundTrip := t.roundTrip(id)
 	stored, _ := t.beats.Load(id)
 	if last, _ := stored.(*beat); last != nil && last.term == q.Term {
@@ -68,9 +68,9 @@ func (b *beat) isPending() bool {
 
 // sendHeartbeat sends a heartbeat and waits for the response.
 func (t *Transport) sendHeartbeat(id raft.ServerID, a raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
-	err := t.NetworkTransport.AppendEntries(id, t.target(id, a), q, r)
+	err := t.NetworkTransport.AppendEntries(id, t.dialTarget(id, a), q, r)
 	if err != nil || r.Term > q.Term { // Raft ignores the term here, but not in the response to the next append
-		t.news.failed(id)
+		t.news.recordFailure(id)
 	}
 	t.noteHeartbeat(id, q.Term, err == nil)
 	return err

@@ -15,16 +15,16 @@ const keepAlive = 3 * time.Second
 // CommitTimeout, which is short so that followers learn of commits soon. On an idle cluster, these
 // requests took more processor time than everything else.
 //
-// Raft ignores the future that AppendEntries returns and takes answers from Consumer only, so that a
-// request left out counts neither as answered nor as contact.
+// Raft ignores the future that AppendEntries returns and takes responses from Consumer only, so that a
+// request left out counts neither as a response nor as contact.
 //
-// It also keeps Raft from making them: it returns only when there may be news, or when the next
+// It also keeps Raft from building such requests: it returns only after a notification, or when the next
 // keepAlive is due. Raft ends its work with a peer between two requests, so that waits too.
 type idlePipeline struct {
 	raft.AppendPipeline
 	peer     raft.ServerID
 	news     *notifier
-	seen     uint64 // count of news when the last request was dealt with
+	seen     uint64 // count of notifications at the last request
 	failures uint64 // count of failures when the last request was sent
 	sent     time.Time
 	commit   uint64
@@ -34,12 +34,12 @@ type idlePipeline struct {
 // out.
 func (p *idlePipeline) AppendEntries(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	seen := p.seen
-	told, failures := p.news.count(p.peer)
+	told, failures := p.news.readCounts(p.peer)
 	p.seen = told
 	rest := keepAlive - time.Since(p.sent)
 	if len(q.Entries) == 0 && q.LeaderCommitIndex == p.commit && failures == p.failures && rest > 0 {
 		if p.seen == seen {
-			p.news.await(seen, q.PrevLogEntry, rest)
+			p.news.awaitNotification(seen, q.PrevLogEntry, rest)
 		}
 		return nil, nil //nolint:nilnil // the only caller ignores the future
 	}

@@ -44,9 +44,9 @@ func TestIdlePipelineSendsOnlyNews(t *testing.T) {
 		require.False(t, send(9))
 		time.Sleep(keepAlive)
 		require.True(t, send(9), "the connection may be dead")
-		p.news.failed("c")
+		p.news.recordFailure("c")
 		require.False(t, send(9), "that is another peer")
-		p.news.failed("b")
+		p.news.recordFailure("b")
 		require.True(t, send(9), "the peer may have restarted")
 		require.False(t, send(9))
 
@@ -84,7 +84,7 @@ func TestIdlePipelineWaitsForNews(t *testing.T) {
 		require.Equal(t, hurryPause, idle())
 		(<-hurried)()
 		require.Zero(t, idle())
-		p.news.stored(1) // Raft does not count it yet
+		p.news.recordStored(1) // Raft does not count it yet
 		require.Zero(t, idle())
 		require.Zero(t, idle(), "until it is sent")
 	})

@@ -10,10 +10,10 @@ import (
 // notifier tells idle pipelines that there may be something to send to peers.
 type notifier struct {
 	mu       sync.Mutex
-	told     uint64
-	failures map[raft.ServerID]uint64 // how often each peer did not answer
+	notified uint64
+	failures map[raft.ServerID]uint64 // how often each peer did not respond
 	last     uint64                   // index of the last entry in the log
-	wake     chan struct{}            // closed by the next news; nil if no pipeline waits
+	wake     chan struct{}            // closed by the next notification; nil if no pipeline waits
 	rush     int                      // while it is above 0, pipelines wait for hurryPause at most
 }
 
@@ -21,16 +21,16 @@ type notifier struct {
 // leader has all entries; without the pause, that loop uses a whole processor until the next leader has caught up.
 const hurryPause = time.Millisecond
 
-// notify wakes everybody.
-func (n *notifier) notify() { n.change(func() {}) }
+// notify wakes all idle pipelines.
+func (n *notifier) notify() { n.changeAndWake(func() {}) }
 
-// stored records the last entry of the log.
-func (n *notifier) stored(last uint64) { n.change(func() { n.last = last }) }
+// recordStored records the last entry of the log.
+func (n *notifier) recordStored(last uint64) { n.changeAndWake(func() { n.last = last }) }
 
-// failed says that a peer did not answer. Its pipeline then sends the next request, to find out whether it is
-// still there.
-func (n *notifier) failed(id raft.ServerID) {
-	n.change(func() {
+// recordFailure records that a peer did not respond. Its pipeline then sends the next request at once, to
+// check the connection.
+func (n *notifier) recordFailure(id raft.ServerID) {
+	n.changeAndWake(func() {
 		if n.failures == nil {
 			n.failures = map[raft.ServerID]uint64{}
 		}
@@ -38,36 +38,36 @@ func (n *notifier) failed(id raft.ServerID) {
 	})
 }
 
-// hurry shortens every rest until slow is called.
+// hurry limits the pauses of idle pipelines to hurryPause, until slow is called.
 func (n *notifier) hurry() (slow func()) {
-	n.change(func() { n.rush++ })
-	return sync.OnceFunc(func() { n.change(func() { n.rush-- }) })
+	n.changeAndWake(func() { n.rush++ })
+	return sync.OnceFunc(func() { n.changeAndWake(func() { n.rush-- }) })
 }
 
-func (n *notifier) change(f func()) {
+func (n *notifier) changeAndWake(f func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	f()
-	n.told++
+	n.notified++
 	if n.wake != nil {
 		close(n.wake)
 		n.wake = nil
 	}
 }
 
-// count returns how often there was news, and how often a peer did not answer, which is news too.
-func (n *notifier) count(id raft.ServerID) (told, failures uint64) {
+// readCounts returns the number of notifications so far, and the number of a peer's failures.
+func (n *notifier) readCounts(id raft.ServerID) (told, failures uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.told, n.failures[id]
+	return n.notified, n.failures[id]
 }
 
-// await returns once there is more than was seen, or after a time limit. It returns at once if the
-// log has entries after sent: Raft stores entries before it counts them, and may still have to send
-// them.
-func (n *notifier) await(seen, sent uint64, most time.Duration) {
+// awaitNotification returns once there are more notifications than seen, or after most. It returns at once if
+// the log has entries after sent, because Raft stores entries before it counts them, and may still have to
+// send them.
+func (n *notifier) awaitNotification(seen, sent uint64, most time.Duration) {
 	n.mu.Lock()
-	if n.told != seen || n.last > sent {
+	if n.notified != seen || n.last > sent {
 		n.mu.Unlock()
 		return
 	}

@@ -6,41 +6,41 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// pipeline is a raft.AppendPipeline that ends with the first answer that is no success.
+// pipeline is a raft.AppendPipeline that closes itself at the first failed request.
 //
-// Raft stops taking answers from a pipeline at that point, but its sender may already be inside
+// Raft stops taking responses from a pipeline at that point, but its sender may already be inside
 // AppendEntries, or go there once more. The pipeline of raft.NetworkTransport then waits for room
-// that only further answers would make, and replication to this peer stands still until the leader
+// that only further responses would make, and replication to this peer stands still until the leader
 // changes. Closing the pipeline ends that wait.
 type pipeline struct {
 	raft.AppendPipeline // of raft.NetworkTransport
 
-	answers  chan raft.AppendFuture
-	answered func(f raft.AppendFuture) // called with each answer before Raft sees it
-	closed   func(p *pipeline)         // called once, when Raft closes the pipeline
-	done     chan struct{}
-	once     sync.Once
-	wg       sync.WaitGroup
+	responses chan raft.AppendFuture
+	answered  func(f raft.AppendFuture) // called with each response before Raft sees it
+	closed    func(p *pipeline)         // called once, when Raft closes the pipeline
+	done      chan struct{}
+	once      sync.Once
+	wg        sync.WaitGroup
 }
 
 var _ raft.AppendPipeline = (*pipeline)(nil)
 
 func newPipeline(inner raft.AppendPipeline, answered func(f raft.AppendFuture), closed func(p *pipeline)) *pipeline {
 	p := &pipeline{
-		AppendPipeline: inner, answers: make(chan raft.AppendFuture), answered: answered, closed: closed, done: make(chan struct{}),
+		AppendPipeline: inner, responses: make(chan raft.AppendFuture), answered: answered, closed: closed, done: make(chan struct{}),
 	}
-	p.wg.Go(p.pass)
+	p.wg.Go(p.passResponses)
 	return p
 }
 
-// pass hands answers to Raft until the pipeline is closed or an answer is no success.
-func (p *pipeline) pass() {
+// passResponses passes responses to Raft until the pipeline is closed or a request has failed.
+func (p *pipeline) passResponses() {
 	for {
 		select {
 		case f := <-p.AppendPipeline.Consumer():
 			p.answered(f)
 			select {
-			case p.answers <- f:
+			case p.responses <- f:
 			case <-p.done:
 				return
 			}
@@ -54,17 +54,16 @@ func (p *pipeline) pass() {
 	}
 }
 
-// succeeded tells whether a peer has taken the entries of an answered request. A request that
-// failed has an empty answer, which is what Raft judges by too.
+// succeeded reports whether a peer has accepted the entries of a completed request. A failed request has an
+// empty response, which Raft also treats as a refusal.
 func succeeded(f raft.AppendFuture) bool {
 	r := f.Response()
 	return r.Success && r.Term <= f.Request().Term
 }
 
-func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.answers }
+func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.responses }
 
-// cut ends what waits in AppendEntries and lets nothing more in. Raft closes the pipeline when it
-// finds out.
+// cut unblocks the callers of AppendEntries, and makes further calls fail. Raft then closes the pipeline.
 func (p *pipeline) cut() error { return p.AppendPipeline.Close() }
 
 func (p *pipeline) Close() error {

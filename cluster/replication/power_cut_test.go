@@ -96,7 +96,7 @@ func (n simNetwork) AppendEntriesPipeline(id raft.ServerID, a raft.ServerAddress
 	if err != nil {
 		return nil, err
 	}
-	return n.early.over(inner), nil
+	return n.early.wrapPipeline(inner), nil
 }
 
 // simNode is a node whose clock, network and disk are simulated. It keeps what it has applied in memory.
@@ -143,9 +143,9 @@ func (c *simCluster) start(name string, disk *simDisk) {
 	address, inner := raft.NewInmemTransport(raft.ServerAddress(name))
 	network := simNetwork{InmemTransport: inner, requests: newRequests(nil)}
 	network.early = newEarlyAppends(&network.requests.owner, func() bool { return false })
-	go network.requests.pass(inner.Consumer())
+	go network.requests.passAll(inner.Consumer())
 	n := &simNode{name: name, network: network, disk: disk}
-	disk.writing = network.early.writing
+	disk.writing = network.early.offerEntries
 	conf := raft.DefaultConfig()
 	conf.LocalID, conf.Logger, conf.BatchApplyCh = raft.ServerID(name), hclog.NewNullLogger(), true
 	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = 50*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond

@@ -10,9 +10,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Mark is a place in the log that a server has acknowledged to the leader of a term: everything up
-// to the index is on that server's disk. Within one term of a leader it only grows; an uncommitted
-// tail may be cut by the leader of a later term.
+// Mark is a position in the log that a server has acknowledged to the leader of a term: all entries up to the
+// index are on that server's disk. Within one term it only grows, but the leader of a later term may remove
+// uncommitted entries.
 type Mark struct {
 	Term  uint64 `json:"term"` // of the leader, which may be later than that of the entry
 	Index uint64 `json:"index"`
@@ -34,7 +34,7 @@ type Progress struct {
 	peers map[raft.ServerID]*Peer
 }
 
-// Peer is the replication to one member.
+// Peer holds the progress of the replication to one member.
 type Peer struct {
 	// Match marks the last entry that the member has acknowledged.
 	Match Mark
@@ -50,18 +50,18 @@ type Peer struct {
 	pipelines map[*pipeline]struct{}
 }
 
-// NewProgress returns a Progress of which nothing is known yet.
+// NewProgress returns an empty Progress. It is safe for concurrent use.
 func NewProgress() *Progress { return &Progress{peers: map[raft.ServerID]*Peer{}} }
 
-// of returns the progress of a peer; p.mu is held.
-func (p *Progress) of(id raft.ServerID) *Peer {
+// peerLocked returns the progress of a peer, which it creates if necessary. The caller holds p.mu.
+func (p *Progress) peerLocked(id raft.ServerID) *Peer {
 	if p.peers[id] == nil {
 		p.peers[id] = &Peer{pipelines: map[*pipeline]struct{}{}}
 	}
 	return p.peers[id]
 }
 
-// Get returns a copy of what is known of a peer.
+// Get returns a copy of a peer's progress.
 func (p *Progress) Get(id raft.ServerID) Peer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -84,7 +84,7 @@ func (p *Progress) Marks() map[string]Mark {
 	return all
 }
 
-// isHeartbeat tells the requests of Raft that carry no place in the log.
+// isHeartbeat reports whether a request has neither entries nor a position in the log.
 func isHeartbeat(q *raft.AppendEntriesRequest) bool {
 	return q.PrevLogEntry == 0 && len(q.Entries) == 0
 }
@@ -98,49 +98,48 @@ func (p *Progress) Appended(id raft.ServerID, q *raft.AppendEntriesRequest, succ
 	if k := len(q.Entries); k > 0 {
 		m.Index = q.Entries[k-1].Index
 	}
-	p.change(id, func(known *Peer) {
-		known.ended(m, succeeded)
+	p.changePeer(id, func(known *Peer) {
+		known.recordOutcome(m, succeeded)
 		if succeeded {
-			known.accepted(q)
+			known.recordAccepted(q)
 		}
 	})
 }
 
-// failed notes a request that got no response.
-func (p *Progress) failed(id raft.ServerID, err error) {
-	p.change(id, func(known *Peer) { known.Answered, known.Failure = time.Now(), err.Error() })
+// recordFailure notes a request that got no response.
+func (p *Progress) recordFailure(id raft.ServerID, err error) {
+	p.changePeer(id, func(known *Peer) { known.Answered, known.Failure = time.Now(), err.Error() })
 }
 
-func (p *Progress) change(id raft.ServerID, change func(*Peer)) {
+func (p *Progress) changePeer(id raft.ServerID, change func(*Peer)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	change(p.of(id))
+	change(p.peerLocked(id))
 }
 
-// Ended notes how a request ended that would bring a peer to a mark.
+// Ended records the outcome of a request. If it has succeeded, the peer has reached the mark m.
 func (p *Progress) Ended(id raft.ServerID, m Mark, succeeded bool) {
-	p.change(id, func(known *Peer) { known.ended(m, succeeded) })
+	p.changePeer(id, func(known *Peer) { known.recordOutcome(m, succeeded) })
 }
 
-func (known *Peer) ended(m Mark, succeeded bool) {
+func (known *Peer) recordOutcome(m Mark, succeeded bool) {
 	known.Answered, known.Failure = time.Now(), ""
 	if succeeded && known.Match.Before(m) {
 		known.Match = m
 	}
 }
 
-// Installing counts a snapshot that is on its way to a peer; the function that it returns ends
-// that.
+// Installing counts a snapshot to a peer as in flight, until end is called.
 func (p *Progress) Installing(id raft.ServerID) (end func()) {
-	p.change(id, func(known *Peer) { known.Sending++ })
-	return func() { p.change(id, func(known *Peer) { known.Sending-- }) }
+	p.changePeer(id, func(known *Peer) { known.Sending++ })
+	return func() { p.changePeer(id, func(known *Peer) { known.Sending-- }) }
 }
 
-// Pipelined wraps a pipeline to a peer so that its answers are taken down and it can be cut.
+// Pipelined wraps a pipeline to a peer, so that its responses are recorded and Cut can close it.
 func (p *Progress) Pipelined(id raft.ServerID, inner raft.AppendPipeline) raft.AppendPipeline {
 	answered := func(f raft.AppendFuture) {
 		if err := f.Error(); err != nil {
-			p.failed(id, err)
+			p.recordFailure(id, err)
 			return
 		}
 		p.Appended(id, f.Request(), succeeded(f))
@@ -148,18 +147,18 @@ func (p *Progress) Pipelined(id raft.ServerID, inner raft.AppendPipeline) raft.A
 	w := newPipeline(inner, answered, func(w *pipeline) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		delete(p.of(id).pipelines, w)
+		delete(p.peerLocked(id).pipelines, w)
 	})
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.of(id).pipelines[w] = struct{}{}
+	p.peerLocked(id).pipelines[w] = struct{}{}
 	return w
 }
 
 // Cut ends all pipelines to a peer: Raft then continues with single requests on another connection.
 func (p *Progress) Cut(id raft.ServerID) {
 	p.mu.Lock()
-	open := maps.Clone(p.of(id).pipelines)
+	open := maps.Clone(p.peerLocked(id).pipelines)
 	p.mu.Unlock()
 	for w := range open {
 		_ = w.cut()

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Settings changes settings of a running Raft. It may be used by many goroutines.
+// Settings changes the settings of a running Raft. It is safe for concurrent use.
 type Settings struct {
 	raft *raft.Raft
 	mu   sync.Mutex
@@ -25,11 +25,11 @@ func NewSettings(r *raft.Raft) *Settings {
 
 // SetTimeouts sets how long a follower waits for its leader, and a candidate for its votes.
 func (s *Settings) SetTimeouts(follower, election time.Duration) error {
-	return s.retime(func() { s.follower, s.election = follower, election })
+	return s.changeTimeouts(func() { s.follower, s.election = follower, election })
 }
 
-// retime runs a change of the timeouts, and gives Raft the result.
-func (s *Settings) retime(change func()) error {
+// changeTimeouts runs change under the lock, and passes the resulting timeouts to Raft.
+func (s *Settings) changeTimeouts(change func()) error {
 	return s.Change(func(c *raft.ReloadableConfig) {
 		change()
 		if c.HeartbeatTimeout = s.follower; s.leads > 0 {
@@ -51,16 +51,16 @@ func (s *Settings) Change(change func(*raft.ReloadableConfig)) error {
 // beatsPerLease is the minimum number of heartbeats that a leader sends before its lease expires.
 const beatsPerLease = 3
 
-// PaceHeartbeats makes a leader send heartbeats after a sixth of its lease, to twice of it, until stop is
-// called. Raft does so after a tenth of the heartbeat timeout, which is more often: on an idle cluster,
-// heartbeats took a quarter of the leader's processor time.
+// PaceHeartbeats makes a leader pause for a sixth to a third of its lease between heartbeats, until stop is
+// called. Raft's own pause, a tenth of the heartbeat timeout, cost an idle leader a quarter of its processor
+// time.
 //
-// Raft derives the pauses of a leader and the patience of a follower from the same setting, which may
-// change while it runs. Only a transfer of the leadership waits for a leader's patience. The durations are
+// Raft derives the pauses of a leader and the timeout of a follower from the same setting, which may
+// change while it runs. Only a transfer of the leadership uses that timeout on a leader. The durations are
 // the settings that Raft was started with.
 func (s *Settings) PaceHeartbeats(timeout, election, lease time.Duration, log *slog.Logger) (stop func()) {
 	pace := func(leads int) {
-		err := s.retime(func() {
+		err := s.changeTimeouts(func() {
 			s.leader = max(timeout, 5*lease/beatsPerLease) // Raft's longest pause is a fifth of it
 			s.election, s.leads = max(s.election, election), s.leads+leads
 		})

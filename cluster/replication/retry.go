@@ -20,7 +20,7 @@ const (
 
 var errNoHeartbeats = errors.New("it does not answer heartbeats")
 
-// noteHeartbeat records whether a peer has answered a heartbeat.
+// noteHeartbeat records whether a peer has responded to a heartbeat.
 func (t *Transport) noteHeartbeat(peer raft.ServerID, term uint64, answered bool) {
 	if answered {
 		t.absent.Delete(peer)
@@ -28,11 +28,12 @@ func (t *Transport) noteHeartbeat(peer raft.ServerID, term uint64, answered bool
 	}
 	if before, _ := t.absent.Swap(peer, term); before != term {
 		t.progress.Cut(peer) // a large request in flight has a long deadline
-		t.progress.change(peer, func(known *Peer) { known.Snapshots = 0 })
+		t.progress.changePeer(peer, func(known *Peer) { known.Snapshots = 0 })
 	}
 }
 
-// awaitReturn waits while the heartbeats of a term fail at a peer, as long as this server leads in it and the peer is a member.
+// awaitReturn waits while the heartbeats of a term to a peer fail, as long as this server leads in that term
+// and the peer is a member.
 func (t *Transport) awaitReturn(peer raft.ServerID, term uint64) {
 	for r := t.requests.owner.Load(); r != nil && r.State() == raft.Leader && r.CurrentTerm() == term; time.Sleep(absencePoll) {
 		if in, _ := t.absent.Load(peer); in != term {
@@ -41,11 +42,11 @@ func (t *Transport) awaitReturn(peer raft.ServerID, term uint64) {
 		if !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == peer }) {
 			return
 		}
-		t.progress.failed(peer, errNoHeartbeats) // the peer is at fault, and another leader would change nothing
+		t.progress.recordFailure(peer, errNoHeartbeats) // the peer is at fault, and another leader would change nothing
 	}
 }
 
-// paceRefusal puts a fixed pause in place of Raft's, if a peer could not store what it was sent.
+// paceRefusal replaces Raft's growing pause with a fixed one, if a peer could not store the entries.
 func paceRefusal(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) {
 	if !r.Success && !r.NoRetryBackoff && r.Term <= q.Term {
 		time.Sleep(refusalPause)

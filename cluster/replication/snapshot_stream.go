@@ -8,32 +8,34 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// declineSnapshot answers the request itself, and returns true, if this server has the last entry of the snapshot, or a
-// later leader. Such a snapshot has come late. Raft would go back to its membership and index, or wait for its end.
+// declineSnapshot responds to a late snapshot itself, and returns true. A snapshot is late if this server has
+// its last entry, or has a later leader. Raft would return to the snapshot's membership and index, or wait
+// for the end of its stream.
 func (q *requests) declineSnapshot(rpc raft.RPC, asked *raft.InstallSnapshotRequest) bool {
-	q.probe(asked) // skip sees an earlier snapshot only once Raft has finished with it
-	answer := q.probe(asked)
-	if answer == nil || !answer.Success && answer.Term <= asked.Term {
+	q.probeSnapshotEnd(asked) // Hooks.Skip sees an earlier snapshot only once Raft has finished with it
+	response := q.probeSnapshotEnd(asked)
+	if response == nil || !response.Success && response.Term <= asked.Term {
 		return false
 	}
 	go func() { // it ends with the connection
 		_, err := io.Copy(io.Discard, rpc.Reader)
-		rpc.Respond(&raft.InstallSnapshotResponse{RPCHeader: answer.RPCHeader, Term: answer.Term, Success: answer.Success}, err)
+		rpc.Respond(&raft.InstallSnapshotResponse{RPCHeader: response.RPCHeader, Term: response.Term, Success: response.Success}, err)
 	}()
 	return true
 }
 
-// probe returns Raft's answer to an empty append behind a snapshot, or nil. The append also makes a follower of a candidate.
-// Raft v1.7.3 leaves one that installs a snapshot as it is, but with a leader, for whose sake it then refuses all votes.
-func (q *requests) probe(asked *raft.InstallSnapshotRequest) *raft.AppendEntriesResponse {
-	return q.call(&raft.AppendEntriesRequest{
+// probeSnapshotEnd returns Raft's response to an empty append after a snapshot's last entry, or nil. The
+// append also turns a candidate into a follower. Raft v1.7.3 would let a candidate install the snapshot and
+// record the leader, and then refuse all votes.
+func (q *requests) probeSnapshotEnd(asked *raft.InstallSnapshotRequest) *raft.AppendEntriesResponse {
+	return q.injectAppend(&raft.AppendEntriesRequest{
 		RPCHeader: asked.RPCHeader, Term: asked.Term, PrevLogEntry: asked.LastLogIndex, PrevLogTerm: asked.LastLogTerm,
 	})
 }
 
-// silentLooks is the number of consecutive checks, one second apart, that may find neither bytes nor
+// silentChecks is the number of consecutive checks, one second apart, that may find neither bytes nor
 // heartbeats. Checks are counted instead of time, so that a pause of this process is not mistaken for silence.
-const silentLooks = 5
+const silentChecks = 5
 
 var errSilent = errors.New("the leader has fallen silent while it sent a snapshot")
 
@@ -42,27 +44,28 @@ var errSilent = errors.New("the leader has fallen silent while it sent a snapsho
 func (q *requests) watchSnapshot(rpc *raft.RPC) {
 	stream, respond := rpc.Reader, rpc.RespChan
 	reader, writer := io.Pipe()
-	answer, ended := make(chan raft.RPCResponse, 1), make(chan struct{})
-	rpc.Reader, rpc.RespChan = reader, answer
+	response, ended := make(chan raft.RPCResponse, 1), make(chan struct{})
+	rpc.Reader, rpc.RespChan = reader, response
 	go func() { writer.CloseWithError(q.awaitSilence(ended)) }()
-	go func() { // it ends with the connection, whose owner reads on once it has the answer
+	go func() { // it ends with the connection, whose owner reads on once it has the response
 		_, err := io.Copy(heardWriter{writer, q}, stream)
 		writer.CloseWithError(err)
 		close(ended)
 		_, _ = io.Copy(io.Discard, stream)
 		select {
-		case a := <-answer:
+		case a := <-response:
 			respond <- a
 		case <-q.done:
 		}
 	}()
 }
 
-// awaitSilence returns errSilent if nothing is heard of the leader for too long, before a stream has ended.
+// awaitSilence returns errSilent if the leader sends neither bytes nor heartbeats for too long, and nil once
+// the stream has ended.
 func (q *requests) awaitSilence(ended <-chan struct{}) error {
 	looks := time.NewTicker(time.Second)
 	defer looks.Stop()
-	for silent := 0; silent < silentLooks; silent++ {
+	for silent := 0; silent < silentChecks; silent++ {
 		select {
 		case <-looks.C:
 		case <-ended:
@@ -77,7 +80,7 @@ func (q *requests) awaitSilence(ended <-chan struct{}) error {
 	return errSilent
 }
 
-// heardWriter notes that the leader sends something.
+// heardWriter records each write as a sign of life of the leader.
 type heardWriter struct {
 	io.Writer
 	requests *requests

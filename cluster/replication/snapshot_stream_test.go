@@ -17,7 +17,7 @@ func TestSnapshotOfASilentLeader(t *testing.T) {
 		defer q.close()
 		stream, leader := io.Pipe()
 		answers := make(chan raft.RPCResponse, 1)
-		go q.hand(raft.RPC{Command: &raft.InstallSnapshotRequest{}, Reader: stream, RespChan: answers})
+		go q.passToRaft(raft.RPC{Command: &raft.InstallSnapshotRequest{}, Reader: stream, RespChan: answers})
 		for range 2 {
 			probe := <-q.toRaft
 			probe.Respond(&raft.AppendEntriesResponse{}, nil)
@@ -36,7 +36,7 @@ func TestSnapshotOfASilentLeader(t *testing.T) {
 		read, err := io.ReadAll(rpc.Reader)
 		require.ErrorIs(t, err, errSilent)
 		require.Len(t, read, 10)
-		require.InDelta(t, 60+silentLooks, time.Since(began).Seconds(), 1)
+		require.InDelta(t, 60+silentChecks, time.Since(began).Seconds(), 1)
 
 		rpc.Respond(nil, err)
 		synctest.Wait()

@@ -13,7 +13,7 @@ import (
 )
 
 // Transport is Raft's transport; every connection is made to a server id, not just to an
-// address. It records what the peers acknowledge.
+// address. It records the entries that the peers acknowledge.
 type Transport struct {
 	*raft.NetworkTransport
 	progress *Progress
@@ -27,7 +27,7 @@ type Transport struct {
 	log      raft.LogStore             // set by Notifying
 }
 
-// errStuck ends what a leader would send whose log is stuck.
+// errStuck fails the requests of a leader whose log is stuck.
 var errStuck = errors.New("the disk of this leader hangs, so it is silent until another one leads")
 
 var (
@@ -44,9 +44,9 @@ type Hooks struct {
 	// While Stuck returns true, a leader's followers hear nothing from it, and elect another one: Raft's own
 	// heartbeats continue even if the disk hangs.
 	Stuck func() bool
-	// Find returns where a server is that the membership has at an address.
+	// Find returns the address at which to dial a server that the membership lists at an address.
 	Find func(serverID, address string) string
-	// Skip, if set, may take from a leader's request what this server has.
+	// Skip, if set, may remove the entries that this server already has from a leader's request.
 	Skip func(*raft.AppendEntriesRequest)
 	// Wrap may replace a pipeline in tests and is else nil.
 	Wrap func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline
@@ -56,20 +56,20 @@ type Hooks struct {
 func NewTransport(inner *raft.NetworkTransport, progress *Progress, hooks Hooks) *Transport {
 	t := &Transport{NetworkTransport: inner, progress: progress, hooks: hooks, requests: newRequests(hooks.Skip), news: &notifier{}}
 	t.requests.id = hooks.ID
-	inner.SetHeartbeatHandler(t.requests.heartbeat)
-	go t.requests.pass(inner.Consumer())
+	inner.SetHeartbeatHandler(t.requests.handleHeartbeat)
+	go t.requests.passAll(inner.Consumer())
 	return t
 }
 
-// Serve tells the transport whose it is. From then on a follower answers heartbeats also while its
-// main goroutine is busy, with an entry for a slow disk say.
+// Serve gives the transport its Raft instance. From then on, a follower responds to heartbeats even while its
+// main goroutine is busy, for example with a slow disk.
 func (t *Transport) Serve(r *raft.Raft) { t.requests.owner.Store(r) }
 
 // SendEarly makes a leader send new entries while it writes them to its own log. Call it before Raft runs, and
 // call writing on Raft's main goroutine when the log is about to write entries.
 func (t *Transport) SendEarly() (writing func(entries []*raft.Log)) {
 	t.early = newEarlyAppends(&t.requests.owner, t.hooks.Stuck)
-	return t.early.writing
+	return t.early.offerEntries
 }
 
 // Notify says that there may be something to send, such as a commit, or nothing more to send at all.
@@ -97,17 +97,17 @@ func (l notifyingLog) StoreLogs(entries []*raft.Log) error {
 		l.transport.refused.Store(new(time.Now()))
 	case len(entries) > 0:
 		l.transport.refused.Store(nil)
-		l.transport.news.stored(entries[len(entries)-1].Index)
+		l.transport.news.recordStored(entries[len(entries)-1].Index)
 	}
 	return err
 }
 
-// Hurry keeps replication from resting until slow is called: while the leadership changes hands, or
-// Raft stops.
+// Hurry keeps idle pipelines from sleeping, until slow is called. Call it during a leadership transfer, and
+// before Raft stops.
 func (t *Transport) Hurry() (slow func()) { return t.news.hurry() }
 
-// target returns the address to dial for a server, which may have moved.
-func (t *Transport) target(id raft.ServerID, a raft.ServerAddress) raft.ServerAddress {
+// dialTarget returns the address to dial for a server, which may have moved.
+func (t *Transport) dialTarget(id raft.ServerID, a raft.ServerAddress) raft.ServerAddress {
 	return transport.RaftTarget(id, raft.ServerAddress(t.hooks.Find(string(id), string(a))))
 }
 
@@ -126,15 +126,15 @@ func (t *Transport) Close() error {
 
 // AppendEntriesPipeline implements raft.Transport.
 func (t *Transport) AppendEntriesPipeline(id raft.ServerID, a raft.ServerAddress) (raft.AppendPipeline, error) {
-	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, t.target(id, a))
+	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, t.dialTarget(id, a))
 	if err != nil {
 		return nil, err
 	}
 	inner = newWindow(inner, func() time.Duration { return t.roundTrip(id) })
 	if t.early != nil {
-		inner = t.early.over(inner)
+		inner = t.early.wrapPipeline(inner)
 	}
-	inner = guarded{&idlePipeline{AppendPipeline: inner, peer: id, news: t.news}, t, id}
+	inner = checkedPipeline{&idlePipeline{AppendPipeline: inner, peer: id, news: t.news}, t, id}
 	if t.hooks.Wrap != nil {
 		inner = t.hooks.Wrap(id, inner)
 	}
@@ -163,15 +163,15 @@ func leadsIn(r *raft.Raft, term uint64) error {
 	return nil
 }
 
-// guarded is a pipeline that resizes requests, and sends only what maySend allows.
-type guarded struct {
+// checkedPipeline is a pipeline that resizes requests, and sends only those that maySend allows.
+type checkedPipeline struct {
 	raft.AppendPipeline
 	transport *Transport
 	peer      raft.ServerID
 }
 
-func (p guarded) AppendEntries(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	p.transport.resize(p.peer, q)
+func (p checkedPipeline) AppendEntries(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	p.transport.resizeRequest(p.peer, q)
 	if err := p.transport.maySend(p.peer, q); err != nil {
 		return nil, err
 	}
@@ -184,16 +184,16 @@ func (t *Transport) AppendEntries(id raft.ServerID, a raft.ServerAddress, q *raf
 		if err := t.maySend(id, q); err != nil {
 			return err
 		}
-		return t.heartbeat(id, a, q, r)
+		return t.appendHeartbeat(id, a, q, r)
 	}
 	t.awaitReturn(id, q.Term)
-	t.resize(id, q)
+	t.resizeRequest(id, q)
 	if err := t.maySend(id, q); err != nil {
 		return err
 	}
-	if err := t.NetworkTransport.AppendEntries(id, t.target(id, a), q, r); err != nil {
-		t.progress.failed(id, err)
-		t.news.failed(id)
+	if err := t.NetworkTransport.AppendEntries(id, t.dialTarget(id, a), q, r); err != nil {
+		t.progress.recordFailure(id, err)
+		t.news.recordFailure(id)
 		return err
 	}
 	t.progress.Appended(id, q, r.Success)
@@ -203,11 +203,12 @@ func (t *Transport) AppendEntries(id raft.ServerID, a raft.ServerAddress, q *raf
 
 // RequestVote implements raft.Transport.
 func (t *Transport) RequestVote(id raft.ServerID, a raft.ServerAddress, q *raft.RequestVoteRequest, r *raft.RequestVoteResponse) error {
-	return retryVote(func() error { return t.NetworkTransport.RequestVote(id, t.target(id, a), q, r) })
+	return retryVote(func() error { return t.NetworkTransport.RequestVote(id, t.dialTarget(id, a), q, r) })
 }
 
-// standBack is the time for which a server lets others stand for election after its log has refused
-// entries. A leader whose write fails is the first to miss a leader, and would win again and again.
+// standBack is the time for which a server does not stand for election after its log has refused entries. A
+// leader whose write has failed is the first to notice that there is no leader, and would otherwise win every
+// election.
 const standBack = 3 * time.Second
 
 // RequestPreVote implements raft.Transport.
@@ -216,7 +217,7 @@ func (t *Transport) RequestPreVote(id raft.ServerID, a raft.ServerAddress, q *ra
 		r.Term, r.Granted = q.Term, false
 		return nil
 	}
-	return retryVote(func() error { return t.NetworkTransport.RequestPreVote(id, t.target(id, a), q, r) })
+	return retryVote(func() error { return t.NetworkTransport.RequestPreVote(id, t.dialTarget(id, a), q, r) })
 }
 
 // InstallSnapshot implements raft.Transport.
@@ -227,10 +228,10 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, a raft.ServerAddress, q *r
 	end := Mark{Term: q.Term, Index: q.LastLogIndex}
 	t.progress.beginSnapshot(id, end)
 	defer t.progress.Installing(id)()
-	err := t.NetworkTransport.InstallSnapshot(id, t.target(id, a), q, r, data)
+	err := t.NetworkTransport.InstallSnapshot(id, t.dialTarget(id, a), q, r, data)
 	t.progress.endSnapshot(id, err == nil && r.Success)
 	if err != nil {
-		t.progress.failed(id, err)
+		t.progress.recordFailure(id, err)
 		return err
 	}
 	t.progress.Ended(id, end, r.Success)
@@ -242,5 +243,5 @@ func (t *Transport) TimeoutNow(id raft.ServerID, a raft.ServerAddress, q *raft.T
 	if owner := t.requests.owner.Load(); owner != nil && owner.State() != raft.Leader {
 		return raft.ErrNotLeader
 	}
-	return t.NetworkTransport.TimeoutNow(id, t.target(id, a), q, r)
+	return t.NetworkTransport.TimeoutNow(id, t.dialTarget(id, a), q, r)
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// call hands Raft an append that this server has made up, and returns the response, or nil after close.
-func (q *requests) call(request *raft.AppendEntriesRequest) (response *raft.AppendEntriesResponse) {
+// injectAppend passes a locally created append to Raft, and returns the response, or nil after close.
+func (q *requests) injectAppend(request *raft.AppendEntriesRequest) (response *raft.AppendEntriesResponse) {
 	responses := make(chan raft.RPCResponse, 1)
-	q.hand(raft.RPC{RespChan: responses, Command: request})
+	q.passToRaft(raft.RPC{RespChan: responses, Command: request})
 	select {
 	case r := <-responses:
 		response, _ = r.Response.(*raft.AppendEntriesResponse)
@@ -20,14 +20,15 @@ func (q *requests) call(request *raft.AppendEntriesRequest) (response *raft.Appe
 	return response
 }
 
-// standDown makes a candidate a follower without a leader, by an empty append that names none.
+// standDown turns a candidate into a follower without a leader, by injecting an empty append that names no
+// leader.
 func (q *requests) standDown(r *raft.Raft) {
-	q.call(&raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: r.CurrentTerm()})
+	q.injectAppend(&raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: r.CurrentTerm()})
 }
 
 // forgetLeader clears the leader of a candidate. After a leadership transfer, Raft v1.7.3 lets a
 // candidate record a leader and stay a candidate. Only followers ever forget a leader, so this
-// server would refuse all votes for good, even after that leader has died.
+// server would refuse all votes permanently, even after that leader has died.
 func (q *requests) forgetLeader() {
 	r := q.owner.Load()
 	if r == nil {
@@ -41,16 +42,16 @@ func (q *requests) forgetLeader() {
 // busyVoting is the minimum time that Raft must have been busy for a pre-vote to count as overtaken.
 const busyVoting = 50 * time.Millisecond
 
-// overtaken refuses a pre-vote, and returns true, if this server was still storing its own vote in
+// refuseOvertakenPreVote refuses a pre-vote, and returns true, if this server was still storing its own vote in
 // that term when the request arrived. Raft would grant it, and the two candidates would split the
 // votes. On slow disks, that window is seconds long.
-func (q *requests) overtaken(rpc raft.RPC, asked *raft.RequestPreVoteRequest) bool {
+func (q *requests) refuseOvertakenPreVote(rpc raft.RPC, asked *raft.RequestPreVoteRequest) bool {
 	r := q.owner.Load()
 	if r == nil || r.State() != raft.Candidate || r.CurrentTerm() == 0 {
 		return false
 	}
 	began := time.Now()
-	own := q.call(&raft.AppendEntriesRequest{RPCHeader: asked.RPCHeader}) // of term 0: Raft refuses it as soon as it is free
+	own := q.injectAppend(&raft.AppendEntriesRequest{RPCHeader: asked.RPCHeader}) // of term 0: Raft refuses it as soon as it is free
 	if own == nil || time.Since(began) < busyVoting || own.Term != asked.Term || r.State() != raft.Candidate {
 		return false
 	}

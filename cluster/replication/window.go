@@ -11,7 +11,7 @@ const (
 	// requestBytes is the size after which a request takes no further entry. A higher value lets a
 	// distant member catch up faster, and makes progress on a slow link visible later.
 	requestBytes = 1 << 20
-	// entryOverhead is about what an entry takes beside its data.
+	// entryOverhead is the approximate size of an entry without its data.
 	entryOverhead = 128
 	// RaftEntries is the value for raft.Config.MaxAppendEntries. Raft holds that many entries of up to
 	// 2 MiB in memory in several places, so it stays low, and the transport sizes requests by bytes.
@@ -19,7 +19,8 @@ const (
 
 	// windowBytes bounds the requests in flight to a peer.
 	windowBytes = 16 << 20
-	// MostInFlight is the value for raft.NetworkTransportConfig.MaxRPCsInFlight, and bounds their number.
+	// MostInFlight is the maximum number of requests in flight to a peer, and the value for
+	// raft.NetworkTransportConfig.MaxRPCsInFlight.
 	MostInFlight = 64
 	// leastInFlight is the window on a LAN: the peer stores one request while the next one waits.
 	leastInFlight = 2
@@ -35,10 +36,10 @@ func sizeOf(entries ...*raft.Log) (bytes int) {
 	return bytes
 }
 
-// resize cuts a request to requestBytes, or fills it up to that size from the log. Raft v1.7.3 reads
+// resizeRequest cuts a request to requestBytes, or fills it up to that size from the log. Raft v1.7.3 reads
 // the request after it was sent, and continues behind its last entry. The caller must check
 // afterwards that this server still leads.
-func (t *Transport) resize(peer raft.ServerID, q *raft.AppendEntriesRequest) {
+func (t *Transport) resizeRequest(peer raft.ServerID, q *raft.AppendEntriesRequest) {
 	bytes := 0
 	for i, e := range q.Entries {
 		if bytes += sizeOf(e); bytes >= requestBytes {
@@ -66,7 +67,7 @@ func (t *Transport) resize(peer raft.ServerID, q *raft.AppendEntriesRequest) {
 type window struct {
 	raft.AppendPipeline
 	roundTrip func() time.Duration
-	answers   chan raft.AppendFuture
+	responses chan raft.AppendFuture
 	freed     chan struct{} // holds a token when a request has left the window
 	done      chan struct{}
 	once      sync.Once
@@ -75,15 +76,15 @@ type window struct {
 	requests int
 	bytes    int
 	answered time.Time     // of the last response
-	service  time.Duration // what a request with entries takes beyond the round trip; 0 until one is answered
+	service  time.Duration // the peer's time per request with entries, without the round trip; 0 until measured
 }
 
 func newWindow(inner raft.AppendPipeline, roundTrip func() time.Duration) *window {
 	w := &window{
 		AppendPipeline: inner, roundTrip: roundTrip,
-		answers: make(chan raft.AppendFuture), freed: make(chan struct{}, 1), done: make(chan struct{}),
+		responses: make(chan raft.AppendFuture), freed: make(chan struct{}, 1), done: make(chan struct{}),
 	}
-	go w.pass()
+	go w.passResponses()
 	return w
 }
 
@@ -115,14 +116,14 @@ func (w *window) isFull() bool {
 	return w.requests >= min(size, MostInFlight) || w.bytes >= windowBytes
 }
 
-// pass hands on the responses until the pipeline is closed.
-func (w *window) pass() {
+// passResponses hands on the responses until the pipeline is closed.
+func (w *window) passResponses() {
 	for {
 		select {
 		case f := <-w.AppendPipeline.Consumer():
-			w.leave(f)
+			w.releaseRequest(f)
 			select {
-			case w.answers <- f:
+			case w.responses <- f:
 			case <-w.done:
 				return
 			}
@@ -132,8 +133,8 @@ func (w *window) pass() {
 	}
 }
 
-// leave takes an answered request out of the window, and measures it.
-func (w *window) leave(f raft.AppendFuture) {
+// releaseRequest removes a completed request from the window, and updates the peer's service time.
+func (w *window) releaseRequest(f raft.AppendFuture) {
 	now, roundTrip, entries := time.Now(), w.roundTrip(), f.Request().Entries
 	w.mu.Lock()
 	w.requests, w.bytes = w.requests-1, w.bytes-sizeOf(entries...)
@@ -153,7 +154,7 @@ func (w *window) leave(f raft.AppendFuture) {
 }
 
 // Consumer implements raft.AppendPipeline.
-func (w *window) Consumer() <-chan raft.AppendFuture { return w.answers }
+func (w *window) Consumer() <-chan raft.AppendFuture { return w.responses }
 
 // Close implements raft.AppendPipeline. It may be called several times.
 func (w *window) Close() error {

@@ -218,7 +218,7 @@ func (w *wires) carry(from, to string, in, out net.Conn) {
 // ask hands a request to a server as if it had come over the network, and returns the response.
 func (n *wiredNode) ask(request any) raft.RPCResponse {
 	response := make(chan raft.RPCResponse, 1)
-	n.trans.requests.hand(raft.RPC{Command: request, RespChan: response})
+	n.trans.requests.passToRaft(raft.RPC{Command: request, RespChan: response})
 	return <-response
 }
 

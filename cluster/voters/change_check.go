@@ -14,8 +14,8 @@ const (
 
 var doing = map[Action]string{Remove: "removing", Promote: "promoting", Demote: "demoting"}
 
-// after returns the voters after an action.
-func (c Count) after(a Action, s Server) Count {
+// afterAction returns the voters after an action.
+func (c Count) afterAction(a Action, s Server) Count {
 	c.add(s, -1)
 	if a == Promote {
 		s.Voter = true
@@ -24,13 +24,13 @@ func (c Count) after(a Action, s Server) Count {
 	return c
 }
 
-// Check returns why an operator's change is refused; nil if it is not. force allows a change after
-// which no further loss is tolerated. It never allows one that could not be committed, or after which
-// writes would stop. If they have stopped already, a change is allowed that brings them no further away:
-// members whose disks are full can be replaced.
+// Check returns an error if an operator's change is unsafe. force allows a change after which the cluster
+// tolerates no further loss, but never one that could not be committed or that would stop writes. If writes
+// have stopped already, Check allows a change that does not make that worse, so that members with full disks
+// can be replaced.
 func Check(servers []Server, a Action, s Server, force bool) error {
 	before := CountOf(servers)
-	after := before.after(a, s)
+	after := before.afterAction(a, s)
 	switch {
 	case after.Voters == 0:
 		return fmt.Errorf("%s is the only voter: promote another member first", s.Name)
@@ -39,32 +39,33 @@ func Check(servers []Server, a Action, s Server, force bool) error {
 	case a == Promote && !s.CaughtUp:
 		return fmt.Errorf("%s is still catching up: promote it when it has", s.Name)
 	case after.Committing < after.Needed(), after.Tolerance() < min(before.Tolerance(), 0):
-		return fmt.Errorf("%s%s", sum(before, after, a, s), because(servers))
+		return fmt.Errorf("%s%s", describeChange(before, after, a, s), faultSuffix(servers))
 	case a != Promote && after.Voters > 1 && after.Tolerance() == 0 && before.Tolerance() > 0 && !force:
-		return fmt.Errorf("%s, so the next loss would stop all writes: add a voter first, or use force%s", sum(before, after, a, s), because(servers))
+		return fmt.Errorf("%s, so the next loss would stop all writes: add a voter first, or use force%s", describeChange(before, after, a, s), faultSuffix(servers))
 	}
 	return nil
 }
 
-// sum is the arithmetic of a change. It is worded differently if voters answer but cannot write.
-func sum(before, after Count, a Action, s Server) string {
-	can, left := "reachable", are(after.Writing)+" reachable"
+// describeChange describes the numbers of voters before and after a change, for an error message.
+func describeChange(before, after Count, a Action, s Server) string {
+	can, left := "reachable", isOrAre(after.Writing)+" reachable"
 	if before.Writing < before.Reachable {
 		can, left = "can write", "can write"
 	}
 	return fmt.Sprintf("%d voters, %d %s: %s %s leaves %d voters of which %d %s, %d %s needed",
-		before.Voters, before.Writing, can, doing[a], s.Name, after.Voters, after.Writing, left, after.Needed(), are(after.Needed()))
+		before.Voters, before.Writing, can, doing[a], s.Name, after.Voters, after.Writing, left, after.Needed(), isOrAre(after.Needed()))
 }
 
-// because names the voters that cannot write, as the end of a sentence.
-func because(servers []Server) string {
+// faultSuffix returns the faults of the voters that cannot write, in brackets for the end of a message, or
+// "".
+func faultSuffix(servers []Server) string {
 	if all := Faults(servers); all != "" {
 		return " (" + all + ")"
 	}
 	return ""
 }
 
-func are(count int) string {
+func isOrAre(count int) string {
 	if count == 1 {
 		return "is"
 	}

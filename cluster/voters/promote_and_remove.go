@@ -12,7 +12,7 @@ type Rules struct {
 	PromoteAfter time.Duration
 	// RemoveDeadAfter is the time that a member must have been away before it is removed; 0 for never.
 	RemoveDeadAfter time.Duration
-	// MinQuorum is the number of voters below which no dead one is removed.
+	// MinQuorum is the minimum number of voters that the automatic removal of a dead voter must leave.
 	MinQuorum int
 }
 
@@ -78,7 +78,7 @@ func (r Rules) isDead(servers []Server, s Server) bool {
 	if !s.Voter {
 		return true
 	}
-	left, spare := CountOf(servers).after(Remove, s), 0
+	left, spare := CountOf(servers).afterAction(Remove, s), 0
 	for _, other := range servers {
 		if !other.Voter && other.Stays == "" && other.Writes() && other.CaughtUp {
 			spare++

@@ -1,9 +1,8 @@
 package voters
 
-// Successor returns the best voter to lead after the one with an id. One that may lead comes first, then
-// one that has caught up, because a leader serves only when it has applied its log; then the healthiest, then
-// a preferred one, and among equals the one that is furthest.
-// It returns false if no other can take over.
+// Successor returns the best voter to take over from the leader with an id, or false if no voter can. It
+// prefers, in this order: a voter that may lead, one that has applied its log and so can serve at once, the
+// healthiest, a preferred leader, and the one with the highest applied index.
 func Successor(servers []Server, leader string) (best Server, found bool) {
 	for _, s := range servers {
 		if !s.Voter || !s.Commits() || s.ID == leader {

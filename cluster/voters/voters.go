@@ -1,7 +1,7 @@
 // Package voters decides who votes in a cluster: which changes of the membership are safe, when a
 // learner is promoted, and when a dead server is removed. It also chooses who leads next.
 //
-// It knows no node, network or clock. Package watch tells it what the leader sees, and package
+// It knows no node, network or clock. Package watch supplies the leader's observations, and package
 // members makes the changes.
 package voters
 
@@ -18,14 +18,14 @@ type Server struct {
 	ID, Name string
 	Voter    bool
 	health.Health
-	// Away is for how long it has answered nothing: no poll, no heartbeat and no entry.
+	// Away is the time for which the member has responded to no poll, heartbeat or append.
 	Away time.Duration
 	// Applied is the index up to which it has applied the log.
 	Applied uint64
-	// CaughtUp says that it follows as fast as the log grows; Stable is for how long.
+	// CaughtUp is set if the member keeps up with the log. Stable is the time for which it has done so.
 	CaughtUp bool
 	Stable   time.Duration
-	// Stays says why the server is to have no vote; empty for one that may have it.
+	// Stays is the reason why the member must stay a learner, or empty if it may vote.
 	Stays string
 	// Preferred says that the leader's settings name it as a preferred leader.
 	Preferred bool
@@ -41,11 +41,12 @@ func Find(all []Server, name string) (s Server, found bool) {
 	return Server{}, false
 }
 
-// Count is a number of voters, and what they can do.
+// Count holds the number of voters, and how many of them are reachable and healthy.
 type Count struct {
 	Voters    int
 	Reachable int
-	// Committing acknowledge entries of the log, Writing have room for more of them too.
+	// Committing counts the voters that acknowledge entries. Writing counts those that also have enough free
+	// disk space.
 	Committing, Writing int
 }
 
@@ -82,7 +83,7 @@ func (c Count) Tolerance() int { return c.Writing - c.Needed() }
 
 // Advice suggests a better number of voters, or is empty.
 func (c Count) Advice() string {
-	answers := c.Writing == c.Reachable // what is missing does not answer
+	answers := c.Writing == c.Reachable // all voters that cannot write are unreachable
 	switch {
 	case c.Tolerance() < 0 && answers:
 		return fmt.Sprintf("no majority: writes need %d voters, and %d can be reached", c.Needed(), c.Reachable)
@@ -100,7 +101,7 @@ func (c Count) Advice() string {
 	return ""
 }
 
-// Faults says what is wrong with the voters that writes cannot depend on; "" if there are none.
+// Faults describes the problems of the voters that writes cannot depend on; "" if there are none.
 func Faults(servers []Server) string {
 	var all []string
 	for _, s := range servers {

@@ -15,21 +15,20 @@ import (
 // clockLimit is the maximum allowed difference between the clocks of members.
 const clockLimit = clock.Limit
 
-// ReadClock records what the clock of a member showed, in microseconds since 1970, when this node's showed
-// own. 0 is that of a member that does not tell.
+// ReadClock records a member's clock, in microseconds since 1970, as of the moment when this node's clock
+// showed own. It ignores 0, which earlier versions send.
 func (r *Reach) ReadClock(id string, showed int64, own time.Time) {
 	if showed == 0 {
 		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	p := r.of(id)
+	p := r.peerLocked(id)
 	p.clock, p.ahead = true, time.UnixMicro(showed).Sub(own)
 }
 
-// wrongClocks returns the members, this node among them, whose clocks do not agree with those of a majority of
-// the members that answer, each with what is wrong. If no majority agrees, that is all of them. Members that do
-// not answer are left out.
+// wrongClocks returns a message for each member, including this node, whose clock disagrees with a majority
+// of the responding members. If no majority agrees, that is all responding members.
 func (r *Reach) wrongClocks(own string, members []string) map[string]string {
 	r.mu.Lock()
 	ahead := map[string]time.Duration{}
@@ -65,9 +64,9 @@ func describeClock(ahead time.Duration) string {
 	return "its clock is " + clock.Describe(ahead) + " those of other members: set it before this node becomes the leader"
 }
 
-// judgeClocks returns the members whose clocks are wrong, each with what is wrong. Only voters count: a learner
-// is compared with this node, unless this node's clock is wrong.
-func (r *Reach) judgeClocks(own string, servers []raft.Server) map[string]string {
+// findWrongClocks returns a message for each member whose clock is wrong. Voters are compared with each
+// other. A learner is compared with this node, unless this node's clock is wrong.
+func (r *Reach) findWrongClocks(own string, servers []raft.Server) map[string]string {
 	var voters, learners []string
 	for _, s := range servers {
 		if s.Suffrage == raft.Voter {
@@ -88,10 +87,11 @@ func (r *Reach) judgeClocks(own string, servers []raft.Server) map[string]string
 	return wrong
 }
 
-// WeighClocks raises the alarms of members with wrong clocks, which end with this node's leadership.
+// WeighClocks raises and clears the alarms for members with wrong clocks. Once epoch has ended, it clears
+// them all.
 func (w *Watcher) WeighClocks(epoch context.Context) {
 	servers := w.Servers()
-	wrong := w.judgeClocks(w.ServerID(), servers)
+	wrong := w.findWrongClocks(w.ServerID(), servers)
 	if w.Alarms.Count(alarm.ClockJump) > 0 { // this node's clock is no measure for its learners
 		clear(wrong)
 	}

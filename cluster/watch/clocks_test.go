@@ -60,7 +60,7 @@ func TestClocksOfLearnersDoNotCount(t *testing.T) {
 		r.Note(id, true, 1, health.Report{}, now)
 		r.ReadClock(id, now.Add(time.Hour).UnixMicro(), now)
 	}
-	wrong := r.judgeClocks("a", servers)
+	wrong := r.findWrongClocks("a", servers)
 	require.Len(t, wrong, 2)
 	require.NotContains(t, wrong, "a")
 }

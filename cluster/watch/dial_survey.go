@@ -13,9 +13,9 @@ import (
 // The leader's polls only show whom the leader can dial. Before it gives up a leadership that works, it asks the voters
 // whom they can dial, so that the next leader does not have to give it up too.
 
-// dialReport is a member's answer to a poll that asks it to dial the others.
+// dialReport is a member's response to a poll that asks it to dial the other voters.
 type dialReport struct {
-	// Failed are the server ids of the voters that did not answer.
+	// Failed are the server ids of the voters that did not respond.
 	Failed []string `json:"failed,omitempty"`
 }
 
@@ -41,10 +41,10 @@ func (w *Watcher) dialVoters(ctx context.Context) *dialReport {
 	return &report
 }
 
-// dialSurvey has an entry for each voter that has answered, by server id: the voters that it cannot dial.
+// dialSurvey has an entry for each voter that has responded, by server id: the voters that it cannot dial.
 type dialSurvey map[string][]string
 
-// surveyDials asks the voters that answer whom they can dial. A voter of an earlier version does not know the question,
+// surveyDials asks the voters that respond whom they can dial. A voter of an earlier version does not know the question,
 // and counts as reaching all others.
 func (w *Watcher) surveyDials(epoch context.Context, all []voters.Server) dialSurvey {
 	limit := core.AskTime
@@ -74,8 +74,8 @@ func (w *Watcher) surveyDials(epoch context.Context, all []voters.Server) dialSu
 	return survey
 }
 
-// connected counts the voters that can dial a voter and that it can dial, including itself.
-func (d dialSurvey) connected(id string) (count int) {
+// countConnected counts the voters that can dial a voter and that it can dial, including itself.
+func (d dialSurvey) countConnected(id string) (count int) {
 	own, answered := d[id]
 	if !answered {
 		return 0
@@ -88,11 +88,11 @@ func (d dialSurvey) connected(id string) (count int) {
 	return count
 }
 
-// best returns the candidate that is connected with the most voters, and among equals the best successor. It returns false
-// if no candidate is connected with at least so many.
-func (d dialSurvey) best(candidates []voters.Server, atLeast int) (voters.Server, bool) {
+// bestConnected returns the candidate that is connected with the most voters, and among equals the best
+// successor. It returns false if no candidate is connected with atLeast voters.
+func (d dialSurvey) bestConnected(candidates []voters.Server, atLeast int) (voters.Server, bool) {
 	for _, s := range candidates {
-		atLeast = max(atLeast, d.connected(s.ID))
+		atLeast = max(atLeast, d.countConnected(s.ID))
 	}
-	return voters.Successor(slices.DeleteFunc(slices.Clone(candidates), func(s voters.Server) bool { return d.connected(s.ID) < atLeast }), "")
+	return voters.Successor(slices.DeleteFunc(slices.Clone(candidates), func(s voters.Server) bool { return d.countConnected(s.ID) < atLeast }), "")
 }

@@ -15,14 +15,14 @@ type digestComparison struct {
 	own    string
 	others map[string]string // by server id
 	agreed string            // of a majority of voters; empty if it is not known
-	differ []string          // members that have another digest than the majority, or all where there is none
+	differ []string          // members that have another digest than the majority, or all if there is no majority
 	last   uint64            // the last index with a majority
 	rounds int               // polls since the comparison began
 }
 
-// ask begins the comparison at an index where this node has made its last digest, unless it is under
-// way. It returns the digest on which a majority agrees, empty if that is not known.
-func (c *digestComparison) ask(index uint64, own string) (agreed string) {
+// beginAt begins a comparison with this node's digest at an index, unless that comparison is in progress. It
+// returns the digest on which a majority agrees, or "" if that is not known yet.
+func (c *digestComparison) beginAt(index uint64, own string) (agreed string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if index != c.index {
@@ -31,8 +31,9 @@ func (c *digestComparison) ask(index uint64, own string) (agreed string) {
 	return c.agreed
 }
 
-// heard records a member's digest at an index, or index 0 if the leader requested none.
-func (c *digestComparison) heard(member string, index uint64, digest string) {
+// recordDigest records a member's digest at an index. It ignores digests for other indexes than the compared
+// one.
+func (c *digestComparison) recordDigest(member string, index uint64, digest string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if index > 0 && index == c.index && digest != "" {
@@ -47,14 +48,14 @@ func (c *digestComparison) AgreedIndex() uint64 {
 	return c.last
 }
 
-// patience is after how many polls differing voters are reported although another one is silent, which would tell
-// who is right but may be down for long.
-const patience = 3
+// silentVoterPolls is the number of polls for which a comparison without a majority waits for a silent voter.
+// That voter could break the tie, but may be down for long.
+const silentVoterPolls = 3
 
-// settle compares what is known and returns the digest of a majority of the voters, the members
-// that have another one, and whether that is news. A member that differed and is silent now still
-// differs. If this node no longer leads, the comparison ends, and no member differs.
-func (c *digestComparison) settle(self string, servers []raft.Server, leads bool) (agreed string, differ []string, news bool) {
+// evaluateDigests returns the digest of a majority of the voters, the members that have another one, and
+// whether that list has changed. A member that differed and is silent now still differs. If this node is no
+// longer the leader, the comparison ends, and no member differs.
+func (c *digestComparison) evaluateDigests(self string, servers []raft.Server, leads bool) (agreed string, differ []string, news bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !leads {
@@ -70,9 +71,9 @@ func (c *digestComparison) settle(self string, servers []raft.Server, leads bool
 			known[string(s.ID)] = digest
 		}
 	}
-	several, silent := c.count(servers, known)
+	several, silent := c.findMajority(servers, known)
 	c.rounds++
-	if c.agreed == "" && silent && (!several || c.rounds <= patience) {
+	if c.agreed == "" && silent && (!several || c.rounds <= silentVoterPolls) {
 		return "", c.differ, false // nothing is known of this index yet
 	}
 	for _, s := range servers {
@@ -92,9 +93,9 @@ func (c *digestComparison) settle(self string, servers []raft.Server, leads bool
 	return c.agreed, differ, news
 }
 
-// count notes the digest of a majority of the voters. It reports whether the voters have several
+// findMajority notes the digest of a majority of the voters. It reports whether the voters have several
 // digests, and whether one of them is silent.
-func (c *digestComparison) count(servers []raft.Server, known map[string]string) (several, silent bool) {
+func (c *digestComparison) findMajority(servers []raft.Server, known map[string]string) (several, silent bool) {
 	votes, voters := map[string]int{}, 0
 	for _, s := range servers {
 		if s.Suffrage != raft.Voter {

@@ -29,14 +29,14 @@ func TestMajorityOfDigests(t *testing.T) {
 	} {
 		c := digestComparison{index: 7, own: test.own, others: map[string]string{}}
 		for member, digest := range test.others {
-			c.heard(member, 7, digest)
-			c.heard(member, 6, "of another index")
+			c.recordDigest(member, 7, digest)
+			c.recordDigest(member, 6, "of another index")
 		}
-		agreed, differ, news := c.settle("a", servers, true)
+		agreed, differ, news := c.evaluateDigests("a", servers, true)
 		require.Equal(t, test.agreed, agreed, what)
 		require.Equal(t, test.differ, differ, what)
 		require.Equal(t, len(differ) > 0, news, what)
-		_, _, news = c.settle("a", servers, true)
+		_, _, news = c.evaluateDigests("a", servers, true)
 		require.False(t, news, what)
 	}
 }
@@ -44,8 +44,8 @@ func TestMajorityOfDigests(t *testing.T) {
 // A member may send a digest that the leader did not request.
 func TestUnrequestedDigest(t *testing.T) {
 	var c digestComparison
-	c.heard("b", 0, "x")
-	agreed, _, news := c.settle("a", []raft.Server{{ID: "a"}, {ID: "b"}}, true)
+	c.recordDigest("b", 0, "x")
+	agreed, _, news := c.evaluateDigests("a", []raft.Server{{ID: "a"}, {ID: "b"}}, true)
 	require.Empty(t, agreed)
 	require.False(t, news)
 }
@@ -54,19 +54,19 @@ func TestUnrequestedDigest(t *testing.T) {
 func TestSilentMemberStillDiffers(t *testing.T) {
 	servers := []raft.Server{{ID: "a"}, {ID: "b"}, {ID: "c"}}
 	var c digestComparison
-	c.ask(7, "x")
-	c.heard("b", 7, "y")
-	c.heard("c", 7, "x")
-	_, differ, _ := c.settle("a", servers, true)
+	c.beginAt(7, "x")
+	c.recordDigest("b", 7, "y")
+	c.recordDigest("c", 7, "x")
+	_, differ, _ := c.evaluateDigests("a", servers, true)
 	require.Equal(t, []string{"b"}, differ)
 
-	c.ask(8, "x")
-	c.heard("c", 8, "x")
-	_, differ, news := c.settle("a", servers, true)
+	c.beginAt(8, "x")
+	c.recordDigest("c", 8, "x")
+	_, differ, news := c.evaluateDigests("a", servers, true)
 	require.Equal(t, []string{"b"}, differ)
 	require.False(t, news)
-	c.heard("b", 8, "x")
-	_, differ, news = c.settle("a", servers, true)
+	c.recordDigest("b", 8, "x")
+	_, differ, news = c.evaluateDigests("a", servers, true)
 	require.Empty(t, differ)
 	require.True(t, news)
 }
@@ -75,18 +75,18 @@ func TestSilentMemberStillDiffers(t *testing.T) {
 func TestVotersDifferWhileOneIsDown(t *testing.T) {
 	servers := []raft.Server{{ID: "a"}, {ID: "b"}, {ID: "c"}}
 	var c digestComparison
-	c.ask(7, "x")
-	c.heard("b", 7, "y")
-	for range patience {
-		_, differ, _ := c.settle("a", servers, true)
+	c.beginAt(7, "x")
+	c.recordDigest("b", 7, "y")
+	for range silentVoterPolls {
+		_, differ, _ := c.evaluateDigests("a", servers, true)
 		require.Empty(t, differ)
 	}
-	agreed, differ, news := c.settle("a", servers, true)
+	agreed, differ, news := c.evaluateDigests("a", servers, true)
 	require.Empty(t, agreed)
 	require.Equal(t, []string{"a", "b"}, differ)
 	require.True(t, news)
-	c.heard("c", 7, "x")
-	agreed, differ, _ = c.settle("a", servers, true)
+	c.recordDigest("c", 7, "x")
+	agreed, differ, _ = c.evaluateDigests("a", servers, true)
 	require.Equal(t, "x", agreed)
 	require.Equal(t, []string{"b"}, differ)
 }
@@ -96,15 +96,15 @@ func TestComparisonEndsWithLeadership(t *testing.T) {
 	servers := []raft.Server{{ID: "a"}, {ID: "b"}}
 	var c digestComparison
 	for range 2 {
-		c.ask(7, "x")
-		c.heard("b", 7, "y")
-		_, differ, news := c.settle("a", servers, true)
+		c.beginAt(7, "x")
+		c.recordDigest("b", 7, "y")
+		_, differ, news := c.evaluateDigests("a", servers, true)
 		require.Equal(t, []string{"a", "b"}, differ)
 		require.True(t, news)
-		_, differ, news = c.settle("a", servers, false)
+		_, differ, news = c.evaluateDigests("a", servers, false)
 		require.Empty(t, differ)
 		require.True(t, news)
-		_, _, news = c.settle("a", servers, false)
+		_, _, news = c.evaluateDigests("a", servers, false)
 		require.False(t, news)
 	}
 }

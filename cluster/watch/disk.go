@@ -14,7 +14,7 @@ import (
 )
 
 // A node whose disk is full stops. If all stop, clients cannot delete anything to free space. So
-// the leader refuses commands that need space while there is still room for those that free it.
+// the leader refuses commands that need space while there is still enough for those that free space.
 // Before that, it hands over to a healthy voter, if there is one.
 
 const (
@@ -26,25 +26,27 @@ const (
 	yieldTime = 2 * time.Second
 )
 
-// diskGate refuses writes on the leader while the voters lack disk space.
-type diskGate struct {
-	// refusal answers commands that need space; nil if there is space. Every command loads it.
+// diskRefusal holds the leader's refusal of writes while the voters lack disk space.
+type diskRefusal struct {
+	// refusal is the result for commands that need space, or nil if there is enough. Every command loads it.
 	refusal atomic.Pointer[command.Result]
-	mu      sync.Mutex // one weighing at a time
+	mu      sync.Mutex // serialises checkDisks
 	low     time.Time  // since when this leader's own disk has been low; zero while it is not
 }
 
-// Refusal returns the answer to commands that need space; nil if there is space.
-func (w *Watcher) Refusal() *command.Result { return w.gate.refusal.Load() }
+// Refusal returns the result with which the leader refuses commands that need space, or nil if there is
+// enough space.
+func (w *Watcher) Refusal() *command.Result { return w.disk.refusal.Load() }
 
-// WatchDisk runs until the node ends.
+// WatchDisk calls MeasureDisk periodically until the node ends.
 func (w *Watcher) WatchDisk() {
 	for w.Config.MinFreeDisk >= 0 && w.Sleep(diskInterval, nil) {
 		w.MeasureDisk()
 	}
 }
 
-// MeasureDisk looks at the free space of this node. Without an answer the last one stands.
+// MeasureDisk measures this node's free disk space, and updates the alarms. If that fails, the last
+// measurement stays valid.
 func (w *Watcher) MeasureDisk() {
 	if w.Config.MinFreeDisk < 0 {
 		w.Config.Reserve.Remove()
@@ -56,21 +58,21 @@ func (w *Watcher) MeasureDisk() {
 		return
 	}
 	w.Own.Measured(s, w.Config.MinFreeDisk, reserve)
-	w.weighDisks()
+	w.checkDisks()
 }
 
-// weighDisks raises and clears the alarms of disks. A leader refuses commands that need space while the
-// voters that can write are no majority since disks are low, or while its own is and no other can lead. One
-// full follower stops nothing.
-func (w *Watcher) weighDisks() {
-	w.gate.mu.Lock()
-	defer w.gate.mu.Unlock()
+// checkDisks raises and clears the disk alarms, and sets the leader's refusal. The leader refuses commands
+// that need space if low disks leave no majority that can write, or if its own disk is low and no other voter
+// can lead. One full follower stops nothing.
+func (w *Watcher) checkDisks() {
+	w.disk.mu.Lock()
+	defer w.disk.mu.Unlock()
 	self, v := w.ServerID(), w.Leadership.Get()
-	w.noteDisk(self)
+	w.updateDiskAlarm(self)
 	if !v.Leading || !v.Ready {
-		w.gate.refusal.Store(nil)
-		w.gate.low = time.Time{}
-		for _, a := range w.Alarms.All() { // the leader looks after the others
+		w.disk.refusal.Store(nil)
+		w.disk.low = time.Time{}
+		for _, a := range w.Alarms.All() { // only the leader watches the others' disks
 			if a.Reason == alarm.Disk && a.Member != self {
 				w.Alarms.Clear(alarm.Disk, a.Member)
 			}
@@ -80,27 +82,27 @@ func (w *Watcher) weighDisks() {
 	all := w.PatientMembers()
 	low := false
 	for _, s := range all {
-		w.noteDisk(s.ID)
+		w.updateDiskAlarm(s.ID)
 		low = low || s.Voter && s.Grade == health.Full
 	}
 	switch {
 	case !w.Own.Report().Low:
-		w.gate.low = time.Time{}
-	case w.gate.low.IsZero():
-		w.gate.low = time.Now()
+		w.disk.low = time.Time{}
+	case w.disk.low.IsZero():
+		w.disk.low = time.Now()
 	}
 	next, found := voters.Successor(all, self)
-	yields := found && next.Leads() && time.Since(w.gate.low) < w.TimeFor(next.ID, yieldTime)
-	if voters.CountOf(all).Tolerance() >= 0 && (w.gate.low.IsZero() || yields) || !low {
-		w.gate.refusal.Store(nil)
+	yields := found && next.Leads() && time.Since(w.disk.low) < w.TimeFor(next.ID, yieldTime)
+	if voters.CountOf(all).Tolerance() >= 0 && (w.disk.low.IsZero() || yields) || !low {
+		w.disk.refusal.Store(nil)
 		return
 	}
-	w.gate.refusal.Store(&command.Result{Code: command.CodeDiskLow, Message: fmt.Sprintf(
+	w.disk.refusal.Store(&command.Result{Code: command.CodeDiskLow, Message: fmt.Sprintf(
 		"writes that need space are refused: %s; delete replicas, or make room on the disk", voters.Faults(all))})
 }
 
-// noteDisk raises or clears the alarm of a member's disk.
-func (w *Watcher) noteDisk(id string) {
+// updateDiskAlarm raises or clears the alarm of a member's disk.
+func (w *Watcher) updateDiskAlarm(id string) {
 	if fault := w.reportOf(id).DiskFault(core.NameOf(id)); fault != "" {
 		w.Alarms.Raise(alarm.Disk, id, fault+": make room on it, or enlarge it")
 		return

@@ -1,6 +1,6 @@
-// Package watch is what a node knows of the other members: who answers, how far each is, and who can be relied
-// on. It raises the alarms that follow, and lets another voter lead if this node should not.
+// Package watch monitors the other members: whether each responds, its progress, and its health. It raises
+// the resulting alarms, and transfers leadership if this node should not lead.
 //
-// Start with watch.go. The leader polls the members (poll.go). A node whose leader does not answer probes them
+// Start with watch.go. The leader polls the members (poll.go). A node whose leader does not respond probes them
 // (probe.go) to find out whether there is a majority (quorum.go), and why it has no leader (leader_fault.go).
 package watch

@@ -10,9 +10,9 @@ import (
 // failure, but it reports the recovery only once, and that event may be dropped.
 const silenceExpiry = time.Minute
 
-// watchHeartbeats follows which voters the leader's heartbeats do not reach. While those that they
-// reach are no majority, the dispatcher appends nothing: what is not in the log yet can be refused
-// for sure once the leadership is lost, what is in it may still be committed by a later leader.
+// watchHeartbeats tracks which voters the leader's heartbeats fail to reach. While the reached voters are no
+// majority, the dispatcher appends nothing. A command outside the log can be refused with certainty, but a
+// later leader may still commit an appended one.
 func (w *Watcher) watchHeartbeats() {
 	events := make(chan raft.Observation, 64)
 	observer := raft.NewObserver(events, false, func(o *raft.Observation) bool {
@@ -30,13 +30,13 @@ func (w *Watcher) watchHeartbeats() {
 		case o := <-events:
 			switch e := o.Data.(type) {
 			case raft.FailedHeartbeatObservation:
-				w.heartbeat(e.PeerID, false)
+				w.recordHeartbeat(e.PeerID, false)
 				w.noteSilence(e.PeerID, time.Since(e.LastContact))
 			case raft.ResumedHeartbeatObservation:
-				w.heartbeat(e.PeerID, true)
+				w.recordHeartbeat(e.PeerID, true)
 				w.noteSilence(e.PeerID, 0)
 			}
-			w.weighHeartbeats()
+			w.updateCut()
 		case <-w.Ctx.Done():
 			return
 		}
@@ -49,7 +49,7 @@ func (r *Reach) noteSilence(id raft.ServerID, length time.Duration) {
 	r.silences[id] = silence{length, time.Now()}
 }
 
-// silentFor returns for how long a member has surely acknowledged neither entries nor heartbeats of this leader.
+// silentFor returns for how long a member has certainly acknowledged neither entries nor heartbeats of this leader.
 func (r *Reach) silentFor(id raft.ServerID) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -59,18 +59,18 @@ func (r *Reach) silentFor(id raft.ServerID) time.Duration {
 	return 0
 }
 
-// lostConnection counts the end of a connection to a server as a heartbeat that failed, until one
-// or a poll is answered.
+// lostConnection counts a lost connection to a server as a failed heartbeat, until a heartbeat or a poll
+// succeeds.
 func (w *Watcher) lostConnection(serverID string) {
 	if w.IsLeader() {
-		w.heartbeat(raft.ServerID(serverID), false)
-		w.weighHeartbeats()
+		w.recordHeartbeat(raft.ServerID(serverID), false)
+		w.updateCut()
 	}
 }
 
-// weighHeartbeats takes over whether heartbeats reach a majority. Events may be dropped when there
-// are many: the answer to the next poll counts as a heartbeat too.
-func (w *Watcher) weighHeartbeats() {
+// updateCut sets Cut if the heartbeats reach no majority, and clears it otherwise. Raft may drop events, so a
+// response to a poll counts as a heartbeat too.
+func (w *Watcher) updateCut() {
 	voters, have := w.VotersThat(func(id string) bool { return !w.failsHeartbeat(raft.ServerID(id)) })
 	cut := voters > 0 && have <= voters/2
 	switch was := w.Cut.Swap(cut); {

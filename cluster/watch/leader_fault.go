@@ -24,10 +24,10 @@ type faultKind int
 const (
 	noFault      faultKind = iota
 	cannotDial             // this node hears the leader, but its calls to the leader fail
-	notReached             // the leader answers this node's calls, but does not reach this node
+	notReached             // the leader responds to this node's calls, but does not reach this node
 	apart                  // others follow a leader, and calls between it and this node fail in both directions
 	neverReached           // this node has joined, and no leader has sent it the membership
-	noWinner               // no member that answers knows a leader
+	noWinner               // no member that responds knows a leader
 )
 
 // leaderFault describes the fault that keeps this node from using a leader.
@@ -74,7 +74,8 @@ func (w *Watcher) ReportedLeader() string {
 	return latest.leader
 }
 
-// liveLeader returns the leader that this node can vouch for: itself, or one that it has just heard.
+// liveLeader returns the id of a leader that is known to work: this node, or one that it has just heard.
+// Otherwise it returns "".
 func (w *Watcher) liveLeader(v core.View) string {
 	switch {
 	case v.Leading && !w.IsStuck():
@@ -108,10 +109,10 @@ func (w *Watcher) presentFault(v core.View, hasQuorum bool) leaderFault {
 	return leaderFault{}
 }
 
-// diagnose updates the fault after a probe, and logs a new one once. It reports whether writes should be refused.
-func (w *Watcher) diagnose(d *diagnosis, hasQuorum bool) (refuses bool) {
+// updateDiagnosis updates the fault after a probe, and logs a new one once. It reports whether writes should be refused.
+func (w *Watcher) updateDiagnosis(d *diagnosis, hasQuorum bool) (refuses bool) {
 	v := w.Leadership.Get()
-	w.follow(d, w.presentFault(v, hasQuorum))
+	w.trackFault(d, w.presentFault(v, hasQuorum))
 	if d.confirmed.IsZero() {
 		if !w.hasLasted(d, v) {
 			return false
@@ -123,15 +124,15 @@ func (w *Watcher) diagnose(d *diagnosis, hasQuorum bool) (refuses bool) {
 		f.refuses = time.Since(d.confirmed) > w.TimeFor(d.leader, handOverGrace)
 	}
 	w.fault.Store(f)
-	if !d.logged && !w.starting() && !w.Stopping.Load() {
+	if !d.logged && !w.isStarting() && !w.Stopping.Load() {
 		d.logged = true
 		w.Log.Log(w.Ctx, w.Repeats.Level(slog.LevelWarn, f.text), f.text)
 	}
 	return f.refuses
 }
 
-// follow starts a new diagnosis if the fault is another one, and reports whether it is.
-func (w *Watcher) follow(d *diagnosis, f leaderFault) bool {
+// trackFault starts a new diagnosis if f differs from the current fault, and reports whether it did.
+func (w *Watcher) trackFault(d *diagnosis, f leaderFault) bool {
 	if f == d.leaderFault {
 		return false
 	}
@@ -170,13 +171,13 @@ func (w *Watcher) describeFault(f leaderFault) string {
 	switch f.kind {
 	case cannotDial:
 		return fmt.Sprintf("%s is the leader, but this node cannot reach it at %s; %s", name, w.Locate(f.leader, w.AddressOf(f.leader)),
-			causeOr(leader.rejected, name, "check the firewall, and --cluster-advertise of "+name))
+			handshakeFaultOr(leader.rejected, name, "check the firewall, and --cluster-advertise of "+name))
 	case notReached:
 		return fmt.Sprintf("%s is the leader, but cannot reach this node at %s; %s", name, own,
-			causeOr(leader.rejects, w.Config.NodeID, "check the firewall and --cluster-advertise"))
+			handshakeFaultOr(leader.rejects, w.Config.NodeID, "check the firewall and --cluster-advertise"))
 	case apart:
 		return fmt.Sprintf("%s is the leader, but it and this node cannot reach each other; %s", name,
-			causeOr(leader.rejected, name, "check the network between them"))
+			handshakeFaultOr(leader.rejected, name, "check the network between them"))
 	case neverReached:
 		return fmt.Sprintf("no leader has reached this node at %s since it joined; check --cluster-advertise and the firewall", own)
 	}
@@ -184,8 +185,9 @@ func (w *Watcher) describeFault(f leaderFault) string {
 		"check that the voters reach each other, and their logs"
 }
 
-// causeOr describes the fault of a handshake with a node. Without one, the calls got no answer, and it returns advice.
-func causeOr(fault, node, advice string) string {
+// handshakeFaultOr describes a failed handshake with a node. If fault is empty, the calls got no response,
+// and it returns advice.
+func handshakeFaultOr(fault, node, advice string) string {
 	if fault == "" {
 		return advice
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
-// Members returns what this leader knows of the members, as package voters wants it.
+// Members returns this leader's observations of all members, as the input for package voters.
 func (w *Watcher) Members() []voters.Server {
 	servers, now := w.Servers(), time.Now()
 	all := make([]voters.Server, len(servers))
@@ -39,13 +39,13 @@ func (w *Watcher) Members() []voters.Server {
 	return all
 }
 
-// The reasons for which a member is to have no vote, as it tells the leader.
+// The reasons why a member must stay a learner, which it reports to the leader.
 const (
 	StaysByFlag = "it was started with --learner"
 	StaysByWord = "it was demoted"
 )
 
-// staysLearner returns why this node is to have no vote, empty if it may have one.
+// staysLearner returns why this node must stay a learner, or "" if it may vote.
 func (w *Watcher) staysLearner() string {
 	switch {
 	case w.Config.Learner:
@@ -56,7 +56,7 @@ func (w *Watcher) staysLearner() string {
 	return ""
 }
 
-// reportOf returns what a member has last said of itself.
+// reportOf returns a member's latest health report.
 func (w *Watcher) reportOf(id string) health.Report {
 	if id == w.ServerID() {
 		return w.Own.Report()
@@ -64,8 +64,8 @@ func (w *Watcher) reportOf(id string) health.Report {
 	return w.Peer(id).Report
 }
 
-// LastBackup returns when the last whole backup was begun that a member knows, zero for none. Only the leader knows
-// what all of them say.
+// LastBackup returns the start time of the last complete backup that any member has reported, or zero. Only
+// the leader has the reports of all members.
 func (w *Watcher) LastBackup() time.Time {
 	last := w.Own.Report().Backup
 	for _, s := range w.Servers() {
@@ -77,7 +77,7 @@ func (w *Watcher) LastBackup() time.Time {
 	return time.Unix(last, 0)
 }
 
-// HealthOf returns the health of a member. Only the leader knows all of it.
+// HealthOf returns the health of a member. Only the leader has all the information for it.
 func (w *Watcher) HealthOf(id string) health.Health {
 	signs := health.Signs{Name: core.NameOf(id), Answers: true, Report: w.reportOf(id), Alarms: w.Alarms.Of(id)}
 	if since := w.LeadSince.Load(); id != w.ServerID() {
@@ -91,7 +91,7 @@ func (w *Watcher) HealthOf(id string) health.Health {
 }
 
 // PatientMembers is Members, but voters that have only just missed a call keep the health that they last reported. So
-// one lost call refuses no writes, and makes no full disk look empty.
+// one lost call refuses no writes, and does not hide a full disk.
 func (w *Watcher) PatientMembers() []voters.Server {
 	all := w.Members()
 	for i, s := range all {

@@ -19,15 +19,14 @@ import (
 // members that are away.
 const noticeTime = 300 * time.Millisecond
 
-// Notify tells all other members that this node stops, or has started. A member that runs an
-// earlier version does not know the call, and one that is away does not hear it: both find out by
-// themselves. It reports whether all others have answered.
+// Notify tells all other members that this node is stopping or has started, and reports whether all have
+// responded. Members that are down or run an earlier version miss the notice, and find out by themselves.
 func (w *Watcher) Notify(ctx context.Context, stopping bool) bool {
 	limit := core.AskTime // nothing waits for the notice of a start
 	message := noticeMessage{ServerID: w.ServerID(), Stopping: stopping}
 	if stopping {
 		limit = noticeTime
-		w.leaving.Store(true) // an answer to a poll would say that this node is back
+		w.leaving.Store(true) // a response to a poll would say that this node is back
 		message.Alarm, message.Message = w.lastAlarm()
 	}
 	var telling sync.WaitGroup
@@ -49,8 +48,8 @@ func (w *Watcher) Notify(ctx context.Context, stopping bool) bool {
 	return !missed.Load()
 }
 
-// lastAlarm returns what the others should raise for this node, which has failed; nothing where
-// that ends with the process.
+// lastAlarm returns the alarm that the other members must raise after this node has failed, or "" if its
+// failure needs none.
 func (w *Watcher) lastAlarm() (reason, message string) {
 	if err := w.WhyFailed(); errors.Is(err, halt.ErrDiverged) {
 		return alarm.Diverged, w.Config.NodeID + " has stopped: " + err.Error()
@@ -58,7 +57,7 @@ func (w *Watcher) lastAlarm() (reason, message string) {
 	return "", ""
 }
 
-// notifyStart tells the others that this node has started, and repeats it for a while if some do not answer. A
+// notifyStart tells the others that this node has started, and repeats it for a while if some do not respond. A
 // follower calls only its leader, and would otherwise believe that this one is still away.
 func (w *Watcher) notifyStart() {
 	for end := time.Now().Add(startGrace); !w.Stopping.Load() && !w.Notify(w.Ctx, false) && time.Now().Before(end); {
@@ -106,11 +105,11 @@ func (w *Watcher) someoneLeft() bool {
 	return false
 }
 
-// noticeMessage has an empty object for an answer.
+// noticeMessage is the request of MethodNotice. The response is an empty object.
 type noticeMessage struct {
 	ServerID string `json:"server_id"`
 	Stopping bool   `json:"stopping,omitempty"` // else: started
-	// Alarm and Message say why a member stops that an operator has to look at.
+	// Alarm and Message are set if the member stops for a reason that needs an operator.
 	Alarm   string `json:"alarm,omitempty"`
 	Message string `json:"message,omitempty"`
 }

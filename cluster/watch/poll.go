@@ -14,10 +14,11 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// pollMembers asks every other member how far it is, unless the last poll of that member is still in flight.
+// pollMembers asks every other member for its progress and health, unless the last poll of that member is
+// still in flight.
 //
-// It waits for one PollInterval at most, and not for members that missed their last poll: later answers count at the next
-// look. Only the first look of a term waits for all, because a member counts as healthy until a call has failed.
+// It waits for one PollInterval at most, and not for members that missed their last poll: later responses count at the next
+// round. Only the first round of a term waits for all, because a member counts as healthy until a call has failed.
 func (t *Term) pollMembers() {
 	w, r := t.w, t.w.Raft()
 	commit, last := r.CommitIndex(), r.LastIndex()
@@ -37,8 +38,8 @@ func (t *Term) pollMembers() {
 			defer m.polling.Store(false)
 			a, ok := w.callPoll(t.epoch, s, question, core.AskTime)
 			if t.epoch.Err() == nil {
-				w.Digests.heard(id, question.Digest, a.Digest)
-				w.heard(id, a, ok, commit, last)
+				w.Digests.recordDigest(id, question.Digest, a.Digest)
+				w.recordPoll(id, a, ok, commit, last)
 				w.warnMissing(s)
 			}
 		})
@@ -55,8 +56,9 @@ func (t *Term) pollMembers() {
 	w.compareDigests(t.epoch)
 }
 
-// heard notes the outcome of a poll that began when so much was committed and the log ended at last.
-func (w *Watcher) heard(id string, a PollMessage, ok bool, commit, last uint64) {
+// recordPoll records the outcome of a poll. commit and last are the leader's commit index and last index when
+// the poll began.
+func (w *Watcher) recordPoll(id string, a PollMessage, ok bool, commit, last uint64) {
 	if !ok {
 		w.Polls.Missed(id)
 		return
@@ -68,15 +70,14 @@ func (w *Watcher) heard(id string, a PollMessage, ok bool, commit, last uint64) 
 	w.Polls.Heard(id, p, commit, last)
 }
 
-// callPoll asks a member how far it is, and records whether it answers. q is a pollQuestion, or
-// nil.
+// callPoll polls a member, and records whether it responds. q is a pollQuestion, or nil.
 func (w *Watcher) callPoll(ctx context.Context, s raft.Server, q any, limit time.Duration) (a PollMessage, ok bool) {
 	start := time.Now()
 	call, cancel := context.WithTimeout(ctx, w.TimeFor(string(s.ID), limit))
 	defer cancel()
 	code, err := w.AskMemberLong(call, string(s.ID), core.MethodPoll, q, &a)
 	ok = err == nil && code == command.CodeOK && a.ServerID == string(s.ID)
-	if ok || ctx.Err() == nil { // a call that the end of its cause cut off says nothing
+	if ok || ctx.Err() == nil { // a cancelled call says nothing about the member
 		if ok && w.Peer(string(s.ID)).Failures > 0 {
 			w.Repeats.Forget(" " + string(s.ID))
 		}
@@ -85,12 +86,12 @@ func (w *Watcher) callPoll(ctx context.Context, s raft.Server, q any, limit time
 		})
 		w.Note(string(s.ID), ok, a.Applied, a.Disk, start)
 		w.ReadClock(string(s.ID), a.Clock, w.Config.Now().Add(-time.Since(start)/2)) // in the middle of the call
-		w.weighHeartbeats()
+		w.updateCut()
 	}
 	return a, ok
 }
 
-// HandlePoll answers how this member is.
+// HandlePoll responds with this member's progress, health and clock.
 func (w *Watcher) HandlePoll(ctx context.Context, body []byte) (command.Code, []byte) {
 	if w.Raft() == nil || w.leaving.Load() {
 		return command.CodeNotReady, nil
@@ -111,7 +112,7 @@ func (w *Watcher) HandlePoll(ctx context.Context, body []byte) (command.Code, []
 	report := w.Own.Report()
 	report.Leaving, report.CannotDial, report.Preferred = w.Stopping.Load(), w.undialledLeader(), w.prefers(w.Config.NodeID)
 	return core.Answer(PollMessage{
-		ServerID: w.ServerID(), Run: w.Run, Applied: w.Config.Machine.AppliedIndex(), Features: w.Config.Features, Digest: w.answerDigest(q),
+		ServerID: w.ServerID(), Run: w.Run, Applied: w.Config.Machine.AppliedIndex(), Features: w.Config.Features, Digest: w.ownDigestFor(q),
 		Disk: report, Stays: w.staysLearner(), Clock: w.Config.Now().UnixMicro(),
 		Leader: w.liveLeader(v), Term: v.Term, Dialled: dialled, Rejected: w.rejectedBy(transport.PeerOf(ctx)),
 	})
@@ -137,19 +138,17 @@ type pollQuestion struct {
 	Agreed string `json:"agreed,omitempty"`
 	// Marks holds the progress that the leader knows each member to have acknowledged, by server id.
 	Marks map[string]replication.Mark `json:"marks,omitempty"`
-	// Dial asks the member to call all voters before it answers.
+	// Dial asks the member to call all voters before it responds.
 	Dial bool `json:"dial,omitempty"`
 }
 
-// PollMessage is the answer to a poll.
+// PollMessage is the response to a poll.
 type PollMessage struct {
 	ServerID string `json:"server_id"`
 	Applied  uint64 `json:"applied"`
-	// Run tells this process from others with a copy of its folder; members of earlier versions do
-	// not tell it.
+	// Run is the member's Core.Run. Earlier versions do not send it.
 	Run string `json:"run,omitempty"`
-	// Features is the newest feature level that the member knows; members of earlier versions do
-	// not tell it.
+	// Features is the newest feature level that the member supports. Earlier versions do not send it.
 	Features uint64 `json:"features,omitempty"`
 	// Digest is the digest of the member's state at the requested index, or empty until it is
 	// known.
@@ -157,16 +156,16 @@ type PollMessage struct {
 	// Disk is the member's complete health report, not only the state of its disk. Members of
 	// earlier versions omit it.
 	Disk health.Report `json:"disk,omitzero"`
-	// Stays says why the member is to have no vote, empty if it may have one.
+	// Stays is the reason why the member must stay a learner, or empty if it may vote.
 	Stays string `json:"stays,omitempty"`
-	Clock int64  `json:"clock,omitempty"` // in microseconds since 1970; members of earlier versions do not tell it
+	Clock int64  `json:"clock,omitempty"` // in microseconds since 1970; members of earlier versions do not send it
 	// Leader is the server id of the leader of Term, if the member is that leader or has just heard it. Members of
-	// earlier versions tell neither.
+	// earlier versions send neither.
 	Leader string `json:"leader,omitempty"`
 	Term   uint64 `json:"term,omitempty"`
 	// Dialled is set if the poll asked the member to call all voters.
 	Dialled *dialReport `json:"dialled,omitempty"`
 	// Rejected says why the handshake of the member's last call to the asking node has failed. Members of earlier
-	// versions do not tell it.
+	// versions do not send it.
 	Rejected string `json:"rejected,omitempty"`
 }

@@ -25,7 +25,7 @@ func (t *Term) returnToPreferred() {
 	if len(w.Config.PreferredLeaders) == 0 || !w.Leadership.Get().Open {
 		return
 	}
-	all, stable := w.Members(), w.polls(preferredStablePolls)
+	all, stable := w.Members(), w.pollIntervals(preferredStablePolls)
 	t.warnUnknownPreferred(all)
 	for _, s := range all {
 		if m := t.member(s.ID); s.Grade != health.Healthy {
@@ -41,8 +41,8 @@ func (t *Term) returnToPreferred() {
 	if w.prefers(w.Config.NodeID) || len(candidates) == 0 || !t.mayTransfer(forPreferred) {
 		return
 	}
-	survey := t.survey(all)
-	next, found := survey.best(candidates, max(voters.CountOf(all).Needed(), survey.connected(w.ServerID())))
+	survey := t.runSurvey(all)
+	next, found := survey.bestConnected(candidates, max(voters.CountOf(all).Needed(), survey.countConnected(w.ServerID())))
 	if !found {
 		if !t.seen.preferredCut && t.epoch.Err() == nil {
 			t.seen.preferredCut = true
@@ -51,13 +51,13 @@ func (t *Term) returnToPreferred() {
 		return
 	}
 	w.Log.Info("the leadership returns to a preferred voter", "to", next.ID)
-	t.transfer(forPreferred, next.ID, 2*stable)
+	t.transferWithBackoff(forPreferred, next.ID, 2*stable)
 }
 
 // warnUnknownPreferred warns once about preferred leaders that can never lead: they are no members, or stay learners. It
 // gives nodes that are still joining some time.
 func (t *Term) warnUnknownPreferred(all []voters.Server) {
-	if time.Since(t.began) < t.w.polls(preferredStablePolls) {
+	if time.Since(t.began) < t.w.pollIntervals(preferredStablePolls) {
 		return
 	}
 	names := strings.Join(slices.DeleteFunc(slices.Clone(t.w.Config.PreferredLeaders), func(name string) bool {

@@ -13,7 +13,7 @@ import (
 // probePause separates two probes of a member.
 const probePause = 200 * time.Millisecond
 
-// watchReach probes the members while this node has no leader that answers, until the node ends.
+// watchReach probes the members while this node has no leader that responds, until the node ends.
 func (w *Watcher) watchReach() {
 	var loss quorumLoss
 	var cause diagnosis
@@ -21,7 +21,7 @@ func (w *Watcher) watchReach() {
 		v := w.Leadership.Get()
 		if (v.Leading && !w.Cut.Load()) || (!v.Leading && v.LeaderAddr != "" && !w.suspected.Load()) {
 			if !v.Leading {
-				w.forget()
+				w.forgetFailures()
 			}
 			w.endDiagnosis(&cause)
 			w.logQuorum(true, &loss)
@@ -29,15 +29,15 @@ func (w *Watcher) watchReach() {
 			w.checkLeader(v)
 			continue
 		}
-		if v.LeaderID != "" && w.follow(&cause, w.presentFault(v, true)) {
+		if v.LeaderID != "" && w.trackFault(&cause, w.presentFault(v, true)) {
 			w.setQuorum(!loss.lost) // writes for a new leader need not wait for the probe
 		}
 		if w.Probe() {
 			w.suspected.Store(false)
 		}
-		w.weighHeartbeats() // there may be no member left to probe
+		w.updateCut() // there may be no member left to probe
 		has := w.hasQuorum()
-		refuses := w.diagnose(&cause, has)
+		refuses := w.updateDiagnosis(&cause, has)
 		w.setQuorum(has && !refuses)
 		w.logQuorum(has, &loss)
 		if !has && cause.kind == noFault {
@@ -54,7 +54,7 @@ func (w *Watcher) watchReach() {
 // checkLeader waits until there is a reason to probe, or for two poll intervals. Then a follower calls its leader.
 // Heartbeats come on connections that the leader has dialled, so they do not show that a write could be forwarded.
 func (w *Watcher) checkLeader(v core.View) {
-	timer := time.NewTimer(w.polls(2))
+	timer := time.NewTimer(w.pollIntervals(2))
 	defer timer.Stop()
 	select {
 	case <-v.Changed:
@@ -70,14 +70,15 @@ func (w *Watcher) checkLeader(v core.View) {
 	}
 }
 
-// Suspect says that the leader of a view did not answer. If there is no other one, the members are probed.
+// Suspect reports that a call to the leader of a view got no response. If the view is still current, this
+// node probes the members.
 func (w *Watcher) Suspect(v core.View) {
 	if v.Epoch.Err() == nil {
-		w.suspect()
+		w.suspectLeader()
 	}
 }
 
-// Probe calls all other members at once and reports whether one of them is the leader.
+// Probe polls all other members at once, and reports whether the leader has responded.
 func (w *Watcher) Probe() (leaderAnswers bool) {
 	leader := w.Leadership.Get().LeaderID
 	var answers atomic.Bool
@@ -125,7 +126,7 @@ func (w *Watcher) warnMissing(s raft.Server) {
 }
 
 // notHereYet reports whether a member may still be starting: this node started a moment ago and has
-// had no answer from it yet.
+// had no response from it yet.
 func (w *Watcher) notHereYet(id string) bool {
 	return !w.Peer(id).Ever && w.justStarted()
 }

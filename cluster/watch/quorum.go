@@ -12,7 +12,7 @@ import (
 )
 
 // hasQuorum reports whether a majority of the voters can be reached, this node included, or a
-// leader answers.
+// leader responds.
 func (w *Watcher) hasQuorum() bool {
 	if v := w.Leadership.Get(); v.Leading || (v.LeaderAddr != "" && !w.suspected.Load()) {
 		return true
@@ -51,10 +51,10 @@ func (w *Watcher) warnQuorum(loss *quorumLoss) {
 // MayLackQuorum reports whether a missing majority is expected: voters may still be starting, or
 // have announced that they stop. If they stay away, the cluster does not serve, and the node warns.
 func (w *Watcher) MayLackQuorum(since time.Time) bool {
-	return w.starting() || (w.MajorityLeft() && time.Since(since) < startGrace)
+	return w.isStarting() || (w.MajorityLeft() && time.Since(since) < startGrace)
 }
 
-// Unable returns why this node can bring nothing to a leader now, nil if it can or may soon.
+// Unable returns why this node cannot send requests to a leader, or nil if it can or may soon be able to.
 func (w *Watcher) Unable() *command.Error {
 	if err := w.Absent(); err != nil {
 		return err
@@ -104,12 +104,12 @@ func (w *Watcher) reachText() string {
 		if p := w.Peer(id); id != w.ServerID() && !p.Failing.IsZero() {
 			failing[core.NameOf(id)] = p.Failing
 			if p.rejected != "" {
-				causes += "; " + causeOr(p.rejected, core.NameOf(id), "")
+				causes += "; " + handshakeFaultOr(p.rejected, core.NameOf(id), "")
 			}
 		}
 		return true
 	})
-	return describe(voters, failing) + causes
+	return describeReach(voters, failing) + causes
 }
 
 // ReachableVoters returns the number of reachable voters for metrics. It is -1 on a follower with a
@@ -123,9 +123,9 @@ func (w *Watcher) ReachableVoters() float64 {
 	return float64(have)
 }
 
-// describe says how many of so many voters can be reached, and for how long the others have not answered.
-// failing has since when, by name.
-func describe(voters int, failing map[string]time.Time) string {
+// describeReach says how many of the voters are reachable, and for how long the others have not responded.
+// failing holds the time of each unreachable voter's first failure, by name.
+func describeReach(voters int, failing map[string]time.Time) string {
 	var ages []string
 	byAge := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(failing)) {

@@ -15,18 +15,18 @@ import (
 // startGrace is the time after a start in which missing members and a missing leader are expected: they may be starting too.
 const startGrace = 15 * time.Second
 
-// expectation says when a message that Raft logs as a warning or an error is an event of a healthy
-// start, join or stop. It is then logged at the level given, and otherwise stays what it is.
+// expectation describes when one of Raft's warnings or errors is part of a healthy start, join or stop. The
+// message is then logged at level, and otherwise at its own level.
 type expectation struct {
 	level    slog.Level
 	expected func(w *Watcher, a logging.Args) bool // nil for always
 }
 
-// expectations are Raft's messages that a healthy cluster gives rise to.
+// expectations lists the messages that Raft logs even on a healthy cluster.
 var expectations = map[string]expectation{
 	// No leader: at the start, or because the leader has said that it stops.
 	"heartbeat timeout reached, starting election": {slog.LevelInfo, func(w *Watcher, a logging.Args) bool {
-		return w.starting() || w.leaderLeft(a.Get("last-leader-id"))
+		return w.isStarting() || w.leaderLeft(a.Get("last-leader-id"))
 	}},
 	"heartbeat timeout reached, not part of a stable configuration or a non-voter, not triggering a leader election": {slog.LevelInfo, noLeaderYet},
 	"not part of stable configuration, aborting election":                                                            {slog.LevelInfo, noLeaderYet},
@@ -39,23 +39,23 @@ var expectations = map[string]expectation{
 	"rejecting pre-vote request since our last term is greater":  {slog.LevelInfo, nil},
 	// A member that has just come back may stand before the leader has found it. After a start, two may stand at
 	// the same time.
-	"rejecting vote request since we have a leader":     {slog.LevelInfo, fromReturned},
-	"rejecting pre-vote request since we have a leader": {slog.LevelInfo, fromReturned},
+	"rejecting vote request since we have a leader":     {slog.LevelInfo, isFromReturnedMember},
+	"rejecting pre-vote request since we have a leader": {slog.LevelInfo, isFromReturnedMember},
 
 	// A member that has said that it stops. These come again and again while it is away.
-	"failed to make requestVote RPC":          {slog.LevelDebug, func(w *Watcher, a logging.Args) bool { return w.starting() || toLeaving(w, a) }},
+	"failed to make requestVote RPC":          {slog.LevelDebug, func(w *Watcher, a logging.Args) bool { return w.isStarting() || concernsLeavingMember(w, a) }},
 	"failed to contact":                       {slog.LevelInfo, lateContact},
-	"failed to appendEntries to":              {slog.LevelDebug, toLeaving},
-	"failed to heartbeat to":                  {slog.LevelDebug, toLeaving},
-	"failed to pipeline appendEntries":        {slog.LevelDebug, toLeaving},
-	"failed to start pipeline replication to": {slog.LevelDebug, toLeaving},
-	"failed to install snapshot":              {slog.LevelDebug, toLeaving},
-	"failed to send snapshot to":              {slog.LevelDebug, toLeaving},
+	"failed to appendEntries to":              {slog.LevelDebug, concernsLeavingMember},
+	"failed to heartbeat to":                  {slog.LevelDebug, concernsLeavingMember},
+	"failed to pipeline appendEntries":        {slog.LevelDebug, concernsLeavingMember},
+	"failed to start pipeline replication to": {slog.LevelDebug, concernsLeavingMember},
+	"failed to install snapshot":              {slog.LevelDebug, concernsLeavingMember},
+	"failed to send snapshot to":              {slog.LevelDebug, concernsLeavingMember},
 	"failed to contact quorum of nodes, stepping down": {slog.LevelInfo, func(w *Watcher, _ logging.Args) bool {
 		return w.Stopping.Load() || w.MajorityLeft()
 	}},
 
-	// A member whose log is behind: it is new, or was away. If the log no longer has what it needs, it gets a snapshot.
+	// A member whose log is behind: it is new, or was away. If the log no longer has the entries that it needs, it gets a snapshot.
 	"failed to get log": {slog.LevelInfo, func(w *Watcher, a logging.Args) bool {
 		first, err := w.Store.FirstIndex()
 		return err == nil && a.Index("index") < first
@@ -72,43 +72,43 @@ var expectations = map[string]expectation{
 	// This node hands the leadership over, or stops.
 	"peer has newer term, stopping replication": {slog.LevelInfo, func(w *Watcher, _ logging.Args) bool {
 		since := w.HandedOver.Load()
-		return w.Stopping.Load() || since != nil && time.Since(*since) < settleTime
+		return w.Stopping.Load() || since != nil && time.Since(*since) < reconnectGrace
 	}},
-	"failed to decode incoming command": {slog.LevelDebug, cutOff},
-	"failed to flush response":          {slog.LevelDebug, cutOff},
+	"failed to decode incoming command": {slog.LevelDebug, anyNodeStops},
+	"failed to flush response":          {slog.LevelDebug, anyNodeStops},
 }
 
 func noLeaderYet(w *Watcher, _ logging.Args) bool {
-	return w.starting() || w.MajorityLeft() || w.leaderLeft(w.Leadership.Get().LastLeader)
+	return w.isStarting() || w.MajorityLeft() || w.leaderLeft(w.Leadership.Get().LastLeader)
 }
 
-// toLeaving reports whether the message is about a member that stops, has not started yet or was removed, or
-// that this node stops itself. Raft calls a server for up to half a minute after it was removed, also
-// where a later incarnation answers, which is the member by now.
-func toLeaving(w *Watcher, a logging.Args) bool {
+// concernsLeavingMember reports whether this node is stopping, or the message is about a member that is
+// stopping, has not started yet or was removed. Raft calls a removed server for up to half a minute, even if
+// a later incarnation now has its address.
+func concernsLeavingMember(w *Watcher, a logging.Args) bool {
 	id := w.serverOf(a)
 	return w.Stopping.Load() || w.AddressOf(id) == "" || w.isLeaving(id) || w.notHereYet(id) ||
 		strings.Contains(fmt.Sprint(a.Get("error")), "this node is "+id+",")
 }
 
-// lateContact reports whether the answer to a heartbeat is late by less than the lease. The next check
+// lateContact reports whether the response to a heartbeat is late by less than the lease. The next check
 // finds it longer if the member has died.
 func lateContact(w *Watcher, a logging.Args) bool {
 	late, ok := a.Get("time").(time.Duration)
-	return toLeaving(w, a) || (ok && late < 2*w.Config.Lease)
+	return concernsLeavingMember(w, a) || (ok && late < 2*w.Config.Lease)
 }
 
-// cutOff reports whether connections end because this node stops or another one does.
-func cutOff(w *Watcher, _ logging.Args) bool { return w.Stopping.Load() || w.someoneLeft() }
+// anyNodeStops reports whether connections end because this node stops or another one does.
+func anyNodeStops(w *Watcher, _ logging.Args) bool { return w.Stopping.Load() || w.someoneLeft() }
 
-func fromReturned(w *Watcher, a logging.Args) bool {
+func isFromReturnedMember(w *Watcher, a logging.Args) bool {
 	from, _ := a.Get("from").(raft.ServerAddress)
 	id := w.serverAt(from)
-	return w.justStarted() || (id != "" && (w.isLeaving(id) || w.isBack(id)))
+	return w.justStarted() || (id != "" && (w.isLeaving(id) || w.isRecovering(id)))
 }
 
-// starting reports whether this node has only just started and has not known a leader yet.
-func (w *Watcher) starting() bool { return !w.Leadership.Known.Load() && w.justStarted() }
+// isStarting reports whether this node has only just started and has not known a leader yet.
+func (w *Watcher) isStarting() bool { return !w.Leadership.Known.Load() && w.justStarted() }
 
 func (w *Watcher) justStarted() bool {
 	since := w.RaftSince.Load()
@@ -121,17 +121,17 @@ func (w *Watcher) leaderLeft(id any) bool { return w.isLeaving(fmt.Sprint(id)) }
 // mayBeBehind reports whether this leader has only just begun to send its log to a member: it has just been elected,
 // or the member is new or was away. Then it is not known yet where the two logs differ.
 func (w *Watcher) mayBeBehind(a logging.Args) bool {
-	if since := w.LeadSince.Load(); since == nil || time.Since(*since) < settleTime {
+	if since := w.LeadSince.Load(); since == nil || time.Since(*since) < reconnectGrace {
 		return true
 	}
 	if s, ok := a.Get("peer").(raft.Server); ok && s.Suffrage != raft.Voter {
 		return true
 	}
 	id := w.serverOf(a)
-	return id != "" && (w.isLeaving(id) || w.isBack(id))
+	return id != "" && (w.isLeaving(id) || w.isRecovering(id))
 }
 
-// serverOf returns the id of the member that a message is of, empty if it names none.
+// serverOf returns the id of the member that a message is about, or "" if it names none.
 func (w *Watcher) serverOf(a logging.Args) string {
 	for _, key := range []string{"peer", "target", "server-id"} {
 		switch v := a.Get(key).(type) {
@@ -165,10 +165,9 @@ var campaignMessages = []string{
 	"failed to make requestVote RPC",
 }
 
-// RaftLevelOnce is RaftLevel, except that messages which Raft repeats keep their level only once per interval. These are
-// the messages of elections, and the warnings and errors about a member that is away, or that this node tells
-// nothing because its disk hangs, or whose log takes no entries. A node that knows why it has no leader logs that instead
-// of its elections.
+// RaftLevelOnce is RaftLevel, but messages that Raft repeats keep their level only once per interval. These
+// are the messages about elections, and the warnings and errors about failed or refused appends. A node that
+// knows why it has no leader logs that reason instead of its elections.
 func (w *Watcher) RaftLevelOnce(level slog.Level, message string, args []any) slog.Level {
 	at := w.RaftLevel(level, message, args)
 	switch campaign := slices.Contains(campaignMessages, message); {

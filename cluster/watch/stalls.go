@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
-// Stalls watches, through one term of a leader, the replication to members that answer its polls.
+// Stalls watches, through one term of a leader, the replication to members that respond its polls.
 // It belongs to the goroutine that leads.
 type Stalls struct {
 	w     *Watcher
@@ -25,10 +25,10 @@ type Stalls struct {
 // Stall holds the observed replication progress of one member.
 type Stall struct {
 	Match    uint64
-	advanced time.Time // when match was last seen to grow, or nothing to wait
-	Moved    time.Time // when Raft was last seen to try
+	advanced time.Time // when Match last grew, or no entry was pending
+	Moved    time.Time // when a request to the member last ended
 	acted    time.Time // when the replication was restarted, or the leadership was to be moved
-	Restarts int       // since it last moved
+	Restarts int       // number of restarts since Moved
 }
 
 func newRestarts() prometheus.Counter {
@@ -38,28 +38,28 @@ func newRestarts() prometheus.Counter {
 	})
 }
 
-// NewStalls begins to watch in a term.
+// NewStalls returns a Stalls for a leader's term.
 func NewStalls(w *Watcher, term uint64) *Stalls {
 	return &Stalls{w: w, term: term, Peers: map[raft.ServerID]*Stall{}}
 }
 
-// look is called after each poll of the members.
+// checkMembers checks the replication to all members. The leader calls it after each round of polls.
 //
-// A member that takes no entries raises an alarm. If it refuses requests, the fault is with the member, whose log has
+// A member that accepts no entries gets an alarm. If it refuses requests, the fault is with the member, whose log has
 // the reason. If requests fail, it is with the network. If no request goes out or comes back, the replication of this node is stuck: it is restarted, and if
 // that does not help, another voter has to lead.
-func (s *Stalls) look(ctx context.Context, last uint64) {
+func (s *Stalls) checkMembers(ctx context.Context, last uint64) {
 	now := time.Now()
 	for _, server := range s.w.Others() {
 		s.LookAt(ctx, now, server, last)
 	}
 }
 
-// LookAt looks after one member. last is the end of the log.
+// LookAt checks the replication to one member. last is the leader's last index.
 func (s *Stalls) LookAt(ctx context.Context, now time.Time, server raft.Server, last uint64) {
 	w, limit := s.w, s.w.Config.ReplicationStall
 	p := w.Progress.Get(server.ID)
-	seen := s.of(server.ID, now)
+	seen := s.stallOf(server.ID, now)
 	match := p.Match.Index
 	if p.Match.Term != s.term {
 		match = 0 // nothing was acknowledged in this term yet
@@ -111,14 +111,14 @@ func (s *Stalls) LookAt(ctx context.Context, now time.Time, server raft.Server, 
 	}
 }
 
-// end clears the alarms: the next leader sees for itself.
-func (s *Stalls) end() {
+// clearAlarms clears the replication alarms, because the next leader makes its own checks.
+func (s *Stalls) clearAlarms() {
 	for id := range s.Peers {
 		s.w.Alarms.Clear(alarm.Replication, string(id))
 	}
 }
 
-func (s *Stalls) of(id raft.ServerID, now time.Time) *Stall {
+func (s *Stalls) stallOf(id raft.ServerID, now time.Time) *Stall {
 	if s.Peers[id] == nil {
 		s.Peers[id] = &Stall{advanced: now, Moved: now}
 	}

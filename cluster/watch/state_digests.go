@@ -10,14 +10,14 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// askDigests returns the question of the next poll: for the digest at the index at which this node
-// has made its last one.
+// askDigests returns the request for the next poll, which asks for the members' digests at the index of this
+// node's latest digest.
 func (w *Watcher) askDigests() pollQuestion {
 	if w.Config.Digests == nil {
 		return pollQuestion{}
 	}
 	index, own := w.Config.Digests.LatestDigest()
-	return pollQuestion{Digest: index, Agreed: w.Digests.ask(index, own)}
+	return pollQuestion{Digest: index, Agreed: w.Digests.beginAt(index, own)}
 }
 
 // compareDigests looks for members whose state differs. One that differs from a majority learns
@@ -25,7 +25,7 @@ func (w *Watcher) askDigests() pollQuestion {
 // decide who is right. The alarms end with this node's leadership.
 func (w *Watcher) compareDigests(epoch context.Context) {
 	servers := w.Servers()
-	agreed, differ, news := w.Digests.settle(w.ServerID(), servers, epoch.Err() == nil)
+	agreed, differ, news := w.Digests.evaluateDigests(w.ServerID(), servers, epoch.Err() == nil)
 	if news {
 		why := "its state differs from that of the majority, so it is told to stop: let it rejoin with an empty folder"
 		if agreed == "" {
@@ -41,25 +41,26 @@ func (w *Watcher) compareDigests(epoch context.Context) {
 	}
 	if agreed != "" && slices.Contains(differ, w.ServerID()) {
 		index, own := w.Digests.Own()
-		w.disown(index, own, agreed)
+		w.failWithWrongState(index, own, agreed)
 	}
 }
 
-// answerDigest answers the question of a leader's poll, and takes in what it says of the majority.
-func (w *Watcher) answerDigest(q pollQuestion) string {
+// ownDigestFor returns this node's digest at the index that a poll asks for. It stops this node if the
+// majority has another digest.
+func (w *Watcher) ownDigestFor(q pollQuestion) string {
 	if w.Config.Digests == nil || q.Digest == 0 {
 		return ""
 	}
 	own, found := w.Config.Digests.DigestAt(q.Digest)
 	if found && q.Agreed != "" && own != q.Agreed {
-		w.disown(q.Digest, own, q.Agreed)
+		w.failWithWrongState(q.Digest, own, q.Agreed)
 	}
 	return own
 }
 
-// disown stops this node before it applies more: its state is not what the log makes of it on the
-// majority.
-func (w *Watcher) disown(index uint64, own, agreed string) {
+// failWithWrongState stops this node before it applies more entries, because its state differs from that of
+// the majority.
+func (w *Watcher) failWithWrongState(index uint64, own, agreed string) {
 	err := fmt.Errorf("%w: the state as of index %d has the digest %.12s, that of a majority of the voters has %.12s",
 		halt.ErrStoreDamaged, index, own, agreed)
 	w.Config.Digests.Disown(err)

@@ -13,27 +13,27 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/logging"
 )
 
-// Watcher is safe for concurrent use.
+// Watcher monitors the other members, and this node's disk. It is safe for concurrent use.
 type Watcher struct {
 	*core.Core
 	*Reach
 	Polls health.Polls // of the members, kept by the leader
-	Own   health.Own   // what this node knows of its own health
+	Own   health.Own   // this node's own health
 
 	Digests   digestComparison
 	Restarts  prometheus.Counter
-	Repeats   logging.Repeats           // of messages about members that do not answer
+	Repeats   logging.Repeats           // of messages about members that do not respond
 	LeadSince atomic.Pointer[time.Time] // when this node last began to lead
 
 	join    *join.Joiner
-	gate    diskGate
+	disk    diskRefusal
 	leaving atomic.Bool // this node has announced its stop to the others
 
 	fault    atomic.Pointer[confirmedFault] // why this node cannot use a leader; nil if no cause is known
 	backoffs [transferReasons]atomic.Pointer[transferBackoff]
 }
 
-// New returns a Watcher that Start starts.
+// New returns a Watcher, which works only after Start.
 func New(c *core.Core, j *join.Joiner) *Watcher {
 	return &Watcher{Core: c, Reach: newReach(), join: j, Restarts: newRestarts()}
 }
@@ -71,7 +71,7 @@ func (t *Term) member(id string) *memberNotes {
 	return t.seen.members[id]
 }
 
-// Lead begins when the state has what earlier terms committed.
+// Lead begins the supervision of a term. Call it once this leader has applied all entries of earlier terms.
 func (w *Watcher) Lead(epoch context.Context) *Term {
 	now := time.Now()
 	w.LeadSince.Store(&now)
@@ -82,21 +82,21 @@ func (w *Watcher) Lead(epoch context.Context) *Term {
 	}
 }
 
-// Look asks all members how they are, and acts on it.
+// Look polls all members, updates the alarms, and transfers leadership if that is needed.
 func (t *Term) Look() {
 	t.pollMembers()
-	t.w.weighDisks()
+	t.w.checkDisks()
 	t.w.WeighClocks(t.epoch)
-	t.w.yield(t.epoch)
-	t.weighUnreachable()
+	t.w.transferIfUnhealthy(t.epoch)
+	t.checkUnreachable()
 	t.returnToPreferred()
-	t.stalls.look(t.epoch, t.w.Raft().LastIndex())
+	t.stalls.checkMembers(t.epoch, t.w.Raft().LastIndex())
 }
 
-// End ends the alarms that only a leader can judge: the next one sees for itself.
+// End clears the alarms that only a leader can judge. The next leader makes its own checks.
 func (t *Term) End() {
-	t.stalls.end()
-	t.endUnreachable()
+	t.stalls.clearAlarms()
+	t.clearUnreachableAlarms()
 	t.w.compareDigests(t.epoch)
 	t.w.WeighClocks(t.epoch)
 }
@@ -106,7 +106,7 @@ func (w *Watcher) Hooks() core.Hooks {
 	return core.Hooks{Find: w.Locate, Level: w.RaftLevelOnce, Lost: w.lostConnection, Appended: w.Own.Appended}
 }
 
-// Start starts what this node does to know of the others, leading or not.
+// Start starts the background monitoring that runs on leaders and followers alike.
 func (w *Watcher) Start() {
 	w.Tasks.Go(w.watchReach)
 	w.Tasks.Go(w.watchHeartbeats)

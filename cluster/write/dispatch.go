@@ -13,30 +13,30 @@ import (
 // dispatcher sends queued proposals in groups: into this node's own log if it leads, otherwise to
 // the leader.
 type dispatcher struct {
-	w        *Writer
-	local    chan struct{}   // a token for each group in this node's log
-	answered chan struct{}   // holds a token when one of these is over
-	remote   chan struct{}   // a token for each group on its way to the leader
-	large    atomic.Int32    // those of them with large commands
-	failures atomic.Int32    // groups in a row that came back
-	epoch    context.Context // of the leader that they came back from
-	sending  sync.WaitGroup
+	w         *Writer
+	local     chan struct{}   // a token for each group in this node's log
+	groupDone chan struct{}   // holds a token when a group in the log has finished
+	remote    chan struct{}   // a token for each group on its way to the leader
+	large     atomic.Int32    // number of forwarded groups with large commands
+	failures  atomic.Int32    // number of consecutive groups that failed
+	epoch     context.Context // of the leadership during which they failed
+	sending   sync.WaitGroup
 }
 
-// dispatch runs until the node ends.
-func (w *Writer) dispatch() {
+// dispatchGroups sends the queued proposals until the node ends.
+func (w *Writer) dispatchGroups() {
 	d := &dispatcher{
 		w: w, local: make(chan struct{}, w.Config.GroupsInFlight), remote: make(chan struct{}, w.Config.ForwardsInFlight),
-		answered: make(chan struct{}, 1),
+		groupDone: make(chan struct{}, 1),
 	}
 	defer d.sending.Wait()
 	for w.Ctx.Err() == nil {
-		d.step()
+		d.sendNextGroup()
 	}
 }
 
-// step sends at most one group, or waits for something to change.
-func (d *dispatcher) step() {
+// sendNextGroup sends at most one group, or waits for something to change.
+func (d *dispatcher) sendNextGroup() {
 	w := d.w
 	v := w.Leadership.Get()
 	s := w.session.Load()
@@ -51,7 +51,7 @@ func (d *dispatcher) step() {
 		slots = d.local
 	case v.Leading:
 		w.Queue.Admission.NoLeader()
-		d.wait(v, false)
+		d.awaitChange(v, false)
 		return
 	default:
 		// A forwarded command is not forwarded again: its own node finds the leader.
@@ -60,39 +60,39 @@ func (d *dispatcher) step() {
 		}
 		if v.LeaderAddr == "" || s == nil {
 			w.Queue.Admission.NoLeader()
-			d.wait(v, true)
+			d.awaitChange(v, true)
 			return
 		}
 	}
 	if k := d.failures.Load(); k > 0 && !w.Sleep(core.Jitter(min(10*time.Millisecond<<min(k, 6), 300*time.Millisecond)), v.Changed) {
 		return
 	}
-	if !d.enter(v, slots) {
+	if !d.acquireSlot(v, slots) {
 		return
 	}
-	ps := w.Queue.take(w.Config.GroupCommands, w.Config.GroupBytes, s != nil, v.Leading || d.mayForwardLarge())
+	ps := w.Queue.takeGroup(w.Config.GroupCommands, w.Config.GroupBytes, s != nil, v.Leading || d.mayForwardLarge())
 	if len(ps) == 0 {
 		<-slots
-		d.wait(v, true)
+		d.awaitChange(v, true)
 		return
 	}
-	ps, commands := prepare(ps, s)
+	ps, commands := prepareGroup(ps, s)
 	if v.Leading {
-		ps, commands = d.passGate(ps, commands)
+		ps, commands = d.dropRefused(ps, commands)
 	}
 	if len(ps) == 0 {
 		<-slots
 		return
 	}
 	if v.Leading {
-		d.append(ps, commands)
+		d.appendGroup(ps, commands)
 	} else {
-		d.forward(v, ps, commands)
+		d.forwardGroup(v, ps, commands)
 	}
 }
 
-// wait returns when the view changes or, if added is set, when something was added to the queue.
-func (d *dispatcher) wait(v core.View, added bool) {
+// awaitChange returns when the view changes or, if added is set, when something was added to the queue.
+func (d *dispatcher) awaitChange(v core.View, added bool) {
 	wake := d.w.Queue.wake
 	if !added {
 		wake = nil
@@ -104,11 +104,11 @@ func (d *dispatcher) wait(v core.View, added bool) {
 	}
 }
 
-// enter takes a slot for a group. It returns false if something has changed, so that the step
-// must start over.
-func (d *dispatcher) enter(v core.View, slots chan<- struct{}) bool {
+// acquireSlot acquires a slot for a group. It returns false if the leader or the queue has changed first, so
+// that sendNextGroup must start over.
+func (d *dispatcher) acquireSlot(v core.View, slots chan<- struct{}) bool {
 	if v.Leading && len(d.local) > 0 && !d.w.Queue.worthEntry() {
-		d.gather(v)
+		d.awaitMoreCommands(v)
 		return false
 	}
 	select {
@@ -120,19 +120,20 @@ func (d *dispatcher) enter(v core.View, slots chan<- struct{}) bool {
 	return false
 }
 
-// gather collects commands while a group is in flight, because each entry costs every node a sync.
-func (d *dispatcher) gather(v core.View) {
+// awaitMoreCommands waits until the group in flight has finished, or the queue is worth another entry. Each
+// entry costs every node a sync.
+func (d *dispatcher) awaitMoreCommands(v core.View) {
 	select {
-	case <-d.answered:
+	case <-d.groupDone:
 	case <-d.w.Queue.filled:
 	case <-v.Changed:
 	case <-d.w.Ctx.Done():
 	}
 }
 
-// append puts a group into this node's log. Only the wait for the results runs in
+// appendGroup puts a group into this node's log. Only the wait for the results runs in
 // the background.
-func (d *dispatcher) append(ps []*Proposal, commands []command.Command) {
+func (d *dispatcher) appendGroup(ps []*Proposal, commands []command.Command) {
 	w := d.w
 	c := w.Raft()
 	var waits []func()
@@ -140,29 +141,29 @@ func (d *dispatcher) append(ps []*Proposal, commands []command.Command) {
 		part := ps[:e.count]
 		ps = ps[e.count:]
 		if e.err != nil {
-			d.bounce(part, true, e.err)
+			d.retryOrFail(part, true, e.err)
 			continue
 		}
-		w.Metrics.entry(e)
-		enter(committing, part...)
+		w.Metrics.observeEntry(e)
+		enterStage(committing, part...)
 		future := c.ApplyEntry(e.data)
 		waits = append(waits, func() {
 			results, begun, sure, failure := c.Outcome(future, len(part))
 			if failure != nil {
-				d.bounce(part, sure, failure)
+				d.retryOrFail(part, sure, failure)
 				return
 			}
-			w.Queue.measure(part)
+			w.Queue.recordResponseTime(part)
 			for i, p := range part {
-				p.applied(begun)
-				d.settle(p, results[i])
+				p.enterApplyStage(begun)
+				d.deliverResult(p, results[i])
 			}
 		})
 	}
 	d.sending.Go(func() {
 		defer func() {
 			<-d.local
-			signal(d.answered)
+			signal(d.groupDone)
 		}()
 		for _, wait := range waits {
 			wait()
@@ -174,12 +175,12 @@ func (d *dispatcher) append(ps []*Proposal, commands []command.Command) {
 // any of those.
 func (d *dispatcher) mayForwardLarge() bool { return int(d.large.Load()) < max(1, cap(d.remote)-1) }
 
-// forward sends a group to the leader. It abandons the call when it sees another leader, because an
-// old one may never answer.
-func (d *dispatcher) forward(v core.View, ps []*Proposal, commands []command.Command) {
+// forwardGroup sends a group to the leader. It abandons the call when it sees another leader, because an
+// old one may never respond.
+func (d *dispatcher) forwardGroup(v core.View, ps []*Proposal, commands []command.Command) {
 	w := d.w
 	w.Metrics.forwardedOut.Add(float64(len(commands)))
-	enter(forwarded, ps...)
+	enterStage(forwarded, ps...)
 	large := ps[0].isLarge()
 	if large {
 		d.large.Add(1)
@@ -196,43 +197,44 @@ func (d *dispatcher) forward(v core.View, ps []*Proposal, commands []command.Com
 		defer cancel()
 		outcomes, sure, failure := w.CallPropose(ctx, v, commands, traceparents(ps))
 		if failure != nil {
-			d.bounce(ps, sure, failure)
+			d.retryOrFail(ps, sure, failure)
 			return
 		}
-		w.Queue.measure(withResult(ps, outcomes))
+		w.Queue.recordResponseTime(withResult(ps, outcomes))
 		for i, p := range ps {
 			if err := outcomes[i].err; err != nil {
 				if err.Code == command.CodeQueueFull {
 					w.Queue.Admission.LeaderRefused()
 				}
-				d.bounce(ps[i:i+1], err.Code != command.CodeUnknownOutcome && err.Code != command.CodeInternal, err)
+				d.retryOrFail(ps[i:i+1], err.Code != command.CodeUnknownOutcome && err.Code != command.CodeInternal, err)
 				continue
 			}
-			d.settle(p, outcomes[i].Result)
+			d.deliverResult(p, outcomes[i].Result)
 		}
 	})
 }
 
-// settle gives a proposal its result.
-func (d *dispatcher) settle(p *Proposal, r command.Result) {
+// deliverResult passes a result to its proposal, and requeues the proposal if its session was lost.
+func (d *dispatcher) deliverResult(p *Proposal, r command.Result) {
 	d.failures.Store(0)
-	again, lost := p.answered(r)
+	again, lost := p.handleResult(r)
 	d.w.loseSession(lost)
 	if again {
-		d.w.Queue.again([]*Proposal{p})
+		d.w.Queue.requeue([]*Proposal{p})
 	}
 }
 
-// bounce sends proposals without a result again, or ends them if that is no use.
-func (d *dispatcher) bounce(ps []*Proposal, sure bool, why *command.Error) {
+// retryOrFail requeues proposals whose attempt has failed, or fails those that must not be retried. sure says
+// that the attempt had no effect.
+func (d *dispatcher) retryOrFail(ps []*Proposal, sure bool, why *command.Error) {
 	var again []*Proposal
 	for _, p := range ps {
-		if p.bounced(sure, why) {
+		if p.handleFailure(sure, why) {
 			again = append(again, p)
 		}
 	}
 	if len(again) > 0 {
 		d.failures.Add(1)
 	}
-	d.w.Queue.again(again)
+	d.w.Queue.requeue(again)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// CallPropose forwards commands to the leader, with their traceparents if any is traced. If there
-// are no outcomes, sure says that the leader did nothing.
+// CallPropose forwards commands to the leader, with their traceparents if any is traced. After a failure,
+// sure reports whether the leader has certainly done nothing.
 func (w *Writer) CallPropose(ctx context.Context, v core.View, commands []command.Command, parents []string) (outcomes []Outcome, sure bool, failure *command.Error) {
 	code, body, err := w.sendCommands(ctx, v, EncodeCommands(commands), parents)
 	if err != nil {
@@ -32,7 +32,7 @@ func (w *Writer) CallPropose(ctx context.Context, v core.View, commands []comman
 	return outcomes, false, nil
 }
 
-// sendCommands calls the leader with encoded commands. One of an earlier version does not know of
+// sendCommands calls the leader with encoded commands. A leader of an earlier version does not support
 // traces, and gets the commands without them.
 func (w *Writer) sendCommands(ctx context.Context, v core.View, commands []byte, parents []string) (command.Code, []byte, error) {
 	if parents != nil {
@@ -52,14 +52,14 @@ func (w *Writer) callLeader(ctx context.Context, v core.View, method byte, body 
 	return w.CallMember(ctx, v.LeaderID, method, body)
 }
 
-// HandlePropose queues commands of another node and answers when all have an outcome. A node that
-// does not lead refuses them: commands are forwarded only once.
+// HandlePropose queues the commands of another node, and responds when all have an outcome. A node that is
+// not the leader refuses them, because commands are forwarded only once.
 func (w *Writer) HandlePropose(ctx context.Context, body []byte) (command.Code, []byte) {
 	commands, err := DecodeCommands(body)
 	if err != nil {
 		return command.CodeInvalidValue, []byte(err.Error())
 	}
-	return w.answerPropose(ctx, commands, nil)
+	return w.serveForwarded(ctx, commands, nil)
 }
 
 // HandleTraced is HandlePropose for commands of which some are traced.
@@ -68,10 +68,10 @@ func (w *Writer) HandleTraced(ctx context.Context, body []byte) (command.Code, [
 	if err != nil {
 		return command.CodeInvalidValue, []byte(err.Error())
 	}
-	return w.answerPropose(ctx, commands, parents)
+	return w.serveForwarded(ctx, commands, parents)
 }
 
-func (w *Writer) answerPropose(ctx context.Context, commands []command.Command, parents []string) (command.Code, []byte) {
+func (w *Writer) serveForwarded(ctx context.Context, commands []command.Command, parents []string) (command.Code, []byte) {
 	v := w.Leadership.Get()
 	if !v.Leading || w.Gone() != nil {
 		return command.CodeNotLeader, []byte("this node does not lead")
@@ -93,7 +93,7 @@ func (w *Writer) proposeForwarded(ctx context.Context, commands []command.Comman
 	for i, c := range commands {
 		p := newForwarded(ctx, c)
 		if parents != nil {
-			p.trace(withTraceparent(ctx, parents[i]), w.Config.Tracer)
+			p.startTrace(withTraceparent(ctx, parents[i]), w.Config.Tracer)
 		}
 		r := refuseForwarded(&c)
 		if r == nil {
@@ -109,7 +109,7 @@ func (w *Writer) proposeForwarded(ctx context.Context, commands []command.Comman
 	}
 	for i, p := range all {
 		if p != nil {
-			w.await(ctx, p)
+			w.awaitProposal(ctx, p)
 			out[i].Result, out[i].err = p.outcome()
 		}
 	}

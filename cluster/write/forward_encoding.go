@@ -9,11 +9,11 @@ import (
 )
 
 // The body of a call that forwards commands is their count and the commands, encoded as in a log
-// entry. The answer has a byte and a result for each command, in order. The byte tells whether the
-// state machine has answered. If it has not, the result has the code and message of the error.
+// entry. The response has a byte and a result for each command, in order. The byte tells whether the
+// state machine has returned the result. If it has not, the result has the code and message of the error.
 const (
-	wireFailed   = 0
-	wireAnswered = 1
+	wireFailed  = 0
+	wireApplied = 1
 )
 
 // EncodeCommands returns the body of a call that forwards commands to the leader.
@@ -29,9 +29,9 @@ func EncodeCommands(commands []command.Command) []byte {
 	return b
 }
 
-// DecodeCommands returns the commands in the body of such a call, or an error if it is malformed.
+// DecodeCommands decodes the result of EncodeCommands, or returns an error if it is malformed.
 func DecodeCommands(b []byte) ([]command.Command, error) {
-	count, b, err := wireCount(b)
+	count, b, err := parseCount(b)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func DecodeCommands(b []byte) ([]command.Command, error) {
 		}
 		commands = append(commands, c)
 	}
-	return commands, wireEnd(b)
+	return commands, checkNoBytesLeft(b)
 }
 
 // Outcome is the outcome of one forwarded command.
@@ -52,7 +52,7 @@ type Outcome struct {
 	err    *command.Error // in place of a result
 }
 
-// EncodeOutcomes returns the answer to a call that forwards commands.
+// EncodeOutcomes returns the response to a call that forwards commands.
 func EncodeOutcomes(all []Outcome) []byte {
 	b := binary.AppendUvarint(nil, uint64(len(all)))
 	for _, o := range all {
@@ -60,14 +60,14 @@ func EncodeOutcomes(all []Outcome) []byte {
 			b = command.AppendResult(append(b, wireFailed), command.Result{Code: o.err.Code, Message: o.err.Error()})
 			continue
 		}
-		b = command.AppendResult(append(b, wireAnswered), o.Result)
+		b = command.AppendResult(append(b, wireApplied), o.Result)
 	}
 	return b
 }
 
-// decodeOutcomes returns the outcomes in such an answer, or an error if it is malformed.
+// decodeOutcomes decodes the result of EncodeOutcomes, or returns an error if it is malformed.
 func decodeOutcomes(b []byte) ([]Outcome, error) {
-	count, b, err := wireCount(b)
+	count, b, err := parseCount(b)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func decodeOutcomes(b []byte) ([]Outcome, error) {
 		if len(b) == 0 {
 			return nil, core.ErrWire
 		}
-		answered := b[0] == wireAnswered
+		answered := b[0] == wireApplied
 		var r command.Result
 		if r, b, err = command.ParseResult(b[1:]); err != nil {
 			return nil, err
@@ -87,11 +87,11 @@ func decodeOutcomes(b []byte) ([]Outcome, error) {
 		}
 		all = append(all, o)
 	}
-	return all, wireEnd(b)
+	return all, checkNoBytesLeft(b)
 }
 
-// wireCount reads a count that cannot be more than the bytes that follow.
-func wireCount(b []byte) (int, []byte, error) {
+// parseCount reads a count that cannot be more than the bytes that follow.
+func parseCount(b []byte) (int, []byte, error) {
 	count, k := binary.Uvarint(b)
 	if k <= 0 || count > uint64(len(b)) {
 		return 0, nil, core.ErrWire
@@ -99,7 +99,7 @@ func wireCount(b []byte) (int, []byte, error) {
 	return int(count), b[k:], nil
 }
 
-func wireEnd(b []byte) error {
+func checkNoBytesLeft(b []byte) error {
 	if len(b) != 0 {
 		return fmt.Errorf("%w: %d bytes too many", core.ErrWire, len(b))
 	}

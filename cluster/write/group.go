@@ -6,22 +6,22 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// prepare returns the commands of a group to send and the proposals that they belong to, without
+// prepareGroup returns the commands of a group to send and the proposals that they belong to, without
 // those that were given up. Commands of this node that have no number yet get one from s. It reuses
 // the memory of ps.
-func prepare(ps []*Proposal, s *Session) ([]*Proposal, []command.Command) {
+func prepareGroup(ps []*Proposal, s *Session) ([]*Proposal, []command.Command) {
 	live := ps[:0]
 	commands := make([]command.Command, 0, len(ps))
 	for _, p := range ps {
-		if c, ok := p.prepare(s); ok {
+		if c, ok := p.nextCopy(s); ok {
 			live, commands = append(live, p), append(commands, c)
 		}
 	}
 	return live, commands
 }
 
-// withResult returns the proposals that the leader has answered with a result. How fast it refuses
-// one says nothing about how long answers take.
+// withResult returns the proposals for which the leader has returned a result. Refusals are fast, and would
+// distort the measured response times.
 func withResult(ps []*Proposal, outcomes []Outcome) (answered []*Proposal) {
 	for i, p := range ps {
 		if outcomes[i].err == nil {

@@ -6,24 +6,24 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// lane holds the proposals of one node. Its accounts take turns, so those of one do not wait behind
-// the many of another. Proposals that another node has forwarded keep their order: accounts have taken
-// turns there, and that node waits for the whole group.
+// lane holds the queued proposals of one node, and serves its accounts round-robin, so that a busy account
+// does not delay the others. Forwarded proposals keep their order, because their node has already interleaved
+// its accounts.
 type lane struct {
 	from     command.SessionID // zero for this node's own
-	accounts []*line           // those that have proposals
-	turn     int               // the account that is next
+	accounts []*accountQueue   // those that have proposals
+	cursor   int               // index of the account that is served next
 	count    int
 }
 
-// line holds the proposals of one account.
-type line struct {
+// accountQueue holds the proposals of one account.
+type accountQueue struct {
 	account string
 	list    []*Proposal
 }
 
-// lineOf returns the line that a proposal belongs to, a new one where there is none.
-func (l *lane) lineOf(p *Proposal) *line {
+// queueOf returns the queue of a proposal's account, which it creates if necessary.
+func (l *lane) queueOf(p *Proposal) *accountQueue {
 	account := p.issuer
 	if p.forwarded {
 		account = ""
@@ -33,46 +33,46 @@ func (l *lane) lineOf(p *Proposal) *line {
 			return known
 		}
 	}
-	made := &line{account: account}
+	made := &accountQueue{account: account}
 	l.accounts = append(l.accounts, made)
 	return made
 }
 
 // add puts a proposal last among those of its account.
 func (l *lane) add(p *Proposal) {
-	to := l.lineOf(p)
+	to := l.queueOf(p)
 	to.list = append(to.list, p)
 	l.count++
 }
 
 // putBack puts a proposal first among those of its account.
 func (l *lane) putBack(p *Proposal) {
-	to := l.lineOf(p)
+	to := l.queueOf(p)
 	to.list = slices.Insert(to.list, 0, p)
 	l.count++
 }
 
-// next returns the proposal whose turn it is. The lane must not be empty.
-func (l *lane) next() *Proposal {
-	l.turn %= len(l.accounts)
-	return l.accounts[l.turn].list[0]
+// peekNext returns the next proposal without removing it. The lane must not be empty.
+func (l *lane) peekNext() *Proposal {
+	l.cursor %= len(l.accounts)
+	return l.accounts[l.cursor].list[0]
 }
 
-// take removes what next returns.
-func (l *lane) take() {
-	l.turn %= len(l.accounts)
-	from := l.accounts[l.turn]
+// removeNext removes the proposal that peekNext returns.
+func (l *lane) removeNext() {
+	l.cursor %= len(l.accounts)
+	from := l.accounts[l.cursor]
 	from.list = from.list[1:]
 	l.count--
 	if len(from.list) == 0 {
-		l.accounts = slices.Delete(l.accounts, l.turn, l.turn+1)
+		l.accounts = slices.Delete(l.accounts, l.cursor, l.cursor+1)
 		return // the next one has moved here
 	}
-	l.turn++
+	l.cursor++
 }
 
-// drop removes the proposals that a condition holds for, and returns them.
-func (l *lane) drop(condition func(*Proposal) bool) (dropped []*Proposal) {
+// removeIf removes the proposals that a condition holds for, and returns them.
+func (l *lane) removeIf(condition func(*Proposal) bool) (dropped []*Proposal) {
 	for _, from := range l.accounts {
 		from.list = slices.DeleteFunc(from.list, func(p *Proposal) bool {
 			if condition(p) {
@@ -82,7 +82,7 @@ func (l *lane) drop(condition func(*Proposal) bool) (dropped []*Proposal) {
 			return false
 		})
 	}
-	l.accounts = slices.DeleteFunc(l.accounts, func(from *line) bool { return len(from.list) == 0 })
+	l.accounts = slices.DeleteFunc(l.accounts, func(from *accountQueue) bool { return len(from.list) == 0 })
 	l.count -= len(dropped)
 	return dropped
 }

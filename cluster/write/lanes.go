@@ -2,21 +2,21 @@ package write
 
 import "slices"
 
-// lanes are the proposals that wait, by node. Nodes take turns, and so do the accounts of this one.
+// lanes holds the queued proposals by node, and serves the nodes round-robin.
 type lanes struct {
-	all  []*lane // own proposals, then those of each other node that has some here
-	turn int     // the lane that is next
+	all    []*lane // own proposals, then those of each other node that has some here
+	cursor int     // the lane that is next
 }
 
 func newLanes() lanes { return lanes{all: []*lane{{}}} }
 
-// own returns the lane of this node's own proposals.
-func (s *lanes) own() *lane { return s.all[0] }
+// ownLane returns the lane of this node's own proposals.
+func (s *lanes) ownLane() *lane { return s.all[0] }
 
-// of returns the lane of a proposal, a new one where its node has none.
-func (s *lanes) of(p *Proposal) *lane {
+// laneOf returns the lane of a proposal's node, which it creates if necessary.
+func (s *lanes) laneOf(p *Proposal) *lane {
 	if !p.forwarded {
-		return s.own()
+		return s.ownLane()
 	}
 	for _, l := range s.all[1:] {
 		if l.from == p.cmd.Session {
@@ -28,35 +28,35 @@ func (s *lanes) of(p *Proposal) *lane {
 	return l
 }
 
-// take removes and returns the next proposals, as Queue.take does.
-func (s *lanes) take(count, size int, own bool) (taken []*Proposal) {
+// takeGroup removes and returns the next proposals, as Queue.takeGroup does.
+func (s *lanes) takeGroup(count, size int, own bool) (taken []*Proposal) {
 	bytes := 0
 	for len(taken) < count {
-		l := s.next(own)
+		l := s.nextLane(own)
 		if l == nil {
 			break
 		}
-		p := l.next()
+		p := l.peekNext()
 		if len(taken) > 0 && bytes+p.size > size {
 			break
 		}
-		l.take()
+		l.removeNext()
 		bytes += p.size
 		taken = append(taken, p)
-		s.turn++
+		s.cursor++
 	}
 	s.all = append(s.all[:1], slices.DeleteFunc(s.all[1:], func(l *lane) bool { return l.count == 0 })...)
 	return taken
 }
 
-// next returns the lane whose turn it is among those that have a proposal, nil for none.
-func (s *lanes) next(own bool) *lane {
+// nextLane returns the next lane that has a proposal, or nil. It skips this node's lane unless own is set.
+func (s *lanes) nextLane(own bool) *lane {
 	for range s.all {
-		s.turn %= len(s.all)
-		if l := s.all[s.turn]; l.count > 0 && (own || s.turn > 0) {
+		s.cursor %= len(s.all)
+		if l := s.all[s.cursor]; l.count > 0 && (own || s.cursor > 0) {
 			return l
 		}
-		s.turn++
+		s.cursor++
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (s *lanes) next(own bool) *lane {
 // takeForwarded removes all forwarded proposals and returns them.
 func (s *lanes) takeForwarded() (taken []*Proposal) {
 	for _, l := range s.all[1:] {
-		taken = append(taken, l.drop(func(*Proposal) bool { return true })...)
+		taken = append(taken, l.removeIf(func(*Proposal) bool { return true })...)
 	}
 	s.all = s.all[:1]
 	return taken

@@ -16,8 +16,8 @@ type Clock struct {
 	last int64
 }
 
-// stamp returns the time in microseconds since 1970.
-func (c *Clock) stamp() int64 {
+// nextStamp returns the time for the next entry, in microseconds since 1970.
+func (c *Clock) nextStamp() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.now == nil {
@@ -37,7 +37,7 @@ type Entry struct {
 // encodeEntries encodes commands as one log entry. It halves a group that is too large, so only a
 // command that is too large alone fails. Entries are stamped in their order.
 func encodeEntries(clock *Clock, commands []command.Command) []Entry {
-	data, err := command.EncodeEntry(command.Entry{Time: clock.stamp(), Commands: commands})
+	data, err := command.EncodeEntry(command.Entry{Time: clock.nextStamp(), Commands: commands})
 	switch {
 	case err == nil:
 		return []Entry{{data: data, count: len(commands)}}

@@ -46,7 +46,7 @@ func TestEncodeEntriesSplits(t *testing.T) {
 
 func TestClockNeverRepeats(t *testing.T) {
 	c := Clock{last: time.Now().Add(time.Hour).UnixMicro()}
-	a, b := c.stamp(), c.stamp()
+	a, b := c.nextStamp(), c.nextStamp()
 	require.Greater(t, b, a)
 	require.Greater(t, a, time.Now().UnixMicro())
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// metrics count what is proposed at this node, and what it appends as leader.
+// metrics count the commands that are proposed at this node, and the entries that it appends as the leader.
 type metrics struct {
 	entryBytes   prometheus.Histogram
 	entryGroup   prometheus.Histogram
@@ -46,12 +46,12 @@ func (w *Writer) Collectors() []prometheus.Collector {
 	return []prometheus.Collector{m.entryBytes, m.entryGroup, m.proposals, m.forwardedOut, m.forwardedIn, m.checkedOut, m.NoSpace}
 }
 
-func (m *metrics) entry(e Entry) {
+func (m *metrics) observeEntry(e Entry) {
 	m.entryBytes.Observe(float64(len(e.data)))
 	m.entryGroup.Observe(float64(e.count))
 }
 
-func (m *metrics) proposed(r command.Result, err *command.Error) {
+func (m *metrics) countProposal(r command.Result, err *command.Error) {
 	m.proposals.WithLabelValues(outcomeLabel(r, err)).Inc()
 }
 

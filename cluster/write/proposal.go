@@ -8,23 +8,23 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Proposal is a pending command of a client of this node, or of another node, until it is answered
-// or given up. It is safe for concurrent use once it is in a Queue.
+// Proposal is a pending command, from a client of this node or from another node, until it has a result or
+// fails. It is safe for concurrent use once it is in a Queue.
 type Proposal struct {
 	issuer    string // account that the command is of, "" for the cluster
 	size      int
 	deadline  time.Time
-	checked   bool          // by check
+	checked   bool          // the leader has checked the command
 	forwarded bool          // another node's: its session and number came with it, and it is not sent again from here
-	added     time.Time     // to the queue, the last time; under the queue's mu
+	added     time.Time     // when it last entered the queue; guarded by Queue.mu
 	done      chan struct{} // closed when finished
 	onFinish  func(*Proposal)
 	stages    *stages // nil if the request is not traced
 
 	mu       sync.Mutex
 	cmd      command.Command
-	session  *Session // of an own command that was numbered
-	copies   int      // sent copies of which it is not known that they did nothing
+	session  *Session // nil until a command of this node has its sequence number
+	copies   int      // number of sent copies that may have taken effect
 	finished bool
 	result   command.Result
 	err      *command.Error
@@ -46,19 +46,19 @@ func newForwarded(ctx context.Context, c command.Command) *Proposal {
 	return p
 }
 
-// isLarge reports whether small commands need not wait behind this one.
+// isLarge reports whether the command is large enough to be queued apart from small ones.
 func (p *Proposal) isLarge() bool { return p.size >= largeBytes }
 
-// check calls check with the command, and returns its refusal, or nil if there is none. It must not
+// runCheck calls check with the command, and returns its refusal, or nil if there is none. It must not
 // be called after the proposal was added to a Queue.
-func (p *Proposal) check(check func(*command.Command) *command.Result) *command.Result {
+func (p *Proposal) runCheck(check func(*command.Command) *command.Result) *command.Result {
 	p.checked = true
 	return check(&p.cmd)
 }
 
-// prepare returns the copy of the command to send next. It takes a number from s if the command has
+// nextCopy returns the copy of the command to send next. It takes a number from s if the command has
 // none yet. It returns false if the proposal is finished.
-func (p *Proposal) prepare(s *Session) (command.Command, bool) {
+func (p *Proposal) nextCopy(s *Session) (command.Command, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.finished {
@@ -66,7 +66,7 @@ func (p *Proposal) prepare(s *Session) (command.Command, bool) {
 	}
 	if !p.forwarded {
 		if p.session == nil {
-			p.session, p.cmd.Session, p.cmd.Seq = s, s.id, s.begin()
+			p.session, p.cmd.Session, p.cmd.Seq = s, s.id, s.openNumber()
 		}
 		p.cmd.Lowest = p.session.lowestOpen()
 	}
@@ -74,24 +74,24 @@ func (p *Proposal) prepare(s *Session) (command.Command, bool) {
 	return p.cmd, true
 }
 
-// finish ends the proposal, the first time. The caller holds mu.
+// finish completes the proposal, unless it is complete already. The caller holds mu.
 func (p *Proposal) finish(r command.Result, err *command.Error) {
 	if p.finished {
 		return
 	}
 	p.finished, p.result, p.err = true, r, err
-	p.leave(err)
+	p.leaveStage(err)
 	p.cmd.Payload = nil
 	if p.session != nil {
-		p.session.end(p.cmd.Seq)
+		p.session.closeNumber(p.cmd.Seq)
 	}
 	p.onFinish(p)
 	close(p.done)
 }
 
-// answered handles the state machine's result for a copy. It returns true if the command must be
+// handleResult handles the state machine's result for a copy. It returns true if the command must be
 // sent again. If the state machine did not know the session, it returns that session as lost.
-func (p *Proposal) answered(r command.Result) (again bool, lost *Session) {
+func (p *Proposal) handleResult(r command.Result) (again bool, lost *Session) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.finished {
@@ -109,14 +109,14 @@ func (p *Proposal) answered(r command.Result) (again bool, lost *Session) {
 			p.finish(command.Result{}, command.Errorf(command.CodeUnknownOutcome, "the session was closed while an earlier copy of the command was on its way"))
 			return false, lost
 		}
-		p.session.end(p.cmd.Seq)
+		p.session.closeNumber(p.cmd.Seq)
 		p.session = nil
 		return true, lost
 	case command.CodeStaleSequence:
 		p.finish(command.Result{}, command.Errorf(command.CodeUnknownOutcome, "the command had been declared answered"))
 		return false, nil
 	}
-	if r.Index == 0 && p.copies > 1 { // the leader refuses what an earlier one may have appended
+	if r.Index == 0 && p.copies > 1 { // an earlier leader may have appended the refused command
 		p.finish(command.Result{}, command.Errorf(command.CodeUnknownOutcome, "an earlier copy of the command is on its way, and the leader refuses it: %s", r.Message))
 		return false, nil
 	}
@@ -124,9 +124,9 @@ func (p *Proposal) answered(r command.Result) (again bool, lost *Session) {
 	return false, nil
 }
 
-// bounced handles a copy that got no result; sure says that the copy did nothing. It returns true
-// if the command must be sent again.
-func (p *Proposal) bounced(sure bool, why *command.Error) bool {
+// handleFailure handles a sent copy that got no result. sure says that the copy had no effect. It returns
+// true if the command must be sent again.
+func (p *Proposal) handleFailure(sure bool, why *command.Error) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if sure {
@@ -135,7 +135,7 @@ func (p *Proposal) bounced(sure bool, why *command.Error) bool {
 	if p.finished {
 		return false
 	}
-	p.leave(why)
+	p.leaveStage(why)
 	final := p.forwarded || why.Code == command.CodeTooLarge
 	if why.Code == command.CodeQueueFull && p.copies == 0 {
 		final = true
@@ -151,8 +151,8 @@ func (p *Proposal) bounced(sure bool, why *command.Error) bool {
 	return false
 }
 
-// giveUp ends the proposal because its caller no longer waits. If it was never sent, why says what
-// it waited for.
+// giveUp fails the proposal because its caller has stopped waiting. If no copy may have taken effect, why is
+// the reported reason.
 func (p *Proposal) giveUp(why *command.Error, cause error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -169,7 +169,7 @@ func (p *Proposal) giveUp(why *command.Error, cause error) {
 	p.finish(command.Result{}, err)
 }
 
-// abandon ends the proposal because of why, which also ends all others that wait.
+// abandon fails the proposal with why, or with CodeUnknownOutcome if a sent copy may have taken effect.
 func (p *Proposal) abandon(why *command.Error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -186,7 +186,7 @@ func (p *Proposal) outcome() (command.Result, *command.Error) {
 	return p.result, p.err
 }
 
-func (p *Proposal) over() bool {
+func (p *Proposal) isFinished() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.finished

@@ -12,58 +12,58 @@ import (
 func TestProposalOutcomes(t *testing.T) {
 	notLeader, full := command.Errorf(command.CodeNotLeader, "no"), command.Errorf(command.CodeQueueFull, "full")
 	deadline := command.Errorf(command.CodeDeadline, "late")
-	send := func(p *Proposal, s *Session) { p.prepare(s) }
+	send := func(p *Proposal, s *Session) { p.nextCopy(s) }
 	cases := map[string]struct {
 		do   func(p *Proposal, s *Session) bool // what the last step returns
 		want command.Code                       // of the error, CodeOK for a result; ignored if the proposal continues
 		on   bool                               // it is to be sent again
 	}{
-		"answered":        {func(p *Proposal, s *Session) bool { send(p, s); a, _ := p.answered(command.Result{}); return a }, command.CodeOK, false},
+		"answered":        {func(p *Proposal, s *Session) bool { send(p, s); a, _ := p.handleResult(command.Result{}); return a }, command.CodeOK, false},
 		"never sent":      {func(p *Proposal, s *Session) bool { p.giveUp(deadline, nil); return false }, command.CodeDeadline, false},
 		"sent, no answer": {func(p *Proposal, s *Session) bool { send(p, s); p.giveUp(deadline, nil); return false }, command.CodeUnknownOutcome, false},
 		"surely not done, then late": {func(p *Proposal, s *Session) bool {
 			send(p, s)
-			p.bounced(true, notLeader)
+			p.handleFailure(true, notLeader)
 			p.giveUp(deadline, nil)
 			return false
 		}, command.CodeDeadline, false},
 		"unknown once, sure once": {func(p *Proposal, s *Session) bool {
 			send(p, s)
-			p.bounced(false, notLeader)
+			p.handleFailure(false, notLeader)
 			send(p, s)
-			p.bounced(true, notLeader)
+			p.handleFailure(true, notLeader)
 			p.giveUp(deadline, nil)
 			return false
 		}, command.CodeUnknownOutcome, false},
-		"leader's queue is full": {func(p *Proposal, s *Session) bool { send(p, s); return p.bounced(true, full) }, command.CodeQueueFull, false},
+		"leader's queue is full": {func(p *Proposal, s *Session) bool { send(p, s); return p.handleFailure(true, full) }, command.CodeQueueFull, false},
 		"full, but sent before": {func(p *Proposal, s *Session) bool {
 			send(p, s)
-			p.bounced(false, notLeader)
+			p.handleFailure(false, notLeader)
 			send(p, s)
-			return p.bounced(true, full)
+			return p.handleFailure(true, full)
 		}, 0, true},
-		"not leader": {func(p *Proposal, s *Session) bool { send(p, s); return p.bounced(true, notLeader) }, 0, true},
+		"not leader": {func(p *Proposal, s *Session) bool { send(p, s); return p.handleFailure(true, notLeader) }, 0, true},
 		"session unknown, first copy": {func(p *Proposal, s *Session) bool {
 			send(p, s)
-			a, _ := p.answered(command.Result{Code: command.CodeSessionUnknown})
+			a, _ := p.handleResult(command.Result{Code: command.CodeSessionUnknown})
 			return a
 		}, 0, true},
 		"session unknown, sent twice": {func(p *Proposal, s *Session) bool {
 			send(p, s)
-			p.bounced(false, notLeader)
+			p.handleFailure(false, notLeader)
 			send(p, s)
-			a, _ := p.answered(command.Result{Code: command.CodeSessionUnknown})
+			a, _ := p.handleResult(command.Result{Code: command.CodeSessionUnknown})
 			return a
 		}, command.CodeUnknownOutcome, false},
 		"too large": {func(p *Proposal, s *Session) bool {
 			send(p, s)
-			return p.bounced(true, command.Errorf(command.CodeTooLarge, "big"))
+			return p.handleFailure(true, command.Errorf(command.CodeTooLarge, "big"))
 		}, command.CodeTooLarge, false},
-		"forwarded, leadership lost": {func(p *Proposal, s *Session) bool { send(p, s); return p.bounced(false, notLeader) }, command.CodeUnknownOutcome, false},
-		"forwarded, not leader":      {func(p *Proposal, s *Session) bool { send(p, s); return p.bounced(true, notLeader) }, command.CodeNotLeader, false},
+		"forwarded, leadership lost": {func(p *Proposal, s *Session) bool { send(p, s); return p.handleFailure(false, notLeader) }, command.CodeUnknownOutcome, false},
+		"forwarded, not leader":      {func(p *Proposal, s *Session) bool { send(p, s); return p.handleFailure(true, notLeader) }, command.CodeNotLeader, false},
 		"forwarded, session unknown": {func(p *Proposal, s *Session) bool {
 			send(p, s)
-			a, _ := p.answered(command.Result{Code: command.CodeSessionUnknown})
+			a, _ := p.handleResult(command.Result{Code: command.CodeSessionUnknown})
 			return a
 		}, command.CodeOK, false},
 	}
@@ -78,7 +78,7 @@ func TestProposalOutcomes(t *testing.T) {
 			}
 			p := propose(t, q, 10)
 			require.Equal(t, c.on, c.do(p, s))
-			require.Equal(t, c.on, !p.over())
+			require.Equal(t, c.on, !p.isFinished())
 			if c.on {
 				return
 			}
@@ -103,17 +103,17 @@ func TestProposalChangesSession(t *testing.T) {
 	second, err := newSession()
 	require.NoError(t, err)
 	p := ownProposal(t, q, 1)
-	c, ok := p.prepare(first)
+	c, ok := p.nextCopy(first)
 	require.True(t, ok)
 	require.Equal(t, first.id, c.Session)
-	again, lost := p.answered(command.Result{Code: command.CodeSessionUnknown})
+	again, lost := p.handleResult(command.Result{Code: command.CodeSessionUnknown})
 	require.True(t, again)
 	require.Same(t, first, lost)
-	c, ok = p.prepare(second)
+	c, ok = p.nextCopy(second)
 	require.True(t, ok)
 	require.Equal(t, second.id, c.Session)
-	p.bounced(false, command.Errorf(command.CodeNotLeader, "lost"))
-	c, ok = p.prepare(first)
+	p.handleFailure(false, command.Errorf(command.CodeNotLeader, "lost"))
+	c, ok = p.nextCopy(first)
 	require.True(t, ok)
 	require.Equal(t, second.id, c.Session, "a copy under the second session may have been done")
 }

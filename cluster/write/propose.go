@@ -8,13 +8,13 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Propose brings a command into the log from any node, and returns its result once the leader has
-// applied it. A command that the domain refuses is a Result whose code is not CodeOK, not an error.
-// An error is always a *command.Error. Without a deadline in ctx, Propose waits for Config.ProposeTimeout.
-// The payload must not change until Propose returns.
+// Propose appends a command to the log from any node, and returns its result once the leader has applied it.
+// A command that the catalogue refuses is a Result whose code is not CodeOK, not an error. An error is always
+// a *command.Error. Without a deadline in ctx, Propose waits for Config.ProposeTimeout. The payload must not
+// change until Propose returns.
 func (w *Writer) Propose(ctx context.Context, t command.Type, issuer string, payload []byte) (command.Result, error) {
 	r, err := w.propose(ctx, t, issuer, payload)
-	w.Metrics.proposed(r, err)
+	w.Metrics.countProposal(r, err)
 	if err != nil {
 		return command.Result{}, err
 	}
@@ -38,26 +38,25 @@ func (w *Writer) propose(ctx context.Context, t command.Type, issuer string, pay
 	if err := w.watch.Unable(); err != nil {
 		return command.Result{}, err
 	}
-	if s := w.session.Load(); s != nil && s.full() {
+	if s := w.session.Load(); s != nil && s.isFull() {
 		return command.Result{}, command.Errorf(command.CodeQueueFull, "an old command is unanswered")
 	}
 	ctx, cancel := w.Bounded(ctx)
 	defer cancel()
 	p := newProposal(ctx, command.Command{Type: t, Issuer: issuer, Payload: payload})
-	p.trace(ctx, w.Config.Tracer)
+	p.startTrace(ctx, w.Config.Tracer)
 	if r := w.checkEarly(p); r != nil {
 		return *r, nil
 	}
 	if err := w.Queue.add(p); err != nil {
 		return command.Result{}, err
 	}
-	w.await(ctx, p)
+	w.awaitProposal(ctx, p)
 	return p.outcome()
 }
 
-// await returns when p is finished: by an answer, the loss of the quorum, or the end of ctx or of
-// the node.
-func (w *Writer) await(ctx context.Context, p *Proposal) {
+// awaitProposal returns when p has finished. It fails p if the quorum is lost, or if ctx or the node ends.
+func (w *Writer) awaitProposal(ctx context.Context, p *Proposal) {
 	select {
 	case <-p.done:
 	case <-w.watch.Enough().Done():
@@ -92,7 +91,7 @@ func (w *Writer) whyWaiting() *command.Error {
 	}
 }
 
-// sendDirect brings one command of the cluster itself to the leader, past the queue.
+// sendDirect sends one command of the cluster itself to the leader, bypassing the queue.
 func (w *Writer) sendDirect(ctx context.Context, v core.View, cmd command.Command) (command.Result, *command.Error) {
 	if v.Leading {
 		return w.ApplyDirect(cmd)
@@ -107,7 +106,7 @@ func (w *Writer) sendDirect(ctx context.Context, v core.View, cmd command.Comman
 // ApplyDirect appends one command as an entry of its own and waits for its result. It ends if this
 // node loses the leadership.
 func (w *Writer) ApplyDirect(cmd command.Command) (command.Result, *command.Error) {
-	if r := w.check(&cmd); r != nil {
+	if r := w.checkCommand(&cmd); r != nil {
 		return *r, nil
 	}
 	e := encodeEntries(&w.clock, []command.Command{cmd})[0]

@@ -26,12 +26,12 @@ type Queue struct {
 
 	maxCommands int
 	wake        chan struct{} // holds a token when something was added
-	filled      chan struct{} // holds a token when what waits has become worth an entry
+	filled      chan struct{} // holds a token when the queued proposals are worth an entry
 
 	mu           sync.Mutex
 	small, large lanes
 	tookSmall    bool // the last group was of small proposals
-	count        int  // of what waits
+	count        int  // of the queued proposals
 	bytes        int
 }
 
@@ -68,16 +68,16 @@ func (q *Queue) add(p *Proposal) *command.Error {
 		return err
 	}
 	q.Admission.Accept(p.issuer, p.size, p.forwarded)
-	p.onFinish = q.release
-	l := q.lanesOf(p).of(p)
+	p.onFinish = q.releaseProposal
+	l := q.lanesOf(p).laneOf(p)
 	if l.count > 2*q.maxCommands { // given up while nothing could be sent
-		for _, gone := range l.drop((*Proposal).over) {
-			q.waits(gone, -1)
+		for _, gone := range l.removeIf((*Proposal).isFinished) {
+			q.adjustTotals(gone, -1)
 		}
 	}
-	enter(queued, p)
+	enterStage(queued, p)
 	l.add(p)
-	q.waits(p, 1)
+	q.adjustTotals(p, 1)
 	signal(q.wake)
 	if q.isWorth() {
 		signal(q.filled)
@@ -85,8 +85,8 @@ func (q *Queue) add(p *Proposal) *command.Error {
 	return nil
 }
 
-// measure tells Admission that a group was answered, and how long its oldest proposal has waited.
-func (q *Queue) measure(ps []*Proposal) {
+// recordResponseTime reports to Admission how long the oldest proposal of a finished group has waited.
+func (q *Queue) recordResponseTime(ps []*Proposal) {
 	if len(ps) == 0 {
 		return
 	}
@@ -110,7 +110,7 @@ func (q *Queue) lanesOf(p *Proposal) *lanes {
 	return &q.small
 }
 
-func (q *Queue) waits(p *Proposal, times int) {
+func (q *Queue) adjustTotals(p *Proposal, times int) {
 	q.count += times
 	q.bytes += times * p.size
 }
@@ -125,20 +125,20 @@ func (q *Queue) worthEntry() bool {
 	return q.isWorth()
 }
 
-func (q *Queue) release(p *Proposal) { q.Admission.Finish(p.issuer, p.size, p.forwarded) }
+func (q *Queue) releaseProposal(p *Proposal) { q.Admission.Finish(p.issuer, p.size, p.forwarded) }
 
-// again puts proposals of this node back to the front.
-func (q *Queue) again(ps []*Proposal) {
+// requeue puts proposals of this node back to the front.
+func (q *Queue) requeue(ps []*Proposal) {
 	if len(ps) == 0 {
 		return
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	enter(queued, ps...)
+	enterStage(queued, ps...)
 	for _, p := range slices.Backward(ps) {
-		q.lanesOf(p).own().putBack(p)
-		p.added = time.Now() // the time until now is not the queue's
-		q.waits(p, 1)
+		q.lanesOf(p).ownLane().putBack(p)
+		p.added = time.Now() // the failed attempt does not count as time in the queue
+		q.adjustTotals(p, 1)
 	}
 	signal(q.wake)
 }
@@ -151,27 +151,27 @@ func signal(c chan struct{}) {
 	}
 }
 
-// take removes the next proposals and returns them: at most count, and at most size bytes unless the first
+// takeGroup removes the next proposals and returns them: at most count, and at most size bytes unless the first
 // alone is larger. If own is false, this node's own proposals stay, and if large is false, large ones do.
 //
-// They are either all small or all large, in turn where both wait. So a small proposal waits for few large ones,
-// however many there are, and the large ones get on too. After small ones, a group of large ones is no larger than is
+// They are either all small or all large, and the two kinds alternate. So a small proposal waits for few large ones,
+// however many there are, and large ones do not starve. After small ones, a group of large ones is no larger than is
 // worth an entry, because the next small ones wait for it.
-func (q *Queue) take(count, size int, own, large bool) (taken []*Proposal) {
+func (q *Queue) takeGroup(count, size int, own, large bool) (taken []*Proposal) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.tookSmall && large {
-		taken = q.large.take(count, min(size, worthBytes), own)
+		taken = q.large.takeGroup(count, min(size, worthBytes), own)
 	}
 	if len(taken) == 0 {
-		taken = q.small.take(count, size, own)
+		taken = q.small.takeGroup(count, size, own)
 	}
 	if len(taken) == 0 && large {
-		taken = q.large.take(count, size, own)
+		taken = q.large.takeGroup(count, size, own)
 	}
 	q.tookSmall = len(taken) > 0 && !taken[0].isLarge()
 	for _, p := range taken {
-		q.waits(p, -1)
+		q.adjustTotals(p, -1)
 	}
 	return taken
 }
@@ -182,7 +182,7 @@ func (q *Queue) takeForwarded() (taken []*Proposal) {
 	defer q.mu.Unlock()
 	taken = append(q.small.takeForwarded(), q.large.takeForwarded()...)
 	for _, p := range taken {
-		q.waits(p, -1)
+		q.adjustTotals(p, -1)
 	}
 	return taken
 }

@@ -38,13 +38,13 @@ func TestNodesTakeTurns(t *testing.T) {
 	}
 	got := map[string]int{}
 	for range 9 {
-		for _, p := range q.take(2, 1<<20, true, true) {
+		for _, p := range q.takeGroup(2, 1<<20, true, true) {
 			got[from[p]]++
 		}
 	}
 	require.Equal(t, map[string]int{"own": 6, "one": 6, "two": 6}, got)
 	require.Len(t, q.small.all, 1, "lanes of nodes that have nothing waiting")
-	require.Len(t, q.take(100, 1<<20, true, true), 24)
+	require.Len(t, q.takeGroup(100, 1<<20, true, true), 24)
 	require.Zero(t, q.count+q.bytes)
 }
 
@@ -60,25 +60,25 @@ func TestAccountsTakeTurns(t *testing.T) {
 		add("flood")
 	}
 	first, second := add("other"), add("other")
-	require.Subset(t, q.take(4, 1<<20, true, true), []*Proposal{first, second})
-	q.again([]*Proposal{first, second})
-	require.Subset(t, q.take(4, 1<<20, true, true), []*Proposal{first, second})
-	require.Len(t, q.take(1000, 1<<20, true, true), 496)
-	require.Empty(t, q.small.own().accounts)
+	require.Subset(t, q.takeGroup(4, 1<<20, true, true), []*Proposal{first, second})
+	q.requeue([]*Proposal{first, second})
+	require.Subset(t, q.takeGroup(4, 1<<20, true, true), []*Proposal{first, second})
+	require.Len(t, q.takeGroup(1000, 1<<20, true, true), 496)
+	require.Empty(t, q.small.ownLane().accounts)
 }
 
 // Small proposals do not wait behind the large ones that came before, and do not keep those waiting.
 func TestSmallAndLargeTakeTurns(t *testing.T) {
 	q := newQueue(1000, 1<<30)
 	large := []*Proposal{ownProposal(t, q, largeBytes), ownProposal(t, q, largeBytes), ownProposal(t, q, largeBytes)}
-	require.Equal(t, large[:1], q.take(1, 1<<20, true, true))
+	require.Equal(t, large[:1], q.takeGroup(1, 1<<20, true, true))
 	small := []*Proposal{ownProposal(t, q, 10), ownProposal(t, q, 10), ownProposal(t, q, 10)}
-	require.Equal(t, small[:2], q.take(2, 1<<20, true, true))
-	require.Equal(t, large[1:2], q.take(1, 1<<20, true, true))
-	require.Equal(t, small[2:], q.take(10, 1<<20, true, true))
-	require.Empty(t, q.take(10, 1<<20, true, false))
-	require.Equal(t, large[2:], q.take(10, 1<<20, true, true))
-	require.Empty(t, q.take(10, 1<<20, true, true))
+	require.Equal(t, small[:2], q.takeGroup(2, 1<<20, true, true))
+	require.Equal(t, large[1:2], q.takeGroup(1, 1<<20, true, true))
+	require.Equal(t, small[2:], q.takeGroup(10, 1<<20, true, true))
+	require.Empty(t, q.takeGroup(10, 1<<20, true, false))
+	require.Equal(t, large[2:], q.takeGroup(10, 1<<20, true, true))
+	require.Empty(t, q.takeGroup(10, 1<<20, true, true))
 	require.Zero(t, q.count+q.bytes)
 }
 
@@ -88,11 +88,11 @@ func TestLargeGroupsShrinkBesideSmallProposals(t *testing.T) {
 	for range 10 {
 		ownProposal(t, q, worthBytes/2+1)
 	}
-	require.Len(t, q.take(10, 4*worthBytes, true, true), 7)
+	require.Len(t, q.takeGroup(10, 4*worthBytes, true, true), 7)
 	ownProposal(t, q, 10)
-	require.Len(t, q.take(10, 4*worthBytes, true, true), 1)
-	require.Len(t, q.take(10, 4*worthBytes, true, true), 1)
-	require.Len(t, q.take(10, 4*worthBytes, true, true), 2)
+	require.Len(t, q.takeGroup(10, 4*worthBytes, true, true), 1)
+	require.Len(t, q.takeGroup(10, 4*worthBytes, true, true), 1)
+	require.Len(t, q.takeGroup(10, 4*worthBytes, true, true), 2)
 }
 
 // A finished proposal is no longer pending.
@@ -115,9 +115,9 @@ func TestFinishedProposalsAreNotPending(t *testing.T) {
 func TestRefusalsAreNoAnswers(t *testing.T) {
 	q := newQueue(10000, 1<<30)
 	soon := &Proposal{added: time.Now().Add(-time.Millisecond)}
-	q.measure(withResult([]*Proposal{soon}, []Outcome{{err: command.Errorf(command.CodeQueueFull, "full")}}))
+	q.recordResponseTime(withResult([]*Proposal{soon}, []Outcome{{err: command.Errorf(command.CodeQueueFull, "full")}}))
 	require.Zero(t, q.Admission.Measured().Fastest)
-	q.measure(withResult([]*Proposal{soon}, []Outcome{{}}))
+	q.recordResponseTime(withResult([]*Proposal{soon}, []Outcome{{}}))
 	require.NotZero(t, q.Admission.Measured().Fastest)
 }
 
@@ -132,9 +132,9 @@ func TestQueueLimitsAndTurns(t *testing.T) {
 	require.Nil(t, q.add(forwarded))
 	require.Equal(t, command.CodeQueueFull, q.add(late).Code)
 
-	require.Equal(t, []*Proposal{big, forwarded, own[0], own[1]}, q.take(10, 1<<20, true, true))
-	q.again(own)
-	require.Empty(t, q.take(10, 1<<20, false, true), "own ones are not to be taken")
-	require.Equal(t, own[:1], q.take(10, own[0].size+1, true, true), "the second does not fit")
-	require.Equal(t, own[1:], q.take(1, 0, true, true), "one alone always fits")
+	require.Equal(t, []*Proposal{big, forwarded, own[0], own[1]}, q.takeGroup(10, 1<<20, true, true))
+	q.requeue(own)
+	require.Empty(t, q.takeGroup(10, 1<<20, false, true), "own ones are not to be taken")
+	require.Equal(t, own[:1], q.takeGroup(10, own[0].size+1, true, true), "the second does not fit")
+	require.Equal(t, own[1:], q.takeGroup(1, 0, true, true), "one alone always fits")
 }

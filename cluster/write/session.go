@@ -7,12 +7,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// maxOpen is the maximum distance by which sequence numbers may run ahead of the oldest unanswered
+// maxOpen is the maximum distance by which sequence numbers may run ahead of the oldest pending
 // command. The state machine keeps fewer results (maxKept in package fsm). If a command is sent again
 // after its result was dropped, the client learns that the outcome is unknown.
 const maxOpen = 1 << 16
 
-// Session numbers the commands of this node and knows which are unanswered. It is safe for
+// Session numbers the commands of this node and knows which are pending. It is safe for
 // concurrent use.
 type Session struct {
 	// id names the session to the state machine. It never changes.
@@ -20,8 +20,8 @@ type Session struct {
 
 	mu     sync.Mutex
 	next   uint64          // the number of the next command
-	lowest uint64          // the smallest number that is unanswered, or next
-	ended  map[uint64]bool // numbers above lowest that are answered
+	lowest uint64          // the smallest number that is pending, or next
+	ended  map[uint64]bool // finished numbers above lowest
 }
 
 // newSession returns a session with a random id. The state machine does not know it yet.
@@ -31,8 +31,8 @@ func newSession() (*Session, error) {
 	return s, err
 }
 
-// begin numbers a command; the number is unanswered until end.
-func (s *Session) begin() uint64 {
+// openNumber returns the sequence number for a new command. The number is pending until closeNumber.
+func (s *Session) openNumber() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	seq := s.next
@@ -40,9 +40,9 @@ func (s *Session) begin() uint64 {
 	return seq
 }
 
-// end declares a command answered, or given up: the state machine may forget its result and refuses
-// later copies.
-func (s *Session) end(seq uint64) {
+// closeNumber marks a command as finished or abandoned. The state machine may then forget its result, and
+// refuses later copies.
+func (s *Session) closeNumber(seq uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if seq < s.lowest || seq >= s.next {
@@ -61,8 +61,8 @@ func (s *Session) lowestOpen() uint64 {
 	return s.lowest
 }
 
-// full reports whether no further command may be numbered until the oldest one is answered.
-func (s *Session) full() bool {
+// isFull reports whether new commands must wait until the oldest pending one has finished.
+func (s *Session) isFull() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.next-s.lowest >= maxOpen

@@ -16,7 +16,7 @@ func (w *Writer) keepSession() {
 	for {
 		v := w.Leadership.Get()
 		if w.session.Load() == nil && (v.Ready || (!v.Leading && v.LeaderAddr != "")) {
-			s, err := w.register(v)
+			s, err := w.registerSession(v)
 			if err == nil {
 				w.session.Store(s)
 				w.Leadership.WakeAll()
@@ -36,9 +36,9 @@ func (w *Writer) keepSession() {
 	}
 }
 
-// register opens a session. Each attempt uses a new id: if a copy of an earlier attempt is applied
+// registerSession opens a session. Each attempt uses a new id: if a copy of an earlier attempt is applied
 // late, it closes the session in use, which commands notice, instead of emptying it.
-func (w *Writer) register(v core.View) (*Session, error) {
+func (w *Writer) registerSession(v core.View) (*Session, error) {
 	s, err := newSession()
 	if err != nil {
 		return nil, err

@@ -16,12 +16,12 @@ func TestSessionAgainstModel(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 20000 {
 		if len(open) < 50 && r.IntN(2) == 0 {
-			require.Equal(t, next, s.begin())
+			require.Equal(t, next, s.openNumber())
 			open[next] = true
 			next++
 		} else {
 			seq := r.Uint64N(next + 2) // also ones that are answered already, and ones never begun
-			s.end(seq)
+			s.closeNumber(seq)
 			delete(open, seq)
 		}
 		want := next
@@ -36,14 +36,14 @@ func TestSessionAgainstModel(t *testing.T) {
 func TestSessionIsFull(t *testing.T) {
 	s, err := newSession()
 	require.NoError(t, err)
-	first := s.begin()
+	first := s.openNumber()
 	for range maxOpen - 2 {
-		s.end(s.begin())
+		s.closeNumber(s.openNumber())
 	}
-	require.False(t, s.full())
-	s.end(s.begin())
-	require.True(t, s.full())
-	s.end(first)
-	require.False(t, s.full())
+	require.False(t, s.isFull())
+	s.closeNumber(s.openNumber())
+	require.True(t, s.isFull())
+	s.closeNumber(first)
+	require.False(t, s.isFull())
 	require.Empty(t, s.ended)
 }

@@ -16,22 +16,22 @@ type Stage string
 
 // The stages of a command. One that is sent again passes through some of them again.
 const (
-	queued     Stage = "queue"   // its turn in the queue
-	forwarded  Stage = "forward" // the answer of the leader
-	committing Stage = "commit"  // a majority that has its entry in the log
-	applying   Stage = "apply"   // the state machine
+	queued     Stage = "queue"   // waiting in the queue
+	forwarded  Stage = "forward" // waiting for the leader's response
+	committing Stage = "commit"  // waiting until a majority has stored the entry
+	applying   Stage = "apply"   // waiting for the state machine
 )
 
-// stages records what one command waits for, each stage as a span.
+// stages records each stage of one command as a span.
 type stages struct {
 	tracer trace.Tracer
 	parent trace.SpanContext
 	span   trace.Span // of the present stage, nil between two; under the proposal's mu
 }
 
-// trace lets the proposal record its stages below the span in ctx, if there is one that is sampled.
+// startTrace lets the proposal record its stages below the span in ctx, if there is one that is sampled.
 // tracer is nil on nodes that trace nothing. Call trace before the proposal is added to a Queue.
-func (p *Proposal) trace(ctx context.Context, tracer trace.Tracer) {
+func (p *Proposal) startTrace(ctx context.Context, tracer trace.Tracer) {
 	if tracer == nil {
 		return
 	}
@@ -40,30 +40,30 @@ func (p *Proposal) trace(ctx context.Context, tracer trace.Tracer) {
 	}
 }
 
-// traced reports whether any of the proposals records its stages.
-func traced(ps []*Proposal) bool {
+// anyTraced reports whether any of the proposals records its stages.
+func anyTraced(ps []*Proposal) bool {
 	return slices.ContainsFunc(ps, func(p *Proposal) bool { return p.stages != nil })
 }
 
-// enter begins the next stage of all proposals that record theirs.
-func enter(next Stage, ps ...*Proposal) {
+// enterStage begins the next stage of all proposals that record theirs.
+func enterStage(next Stage, ps ...*Proposal) {
 	for _, p := range ps {
 		if p.stages != nil {
-			p.enter(next, time.Now())
+			p.enterStage(next, time.Now())
 		}
 	}
 }
 
-// applied tells a proposal when the state machine began with its entry, zero if that is not known.
-// Call it before answered.
-func (p *Proposal) applied(begun time.Time) {
+// enterApplyStage begins the stage applying at the time when apply began, unless that time is zero. Call it
+// before handleResult.
+func (p *Proposal) enterApplyStage(begun time.Time) {
 	if p.stages != nil && !begun.IsZero() {
-		p.enter(applying, begun)
+		p.enterStage(applying, begun)
 	}
 }
 
-// enter ends the present stage and begins the next one.
-func (p *Proposal) enter(next Stage, at time.Time) {
+// enterStage ends the present stage and begins the next one.
+func (p *Proposal) enterStage(next Stage, at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.finished {
@@ -74,8 +74,8 @@ func (p *Proposal) enter(next Stage, at time.Time) {
 	_, s.span = s.tracer.Start(trace.ContextWithSpanContext(context.Background(), s.parent), string(next), trace.WithTimestamp(at))
 }
 
-// leave ends the present stage; err is why it failed, nil if it did not. The caller holds mu.
-func (p *Proposal) leave(err *command.Error) {
+// leaveStage ends the present stage; err is why it failed, nil if it did not. The caller holds mu.
+func (p *Proposal) leaveStage(err *command.Error) {
 	if p.stages != nil {
 		p.stages.end(time.Now(), err)
 	}

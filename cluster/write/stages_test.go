@@ -25,26 +25,26 @@ func TestStages(t *testing.T) {
 	s, err := newSession()
 	require.NoError(t, err)
 	p, plain := newProposal(t.Context(), command.Command{}), newProposal(t.Context(), command.Command{})
-	p.trace(withTraceparent(t.Context(), caller), tracer)
-	plain.trace(t.Context(), tracer)
+	p.startTrace(withTraceparent(t.Context(), caller), tracer)
+	plain.startTrace(t.Context(), tracer)
 	require.Nil(t, q.add(p))
 	require.Nil(t, q.add(plain))
 	send := func(to Stage) []*Proposal {
-		ps, _ := prepare(q.take(2, 1<<20, true, true), s)
-		enter(to, ps...)
+		ps, _ := prepareGroup(q.takeGroup(2, 1<<20, true, true), s)
+		enterStage(to, ps...)
 		return ps
 	}
 	ps := send(forwarded)
 	parents := traceparents(ps)
 	require.Len(t, parents, 2)
 	require.Empty(t, parents[1])
-	require.True(t, p.bounced(true, command.Errorf(command.CodeNotLeader, "no")))
-	q.again([]*Proposal{p})
+	require.True(t, p.handleFailure(true, command.Errorf(command.CodeNotLeader, "no")))
+	q.requeue([]*Proposal{p})
 	send(committing)
 	begun := time.Now()
-	p.applied(begun)
-	p.answered(command.Result{})
-	p.applied(begun) // late
+	p.enterApplyStage(begun)
+	p.handleResult(command.Result{})
+	p.enterApplyStage(begun) // late
 	require.Nil(t, traceparents([]*Proposal{plain}))
 
 	var names []string
@@ -58,7 +58,7 @@ func TestStages(t *testing.T) {
 	require.True(t, begun.Equal(recorder.Ended()[4].StartTime()))
 
 	remote := newForwarded(t.Context(), command.Command{})
-	remote.trace(withTraceparent(t.Context(), parents[0]), tracer)
+	remote.startTrace(withTraceparent(t.Context(), parents[0]), tracer)
 	require.Equal(t, recorder.Ended()[1].SpanContext().SpanID(), remote.stages.parent.SpanID())
 }
 
@@ -68,12 +68,12 @@ func TestUntracedStagesAllocateNothing(t *testing.T) {
 	p := newProposal(t.Context(), command.Command{})
 	ctx, ps := context.Background(), []*Proposal{p}
 	require.Zero(t, testing.AllocsPerRun(100, func() {
-		p.trace(ctx, nil)
-		p.trace(ctx, tracer)
-		enter(queued, p)
-		enter(committing, ps...)
-		p.applied(time.Time{})
-		if traceparents(ps) != nil || traced(ps) {
+		p.startTrace(ctx, nil)
+		p.startTrace(ctx, tracer)
+		enterStage(queued, p)
+		enterStage(committing, ps...)
+		p.enterApplyStage(time.Time{})
+		if traceparents(ps) != nil || anyTraced(ps) {
 			t.Fail()
 		}
 	}))

@@ -11,13 +11,13 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// traceparent is the name of the W3C Trace Context header, and of what takes its place in a call.
+// traceparent is the name of the W3C Trace Context header, whose values MethodTraced carries.
 const traceparent = "traceparent"
 
-// traceparents returns for each proposal what names its present stage to another node, empty if it
-// records none. It returns nil if all are empty.
+// traceparents returns the traceparent of each proposal's current stage, or "" for a proposal that is not
+// traced. It returns nil if none is traced.
 func traceparents(ps []*Proposal) []string {
-	if !traced(ps) {
+	if !anyTraced(ps) {
 		return nil
 	}
 	all := make([]string, len(ps))
@@ -54,17 +54,16 @@ func encodeTraced(parents []string, commands []byte) []byte {
 	return append(b, commands...)
 }
 
-// decodeTraced returns the commands in the body of such a call with their traceparents, or an error
-// if it is malformed.
+// decodeTraced decodes the result of encodeTraced, or returns an error if it is malformed.
 func decodeTraced(b []byte) (commands []command.Command, parents []string, err error) {
-	count, b, err := wireCount(b)
+	count, b, err := parseCount(b)
 	if err != nil {
 		return nil, nil, err
 	}
 	parents = make([]string, count)
 	for i := range parents {
 		var length int
-		if length, b, err = wireCount(b); err != nil || length > len(b) {
+		if length, b, err = parseCount(b); err != nil || length > len(b) {
 			return nil, nil, core.ErrWire
 		}
 		parents[i], b = string(b[:length]), b[length:]

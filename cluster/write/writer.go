@@ -9,22 +9,24 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Writer is safe for concurrent use.
+// Writer proposes commands, and appends them to the log while this node is the leader. It is safe for
+// concurrent use.
 type Writer struct {
 	*core.Core
 	Queue   *Queue
 	Metrics *metrics
-	// MayDate, if set before Start, returns why a leader must refuse commands because the time is in doubt.
+	// MayDate, if set before Start, returns an error while the leader must refuse commands because the time
+	// is uncertain.
 	MayDate func() *command.Error
 
 	watch       *watch.Watcher
 	clock       Clock
 	timeKnown   func() bool
 	session     atomic.Pointer[Session] // nil until one is registered
-	unfitLogged atomic.Int64            // second in which a refusal of the gate was last logged
+	unfitLogged atomic.Int64            // second in which a refusal by Config.Check was last logged
 }
 
-// New returns a Writer that Start starts. It stamps entries with Config.Now.
+// New returns a Writer, which works only after Start. It stamps entries with Config.Now.
 func New(c *core.Core, w *watch.Watcher) *Writer {
 	return NewWithClock(c, w, c.Config.Now, func() bool { return true })
 }
@@ -38,8 +40,8 @@ func NewWithClock(c *core.Core, w *watch.Watcher, now func() time.Time, known fu
 	}
 }
 
-// Start begins to send what is proposed.
+// Start begins to send the proposed commands.
 func (w *Writer) Start() {
 	w.Tasks.Go(w.keepSession)
-	w.Tasks.Go(w.dispatch)
+	w.Tasks.Go(w.dispatchGroups)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Network is a transport.Hook that the nodes of one test share. Links are directed by who dials:
-// both connections that a dialled to b and the other way round are affected by what is set for the
+// both connections that a dialled to b and the other way round are affected by the fault that is set for the
 // pair.
 type Network struct {
 	mu    sync.Mutex
@@ -23,7 +23,7 @@ type Network struct {
 type Fault struct {
 	// Cut refuses connections and closes those that exist.
 	Cut bool
-	// Drop swallows what is sent, silently; the link is closed when it heals, since bytes are
+	// Drop discards the sent bytes, silently; the link is closed when it heals, since bytes are
 	// missing.
 	Drop bool
 	// Delay holds back every write.
@@ -40,14 +40,14 @@ func New() *Network {
 	return &Network{names: map[string]string{}, links: map[[2]string]*link{}}
 }
 
-// Name tells which node is reached at an address.
+// Name records which node is reached at an address.
 func (n *Network) Name(address, name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.names[address] = name
 }
 
-// Set puts a fault on what from sends to to, on connections dialled by either of them.
+// Set injects a fault into the traffic from one node to another, on connections dialled by either of them.
 func (n *Network) Set(from, to string, f Fault) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -68,7 +68,7 @@ func (n *Network) Cut(a, b string) {
 	n.Set(b, a, Fault{Cut: true})
 }
 
-// Heal ends what was set between two nodes, in both directions.
+// Heal removes the faults between two nodes, in both directions.
 func (n *Network) Heal(a, b string) {
 	n.Set(a, b, Fault{})
 	n.Set(b, a, Fault{})

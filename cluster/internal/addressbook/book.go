@@ -1,7 +1,7 @@
 // Package addressbook records where the other members of a cluster are, and how far away.
 //
 // The membership lists one address for each member, but only a leader can correct it. So the book
-// keeps another address for a member that does not answer at the listed one. It makes no calls itself.
+// keeps another address for a member that does not respond at the listed one. It makes no calls itself.
 package addressbook
 
 import (
@@ -96,7 +96,7 @@ func (b *Book) Works(id, listed string) bool {
 	return b.entryLocked(id, listed).state == working
 }
 
-// Worked records that a member has answered at an address. The listed address always wins. Another
+// Worked records that a member has responded at an address. The listed address always wins. Another
 // one counts only if it is in use already; see Found.
 func (b *Book) Worked(id, listed, address string) {
 	b.mu.Lock()
@@ -110,7 +110,7 @@ func (b *Book) Worked(id, listed, address string) {
 	}
 }
 
-// Failed records that a member did not answer at an address. After a failed dial, the listed address
+// Failed records that a member did not respond at an address. After a failed dial, the listed address
 // is used again. A failed call keeps the address, because the member may only be slow.
 func (b *Book) Failed(id, listed, address string, dial bool) {
 	b.mu.Lock()
@@ -143,7 +143,8 @@ func (b *Book) Found(id, listed, address string) (changed bool) {
 	return changed
 }
 
-// Told records that a peer reports a member at an address. That only makes the address worth asking.
+// Told records that a peer reports a member at an address. The address is only a hint until Found confirms
+// it.
 func (b *Book) Told(id, listed, address string) {
 	if listed == "" || address == "" {
 		return
@@ -171,7 +172,7 @@ func (b *Book) Hints(id, listed string) (addresses []string) {
 	return addresses
 }
 
-// News receives a value when a search may help: a member has stopped answering, a peer has reported
+// News receives a value when a search may help: a member has stopped responding, a peer has reported
 // a new address, or another cluster has appeared.
 func (b *Book) News() <-chan struct{} { return b.news }
 

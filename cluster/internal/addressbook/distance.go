@@ -20,8 +20,8 @@ type samples struct {
 	at     time.Time
 }
 
-// shortest returns 0 without measurements. A stall only ever adds time, and it may delay most of the
-// window at once. Taken for distance, it would delay the moment at which a death is noticed.
+// shortest returns the shortest of the samples, or 0 if there are none. Stalls only add time, and an
+// overestimated distance would delay the detection of a dead member.
 func (s *samples) shortest() time.Duration {
 	if s == nil {
 		return 0
@@ -51,7 +51,7 @@ func (b *Book) RoundTrip(id string) time.Duration {
 }
 
 // Distance returns the round trip that time limits must allow for. A member that was never tried may
-// be far away. One that has never answered gets no extra time: a dial outlasts its call, and measures
+// be far away. One that has never responded gets no extra time: a dial outlasts its call, and measures
 // the member when it is back.
 func (b *Book) Distance(id string) time.Duration {
 	b.mu.Lock()

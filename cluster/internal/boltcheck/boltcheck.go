@@ -17,7 +17,7 @@ import (
 	"slices"
 )
 
-// ErrDamaged is in the chain of what Verify returns for a file that is torn or corrupt.
+// ErrDamaged is in the chain of Verify's error for a torn or corrupt file.
 var ErrDamaged = errors.New("damaged database file")
 
 // The format of bbolt's files, version 2. Numbers have the byte order of the machine; the file is
@@ -56,13 +56,13 @@ func Verify(path string, buckets ...string) error {
 	if err != nil {
 		return err
 	}
-	if err := verify(f, info.Size(), buckets...); err != nil {
+	if err := verifyFile(f, info.Size(), buckets...); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	return nil
 }
 
-func damaged(format string, args ...any) error {
+func newDamageError(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrDamaged}, args...)...)
 }
 
@@ -80,7 +80,7 @@ type meta struct {
 	root, freelist, pages, version uint64 // version is the number of the transaction
 }
 
-func verify(r io.ReaderAt, size int64, buckets ...string) error {
+func verifyFile(r io.ReaderAt, size int64, buckets ...string) error {
 	first, err := readMeta(r, 0, 0, size)
 	if err != nil {
 		return err
@@ -95,21 +95,21 @@ func verify(r io.ReaderAt, size int64, buckets ...string) error {
 	}
 	f := &file{r: r, pageSize: int64(first.pageSize), pages: newest.pages, buckets: buckets}
 	if second.pageSize != first.pageSize || newest.pages > uint64(size/f.pageSize) {
-		return damaged("%d pages of %d bytes are in use, the file has %d bytes", newest.pages, f.pageSize, size)
+		return newDamageError("%d pages of %d bytes are in use, the file has %d bytes", newest.pages, f.pageSize, size)
 	}
 	f.seen = make([]bool, newest.pages)
 	if newest.freelist != noFreelist {
-		if err := f.freelist(newest.freelist); err != nil {
+		if err := f.verifyFreelist(newest.freelist); err != nil {
 			return err
 		}
 	}
-	return f.tree(newest.root, nil, nil)
+	return f.verifyTree(newest.root, nil, nil)
 }
 
 func readMeta(r io.ReaderAt, id uint64, offset, size int64) (meta, error) {
 	var b [headerBytes + metaBytes]byte
 	if offset+int64(len(b)) > size {
-		return meta{}, damaged("meta page %d is beyond the end of the file, which has %d bytes", id, size)
+		return meta{}, newDamageError("meta page %d is beyond the end of the file, which has %d bytes", id, size)
 	}
 	if _, err := r.ReadAt(b[:], offset); err != nil {
 		return meta{}, err
@@ -123,19 +123,19 @@ func readMeta(r io.ReaderAt, id uint64, offset, size int64) (meta, error) {
 	}
 	switch {
 	case order.Uint64(b[:]) != id || order.Uint16(b[8:]) != metaPage:
-		return meta{}, damaged("page %d is no meta page", id)
+		return meta{}, newDamageError("page %d is no meta page", id)
 	case order.Uint32(m) != metaMagic || order.Uint32(m[4:]) != metaVersion || order.Uint64(m[sumOffset:]) != sum.Sum64():
-		return meta{}, damaged("checksum of meta page %d", id)
+		return meta{}, newDamageError("checksum of meta page %d", id)
 	case read.pageSize < minPageSize || read.pageSize > maxPageSize || read.pageSize&(read.pageSize-1) != 0:
-		return meta{}, damaged("meta page %d names a page size of %d", id, read.pageSize)
+		return meta{}, newDamageError("meta page %d names a page size of %d", id, read.pageSize)
 	}
 	return read, nil
 }
 
-// page reads a page with its overflow, which must be of one of the types and is read only once.
-func (f *file) page(id uint64, types uint16) (content []byte, kind uint16, count int, err error) {
+// readPage reads a page with its overflow, which must be of one of the types and is read only once.
+func (f *file) readPage(id uint64, types uint16) (content []byte, kind uint16, count int, err error) {
 	if id < 2 || id >= f.pages {
-		return nil, 0, 0, damaged("page %d is out of bounds", id)
+		return nil, 0, 0, newDamageError("page %d is out of bounds", id)
 	}
 	var header [headerBytes]byte
 	if _, err := f.r.ReadAt(header[:], int64(id)*f.pageSize); err != nil {
@@ -145,15 +145,15 @@ func (f *file) page(id uint64, types uint16) (content []byte, kind uint16, count
 	overflow := uint64(order.Uint32(header[12:]))
 	switch {
 	case order.Uint64(header[:]) != id:
-		return nil, 0, 0, damaged("page %d says that it is page %d", id, order.Uint64(header[:]))
+		return nil, 0, 0, newDamageError("page %d says that it is page %d", id, order.Uint64(header[:]))
 	case kind&types == 0 || kind&(kind-1) != 0:
-		return nil, 0, 0, damaged("page %d has the type %#x", id, kind)
+		return nil, 0, 0, newDamageError("page %d has the type %#x", id, kind)
 	case overflow >= f.pages-id:
-		return nil, 0, 0, damaged("page %d ends out of bounds", id)
+		return nil, 0, 0, newDamageError("page %d ends out of bounds", id)
 	}
 	for i := id; i <= id+overflow; i++ {
 		if f.seen[i] {
-			return nil, 0, 0, damaged("page %d is referred to twice", i)
+			return nil, 0, 0, newDamageError("page %d is referred to twice", i)
 		}
 		f.seen[i] = true
 	}
@@ -162,34 +162,35 @@ func (f *file) page(id uint64, types uint16) (content []byte, kind uint16, count
 	return content, kind, count, err
 }
 
-// tree verifies the pages below one. Its keys must be at least low and below high; nil is no bound.
-func (f *file) tree(id uint64, low, high []byte) error {
-	content, kind, count, err := f.page(id, branchPage|leafPage)
+// verifyTree verifies a page and all pages below it. Their keys must be at least low and below high; nil is
+// no bound.
+func (f *file) verifyTree(id uint64, low, high []byte) error {
+	content, kind, count, err := f.readPage(id, branchPage|leafPage)
 	if err != nil {
 		return err
 	}
-	return f.elements(id, content, kind, count, low, high)
+	return f.verifyElements(id, content, kind, count, low, high)
 }
 
-func (f *file) elements(id uint64, content []byte, kind uint16, count int, low, high []byte) error {
+func (f *file) verifyElements(id uint64, content []byte, kind uint16, count int, low, high []byte) error {
 	if kind == branchPage && count == 0 {
-		return damaged("page %d has no branches", id)
+		return newDamageError("page %d has no branches", id)
 	}
 	if !hasElements(content, kind, count) {
-		return damaged("page %d does not have %d elements", id, count)
+		return newDamageError("page %d does not have %d elements", id, count)
 	}
 	keys, values := make([][]byte, count), make([][]byte, count)
 	for i := range count {
 		var ok bool
-		if keys[i], values[i], ok = element(content, kind, i); !ok {
-			return damaged("element %d of page %d is out of bounds", i, id)
+		if keys[i], values[i], ok = readElement(content, kind, i); !ok {
+			return newDamageError("element %d of page %d is out of bounds", i, id)
 		}
 		if i > 0 && bytes.Compare(keys[i-1], keys[i]) >= 0 {
-			return damaged("key %d of page %d is out of order", i, id)
+			return newDamageError("key %d of page %d is out of order", i, id)
 		}
 	}
 	if count > 0 && (low != nil && bytes.Compare(keys[0], low) < 0 || high != nil && bytes.Compare(keys[count-1], high) >= 0) {
-		return damaged("the keys of page %d do not belong there", id)
+		return newDamageError("the keys of page %d do not belong there", id)
 	}
 	for i := range count {
 		at := headerBytes + i*elementBytes
@@ -199,9 +200,9 @@ func (f *file) elements(id uint64, content []byte, kind uint16, count int, low, 
 			if i+1 < count {
 				next = keys[i+1]
 			}
-			err = f.tree(order.Uint64(content[at+8:]), keys[i], next)
+			err = f.verifyTree(order.Uint64(content[at+8:]), keys[i], next)
 		} else if order.Uint32(content[at:])&bucketEntry != 0 {
-			err = f.bucket(id, keys[i], values[i])
+			err = f.verifyBucket(id, keys[i], values[i])
 		}
 		if err != nil {
 			return err
@@ -222,8 +223,8 @@ func hasElements(content []byte, kind uint16, count int) bool {
 	return uint64(order.Uint32(content[at:])) == uint64(count)*elementBytes
 }
 
-// element returns the key and the value of an element, or false if they are not within the page.
-func element(content []byte, kind uint16, i int) (key, value []byte, ok bool) {
+// readElement returns the key and the value of an element, or false if they are not within the page.
+func readElement(content []byte, kind uint16, i int) (key, value []byte, ok bool) {
 	at := headerBytes + i*elementBytes
 	if at+elementBytes > len(content) {
 		return nil, nil, false
@@ -241,33 +242,34 @@ func element(content []byte, kind uint16, i int) (key, value []byte, ok bool) {
 	return b[position : position+keySize], b[position+keySize : position+keySize+valueSize], true
 }
 
-// bucket verifies a bucket within another one. A small one is a page in the value.
-func (f *file) bucket(id uint64, name, value []byte) error {
+// verifyBucket verifies a bucket that the page id refers to. A small bucket is stored inline, in value.
+func (f *file) verifyBucket(id uint64, name, value []byte) error {
 	if !slices.Contains(f.buckets, string(name)) {
-		return damaged("page %d has a bucket named %.20q", id, name)
+		return newDamageError("page %d has a bucket named %.20q", id, name)
 	}
 	if len(value) < bucketBytes {
-		return damaged("a bucket in page %d is cut off", id)
+		return newDamageError("a bucket in page %d is cut off", id)
 	}
 	if root := order.Uint64(value); root != 0 {
-		return f.tree(root, nil, nil)
+		return f.verifyTree(root, nil, nil)
 	}
 	inline := value[bucketBytes:]
 	if len(inline) < headerBytes || order.Uint16(inline[8:]) != leafPage {
-		return damaged("a bucket in page %d is no page", id)
+		return newDamageError("a bucket in page %d is no page", id)
 	}
 	count := int(order.Uint16(inline[10:]))
 	for i := range count { // bbolt nests no bucket here, and nested ones could double the work at each level
 		if at := headerBytes + i*elementBytes; at+elementBytes > len(inline) || order.Uint32(inline[at:])&bucketEntry != 0 {
-			return damaged("element %d of a bucket in page %d is no value", i, id)
+			return newDamageError("element %d of a bucket in page %d is no value", i, id)
 		}
 	}
-	return f.elements(id, inline, leafPage, count, nil, nil)
+	return f.verifyElements(id, inline, leafPage, count, nil, nil)
 }
 
-// freelist verifies the list of free pages. A count that does not fit comes before the list.
-func (f *file) freelist(id uint64) error {
-	content, _, count, err := f.page(id, freelistPage)
+// verifyFreelist verifies the list of free pages. A count above 65,534 is stored before the list instead of
+// in the header.
+func (f *file) verifyFreelist(id uint64) error {
+	content, _, count, err := f.readPage(id, freelistPage)
 	if err != nil {
 		return err
 	}
@@ -276,11 +278,11 @@ func (f *file) freelist(id uint64) error {
 		n, list = order.Uint64(list), list[8:]
 	}
 	if n > uint64(len(list)/8) {
-		return damaged("the list of free pages is cut off")
+		return newDamageError("the list of free pages is cut off")
 	}
 	for i := range n {
 		if free := order.Uint64(list[8*i:]); free < 2 || free >= f.pages {
-			return damaged("free page %d is out of bounds", free)
+			return newDamageError("free page %d is out of bounds", free)
 		}
 	}
 	return nil

@@ -57,7 +57,7 @@ func TestVerify(t *testing.T) {
 			whole := database(t, noFreelist)
 			requireDamaged := func(b []byte, what string, args ...any) {
 				t.Helper()
-				require.ErrorIs(t, verify(bytes.NewReader(b), int64(len(b)), buckets...), ErrDamaged, what, args)
+				require.ErrorIs(t, verifyFile(bytes.NewReader(b), int64(len(b)), buckets...), ErrDamaged, what, args)
 			}
 			for _, size := range []int{0, 1, 79, 4096, 4097, 8192, len(whole) / 2, len(whole) - 4096} {
 				requireDamaged(whole[:size], "cut off at %d", size)
@@ -99,7 +99,7 @@ func TestVerifySpareBbolt(t *testing.T) {
 	for _, at := range places {
 		b := bytes.Clone(whole)
 		b[at] ^= 1 << (at % 8)
-		if err := verify(bytes.NewReader(b), int64(len(b))); err != nil {
+		if err := verifyFile(bytes.NewReader(b), int64(len(b))); err != nil {
 			require.ErrorIs(t, err, ErrDamaged)
 			refused++
 			continue
@@ -128,12 +128,12 @@ func TestNestedInlineBuckets(t *testing.T) {
 	empty := make([]byte, bucketBytes+headerBytes)
 	order.PutUint16(empty[bucketBytes+8:], leafPage)
 	f, name := &file{buckets: buckets}, []byte(buckets[0])
-	require.NoError(t, f.bucket(2, name, empty))
+	require.NoError(t, f.verifyBucket(2, name, empty))
 	nested := bytes.Clone(empty)
 	order.PutUint16(nested[bucketBytes+10:], 1)
 	for _, field := range []int{bucketEntry, elementBytes, len("k"), len(empty)} {
 		nested = order.AppendUint32(nested, uint32(field))
 	}
 	nested = append(append(nested, 'k'), empty...)
-	require.ErrorIs(t, f.bucket(2, name, nested), ErrDamaged)
+	require.ErrorIs(t, f.verifyBucket(2, name, nested), ErrDamaged)
 }

@@ -90,7 +90,7 @@ type Reading struct {
 	Doubt time.Duration
 }
 
-// Sure reports whether Now is a trusted time that is not in doubt.
+// Sure reports whether Now is a trusted time that records may be dated with.
 func (r Reading) Sure() bool { return r.Known && !r.Undecided && r.Doubt == 0 }
 
 // Read returns the time. It does not block.
@@ -99,7 +99,7 @@ func (k *Keeper) Read() Reading {
 	wall := k.wall().Round(0) // a clock of tests may shift the monotonic reading too
 	r := Reading{Now: wall, Wall: wall, Known: !s.origin.IsZero(), Held: s.held, Doubt: s.spread}
 	if !r.Known {
-		r.Wrong = !k.plausible(wall)
+		r.Wrong = !k.isPlausible(wall)
 		if wall.Before(k.saved.Time) {
 			r.Now = k.saved.Time
 		}
@@ -114,7 +114,7 @@ func (k *Keeper) Read() Reading {
 	}
 	trusted := s.origin.Add(elapsed)
 	if s.alone {
-		r.Held = !s.admits(wall.Add(-elapsed), elapsed)
+		r.Held = !s.followsClock(wall.Add(-elapsed), elapsed)
 	} else {
 		r.Wrong = !agree(wall, trusted)
 	}
@@ -146,7 +146,7 @@ func (k *Keeper) ownOrigin() time.Time {
 	}
 }
 
-// Save returns what to remember, or false if the time is not worth remembering.
+// Save returns the state to keep across a restart, or false if there is no trusted time.
 func (k *Keeper) Save() (Saved, bool) {
 	s := k.state.Load()
 	return Saved{Time: s.origin.Add(time.Since(k.started)).UTC()}, !s.origin.IsZero()
@@ -155,8 +155,9 @@ func (k *Keeper) Save() (Saved, bool) {
 // Remembered returns the time that was saved before the start, or the zero time.
 func (k *Keeper) Remembered() time.Time { return k.saved.Time }
 
-// plausible reports whether a time fits the saved one.
-func (k *Keeper) plausible(t time.Time) bool {
+// isPlausible reports whether a time is at most JumpLimit before the saved time, and at most DowntimeLimit
+// plus the uptime after it.
+func (k *Keeper) isPlausible(t time.Time) bool {
 	return k.saved.Time.IsZero() || within(t, k.saved.Time, DowntimeLimit+time.Since(k.started))
 }
 

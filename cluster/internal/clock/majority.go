@@ -27,7 +27,7 @@ type Poll struct {
 }
 
 // Weigh adopts the time of a majority of the voters. Without a majority, a trusted time keeps running by the
-// monotonic clock, but is in doubt unless some clock agrees with it: the host may have slept. A node that has no
+// monotonic clock, but is uncertain unless some clock agrees with it: the host may have slept. A node that has no
 // trusted time yet adopts that of another voter, or remains without one.
 func (k *Keeper) Weigh(p Poll) {
 	k.mu.Lock()
@@ -48,7 +48,7 @@ func (k *Keeper) Weigh(p Poll) {
 		}
 	}
 	next := *k.state.Load()
-	agreed, found := majority(own, clocks, p.Voters)
+	agreed, found := findMajorityTime(own, clocks, p.Voters)
 	switch {
 	case found:
 		next = state{origin: agreed}
@@ -70,8 +70,9 @@ func (k *Keeper) Weigh(p Poll) {
 	k.state.Store(&next)
 }
 
-// majority returns a time that more than half of the voters agree with: own if possible.
-func majority(own time.Time, clocks []time.Time, voters int) (time.Time, bool) {
+// findMajorityTime returns a time that more than half of the voters agree with. It prefers own, which is this
+// node's clock.
+func findMajorityTime(own time.Time, clocks []time.Time, voters int) (time.Time, bool) {
 	for _, candidate := range slices.Concat([]time.Time{own}, clocks) {
 		agreeing := 0
 		for _, c := range clocks {

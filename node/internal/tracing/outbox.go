@@ -18,7 +18,7 @@ type outbox struct {
 	sdktrace.SpanProcessor // sends spans in batches
 	pending                atomic.Int64
 	spans                  *prometheus.CounterVec
-	stop                   context.CancelFunc // ends what is still sent
+	stop                   context.CancelFunc // cancels the exports in flight
 }
 
 func newOutbox(sender sdktrace.SpanExporter, log *slog.Logger) *outbox {

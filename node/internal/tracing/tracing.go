@@ -20,7 +20,7 @@ import (
 // closeTime bounds how long Close waits for the collector.
 const closeTime = 2 * time.Second
 
-// Config says whose spans go where.
+// Config names the collector, and the node whose spans it receives.
 type Config struct {
 	// Endpoint is the URL of a collector that speaks OTLP over HTTP. Without a path, it is /v1/traces.
 	Endpoint string
@@ -60,7 +60,7 @@ func Start(ctx context.Context, cfg Config) (*Tracing, error) {
 	}, nil
 }
 
-// traceURL returns where a collector takes spans.
+// traceURL returns the URL to which spans are posted.
 func traceURL(endpoint string) (string, error) {
 	u, err := url.Parse(endpoint)
 	if err != nil {
@@ -75,7 +75,7 @@ func traceURL(endpoint string) (string, error) {
 	return u.String(), nil
 }
 
-// Tracer returns what begins spans.
+// Tracer returns the tracer that starts the node's spans.
 func (t *Tracing) Tracer() trace.Tracer {
 	return t.provider.Tracer("github.com/dapple-catalogue/dapple")
 }

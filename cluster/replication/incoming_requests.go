@@ -7,17 +7,17 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// requests brings what the peers ask to Raft's main goroutine, heartbeats included.
+// requests passes all requests of peers to Raft's main goroutine, including heartbeats.
 //
 // Raft's own handler of heartbeats runs beside that goroutine and changes term and state under it. A
 // leader that learns of a later one in this way appends its next entry in the term of the other: two
-// entries with one index and term, which no node can tell apart, and the states diverge for good
-// (hashicorp/raft issue 695). Here only the main goroutine changes anything. A follower still answers
+// entries with one index and term, which no node can tell apart, and the states diverge permanently
+// (hashicorp/raft issue 695). Here only the main goroutine changes anything. A follower still responds to
 // its leader's heartbeats at once, so that a slow disk does not delay them.
 type requests struct {
 	toRaft chan raft.RPC
-	// beat holds a heartbeat that was answered and that Raft has yet to take note of. One is enough:
-	// a later one says the same.
+	// beat holds a heartbeat that has had its response, and that Raft has not seen yet. One is enough,
+	// because later heartbeats have the same content.
 	beat  chan raft.RPC
 	id    raft.ServerID // of this server; empty if it is not known
 	owner atomic.Pointer[raft.Raft]
@@ -31,22 +31,23 @@ func newRequests(skip func(*raft.AppendEntriesRequest)) *requests {
 	return &requests{skip: skip, toRaft: make(chan raft.RPC), beat: make(chan raft.RPC, 1), done: make(chan struct{})}
 }
 
-// pass hands on what arrives, until close.
-func (q *requests) pass(arriving <-chan raft.RPC) {
+// passAll passes the arriving requests to Raft, until close.
+func (q *requests) passAll(arriving <-chan raft.RPC) {
 	for {
 		select {
 		case rpc := <-arriving:
-			q.hand(rpc)
+			q.passToRaft(rpc)
 		case rpc := <-q.beat:
-			q.hand(rpc)
+			q.passToRaft(rpc)
 		case <-q.done:
 			return
 		}
 	}
 }
 
-// hand waits until Raft takes a request. After close it gets no answer: its connection ends.
-func (q *requests) hand(rpc raft.RPC) {
+// passToRaft corrects a request, and waits until Raft accepts it. After close, the request gets no response,
+// and its connection ends.
+func (q *requests) passToRaft(rpc raft.RPC) {
 	switch asked := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
 		boundCommit(asked)
@@ -63,19 +64,19 @@ func (q *requests) hand(rpc raft.RPC) {
 			return
 		}
 	case *raft.RequestPreVoteRequest:
-		if q.overtaken(rpc, asked) {
+		if q.refuseOvertakenPreVote(rpc, asked) {
 			return
 		}
 		q.forgetLeader()
 		own := *asked // a transport in memory gives all voters the same request
-		q.takeForVoter(&own.RPCHeader)
+		q.treatAsVoter(&own.RPCHeader)
 		rpc.Command = &own
 	case *raft.RequestVoteRequest:
 		q.forgetLeader()
 		own := *asked
 		nameCandidate(&own.RPCHeader)
 		if !own.LeadershipTransfer { // a late hand-over makes a server stand even if it has lost its vote since
-			q.takeForVoter(&own.RPCHeader)
+			q.treatAsVoter(&own.RPCHeader)
 		}
 		rpc.Command = &own
 	}
@@ -85,20 +86,19 @@ func (q *requests) hand(rpc raft.RPC) {
 	}
 }
 
-// boundCommit lets a request commit only what it has compared with the follower's log. Raft v1.7.3
-// takes the whole log for committed up to the leader's commit index, also a tail of an earlier leader
-// behind the entries of the request, which a later request is to replace. The rule is from figure 2 of
-// the Raft paper: the index of the last new entry is the bound.
+// boundCommit limits a request's commit index to its last entry, as figure 2 of the Raft paper demands. Raft
+// v1.7.3 would also commit an earlier leader's entries that follow in the follower's log, and that a later
+// request will replace.
 func boundCommit(q *raft.AppendEntriesRequest) {
 	q.LeaderCommitIndex = min(q.LeaderCommitIndex, q.PrevLogEntry+uint64(len(q.Entries)))
 }
 
-// takeForVoter lets Raft judge a candidate by its term and its log alone, as section 4.1 of the Raft thesis demands.
+// treatAsVoter lets Raft judge a candidate by its term and its log alone, as section 4.1 of the Raft thesis demands.
 // Raft v1.7.3 also refuses one that has no vote in this server's membership. But this server may have missed the
 // promotion, and the candidate may be the only one with the whole log: then a majority never elects a leader.
 //
-// Raft uses the id for that check only, and records a vote by what nameCandidate makes of the address.
-func (q *requests) takeForVoter(candidate *raft.RPCHeader) {
+// Raft uses the id for that check only, and records a vote by the address, which nameCandidate extends.
+func (q *requests) treatAsVoter(candidate *raft.RPCHeader) {
 	r := q.owner.Load()
 	if r == nil {
 		return
@@ -111,11 +111,11 @@ func (q *requests) takeForVoter(candidate *raft.RPCHeader) {
 	}
 }
 
-// heartbeat takes a heartbeat, on the goroutine of its connection.
-func (q *requests) heartbeat(rpc raft.RPC) {
+// handleHeartbeat handles a heartbeat on the goroutine of its connection.
+func (q *requests) handleHeartbeat(rpc raft.RPC) {
 	r, asked := q.owner.Load(), rpc.Command.(*raft.AppendEntriesRequest)
 	if r == nil || r.CurrentTerm() != asked.Term || !mayFollow(r.State()) {
-		q.hand(rpc)
+		q.passToRaft(rpc)
 		return
 	}
 	q.heard.Store(true)
@@ -126,7 +126,7 @@ func (q *requests) heartbeat(rpc raft.RPC) {
 	}
 }
 
-// mayFollow tells the states in which a server follows the leader of its term.
+// mayFollow reports whether a server in that state follows the leader of its term.
 func mayFollow(s raft.RaftState) bool { return s == raft.Follower || s == raft.Candidate }
 
 func (q *requests) close() { q.once.Do(func() { close(q.done) }) }

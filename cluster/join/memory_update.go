@@ -18,12 +18,13 @@ import (
 // updates of up to one interval. A shorter interval syncs the disk more often.
 const memoryInterval = 2 * time.Second
 
-// keepMemory writes down what is committed and who has what, until the node ends.
+// keepMemory saves the commit index, the membership and the members' progress periodically, until the node
+// ends.
 func (j *Joiner) keepMemory() {
 	warned := false
 	for running, pause := true, time.Duration(0); running; pause = memoryInterval { // a recovery needs the membership
 		running = j.Sleep(pause, nil)
-		j.remember()
+		j.updateMemory()
 		err := j.Config.Reserve.Write(j.Memory.Save)
 		if err == nil && j.Memory.Exists() {
 			err = j.UpdateIdentity(func(m *nodefile.Identity) { m.Remembers = true })
@@ -35,9 +36,8 @@ func (j *Joiner) keepMemory() {
 	}
 }
 
-// remember records the last committed entry, the membership, and what the members are known to
-// have.
-func (j *Joiner) remember() {
+// updateMemory records the last committed entry, the membership and the members' progress in Memory.
+func (j *Joiner) updateMemory() {
 	r := j.Raft()
 	if index := r.CommitIndex(); index > 0 {
 		if term, ok := j.termAt(index); ok {
@@ -51,8 +51,8 @@ func (j *Joiner) remember() {
 	}
 }
 
-// Acknowledged returns what members are known to have on their disks now: to a leader all of them,
-// itself among them, to a follower its leader, which has all that is committed.
+// Acknowledged returns the progress that members are known to have stored, by server id. The leader knows it
+// for all members, including itself. A follower knows only that its leader has all committed entries.
 func (j *Joiner) Acknowledged() map[string]replication.Mark {
 	r, v := j.Raft(), j.Leadership.Get()
 	if v.Leading {
@@ -71,7 +71,8 @@ func (j *Joiner) Acknowledged() map[string]replication.Mark {
 	return map[string]replication.Mark{string(leader): {Term: term, Index: commit}}
 }
 
-// Remembered returns how much each member is known to have acknowledged, now or on disk.
+// Remembered returns the progress that each member is known to have acknowledged, now or before this node's
+// last restart.
 func (j *Joiner) Remembered() map[string]replication.Mark {
 	if j.Raft() != nil {
 		j.Memory.Learn(j.Acknowledged())

@@ -16,17 +16,17 @@ const (
 	// missing. A higher value rides out longer pauses of a busy machine, but writes without a quorum wait
 	// longer for their error.
 	quorumPatience = time.Second
-	// settleTime is the time for which errors are still expected from a member that is back from an
+	// reconnectGrace is the time for which errors are still expected from a member that is back from an
 	// announced stop, or reachable again. They come from connections to its previous process, or from a
 	// log that is behind.
-	settleTime = 5 * time.Second
+	reconnectGrace = 5 * time.Second
 )
 
 // Reach tracks which other members are reachable, based on this node's own calls. It is safe for
 // concurrent use.
 type Reach struct {
 	kick      chan struct{} // holds a token when the members should be probed
-	suspected atomic.Bool   // the leader has not answered since
+	suspected atomic.Bool   // a call to the leader has failed, and none has succeeded since
 	Cut       atomic.Bool   // this node leads, and heartbeats to so many voters fail that no majority is left
 
 	mu         sync.Mutex
@@ -36,7 +36,7 @@ type Reach struct {
 	silences   map[raft.ServerID]silence
 }
 
-// silence records the time for which a member had answered none of Raft's requests when a heartbeat to it last failed.
+// silence records the time for which a member had responded to none of Raft's requests when a heartbeat to it last failed.
 type silence struct {
 	length time.Duration
 	seen   time.Time
@@ -45,33 +45,33 @@ type silence struct {
 // Peer holds this node's observations of one member.
 type Peer struct {
 	Applied  uint64
-	Report   health.Report // of its own health
-	Failing  time.Time     // since when calls have failed; zero if the last was answered, or none was made
-	Failures int           // in a row
-	Missed   uint64        // calls without an answer since this node was started
-	Answered bool          // the last call was answered
-	Ever     bool          // some call was, since this node was started
-	warned   bool          // that it is missing
-	Again    time.Time     // when it last answered after failures
+	Report   health.Report // the member's last health report
+	Failing  time.Time     // time of the first of the consecutive failures; zero if there are none
+	Failures int           // number of consecutive failed calls
+	Missed   uint64        // calls without a response since this node was started
+	Answered bool          // the last call got a response
+	Ever     bool          // any call has got a response since this node started
+	warned   bool          // this node has logged that the member is missing
+	Again    time.Time     // when it last responded after failures
 	left     time.Time     // when it said that it stops; zero if it has not, or is back
-	Back     time.Time     // when it was back after that
-	ahead    time.Duration // its clock, of this node's; only if clock is set
+	Back     time.Time     // when it returned from an announced stop
+	ahead    time.Duration // how far its clock is ahead of this node's; valid if clock is set
 	clock    bool
-	leader   string // that it named in its last answer, with the term
+	leader   string // the leader that it named in its last response, with the term
 	term     uint64
 	// rejected is the transport.HandshakeFault of this node's last call to the member. rejects is that of the
 	// member's last call to this node, as the member has reported it.
 	rejected, rejects string
 }
 
-// quorum ends while the voters that can be reached are no majority.
+// quorum is a context that ends when the reachable voters are no majority.
 type quorum struct {
 	context.Context
 	lose context.CancelFunc
 }
 
-// heartbeat records whether heartbeats to a member arrive.
-func (r *Reach) heartbeat(id raft.ServerID, ok bool) {
+// recordHeartbeat records whether heartbeats to a member arrive.
+func (r *Reach) recordHeartbeat(id raft.ServerID, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if ok {
@@ -88,7 +88,7 @@ func (r *Reach) failsHeartbeat(id raft.ServerID) bool {
 	return r.heartbeats[id]
 }
 
-// resetHeartbeats begins a leadership: failures of an earlier one say nothing.
+// resetHeartbeats forgets the failed heartbeats of an earlier leadership.
 func (r *Reach) resetHeartbeats() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -97,11 +97,11 @@ func (r *Reach) resetHeartbeats() {
 	r.Cut.Store(false)
 }
 
-// Announced records that a member stops or has started, and reports whether that is news.
+// Announced records that a member is stopping or has started, and reports whether its state has changed.
 func (r *Reach) Announced(id string, stopping bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	p := r.of(id)
+	p := r.peerLocked(id)
 	was := !p.left.IsZero()
 	switch {
 	case stopping:
@@ -122,18 +122,18 @@ func (r *Reach) IsAway(id string) bool {
 // only just come back.
 func (r *Reach) isLeaving(id string) bool {
 	p := r.Peer(id)
-	return !p.left.IsZero() || time.Since(p.Back) < settleTime
+	return !p.left.IsZero() || time.Since(p.Back) < reconnectGrace
 }
 
-// of returns the peer of an id. r.mu is held.
-func (r *Reach) of(id string) *Peer {
+// peerLocked returns the entry of a member, which it creates if necessary. The caller holds r.mu.
+func (r *Reach) peerLocked(id string) *Peer {
 	if r.peers[id] == nil {
 		r.peers[id] = &Peer{}
 	}
 	return r.peers[id]
 }
 
-// Peer returns what is known of a member.
+// Peer returns a copy of this node's observations of a member.
 func (r *Reach) Peer(id string) Peer {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -143,18 +143,18 @@ func (r *Reach) Peer(id string) Peer {
 	return Peer{}
 }
 
-// ChangePeer changes what is known of a member.
+// ChangePeer calls change with the observations of a member, under the lock.
 func (r *Reach) ChangePeer(id string, change func(*Peer)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	change(r.of(id))
+	change(r.peerLocked(id))
 }
 
 // Note records the outcome of a call that began at start.
 func (r *Reach) Note(id string, ok bool, applied uint64, report health.Report, start time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	p := r.of(id)
+	p := r.peerLocked(id)
 	p.Answered = ok
 	if !ok {
 		p.Missed++
@@ -173,8 +173,8 @@ func (r *Reach) Note(id string, ok bool, applied uint64, report health.Report, s
 	delete(r.heartbeats, raft.ServerID(id))
 }
 
-// forget drops what calls have shown, because no further calls will keep it current.
-func (r *Reach) forget() {
+// forgetFailures clears the results of calls to all members, because no further calls will keep them current.
+func (r *Reach) forgetFailures() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, p := range r.peers {
@@ -182,13 +182,13 @@ func (r *Reach) forget() {
 	}
 }
 
-// suspect starts probing the members, because a call to the leader got no answer.
-func (r *Reach) suspect() {
+// suspectLeader starts probing the members, because a call to the leader got no response.
+func (r *Reach) suspectLeader() {
 	r.suspected.Store(true)
 	r.Wake()
 }
 
-// Wake makes the members be probed at once.
+// Wake starts a probe of the members at once.
 func (r *Reach) Wake() {
 	select {
 	case r.kick <- struct{}{}:
@@ -217,10 +217,10 @@ func (r *Reach) setQuorum(has bool) {
 	}
 }
 
-// isBack reports whether a member does not answer, or has only just begun to answer again.
-func (r *Reach) isBack(id string) bool {
+// isRecovering reports whether a member does not respond, or has only just begun to respond again.
+func (r *Reach) isRecovering(id string) bool {
 	p := r.Peer(id)
-	return p.Failures > 0 || time.Since(p.Again) < settleTime
+	return p.Failures > 0 || time.Since(p.Again) < reconnectGrace
 }
 
 // newReach returns a Reach that has a quorum and knows no member.
@@ -231,7 +231,7 @@ func newReach() *Reach {
 	}
 }
 
-// isMissing reports whether writes should no longer wait for a voter, because it does not answer.
+// isMissing reports whether writes should no longer wait for a voter, because it does not respond.
 func (w *Watcher) isMissing(id string) bool {
 	p := w.Peer(id)
 	return p.Failures > 1 && time.Since(p.Failing) >= w.TimeFor(id, quorumPatience)

@@ -24,7 +24,7 @@ import (
 // StateMachine is the state machine as this package uses it. No Raft runs on it.
 type StateMachine interface {
 	raft.FSM
-	// Snapshots lists what is durable without the log.
+	// Snapshots lists the position up to which the state is durable without the log.
 	Snapshots() raft.SnapshotStore
 	// Position is the last entry whose effect is in the state.
 	Position() (index, term uint64)
@@ -35,15 +35,15 @@ type StateMachine interface {
 	Refound(ctx context.Context, id [16]byte, replace bool) error
 }
 
-// Found makes a data folder that has only a state that of the first node of a new cluster, and
-// returns the cluster's id. Begin marked the folder before.
+// Found turns a data folder that has only a state into the first node of a new cluster, and returns the
+// cluster's id. Begin must have marked the folder.
 func Found(ctx context.Context, dir string, m StateMachine) (cluster string, err error) {
 	next, err := nodefile.LoadIdentity(dir)
 	if err != nil {
 		return "", err
 	}
 	index, term := m.Position()
-	return found(ctx, dir, m, next, replication.Mark{Term: term, Index: index}, false)
+	return foundCluster(ctx, dir, m, next, replication.Mark{Term: term, Index: index}, false)
 }
 
 // Begin marks an empty data folder as one that a command is still making, so that no node starts
@@ -57,9 +57,9 @@ func Begin(dir, node, command string) error {
 	return nodefile.SaveIdentity(dir, identity)
 }
 
-// found makes next the only voter of a new cluster. It applies the log up to the entry last, and then empties
+// foundCluster makes next the only voter of a new cluster. It applies the log up to the entry last, and then empties
 // the log: members that join get the state.
-func found(ctx context.Context, dir string, m StateMachine, next nodefile.Identity, last replication.Mark, replace bool) (cluster string, err error) {
+func foundCluster(ctx context.Context, dir string, m StateMachine, next nodefile.Identity, last replication.Mark, replace bool) (cluster string, err error) {
 	var id [16]byte
 	if _, err := rand.Read(id[:]); err != nil {
 		return "", err
@@ -100,12 +100,12 @@ func found(ctx context.Context, dir string, m StateMachine, next nodefile.Identi
 func recoverRaft(store *raftlog.Store, m StateMachine, serverID string) error {
 	config := raft.DefaultConfig()
 	config.LocalID, config.Logger = raft.ServerID(serverID), hclog.NewNullLogger()
-	// The node tells its address when it starts.
+	// The node announces its address when it starts.
 	address := raft.ServerAddress("unknown:0")
 	_, transport := raft.NewInmemTransport(address)
 	servers := []raft.Server{{ID: config.LocalID, Address: address, Suffrage: raft.Voter}}
 	err := raft.RecoverCluster(config, m, store, store, m.Snapshots(), transport, raft.Configuration{Servers: servers})
-	if failed := m.Err(); failed != nil { // RecoverCluster does not look at what Apply answers
+	if failed := m.Err(); failed != nil { // RecoverCluster ignores the results of Apply
 		return failed
 	}
 	if err != nil {

@@ -12,20 +12,20 @@ import (
 	"sync"
 )
 
-// Silence collects why nodes gave no answer to a call. It is safe for concurrent use.
+// Silence collects the errors of calls that got no response, for a message. It is safe for concurrent use.
 type Silence struct {
 	mu  sync.Mutex
 	why []string
 }
 
-// Add takes down the error of a call to an address.
+// Add records the error of a call to an address.
 func (s *Silence) Add(address string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.why = append(s.why, address+": "+reasonOf(err))
 }
 
-// String returns the addresses with the reasons, to follow another text, or "".
+// String returns the addresses and their errors as a suffix for another message, or "" if there are none.
 func (s *Silence) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -36,7 +36,8 @@ func (s *Silence) String() string {
 	return " (no answer from " + strings.Join(s.why, "; ") + ")"
 }
 
-// reasonOf says in a few words why a call had no answer, without the ports and times that the errors have.
+// reasonOf returns a short cause of a failed call. It omits ports and times, so that repeated failures have
+// the same text.
 func reasonOf(err error) string {
 	var (
 		refused *Refusal

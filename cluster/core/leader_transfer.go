@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// HandOverTime bounds how long a leader on a LAN waits for its successor to start an election: a stall of the disk
-// may come before it. At a stop, the rest of the time is for requests and the store.
+// HandOverTime bounds how long a leader on a LAN waits for its successor to start an election. It allows for
+// a stall of the disk, and leaves a stopping node time to finish its requests and close its store.
 const HandOverTime = 2 * time.Second
 
 const (
@@ -29,7 +29,7 @@ const (
 )
 
 var (
-	// errBehind refuses to hand the leadership to a voter whose log does not move.
+	// errBehind refuses a leadership transfer to a voter that does not catch up with the log.
 	errBehind     = errors.New("it does not catch up with the log")
 	errNoElection = errors.New("it has not started an election")
 	errNoWinner   = errors.New("the election has no winner yet")
@@ -39,7 +39,7 @@ var (
 // ends with its leadership, it is enough that this node has stepped down. TransferTo logs the outcome.
 func (c *Core) TransferTo(ctx context.Context, to string) error {
 	c.HandedOver.Store(new(time.Now()))
-	if err := c.transfer(ctx, to); err != nil {
+	if err := c.transferLeadership(ctx, to); err != nil {
 		c.Log.Warn("leadership was not handed over", "to", to, "error", err)
 		return err
 	}
@@ -47,7 +47,7 @@ func (c *Core) TransferTo(ctx context.Context, to string) error {
 	return nil
 }
 
-func (c *Core) transfer(ctx context.Context, to string) error {
+func (c *Core) transferLeadership(ctx context.Context, to string) error {
 	r := c.Raft()
 	term := r.CurrentTerm()
 	if r.State() != raft.Leader {
@@ -67,17 +67,17 @@ func (c *Core) stepDownFor(ctx context.Context, to string, term uint64) error {
 	if err := c.awaitSuccessor(ctx, raft.ServerID(to)); err != nil {
 		return err
 	}
-	// Raft gives the successor one election timeout to get the entries that were appended meanwhile, and the order.
+	// Raft gives the successor one election timeout to receive the newest entries and the request to stand.
 	restore := c.extendElectionTimeout(2*time.Since(began) + 3*c.RoundTrip(to))
 	defer restore()
-	// Raft answers when it comes to it: not while it writes its log, and never once it has stopped.
+	// Raft does not complete the future while it writes its log, and never once it has stopped.
 	ctx, cancel := context.WithTimeout(ctx, max(HandOverTime, 4*c.Config.Election, 2*r.ReloadableConfig().ElectionTimeout))
 	defer cancel()
-	err := within(ctx, r.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(c.AddressOf(to))))
+	err := awaitFuture(ctx, r.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(c.AddressOf(to))))
 	if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrRaftShutdown) {
 		return err
 	}
-	// Other errors decide nothing: the order may still be in flight, or another transfer may be in progress.
+	// Other errors decide nothing: the request to stand may still be in flight, or another transfer may be in progress.
 	for r.State() == raft.Leader && r.CurrentTerm() == term {
 		if !c.AwaitView(ctx, c.Leadership.Get(), outcomePause) && r.State() == raft.Leader {
 			return cmp.Or(err, errNoElection)
@@ -108,8 +108,9 @@ func (c *Core) extendElectionTimeout(d time.Duration) (restore func()) {
 	return func() { replace(d, before) }
 }
 
-// awaitSuccessor returns when a voter has what the log has now, or this node leads no more. Raft refuses writes while it waits
-// for that itself. And if it has waited in vain twice, v1.7.3 may refuse them for good (hashicorp/raft issue 696).
+// awaitSuccessor returns when a voter has all current entries of the log, or this node is no longer the
+// leader. Raft would wait for that too, but refuses writes meanwhile. If that wait fails twice, v1.7.3 may
+// refuse writes permanently (hashicorp/raft issue 696).
 func (c *Core) awaitSuccessor(ctx context.Context, id raft.ServerID) error {
 	r := c.Raft()
 	end := replication.Mark{Term: r.CurrentTerm(), Index: r.LastIndex()}
@@ -136,21 +137,22 @@ func (c *Core) awaitElection(ctx context.Context, to string, term uint64) error 
 			return fmt.Errorf("%s was elected instead", NameOf(v.LeaderID))
 		case ctx.Err() != nil || c.Ctx.Err() != nil:
 			return errNoWinner
-		case ask && c.leads(ctx, to):
+		case ask && c.askIfLeader(ctx, to):
 			return nil
 		}
 		c.AwaitView(ctx, v, outcomePause)
 	}
 }
 
-// leads asks a member whether it is the leader. In every version, only a leader answers this call with CodeOK.
-func (c *Core) leads(ctx context.Context, id string) bool {
+// askIfLeader asks a member whether it is the leader. In every version, only a leader responds to
+// MethodStatus with CodeOK.
+func (c *Core) askIfLeader(ctx context.Context, id string) bool {
 	code, err := c.AskMember(ctx, id, MethodStatus, nil, &struct{}{})
 	return err == nil && code == command.CodeOK
 }
 
-// within returns the error of a future, or that of ctx.
-func within(ctx context.Context, f raft.Future) error {
+// awaitFuture waits for a future and returns its error, or the error of ctx if that ends first.
+func awaitFuture(ctx context.Context, f raft.Future) error {
 	done := make(chan error, 1)
 	go func() { done <- f.Error() }()
 	select {

@@ -15,23 +15,24 @@ import (
 type Life struct {
 	Log      *slog.Logger
 	Ctx      context.Context // ends with a stop or a failure
-	Tasks    sync.WaitGroup  // what runs for the node
+	Tasks    sync.WaitGroup  // the node's background goroutines
 	Stopping atomic.Bool     // a stop has begun
 	cancel   context.CancelFunc
 
-	once    sync.Once // of failed
+	once    sync.Once // guards the send on failed
 	failed  chan error
 	mu      sync.Mutex
 	failure error
 	stopped bool
 }
 
-func (l *Life) begin(log *slog.Logger) {
+func (l *Life) startLife(log *slog.Logger) {
 	l.Log, l.failed = log, make(chan error, 1)
 	l.Ctx, l.cancel = context.WithCancel(context.Background())
 }
 
-// Fail reports that the node cannot go on. Shutdown ends what still runs.
+// Fail stops the node's background work because of a fatal error, and delivers the first such error to
+// Failed. The caller of Start must still call Shutdown.
 func (l *Life) Fail(err error) {
 	l.once.Do(func() {
 		l.mu.Lock()
@@ -43,20 +44,20 @@ func (l *Life) Fail(err error) {
 	})
 }
 
-// End cancels the context of all that runs.
+// End cancels Ctx, which stops all background work.
 func (l *Life) End() { l.cancel() }
 
-// Failed delivers the error after which the node does nothing more, once. The process should end.
+// Failed returns a channel that delivers the node's fatal error, once. The process should then exit.
 func (l *Life) Failed() <-chan error { return l.failed }
 
-// WhyFailed returns the error after which the node does nothing more, nil for none.
+// WhyFailed returns the node's fatal error, or nil if it has none.
 func (l *Life) WhyFailed() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.failure
 }
 
-// Stop makes the node refuse what comes from now on. It returns false if it has been called before.
+// Stop makes the node refuse new requests. It returns false if it has been called before.
 func (l *Life) Stop() (first bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -91,8 +92,7 @@ func (l *Life) Sleep(d time.Duration, early <-chan struct{}) bool {
 	return l.Ctx.Err() == nil
 }
 
-// Jitter returns a time between d and 2 d, so that nodes that wait for the same thing do not ask
-// together.
+// Jitter returns a random duration between d and 2*d, so that nodes do not retry at the same moment.
 func Jitter(d time.Duration) time.Duration { return d + rand.N(d) }
 
 // AwaitView waits for d or until the view changes. It returns false if ctx or the node has ended.

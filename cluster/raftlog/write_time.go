@@ -2,8 +2,8 @@ package raftlog
 
 import "time"
 
-// write runs one write transaction, which syncs the file twice, and measures it.
-func (s *Store) write(transaction func() error) error {
+// runTransaction runs one write transaction, which syncs the file twice, and measures it.
+func (s *Store) runTransaction(transaction func() error) error {
 	began := time.Now()
 	if s.BeforeSync != nil {
 		s.BeforeSync()
@@ -11,10 +11,10 @@ func (s *Store) write(transaction func() error) error {
 	}
 	before, err := s.boltEnds()
 	if err == nil {
-		err = s.guard(transaction)
+		err = s.accessBolt(transaction)
 	}
 	s.noteWrite(time.Since(began))
-	if err == nil || isAnswer(err) {
+	if err == nil || isBenign(err) {
 		return err
 	}
 	after, _ := s.boltEnds() // bbolt shows a transaction of which only the last sync has failed

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// lastBackupFile has the time of the last whole backup in the data folder of a node.
+// lastBackupFile is the file in the data folder that holds the start time of the node's last complete backup.
 const lastBackupFile = "last-backup"
 
-// rememberBackups tells the cluster of the last whole backup of this node, and returns what takes note of further ones.
-// Only operators look at it, so a file that cannot be read or written is no error.
+// rememberBackups reports the time in lastBackupFile to the cluster, and returns a function that records
+// further backups. The time is only shown to operators, so a file that cannot be read or written is no error.
 func (n *Node) rememberBackups(dataDir string) (made func(begun time.Time)) {
 	file := filepath.Join(dataDir, lastBackupFile)
 	if text, err := os.ReadFile(file); err == nil {

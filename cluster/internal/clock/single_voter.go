@@ -2,21 +2,21 @@ package clock
 
 import "time"
 
-// WeighAlone decides for a node that has no other voter to ask. It follows the wall clock if that is plausible.
-// Otherwise it holds the trusted time until the clock is plausible again, or is confirmed.
-// logTime is the time of the last log entry.
+// WeighAlone updates the trusted time of a node that has no other voter to ask. It follows the wall clock if
+// that is plausible. Otherwise it keeps the trusted time, and marks it as held, until the clock is plausible
+// again or is confirmed. logTime is the time of the last log entry.
 func (k *Keeper) WeighAlone(logTime time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	own, elapsed := k.ownOrigin(), time.Since(k.started)
 	next, logged := *k.state.Load(), logTime.Add(-elapsed)
 	if next.origin.IsZero() {
-		next.origin = k.resume(own, logged)
+		next.origin = k.timeBeforeStart(own, logged)
 	}
 	// If the trusted time is behind the log, a jump to the time of the log is a correction.
 	corrected := logged.Sub(next.origin) > JumpLimit && within(own, logged, DowntimeLimit)
 	switch {
-	case next.admits(own, elapsed) || corrected:
+	case next.followsClock(own, elapsed) || corrected:
 		next = state{origin: own}
 	case !next.held:
 		next.held, next.heldAt = true, elapsed
@@ -25,10 +25,10 @@ func (k *Keeper) WeighAlone(logTime time.Time) {
 	k.state.Store(&next)
 }
 
-// admits reports whether a single voter follows a clock with an origin: at most DowntimeLimit ahead of the trusted
+// followsClock reports whether a single voter follows a clock with an origin: at most DowntimeLimit ahead of the trusted
 // time, and not before the time that the node had reached. So a clock that was set back by at most
 // catchUpLimit is admitted when it has caught up.
-func (s *state) admits(own time.Time, elapsed time.Duration) bool {
+func (s *state) followsClock(own time.Time, elapsed time.Duration) bool {
 	var waited time.Duration
 	if s.held {
 		waited = min(elapsed-s.heldAt, catchUpLimit-JumpLimit)
@@ -36,9 +36,9 @@ func (s *state) admits(own time.Time, elapsed time.Duration) bool {
 	return within(own, s.origin.Add(-waited), DowntimeLimit+waited)
 }
 
-// resume returns the last time that was known before the start. A folder without a saved time is new, restored,
+// timeBeforeStart returns the last time that was known before the start. A folder without a saved time is new, restored,
 // or from an earlier release. Its age says nothing about the clock.
-func (k *Keeper) resume(own, logged time.Time) time.Time {
+func (k *Keeper) timeBeforeStart(own, logged time.Time) time.Time {
 	switch {
 	case k.saved.Time.IsZero():
 		return own

@@ -22,9 +22,9 @@ const (
 // maxBackoff is the longest pause, as a multiple of the first one.
 const maxBackoff = 64
 
-// yield hands the leadership over if this node must not lead and another one may. Without such a voter it
-// stays, so that the leadership does not go back and forth.
-func (w *Watcher) yield(epoch context.Context) {
+// transferIfUnhealthy transfers leadership if this node must not lead and another voter may. Without such a
+// voter this node stays the leader, so that the leadership does not move back and forth.
+func (w *Watcher) transferIfUnhealthy(epoch context.Context) {
 	own := w.HealthOf(w.ServerID())
 	if own.Leads() || w.Voters() == 1 {
 		return
@@ -65,29 +65,32 @@ const (
 	transferReasons
 )
 
-// polls returns a multiple of the poll interval.
-func (w *Watcher) polls(count int) time.Duration { return time.Duration(count) * w.Config.PollInterval }
+// pollIntervals returns a multiple of the poll interval.
+func (w *Watcher) pollIntervals(count int) time.Duration {
+	return time.Duration(count) * w.Config.PollInterval
+}
 
 // mayTransfer reports whether the pauses after the last survey, and after the last transfer for a reason, are over.
 func (t *Term) mayTransfer(reason transferReason) bool {
 	b := t.w.backoffs[reason].Load()
 	return t.epoch.Err() == nil && !t.w.Stopping.Load() &&
-		time.Since(t.surveyed) >= t.w.polls(surveyPolls) && (b == nil || !time.Now().Before(b.until))
+		time.Since(t.surveyed) >= t.w.pollIntervals(surveyPolls) && (b == nil || !time.Now().Before(b.until))
 }
 
-// survey asks the voters whom they can dial.
-func (t *Term) survey(all []voters.Server) dialSurvey {
+// runSurvey asks the voters whom they can dial.
+func (t *Term) runSurvey(all []voters.Server) dialSurvey {
 	defer func() { t.surveyed = time.Now() }()
 	return t.w.surveyDials(t.epoch, all)
 }
 
-// transfer hands over, and starts the pause before the next transfer for the same reason.
-func (t *Term) transfer(reason transferReason, to string, firstPause time.Duration) {
+// transferWithBackoff transfers leadership, and starts the pause before the next transfer for the same
+// reason.
+func (t *Term) transferWithBackoff(reason transferReason, to string, firstPause time.Duration) {
 	var last transferBackoff
 	if b := t.w.backoffs[reason].Load(); b != nil {
 		last = *b
 	}
-	t.w.backoffs[reason].Store(new(last.next(time.Now(), firstPause, t.w.polls(backoffResetPolls))))
+	t.w.backoffs[reason].Store(new(last.next(time.Now(), firstPause, t.w.pollIntervals(backoffResetPolls))))
 	_ = t.w.TransferTo(t.epoch, to) // which logs it
 }
 

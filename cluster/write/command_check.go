@@ -10,8 +10,9 @@ import (
 // The leader checks each command before it appends it, because an entry that apply cannot read stops every member,
 // again after each restart. A refusal is a Result without an index, since it comes from no entry.
 
-// check asks the state machine for a command; nil if it can be appended.
-func (w *Writer) check(c *command.Command) *command.Result {
+// checkCommand returns the refusal of a command that the leader must not append, or nil. The causes are full
+// disks, an uncertain time, and a command that apply could not execute.
+func (w *Writer) checkCommand(c *command.Command) *command.Result {
 	if r := w.watch.Refusal(); r != nil && !c.Frees() {
 		w.Metrics.NoSpace.Inc()
 		return r
@@ -36,31 +37,31 @@ func (w *Writer) check(c *command.Command) *command.Result {
 	if errors.As(err, &coded) {
 		return &command.Result{Code: coded.Code, Message: coded.Message}
 	}
-	return refusal(command.CodeFailed, "the command could not be checked: %v", err)
+	return newRefusal(command.CodeFailed, "the command could not be checked: %v", err)
 }
 
-// datesRecords reports whether a command must wait while the time is in doubt. A leader needs the others to serve
-// reads, and itself holds back Genesis until it has a trusted time.
+// datesRecords reports whether a command stores its time in records, and so needs a certain time. A leader
+// needs TermStart and RegisterSession to serve reads, and delays Genesis itself until it has a trusted time.
 func datesRecords(t command.Type) bool {
 	return t != command.TypeTermStart && t != command.TypeRegisterSession && t != command.TypeGenesis
 }
 
-// checkEarly checks a command on the goroutine of its caller if this node leads and has caught up. Otherwise passGate
+// checkEarly checks a command on the goroutine of its caller if this node leads and has caught up. Otherwise dropRefused
 // checks it before it is appended.
 func (w *Writer) checkEarly(p *Proposal) *command.Result {
 	if v := w.Leadership.Get(); !v.Leading || !v.Ready {
 		return nil
 	}
-	return p.check(w.check)
+	return p.runCheck(w.checkCommand)
 }
 
-// passGate takes the proposals out of a group that must not be appended, and answers them.
-func (d *dispatcher) passGate(ps []*Proposal, commands []command.Command) ([]*Proposal, []command.Command) {
+// dropRefused checks the unchecked proposals of a group, completes the refused ones, and returns the others.
+func (d *dispatcher) dropRefused(ps []*Proposal, commands []command.Command) ([]*Proposal, []command.Command) {
 	kept, keptCommands := ps[:0], commands[:0]
 	for i, p := range ps {
 		if !p.checked {
-			if r := d.w.check(&commands[i]); r != nil {
-				d.settle(p, *r)
+			if r := d.w.checkCommand(&commands[i]); r != nil {
+				d.deliverResult(p, *r)
 				continue
 			}
 		}

@@ -69,12 +69,12 @@ func Survey(ctx context.Context, dir string, m StateMachine) (Remains, error) {
 		members = snapshots[0].Configuration.Servers
 	}
 	index, term := m.Position()
-	return SurveyStopped(ctx, dir, replication.Mark{Term: term, Index: index}, members)
+	return SurveyStopped(ctx, dir, index, term, members)
 }
 
-// SurveyStopped is Survey without a state machine. applied is the last entry in the state, and members is the
-// membership at that entry.
-func SurveyStopped(ctx context.Context, dir string, applied replication.Mark, members []raft.Server) (r Remains, err error) {
+// SurveyStopped is Survey without a state machine. index and term identify the last entry in the state, and
+// members is the membership at that entry.
+func SurveyStopped(ctx context.Context, dir string, index, term uint64, members []raft.Server) (r Remains, err error) {
 	own, err := nodefile.LoadIdentity(dir)
 	if err != nil {
 		return r, err
@@ -88,7 +88,7 @@ func SurveyStopped(ctx context.Context, dir string, applied replication.Mark, me
 	} else if err != nil {
 		return r, err
 	}
-	r = Remains{Node: own.Name, Cluster: own.Cluster, Committed: memory.Commit(), Last: applied}
+	r = Remains{Node: own.Name, Cluster: own.Cluster, Committed: memory.Commit(), Last: replication.Mark{Term: term, Index: index}}
 	if err = r.readLog(ctx, dir, &members); err != nil {
 		return r, err
 	}

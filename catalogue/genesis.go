@@ -91,6 +91,9 @@ func RaiseFeatures(tx changes.Tx, at kv.Stamp, c *command.RaiseFeatures) ([]byte
 	if level < kv.Level9 && c.Level >= kv.Level10 {
 		kv.PutFirstReport(tx, at.Revision)
 	}
+	if level < kv.Level11 && c.Level >= kv.Level11 {
+		kv.PutLevel11Time(tx, at.Time)
+	}
 	kv.PutFeatureLevel(tx, uint64(c.Level))
 	return nil, nil
 }

@@ -101,6 +101,15 @@ func (e *ReplicaEdits) Touch(r EditedReplica) {
 	e.store(r)
 }
 
+// ClearChanged removes the mark did.Replica.Changed. The replica keeps its version, so that the mover that has read
+// it can go on to declare it damaged.
+func (e *ReplicaEdits) ClearChanged(r EditedReplica) {
+	if r.Replica.Changed {
+		r.Replica.Changed = false
+		e.store(r)
+	}
+}
+
 // store has the record of a file written, without an event or a new version.
 func (e *ReplicaEdits) store(r EditedReplica) {
 	if !r.file.changed {

@@ -298,15 +298,18 @@ func (c *planCheck) insert(p *plannedFile, f *command.NewFile, path string) erro
 		RSE: c.plan.rse.ID, State: command.StateAvailable, Revision: c.at.Revision, Created: created, Updated: created,
 		Tombstone: f.Tombstone, Path: path,
 	}
-	if created != c.at.Time && p.d.Adler32 == "" && p.d.MD5 == "" { // the file as it is now gives the checksum
-		if level10, err := kv.Reached(c.v, kv.Level10); err != nil {
-			return err
-		} else if level10 {
-			r.Written = c.at.Time
-		}
-	}
 	if f.State != 0 {
 		r.State = command.ReplicaState(f.State)
+	}
+	if created != c.at.Time { // a file is written after its creation, so only a later modification is an edit
+		level, err := kv.FeatureLevel(c.v)
+		if err != nil {
+			return err
+		}
+		stored := r.State != command.StateCopying && r.State != command.StateUnavailable
+		if level >= kv.Level11 && stored || level >= kv.Level10 && p.d.Adler32 == "" && p.d.MD5 == "" {
+			r.Written = c.at.Time
+		}
 	}
 	if r.State == command.StateCopying && c.uploads {
 		r.Uploader = c.plan.account

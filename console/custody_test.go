@@ -61,9 +61,12 @@ func TestTrash(t *testing.T) {
 }
 
 func TestPagesShowWhenReplicasWereVerified(t *testing.T) {
-	base, root := newCatalogue(t, "read", "edited")
+	base, root := newCatalogue(t)
 	ctx := t.Context()
-	require.NoError(t, root.AddReplicas(ctx, "DISK", []client.NewFile{{Scope: "s", Name: "bare", Bytes: 1}}))
+	require.NoError(t, root.SetRSEAttribute(ctx, "DISK", "lfn2pfn_algorithm", "identity")) // nobody edits hashed paths
+	require.NoError(t, root.AddReplicas(ctx, "DISK", []client.NewFile{
+		{Scope: "s", Name: "read", Bytes: 1, Adler32: "00000001"}, {Scope: "s", Name: "edited", Bytes: 1, Adler32: "00000001"}, {Scope: "s", Name: "bare", Bytes: 1},
+	}))
 	set := map[string]any{"type": "DATASET", "dids": []client.DIDName{{Scope: "s", Name: "read"}, {Scope: "s", Name: "edited"}, {Scope: "s", Name: "bare"}}}
 	require.NoError(t, root.Call(ctx, http.MethodPost, []string{"dids", "s", "set"}, set, nil))
 	_, err := root.ReportVerified(ctx, "DISK", []client.VerifiedReplica{{Scope: "s", Name: "read", Bytes: 1, Adler32: "00000001"}})

@@ -249,6 +249,12 @@ func (l *replicaListing) writeReplicas(st *edge.Stream, v kv.View, list *query.R
 	}
 	lines := rucio.NewReplicaEncoder(l.limit, l.query.ResolveParents, l.versions, l.times)
 	defer lines.Close()
+	if l.times {
+		var err error
+		if lines.Upgraded, err = kv.Level11Time(v); err != nil {
+			return err
+		}
+	}
 	encode := lines.AppendFile
 	switch l.contentType {
 	case edge.TypeReplicas:

@@ -172,5 +172,9 @@ components:
           type: object
           additionalProperties: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
           description: The time of the replica's last change at each RSE, if the request asked for `times`.
+        edits_count_from:
+          type: object
+          additionalProperties: {type: integer}
+          description: With `times`, the microseconds since 1970 after which a modified file counts as changed at each RSE, or 0 for never.
         parents: {type: array, items: {type: string}, description: 'The collections above the file, as `scope:name`.'}
       additionalProperties: false

@@ -14,7 +14,8 @@ import (
 )
 
 // Rot keeps the modification time of a file, and an edit moves it. So a file that was modified after it was
-// registered or copied is changed, not damaged: it holds a person's work, and nothing may replace it.
+// registered or copied is changed, not damaged: it holds a person's work, and nothing may replace it. Nobody edits
+// files at an RSE with hashed paths, so an overwritten file is damaged there.
 
 // errChanged is such a file.
 var errChanged = errors.New("the file was changed after its registration, and is left alone")
@@ -76,14 +77,19 @@ func (m *Mover) reportModified(ctx context.Context, f *storedFile, info storage.
 	return changed, err
 }
 
-// seemsChanged decides without the catalogue's help, by the last update of the replica. That time has whole seconds.
+// seemsChanged decides without a report to the catalogue. Release 0.3.0 tells only the last update of the replica, in
+// whole seconds.
 func (m *Mover) seemsChanged(ctx context.Context, f *storedFile, info storage.Info) (bool, error) {
 	var file struct {
 		Updated map[string]string `json:"updated_at"`
+		Since   map[string]int64  `json:"edits_count_from"`
 	}
 	query := map[string]any{"dids": []client.DIDName{f.name()}, "rse_expression": f.RSE, "domain": "all", "resolve_archives": false, "times": true}
 	if err := m.cfg.Client.Call(ctx, http.MethodPost, []string{"replicas", "list"}, query, &file); err != nil {
 		return false, err
+	}
+	if since, told := file.Since[f.RSE]; told {
+		return since != 0 && info.Modified.UnixMicro() > since, nil
 	}
 	if file.Updated[f.RSE] == "" { // the release does not tell
 		return false, nil

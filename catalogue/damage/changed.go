@@ -38,10 +38,18 @@ func declareChanged(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged, eleme
 		return nil, command.Errorf(command.CodeReplicaNotFound, "%s:%s has no replica at %s", c.Scope, c.Name, element.Name)
 	case c.Version != 0 && r.Replica.Revision != c.Version:
 		return nil, command.Errorf(command.CodeVersionMismatch, "the replica of %s:%s at %s has changed since it was read", c.Scope, c.Name, element.Name)
+	}
+	switch edited, err := isEdited(tx, at.Time, c, element, r.Replica); {
+	case err != nil:
+		return nil, err
+	case !edited:
+		edits.ClearChanged(r)
+		if err := edits.Write(tx); err != nil {
+			return nil, err
+		}
+		return encodeResult(0)
 	case r.Replica.Changed:
 		return encodeResult(command.BadStateSuspicious)
-	case !modifiedAfter(c, at.Time, r.Replica.WrittenAt()):
-		return encodeResult(0)
 	}
 	if r.Replica.State != command.StateAvailable {
 		if reported, err := isOnlyReported(tx, r.Ref(), r.Replica); err != nil {
@@ -58,6 +66,20 @@ func declareChanged(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged, eleme
 		return nil, err
 	}
 	return encodeResult(command.BadStateSuspicious)
+}
+
+// isEdited reports whether a person may have edited the file of a replica. A replica that is marked as changed stays so,
+// unless the mark is a mistake from below kv.Level11: the paths are hashed, or the file is older than its RSE.
+func isEdited(v kv.View, now int64, c *command.DeclareDamaged, element *rse.RSE, r *did.Replica) (bool, error) {
+	if level11, err := kv.Reached(v, kv.Level11); err != nil || !level11 {
+		return r.Changed || modifiedAfter(c, now, r.WrittenAt()), err
+	}
+	upgraded, err := kv.Level11Time(v)
+	since := did.EditsCountFrom(element, r.WrittenAt(), upgraded)
+	if r.Changed && since != 0 {
+		return r.WrittenAt() >= element.Created || modifiedAfter(c, now, element.Created), err
+	}
+	return since != 0 && modifiedAfter(c, now, since), err
 }
 
 // modifiedAfter reports whether a file was modified after a log time. It corrects the modification time by the

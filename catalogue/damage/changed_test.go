@@ -1,7 +1,9 @@
 package damage_test
 
 import (
+	"strconv"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
@@ -93,4 +95,54 @@ func TestReportsDoNotGetAChangedFileReplaced(t *testing.T) {
 	_, err := s.declare("a")
 	require.NoError(t, err)
 	require.False(t, s.modified(s.now, 0), "a declaration by an account stands")
+}
+
+// imported registers a file at HERE with a creation date, and with a checksum.
+func (s *store) imported(name string, created time.Time) {
+	s.t.Helper()
+	meta := map[string]string{"created_at": strconv.Quote(created.UTC().Format("2006-01-02T15:04:05.000000"))}
+	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "HERE", Files: []*command.NewFile{{Scope: "s", Name: name, Bytes: 10, Adler32: "00000001", Meta: meta}}})
+}
+
+func TestEditsOfImportedFilesCountFromTheImport(t *testing.T) {
+	for _, level := range []uint64{kv.Level9, kv.Level10, kv.Level11} {
+		for _, created := range []time.Time{time.UnixMicro(hour + 7), time.UnixMicro(1_001 * hour)} { // before and after the RSE was added
+			s := newStore(t)
+			kv.PutFeatureLevel(s.tx, level)
+			s.now += 10 * hour
+			written := s.now
+			s.imported("a", created)
+			s.issuer = ""
+			done(s, catalogue.RaiseFeatures, &command.RaiseFeatures{Level: kv.Level11})
+			s.issuer = "root"
+			require.False(t, s.modified(written, 0), "level %d, created at %s", level, created)
+			require.True(t, s.modified(s.now, 0), "level %d, created at %s", level, created)
+		}
+	}
+}
+
+// Release 0.3.0 marked untouched files as changed. Only the marks that cannot be right go away.
+func TestMistakenMarksAreCleared(t *testing.T) {
+	for modified, stays := range map[int64]bool{2 * hour: false, 1_005 * hour: true} {
+		s := newStore(t)
+		kv.PutFeatureLevel(s.tx, kv.Level10)
+		s.imported("a", time.UnixMicro(hour))
+		s.now += 10 * hour
+		require.True(t, s.modified(modified, 0))
+		version := s.replica("a", "HERE").Revision
+		s.issuer = ""
+		done(s, catalogue.RaiseFeatures, &command.RaiseFeatures{Level: kv.Level11})
+		s.issuer = "root"
+		require.Equal(t, stays, s.modified(modified, 0))
+		require.Equal(t, version, s.replica("a", "HERE").Revision)
+	}
+}
+
+func TestNobodyEditsHashedPaths(t *testing.T) {
+	s := newStore(t, "a")
+	for _, level := range []uint64{kv.Level10, kv.Level11} {
+		kv.PutFeatureLevel(s.tx, level)
+		done(s, damage.Declare, &command.DeclareDamaged{Rse: "THERE", Scope: "s", Name: "a", Reason: "11 bytes", Modified: s.now + 1, Clock: s.now + 1})
+		require.Equal(t, level == kv.Level10, s.replica("a", "THERE").Changed)
+	}
 }

@@ -40,7 +40,8 @@ func newStore(t *testing.T, files ...string) *store {
 	done(s, account.AddScope, &command.AddScope{Name: "s", Account: "root"})
 	done(s, account.Add, &command.AddAccount{Name: "joe", Type: "USER"})
 	for i, name := range []string{"HERE", "THERE"} {
-		done(s, rse.Add, &command.AddRSE{Name: name, Uuid: txtest.UUID(byte(i + 1))})
+		paths := &command.RSESettings{Lfn2PfnAlgorithm: &[]string{"identity", "hash"}[i]}
+		done(s, rse.Add, &command.AddRSE{Name: name, Uuid: txtest.UUID(byte(i + 1)), Settings: paths})
 		s.register(name, files...)
 	}
 	return s

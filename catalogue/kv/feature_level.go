@@ -29,6 +29,7 @@ const (
 	Level10 = 10
 	// Level11 is the level of release 0.4.0. It brings:
 	//   - the setting pause-deletions;
+	//   - imported files that count as changed only from their import on, and none at RSEs with hashed paths;
 	//   - attachments that return whether the dataset or the trashed file is restored first;
 	//   - a purge that keeps the last copy of a wanted file, and that also follows MaxSpaceAvailable;
 	//   - trashed files that keep their paths, and the refusal of replicas and quarantined files in a trash;
@@ -66,3 +67,16 @@ func Reached(v View, level uint64) (bool, error) {
 	now, err := FeatureLevel(v)
 	return now >= level, err
 }
+
+// systemLevel11Time is the stored name of the system key of Level11Time.
+const systemLevel11Time = "level-11-time"
+
+// Level11Time returns the log time at which the cluster rose to Level11. It is 0 if the cluster has not risen yet, or
+// began at that level.
+func Level11Time(v View) (int64, error) {
+	at, err := systemNumber(v, systemLevel11Time)
+	return int64(at), err
+}
+
+// PutLevel11Time stores the time that Level11Time returns.
+func PutLevel11Time(tx Writer, at int64) { putSystemNumber(tx, systemLevel11Time, uint64(at)) }

@@ -74,8 +74,8 @@ type ListedReplica struct {
 	State command.ReplicaState
 	// Version is the revision that last changed the file's own replica, or 0 if only an archive has one.
 	Version uint64
-	// Updated is the log time of that change in microseconds.
-	Updated int64
+	// Updated is the log time of that change in microseconds, and Written the result of did.Replica.WrittenAt.
+	Updated, Written int64
 }
 
 const (
@@ -348,7 +348,7 @@ func (l *ReplicaList) addReplicas(d *did.DID, ref kv.Ref) error {
 		if rse == nil {
 			continue
 		}
-		l.row.Replicas = append(l.row.Replicas, ListedReplica{rse.rse, r.State, r.Revision, r.Updated})
+		l.row.Replicas = append(l.row.Replicas, ListedReplica{rse.rse, r.State, r.Revision, r.Updated, r.WrittenAt()})
 		path := l.pathOf(rse, r)
 		for j := range rse.protocols {
 			p := &rse.protocols[j]

@@ -143,10 +143,15 @@ func withoutTrash(v kv.View, c *command.AddTrash) (any, error) {
 		return nil, err
 	}
 	if i, there := file.Replica(element.ID); there {
-		a.UnchangedSince = job.UnchangedSince(&file.Replicas[i])
+		upgraded, err := kv.Level11Time(v)
+		if err != nil {
+			return nil, err
+		}
+		a.UnchangedSince = did.EditsCountFrom(element, job.UnchangedSince(&file.Replicas[i]), upgraded)
 		a.DeclaredBad, err = did.IsDeclaredBad(v, element.ID, ref)
+		return a, err
 	}
-	return a, err
+	return a, nil
 }
 
 // trashJobAnswer is an entry with a task for a mover.

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
@@ -23,6 +24,8 @@ type ReplicaEncoder struct {
 	versions bool
 	// times is set if the times of their last changes were asked for.
 	times bool
+	// Upgraded is the result of kv.Level11Time. Set it if times were asked for.
+	Upgraded int64
 }
 
 // NewReplicaEncoder returns an encoder that writes at most limit PFNs per file, or all for -1. The flags add a
@@ -83,6 +86,9 @@ func (e *ReplicaEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	if e.times {
 		b = appendPerReplica(append(b, `, "updated_at": {`...), f, func(b []byte, r *query.ListedReplica) []byte {
 			return AppendJSONTime(b, r.Updated)
+		})
+		b = appendPerReplica(append(b, `, "edits_count_from": {`...), f, func(b []byte, r *query.ListedReplica) []byte {
+			return strconv.AppendInt(b, did.EditsCountFrom(r.RSE, r.Written, e.Upgraded), 10)
 		})
 	}
 	if e.parents {

@@ -287,7 +287,9 @@ func (r *run) edit() {
 	r.note("%s edits %s: it is now %q", f.owner, place, data)
 	r.count("owner: edits", 1)
 	r.write(place, data, time.Now())
-	f.edits[place] = data
+	if !slices.ContainsFunc(r.rses, func(e *rse) bool { return e.algorithm == "hash" && e.place(f.scope, f.name) == place }) {
+		f.edits[place] = data // at a hashed path, the edit is damage
+	}
 	r.harm(f, place)
 }
 

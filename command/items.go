@@ -94,6 +94,8 @@ func (n *itemCounts) addRuled(c proto.Message) {
 	switch c := c.(type) {
 	case *AddRules:
 		n.rules += len(c.Dids)
+	case *UpdateRule:
+		n.named += len(c.Locks.GetDids())
 	case *AddDIDsWithRules:
 		n.addCollections(c.Dids.GetDids())
 		for _, rules := range c.Rules {

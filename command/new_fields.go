@@ -19,6 +19,8 @@ var newFields = map[protoreflect.FullName]uint64{
 	"dapple.command.AddScope.path_names":     10,
 	"dapple.command.SetTombstones.times":     10,
 
+	"dapple.command.AddRules.imported":   11,
+	"dapple.command.UpdateRule.locks":    11,
 	"dapple.command.ReportTrash.markers": 11,
 	"dapple.command.ReportTrash.unmoved": 11,
 }

@@ -222,10 +222,12 @@ func (x *RuleOptions) GetMeta() string {
 
 // AddRules makes one rule for each DID, all or none. Its answer is the ids of the rules, 16 bytes each, in order.
 type AddRules struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Dids          []*DIDName             `protobuf:"bytes,1,rep,name=dids,proto3" json:"dids,omitempty"`
-	Options       *RuleOptions           `protobuf:"bytes,2,opt,name=options,proto3" json:"options,omitempty"`
-	Ids           []byte                 `protobuf:"bytes,3,opt,name=ids,proto3" json:"ids,omitempty"` // 16 random bytes for each DID
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Dids    []*DIDName             `protobuf:"bytes,1,rep,name=dids,proto3" json:"dids,omitempty"`
+	Options *RuleOptions           `protobuf:"bytes,2,opt,name=options,proto3" json:"options,omitempty"`
+	Ids     []byte                 `protobuf:"bytes,3,opt,name=ids,proto3" json:"ids,omitempty"` // 16 random bytes for each DID
+	// Since feature level 11, from an admin: the rules come from another catalogue. They choose no RSEs, and wait for UpdateRule.locks.
+	Imported      bool `protobuf:"varint,4,opt,name=imported,proto3" json:"imported,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -281,6 +283,13 @@ func (x *AddRules) GetIds() []byte {
 	return nil
 }
 
+func (x *AddRules) GetImported() bool {
+	if x != nil {
+		return x.Imported
+	}
+	return false
+}
+
 // UpdateRule changes options of a rule. What is missing stays as it is.
 type UpdateRule struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
@@ -302,7 +311,9 @@ type UpdateRule struct {
 	EolAt              *int64                 `protobuf:"varint,16,opt,name=eol_at,json=eolAt,proto3,oneof" json:"eol_at,omitempty"` // microseconds since 1970, 0 for none
 	IgnoreAvailability *bool                  `protobuf:"varint,17,opt,name=ignore_availability,json=ignoreAvailability,proto3,oneof" json:"ignore_availability,omitempty"`
 	// Since feature level 9, from an admin: when the rule was made at the system that it comes from, in microseconds since 1970.
-	CreatedAt     *int64 `protobuf:"varint,18,opt,name=created_at,json=createdAt,proto3,oneof" json:"created_at,omitempty"`
+	CreatedAt *int64 `protobuf:"varint,18,opt,name=created_at,json=createdAt,proto3,oneof" json:"created_at,omitempty"`
+	// Since feature level 11, from an admin: locks that replace those of the rule on the named DIDs. It needs a state.
+	Locks         *RuleLocks `protobuf:"bytes,19,opt,name=locks,proto3" json:"locks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -463,6 +474,127 @@ func (x *UpdateRule) GetCreatedAt() int64 {
 	return 0
 }
 
+func (x *UpdateRule) GetLocks() *RuleLocks {
+	if x != nil {
+		return x.Locks
+	}
+	return nil
+}
+
+// RuleLocks are locks that a rule has in another catalogue.
+type RuleLocks struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Dids          []*ChosenRSEs          `protobuf:"bytes,1,rep,name=dids,proto3" json:"dids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RuleLocks) Reset() {
+	*x = RuleLocks{}
+	mi := &file_rule_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RuleLocks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RuleLocks) ProtoMessage() {}
+
+func (x *RuleLocks) ProtoReflect() protoreflect.Message {
+	mi := &file_rule_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RuleLocks.ProtoReflect.Descriptor instead.
+func (*RuleLocks) Descriptor() ([]byte, []int) {
+	return file_rule_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RuleLocks) GetDids() []*ChosenRSEs {
+	if x != nil {
+		return x.Dids
+	}
+	return nil
+}
+
+// ChosenRSEs are the RSEs at which a rule locks one file or dataset.
+type ChosenRSEs struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Scope         string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Rses          []string               `protobuf:"bytes,3,rep,name=rses,proto3" json:"rses,omitempty"`
+	Stuck         []string               `protobuf:"bytes,4,rep,name=stuck,proto3" json:"stuck,omitempty"` // those of rses at which no copy is under way
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChosenRSEs) Reset() {
+	*x = ChosenRSEs{}
+	mi := &file_rule_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChosenRSEs) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChosenRSEs) ProtoMessage() {}
+
+func (x *ChosenRSEs) ProtoReflect() protoreflect.Message {
+	mi := &file_rule_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChosenRSEs.ProtoReflect.Descriptor instead.
+func (*ChosenRSEs) Descriptor() ([]byte, []int) {
+	return file_rule_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ChosenRSEs) GetScope() string {
+	if x != nil {
+		return x.Scope
+	}
+	return ""
+}
+
+func (x *ChosenRSEs) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ChosenRSEs) GetRses() []string {
+	if x != nil {
+		return x.Rses
+	}
+	return nil
+}
+
+func (x *ChosenRSEs) GetStuck() []string {
+	if x != nil {
+		return x.Stuck
+	}
+	return nil
+}
+
 // DeleteRule lets a rule end within the hour.
 type DeleteRule struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -474,7 +606,7 @@ type DeleteRule struct {
 
 func (x *DeleteRule) Reset() {
 	*x = DeleteRule{}
-	mi := &file_rule_proto_msgTypes[3]
+	mi := &file_rule_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -486,7 +618,7 @@ func (x *DeleteRule) String() string {
 func (*DeleteRule) ProtoMessage() {}
 
 func (x *DeleteRule) ProtoReflect() protoreflect.Message {
-	mi := &file_rule_proto_msgTypes[3]
+	mi := &file_rule_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -499,7 +631,7 @@ func (x *DeleteRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRule.ProtoReflect.Descriptor instead.
 func (*DeleteRule) Descriptor() ([]byte, []int) {
-	return file_rule_proto_rawDescGZIP(), []int{3}
+	return file_rule_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DeleteRule) GetId() []byte {
@@ -529,7 +661,7 @@ type ReduceRule struct {
 
 func (x *ReduceRule) Reset() {
 	*x = ReduceRule{}
-	mi := &file_rule_proto_msgTypes[4]
+	mi := &file_rule_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -541,7 +673,7 @@ func (x *ReduceRule) String() string {
 func (*ReduceRule) ProtoMessage() {}
 
 func (x *ReduceRule) ProtoReflect() protoreflect.Message {
-	mi := &file_rule_proto_msgTypes[4]
+	mi := &file_rule_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -554,7 +686,7 @@ func (x *ReduceRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReduceRule.ProtoReflect.Descriptor instead.
 func (*ReduceRule) Descriptor() ([]byte, []int) {
-	return file_rule_proto_rawDescGZIP(), []int{4}
+	return file_rule_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReduceRule) GetId() []byte {
@@ -599,7 +731,7 @@ type MoveRule struct {
 
 func (x *MoveRule) Reset() {
 	*x = MoveRule{}
-	mi := &file_rule_proto_msgTypes[5]
+	mi := &file_rule_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -611,7 +743,7 @@ func (x *MoveRule) String() string {
 func (*MoveRule) ProtoMessage() {}
 
 func (x *MoveRule) ProtoReflect() protoreflect.Message {
-	mi := &file_rule_proto_msgTypes[5]
+	mi := &file_rule_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -624,7 +756,7 @@ func (x *MoveRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveRule.ProtoReflect.Descriptor instead.
 func (*MoveRule) Descriptor() ([]byte, []int) {
-	return file_rule_proto_rawDescGZIP(), []int{5}
+	return file_rule_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *MoveRule) GetId() []byte {
@@ -674,7 +806,7 @@ type JudgeRule struct {
 
 func (x *JudgeRule) Reset() {
 	*x = JudgeRule{}
-	mi := &file_rule_proto_msgTypes[6]
+	mi := &file_rule_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -686,7 +818,7 @@ func (x *JudgeRule) String() string {
 func (*JudgeRule) ProtoMessage() {}
 
 func (x *JudgeRule) ProtoReflect() protoreflect.Message {
-	mi := &file_rule_proto_msgTypes[6]
+	mi := &file_rule_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -699,7 +831,7 @@ func (x *JudgeRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeRule.ProtoReflect.Descriptor instead.
 func (*JudgeRule) Descriptor() ([]byte, []int) {
-	return file_rule_proto_rawDescGZIP(), []int{6}
+	return file_rule_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *JudgeRule) GetId() []byte {
@@ -737,7 +869,7 @@ type CarryOutRules struct {
 
 func (x *CarryOutRules) Reset() {
 	*x = CarryOutRules{}
-	mi := &file_rule_proto_msgTypes[7]
+	mi := &file_rule_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -749,7 +881,7 @@ func (x *CarryOutRules) String() string {
 func (*CarryOutRules) ProtoMessage() {}
 
 func (x *CarryOutRules) ProtoReflect() protoreflect.Message {
-	mi := &file_rule_proto_msgTypes[7]
+	mi := &file_rule_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -762,7 +894,7 @@ func (x *CarryOutRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CarryOutRules.ProtoReflect.Descriptor instead.
 func (*CarryOutRules) Descriptor() ([]byte, []int) {
-	return file_rule_proto_rawDescGZIP(), []int{7}
+	return file_rule_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CarryOutRules) GetLimit() uint32 {
@@ -790,7 +922,7 @@ type AddDIDsWithRules struct {
 
 func (x *AddDIDsWithRules) Reset() {
 	*x = AddDIDsWithRules{}
-	mi := &file_rule_proto_msgTypes[8]
+	mi := &file_rule_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -802,7 +934,7 @@ func (x *AddDIDsWithRules) String() string {
 func (*AddDIDsWithRules) ProtoMessage() {}
 
 func (x *AddDIDsWithRules) ProtoReflect() protoreflect.Message {
-	mi := &file_rule_proto_msgTypes[8]
+	mi := &file_rule_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -815,7 +947,7 @@ func (x *AddDIDsWithRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddDIDsWithRules.ProtoReflect.Descriptor instead.
 func (*AddDIDsWithRules) Descriptor() ([]byte, []int) {
-	return file_rule_proto_rawDescGZIP(), []int{8}
+	return file_rule_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AddDIDsWithRules) GetDids() *AddDIDs {
@@ -845,7 +977,7 @@ type AddFilesWithParents struct {
 
 func (x *AddFilesWithParents) Reset() {
 	*x = AddFilesWithParents{}
-	mi := &file_rule_proto_msgTypes[9]
+	mi := &file_rule_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -857,7 +989,7 @@ func (x *AddFilesWithParents) String() string {
 func (*AddFilesWithParents) ProtoMessage() {}
 
 func (x *AddFilesWithParents) ProtoReflect() protoreflect.Message {
-	mi := &file_rule_proto_msgTypes[9]
+	mi := &file_rule_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -870,7 +1002,7 @@ func (x *AddFilesWithParents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFilesWithParents.ProtoReflect.Descriptor instead.
 func (*AddFilesWithParents) Descriptor() ([]byte, []int) {
-	return file_rule_proto_rawDescGZIP(), []int{9}
+	return file_rule_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AddFilesWithParents) GetReplicas() []*AddReplicas {
@@ -922,11 +1054,12 @@ const file_rule_proto_rawDesc = "" +
 	"\bpriority\x18\x13 \x01(\rR\bpriority\x12'\n" +
 	"\x0fsplit_container\x18\x14 \x01(\bR\x0esplitContainer\x12\x12\n" +
 	"\x04meta\x18\x15 \x01(\tR\x04metaB\v\n" +
-	"\t_lifetime\"\x80\x01\n" +
+	"\t_lifetime\"\x9c\x01\n" +
 	"\bAddRules\x12+\n" +
 	"\x04dids\x18\x01 \x03(\v2\x17.dapple.command.DIDNameR\x04dids\x125\n" +
 	"\aoptions\x18\x02 \x01(\v2\x1b.dapple.command.RuleOptionsR\aoptions\x12\x10\n" +
-	"\x03ids\x18\x03 \x01(\fR\x03ids\"\x98\x06\n" +
+	"\x03ids\x18\x03 \x01(\fR\x03ids\x12\x1a\n" +
+	"\bimported\x18\x04 \x01(\bR\bimported\"\xc9\x06\n" +
 	"\n" +
 	"UpdateRule\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1f\n" +
@@ -949,7 +1082,8 @@ const file_rule_proto_rawDesc = "" +
 	"\x06eol_at\x18\x10 \x01(\x03H\vR\x05eolAt\x88\x01\x01\x124\n" +
 	"\x13ignore_availability\x18\x11 \x01(\bH\fR\x12ignoreAvailability\x88\x01\x01\x12\"\n" +
 	"\n" +
-	"created_at\x18\x12 \x01(\x03H\rR\tcreatedAt\x88\x01\x01B\v\n" +
+	"created_at\x18\x12 \x01(\x03H\rR\tcreatedAt\x88\x01\x01\x12/\n" +
+	"\x05locks\x18\x13 \x01(\v2\x19.dapple.command.RuleLocksR\x05locksB\v\n" +
 	"\t_lifetimeB\t\n" +
 	"\a_lockedB\n" +
 	"\n" +
@@ -965,7 +1099,15 @@ const file_rule_proto_rawDesc = "" +
 	"\x0f_purge_replicasB\t\n" +
 	"\a_eol_atB\x16\n" +
 	"\x14_ignore_availabilityB\r\n" +
-	"\v_created_at\"[\n" +
+	"\v_created_at\";\n" +
+	"\tRuleLocks\x12.\n" +
+	"\x04dids\x18\x01 \x03(\v2\x1a.dapple.command.ChosenRSEsR\x04dids\"`\n" +
+	"\n" +
+	"ChosenRSEs\x12\x14\n" +
+	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
+	"\x04rses\x18\x03 \x03(\tR\x04rses\x12\x14\n" +
+	"\x05stuck\x18\x04 \x03(\tR\x05stuck\"[\n" +
 	"\n" +
 	"DeleteRule\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12*\n" +
@@ -1012,36 +1154,40 @@ func file_rule_proto_rawDescGZIP() []byte {
 	return file_rule_proto_rawDescData
 }
 
-var file_rule_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_rule_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_rule_proto_goTypes = []any{
 	(*RuleOptions)(nil),         // 0: dapple.command.RuleOptions
 	(*AddRules)(nil),            // 1: dapple.command.AddRules
 	(*UpdateRule)(nil),          // 2: dapple.command.UpdateRule
-	(*DeleteRule)(nil),          // 3: dapple.command.DeleteRule
-	(*ReduceRule)(nil),          // 4: dapple.command.ReduceRule
-	(*MoveRule)(nil),            // 5: dapple.command.MoveRule
-	(*JudgeRule)(nil),           // 6: dapple.command.JudgeRule
-	(*CarryOutRules)(nil),       // 7: dapple.command.CarryOutRules
-	(*AddDIDsWithRules)(nil),    // 8: dapple.command.AddDIDsWithRules
-	(*AddFilesWithParents)(nil), // 9: dapple.command.AddFilesWithParents
-	(*DIDName)(nil),             // 10: dapple.command.DIDName
-	(*AddDIDs)(nil),             // 11: dapple.command.AddDIDs
-	(*AddReplicas)(nil),         // 12: dapple.command.AddReplicas
-	(*NewCollection)(nil),       // 13: dapple.command.NewCollection
+	(*RuleLocks)(nil),           // 3: dapple.command.RuleLocks
+	(*ChosenRSEs)(nil),          // 4: dapple.command.ChosenRSEs
+	(*DeleteRule)(nil),          // 5: dapple.command.DeleteRule
+	(*ReduceRule)(nil),          // 6: dapple.command.ReduceRule
+	(*MoveRule)(nil),            // 7: dapple.command.MoveRule
+	(*JudgeRule)(nil),           // 8: dapple.command.JudgeRule
+	(*CarryOutRules)(nil),       // 9: dapple.command.CarryOutRules
+	(*AddDIDsWithRules)(nil),    // 10: dapple.command.AddDIDsWithRules
+	(*AddFilesWithParents)(nil), // 11: dapple.command.AddFilesWithParents
+	(*DIDName)(nil),             // 12: dapple.command.DIDName
+	(*AddDIDs)(nil),             // 13: dapple.command.AddDIDs
+	(*AddReplicas)(nil),         // 14: dapple.command.AddReplicas
+	(*NewCollection)(nil),       // 15: dapple.command.NewCollection
 }
 var file_rule_proto_depIdxs = []int32{
-	10, // 0: dapple.command.AddRules.dids:type_name -> dapple.command.DIDName
+	12, // 0: dapple.command.AddRules.dids:type_name -> dapple.command.DIDName
 	0,  // 1: dapple.command.AddRules.options:type_name -> dapple.command.RuleOptions
-	0,  // 2: dapple.command.MoveRule.override:type_name -> dapple.command.RuleOptions
-	11, // 3: dapple.command.AddDIDsWithRules.dids:type_name -> dapple.command.AddDIDs
-	1,  // 4: dapple.command.AddDIDsWithRules.rules:type_name -> dapple.command.AddRules
-	12, // 5: dapple.command.AddFilesWithParents.replicas:type_name -> dapple.command.AddReplicas
-	13, // 6: dapple.command.AddFilesWithParents.parents:type_name -> dapple.command.NewCollection
-	7,  // [7:7] is the sub-list for method output_type
-	7,  // [7:7] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	3,  // 2: dapple.command.UpdateRule.locks:type_name -> dapple.command.RuleLocks
+	4,  // 3: dapple.command.RuleLocks.dids:type_name -> dapple.command.ChosenRSEs
+	0,  // 4: dapple.command.MoveRule.override:type_name -> dapple.command.RuleOptions
+	13, // 5: dapple.command.AddDIDsWithRules.dids:type_name -> dapple.command.AddDIDs
+	1,  // 6: dapple.command.AddDIDsWithRules.rules:type_name -> dapple.command.AddRules
+	14, // 7: dapple.command.AddFilesWithParents.replicas:type_name -> dapple.command.AddReplicas
+	15, // 8: dapple.command.AddFilesWithParents.parents:type_name -> dapple.command.NewCollection
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_rule_proto_init() }
@@ -1053,14 +1199,14 @@ func file_rule_proto_init() {
 	file_replica_proto_init()
 	file_rule_proto_msgTypes[0].OneofWrappers = []any{}
 	file_rule_proto_msgTypes[2].OneofWrappers = []any{}
-	file_rule_proto_msgTypes[3].OneofWrappers = []any{}
+	file_rule_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rule_proto_rawDesc), len(file_rule_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

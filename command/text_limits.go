@@ -25,7 +25,7 @@ var textLimits = []struct {
 	{255, "reason schemes hosts folder_expression"},
 	{1024, "password_hash previous_hash root_password folders"},
 	// Handlers refuse these from lower limits on, in words of their own: see package names.
-	{16 << 10, `name new_name type email status account key value identity token_id id scope adler32 md5 pfn pfns path paths rse rse_id
+	{16 << 10, `name new_name type email status account key value identity token_id id scope adler32 md5 pfn pfns path paths rse rse_id rses stuck
 		server_id leader node http_address version root_identity root_email key_id weight subscription activity comment meta filter rules
 		rse_expression source_expression exclude_expression overridden source destination rse_type city region_code country_name continent
 		time_zone isp asn qos_class lfn2pfn_algorithm scheme hostname prefix impl extended_attributes`},

@@ -109,7 +109,7 @@ func (r *fileCopier) historyOfFile(from, to fields) map[string]any {
 
 // keepUpdateTime adds the source's updated_at to a metadata change, so that the change does not set it to the current time.
 func (r *fileCopier) keepUpdateTime(c *metadataChange, from fields) {
-	if at := from.text(keyUpdated); r.system.keepsTimes() && isSafelyPast(at) {
+	if at := from.text(keyUpdated); !r.system.rucio && isSafelyPast(at) {
 		c.Meta[keyUpdated] = at
 	}
 }

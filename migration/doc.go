@@ -7,7 +7,7 @@
 // the target's.
 //
 // Start with run.go (Copy, Compare). reference.go copies the data that everything else refers to, such as
-// accounts and RSEs. files.go, collections.go, contents.go and rules.go copy the rest, in that order.
+// accounts and RSEs. files.go, collections.go, contents.go, rules.go and rule_locks.go copy the rest, in that order.
 // removal.go queues removals until everything is compared, because one limit applies to all of them. If the
 // target is a Rucio, reaper_guard.go holds back the removals that would delete stored files which the source
 // uses. record_counts.go accounts for every record of the source.

@@ -311,7 +311,7 @@ func (r *fileCopier) removeFiles(ctx context.Context, files []client.DIDName) er
 	for _, file := range files {
 		if replicas := here.replicas[file.Name]; len(replicas) > 0 {
 			r.removeFile(file, replicas)
-		} else if here.fixed[file.Name] != nil && r.system.keepsTimes() {
+		} else if here.fixed[file.Name] != nil && !r.system.rucio {
 			r.removeLostFile(file)
 		} else if here.fixed[file.Name] != nil && r.system.rucio {
 			r.noteInexact(kindFile, nameOf(file), whyStays)

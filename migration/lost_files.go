@@ -39,7 +39,7 @@ func (r *fileCopier) compareLost(b *fileBatch, file client.DIDName, from fields)
 	switch {
 	case from.isTrue("constituent"):
 		return "it exists only in an archive"
-	case !r.system.keepsTimes() || r.owners.parking == "":
+	case r.system.rucio || r.owners.parking == "":
 		return "it is lost or has no replica, and the target cannot add such a file"
 	case !isLost(from):
 		r.noteInexact(kindFile, nameOf(file), "it has no replica, so it is LOST")
@@ -87,7 +87,7 @@ func (r *fileCopier) isNewlyLost(from, to fields, replicas, present map[string]r
 	if r.system.rucio {
 		return hasNoCopy(from, replicas)
 	}
-	return r.system.keepsTimes() && isGivenUp(from, replicas) && !isGivenUp(to, present)
+	return !r.system.rucio && isGivenUp(from, replicas) && !isGivenUp(to, present)
 }
 
 // queueLoss makes the target lose a file that the source has lost since it was copied. The change is queued
@@ -179,7 +179,7 @@ func (r *declarationCopier) compareLosses(ctx context.Context) error {
 			r.countSkipped(kindDeclaration, item, whyScope)
 		case known[replicaOf(d)]:
 			r.countCopied(kindDeclaration)
-		case !r.system.setsTombstones:
+		case r.system.rucio:
 			r.countSkipped(kindDeclaration, item, "the target does not take declarations as lost")
 		default:
 			if err := r.declareLoss(ctx, d, item); err != nil {

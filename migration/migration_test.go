@@ -324,8 +324,7 @@ func TestNotificationOfRules(t *testing.T) {
 	require.Equal(t, "CLOSE", all(t, p.target.RulesOf(ctx, did("set")))[0].Notification)
 }
 
-// Copies that a rule waits for are not copied. Once they are there, the target's rules find them, also where
-// they have chosen other RSEs.
+// The target's rules wait for the same copies as the source's, and are satisfied once these are there.
 func TestCopiesUnderWay(t *testing.T) {
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
@@ -353,8 +352,6 @@ func TestCopiesUnderWay(t *testing.T) {
 			}
 		}
 	}
-	_, err = Copy(ctx, p.config(t)) // replicas that rules no longer wait for are left, and go with the next run
-	require.NoError(t, err)
 	p.copied(t)
 	for _, name := range names {
 		require.Equal(t, ruleOK, all(t, p.target.RulesOf(ctx, name))[0].State)

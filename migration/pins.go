@@ -215,3 +215,7 @@ func (g *reaperGuard) keepsPin(ctx context.Context, is *rule) (bool, error) {
 	}
 	return false, err
 }
+
+func countLocks(rule *client.Rule) int64 {
+	return rule.LocksOK + rule.LocksReplicating + rule.LocksStuck
+}

@@ -47,15 +47,13 @@ type ruleChange struct {
 	set   ruleUpdate
 	// needed is set if the later changes must be skipped when this one is refused.
 	needed bool
-	// suspends is set if the rule takes no further locks after this change.
-	suspends bool
 }
 
 // compareRule reports the differences of a rule. If no update can correct them, it ends the rule and returns
 // true, and the caller recreates it. It never does so in a Rucio, which refuses an identical rule until a
 // daemon has removed the ended one.
 func (r *ruleCopier) compareRule(ctx context.Context, p rulePair) (again bool, err error) {
-	fixed, err := r.unchangeableDifferences(ctx, p)
+	otherState, err := r.hasOtherState(ctx, p)
 	if err != nil {
 		return false, err
 	}
@@ -63,6 +61,10 @@ func (r *ruleCopier) compareRule(ctx context.Context, p rulePair) (again bool, e
 	for _, c := range r.changesOf(p) {
 		names = append(names, c.names...)
 	}
+	if otherState {
+		names = append(names, p.is.State+" instead of "+p.want.State)
+	}
+	fixed := r.unchangeableDifferences(p)
 	if names = append(names, fixed...); len(names) == 0 {
 		return false, nil
 	}
@@ -78,31 +80,37 @@ func (r *ruleCopier) compareRule(ctx context.Context, p rulePair) (again bool, e
 	return true, err
 }
 
-// unchangeableDifferences names the differences of a rule that no update can correct. One of them is that only
-// the source's rule is satisfied: the target's rule then waits for copies at other RSEs, while a new rule would
-// use the existing replicas.
-func (r *ruleCopier) unchangeableDifferences(ctx context.Context, p rulePair) (names []string, err error) {
-	want, is := p.want, p.is
-	switch {
-	case is.State == ruleSuspended && want.State != ruleSuspended && !r.system.rucio:
-		names = append(names, is.State+" instead of "+want.State)
-	case want.State == ruleSuspended && r.lacksLocks(p):
-		names = append(names, "locks")
-	case want.State == ruleOK && !slices.Contains([]string{ruleOK, ruleWaiting, ruleSuspended}, is.State):
-		if repairs, err := r.waitsOnlyForRepairs(ctx, is); err != nil {
-			return nil, err
-		} else if !repairs {
-			names = append(names, is.State+" instead of "+ruleOK)
-		}
+// hasOtherState reports whether the states of a rule differ. A rule that is stuck or replicating at the source may
+// have moved on at the target, which retries by itself.
+func (r *ruleCopier) hasOtherState(ctx context.Context, p rulePair) (bool, error) {
+	switch want, is := p.want.State, p.is.State; {
+	case is == want:
+		return false, nil
+	case is == ruleWaiting || is == ruleSuspended || want == ruleSuspended:
+		return true, nil
+	case want == ruleOK:
+		repairs, err := r.waitsOnlyForRepairs(ctx, p.is)
+		return !repairs, err
 	}
-	for _, c := range []struct{ name, want, is string }{
-		{"notify", notifyOf(want), notifyOf(is)}, {"grouping", want.Grouping, is.Grouping}, {"weight", stringOrEmpty(want.Weight), stringOrEmpty(is.Weight)},
+	return false, nil
+}
+
+// unchangeableDifferences names the differences of a rule that no update can correct.
+func (r *ruleCopier) unchangeableDifferences(p rulePair) (names []string) {
+	want, is := p.want, p.is
+	for _, c := range []struct {
+		name    string
+		differs bool
+	}{
+		{"notify", notifyOf(want) != notifyOf(is)}, {"grouping", want.Grouping != is.Grouping}, {"weight", stringOrEmpty(want.Weight) != stringOrEmpty(is.Weight)},
+		{"ignore_availability", want.IgnoreAvailability != is.IgnoreAvailability && !r.system.rucio},
+		{"ignore_account_limit", want.IgnoresQuota != is.IgnoresQuota && !r.system.rucio},
 	} {
-		if c.want != c.is {
+		if c.differs {
 			names = append(names, c.name)
 		}
 	}
-	return names, nil
+	return names
 }
 
 // waitsOnlyForRepairs reports whether a rule of the target waits only for files with a bad or unavailable
@@ -139,9 +147,13 @@ func (r *ruleCopier) changesOf(p rulePair) (changes []ruleChange) {
 			changes = append(changes, ruleChange{names: []string{name}, set: ruleUpdate{key: value}})
 		}
 	}
-	state := is.State + " instead of " + want.State
-	change(is.State == ruleWaiting && want.State != ruleWaiting, state, "approve", true)
-	change(is.State == ruleSuspended && want.State != ruleSuspended && r.system.rucio, state, "state", "stuck") // Rucio's repairer resumes a stuck rule
+	switch { // a Dapple gets the state with the locks
+	case !r.system.rucio:
+	case is.State == ruleWaiting && want.State != ruleWaiting:
+		changes = append(changes, ruleChange{set: ruleUpdate{"approve": true}})
+	case is.State == ruleSuspended && want.State != ruleSuspended: // Rucio's repairer resumes a stuck rule
+		changes = append(changes, ruleChange{set: ruleUpdate{"state": "stuck"}})
+	}
 	change(stringOrEmpty(want.Comment) != stringOrEmpty(is.Comment), "comment", "comment", want.Comment)
 	change(want.Activity != is.Activity, "activity", "activity", want.Activity)
 	change(want.PurgeReplicas != is.PurgeReplicas, "purge_replicas", "purge_replicas", want.PurgeReplicas)
@@ -151,9 +163,10 @@ func (r *ruleCopier) changesOf(p rulePair) (changes []ruleChange) {
 	change(stringOrEmpty(want.SourceExpression) != stringOrEmpty(is.SourceExpression) && (is.SourceExpression != nil || !r.repairing.has(is.ID)),
 		"source_replica_expression", "source_replica_expression", want.SourceExpression)
 	change(!r.system.rucio && !sameTime(want.EndOfLife, is.EndOfLife), keyEndOfLife, keyEndOfLife, textOrNil(want.EndOfLife))
-	change(r.system.keepsTimes() && isSafelyPast(want.CreatedAt) && !sameTime(want.CreatedAt, is.CreatedAt), keyCreated, keyCreated, want.CreatedAt)
-	if want.State == ruleSuspended && is.State != ruleSuspended {
-		changes = append(changes, ruleChange{names: []string{state}, set: ruleUpdate{"state": "suspended", "cancel_requests": true}, suspends: true})
+	change(!r.system.rucio && isSafelyPast(want.CreatedAt) && !sameTime(want.CreatedAt, is.CreatedAt), keyCreated, keyCreated, want.CreatedAt)
+	// A suspended rule takes no locks, so Rucio's injector must have started the rule.
+	if r.system.rucio && want.State == ruleSuspended && !slices.Contains([]string{ruleSuspended, ruleInject, ruleWaiting}, is.State) {
+		changes = append(changes, ruleChange{set: ruleUpdate{"state": "suspended", "cancel_requests": true}})
 	}
 	return append(changes, p.expiryChanges()...)
 }
@@ -227,15 +240,7 @@ func (r *ruleCopier) updateRule(ctx context.Context, p rulePair, changes []ruleC
 		}
 	}
 	for _, c := range changes {
-		var err error
-		ready := !c.suspends
-		if c.suspends {
-			ready, err = r.awaitLocks(ctx, p)
-		}
-		if ready {
-			err = r.setOptions(ctx, p.is.ID, c.set)
-		}
-		switch {
+		switch err := r.setOptions(ctx, p.is.ID, c.set); {
 		case errors.Is(err, client.ErrNotFound): // it has ended by itself
 			return nil
 		case isRefusal(err):
@@ -256,7 +261,7 @@ func (r *ruleCopier) noteRule(p rulePair) {
 		"the rule that it waits for is satisfied or missing at the target: it does not end by itself": p.cannotWait(),
 		"it no longer belongs to its subscription":                                                    want.Subscription != "" && is.Subscription == "",
 		"stuck at the source; the target tries again":                                                 want.State == ruleStuck && is.State != want.State,
-		"it waits for copies at the source; the target chooses and makes its own":                     want.State == ruleReplicating && is.State != want.State,
+		"it waits for copies at the source, but has another state at the target":                      want.State == ruleReplicating && is.State != want.State,
 		"it waits for approval at the source, but not at the target":                                  want.State == ruleWaiting && is.State != want.State,
 		"ignore_availability differs, because RSEs are closed or no request changes it":               want.IgnoreAvailability != is.IgnoreAvailability,
 		"Rucio's API does not set eol_at":                                                             r.system.rucio && !sameTime(want.EndOfLife, is.EndOfLife),

@@ -17,10 +17,12 @@ import (
 const (
 	kindRule = "rule"
 
-	ruleOK        = "OK"
-	ruleWaiting   = "WAITING_APPROVAL"
-	ruleSuspended = "SUSPENDED"
-	ruleStuck     = "STUCK"
+	ruleOK          = "OK"
+	ruleReplicating = "REPLICATING"
+	ruleInject      = "INJECT"
+	ruleWaiting     = "WAITING_APPROVAL"
+	ruleSuspended   = "SUSPENDED"
+	ruleStuck       = "STUCK"
 
 	// maxRulesPerRequest is the maximum number of rules created with one request.
 	maxRulesPerRequest = 500
@@ -40,6 +42,8 @@ type rule struct {
 	Meta         string `json:"meta"`
 	EndOfLife    string `json:"eol_at"`
 	Subscription string `json:"subscription_id"`
+	// IgnoresQuota is set for a rule that was approved.
+	IgnoresQuota bool `json:"ignore_account_limit"`
 }
 
 // ruleKey identifies a rule on both sides, where it has different ids. An account can have only one such rule.
@@ -141,8 +145,8 @@ func (r *ruleCopier) keepRule(ctx context.Context, is *rule) error {
 	return err
 }
 
-// compareRules adds the missing rules and updates those that differ. It runs after the replicas are copied, so
-// that rules that are satisfied at the source are satisfied at once.
+// compareRules adds the missing rules and updates those that differ. It runs after the replicas are copied, which
+// the rules lock.
 func (r *ruleCopier) compareRules(ctx context.Context, scope string) error {
 	there, here, err := fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) (ruleSet, error) { return r.readRules(ctx, api, scope) })
 	if err != nil {
@@ -168,9 +172,16 @@ func (r *ruleCopier) compareRules(ctx context.Context, scope string) error {
 			missing[optionsOf(want)] = append(missing[optionsOf(want)], want.key().did)
 		}
 	}
+	old := here
 	err = r.addMissingRules(ctx, missing)
 	if err == nil && r.copies && len(missing) > 0 {
 		here, err = r.readRules(ctx, r.target, scope)
+	}
+	if err == nil && !r.system.rucio {
+		if err := r.compareAllLocks(ctx, wanted, there, here, old); err != nil {
+			return err
+		}
+		here, err = r.readSettledRules(ctx, scope)
 	}
 	if err != nil {
 		return targetError(err)
@@ -184,7 +195,7 @@ type ruleOptions struct {
 	account, expression, grouping, weight, sources, activity, comment, notify string
 	copies                                                                    int
 	priority                                                                  uint32
-	locked, purges, ignoresAvailability, waits                                bool
+	locked, purges, ignoresAvailability, ignoresQuota, waits                  bool
 	// expires is the time at which the rule ends. begins is the time at which it starts to lock replicas, or
 	// "" for now.
 	expires, begins string
@@ -195,7 +206,7 @@ func optionsOf(want *rule) ruleOptions {
 		account: want.Account, expression: want.RSEExpression, grouping: want.Grouping, weight: stringOrEmpty(want.Weight), sources: stringOrEmpty(want.SourceExpression),
 		activity: want.Activity, comment: stringOrEmpty(want.Comment), notify: notifyOf(want), copies: want.Copies, priority: want.Priority,
 		locked: want.Locked, purges: want.PurgeReplicas, ignoresAvailability: want.IgnoreAvailability, waits: want.State == ruleWaiting,
-		expires: stringOrEmpty(want.ExpiresAt),
+		ignoresQuota: want.IgnoresQuota, expires: stringOrEmpty(want.ExpiresAt),
 	}
 	if want.State == ruleInject && !hasEnded(want.CreatedAt) {
 		n.begins = want.CreatedAt
@@ -270,16 +281,20 @@ func (n *ruleOptions) key(did client.DIDName) string {
 	return ruleKey{did, n.account, n.expression, n.copies}.String()
 }
 
-// addRules creates one rule for each DID. Since a rule was created at the source, an RSE may have been closed
-// or the quota lowered. So a refused rule is retried with ignore_availability, or with ask_approval, which
-// needs no quota. updateRules approves it.
+// addRules creates one rule for each DID. A Dapple imports it without checks, and compareLocks starts it. Rucio has no
+// such request, and refuses a rule whose RSE was closed or whose quota was lowered. So that rule is retried with
+// ignore_availability, or with ask_approval, which needs no quota. updateRules approves it.
 func (r *ruleCopier) addRules(ctx context.Context, options ruleOptions, dids []client.DIDName) error {
 	return sendBisecting(dids, func(some []client.DIDName) error {
 		add := func(n ruleOptions) error {
-			return r.target.Call(ctx, http.MethodPost, []string{"rules"}, n.body(some), nil)
+			body := n.body(some)
+			if !r.system.rucio {
+				body["imported"], body["ignore_account_limit"] = true, n.ignoresQuota
+			}
+			return r.target.Call(ctx, http.MethodPost, []string{"rules"}, body, nil)
 		}
 		err := add(options)
-		if !hasClass(err, "InsufficientAccountLimit") && (len(some) > 1 || !isRefusal(err)) {
+		if !r.system.rucio || !hasClass(err, "InsufficientAccountLimit") && (len(some) > 1 || !isRefusal(err)) {
 			return err
 		}
 		for _, way := range []struct{ waits, ignores bool }{{true, false}, {false, true}, {true, true}} {

@@ -112,7 +112,7 @@ func (r *run) compareAll(ctx context.Context) error {
 		steps = append(steps, each(rules.compareRules), each(tombstones.compareTombstones),
 			func(ctx context.Context) error { return r.guard.requestPinsForBorrowed(ctx) }, func(ctx context.Context) error { return r.guard.requestPinsForSources(ctx) },
 			remove, func(ctx context.Context) error { return r.guard.addRequestedPins(ctx) })
-	} else { // a rule must not choose a replica that is about to go
+	} else { // a rule must not lock a file that is about to be detached
 		steps = append(steps, remove, each(rules.compareRules), each(tombstones.compareTombstones))
 	}
 	steps = append(steps, func(ctx context.Context) error { return declarations.compareOutages(ctx, outages) },
@@ -141,8 +141,8 @@ func (r *run) inspectServers(ctx context.Context) ([]string, error) {
 	if err = r.readOrigin(ctx); err != nil {
 		return nil, sourceError(err)
 	}
-	if r.cfg.UnlockedAsCache && (!r.origin.isRucioAPI() || !r.system.setsTombstones) {
-		return nil, fmt.Errorf("%w: unlocked replicas become a cache only in a copy from Rucio's API to a Dapple with feature level 10; "+
+	if r.cfg.UnlockedAsCache && (!r.origin.isRucioAPI() || r.system.rucio) {
+		return nil, fmt.Errorf("%w: unlocked replicas become a cache only in a copy from Rucio's API to a Dapple; "+
 			"other sources tell their tombstones", ErrConfig)
 	}
 	if r.owners, err = readOwners(ctx, r.source); err != nil {

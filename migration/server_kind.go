@@ -3,6 +3,7 @@ package migration
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,19 +15,14 @@ import (
 type targetInfo struct {
 	// rucio is set for a Rucio, which lacks some requests of a Dapple.
 	rucio bool
-	// setsTombstones is set for a Dapple that accepts any tombstone for a replica.
-	setsTombstones bool
 	// historyKeys are the history keys of a DID that the target lets a client set.
 	historyKeys []string
 	// zeroPriority is the meaning of protocol priority 0 at the target.
 	zeroPriority zeroPriority
 }
 
-// timesLevel is the feature level from which admins can set the creation times of DIDs and rules.
-const timesLevel = 9
-
-// tombstonesLevel is the feature level from which admins can set any tombstone, and declare replicas LOST.
-const tombstonesLevel = 10
+// locksLevel is the feature level from which admins can set the locks of rules.
+const locksLevel = 11
 
 func readSystem(ctx context.Context, target *client.Client) (targetInfo, error) {
 	status, err := target.ClusterStatus(ctx)
@@ -34,10 +30,10 @@ func readSystem(ctx context.Context, target *client.Client) (targetInfo, error) 
 	case errors.Is(err, client.ErrNotFound):
 		zero, err := readZeroPriority(ctx, target)
 		return targetInfo{rucio: true, historyKeys: []string{keyClosed, keyAccessed, keyAccesses}, zeroPriority: zero}, err
-	case err != nil || status.FeatureLevel < timesLevel:
-		return targetInfo{historyKeys: []string{keyAccessed, keyAccesses}}, err
+	case err == nil && status.FeatureLevel < locksLevel:
+		err = fmt.Errorf("%w: the cluster has feature level %d, and cannot take the locks of rules: upgrade its nodes", ErrConfig, status.FeatureLevel)
 	}
-	return targetInfo{historyKeys: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses}, setsTombstones: status.FeatureLevel >= tombstonesLevel}, nil
+	return targetInfo{historyKeys: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses}}, err
 }
 
 // sourceInfo describes the kind of server that the source is.
@@ -66,9 +62,6 @@ func (r *run) readOrigin(ctx context.Context) error {
 
 // isMigratingBack reports whether the run copies from a Dapple into a Rucio.
 func (r *run) isMigratingBack() bool { return r.system.rucio && !r.origin.rucio }
-
-// keepsTimes reports whether the target can store when a DID or rule was made.
-func (s *targetInfo) keepsTimes() bool { return slices.Contains(s.historyKeys, keyCreated) }
 
 // rucioBatchSize is the number of files registered per request to Rucio. In larger requests, each file takes longer.
 const rucioBatchSize = 250

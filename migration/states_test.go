@@ -78,6 +78,7 @@ func TestStatesAndOptionsOfRules(t *testing.T) {
 		{"approve": true},
 		{"priority": 5, "meta": object{"task": 7}, "source_replica_expression": "DISK"},
 		{"state": "suspended"},
+		{"state": "suspended", "cancel_requests": true},
 		{"state": "stuck", "boost_rule": true},
 		{"meta": nil, "source_replica_expression": nil},
 	} {
@@ -87,7 +88,8 @@ func TestStatesAndOptionsOfRules(t *testing.T) {
 		for _, key := range []string{"state", "priority", "meta", "source_replica_expression"} {
 			require.Equal(t, want[key], is[key], "%s after %v", key, set)
 		}
-		if want["state"] == "SUSPENDED" {
+		require.Equal(t, lockLines(t, p.source), lockLines(t, p.target), "after %v", set)
+		if set["cancel_requests"] == true {
 			jobs, err := p.target.LeaseCopies(t.Context(), client.Lease{Limit: 1, Seconds: 60})
 			require.NoError(t, err)
 			require.Empty(t, jobs)

@@ -28,7 +28,7 @@ func (n newTombstone) String() string { return n.Scope + ":" + n.Name + " at " +
 // compareTombstones compares the tombstones of a scope's replicas. It runs after the rules are copied, because
 // the target sets and clears tombstones when rules are removed and added.
 func (r *tombstoneCopier) compareTombstones(ctx context.Context, scope string) error {
-	if r.origin.isRucioAPI() && !r.system.setsTombstones {
+	if r.origin.isRucioAPI() && r.system.rucio {
 		return nil
 	}
 	list, err := listNames(ctx, r.source, scope, "file")
@@ -55,9 +55,6 @@ func (r *tombstoneCopier) compareTombstoneBatch(ctx context.Context, files []cli
 		return nil
 	case r.system.rucio:
 		r.tombstonesToRucio(files, there)
-		return nil
-	case !r.system.setsTombstones || here == nil:
-		r.noteUnreadable("tombstones at the target: new replicas get theirs, but comparing and changing them needs feature level 10")
 		return nil
 	}
 	var changes []newTombstone
@@ -118,7 +115,7 @@ const tombstoneLayout = "2006-01-02T15:04:05.000000"
 // ignores bad replicas, which the target handles itself.
 func (r *tombstoneCopier) tombstoneDiffers(at replicaID, want, is replica) bool {
 	if want.locked && !is.locked && is.isStored() {
-		r.noteInexact(kindReplica, at.String(), "locked only at the source, as by a rule that has ended: it has no tombstone until Rucio's cleaner has run and you copy again")
+		r.noteInexact(kindReplica, at.String(), "locked at the source by a rule that has ended or is not copied: it has no tombstone until Rucio's cleaner has run and you copy again")
 	}
 	if want.tombstone == "" && is.tombstone == "" || want.state == stateBad {
 		return false

@@ -28,6 +28,7 @@ type owner struct{ key, class, sql string }
 
 var (
 	anAccount = &owner{"account", "AccountNotFound", `SELECT 1 FROM accounts WHERE account = $1 AND status <> 'DELETED'`}
+	aRule     = &owner{"rule", "RuleNotFound", `SELECT 1 FROM rules WHERE id = $1::text::uuid`}
 	anRSE     = &owner{"rse", "RSENotFound", `SELECT 1 FROM rses WHERE rse = $1 AND NOT deleted`}
 )
 
@@ -80,6 +81,9 @@ var reads = [...]simpleRead{
 		SELECT coalesce(json_object_agg(source, destinations), '{}') AS distances FROM (
 			SELECT s.rse AS source, json_object_agg(t.rse, json_build_object('distance', d.distance)) AS destinations
 			FROM distances d JOIN rses s ON s.id = d.src_rse_id JOIN rses t ON t.id = d.dest_rse_id GROUP BY s.rse) t`},
+	{"GET /rules/{rule}/locks", aRule, lines, locksIn("locks")},
+	// Rucio's API lists the locks on datasets only by dataset or RSE.
+	{"GET /rules/{rule}/dataset_locks", aRule, lines, locksIn("dataset_locks")},
 	{"GET /subscriptions", nil, lines, `
 		SELECT account, name, CASE state::text WHEN 'A' THEN 'ACTIVE' WHEN 'I' THEN 'INACTIVE' WHEN 'N' THEN 'NEW' WHEN 'U' THEN 'UPDATED'
 			WHEN 'B' THEN 'BROKEN' END AS state, filter, replication_rules, comments, policyid, retroactive, ` + timeText("lifetime") + ` AS lifetime

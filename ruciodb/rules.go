@@ -22,7 +22,7 @@ var rulesSelect = `
 	SELECT r.name, r.account, r.rse_expression, r.copies, (SELECT row_to_json(t)::text FROM (
 		SELECT replace(r.id::text, '-', '') AS id, r.account, r.scope, r.name, ` + didType("r.did_type") + ` AS did_type, ` + ruleState + ` AS state, r.error,
 			r.rse_expression, r.copies, CASE r.grouping::text WHEN 'A' THEN 'ALL' WHEN 'D' THEN 'DATASET' WHEN 'N' THEN 'NONE' END AS grouping,
-			r.activity, r.comments, r.locked, r.weight, r.source_replica_expression, r.purge_replicas, r.ignore_availability,
+			r.activity, r.comments, r.locked, r.weight, r.source_replica_expression, r.purge_replicas, r.ignore_availability, r.ignore_account_limit,
 			` + timeText("r.created_at") + ` AS created_at, ` + timeText("r.expires_at") + ` AS expires_at, replace(r.child_rule_id::text, '-', '') AS child_rule_id,
 			CASE r.notification::text WHEN 'Y' THEN 'YES' WHEN 'N' THEN 'NO' WHEN 'C' THEN 'CLOSE' WHEN 'P' THEN 'PROGRESS' END AS notification,
 			r.locks_ok_cnt, r.locks_replicating_cnt, r.locks_stuck_cnt, r.priority, r.meta, ` + timeText("r.eol_at") + ` AS eol_at,
@@ -31,6 +31,13 @@ var rulesSelect = `
 
 const ruleState = `CASE r.state::text WHEN 'R' THEN 'REPLICATING' WHEN 'O' THEN 'OK' WHEN 'S' THEN 'STUCK' WHEN 'U' THEN 'SUSPENDED'
 	WHEN 'W' THEN 'WAITING_APPROVAL' WHEN 'I' THEN 'INJECT' END`
+
+// locksIn returns the statement for the locks of one rule in the table locks or dataset_locks.
+func locksIn(table string) string {
+	return `SELECT l.scope, l.name, r.rse, replace(l.rule_id::text, '-', '') AS rule_id,
+		CASE l.state::text WHEN 'O' THEN 'OK' WHEN 'R' THEN 'REPLICATING' ELSE 'STUCK' END AS state
+		FROM ` + table + ` l JOIN rses r ON r.id = l.rse_id AND NOT r.deleted WHERE l.rule_id = $1::text::uuid`
+}
 
 // ruleRow is a row of rulesQuery.
 type ruleRow struct {

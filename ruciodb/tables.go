@@ -42,7 +42,9 @@ func whyNotCopied(table string) string {
 	switch table {
 	case "identities":
 		return "identities are copied with their accounts, and counted in account_map"
-	case "locks", "dataset_locks", "requests", "sources", "transfer_hops", "collection_replicas", "account_usage", "rse_transfer_limits":
+	case "locks", "dataset_locks":
+		return "locks are copied and compared with their rules, and not counted"
+	case "requests", "sources", "transfer_hops", "collection_replicas", "account_usage", "rse_transfer_limits":
 		return "the target derives this from rules, replicas and limits"
 	case "rse_usage":
 		return "the target counts its replicas; the space that storage reports must be reported again"

@@ -97,6 +97,8 @@ func checkLockCount(r *rule.Rule, locks uint32) {
 		want = 0
 	case locks < want && (r.Unmet || r.State == command.RuleSuspended):
 		return // the rule lacked quota or space, or is suspended
+	case locks > want && r.Surplus:
+		return
 	}
 	require(locks == want, "rule %d locks %d copies, not %d", r.Number, locks, want)
 }

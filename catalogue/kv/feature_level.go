@@ -29,6 +29,7 @@ const (
 	Level10 = 10
 	// Level11 is the level of release 0.4.0. It brings:
 	//   - the setting pause-deletions;
+	//   - rules that an admin imports with their locks;
 	//   - imported files that count as changed only from their import on, and none at RSEs with hashed paths;
 	//   - attachments that return whether the dataset or the trashed file is restored first;
 	//   - a purge that keeps the last copy of a wanted file, and that also follows MaxSpaceAvailable;

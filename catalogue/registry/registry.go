@@ -97,7 +97,7 @@ var All = []Command{
 	of(command.TypeLoseFiles, rule.LoseFiles),
 	of(command.TypeDeclareDamaged, damage.Declare),
 	undoable(of(command.TypeAddRules, rule.Add)),
-	of(command.TypeUpdateRule, rule.Update),
+	undoable(of(command.TypeUpdateRule, rule.Update)),
 	of(command.TypeDeleteRule, rule.Delete),
 	undoable(of(command.TypeReduceRule, rule.Reduce)),
 	undoable(of(command.TypeMoveRule, rule.Move)),

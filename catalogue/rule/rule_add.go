@@ -92,7 +92,13 @@ func (s *settler) addRules(c *command.AddRules) (refs []kv.Ref, err error) {
 	if err := account.Authorize(s.tx, s.at.Issuer, action, holder.Name); err != nil {
 		return nil, err
 	}
-	model, chooser, err := s.checkedModel(holder.ID, o)
+	var model *Rule
+	var chooser *chooser
+	if c.Imported {
+		model, err = s.importedModel(holder.ID, o)
+	} else {
+		model, chooser, err = s.checkedModel(holder.ID, o)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -272,7 +278,7 @@ func (s *rseSelector) writableRSEs(r *Rule) ([]*rse.RSE, error) {
 // maxRules is the maximum number of rules per DID, below kv.Level10. Each rule adds locks to every file below the DID.
 const maxRules = 1000
 
-// addRuleOn stores a new rule on a DID, and locks as many files as the budget allows.
+// addRuleOn stores a new rule on a DID, and locks as many files as the budget allows. c is nil for an imported rule.
 func (s *settler) addRuleOn(ref kv.Ref, d *did.DID, r *Rule, c *chooser) error {
 	if d.Lost {
 		return command.Errorf(command.CodeInvalidReplicationRule, "%s is LOST: its last replica was bad", ref.Name)
@@ -288,7 +294,7 @@ func (s *settler) addRuleOn(ref kv.Ref, d *did.DID, r *Rule, c *chooser) error {
 	if err := s.checkRulesOnDID(r, own); err != nil {
 		return err
 	}
-	if r.State == command.RuleWaitingApproval {
+	if r.State == command.RuleWaitingApproval && c != nil {
 		if err := s.autoApprove(r, d, c); err != nil {
 			return err
 		}

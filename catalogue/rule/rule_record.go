@@ -36,6 +36,8 @@ type Rule struct {
 	// Halted is set, since kv.Level9, for an Unmet rule that can lock no more files, because it lacks quota or
 	// RSEs. Such a rule gets no turns until it is retried.
 	Halted bool
+	// Surplus is set, since kv.Level11, if an admin has given the rule more locks than copies on a file or dataset.
+	Surplus bool
 	// Lacks is the size in bytes of the smallest file or dataset for which a Halted rule lacked quota, or 0.
 	Lacks uint64
 	// Tasks holds the operations to apply to the rule's locks while its DID is settled.
@@ -82,8 +84,8 @@ type Held struct {
 
 const ruleFormat = 1
 
-// ruleLacks is the flag of a record that ends with Rule.Lacks. It follows those of flagFields.
-const ruleLacks = 1 << 9
+// ruleLacks is the flag of a record that ends with Rule.Lacks, and ruleSurplus is Rule.Surplus. They follow those of flagFields.
+const ruleLacks, ruleSurplus = 1 << 9, 1 << 10
 
 func (r *Rule) flagFields() [9]*bool {
 	return [...]*bool{
@@ -121,6 +123,9 @@ func AppendRecord(b []byte, r *Rule) []byte {
 	}
 	if r.Lacks != 0 {
 		flags |= ruleLacks
+	}
+	if r.Surplus {
+		flags |= ruleSurplus
 	}
 	b = binary.AppendUvarint(b, flags)
 	for _, field := range r.timeFields() {
@@ -163,6 +168,7 @@ func ParseRecord(number uint64, b []byte) (*Rule, error) {
 	r.DID = kv.Ref{Scope: d.Uint32(), Name: d.Text()}
 	r.Account = d.Uint32()
 	flags := d.Uvarint()
+	r.Surplus = flags&ruleSurplus != 0
 	for i, field := range r.flagFields() {
 		*field = flags&(1<<i) != 0
 	}

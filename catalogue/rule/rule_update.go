@@ -9,7 +9,8 @@ import (
 )
 
 // Update executes command.UpdateRule: it changes the options that the command names. If the rule moves to
-// another account, that account's quota is not checked. Only the states STUCK and SUSPENDED can be set.
+// another account, that account's quota is not checked. Only the states STUCK and SUSPENDED can be set, unless
+// the command has locks. Then Update may refuse after it has written.
 func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateRule) ([]byte, error) {
 	found, err := authorizedRule(tx, at, c.Id, updateAction(c))
 	if err != nil {
@@ -209,10 +210,14 @@ func (s *settler) updateStateAndTasks(r *Rule, c *command.UpdateRule) error {
 	if c.Activity != nil || c.Priority != nil {
 		tasks |= taskReprioritize
 	}
-	if c.State != nil {
-		if c.CancelRequests {
-			tasks |= taskCancel
+	if c.State != nil && c.CancelRequests {
+		tasks |= taskCancel
+	}
+	if c.Locks != nil {
+		if err := s.setLocks(r, c); err != nil {
+			return err
 		}
+	} else if c.State != nil {
 		switch command.RuleState(*c.State) {
 		case command.RuleSuspended:
 			if r.keepsLocks() {

@@ -190,25 +190,18 @@ func (f *lockedFile) addMissingLocks(r *Rule, dataset kv.Ref) error {
 		if missing == 0 {
 			break
 		}
-		i, found := f.d.Replica(target)
-		if found && f.d.Replicas[i].LockedBy(r.Number) {
+		if i, found := f.d.Replica(target); found && f.d.Replicas[i].LockedBy(r.Number) {
 			continue
 		}
 		element, err := rse.SharedByID(f.tx, target)
 		if err != nil {
 			return err
 		}
-		if found && f.d.Replicas[i].BlocksRules() { // a new copy would be deleted too
-			r.Unmet, r.Error = true, "the replica of a file at "+element.Name+" is being deleted"
+		if obstacle, err := f.obstacleAt(element); err != nil {
+			return err
+		} else if obstacle != "" {
+			r.Unmet, r.Error = true, obstacle
 			continue
-		}
-		if !found {
-			if other, taken, err := f.pathTaken(element); err != nil {
-				return err
-			} else if taken { // the copy would overwrite the other file
-				r.Unmet, r.Error = true, "a file would get the path of another one at "+element.Name+", "+other.String()
-				continue
-			}
 		}
 		if err := f.checkQuotaForLock(r, element); err != nil {
 			return f.markUnmet(r, err, f.d.Bytes)
@@ -219,6 +212,22 @@ func (f *lockedFile) addMissingLocks(r *Rule, dataset kv.Ref) error {
 		missing--
 	}
 	return nil
+}
+
+// obstacleAt returns why no rule can lock the file at an RSE, or "".
+func (f *lockedFile) obstacleAt(element *rse.RSE) (string, error) {
+	i, found := f.d.Replica(element.ID)
+	if found && f.d.Replicas[i].BlocksRules() { // a new copy would be deleted too
+		return "the replica of a file at " + element.Name + " is being deleted", nil
+	}
+	if found {
+		return "", nil
+	}
+	other, taken, err := f.pathTaken(element)
+	if err != nil || !taken {
+		return "", err
+	}
+	return "a file would get the path of another one at " + element.Name + ", " + other.String(), nil // the copy would overwrite that file
 }
 
 // pathTaken returns the other file, if any, that uses the path which a new replica of this file would get at an RSE.

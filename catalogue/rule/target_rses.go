@@ -137,12 +137,16 @@ func (s *settler) lockDataset(r *Rule, ref kv.Ref, d *did.DID) ([]uint32, error)
 			r.Targets = targets
 		}
 	}
-	l = DatasetLock{Dataset: ref, Rule: r.Number, Created: s.at.Time, RSEs: targets}
-	s.tx.Put(datasetLockKey(ref, r.Number), AppendDatasetLock(nil, &l))
-	if !locked {
+	s.storeDatasetLock(r, ref, targets, locked)
+	return targets, nil
+}
+
+// storeDatasetLock stores the lock of a rule on a dataset. replaces is set if the rule has one there already.
+func (s *settler) storeDatasetLock(r *Rule, ref kv.Ref, targets []uint32, replaces bool) {
+	s.tx.Put(datasetLockKey(ref, r.Number), AppendDatasetLock(nil, &DatasetLock{Created: s.at.Time, RSEs: targets}))
+	if !replaces {
 		r.DatasetLocks++
 	}
-	return targets, nil
 }
 
 // allRSEsExist reports whether none of the RSEs was deleted.

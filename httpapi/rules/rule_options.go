@@ -40,10 +40,13 @@ func newRules(body rucio.Object, limit int) (*command.AddRules, error) {
 		return nil, err
 	}
 	add := &command.AddRules{Options: options}
+	if add.Imported, err = body.FlexibleBool("imported", false); err == nil && add.Imported {
+		options.IgnoreAccountLimit, err = body.FlexibleBool("ignore_account_limit", false)
+	}
 	for _, d := range dids {
 		add.Dids = append(add.Dids, &command.DIDName{Scope: d.Scope, Name: d.Name})
 	}
-	return add, nil
+	return add, err
 }
 
 // refuseNull returns CodeMissingKey if one of the keys is present with the value null. Rucio refuses that only for booleans.

@@ -101,6 +101,13 @@ var updateReaders = map[string]func(u *command.UpdateRule, options rucio.Object,
 		u.Endless = u.Lifetime == nil
 		return err
 	},
+	"locks": func(u *command.UpdateRule, options rucio.Object, key string) error {
+		raw, err := options.Required(key)
+		if u.Locks = new(command.RuleLocks); err == nil {
+			u.Locks.Dids, err = rucio.DecodeField[[]*command.ChosenRSEs](raw, key, "a list of objects with scope, name, rses and stuck")
+		}
+		return err
+	},
 	"eol_at":        updateTime(func(u *command.UpdateRule, at *int64) { u.EolAt = at }),
 	"created_at":    updateTime(func(u *command.UpdateRule, at *int64) { u.CreatedAt = at }),
 	"child_rule_id": updateChild,

@@ -265,6 +265,10 @@ components:
         priority: {type: integer, minimum: 0}
         split_container: {type: [boolean, 'null'], description: Make a rule for each dataset of a container.}
         meta: {type: [string, 'null'], maxLength: 3999}
+        imported:
+          type: [boolean, 'null']
+          description: For admins who copy rules from another catalogue. Expression, quota and availability are not checked. The rule is suspended until it gets its `locks`.
+        ignore_account_limit: {type: [boolean, 'null'], description: 'With `imported`: the rule needs no quota, like one that was approved.'}
     RuleUpdate:
       type: object
       description: The changes. If `approve` is present, only `comment` is read besides it.
@@ -280,11 +284,24 @@ components:
         eol_at: {type: [string, 'null'], description: 'A time such as Sat, 01 Jan 2000 00:00:00 UTC.'}
         lifetime: {type: [number, 'null'], description: 'The remaining lifetime in seconds, or null for a rule that never expires.'}
         locked: {type: boolean, description: A locked rule does not expire.}
+        locks:
+          type: array
+          description: >-
+            For admins: the RSEs at which the rule locks some of its files and datasets from now on, whatever its expression, the quota and their availability.
+            It needs `state`. Send SUSPENDED until the last part, and then STUCK, or OK to let the rule choose RSEs for its other files.
+          items:
+            type: object
+            required: [scope, name]
+            properties:
+              scope: {type: string}
+              name: {type: string}
+              rses: {type: [array, 'null'], items: {type: string}, description: 'A dataset needs at least one for each copy.'}
+              stuck: {type: [array, 'null'], items: {type: string}, description: Those of `rses` to which no copy is requested before the rule is retried.}
         meta: {description: Any JSON.}
         priority: {type: integer, minimum: 0}
         purge_replicas: {type: boolean}
         source_replica_expression: {type: [string, 'null']}
-        state: {type: string, description: STUCK or SUSPENDED. Other states are ignored.}
+        state: {type: string, description: STUCK or SUSPENDED. Without `locks` other states are ignored.}
     Rule:
       type: object
       required: [id, account, scope, name, did_type, state, rse_expression, copies, locks_ok_cnt, locks_replicating_cnt, locks_stuck_cnt]

@@ -44,11 +44,14 @@ CREATE TABLE rules (
   id uuid PRIMARY KEY DEFAULT gen_random_uuid(), account varchar(25), scope varchar(25), name varchar(250), did_type letter, state letter, error varchar(255),
   rse_expression varchar(3000), copies smallint, expires_at timestamp, weight varchar(255), locked boolean DEFAULT false, locks_ok_cnt bigint DEFAULT 0,
   locks_replicating_cnt bigint DEFAULT 0, locks_stuck_cnt bigint DEFAULT 0, source_replica_expression varchar(255), activity varchar(50), grouping letter,
-  purge_replicas boolean DEFAULT false, ignore_availability boolean DEFAULT false, comments varchar(255), child_rule_id uuid, notification letter DEFAULT 'C',
+  purge_replicas boolean DEFAULT false, ignore_availability boolean DEFAULT false, ignore_account_limit boolean DEFAULT false, comments varchar(255), child_rule_id uuid, notification letter DEFAULT 'C',
   priority integer DEFAULT 3, meta varchar(4000), eol_at timestamp, subscription_id uuid,
   created_at timestamp DEFAULT '2020-01-02 03:04:05'
 );
 CREATE UNIQUE INDEX ON rules (scope, name, account, rse_expression, copies);
+CREATE TABLE locks (scope varchar(25), name varchar(250), rule_id uuid, rse_id uuid, state letter, PRIMARY KEY (scope, name, rule_id, rse_id));
+CREATE INDEX ON locks (rule_id);
+CREATE TABLE dataset_locks (LIKE locks INCLUDING ALL);
 CREATE TABLE subscriptions (
   account varchar(25), name varchar(64), state letter, filter varchar(4000), replication_rules varchar(4000), comments varchar(4000), policyid smallint DEFAULT 0,
   retroactive boolean DEFAULT false, lifetime timestamp, UNIQUE (name, account)

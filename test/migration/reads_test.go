@@ -34,7 +34,7 @@ var leftOut = map[string][]string{
 	"/replicas/bad/summary": {"rse_id"},
 	"/replicas/bad/states":  {"rse_id", "updated_at"},
 	"/rules": {
-		"bytes", "deleted_at", "ignore_account_limit", "split_container", "stuck_at", "updated_at",
+		"bytes", "deleted_at", "split_container", "stuck_at", "updated_at",
 	},
 }
 

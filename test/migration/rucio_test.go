@@ -43,6 +43,7 @@ func TestFromRucio(t *testing.T) {
 	t.Run("reads", func(t *testing.T) { compareReads(t, rucio, database) })
 	t.Run("back", func(t *testing.T) { returnToRucio(t, rucio, api, reader) })
 	t.Run("states", func(t *testing.T) { everyState(t, rucio, api, reader) })
+	t.Run("history", func(t *testing.T) { keepLocks(t, rucio) })
 }
 
 // openDatabase reads Rucio's database as a role that may do nothing else.

@@ -1,0 +1,213 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// A rule keeps its RSEs when attributes, quotas and availability change, so a new choice would move its data. A Dapple
+// therefore gets each rule with the locks that it has at the source. Rucio's API cannot set locks.
+
+// chosenRSEs is an item of the request that sets a rule's locks on files and datasets.
+type chosenRSEs struct {
+	client.DIDName
+	RSEs []string `json:"rses"`
+	// Stuck are those of RSEs at which no copy is under way.
+	Stuck []string `json:"stuck,omitempty"`
+}
+
+// lockStates has the states of a rule's locks, by DID and RSE.
+type lockStates map[client.DIDName]map[string]string
+
+// readLocks returns those locks of a list that belong to a rule, and that are at an RSE which is copied.
+func (r *ruleCopier) readLocks(id string, list iter.Seq2[client.Lock, error]) (lockStates, error) {
+	locks := lockStates{}
+	for lock, err := range list {
+		if isUnknown(err) { // the rule or its DID is gone
+			break
+		} else if err != nil {
+			return nil, err
+		}
+		if _, copied := r.owners.storages[lock.RSE]; !copied || lock.RuleID != id {
+			continue
+		}
+		did := client.DIDName{Scope: lock.Scope, Name: lock.Name}
+		if locks[did] == nil {
+			locks[did] = map[string]string{}
+		}
+		locks[did][lock.RSE] = lock.State
+	}
+	return locks, nil
+}
+
+// readLocksOfPair returns the locks of a rule at both servers: those on files, or those on datasets.
+func (r *ruleCopier) readLocksOfPair(ctx context.Context, p rulePair, onDatasets bool) (there, here lockStates, err error) {
+	return fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) (lockStates, error) {
+		one := p.is
+		if api == r.source {
+			one = p.want
+		}
+		switch {
+		case !onDatasets:
+			return r.readLocks(one.ID, api.LocksOf(ctx, one.ID))
+		case api == r.source && r.origin.database:
+			return r.readLocks(one.ID, client.Lines[client.Lock](ctx, api, []string{"rules", one.ID, "dataset_locks"}, nil, nil))
+		}
+		return r.readLocks(one.ID, api.DatasetLocksBelow(ctx, one.key().did))
+	})
+}
+
+// compareAllLocks compares and copies the locks and states of the rules that have started at the source. old are the
+// target's rules from before this run.
+func (r *ruleCopier) compareAllLocks(ctx context.Context, wanted []*rule, there, here, old ruleSet) error {
+	g, comparing := errgroup.WithContext(ctx)
+	g.SetLimit(r.cfg.Clients)
+	for _, want := range wanted {
+		if p := pairOf(want, there, here); p.is != nil && want.State != ruleWaiting && optionsOf(want).begins == "" {
+			g.Go(func() error { return r.compareLocks(comparing, p, old.byID[p.is.ID] == nil) })
+		}
+	}
+	return g.Wait()
+}
+
+// lockChanges are the changes that give a rule of the target the locks of the source.
+type lockChanges struct {
+	items []chosenRSEs
+	// moved are the DIDs that are locked at other RSEs. The other items change only whether a copy is under way.
+	moved []client.DIDName
+	// unneeded are the files, by RSE, for which only the target has chosen to make a copy.
+	unneeded map[string][]client.DIDName
+}
+
+func (r *ruleCopier) compareLocks(ctx context.Context, p rulePair, isNew bool) error {
+	c := &lockChanges{unneeded: map[string][]client.DIDName{}}
+	if err := cmp.Or(r.planDatasetLocks(ctx, p, c), r.planFileLocks(ctx, p, c)); err != nil {
+		return err
+	}
+	if len(c.moved) > 0 && !isNew {
+		detail := fmt.Sprintf("the locks on %d DIDs, such as %s", len(c.moved), nameOf(c.moved[0]))
+		r.reportDifference(Difference{Kind: kindRule, Item: p.want.key().String(), Change: Update, Detail: detail})
+	}
+	if !r.copies || len(c.items) == 0 && p.is.State == p.want.State {
+		return nil
+	}
+	return targetError(r.setLocks(ctx, p, c))
+}
+
+// planDatasetLocks compares the RSEs that get the files which are attached later.
+func (r *ruleCopier) planDatasetLocks(ctx context.Context, p rulePair, c *lockChanges) error {
+	if p.want.DIDType == typeFile || p.want.Grouping == "NONE" {
+		return nil
+	}
+	there, here, err := r.readLocksOfPair(ctx, p, true)
+	for dataset, want := range there {
+		if len(want) >= p.want.Copies && !haveSameRSEs(want, here[dataset]) {
+			c.items = append(c.items, chosenRSEs{DIDName: dataset, RSEs: slices.Sorted(maps.Keys(want))})
+			if here[dataset] != nil { // otherwise the dataset is not attached, which is a difference of its own
+				c.moved = append(c.moved, dataset)
+			}
+		}
+	}
+	return err
+}
+
+func haveSameRSEs(a, b map[string]string) bool {
+	return maps.EqualFunc(a, b, func(string, string) bool { return true })
+}
+
+// planFileLocks compares the locks on the files that are below the rule's DID at the target.
+func (r *ruleCopier) planFileLocks(ctx context.Context, p rulePair, c *lockChanges) error {
+	there, here, err := r.readLocksOfPair(ctx, p, false)
+	if err != nil {
+		return err
+	}
+	files, err := filesBelow(ctx, r.target, p.want.key().did)
+	for file := range files {
+		want, is := there[file], here[file]
+		if want == nil && p.want.State != ruleStuck && p.want.State != ruleSuspended {
+			r.noteInexactOnce(kindRule, p.want.key().String(), "the source has yet to lock some of its files, so the target chooses their RSEs")
+			continue
+		}
+		item, changed := chosenRSEs{DIDName: file, RSEs: slices.Sorted(maps.Keys(want))}, !haveSameRSEs(want, is)
+		if changed {
+			c.moved = append(c.moved, file)
+		}
+		for _, rse := range item.RSEs {
+			changed = changed || want[rse] != ruleOK && want[rse] != is[rse]
+			if want[rse] == ruleStuck {
+				item.Stuck = append(item.Stuck, rse)
+			}
+		}
+		if changed {
+			c.items = append(c.items, item)
+		}
+		for rse, state := range is {
+			if want[rse] == "" && state != ruleOK && !r.damaged.has(file) {
+				c.unneeded[rse] = append(c.unneeded[rse], file)
+			}
+		}
+	}
+	return targetError(err)
+}
+
+// setLocks sends the changes. The rule is suspended until the last request, so that it chooses no RSEs of its own. If
+// the run ends before that, the next run finds another state than the source's, and continues.
+func (r *ruleCopier) setLocks(ctx context.Context, p rulePair, c *lockChanges) error {
+	send := func(items []chosenRSEs, state string) error {
+		return r.setOptions(ctx, p.is.ID, ruleUpdate{"locks": append([]chosenRSEs{}, items...), "state": state})
+	}
+	for some := range slices.Chunk(c.items, batchSize) {
+		err := sendBisecting(some, func(part []chosenRSEs) error { return send(part, ruleSuspended) }, func(one chosenRSEs, err error) {
+			r.reportRefusal(kindRule, p.want.key().String()+", its lock on "+nameOf(one.DIDName), err)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	state := p.want.State
+	if state == ruleInject { // the source is about to start it
+		state = ruleReplicating
+	}
+	if err := send(nil, state); isRefusal(err) {
+		r.reportRefusal(kindRule, p.want.key().String(), err)
+	} else if err != nil {
+		return err
+	}
+	for rse, files := range c.unneeded {
+		drop := func(part []client.DIDName) error { return r.target.DeleteReplicas(ctx, rse, part) }
+		for some := range slices.Chunk(files, batchSize) {
+			if err := sendBisecting(some, drop, func(client.DIDName, error) {}); err != nil { // another rule waits for that copy
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// settlePoll is the pause between two readings of rules that are still settling.
+const settlePoll = 200 * time.Millisecond
+
+// readSettledRules returns the target's rules once they show their state. A large rule that has resumed is REPLICATING
+// without a copy to wait for, until the leader has gone through its files.
+func (r *ruleCopier) readSettledRules(ctx context.Context, scope string) (ruleSet, error) {
+	for {
+		here, err := r.readRules(ctx, r.target, scope)
+		if err != nil || !slices.ContainsFunc(here.all, func(is *rule) bool { return is.State == ruleReplicating && is.LocksReplicating == 0 }) {
+			return here, err
+		}
+		select {
+		case <-ctx.Done():
+			return here, ctx.Err()
+		case <-time.After(settlePoll):
+		}
+	}
+}

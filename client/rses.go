@@ -136,7 +136,7 @@ func (p *Protocol) body() map[string]any {
 
 // ErrLoginInAddress is returned for a protocol whose address contains a user name or a password.
 var ErrLoginInAddress = errors.New("the address of a storage cannot have a user name or password, because every account can read it: " +
-	"give them to the mover with --storage-password-folder")
+	"leave them out; a mover takes its login from --storage-password-folder")
 
 // AddProtocol adds a protocol to an RSE.
 func (c *Client) AddProtocol(ctx context.Context, rse string, p Protocol) error {

@@ -22,7 +22,7 @@ func TestUsageAndLimits(t *testing.T) {
 		{"PUT", "/rses/A/limits", `{"name":"Min"}`, 400, "KeyError", ""},
 		{"PUT", "/rses/A/limits", `{"name":"Min","value":"x"}`, 400, "InvalidObject", ""},
 		{"PUT", "/rses/A/limits", `{"name":"Min","value":null}`, 400, "InvalidObject", ""},
-		{"PUT", "/rses/A/limits", `{"name":"Min","value":10}`, 200, "", ""},
+		{"PUT", "/rses/A/limits", `{"name":"Min","value":"10"}`, 200, "", ""},
 		{"PUT", "/rses/A/limits", `{"name":"Max","value":20}`, 200, "", ""},
 		{"DELETE", "/rses/A/limits", `{"name":"Max"}`, 200, "", ""},
 		{"GET", "/rses/A/limits", ``, 200, "", `{"Min":10}`},

@@ -242,10 +242,9 @@ func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map
 		set["lifetime"] = secondsUntil(end)
 	}
 	from, to = there.own[did.Name], here.own[did.Name]
-	compare(slices.Collect(maps.Keys(from))...)
 	for key, value := range from {
-		if to[key] == nil && set[key] == nil { // for a user-defined key, null differs from missing
-			set[key] = value
+		if to[key] == nil || !bytes.Equal(value, to[key]) && from.value(key) != to.value(key) { // for a user-defined key, null differs from missing
+			set[key] = value // as it is written, so that 3.0 stays a float
 		}
 	}
 	for key := range to {

@@ -36,3 +36,11 @@ func TestFieldsThatNoRequestSetsAreReported(t *testing.T) {
 		require.Len(t, r.finishReport().Changed, 1, key)
 	}
 }
+
+func TestOwnMetadataKeepTheirSpelling(t *testing.T) {
+	there := metadata{own: map[string]fields{"set": {"price": []byte("3.0")}}}
+	change := (&run{}).compareMetadata(did("set"), there, metadata{}, nil)
+	text, err := json.Marshal(change)
+	require.NoError(t, err)
+	require.Contains(t, string(text), "3.0")
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -162,4 +163,31 @@ func (n *Names) Lock(l *DatasetLock) (*ListedLock, error) {
 	}
 	listed.Account, err = n.Account(listed.Rule.Account)
 	return listed, err
+}
+
+// StrangerLocks finds the files that only rules of strangers keep: their accounts may not give up the replicas. The zero
+// value is ready for one view.
+type StrangerLocks struct{ rights custody.Rights }
+
+// KeepAlone reports whether a file has a present replica, and only rules of strangers lock each of these replicas.
+func (s *StrangerLocks) KeepAlone(v kv.View, ref kv.Ref, d *did.DID) (kept bool, err error) {
+	for i := range d.Replicas {
+		replica := &d.Replicas[i]
+		if !replica.IsPresent() {
+			continue
+		}
+		if kept = len(replica.Locks) > 0; !kept {
+			return false, nil
+		}
+		for _, number := range replica.Locks {
+			r, err := MustLoad(v, number)
+			if err != nil {
+				return false, err
+			}
+			if may, err := s.rights.MayGiveUp(v, &custody.Lock{Account: r.Account, DID: r.DID, File: ref, Record: d, Replica: replica}); err != nil || may {
+				return false, err
+			}
+		}
+	}
+	return kept, nil
 }

@@ -52,3 +52,38 @@ func TestCheckUpgrade(t *testing.T) {
 	require.Equal(t, want, u.prints("cluster check-upgrade "+folder+shown))
 	u.fails(cli.ExitFailure, "is no data folder of a node", "cluster check-upgrade "+t.TempDir())
 }
+
+func TestCheckUpgradeNamesWhatLosesItsEffect(t *testing.T) {
+	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level9)) })
+	u := newUser(t)
+	u.logIn(cluster.URLs(), "")
+	for _, words := range []string{
+		"scope add s", "account add bob", "rse add ONE", "rse add TWO", "account limit bob ONE unlimited", "account limit root ONE unlimited",
+		"rse limit ONE MinFreeSpace=1000", "rse attribute TWO greedyDeletion=true trash_days=0",
+		"replica add ONE s:borrowed 3000", "replica add ONE s:spare 500", "replica add TWO s:spare 500", "replica add ONE s:owned 70", "rule add s:owned 1 ONE",
+	} {
+		u.prints(words)
+	}
+	api, err := client.New(client.Config{URLs: cluster.URLs(), Account: "root", User: testcluster.User, Password: testcluster.Password})
+	require.NoError(t, err)
+	defer api.Close()
+	files := []client.DIDName{{Scope: "s", Name: "borrowed"}, {Scope: "s", Name: "spare"}, {Scope: "s", Name: "owned"}}
+	_, err = api.AddRules(t.Context(), files, client.NewRule{Account: "bob", Copies: 1, RSEExpression: "ONE"})
+	require.NoError(t, err)
+	require.Equal(t, "ONE,MinFreeSpace=1000,0,0\n,rules of other accounts,1,3000\n", u.prints("cluster check-upgrade -o {{.rse}},{{.setting}},{{.files}},{{.bytes}}"))
+}
+
+// The Go client of release 0.2.0 sends what Call sends here.
+func TestLifetimeZeroOfAnOldClientEndsASubscription(t *testing.T) {
+	urls := testcluster.Start(t, 1).URLs()
+	api, err := client.New(client.Config{URLs: urls, Account: "root", User: testcluster.User, Password: testcluster.Password})
+	require.NoError(t, err)
+	defer api.Close()
+	require.NoError(t, api.AddSubscription(t.Context(), "root", "raw", client.SubscriptionOptions{
+		Filter: []byte(`{"scope": ["s"]}`), Rules: []byte(`[{"copies": 1, "rse_expression": "ONE", "activity": "Staging"}]`),
+	}))
+	require.NoError(t, api.Call(t.Context(), http.MethodPut, []string{"subscriptions", "root", "raw"}, map[string]any{"options": map[string]int{"lifetime": 0}}, nil))
+	shown, err := api.GetSubscription(t.Context(), "root", "raw")
+	require.NoError(t, err)
+	require.Equal(t, "INACTIVE", shown.State)
+}

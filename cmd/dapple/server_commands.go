@@ -26,7 +26,7 @@ type folderCommands struct {
 	Restore clusterRestoreCmd `cmd:"" help:"Restore a backup into the data folder of a new cluster's first node."`
 	Recover clusterRecoverCmd `cmd:"" help:"Turn a surviving node into a new one-node cluster. Read docs/operate/disaster-recovery.md first."`
 
-	CheckUpgrade upgradecmd.Command `cmd:"" help:"List the stored settings that start to delete data or declare replicas bad after an upgrade to this version."`
+	CheckUpgrade upgradecmd.Command `cmd:"" help:"List the stored settings that start to delete data or declare replicas bad, or lose their effect, after an upgrade to this version."`
 }
 
 // declarations returns the variables and mappers that the struct tags of a node's settings refer to.

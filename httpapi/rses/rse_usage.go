@@ -1,6 +1,7 @@
 package rses
 
 import (
+	"encoding/json"
 	"math"
 	"slices"
 
@@ -168,6 +169,9 @@ func setRSELimit(req *edge.Request) {
 	body := req.Fields()
 	set := &command.SetRSELimit{Rse: req.Param("rse"), Name: body.RequiredString("name")}
 	body.RequireValue("value")
+	if number := json.Number(""); json.Unmarshal(body.Object["value"], &number) == nil && number != "" { // Rucio takes it in quotes too
+		body.Object["value"] = []byte(number)
+	}
 	set.Value = body.OptionalInt("value", 0)
 	req.ProposeEmpty(command.TypeSetRSELimit, set)
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -60,6 +61,11 @@ func updateSubscription(req *edge.Request) {
 	options, ok := decodeSubscription(req)
 	if !ok {
 		return
+	}
+	// Release 0.2.0 ended a subscription with the lifetime 0, and its Go client still sends that. Later ones send a negative
+	// lifetime, and for Rucio's clients 0 means no change.
+	if string(options["lifetime"]) == "0" && req.GetHeader("Idempotency-Key") != "" && strings.HasPrefix(req.GetHeader("User-Agent"), "Go-http-client/") {
+		options["state"] = []byte(`"I"`)
 	}
 	dropUnchanged(options)
 	read, err := newSubscription(req, options)

@@ -28,7 +28,7 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 	for release, want := range map[string]string{
 		"2344e2c":  "8  lifetime 0 1\n9 DISK MinFreeSpace=1000 0 0\n",
 		"f97131b":  "9 DISK MinFreeSpace=1000 0 0\n",
-		"cda8fd51": "",
+		"cda8fd51": "10 DISK MinFreeSpace=1000 0 0\n",
 		"d985b5e1": "",
 	} {
 		t.Run(release, func(t *testing.T) {

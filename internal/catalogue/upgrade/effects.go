@@ -1,5 +1,5 @@
 // Package upgrade lists the stored settings that start to delete or declare something when the
-// feature level rises.
+// feature level rises, or that stop having their effect.
 package upgrade
 
 import (
@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Effect is one setting that starts to act.
+// Effect is one setting that starts or stops to act.
 type Effect struct {
 	// Level is the feature level from which it acts.
 	Level uint64 `json:"level"`
@@ -44,7 +44,7 @@ type survey struct {
 }
 
 // finders has a row for each kind of setting that a level brings into force. A new level that makes
-// stored data delete or declare anything needs a row here.
+// stored data delete or declare anything, or lose its effect, needs a row here.
 var finders = []struct {
 	level uint64
 	find  func(*survey) ([]Effect, error)
@@ -54,6 +54,8 @@ var finders = []struct {
 	{kv.Level9, (*survey).ruleHistory},
 	{kv.Level9, (*survey).declarations},
 	{kv.Level9, (*survey).subscriptions},
+	{kv.Level10, (*survey).weakenedSettings},
+	{kv.Level10, (*survey).strangerLocks},
 }
 
 // List returns the effects of a rise to a level, at a time in microseconds. Every setting is listed,

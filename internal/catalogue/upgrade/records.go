@@ -2,6 +2,7 @@ package upgrade
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -107,4 +108,24 @@ func (s *survey) subscriptions() (found []Effect, err error) {
 		})
 	}
 	return found, nil
+}
+
+// strangerLocks counts the files that only rules of strangers keep. Unlike newer locks, theirs do not borrow the replicas.
+func (s *survey) strangerLocks() ([]Effect, error) {
+	e := Effect{Setting: "rules of other accounts", Action: "these files still lose their last copy when the rules end, " +
+		"although the accounts may not delete them; add a rule of the owner"}
+	var locks rule.StrangerLocks
+	var file did.DID
+	err := s.scan(&e, []byte{kv.TableDID}, s.looks, func(key, record []byte) error {
+		ref, err := kv.ParseRef(key[1:])
+		if err = cmp.Or(err, did.ParseRecordInto(&file, record)); err != nil {
+			return err
+		}
+		kept, err := locks.KeepAlone(s.v, ref, &file)
+		if kept {
+			e.Files, e.Bytes = e.Files+1, e.Bytes+file.Bytes
+		}
+		return err
+	})
+	return unlessEmpty(e), err
 }

@@ -3,6 +3,7 @@ package upgrade
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -23,13 +24,32 @@ type rseEffect struct {
 }
 
 // rseSettings lists the settings of RSEs, also those that affect no file yet.
-func (s *survey) rseSettings() ([]Effect, error) {
+func (s *survey) rseSettings() ([]Effect, error) { return s.effectsAtRSEs(s.settingsOf) }
+
+// weakenedSettings lists the settings of RSEs that have acted since kv.Level9, and achieve less with the trash.
+func (s *survey) weakenedSettings() ([]Effect, error) {
+	if acted, err := kv.Reached(s.v, kv.Level9); err != nil || !acted {
+		return nil, err
+	}
+	return s.effectsAtRSEs(func(element *rse.RSE) ([]rseEffect, error) {
+		found, err := s.settingsOf(element)
+		found = slices.DeleteFunc(found, func(e rseEffect) bool { return element.TrashDays() == 0 || e.Setting == attributeRecovery+"=true" })
+		for i := range found {
+			found[i].Action = "purged replicas and those with a tombstone set by hand free their space only when they leave the trash; " +
+				"to free it at once, set trash_days=0"
+		}
+		return found, err
+	})
+}
+
+// effectsAtRSEs counts the effects that find returns for each RSE.
+func (s *survey) effectsAtRSEs(find func(*rse.RSE) ([]rseEffect, error)) ([]Effect, error) {
 	var found []rseEffect
 	for element, err := range rse.All(s.v) {
 		if err != nil {
 			return nil, err
 		}
-		own, err := s.settingsOf(element)
+		own, err := find(element)
 		if err != nil {
 			return nil, err
 		}

@@ -55,6 +55,11 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 			}
 		}
 		outcome := command.JobOutcome(report.Outcome)
+		if relocated, err := rse.IsRelocatedSince(tx, element, r.Lease); err != nil {
+			return nil, err
+		} else if relocated { // the next mover looks for the file at the new address
+			outcome = command.JobReturned
+		}
 		if outcome == command.JobDone {
 			if verifies {
 				arrived.add(element, report)

@@ -70,11 +70,12 @@ func UpdateProtocols(tx changes.Tx, at kv.Stamp, c *command.UpdateProtocols) ([]
 		return nil, command.Errorf(command.CodeProtocolNotSupported, "RSE '%s' does not support protocol '%s' for hostname '%s' on port '%d'",
 			c.Rse, c.Scheme, c.GetHostname(), c.GetPort())
 	}
+	before := r.Protocols[i]
 	if err := r.changeProtocol(tx, i, c.Changes); err != nil {
 		return nil, err
 	}
 	storeRSE(tx, at, r, changes.ChangedProtocol, c.Scheme, "")
-	return nil, nil
+	return nil, r.noteRelocation(tx, at, before)
 }
 
 // findProtocol returns the index of a protocol. Since kv.Level10, localhost also names a protocol without a host, such as
@@ -118,15 +119,15 @@ func DeleteProtocols(tx changes.Tx, at kv.Stamp, c *command.DeleteProtocols) ([]
 	if err != nil {
 		return nil, err
 	}
-	before := len(r.Protocols)
+	before := slices.Clone(r.Protocols)
 	r.Protocols = slices.DeleteFunc(r.Protocols, func(p Protocol) bool {
 		return p.Scheme == c.Scheme && (c.Hostname == nil || *c.Hostname == p.Hostname) && (c.Port == nil || int(*c.Port) == p.Port)
 	})
-	if len(r.Protocols) == before {
+	if len(r.Protocols) == len(before) {
 		return nil, command.Errorf(command.CodeProtocolNotSupported, "RSE '%s' does not support protocol '%s'", c.Rse, c.Scheme)
 	}
 	storeRSE(tx, at, r, changes.ChangedProtocol, c.Scheme, "")
-	return nil, nil
+	return nil, r.noteRelocation(tx, at, before...)
 }
 
 // checkPrefix refuses a new prefix that leads out of the directory that it names.

@@ -70,6 +70,13 @@ func TestEvictionUsesTheTrashBeforeMarkersExist(t *testing.T) {
 	require.NoError(t, s.SetRSEAttribute(t.Context(), "CACHE", "greedyDeletion", true))
 	s.end(ids[0])
 	require.Eventually(t, func() bool { return s.run().Deleted == 1 }, time.Minute, 10*time.Millisecond)
+
+	// The eviction of a file that is not wanted relies on no other copy, so it frees its space at once.
+	ids, err = s.AddRules(t.Context(), []client.DIDName{s.put("CACHE", cache, "scratch", "content")}, client.NewRule{Copies: 1, RSEExpression: "CACHE"})
+	require.NoError(t, err)
+	s.end(ids[0])
+	require.Eventually(t, func() bool { return s.run().Deleted == 1 }, time.Minute, 10*time.Millisecond)
+	require.NoFileExists(t, filepath.Join(cache, "data", "scratch"))
 	s.run()
 	entries := s.trash()
 	require.Len(t, entries, 1)

@@ -207,14 +207,14 @@ func (d *GuardedDeletion) findSurvivor(v kv.View) error {
 	return nil
 }
 
-// decidePurge sets Purge. A cluster below kv.Level10 has no trash. Below kv.Level11, an eviction uses the trash too,
-// because no marker shows whether the disk of another copy is still there.
+// decidePurge sets Purge. A cluster below kv.Level10 has no trash. Below kv.Level11, no marker shows whether the disk of
+// another copy is still there, so the eviction of a wanted file uses the trash too.
 func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	level, err := kv.FeatureLevel(v)
 	if d.Purge = level < kv.Level10; err != nil || d.Purge {
 		return err
 	}
-	if level < kv.Level11 && d.Element.TrashDays() != 0 || !isDueAtOnce(d.Element, d.Replica.Release.Cause) {
+	if level < kv.Level11 && d.Element.TrashDays() != 0 && isWanted(d.File) || !isDueAtOnce(d.Element, d.Replica.Release.Cause) {
 		return nil
 	}
 	kept, err := newPurgeGuard(v, now).keeps(ref, d.File)

@@ -6,16 +6,19 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/storageflags"
 )
 
 type rseMarkCmd struct {
 	Session     `embed:""`
-	DeclareLost bool   `env:"-" help:"If files of the RSE are missing in the folder, declare their replicas bad, so that rules copy them again."`
+	DeclareLost bool   `env:"-" help:"If files of the RSE are missing on the storage, declare their replicas bad, so that rules copy them again."`
 	RSE         string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
-	Folder      string `arg:"" optional:"" help:"The new folder of the RSE. By default, the RSE keeps its path."`
+	Folder      string `arg:"" optional:"" help:"The new folder of the RSE. By default, the RSE keeps its folder or server."`
+
+	Storage storageflags.Flags `embed:"" prefix:"storage-"`
 }
 
-// Run writes a new marker into the folder, and records it.
+// Run writes a new marker to the storage, and records it.
 func (m *rseMarkCmd) Run(ctx context.Context, s *Streams) error {
 	var wanted client.Protocol
 	if m.Folder != "" {
@@ -24,10 +27,15 @@ func (m *rseMarkCmd) Run(ctx context.Context, s *Streams) error {
 			return usageError("%w", err)
 		}
 		if wanted.Scheme != "file" {
-			return usageError("only a local folder can get a marker")
+			return usageError("to mark a server, leave out its address; to change the address, use dapple rse protocol")
 		}
 	}
+	web, err := m.Storage.OpenForUser(TLSConfig, ReadSecret)
+	if err != nil {
+		return usageError("%w", err)
+	}
+	marking := locations.Marking{RSE: m.RSE, Folder: wanted.Prefix, DeclareLost: m.DeclareLost, Servers: locations.Servers{Web: web, Hosts: m.Storage.Hosts}}
 	return m.Do(s, func(api *client.Client) error {
-		return locations.Mark(ctx, api, m.RSE, wanted.Prefix, m.DeclareLost, func(text string) { fmt.Fprintln(s.Err, text) })
+		return marking.Mark(ctx, api, func(text string) { fmt.Fprintln(s.Err, text) })
 	})
 }

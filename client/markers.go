@@ -7,7 +7,7 @@ import (
 	"net/url"
 )
 
-// MarkedStorage is the storage of an RSE that has a marker file, or may get one.
+// MarkedStorage is the storage of an RSE, with the state of its marker file.
 type MarkedStorage struct {
 	RSE string `json:"rse"`
 	// PFNs are the URLs of the RSE's root folder.
@@ -16,13 +16,16 @@ type MarkedStorage struct {
 	Marker string `json:"marker"`
 	// Away is set if the marker was missing when it was last reported.
 	Away bool `json:"away"`
-	// MayReport is set if the account may report the marker. Due is set if no mover has found the marker lately.
+	// MayReport is set if the RSE has a marker or may get one, and the account may report it.
+	// Due is set if no mover has found the marker lately.
 	MayReport bool `json:"may_report"`
 	Due       bool `json:"due"`
+	// HasFiles is set if the RSE has available replicas.
+	HasFiles bool `json:"has_files"`
 }
 
-// MarkedStorages returns the storages that have a marker, and the folders to which the account may give one. A node
-// of an earlier release returns other storages, without a marker and without MayReport.
+// MarkedStorages returns the storages of all RSEs. A node of an earlier release returns only some, and only their
+// RSE and PFNs.
 func (c *Client) MarkedStorages(ctx context.Context) (all []MarkedStorage, err error) {
 	r := request{method: http.MethodGet, path: path("deletions", "storages"), query: url.Values{"markers": {"true"}}}
 	err = c.Reading(Reads{Level: Linearizable}).call(ctx, r, &all)

@@ -38,7 +38,8 @@ func TestBuckets(t *testing.T) {
 	require.EqualValues(t, 1, s.run().Deleted)
 	objects, err := store.ListBucket("disk", nil, gofakes3.ListBucketPage{})
 	require.NoError(t, err)
-	require.Empty(t, objects.Contents)
+	require.Len(t, objects.Contents, 1)
+	require.Equal(t, "rse/.dapple-trash/marker", objects.Contents[0].Key)
 }
 
 // An upload to a store that takes the file and never answers ends.

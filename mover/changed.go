@@ -1,10 +1,12 @@
 package mover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -19,31 +21,6 @@ import (
 
 // errChanged is such a file.
 var errChanged = errors.New("the file was changed after its registration, and is left alone")
-
-// describe returns the size and the modification time of a file.
-func (m *Mover) describe(ctx context.Context, replica storage.Replica) (storage.Info, error) {
-	file, can := replica.(storage.Stored)
-	if !can {
-		return storage.Info{}, errors.ErrUnsupported
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, fmt.Errorf("%w for %s", errStalled, m.cfg.Stall))
-	defer cancel()
-	var info storage.Info
-	err := m.await(ctx, func() (err error) {
-		info, err = file.Stat(ctx)
-		return err
-	}, replica)
-	if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(err, errHanging) {
-		err = cause
-	}
-	if err != nil { // the work may still write info
-		return storage.Info{}, err
-	}
-	if info.Clock.IsZero() {
-		info.Clock = time.Now()
-	}
-	return info, nil
-}
 
 // checkUnchanged returns errChanged if a file was modified after its registration, and marks the replica in the
 // catalogue. how says how the file differs.
@@ -70,7 +47,7 @@ func (m *Mover) reportModified(ctx context.Context, f *storedFile, info storage.
 	err = m.level10.ask(func() (err error) {
 		changed, err = m.cfg.Client.ReportChanged(ctx, client.ModifiedReplica{
 			DamagedReplica: f.declaration("modified at " + info.Modified.UTC().Format(time.RFC3339) + "; " + how),
-			Modified:       info.Modified, Clock: info.Clock,
+			Modified:       info.Modified, Clock: cmp.Or(info.Clock, time.Now()),
 		})
 		return err
 	})
@@ -125,7 +102,7 @@ func (n *newRoutes) ask(request func() error) error {
 func isMissingRoute(answer *client.Error) bool {
 	switch answer.Status {
 	case http.StatusNotFound:
-		return answer.Class != "ReplicaNotFound" && answer.Class != "RSENotFound" && answer.Class != "DataIdentifierNotFound"
+		return !slices.Contains([]string{"ReplicaNotFound", "RSENotFound", "DataIdentifierNotFound", "AccountNotFound"}, answer.Class)
 	case http.StatusServiceUnavailable:
 		return strings.Contains(answer.Message, "feature level")
 	}

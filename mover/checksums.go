@@ -23,13 +23,9 @@ func checkedOf(job *client.DeletionJob) checksum.Sums {
 	return checksum.Sums{Adler32: strings.ToLower(checked.Adler32), MD5: strings.ToLower(checked.MD5)}
 }
 
-// readWhole reads a file to its end. The error is storage.ErrDamaged if it is not what the catalogue says.
-func (m *Mover) readWhole(ctx context.Context, replica storage.Replica, job *client.DeletionJob) error {
-	return m.readInto(ctx, replica, job, io.Discard)
-}
-
-// readInto is readWhole with a writer that gets the content.
-func (m *Mover) readInto(ctx context.Context, replica storage.Replica, job *client.DeletionJob, to io.Writer) error {
+// readWhole reads a file to its end, and passes its content to the writers. The error is storage.ErrDamaged if the file
+// is not what the catalogue says.
+func (m *Mover) readWhole(ctx context.Context, replica storage.Replica, job *client.DeletionJob, to ...io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, longestReading)
 	defer cancel()
 	ctx, moved, stop := m.untilStalled(ctx)
@@ -40,7 +36,7 @@ func (m *Mover) readInto(ctx context.Context, replica storage.Replica, job *clie
 			return cmp.Or(context.Cause(ctx), err)
 		}
 		defer r.Close()
-		return compareFile(io.TeeReader(r, io.MultiWriter(to, &m.found.bytes)), job, moved)
+		return compareFile(io.TeeReader(r, io.MultiWriter(append(to, &m.found.bytes)...)), job, moved)
 	}, replica)
 }
 
@@ -48,11 +44,11 @@ func (m *Mover) readInto(ctx context.Context, replica storage.Replica, job *clie
 // as an Adler-32, so this is only for files that have no checksum, for those that may be forged, and before a deletion.
 func (m *Mover) readChecksums(ctx context.Context, replica storage.Replica, job *client.DeletionJob) (checksum.Sums, error) {
 	hasher := checksum.NewHasher()
-	if err := m.readInto(ctx, replica, job, hasher); err != nil {
+	if err := m.readWhole(ctx, replica, job, hasher); err != nil {
 		return checksum.Sums{}, err
 	}
 	got := hasher.Sums()
-	if wrong := checksum.Compare(got, sumsOf(job).ToCheck(true)); wrong != nil { // readInto has compared the size
+	if wrong := checksum.Compare(got, sumsOf(job).ToCheck(true)); wrong != nil { // readWhole has compared the size
 		return checksum.Sums{}, fmt.Errorf("%w: its %s is %s, the catalogue says %s", storage.ErrDamaged, wrong.Algorithm, wrong.Sum, wrong.WantSum)
 	}
 	return got, nil

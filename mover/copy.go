@@ -38,11 +38,7 @@ func (m *Mover) leaseCopies(ctx context.Context, limit int, except []string) (ta
 		Jobs []client.CopyJob `json:"jobs"`
 		More bool             `json:"more"`
 	}
-	silent := m.silentCopies.rses()
-	err = m.askForJobs(ctx, "transfers", m.lease(ctx, limit, slices.Concat(except, silent)), &leased)
-	if len(silent) > 0 && errors.Is(err, client.ErrNoRSE) { // there are no others
-		err = nil
-	}
+	err = m.askForJobs(ctx, "transfers", m.lease(ctx, limit, except), &leased)
 	tasks = make([]task, len(leased.Jobs))
 	for i, job := range leased.Jobs {
 		tasks[i].job = job.Job
@@ -55,12 +51,12 @@ func (m *Mover) leaseCopies(ctx context.Context, limit int, except []string) (ta
 		one := &copyJob{CopyJob: job, leased: now}
 		tasks[i].done = one.addChecksums
 		tasks[i].do = func(ctx context.Context) (string, error) {
-			if err := m.checkMarker(ctx, one.RSE); err != nil {
+			if err := m.checkStorage(ctx, one.RSE); err != nil {
 				return "", err
 			}
 			source, err := m.copy(ctx, one)
 			if err == nil { // the disk may have gone meanwhile
-				err = m.checkMarker(ctx, one.RSE)
+				err = m.checkStorage(ctx, one.RSE)
 			}
 			if err == nil {
 				m.copied.Add(1)

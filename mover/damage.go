@@ -128,7 +128,7 @@ func (m *Mover) examine(ctx context.Context, f *storedFile, batch *verifiedBatch
 	case !errors.Is(err, storage.ErrDamaged) && !errors.Is(err, storage.ErrMissing):
 		return err
 	}
-	if away := m.checkMarker(ctx, f.RSE); away != nil {
+	if away := m.checkStorage(ctx, f.RSE); away != nil {
 		return away
 	}
 	switch claimed, failed := m.claimedAt(ctx, f.name()); {
@@ -215,9 +215,7 @@ func (m *Mover) logFinding(f *storedFile, found error) {
 }
 
 func (m *Mover) confirm(ctx context.Context, replica storage.Replica, shown error) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, errStalled)
-	defer cancel()
-	return m.await(ctx, func() error { return replica.Confirm(ctx, shown) }, replica)
+	return m.awaitWithin(ctx, m.cfg.Stall, func(ctx context.Context) error { return replica.Confirm(ctx, shown) }, replica)
 }
 
 // stateSuspicious is the state declared for a damaged replica if it is the only readable one.

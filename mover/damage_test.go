@@ -160,7 +160,8 @@ func TestScrubGoesOn(t *testing.T) {
 		server.Put("/data/"+name, name)
 		want = append(want, "GET /data/"+name)
 	}
-	s.cfg.Scrub = 25 * scrubInterval // one file at a time
+	s.cfg.Copy, s.cfg.Delete = false, false // only the scrub reads
+	s.cfg.Scrub = 25 * scrubInterval        // one file at a time
 	for _, step := range []struct {
 		later time.Duration
 		read  int
@@ -208,6 +209,7 @@ func TestOneMoverReadsAnRSE(t *testing.T) {
 	s.addRSE("ONE", server.URL+"/")
 	s.put("ONE", t.TempDir(), "f", "content")
 	server.Put("/data/f", "content")
+	s.cfg.Copy, s.cfg.Delete = false, false // only the scrub reads
 	s.cfg.Scrub = time.Millisecond
 	s.run()
 	claim := <-claims

@@ -108,7 +108,7 @@ func (m *Mover) delete(ctx context.Context, job *deletionJob, end time.Time) err
 	}
 	missing, err := false, held()
 	if err == nil {
-		err = m.checkMarker(ctx, job.RSE)
+		err = m.checkStorageForDeletion(ctx, job.RSE)
 	}
 	if err == nil && job.Lost {
 		if missing, err = m.checkLost(ctx, job); err == nil {

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -42,8 +42,10 @@ func (m *Mover) deleteFile(ctx context.Context, job *deletionJob) error {
 	d := &deletion{deletionJob: job, file: file, pfn: pfn}
 	d.info, err = m.stat(ctx, file)
 	switch {
+	case errors.Is(err, storage.ErrMissing) && d.mayDiffer(): // such a replica may never have had a file or a folder
+		err = m.checkStorage(ctx, d.RSE)
 	case errors.Is(err, storage.ErrMissing):
-		err = m.confirmGone(ctx, d)
+		err = m.confirmMissing(ctx, d.RSE, pfn, d.Path)
 	case errors.Is(err, storage.ErrShared):
 		m.warnSpared(d, err)
 		err = nil
@@ -63,15 +65,6 @@ func (m *Mover) deleteFile(ctx context.Context, job *deletionJob) error {
 
 func (m *Mover) warnSpared(d *deletion, reason error) {
 	m.cfg.Logger.Warn("the replica is deleted from the catalogue, and the stored file stays", "file", d.Scope+":"+d.Name, "rse", d.RSE, "reason", reason)
-}
-
-// confirmGone returns an error if a missing file may be on a disk that is not mounted.
-func (m *Mover) confirmGone(ctx context.Context, d *deletion) error {
-	root, known := strings.CutSuffix(d.pfn, strings.TrimLeft(d.Path, "/"))
-	if d.Path == "" || !known || d.mayDiffer() { // such a replica may never have had a file or a folder
-		return m.checkMarker(ctx, d.RSE)
-	}
-	return m.checkMounted(ctx, d.RSE, root, d.Path)
 }
 
 // chooseFate checks that the stored file is the replica's own. After an error, the file must not be touched.
@@ -203,7 +196,7 @@ func (m *Mover) checkRightOrPart(ctx context.Context, d *deletion, unknown error
 // isBrokenLink reports whether a look at a file has failed because it is a symbolic link to nothing.
 func isBrokenLink(pfn string, failure error) bool {
 	var answered *fs.PathError // so the disk does not hang
-	name := localPath(pfn)
+	name := marker.LocalPath(pfn)
 	if name == "" || !errors.As(failure, &answered) {
 		return false
 	}

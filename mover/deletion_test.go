@@ -118,7 +118,9 @@ func TestMissingLastCopies(t *testing.T) {
 	require.ErrorContains(t, m.delete(t.Context(), obsolete, soon()), "cannot follow")
 	require.NoError(t, os.Remove(filepath.Join(folder, "link")))
 	require.NoError(t, os.Remove(filepath.Join(folder, "d")))
-	require.ErrorContains(t, m.delete(t.Context(), local("f"), soon()), "as if its disk were not mounted")
+	flat := local("f")
+	flat.Path = "f"
+	require.ErrorContains(t, m.delete(t.Context(), flat, soon()), "the disk may not be mounted")
 }
 
 // A storage that does not answer is left alone for a while, so that it does not keep all workers waiting.

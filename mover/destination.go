@@ -51,7 +51,7 @@ func (m *Mover) readDestination(ctx context.Context, job *copyJob, to storage.Re
 		return errors.New("no MD5 proves it")
 	}
 	if storage.InFolder(to) {
-		if _, err := m.stat(ctx, to.(storage.Stored)); err != nil { // not wrapped: the file is not that of a source
+		if _, err := m.stat(ctx, to); err != nil { // not wrapped: the file is not that of a source
 			return errors.New(err.Error())
 		}
 	}
@@ -64,7 +64,7 @@ func (m *Mover) readDestination(ctx context.Context, job *copyJob, to storage.Re
 	for _, source := range job.Sources {
 		pfns = append(pfns, source.PFNs...)
 	}
-	return m.checkApart(ctx, to, pfns)
+	return m.probeShared(ctx, to, m.findAll(pfns))
 }
 
 // checkReplaceable returns errChanged if the file at the destination was edited, and is only to be replaced because

@@ -31,25 +31,27 @@ func (m *Mover) purge(ctx context.Context, file storage.Stored) error {
 	return m.change(ctx, m.cfg.Stall, file.Delete, file)
 }
 
-// stat describes a file within the time Config.Stall. The error is storage.ErrShared if the storage takes the name
-// for that of another file.
-func (m *Mover) stat(ctx context.Context, file storage.Stored) (storage.Info, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, errStalled)
-	defer cancel()
+// describe returns the size, the modification time and the checksums that a storage has for a file.
+func (m *Mover) describe(ctx context.Context, file storage.Replica) (storage.Info, error) {
 	var info storage.Info
-	err := m.await(ctx, func() (err error) {
-		if info, err = file.Stat(ctx); err != nil {
-			return err
-		}
-		return storage.CheckSpelling(file)
+	err := m.awaitWithin(ctx, m.cfg.Stall, func(ctx context.Context) (err error) {
+		info, err = file.(storage.Stored).Stat(ctx)
+		return err
 	}, file)
-	if err == nil {
-		return info, nil
+	if err != nil { // the work may still write info
+		return storage.Info{}, err
 	}
-	if cause := context.Cause(ctx); cause != nil && !errors.Is(err, cause) {
-		err = fmt.Errorf("%w: %w", cause, err)
+	return info, nil
+}
+
+// stat is describe for a file that is to be changed. The error is storage.ErrShared if the storage takes the name for
+// that of another file.
+func (m *Mover) stat(ctx context.Context, file storage.Replica) (storage.Info, error) {
+	info, err := m.describe(ctx, file)
+	if err != nil || !storage.InFolder(file) {
+		return info, err
 	}
-	return storage.Info{}, err
+	return info, m.awaitWithin(ctx, m.cfg.Stall, func(context.Context) error { return storage.CheckSpelling(file) }, file)
 }
 
 // checkSame returns an error if a file has changed while the mover has read it.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -36,8 +37,7 @@ var errOldNode = errors.New("the node lacks a route of the trash")
 func call(ctx context.Context, api *client.Client, route string, body, into any) error {
 	err := api.Call(ctx, http.MethodPost, strings.Split(route, "/"), body, into)
 	var answer *client.Error
-	if errors.As(err, &answer) && answer.Status == http.StatusNotFound &&
-		!slices.Contains([]string{"ReplicaNotFound", "RSENotFound", "DataIdentifierNotFound", "AccountNotFound"}, answer.Class) {
+	if errors.As(err, &answer) && answer.Status == http.StatusNotFound && isMissingRoute(answer) {
 		return fmt.Errorf("%w: %w", errOldNode, err)
 	}
 	return err
@@ -58,7 +58,7 @@ func (m *Mover) askPaths(ctx context.Context, rse string, pfns []string) ([]path
 // usersOf returns the replicas at any RSE that have the file of a PFN, also through symbolic links and second mounts.
 func (m *Mover) usersOf(ctx context.Context, rse, pfn string) ([]pathUser, error) {
 	users, folders, err := m.askPaths(ctx, rse, []string{pfn})
-	if err != nil || localPath(pfn) == "" {
+	if err != nil || marker.LocalPath(pfn) == "" {
 		return users, err
 	}
 	linked, err := m.linkedUsers(ctx, m.newLinks(folders), pfn)
@@ -67,7 +67,7 @@ func (m *Mover) usersOf(ctx context.Context, rse, pfn string) ([]pathUser, error
 
 // linkedUsers returns the replicas that have the file of a PFN under another path, because of links or mounts.
 func (m *Mover) linkedUsers(ctx context.Context, l *links, pfn string) ([]pathUser, error) {
-	aliases := l.aliases(localPath(pfn))
+	aliases := l.aliases(marker.LocalPath(pfn))
 	if len(aliases) == 0 {
 		return nil, nil
 	}
@@ -89,7 +89,7 @@ func (m *Mover) otherUser(ctx context.Context, users []pathUser, job client.Job)
 		if err != nil {
 			return nil, err
 		}
-		if localPath(user.PFN) == "" || len(usable(user.RSE, []string{user.PFN})) > 0 {
+		if marker.LocalPath(user.PFN) == "" || len(usable(user.RSE, []string{user.PFN})) > 0 {
 			return &user, nil
 		}
 	}
@@ -98,16 +98,6 @@ func (m *Mover) otherUser(ctx context.Context, users []pathUser, job client.Job)
 
 // inTrash reports whether a PFN is in a trash. Only an entry of the trash may take such a file away.
 func inTrash(pfn string) bool { return strings.Contains(pfn+"/", "/"+storage.TrashFolder+"/") }
-
-// localPath returns the path of a PFN on this host, or "" if it is not a file:// PFN.
-func localPath(pfn string) string {
-	rest, local := strings.CutPrefix(pfn, "file://")
-	if !local {
-		return ""
-	}
-	_, name, _ := strings.Cut(rest, "/")
-	return path.Clean("/" + name)
-}
 
 // links resolves symbolic links on this host, and remembers folders. It serves one batch of jobs.
 type links struct {

@@ -2,6 +2,7 @@ package mover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -49,6 +50,17 @@ func (m *Mover) await(ctx context.Context, work func() error, files ...storage.R
 		}()
 		return errHanging
 	})
+}
+
+// awaitWithin is await with a time limit, after which the error is errStalled.
+func (m *Mover) awaitWithin(ctx context.Context, limit time.Duration, work func(context.Context) error, files ...storage.Replica) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%w for %s", errStalled, limit))
+	defer cancel()
+	err := m.await(ctx, func() error { return work(ctx) }, files...)
+	if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(err, cause) && !errors.Is(err, errHanging) {
+		return fmt.Errorf("%w: %w", cause, err)
+	}
+	return err
 }
 
 // mayStillEnd reports whether the mover keeps waiting for work on files whose context has ended.

@@ -70,7 +70,7 @@ func (m *Mover) checkLost(ctx context.Context, job *deletionJob) (missing bool, 
 
 // readLast reports whether a copy is whole or missing. If it is neither, it is proven to be damaged.
 func (m *Mover) readLast(ctx context.Context, job *deletionJob) (whole, missing bool, err error) {
-	file, err := m.replicas.Find(job.PFNs)
+	file, pfn, err := m.find(job.PFNs)
 	if err != nil {
 		return false, false, err
 	}
@@ -79,9 +79,7 @@ func (m *Mover) readLast(ctx context.Context, job *deletionJob) (whole, missing 
 	case errors.Is(wrong, storage.ErrDamaged):
 		return false, false, m.prove(ctx, &storedFile{DeletionJob: job.DeletionJob}, file, wrong)
 	case errors.Is(wrong, storage.ErrMissing):
-		asking, cancel := context.WithTimeoutCause(ctx, m.cfg.Stall, errStalled)
-		defer cancel()
-		return false, true, file.Confirm(asking, wrong)
+		return false, true, errors.Join(m.confirm(ctx, file, wrong), m.confirmMissing(ctx, job.RSE, pfn, job.Path))
 	case wrong == nil && job.Adler32 == "" && job.MD5 == "":
 		return false, false, errors.New("the catalogue has no checksum of it")
 	}

@@ -46,9 +46,7 @@ func (m *Mover) askForJobs(ctx context.Context, kind string, lease client.Lease,
 	err := same.Call(ctx, http.MethodPost, path, lease, into)
 	for err != nil && !refused(err) && !m.cfg.Once && repeating.Err() == nil {
 		m.cfg.Logger.Warn(noJobs, "error", err)
-		select {
-		case <-repeating.Done():
-		case <-time.After(m.cfg.Idle):
+		if sleep(repeating, m.cfg.Idle) {
 			err = same.Call(repeating, http.MethodPost, path, lease, into)
 		}
 	}

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -22,18 +22,34 @@ import (
 const (
 	// surveyInterval is the interval at which the mover looks for the markers of its storages.
 	surveyInterval = time.Minute
-	// witnesses is the number of replicas that the mover looks for before it gives a folder a marker.
+	// witnesses is the number of replicas that the mover looks for before it gives a storage a marker.
 	witnesses = 10
+	// recentSighting is the time for which deletions rely on a marker that was seen on a server. One more request for
+	// each file would slow down evictions.
+	recentSighting = time.Second
 )
 
-// markers has the storages with a marker that the mover can reach, and why some of them are away, by RSE.
+// markers is the state of the storages that the mover can reach, by RSE. It is safe for concurrent use.
 type markers struct {
 	mu    sync.Mutex
-	known map[string]*client.MarkedStorage
-	away  map[string]error
+	known map[string]*knownStorage
+	// away has the cause for each storage that is away.
+	away map[string]error
+	// unmarkable are the storages that have not accepted a marker lately.
+	unmarkable silences
 }
 
-func (k *markers) storage(rse string) *client.MarkedStorage {
+// knownStorage is a storage whose first PFN is the root that the mover uses.
+type knownStorage struct {
+	client.MarkedStorage
+	// seen is the time at which the mover last saw the marker, in nanoseconds since the epoch.
+	seen atomic.Int64
+	// surveyed lets Verify check the marker once, and cause is the result.
+	surveyed sync.Once
+	cause    error
+}
+
+func (k *markers) storage(rse string) *knownStorage {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.known[rse]
@@ -59,14 +75,9 @@ func (k *markers) awayRSEs() []string {
 
 // watchMarkers surveys the storages until the context ends.
 func (m *Mover) watchMarkers(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(surveyInterval):
-			if err := m.survey(ctx); err != nil && ctx.Err() == nil {
-				m.cfg.Logger.Warn("the mover does not know the markers of its storages; it asks again", "error", err)
-			}
+	for sleep(ctx, surveyInterval) {
+		if err := m.survey(ctx); err != nil && ctx.Err() == nil {
+			m.cfg.Logger.Warn("the mover does not know the markers of its storages; it asks again", "error", err)
 		}
 	}
 }
@@ -82,58 +93,65 @@ func (m *Mover) learnMarkers(ctx context.Context) error {
 			return err
 		}
 		m.cfg.Logger.Warn(noJobs, "error", err)
-		select {
-		case <-ctx.Done():
-		case <-time.After(m.cfg.Idle):
-		}
+		sleep(ctx, m.cfg.Idle)
 	}
 }
 
-// survey checks the marker of each storage that the mover can reach, and gives one to its own folders that have none.
-func (m *Mover) survey(ctx context.Context) error {
+// loadStorages asks the catalogue for the storages, and remembers and returns those that the mover can reach.
+func (m *Mover) loadStorages(ctx context.Context) (map[string]*knownStorage, error) {
 	all, err := m.cfg.Client.MarkedStorages(ctx)
-	usable := func(string, []string) []string { return nil }
-	var own map[string]bool
-	if err == nil && len(all) > 0 {
-		own, err = m.cfg.selectRSEs(ctx, m.cfg.RSEExpression)
-	}
-	if err == nil && len(all) > 0 {
-		m.folders(ctx) // opens those that have come back
-		usable, err = m.cfg.UsablePFNs(ctx)
-	}
 	if err != nil {
-		return err
+		return nil, err
 	}
-	known := map[string]*client.MarkedStorage{}
-	var work errgroup.Group
-	work.SetLimit(spacesAtOnce)
-	for i := range all {
-		s := &all[i]
-		switch s.PFNs = m.reachableRoots(usable(s.RSE, s.PFNs)); {
-		case len(s.PFNs) == 0:
-		case s.Marker != "":
-			known[s.RSE] = s
-		case s.MayReport && own[s.RSE] && (m.cfg.Copy || m.cfg.Delete):
-			work.Go(func() error { m.markFolder(ctx, s); return nil })
+	m.folders(ctx) // opens those that have come back
+	usable, err := m.cfg.UsablePFNs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	known := map[string]*knownStorage{}
+	for _, s := range all {
+		if s.PFNs = m.reachableRoots(usable(s.RSE, s.PFNs)); len(s.PFNs) > 0 {
+			known[s.RSE] = &knownStorage{MarkedStorage: s}
 		}
 	}
 	m.markers.mu.Lock()
+	defer m.markers.mu.Unlock()
 	m.markers.known = known
-	maps.DeleteFunc(m.markers.away, func(rse string, _ error) bool { return known[rse] == nil })
-	m.markers.mu.Unlock()
-	for _, s := range known {
-		if s.MayReport || localPath(s.PFNs[0]) != "" {
-			work.Go(func() error { m.surveyStorage(ctx, s, own[s.RSE]); return nil })
+	maps.DeleteFunc(m.markers.away, func(rse string, _ error) bool { return known[rse] == nil || known[rse].Marker == "" })
+	return known, nil
+}
+
+// survey checks the markers of the mover's storages, and gives a marker to those of its own that have none.
+// It also looks for the markers of other RSEs if its purges need that.
+func (m *Mover) survey(ctx context.Context) error {
+	known, err := m.loadStorages(ctx)
+	if err != nil || len(known) == 0 {
+		return err
+	}
+	own, err := m.cfg.selectRSEs(ctx, m.cfg.RSEExpression)
+	if err != nil {
+		return err
+	}
+	var work errgroup.Group
+	work.SetLimit(spacesAtOnce)
+	for rse, s := range known {
+		switch {
+		case s.Marker == "" && s.MayReport && s.HasFiles && own[rse] && (m.cfg.Copy || m.cfg.Delete) && !m.markers.unmarkable.has(rse):
+			work.Go(func() error { m.markStorage(ctx, s); return nil })
+		case s.Marker == "":
+		case marker.LocalPath(s.PFNs[0]) != "", s.MayReport && (own[rse] || s.Due && m.cfg.Delete):
+			work.Go(func() error { return m.surveyStorage(ctx, s, own[rse]) })
 		}
 	}
-	return work.Wait()
+	_ = work.Wait() // the jobs at a storage report its faults
+	return nil
 }
 
 // reachableRoots returns the roots of an RSE that are within the mover's folders, and then those on servers.
 func (m *Mover) reachableRoots(pfns []string) []string {
 	var local, remote []string
 	for _, pfn := range pfns {
-		root := localPath(pfn)
+		root := marker.LocalPath(pfn)
 		if _, err := m.replicas.Find([]string{pfn + marker.Path}); root == "" && err == nil {
 			remote = append(remote, pfn)
 		} else if root != "" && slices.ContainsFunc(m.cfg.Folders, func(folder string) bool {
@@ -146,14 +164,14 @@ func (m *Mover) reachableRoots(pfns []string) []string {
 	return append(local, remote...)
 }
 
-// surveyStorage reports whether a storage has its marker. If the RSE is not one of the mover's own, a missing marker
+// surveyStorage checks a marker, and reports the result. If the RSE is not one of the mover's own, a missing marker
 // proves nothing, because the folder may be on another host.
-func (m *Mover) surveyStorage(ctx context.Context, s *client.MarkedStorage, own bool) {
-	err := m.checkStorage(ctx, s)
+func (m *Mover) surveyStorage(ctx context.Context, s *knownStorage, own bool) error {
+	seen, err := m.checkMarker(ctx, s, "")
 	away := errors.Is(err, marker.ErrAway)
-	if err != nil && (!away || !own) {
+	if !seen && (!away || !own) {
 		m.cfg.Logger.Debug("the marker cannot be read", "rse", s.RSE, "error", err)
-		return
+		return err
 	}
 	if m.markers.note(s.RSE, err) && away {
 		m.cfg.Logger.Warn("the mover takes no jobs at an RSE", "rse", s.RSE, "error", err)
@@ -163,86 +181,104 @@ func (m *Mover) surveyStorage(ctx context.Context, s *client.MarkedStorage, own 
 			m.cfg.Logger.Warn("the marker is not reported", "rse", s.RSE, "error", err)
 		}
 	}
+	return err
 }
 
-// checkStorage returns marker.ErrAway unless a storage has its marker.
-func (m *Mover) checkStorage(ctx context.Context, s *client.MarkedStorage) error {
-	file, _, err := m.find([]string{s.PFNs[0] + marker.Path})
-	if err != nil { // the mover's folder is missing, or hangs
-		return fmt.Errorf("%w: %w", marker.ErrAway, err)
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, min(m.cfg.Stall, spaceTimeout), errStalled)
-	defer cancel()
-	var found string
-	err = m.await(ctx, func() (err error) {
-		var content io.ReadCloser
-		if content, err = file.Open(ctx, true); err == nil {
-			defer content.Close()
-			found, err = marker.Parse(content)
-		}
-		return err
+// useMarker calls a function that reads or writes the marker of a storage, and gives up if the storage hangs.
+func (m *Mover) useMarker(ctx context.Context, s *knownStorage, use func(context.Context, *marker.Storage) error) error {
+	file, _ := m.replicas.Find([]string{s.PFNs[0] + marker.Path}) // after an error, use fails at once
+	return m.awaitWithin(ctx, min(m.cfg.Stall, spaceTimeout), func(ctx context.Context) error {
+		return use(ctx, &marker.Storage{RSE: s.RSE, Root: s.PFNs[0], ID: s.Marker, Files: m.replicas, HasFiles: func() bool { return s.HasFiles }})
 	}, file)
-	if err != nil && !errors.Is(err, storage.ErrMissing) {
-		return fmt.Errorf("the marker of %s cannot be read: %w", s.RSE, err)
-	}
-	return marker.Check(s.RSE, s.PFNs[0], s.Marker, found)
 }
 
-// checkMarker returns an error unless an RSE has no marker, or its storage has it now. Every job calls it.
-func (m *Mover) checkMarker(ctx context.Context, rse string) error {
+// checkMarker is marker.Storage.Check with a time limit.
+func (m *Mover) checkMarker(ctx context.Context, s *knownStorage, missing string) (bool, error) {
+	var seen atomic.Bool
+	err := m.useMarker(ctx, s, func(ctx context.Context, at *marker.Storage) error {
+		found, err := at.Check(ctx, missing)
+		seen.Store(found)
+		return err
+	})
+	if err != nil || !seen.Load() {
+		return false, err
+	}
+	s.seen.Store(time.Now().UnixNano())
+	return true, nil
+}
+
+// checkStorage returns an error if the storage of an RSE must not be used now. Every job calls it.
+func (m *Mover) checkStorage(ctx context.Context, rse string) error {
 	s := m.markers.storage(rse)
 	if s == nil {
 		return nil
 	}
-	err := m.checkStorage(ctx, s)
+	_, err := m.checkMarker(ctx, s, "")
 	if errors.Is(err, marker.ErrAway) && m.markers.note(rse, err) && m.survey(ctx) == nil {
 		if now := m.markers.storage(rse); now == nil || now.Marker != s.Marker || now.PFNs[0] != s.PFNs[0] {
 			return fmt.Errorf("the location or the marker of %s has changed during the job", rse)
 		}
 	}
+	if errors.Is(err, marker.ErrEmpty) { // the RSE's last file may have gone since the survey
+		if now, _ := m.loadStorages(ctx); now[rse] != nil && !now[rse].HasFiles {
+			return nil
+		}
+	}
 	return err
 }
 
-// markFolder gives the folder of an RSE a marker if it has most of the RSE's first files.
-func (m *Mover) markFolder(ctx context.Context, s *client.MarkedStorage) {
-	folder := localPath(s.PFNs[0])
-	root, _, err := m.find([]string{s.PFNs[0] + marker.Path})
-	if folder == "" || err != nil {
-		return
+// checkStorageForDeletion is checkStorage, but relies on a marker that the mover has just seen on a server.
+func (m *Mover) checkStorageForDeletion(ctx context.Context, rse string) error {
+	if s := m.markers.storage(rse); s != nil && marker.LocalPath(s.PFNs[0]) == "" && time.Since(time.Unix(0, s.seen.Load())).Abs() < recentSighting {
+		return nil
 	}
-	files, _, err := m.page(ctx, s.RSE, "", witnesses)
-	found := 0
-	for i := range files {
-		if file, _, err := m.find(files[i].PFNs); err == nil && storage.InFolder(file) {
-			if info, err := m.stat(ctx, file); err == nil && uint64(info.Size) == files[i].Bytes {
-				found++
-			}
-		}
-	}
-	if err == nil && 2*found > len(files) {
-		err = m.change(ctx, m.cfg.Stall, func(ctx context.Context) error {
-			id, err := marker.Ensure(folder, s.RSE)
+	return m.checkStorage(ctx, rse)
+}
+
+// markStorage gives the storage of an RSE a marker if the storage has most of the RSE's first files.
+func (m *Mover) markStorage(ctx context.Context, s *knownStorage) {
+	err := m.findWitnesses(ctx, s)
+	if err == nil {
+		err = m.useMarker(ctx, s, func(ctx context.Context, at *marker.Storage) error {
+			id, err := at.Ensure(ctx)
 			if err != nil {
 				return err
 			}
 			return m.cfg.Client.ReportMarker(ctx, s.RSE, id, false)
-		}, root)
+		})
 	}
-	if err != nil { // the folder may be read-only
-		m.cfg.Logger.Debug("the folder gets no marker", "rse", s.RSE, "error", err)
+	if err != nil { // the storage may be read-only
+		m.cfg.Logger.Debug("the storage gets no marker", "rse", s.RSE, "error", err)
+		m.markers.unmarkable.pause(s.RSE)
 	}
 }
 
-// skipAway returns a function that leases no jobs at the RSEs that are away.
-func (m *Mover) skipAway(lease leaseJobs) leaseJobs {
-	return func(ctx context.Context, limit int, except []string) ([]task, bool, error) {
-		away := m.markers.awayRSEs()
-		tasks, more, err := lease(ctx, limit, slices.Concat(except, away))
-		if len(away) > 0 && (errors.Is(err, client.ErrNoRSE) || errors.Is(err, client.ErrDenied)) { // the mover has no others
-			err = nil
-		}
-		return tasks, more, err
+// findWitnesses returns an error unless a storage has most of its RSE's first files itself. Behind a redirector, a
+// marker would lie on one of several servers, and the loss of that server would stop the work at all others.
+func (m *Mover) findWitnesses(ctx context.Context, s *knownStorage) error {
+	files, _, err := m.page(ctx, s.RSE, "", witnesses)
+	if err != nil {
+		return err
 	}
+	ctx, cancel := context.WithTimeoutCause(ctx, spaceTimeout, errStalled)
+	defer cancel()
+	found := 0
+	for i := range files {
+		file, _, err := m.find(slices.DeleteFunc(files[i].PFNs, func(pfn string) bool { return !strings.HasPrefix(pfn, s.PFNs[0]) }))
+		if err != nil {
+			return err
+		}
+		if info, err := m.stat(ctx, file); err != nil || uint64(info.Size) != files[i].Bytes {
+			continue
+		}
+		if found++; found == 1 && storage.IsRedirected(ctx, file) {
+			return errors.New("the storage is a redirector")
+		}
+		if 2*found > len(files) {
+			return nil
+		}
+	}
+	return fmt.Errorf("the storage has only %d of the RSE's first %d files", found, len(files))
 }
 
 // awayError returns an error if one of the RSEs at which the mover should have worked is away.
@@ -262,22 +298,17 @@ func (m *Mover) awayError(ctx context.Context) error {
 	return err
 }
 
-// checkMounted returns an error if a file that is missing may be on a disk that is not mounted. Without a marker, the
-// mover assumes that if the file's first folder below the root of the RSE is missing too.
-func (m *Mover) checkMounted(ctx context.Context, rse, root, path string) error {
-	if m.markers.storage(rse) != nil {
-		return m.checkMarker(ctx, rse)
+// confirmMissing returns an error if a file was not found, but its disk may not be mounted. path is the end of the
+// file's PFN below the prefix of the RSE, or "" if that is unknown.
+func (m *Mover) confirmMissing(ctx context.Context, rse, pfn, path string) error {
+	s := m.markers.storage(rse)
+	if s == nil || s.Marker == "" {
+		root, known := strings.CutSuffix(pfn, strings.TrimLeft(path, "/"))
+		if path == "" || !known {
+			return nil
+		}
+		s = &knownStorage{MarkedStorage: client.MarkedStorage{RSE: rse, PFNs: []string{root}}}
 	}
-	path = strings.TrimLeft(path, "/")
-	if top, _, below := strings.Cut(path, "/"); below {
-		path = top + "/.dapple-probe"
-	}
-	probe, _, err := m.find([]string{root + path})
-	if err == nil {
-		err = m.confirm(ctx, probe, storage.ErrMissing)
-	}
-	if err != nil && !storage.IsRefused(err) { // a server may refuse to show a folder that exists
-		return fmt.Errorf("the file is missing, but its disk may not be mounted: %w", err)
-	}
-	return nil
+	_, err := m.checkMarker(ctx, s, path)
+	return err
 }

@@ -1,10 +1,14 @@
 package mover
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -74,7 +78,7 @@ func TestFolderGetsAMarkerOnlyWithItsFiles(t *testing.T) {
 	require.Empty(t, s.awayRSEs())
 	marked, err := s.MarkedStorages(t.Context())
 	require.NoError(t, err)
-	require.ElementsMatch(t, []string{"UNMOUNTED", "FRESH"}, namesOf(marked))
+	require.ElementsMatch(t, []string{"UNMOUNTED", "FRESH"}, markableRSEs(marked))
 }
 
 // Two hosts have the same parent folder, and each has only the folder of its own RSE in it.
@@ -102,9 +106,80 @@ func TestMoverJudgesOnlyItsOwnStorages(t *testing.T) {
 	require.Empty(t, s.awayRSEs())
 }
 
-func namesOf(storages []client.MarkedStorage) (names []string) {
+func TestServerGetsAMarkerUnlessItIsSharedReadOnlyOrARedirector(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	own, shared, behind := t.TempDir(), t.TempDir(), t.TempDir()
+	s.addRSE("OWN", startWebDAV(t, own))
+	address, dataServer := startWebDAV(t, shared), startWebDAV(t, behind)
+	s.addRSE("SHARED", address)
+	s.addRSE("TWIN", address)
+	readOnly := s.guardedFolder("READONLY", func(w http.ResponseWriter, r *http.Request) bool {
+		return answerIf(r.Method == http.MethodPut || r.Method == "MKCOL", w, http.StatusForbidden)
+	})
+	redirector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.Redirect(w, r, dataServer+r.URL.Path[1:], http.StatusTemporaryRedirect)
+	}))
+	t.Cleanup(redirector.Close)
+	s.addRSE("REDIRECTOR", redirector.URL+"/")
+	for rse, folder := range map[string]string{"OWN": own, "SHARED": shared, "READONLY": readOnly, "REDIRECTOR": behind} {
+		s.put(rse, folder, rse, "content")
+	}
+	require.Zero(t, s.run())
+	require.FileExists(t, filepath.Join(own, ".dapple-trash", "marker"))
+	for _, folder := range []string{shared, readOnly, behind} {
+		require.NoDirExists(t, filepath.Join(folder, ".dapple-trash"))
+	}
+
+	require.NoError(t, os.RemoveAll(filepath.Join(own, ".dapple-trash")))
+	s.giveUp("OWN", clientName("OWN"))
+	m, err := New(s.cfg)
+	require.NoError(t, err)
+	require.ErrorContains(t, m.Run(t.Context()), "lacks the marker of OWN")
+	requireText(t, "content", own, "data", "OWN")
+	require.Equal(t, []string{"OWN"}, s.awayRSEs())
+}
+
+// The disk was unmounted before it got a marker.
+func TestNoCopyIsWrittenIntoAnEmptyMountPoint(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	work, mountPoint := s.folder("WORK"), s.folder("ARCHIVE")
+	s.put("ARCHIVE", t.TempDir(), "old", "content")
+	file := s.put("WORK", work, "new", "content")
+	s.want(file, "ARCHIVE")
+	require.Equal(t, Progress{Failed: 1}, s.run())
+	require.Contains(t, s.failure(file, "ARCHIVE"), "the disk may not be mounted")
+	require.NoDirExists(t, filepath.Join(mountPoint, "data"))
+}
+
+func markableRSEs(storages []client.MarkedStorage) (names []string) {
 	for _, one := range storages {
-		names = append(names, one.RSE)
+		if one.MayReport {
+			names = append(names, one.RSE)
+		}
 	}
 	return names
+}
+
+func TestCopyIsMadeAgainIfThePrefixChangesMeanwhile(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	var change sync.Once
+	served := s.guardedFolder("DISK", func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodPut {
+			change.Do(func() {
+				disk, err := s.GetRSE(t.Context(), "DISK")
+				if assert.NoError(t, err) {
+					disk.Protocols[0].Prefix = "/new"
+					assert.NoError(t, s.UpdateProtocol(t.Context(), "DISK", disk.Protocols[0]))
+				}
+			})
+		}
+		return false
+	})
+	rule := s.want(s.put("WORK", s.folder("WORK"), "f", "content"), "DISK")
+	s.run()
+	s.satisfied(rule)
+	requireText(t, "content", served, "new", "data", "f")
 }

@@ -197,3 +197,21 @@ func TestFailedCopyNamesTheDestination(t *testing.T) {
 	s.run()
 	require.Regexp(t, "^writing at TWO: ", s.failure(file, "TWO"))
 }
+
+// The storage takes Run1.dat and run1.dat for one name, as an exFAT disk does.
+func TestCopyDisplacesNoFileOfAnotherSpelling(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	usb := s.guardedFolder("USB", func(_ http.ResponseWriter, r *http.Request) bool {
+		r.URL.Path = strings.ToLower(r.URL.Path)
+		r.Header.Set("Destination", strings.ToLower(r.Header.Get("Destination")))
+		return false
+	})
+	work := s.folder("WORK")
+	s.want(s.put("WORK", work, "Run1.dat", "old run"), "USB")
+	require.EqualValues(t, 1, s.run().Copied)
+	s.want(s.put("WORK", work, "run1.dat", "new run"), "USB")
+	require.EqualValues(t, 1, s.run().Failed)
+	requireText(t, "old run", usb, "data", "run1.dat")
+	require.Empty(t, s.trash())
+}

@@ -24,21 +24,7 @@ const (
 
 // emptyQuarantines deletes quarantined files until the context ends, or once.
 func (m *Mover) emptyQuarantines(ctx context.Context) error {
-	for {
-		err := m.emptyEach(ctx)
-		switch {
-		case ctx.Err() != nil:
-			return nil
-		case m.cfg.Once || err != nil && refused(err):
-			return err
-		case err != nil:
-			m.cfg.Logger.Warn("quarantined files are not deleted; the mover tries again later", "error", err)
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(quarantineInterval):
-		}
-	}
+	return m.repeat(ctx, func() time.Duration { return quarantineInterval }, "quarantined files are not deleted", m.emptyEach)
 }
 
 func (m *Mover) emptyEach(ctx context.Context) error {
@@ -159,7 +145,7 @@ func (m *Mover) deleteDark(ctx context.Context, dark *client.QuarantinedFile, pf
 	if m.silentDeletions.has(dark.RSE) {
 		return false, errSilent
 	}
-	if err := m.checkMarker(ctx, dark.RSE); err != nil {
+	if err := m.checkStorage(ctx, dark.RSE); err != nil {
 		return false, err
 	}
 	used, oldNode, err := m.isUsed(ctx, dark, pfn)

@@ -35,8 +35,10 @@ type queue struct {
 	// renew is nil if leases are not renewed.
 	renew  func(ctx context.Context, jobs []client.Job, last time.Duration) ([]client.Job, error)
 	report func(ctx context.Context, reports []client.JobReport) error
-	cfg    *Config
-	failed func()
+	// avoided returns the RSEs at which the queue leases no jobs for now.
+	avoided func() []string
+	cfg     *Config
+	failed  func()
 
 	workers  sync.WaitGroup
 	reports  chan client.JobReport
@@ -57,7 +59,7 @@ func (m *Mover) newQueue(
 	report func(context.Context, []client.JobReport) error,
 ) *queue {
 	return &queue{
-		lease: m.skipAway(lease), renew: renew, report: report, cfg: &m.cfg, failed: func() { m.failed.Add(1) },
+		lease: lease, avoided: m.markers.awayRSEs, renew: renew, report: report, cfg: &m.cfg, failed: func() { m.failed.Add(1) },
 		reports: make(chan client.JobReport, 1000), slots: make(chan struct{}, m.cfg.Parallel), slotTime: slotTime,
 		held: map[client.Job]context.CancelCauseFunc{}, running: map[client.Job]bool{}, waiting: map[string]int{}, reported: make(chan struct{}, 1),
 	}
@@ -104,8 +106,9 @@ func (q *queue) feed(ctx context.Context) error {
 	searches := 0
 	for ahead := jobsAhead; ctx.Err() == nil; {
 		began, crowded, running := time.Now(), q.crowded(), q.isRunning()
-		leased, more, err := q.lease(asking, ahead*q.cfg.Parallel, crowded)
-		if err = q.judge(ctx, err, len(crowded) > 0); err != nil {
+		except := slices.Concat(crowded, q.avoided())
+		leased, more, err := q.lease(asking, ahead*q.cfg.Parallel, except)
+		if err = q.judge(ctx, err, len(except) > 0); err != nil {
 			return err
 		}
 		q.hold(leased)
@@ -131,10 +134,7 @@ func (q *queue) feed(ctx context.Context) error {
 			continue
 		}
 		searches++
-		select {
-		case <-ctx.Done():
-		case <-time.After(q.pause(searches, more, len(crowded) > 0)):
-		}
+		sleep(ctx, q.pause(searches, more, len(crowded) > 0))
 	}
 	return nil
 }
@@ -147,10 +147,10 @@ func outlast(ctx context.Context, by time.Duration) (context.Context, context.Ca
 }
 
 // judge returns the error of a lease if the mover has to end because of it.
-func (q *queue) judge(ctx context.Context, err error, crowded bool) error {
+func (q *queue) judge(ctx context.Context, err error, excludesRSEs bool) error {
 	switch {
 	case err == nil, ctx.Err() != nil:
-	case crowded && errors.Is(err, client.ErrNoRSE): // there are no others
+	case excludesRSEs && (errors.Is(err, client.ErrNoRSE) || errors.Is(err, client.ErrDenied)): // the mover has no other RSEs
 	case q.cfg.Once || refused(err):
 		return err
 	default:
@@ -368,10 +368,7 @@ func (q *queue) sendReports(ctx context.Context, reports <-chan client.JobReport
 			if last.Err() != nil || refused(err) {
 				break
 			}
-			select {
-			case <-last.Done():
-			case <-time.After(time.Second):
-			}
+			sleep(last, time.Second)
 		}
 		q.noteReported(batch)
 	}

@@ -2,6 +2,7 @@ package mover
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -16,7 +17,9 @@ func (m *Mover) copyAll(ctx context.Context) error {
 	}
 	defer proofs.Wait()
 	defer close(m.suspects)
-	return m.newQueue(m.leaseCopies, m.cfg.Client.RenewCopies, m.cfg.Client.ReportCopies).run(ctx)
+	q := m.newQueue(m.leaseCopies, m.cfg.Client.RenewCopies, m.cfg.Client.ReportCopies)
+	q.avoided = func() []string { return slices.Concat(m.markers.awayRSEs(), m.silentCopies.rses()) }
+	return q.run(ctx)
 }
 
 // repairOnce makes the copies that a run with Once has made possible or necessary after it had found none left: those

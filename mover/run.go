@@ -205,7 +205,7 @@ func (m *Mover) work(outer context.Context, stop func()) error {
 		}
 	})
 	if m.cfg.Delete && !m.cfg.Once {
-		group.Go(func() error { return m.reportSpaces(ctx) })
+		group.Go(func() error { m.reportSpaces(ctx); return nil })
 	}
 	if m.cfg.Copy {
 		group.Go(func() error { return m.copyAll(ctx) })

@@ -52,24 +52,12 @@ func (m *Mover) scrub(ctx context.Context) error {
 	defer stop()
 	var reading scrubs
 	defer reading.work.Wait()
-	for {
-		err := m.scrubEach(ctx, &reading)
-		switch {
-		case ctx.Err() != nil:
-			return nil
-		case m.cfg.Once:
-			return err
-		case err != nil && refused(err):
-			stop()
-			return err
-		case err != nil:
-			m.cfg.Logger.Warn("the RSEs whose files are to be read are not known; the mover tries again later", "error", err)
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(scrubInterval - rand.N(time.Minute)): // movers that were started together do not stay so
-		}
+	interval := func() time.Duration { return scrubInterval - rand.N(time.Minute) } // movers that were started together do not stay so
+	err := m.repeat(ctx, interval, "the RSEs whose files are to be read are not known", func(ctx context.Context) error { return m.scrubEach(ctx, &reading) })
+	if err != nil {
+		stop()
 	}
+	return err
 }
 
 // scrubs are the RSEs at which files are being read.

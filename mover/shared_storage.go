@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -60,13 +61,7 @@ func (m *Mover) sharedWith(ctx context.Context, d *deletion) (string, error) {
 // compareWith returns storage.ErrShared if a replica is the same file as another one. A pair of RSEs that does not answer is
 // left alone for a while.
 func (m *Mover) compareWith(ctx context.Context, d *deletion, other client.Source) error {
-	var files []storage.Replica
-	for _, pfn := range other.PFNs {
-		if file, err := m.replicas.Find([]string{pfn}); err == nil {
-			files = append(files, file)
-		}
-	}
-	pair := d.RSE + " " + other.RSE
+	files, pair := m.findAll(other.PFNs), d.RSE+" "+other.RSE
 	local := storage.InFolder(d.file) && storage.InFolder(files...)
 	switch {
 	case slices.ContainsFunc(files, func(file storage.Replica) bool { return storage.SameFile(d.file, file) }):
@@ -89,11 +84,9 @@ func (m *Mover) compareWith(ctx context.Context, d *deletion, other client.Sourc
 
 // checkLinked returns storage.ErrShared if a link or a mount leads from one of the other files to the one that is deleted.
 func (m *Mover) checkLinked(ctx context.Context, d *deletion, other client.Source, files []storage.Replica) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, min(m.cfg.Stall, probeTime), errStalled)
-	defer cancel()
-	return m.await(ctx, func() error {
+	return m.awaitWithin(ctx, min(m.cfg.Stall, probeTime), func(context.Context) error {
 		for _, pfn := range other.PFNs {
-			if name := localPath(pfn); name != "" && d.links != nil && d.links.resolve(name) == d.links.place(localPath(d.pfn)) {
+			if name := marker.LocalPath(pfn); name != "" && d.links != nil && d.links.resolve(name) == d.links.place(marker.LocalPath(d.pfn)) {
 				return storage.ErrShared
 			}
 		}
@@ -101,11 +94,26 @@ func (m *Mover) checkLinked(ctx context.Context, d *deletion, other client.Sourc
 	}, append([]storage.Replica{d.file}, files...)...)
 }
 
+// findAll returns the files of those PFNs that the mover can use.
+func (m *Mover) findAll(pfns []string) (files []storage.Replica) {
+	for _, pfn := range pfns {
+		if file, err := m.replicas.Find([]string{pfn}); err == nil {
+			files = append(files, file)
+		}
+	}
+	return files
+}
+
 // probeShared returns storage.ErrShared if a file is one of the others by any address.
 func (m *Mover) probeShared(ctx context.Context, file storage.Replica, others []storage.Replica) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, min(m.cfg.Stall, probeTime), errStalled)
-	defer cancel()
-	return m.await(ctx, func() error { return storage.ProbeShared(ctx, file, others) }, append([]storage.Replica{file}, others...)...)
+	if len(others) == 0 {
+		return nil
+	}
+	if slices.ContainsFunc(others, func(other storage.Replica) bool { return storage.SameFile(file, other) }) {
+		return storage.ErrShared
+	}
+	probe := func(ctx context.Context) error { return storage.ProbeShared(ctx, file, others) }
+	return m.awaitWithin(ctx, min(m.cfg.Stall, probeTime), probe, append(others, file)...)
 }
 
 // checkSurvivorApart returns storage.ErrShared if the survivor of a deletion is the same file by another address, such

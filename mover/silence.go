@@ -33,13 +33,15 @@ func (s *silences) has(rse string) bool {
 	return silent && (time.Now().Before(until.(time.Time)) || !s.CompareAndSwap(rse, until, time.Now().Add(silentFor)))
 }
 
+func (s *silences) pause(rse string) { s.Store(rse, time.Now().Add(silentFor)) }
+
 // note remembers whether a storage has answered.
 func (s *silences) note(ctx context.Context, rse string, err error) {
 	var failed net.Error
 	switch {
 	case ctx.Err() != nil || errors.Is(err, errWhole): // the mover or the lease has ended, or the catalogue did not answer
 	case errors.Is(err, errStalled) || errors.As(err, &failed) && failed.Timeout():
-		s.Store(rse, time.Now().Add(silentFor))
+		s.pause(rse)
 	default:
 		s.Delete(rse)
 	}

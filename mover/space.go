@@ -21,14 +21,9 @@ const (
 )
 
 // reportSpaces tells the catalogue how much space storages have, until the context ends.
-func (m *Mover) reportSpaces(ctx context.Context) error {
-	for {
+func (m *Mover) reportSpaces(ctx context.Context) {
+	for running := true; running; running = sleep(ctx, spaceInterval) {
 		m.reportDueSpaces(ctx)
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(spaceInterval):
-		}
 	}
 }
 
@@ -69,7 +64,7 @@ func (m *Mover) reportDueSpaces(ctx context.Context) {
 func (m *Mover) reportSpace(ctx context.Context, one client.Storage) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, spaceTimeout, errStalled)
 	defer cancel()
-	if err := m.checkMarker(ctx, one.RSE); err != nil {
+	if err := m.checkStorage(ctx, one.RSE); err != nil {
 		return err
 	}
 	space, err := m.replicas.Space(ctx, one.PFNs, one.Stored > 0)

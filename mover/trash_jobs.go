@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -143,7 +142,7 @@ func (w *trashWork) do(ctx context.Context, job *trashJob) (err error) {
 	if w.silentDeletions.has(job.RSE) {
 		return errSilent
 	}
-	if err := w.checkMarker(ctx, job.RSE); err != nil {
+	if err := w.checkStorage(ctx, job.RSE); err != nil {
 		return err
 	}
 	usable, err := w.cfg.UsablePFNs(ctx)
@@ -267,12 +266,9 @@ func (w *trashWork) judgeMissing(ctx context.Context, f *trashedFile) error {
 		if err != nil || checkDescription(info, &client.DeletionJob{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5}) != nil {
 			return errors.New("not restored: the file is not in the trash")
 		}
-	case err != nil:
-		root := strings.TrimSuffix(f.placePFN, strings.TrimLeft(f.Path, "/"))
-		if w.checkMounted(ctx, f.RSE, root, f.Path) != nil {
-			if err := w.checkMounted(ctx, f.RSE, root, f.TrashPath); err != nil {
-				return err
-			}
+	case err != nil && w.confirmMissing(ctx, f.RSE, f.placePFN, f.Path) != nil:
+		if err := w.confirmMissing(ctx, f.RSE, f.pfn, f.TrashPath); err != nil {
+			return err
 		}
 	}
 	w.removeFolders(ctx, f.file)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -61,10 +60,7 @@ func (m *Mover) readClaims(ctx context.Context) {
 		case tried == 0:
 			rest = max(rest, m.cfg.Idle)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(rest):
-		}
+		sleep(ctx, rest)
 	}
 }
 
@@ -173,7 +169,11 @@ func (m *Mover) readClaim(ctx context.Context, f *storedFile, batch *verifiedBat
 	if err != nil {
 		return err
 	}
-	if err := m.checkOwnFile(ctx, replica, others); err != nil {
+	var pfns []string
+	for i := range others {
+		pfns = append(pfns, others[i].PFNs...)
+	}
+	if err := m.probeShared(ctx, replica, m.findAll(pfns)); errors.Is(err, storage.ErrShared) { // a storage that takes no probe can still be read
 		return err
 	}
 	for i := 0; f.MD5 == "" && i < min(len(others), comparedCopies); i++ {
@@ -200,37 +200,6 @@ func (m *Mover) readClaim(ctx context.Context, f *storedFile, batch *verifiedBat
 	}
 	batch.add(f, sums, false)
 	return nil
-}
-
-// checkOwnFile returns storage.ErrShared if a replica is only another name of one of the others.
-func (m *Mover) checkOwnFile(ctx context.Context, replica storage.Replica, others []storedFile) error {
-	var pfns []string
-	for i := range others {
-		pfns = append(pfns, others[i].PFNs...)
-	}
-	if err := m.checkApart(ctx, replica, pfns); errors.Is(err, storage.ErrShared) {
-		return err
-	}
-	return nil // a storage that takes no probe can still be read
-}
-
-// checkApart returns storage.ErrShared if a file is the one at any of some PFNs, which would be no second copy.
-func (m *Mover) checkApart(ctx context.Context, replica storage.Replica, pfns []string) error {
-	var files []storage.Replica
-	for _, pfn := range pfns {
-		if file, err := m.replicas.Find([]string{pfn}); err == nil {
-			files = append(files, file)
-		}
-	}
-	switch {
-	case len(files) == 0:
-		return nil
-	case slices.ContainsFunc(files, func(file storage.Replica) bool { return storage.SameFile(replica, file) }):
-		return storage.ErrShared
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, min(m.cfg.Stall, probeTime), errStalled)
-	defer cancel()
-	return m.await(ctx, func() error { return storage.ProbeShared(ctx, replica, files) }, append(files, replica)...)
 }
 
 // claimedAt returns the RSEs at which the replica of a file is unvouched.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -44,6 +45,9 @@ func (m *Mover) Verify(ctx context.Context, v Verification) (recorded int64, err
 	defer m.replicas.Close()
 	usable, err := m.cfg.UsablePFNs(ctx)
 	if err != nil {
+		return 0, err
+	}
+	if _, err := m.loadStorages(ctx); err != nil && !refused(err) {
 		return 0, err
 	}
 	group, ctx := errgroup.WithContext(ctx)
@@ -125,6 +129,11 @@ func (v *verifier) verify(ctx context.Context, f *storedFile) (Result, error) {
 	if v.silentReads.has(f.RSE) {
 		return Unreadable, errors.New("the storage did not answer for an earlier file")
 	}
+	if s := v.markers.storage(f.RSE); s != nil && s.Marker != "" && !storage.InFolder(replica) { // the caller has checked the folders
+		if s.surveyed.Do(func() { s.cause = v.surveyStorage(ctx, s, v.Records(f.RSE)) }); errors.Is(s.cause, marker.ErrAway) {
+			return Unreadable, s.cause
+		}
+	}
 	sums, err := v.read(ctx, f, replica)
 	v.silentReads.note(ctx, f.RSE, err)
 	switch {
@@ -160,6 +169,11 @@ func (v *verifier) read(ctx context.Context, f *storedFile, replica storage.Repl
 
 // explain tells an edit from damage, and lets the catalogue doubt the copy, so that no deletion relies on it.
 func (v *verifier) explain(ctx context.Context, f *storedFile, replica storage.Replica, wrong error) (Result, error) {
+	if s := v.markers.storage(f.RSE); s != nil && s.Marker != "" {
+		if _, err := v.checkMarker(ctx, s, ""); err != nil { // the disk may have gone during the run
+			return Unreadable, err
+		}
+	}
 	result, how := Missing, "the storage has no such file"
 	if errors.Is(wrong, storage.ErrDamaged) {
 		result, how = Damaged, difference(wrong)

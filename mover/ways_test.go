@@ -62,7 +62,7 @@ func TestCopyOverAnother(t *testing.T) {
 	require.EqualValues(t, 1, s.run().Copied)
 	got, _ := to.Get("/data/f")
 	require.Equal(t, "content", got)
-	require.Equal(t, []string{"/" + s.trash()[0].TrashPath, "/data/f"}, to.Files())
+	require.Equal(t, []string{"/" + s.trash()[0].TrashPath, "/.dapple-trash/marker", "/data/f"}, to.Files())
 }
 
 // A mover that could not renew its leases does not write over the copy of another one.

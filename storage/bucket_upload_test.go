@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -159,4 +160,48 @@ func TestLoginThatMayNotListWritesAndRenames(t *testing.T) {
 	require.ErrorIs(t, at("f").Write(t.Context(), content), ErrExists)
 	require.NoError(t, at("f").Rename(t.Context(), at("g")))
 	require.Equal(t, "content", contentAt(t, at("g")))
+}
+
+func TestRenameKeepsTheStorageClass(t *testing.T) {
+	var classes []string
+	at := storeAt(t, "store.test", func(w http.ResponseWriter, r *http.Request, _ http.Handler) bool {
+		if r.Method == http.MethodHead {
+			w.Header().Set(storageClassHeader, "STANDARD_IA")
+		}
+		if r.Header.Get("X-Amz-Copy-Source") != "" {
+			classes = append(classes, r.Header.Get(storageClassHeader))
+		}
+		return false
+	})
+	require.NoError(t, put(t, at("f"), "content").Rename(t.Context(), at("g")))
+	require.Equal(t, []string{"STANDARD_IA"}, classes)
+}
+
+func TestArchivedObjectIsImmovable(t *testing.T) {
+	at := storeAt(t, "store.test", func(w http.ResponseWriter, r *http.Request, _ http.Handler) bool {
+		return r.Header.Get("X-Amz-Copy-Source") != "" && refuse(w, http.StatusForbidden, "InvalidObjectState")
+	})
+	err := put(t, at("f"), "content").Rename(t.Context(), at("g"))
+	require.True(t, IsImmovable(err), "%v", err)
+	require.Equal(t, "content", contentAt(t, at("f")))
+}
+
+// Each object gets an ETag of 32 hexadecimal digits that depends on its name.
+func TestRenameAtAStoreWhoseETagsAreNoMD5(t *testing.T) {
+	at := storeAt(t, "store.test", func(w http.ResponseWriter, r *http.Request, store http.Handler) bool {
+		if r.Method != http.MethodHead {
+			return false
+		}
+		found := httptest.NewRecorder()
+		store.ServeHTTP(found, r)
+		maps.Copy(w.Header(), found.Header())
+		w.Header().Set("ETag", fmt.Sprintf(`"%032x"`, r.URL.Path))
+		w.WriteHeader(found.Code)
+		return true
+	})
+	info, err := put(t, at("f"), "content").Stat(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, fmt.Sprintf("%032x", "/disk/f"), info.MD5)
+	require.NoError(t, at("f").Rename(t.Context(), at("g")))
+	require.Equal(t, []string{"missing", "content"}, []string{contentAt(t, at("f")), contentAt(t, at("g"))})
 }

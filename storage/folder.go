@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,7 +21,6 @@ type folder struct {
 
 	mu   sync.Mutex
 	root *os.Root // nil while the folder is missing
-	used bool     // it was there before
 	// looking is set while a goroutine asks the disk, and hangs if that has not answered in time.
 	looking, hangs bool
 }
@@ -86,29 +84,24 @@ func (f *folder) look() error {
 		f.replace(nil)
 		return err
 	}
-	was, used := f.current()
-	if same, err := sameRoot(was, now); err != nil || same {
+	if same, err := sameRoot(f.current(), now); err != nil || same {
 		return errors.Join(err, now.Close())
-	}
-	if used && isEmpty(now) {
-		f.replace(nil)
-		return errors.Join(fmt.Errorf("%s is empty, as if its disk were not mounted: if it is meant to be, start the mover again", f.path), now.Close())
 	}
 	f.replace(now)
 	return nil
 }
 
-func (f *folder) current() (root *os.Root, used bool) {
+func (f *folder) current() *os.Root {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.root, f.used
+	return f.root
 }
 
 // replace does not close the old root: files in it may be in use, and the runtime closes it after them.
 func (f *folder) replace(root *os.Root) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.root, f.used = root, f.used || root != nil
+	f.root = root
 }
 
 func sameRoot(a, b *os.Root) (bool, error) {
@@ -123,18 +116,8 @@ func sameRoot(a, b *os.Root) (bool, error) {
 	return err == nil && os.SameFile(one, other), err
 }
 
-func isEmpty(root *os.Root) bool {
-	top, err := root.Open(".")
-	if err != nil {
-		return false
-	}
-	defer top.Close()
-	names, _ := top.Readdirnames(1)
-	return len(names) == 0
-}
-
 func (f *folder) close() {
-	if root, _ := f.current(); root != nil {
+	if root := f.current(); root != nil {
 		_ = root.Close()
 	}
 }

@@ -38,7 +38,7 @@ func (r *folderReplica) stat() (fs.FileInfo, error) {
 	case err == nil && !info.Mode().IsRegular():
 		return nil, fmt.Errorf("%s is a folder or a device, not a file", r.path)
 	}
-	return info, err
+	return info, r.explainLink(err)
 }
 
 func (r *folderReplica) Rename(ctx context.Context, to Stored) error {

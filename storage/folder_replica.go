@@ -33,7 +33,7 @@ func inFolders(folders []*folder, u *url.URL) (Replica, error) {
 		if f.isHanging() {
 			return nil, fmt.Errorf("%s: the mover's folder %s cannot be used, because %w", clean, f.path, errNoAnswer)
 		}
-		root, _ := f.current()
+		root := f.current()
 		if root == nil {
 			return nil, fmt.Errorf("%s: the mover's folder %s is missing", clean, f.path)
 		}
@@ -57,9 +57,18 @@ func (r *folderReplica) Open(context.Context, bool) (io.ReadCloser, error) {
 		return nil, missingError{err}
 	}
 	if err != nil {
-		return nil, err
+		return nil, r.explainLink(err)
 	}
 	return file, nil
+}
+
+// explainLink adds the cause to the error that os.Root returns for a symbolic link that leaves the root.
+// Package os has no value for that error.
+func (r *folderReplica) explainLink(err error) error {
+	if err != nil && strings.Contains(err.Error(), "path escapes from parent") {
+		return fmt.Errorf("%s is behind a symbolic link that is absolute or leads out of %s: mount the disk in the place of the link: %w", r.path, r.folder.path, err)
+	}
+	return err
 }
 
 func (r *folderReplica) Write(ctx context.Context, c Content) error {
@@ -141,22 +150,13 @@ func (r *folderReplica) remove(ctx context.Context) error {
 	return folder.Remove(path.Base(r.name))
 }
 
-// Confirm believes that a file is missing if its folder is there. If a disk is not mounted, its folder is empty, and
-// has no others in it.
+// Confirm believes that a file is missing if its folder exists.
 func (r *folderReplica) Confirm(_ context.Context, shown error) error {
 	if !errors.Is(shown, ErrMissing) {
 		return nil
 	}
 	if _, err := r.root.Stat(path.Dir(r.name)); err != nil {
 		return fmt.Errorf("%s is missing with its folder: mount its disk, or make the folder if it is gone for good: %w", r.path, err)
-	}
-	top, err := r.root.Open(".")
-	if err != nil {
-		return err
-	}
-	defer top.Close()
-	if _, err := top.ReadDir(1); err != nil {
-		return fmt.Errorf("%s is missing, and nothing else is in %s, as if its disk were not mounted: %w", r.path, r.root.Name(), err)
 	}
 	if _, err := r.root.Lstat(r.name); !errors.Is(err, fs.ErrNotExist) {
 		return cmp.Or(err, fmt.Errorf("%s was missing and is there, or is a symbolic link that leads nowhere", r.path))

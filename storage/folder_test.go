@@ -40,10 +40,19 @@ func TestFoldersComeAndGo(t *testing.T) {
 	require.NoError(t, os.Rename(name, name+".away"))
 	require.ErrorIs(t, is(false), os.ErrNotExist)
 	require.NoError(t, os.Mkdir(name, 0o755))
-	require.ErrorContains(t, is(false), "as if its disk were not mounted")
+	looksEmpty := func(want bool) {
+		t.Helper()
+		is(true)
+		for _, expected := range []string{"", "f"} {
+			empty, err := r.LooksEmpty(t.Context(), "file://localhost"+name+"/", expected)
+			require.NoError(t, err)
+			require.Equal(t, want, empty)
+		}
+	}
+	looksEmpty(true)
 	require.NoError(t, os.Remove(name))
 	require.NoError(t, os.Rename(name+".away", name))
-	is(true)
+	looksEmpty(false)
 }
 
 // A disk that does not answer is asked once, and does not keep the others waiting.
@@ -92,4 +101,35 @@ func TestLateDeletionLeavesTheFile(t *testing.T) {
 		require.NoError(t, file.Delete(t.Context()))
 		require.NoFileExists(t, path)
 	}
+}
+
+func findInFolder(t *testing.T, folder, name string) Stored {
+	t.Helper()
+	r, err := OpenReplicas([]string{folder}, WebAccess{})
+	require.NoError(t, err)
+	t.Cleanup(r.Close)
+	file, err := r.Find([]string{"file://localhost" + folder + "/" + name})
+	require.NoError(t, err)
+	return file.(Stored)
+}
+
+// On a disk that ignores case, such as exFAT, run1.dat opens the file RUN1.DAT, and the folder lists only that name.
+func TestNameMustBeListedInItsOwnSpelling(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "RUN1.DAT"), nil, 0o644))
+	require.NoError(t, CheckSpelling(findInFolder(t, folder, "RUN1.DAT")))
+	require.ErrorIs(t, CheckSpelling(findInFolder(t, folder, "run1.dat")), ErrShared)
+}
+
+func TestLinkToAnotherDiskIsNamedAsTheCause(t *testing.T) {
+	t.Parallel()
+	folder, disk := t.TempDir(), t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(disk, "f"), nil, 0o644))
+	require.NoError(t, os.Symlink(disk, filepath.Join(folder, "raw")))
+	file := findInFolder(t, folder, "raw/f")
+	_, err := file.Open(t.Context(), true)
+	require.ErrorContains(t, err, "behind a symbolic link")
+	_, err = file.Stat(t.Context())
+	require.ErrorContains(t, err, "behind a symbolic link")
 }

@@ -71,7 +71,7 @@ func spaceIn(folders []*folder, clean string, holds bool) (Space, error) {
 		if !below {
 			continue
 		}
-		root, _ := f.current()
+		root := f.current()
 		if root == nil {
 			return Space{}, fmt.Errorf("the mover's folder %s is missing", f.path)
 		}
@@ -80,7 +80,7 @@ func spaceIn(folders []*folder, clean string, holds bool) (Space, error) {
 			return Space{}, err
 		}
 		defer folder.Close()
-		if entries, _ := folder.ReadDir(1); holds && len(entries) == 0 {
+		if holds && isEmpty(root, path.Clean(name)) {
 			return Space{}, fmt.Errorf("nothing is in %s, as if its disk were not mounted: %w", clean, fs.ErrNotExist)
 		}
 		s, err := diskSpace(folder)

@@ -42,6 +42,21 @@ func (r *webReplica) Open(ctx context.Context, exact bool) (io.ReadCloser, error
 	return response.Body, nil
 }
 
+// IsRedirected reports whether a server sends the readers of a file to another server, or fails to send the file.
+// The files of such a storage lie on several servers.
+func IsRedirected(ctx context.Context, file Replica) bool {
+	r, web := file.(*webReplica)
+	if !web {
+		return false
+	}
+	response, err := r.send(ctx, http.MethodGet, r.url, nil)
+	if err != nil {
+		return true
+	}
+	_ = response.Body.Close()
+	return !sameServer(webAddress(r.url), response.Request.URL)
+}
+
 // checkWhole returns an error if the body of an answer may be something else than the file, or only a part of it.
 // It closes the body then.
 func checkWhole(response *http.Response, asked *url.URL) error {

@@ -272,13 +272,8 @@ func (r *webReplica) deletePart(ctx context.Context, c *Content) error {
 		if IsUnanswered(err) {
 			return fmt.Errorf("%w: %w", ErrDeleting, err)
 		}
-		if !answered(err, http.StatusLocked) {
+		if !answered(err, http.StatusLocked) || pause(ctx, 100*time.Millisecond) != nil {
 			return err
-		}
-		select {
-		case <-ctx.Done():
-			return err
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }

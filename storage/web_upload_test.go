@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -239,4 +240,24 @@ func TestUploadWhileOthersMakeTheCollection(t *testing.T) {
 	require.Equal(t, "text", got)
 	refusals = 100
 	require.ErrorContains(t, upload(t, server, "text", true), "409 Conflict")
+}
+
+// rclone locks the name of a collection while another request makes it.
+func TestUploadWhileTheCollectionIsLocked(t *testing.T) {
+	var locks atomic.Int32
+	locks.Store(4)
+	server := teststorage.Start(t, teststorage.Kind{Answer: func(w http.ResponseWriter, r *http.Request) bool {
+		switch {
+		case r.Method == "MKCOL" && locks.Add(-1) >= 0:
+			w.WriteHeader(http.StatusLocked)
+		case r.Method == http.MethodPut && locks.Load() >= 0:
+			w.WriteHeader(http.StatusNotFound)
+		default:
+			return false
+		}
+		return true
+	}})
+	require.NoError(t, upload(t, server, "text", true))
+	got, _ := server.Get("/d/f")
+	require.Equal(t, "text", got)
 }

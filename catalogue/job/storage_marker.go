@@ -1,32 +1,39 @@
 package job
 
 import (
+	"fmt"
 	"path"
+	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // sightingInterval is the age of the last sighting of a marker at which movers report a new one, in microseconds.
 const sightingInterval = 10 * 60 * 1_000_000
 
-// MarkedStorage is the storage of an RSE that has a marker, or may get one.
+// MarkedStorage is the storage of an RSE, with the state of its marker.
 type MarkedStorage struct {
 	RSE string
-	// PFNs are the folder with all its files, by each protocol.
+	// PFNs are the URLs of the RSE's prefix, those for writing first.
 	PFNs []string
 	// Marker is "" if the RSE has none yet.
 	Marker string
 	Away   bool
-	// MayReport is set if the account is a mover of the RSE. Due is set if no mover has seen the marker lately.
+	// MayReport is set if the account is a mover of the RSE, and the RSE has a marker or may get one.
+	// Due is set if no mover has seen the marker lately.
 	MayReport, Due bool
+	// HasFiles is set if the RSE has available replicas.
+	HasFiles bool
 }
 
-// MarkedStorages returns the storages that have a marker, and those to which an account may give one: folders that are
-// open for writing, and whose prefix no other RSE has. Below kv.Level11, there are none.
+// MarkedStorages returns the storages of all RSEs. An RSE may get a marker if it is a disk that is open for writing,
+// and no other RSE has its prefix. Below kv.Level11, no RSE has a marker or may get one.
 func MarkedStorages(v kv.View, issuer string) (all []MarkedStorage, err error) {
-	if exist, err := kv.Reached(v, kv.Level11); err != nil || !exist {
+	level11, err := kv.Reached(v, kv.Level11)
+	if err != nil {
 		return nil, err
 	}
 	_, now, err := kv.Clock(v)
@@ -37,39 +44,57 @@ func MarkedStorages(v kv.View, issuer string) (all []MarkedStorage, err error) {
 	if err != nil {
 		return nil, err
 	}
-	users := map[string]int{}
+	shared := findSharedPrefixes(elements)
 	for _, element := range elements {
-		users[folderOf(element)]++
-	}
-	for _, element := range elements {
-		s := MarkedStorage{RSE: element.Name, Marker: element.Marker(), Away: element.IsAway(), PFNs: []string{}}
-		if folder := folderOf(element); s.Marker == "" && (folder == "" || users[folder] > 1 || !element.AvailableWrite || element.Volatile) {
-			continue
-		}
-		if s.MayReport, err = account.MayMove(v, issuer, element); err != nil {
-			return nil, err
-		}
-		seen, err := rse.MarkerSeen(v, element)
+		counters, err := rse.GetCounters(v, element.ID)
 		if err != nil {
 			return nil, err
 		}
-		s.Due = seen == 0 || seen > now || now-seen >= sightingInterval
-		for i := range element.Protocols {
-			s.PFNs = append(s.PFNs, element.Protocols[i].PFN(""))
+		s := MarkedStorage{RSE: element.Name, PFNs: rootPFNs(element), HasFiles: counters.Of(command.StateAvailable).Files > 0}
+		markable := element.AvailableWrite && !element.Volatile && !element.Staging && element.Type != rse.TypeTape && !shared[element.ID]
+		if level11 && (markable || element.Marker() != "") {
+			seen, err := rse.MarkerSeen(v, element)
+			if err != nil {
+				return nil, err
+			}
+			s.Marker, s.Away, s.Due = element.Marker(), element.IsAway(), seen == 0 || seen > now || now-seen >= sightingInterval
+			if s.MayReport, err = account.MayMove(v, issuer, element); err != nil {
+				return nil, err
+			}
 		}
-		if s.Marker != "" || s.MayReport {
-			all = append(all, s)
-		}
+		all = append(all, s)
 	}
 	return all, nil
 }
 
-// folderOf returns the prefix of the first file protocol of an RSE, or "".
-func folderOf(element *rse.RSE) string {
-	for i := range element.Protocols {
-		if p := &element.Protocols[i]; p.Scheme == "file" {
-			return path.Clean("/" + p.Prefix)
+// rootPFNs returns the URLs of an RSE's prefix in the order in which movers prefer them.
+func rootPFNs(element *rse.RSE) []string {
+	pfns := []string{}
+	for _, operation := range [...]string{rse.OperationWrite, rse.OperationDelete, rse.OperationRead} {
+		for _, p := range element.ProtocolsFor(operation, rse.DomainAll) {
+			if pfn := p.PFN(""); !slices.Contains(pfns, pfn) {
+				pfns = append(pfns, pfn)
+			}
 		}
 	}
-	return ""
+	return pfns
+}
+
+// findSharedPrefixes returns the ids of the RSEs that have the same folder as another RSE, locally or on a server.
+func findSharedPrefixes(elements []*rse.RSE) map[uint32]bool {
+	shared, users := map[uint32]bool{}, map[string]uint32{}
+	for _, element := range elements {
+		for i := range element.Protocols {
+			p := &element.Protocols[i]
+			folder := path.Clean("/" + p.Prefix)
+			if p.Scheme != "file" {
+				folder = fmt.Sprint(p.Hostname, ":", p.Port, folder)
+			}
+			if other, found := users[folder]; found && other != element.ID {
+				shared[other], shared[element.ID] = true, true
+			}
+			users[folder] = element.ID
+		}
+	}
+	return shared
 }

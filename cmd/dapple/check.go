@@ -138,7 +138,11 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 // check compares a storage with the catalogue, and acts on the result.
 func (k *checkCmd) check(ctx context.Context, s *cli.Streams, c *client.Client, tree *storage.Tree) (result checked, err error) {
 	if k.DeclareLost || k.QuarantineDark {
-		if err := locations.CheckNotAway(ctx, c, k.RSE); err != nil {
+		web, err := k.Access.Open(cli.TLSConfig, cli.ReadSecret)
+		if err == nil {
+			err = locations.CheckNotAway(ctx, c, k.RSE, locations.Servers{Web: web, Hosts: k.Access.Hosts})
+		}
+		if err != nil {
 			return result, fmt.Errorf("nothing was declared bad or quarantined: %w", err)
 		}
 	}

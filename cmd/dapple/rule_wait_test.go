@@ -127,7 +127,7 @@ func TestWaitNamesTheMissingCommand(t *testing.T) {
 	next = l.advice("rule add lab:all 1 NAS --wait", "Only a mover copies to servers")
 	require.Empty(t, nas.Files())
 	l.prints(next)
-	require.ElementsMatch(t, []string{"/dav/lab/a b", "/dav/lab/large"}, nas.Files())
+	require.ElementsMatch(t, []string{"/dav/.dapple-trash/marker", "/dav/lab/a b", "/dav/lab/large"}, nas.Files())
 
 	l.prints("rse add DISK2 backup")
 	l.becomeJoe()

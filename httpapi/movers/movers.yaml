@@ -136,7 +136,7 @@ paths:
       description: Lists the RSEs that have the limit `MinFreeSpace` and that no mover has measured within the last minute. Report each result with `PUT
         /rses/{rse}/usage` and the source `storage`. Include the value `stored` from this list.
       parameters:
-        - {name: markers, in: query, schema: {type: boolean}, description: 'Instead, list the RSEs that have a marker file or may get one. Does not go with `rse_expression`.'}
+        - {name: markers, in: query, schema: {type: boolean}, description: 'Instead, list all RSEs with the state of their marker files. Does not go with `rse_expression`.'}
         - {name: rse_expression, in: query, schema: {type: string}, description: An RSE expression. The default is all RSEs.}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
@@ -228,7 +228,8 @@ components:
         stored: {type: integer, description: The number of bytes that the catalogue counts at the RSE., minimum: 0}
         marker: {type: string, description: 'With `markers`, instead of `stored`: the id that the marker must have. It is empty if the RSE has no marker yet.'}
         away: {type: boolean, description: 'With `markers`: the marker was missing when a mover last looked.'}
-        may_report: {type: boolean, description: 'With `markers`: your account may report the marker with `POST /trash/report`.'}
+        may_report: {type: boolean, description: 'With `markers`: the RSE has a marker or may get one, and your account may report it with `POST /trash/report`.'}
+        has_files: {type: boolean, description: 'With `markers`: the RSE has available replicas.'}
         due: {type: boolean, description: 'With `markers`: no mover has found the marker within the last 10 minutes.'}
     Job:
       type: object

@@ -26,6 +26,7 @@ type markedAnswer struct {
 	Away      bool     `json:"away"`
 	MayReport bool     `json:"may_report"`
 	Due       bool     `json:"due"`
+	HasFiles  bool     `json:"has_files"`
 }
 
 func listMarked(req *edge.Request) {

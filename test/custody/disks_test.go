@@ -1,6 +1,7 @@
 package custody
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -185,7 +186,9 @@ func (r *run) markAgain() {
 	r.noteMarkers()
 	for _, e := range r.rses {
 		if !strings.HasPrefix(r.onDisks[e.folder+"/"+markerPath], r.markers[e.name].Marker) {
-			r.must(locations.Mark(r.t.Context(), r.clients[root], e.name, "", true, func(text string) { r.note("root: %s", text) }))
+			marking := locations.Marking{RSE: e.name, DeclareLost: true}
+			marking.Servers.Web.HTTP = &http.Client{Transport: operator{r}}
+			r.must(marking.Mark(r.t.Context(), r.clients[root], func(text string) { r.note("root: %s", text) }))
 			r.onDisks = r.readDisks()
 		}
 	}

@@ -108,3 +108,14 @@ func (r *run) serveWebDAV(request *http.Request) (*http.Response, error) {
 	response.Request = request
 	return response, nil
 }
+
+// operator sends the requests of root's commands to the WebDAV servers, past the scheduler.
+type operator struct{ run *run }
+
+func (o operator) RoundTrip(request *http.Request) (*http.Response, error) {
+	request = request.Clone(request.Context())
+	if request.Body == nil {
+		request.Body = http.NoBody
+	}
+	return o.run.serveWebDAV(request)
+}

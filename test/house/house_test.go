@@ -225,21 +225,21 @@ var imports = map[string][]string{
 	"internal/files/watchdog":      {},
 	"internal/files/filetree":      {"internal/files/checksum", "internal/files/watchdog"},
 	"internal/cmdline/localcopies": {"client", "mover", "storage", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress"},
-	"internal/cmdline/locations":   {"command", "dump", "internal/files/marker", "client", "internal/files/filetree"},
+	"internal/cmdline/locations":   {"storage", "command", "dump", "internal/files/marker", "client", "internal/files/filetree"},
 	"internal/cmdline/progress":    {},
 	"cmd/dapple/internal/spool":    {},
 
 	"cmd/dapple/internal/findings": {"internal/files/filetree", "internal/cmdline/progress"},
 	"cmd/dapple/internal/keeping":  {"client", "importer", "internal/cmdline/locations"},
 	"cmd/dapple/internal/addcmd": {
-		"cmd/dapple/internal/keeping", "cli", "client", "cmd/dapple/internal/findings", "internal/text/units", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool",
+		"internal/files/marker", "cmd/dapple/internal/keeping", "cli", "client", "cmd/dapple/internal/findings", "internal/text/units", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool",
 	},
 	"cmd/dapple/internal/verifycmd": {
 		"cli", "client", "mover", "storage", "cmd/dapple/internal/findings", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool", "internal/cmdline/storageflags",
 	},
 
 	"cluster/internal/boltcheck":  {},
-	"internal/files/marker":       {},
+	"internal/files/marker":       {"storage", "internal/files/checksum"},
 	"internal/files/diskspace":    {},
 	"internal/security/authority": {"internal/files/durable"},
 	"internal/limits/connlimit":   {},

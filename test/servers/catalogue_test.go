@@ -209,6 +209,7 @@ func requireOnly(t *testing.T, server *testservers.Server, all files) (trash []s
 	for name, content := range all {
 		want[path.Join(scope, name)] = []string{describe(content)}
 	}
+	delete(got, markerPath)
 	for name, contents := range got {
 		if inTrash.MatchString(name) {
 			trash = append(trash, contents...)

@@ -14,62 +14,95 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 	"github.com/dapple-catalogue/dapple/internal/files/marker"
+	"github.com/dapple-catalogue/dapple/storage"
 )
 
 // searchedEntries is the maximum number of files and folders that a search below one folder looks at.
 const searchedEntries = 100_000
 
 func readMarker(folder string) (string, error) {
-	return filetree.Ask(folder, func() (string, error) { return marker.Read(folder) })
+	return filetree.Ask(folder, func() (string, error) { return marker.ReadFolder(folder) })
 }
 
-// CheckMarker reports whether the RSE has a marker, and returns an error if its folder lacks it. If the user has named
-// the folder, the catalogue learns of a change. So another host, which never had the folder, records nothing.
-func (p *Place) CheckMarker(ctx context.Context, api *client.Client) (marked bool, _ error) {
-	if p.hangs != nil || p.Folder == "" {
-		return false, nil
-	}
-	attributes, err := api.RSEAttributes(ctx, p.Name)
-	if err != nil {
-		return !errors.Is(err, client.ErrNotFound), fmt.Errorf("the marker of %s is unknown: %w", p.Name, err)
-	}
-	recorded, _ := attributes[marker.Attribute].(string)
-	if recorded == "" {
-		return false, nil
-	}
-	found, err := readMarker(p.Folder)
-	if err != nil {
-		return true, fmt.Errorf("the folder of %s cannot be used: %w", p.Name, err)
-	}
-	away := marker.Check(p.Name, p.Folder, recorded, found)
-	if named, _ := Named(api); p.IsWithin(named) && (away != nil) != (attributes[marker.AwayAttribute] == true) {
-		_ = api.ReportMarker(ctx, p.Name, recorded, away != nil) // only movers and administrators may
-	}
-	if _, err := stat(p.Folder); errors.Is(err, fs.ErrNotExist) {
-		return true, missingFolder(p)
-	}
-	return true, away
-}
-
-// CheckNotAway returns an error if this host has the folder of an RSE without its marker, or if the RSE is recorded as
-// away.
-func CheckNotAway(ctx context.Context, api *client.Client, rse string) error {
-	p, err := get(ctx, api, rse)
+// useFolder calls a function with the storage of an RSE in a local folder, which may be missing.
+func useFolder(rse, folder string, use func(*marker.Storage) error) error {
+	files, err := storage.OpenReplicas([]string{folder}, storage.WebAccess{})
 	if err != nil {
 		return err
 	}
-	named, err := Named(api)
-	if err != nil {
-		return err
+	defer files.Close()
+	return use(&marker.Storage{RSE: rse, Root: "file://localhost" + strings.TrimSuffix(folder, "/") + "/", Files: files})
+}
+
+// CheckMounted returns an error if the folder is missing on this host, or is not the RSE's storage: see
+// marker.Storage.Check. If the user has named the folder, the catalogue learns of a change. So another host, which
+// never had the folder, records nothing.
+func (p *Place) CheckMounted(ctx context.Context, api *client.Client) error {
+	unusable := p.hangs
+	if unusable == nil {
+		_, unusable = filetree.Ask(p.Folder, func() (any, error) {
+			folder, err := os.Open(p.Folder)
+			if err != nil {
+				return nil, err
+			}
+			return nil, folder.Close()
+		})
 	}
-	if _, missing := stat(p.Folder); p.Folder != "" && missing == nil || p.IsWithin(named) {
-		if marked, err := p.CheckMarker(ctx, api); marked {
-			return err
+	if unusable != nil && !errors.Is(unusable, fs.ErrNotExist) {
+		return fmt.Errorf("the folder of %s cannot be used: %w", p.Name, unusable)
+	}
+	named, _ := Named(api)
+	err := useFolder(p.Name, p.Folder, func(s *marker.Storage) error { return checkStorage(ctx, api, s, p.IsWithin(named)) })
+	if unusable != nil {
+		return fmt.Errorf("the folder %s of %s is missing on this host: mount its disk", p.Folder, p.Name)
+	}
+	return err
+}
+
+// CheckServer is CheckMounted for the storage of an RSE on a server. root is the PFN of the RSE's prefix.
+func CheckServer(ctx context.Context, api *client.Client, rse, root string, files *storage.Replicas) error {
+	return checkStorage(ctx, api, &marker.Storage{RSE: rse, Root: strings.TrimSuffix(root, "/") + "/", Files: files}, true)
+}
+
+// checkStorage checks a storage against the marker that the catalogue has for its RSE. With record, it reports a change.
+func checkStorage(ctx context.Context, api *client.Client, s *marker.Storage, record bool) error {
+	attributes, err := api.RSEAttributes(ctx, s.RSE)
+	if err != nil {
+		return fmt.Errorf("the marker of %s is unknown: %w", s.RSE, err)
+	}
+	s.ID, _ = attributes[marker.Attribute].(string)
+	s.HasFiles = func() bool { return hasAvailableFiles(ctx, api, s.RSE) }
+	seen, err := filetree.Ask(s.Location(), func() (bool, error) { return s.Check(ctx, "") })
+	if away := errors.Is(err, marker.ErrAway); record && (seen || away) && away != (attributes[marker.AwayAttribute] == true) {
+		_ = api.ReportMarker(ctx, s.RSE, s.ID, away) // only movers and administrators may
+	}
+	return err
+}
+
+// hasAvailableFiles returns false if the nodes do not tell. The caller's next request shows what is wrong with them.
+func hasAvailableFiles(ctx context.Context, api *client.Client, rse string) bool {
+	if has, _ := (&Place{Name: rse}).HasFiles(ctx, api); has { // the next request costs more
+		for sum, err := range api.Verification(ctx, client.VerificationQuery{RSE: rse}) {
+			return err == nil && sum.Files > 0
 		}
 	}
-	attributes, err := api.RSEAttributes(ctx, rse)
-	if attributes[marker.AwayAttribute] == true && attributes[marker.Attribute] != nil {
-		return fmt.Errorf("%w: the marker of %s was missing when it was last looked for: mount its disk", marker.ErrAway, rse)
+	return false
+}
+
+// CheckNotAway returns an error if an RSE has a marker that its storage lacks. If this host reaches neither the RSE's
+// folder nor its server, the catalogue's record counts.
+func CheckNotAway(ctx context.Context, api *client.Client, rse string, servers Servers) error {
+	owners, err := markerOwners(ctx, api)
+	for _, s := range owners {
+		if s.RSE != rse {
+			continue
+		}
+		if server := servers.open(&s); server != nil {
+			if err := checkStorage(ctx, api, server, true); err == nil || errors.Is(err, marker.ErrAway) {
+				return err
+			}
+		}
+		return checkPresent(ctx, api, &s, true)
 	}
 	return err
 }
@@ -77,28 +110,50 @@ func CheckNotAway(ctx context.Context, api *client.Client, rse string) error {
 // Away returns the cause for each RSE that is recorded as away, or whose folder the user has named and lacks its marker.
 func Away(ctx context.Context, api *client.Client) (map[string]error, error) {
 	owners, err := markerOwners(ctx, api)
-	named, unknown := Named(api)
-	if err = cmp.Or(err, unknown); err != nil {
-		return nil, err
-	}
 	away := map[string]error{}
 	for _, s := range owners {
-		if !s.Away && !slices.ContainsFunc(s.PFNs, func(pfn string) bool {
-			rest, local := strings.CutPrefix(pfn, "file://")
-			_, folder, _ := strings.Cut(rest, "/")
-			return local && InFolder(s.RSE, folder).IsWithin(named)
-		}) {
-			continue
-		}
-		if err := CheckNotAway(ctx, api, s.RSE); err != nil {
+		if err := checkPresent(ctx, api, &s, s.Away); err != nil {
 			away[s.RSE] = err
 		}
 	}
-	return away, nil
+	return away, err
 }
 
-func missingFolder(p *Place) error {
-	return fmt.Errorf("the folder %s of %s is missing on this host: mount its disk", p.Folder, p.Name)
+// checkPresent checks the folder of an RSE with a marker if the user has named it or, with unnamed, if it exists.
+// Otherwise it returns an error if the RSE is recorded as away.
+func checkPresent(ctx context.Context, api *client.Client, s *client.MarkedStorage, unnamed bool) error {
+	named, err := Named(api)
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(s.PFNs, func(root string) bool { return marker.LocalPath(root) != "" }); i >= 0 {
+		p := InFolder(s.RSE, marker.LocalPath(s.PFNs[i]))
+		if _, missing := stat(p.Folder); p.IsWithin(named) || unnamed && missing == nil {
+			return p.CheckMounted(ctx, api)
+		}
+	}
+	if s.Away {
+		return fmt.Errorf("%w: the marker of %s was missing when it was last looked for: mount its disk", marker.ErrAway, s.RSE)
+	}
+	return nil
+}
+
+// Servers says how a command reaches storage servers.
+type Servers struct {
+	Web storage.WebAccess
+	// Hosts are the servers that the command may use; all if it is empty.
+	Hosts []string
+}
+
+// open returns the storage of an RSE on the first server that the command may use, or nil.
+func (v Servers) open(s *client.MarkedStorage) *marker.Storage {
+	files, _ := storage.OpenReplicas(nil, v.Web) // only folders can fail
+	for _, root := range s.PFNs {
+		if _, err := files.Find([]string{root + marker.Path}); err == nil && (len(v.Hosts) == 0 || storage.AtHosts(root, v.Hosts)) {
+			return &marker.Storage{RSE: s.RSE, Root: root, Files: files}
+		}
+	}
+	return nil
 }
 
 // markNew gives the folder of a new RSE a marker. A folder without one works too, so a failure is only a warning.
@@ -107,10 +162,13 @@ func markNew(ctx context.Context, api *client.Client, name, folder string, say f
 	if err != nil || !slices.ContainsFunc(all, func(s client.MarkedStorage) bool { return s.RSE == name && s.MayReport }) {
 		return
 	}
-	id, err := filetree.Ask(folder, func() (string, error) { return marker.Ensure(folder, name) })
-	if err == nil {
-		err = api.ReportMarker(ctx, name, id, false)
-	}
+	err = useFolder(name, folder, func(s *marker.Storage) error {
+		id, err := filetree.Ask(folder, func() (string, error) { return s.Ensure(ctx) })
+		if err != nil {
+			return err
+		}
+		return api.ReportMarker(ctx, name, id, false)
+	})
 	if err != nil {
 		say(fmt.Sprintf("warning: %s has no marker, so Dapple may not notice when its disk is replaced: %v", name, err))
 	}
@@ -157,13 +215,16 @@ func Recognize(ctx context.Context, api *client.Client, all []Place, name, folde
 // Follow records that the folder of the RSE has moved, with its marker. It refuses a folder that lacks files of the RSE,
 // because that may be a stale clone of a disk that is not mounted.
 func (p *Place) Follow(ctx context.Context, api *client.Client, folder string, say func(string)) error {
-	missing, all, err := findMissing(ctx, api, p.Name, folder)
+	err := useFolder(p.Name, folder, func(s *marker.Storage) error {
+		missing, all, err := findMissing(ctx, api, s)
+		if err != nil || len(missing) == 0 {
+			return err
+		}
+		return refuse(conflict(), "%s: if it is a clone, mount the disk of %s; if it is the right folder, run dapple rse mark %s %s --declare-lost",
+			describeMissing(s, missing, all), p.Folder, p.Name, folder)
+	})
 	if err != nil {
 		return err
-	}
-	if len(missing) > 0 {
-		return refuse(conflict(), "%s: if it is a clone, mount the disk of %s; if it is the right folder, run dapple rse mark %s %s --declare-lost",
-			describeMissing(p.Name, folder, missing, all), p.Folder, p.Name, folder)
 	}
 	id, err := readMarker(folder)
 	if err == nil {
@@ -178,6 +239,9 @@ func (p *Place) Follow(ctx context.Context, api *client.Client, folder string, s
 
 // moveTo changes the prefix of the RSE's folder, and names the new folder.
 func (p *Place) moveTo(ctx context.Context, api *client.Client, folder string) error {
+	if folder == p.RealFolder() {
+		return Name(api, folder)
+	}
 	protocol := p.Protocols[slices.IndexFunc(p.Protocols, func(one client.Protocol) bool { return one.Scheme == "file" })]
 	protocol.Prefix = folder
 	if err := api.UpdateProtocol(ctx, p.Name, protocol); err != nil {
@@ -190,7 +254,7 @@ func (p *Place) moveTo(ctx context.Context, api *client.Client, folder string) e
 // registered folder is at that place is left to the caller, which compares the paths.
 func checkApart(all []Place, owners map[string]client.MarkedStorage, folder string) error {
 	ownerOf := func(at string) string {
-		id, _ := marker.Read(at)
+		id, _ := marker.ReadFolder(at)
 		if slices.ContainsFunc(all, func(p Place) bool { return p.Name == owners[id].RSE && p.RealFolder() == filepath.ToSlash(at) }) {
 			return ""
 		}

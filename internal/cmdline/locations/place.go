@@ -3,9 +3,6 @@ package locations
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -93,48 +90,6 @@ func (p *Place) HasFiles(ctx context.Context, api *client.Client) (has bool, err
 		has = has || usage.Source == "rucio" && usage.Files != nil && *usage.Files > 0
 	}
 	return has, nil
-}
-
-// CheckMounted returns an error if the folder is missing on this host, or is not the RSE's storage. Files that are
-// written there would land on another disk.
-func (p *Place) CheckMounted(ctx context.Context, api *client.Client) error {
-	marked, err := p.CheckMarker(ctx, api)
-	if marked {
-		return err
-	}
-	return p.guessMounted(ctx, api)
-}
-
-// guessMounted takes a folder without a marker for unmounted if it is empty although it should have files.
-func (p *Place) guessMounted(ctx context.Context, api *client.Client) error {
-	err := p.hangs
-	if err == nil {
-		_, err = filetree.Ask(p.Folder, func() ([]string, error) {
-			folder, err := os.Open(p.Folder)
-			if err != nil {
-				return nil, err
-			}
-			defer folder.Close()
-			return folder.Readdirnames(1)
-		})
-	}
-	switch {
-	case err == nil:
-		return nil
-	case errors.Is(err, os.ErrNotExist):
-		return missingFolder(p)
-	case !errors.Is(err, io.EOF):
-		return fmt.Errorf("the folder of %s cannot be used: %w", p.Name, err)
-	}
-	if has, err := p.HasFiles(ctx, api); err != nil || !has { // the next request costs more
-		return nil //nolint:nilerr // the caller's next request shows what is wrong with the nodes
-	}
-	for sum, err := range api.Verification(ctx, client.VerificationQuery{RSE: p.Name}) {
-		if err == nil && sum.Files > 0 { // earlier versions do not tell
-			return fmt.Errorf("the folder %s of %s is empty, although the catalogue has files there: mount its disk", p.Folder, p.Name)
-		}
-	}
-	return nil
 }
 
 // IsWithin reports whether the place has a folder that really is within one of some canonical folders.

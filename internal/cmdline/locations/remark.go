@@ -1,38 +1,74 @@
 package locations
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 	"github.com/dapple-catalogue/dapple/internal/files/marker"
+	"github.com/dapple-catalogue/dapple/storage"
 )
 
 // replicasAtOnce is the number of replicas that one request lists or declares bad.
 const replicasAtOnce = 1000
 
-// Mark declares a folder to be the storage of an RSE. If folder is "", the RSE keeps its path. The files that are
-// there stay. If some are missing, Mark changes nothing unless giveUp is set, and then declares their replicas bad.
-func Mark(ctx context.Context, api *client.Client, name, folder string, giveUp bool, say func(string)) error {
-	p, folder, err := checkMarkable(ctx, api, name, folder)
+// Marking is a request to declare a storage to be that of an RSE.
+type Marking struct {
+	RSE string
+	// Folder is the RSE's new folder, or "" if the RSE keeps its location.
+	Folder string
+	// DeclareLost allows a storage that lacks files, whose replicas are then declared bad.
+	DeclareLost bool
+	// Servers reaches an RSE that has no folder.
+	Servers Servers
+}
+
+// Mark gives the storage a new marker. The files that are there stay. If some are missing, Mark changes nothing
+// unless DeclareLost is set.
+func (m Marking) Mark(ctx context.Context, api *client.Client, say func(string)) error {
+	p, err := get(ctx, api, m.RSE)
 	if err != nil {
 		return err
 	}
-	missing, all, err := findMissing(ctx, api, name, folder)
+	storages, err := api.MarkedStorages(ctx)
 	if err != nil {
 		return err
 	}
-	if len(missing) > 0 && !giveUp {
-		return refuse(conflict(), "%s: if this is the right disk, add --declare-lost, and rules copy them again",
-			describeMissing(name, folder, missing, all))
+	i := slices.IndexFunc(storages, func(s client.MarkedStorage) bool { return s.RSE == m.RSE && s.MayReport })
+	if i < 0 {
+		return refuse(conflict(), "%s cannot get a marker: that needs an administrator, a cluster at feature level 11, "+
+			"and an RSE of disks that is open for writing and has a prefix of its own", m.RSE)
+	}
+	if p.Folder == "" {
+		s := m.Servers.open(&storages[i])
+		if m.Folder != "" || s == nil {
+			return refuse(conflict(), "%s has no folder, so only a server that this command may use can get its marker: see dapple rse protocols %[1]s", m.RSE)
+		}
+		return m.replaceMarker(ctx, api, s, &p, say)
+	}
+	m.Folder = cmp.Or(m.Folder, p.RealFolder())
+	if err := checkMarkable(ctx, api, &p, m.Folder); err != nil {
+		return err
+	}
+	return useFolder(m.RSE, m.Folder, func(s *marker.Storage) error { return m.replaceMarker(ctx, api, s, &p, say) })
+}
+
+func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marker.Storage, p *Place, say func(string)) error {
+	name, folder := m.RSE, m.Folder
+	missing, all, err := findMissing(ctx, api, s)
+	if err != nil {
+		return err
+	}
+	if len(missing) > 0 && !m.DeclareLost {
+		return refuse(conflict(), "%s: if this is the right disk, add --declare-lost, and rules copy them again", describeMissing(s, missing, all))
 	}
 	// The replicas come first, so that no purge relies on them when the storage is back.
 	for batch := range slices.Chunk(missing, replicasAtOnce) {
@@ -44,82 +80,67 @@ func Mark(ctx context.Context, api *client.Client, name, folder string, giveUp b
 			return err
 		}
 	}
-	id, err := filetree.Ask(folder, func() (string, error) { return marker.Replace(folder, name) })
+	id, err := filetree.Ask(s.Location(), func() (string, error) { return s.Replace(ctx) })
 	if err == nil {
 		err = api.SetRSEAttribute(ctx, name, marker.Attribute, id)
 	}
-	if err == nil && folder != p.RealFolder() {
+	if err == nil && folder != "" {
 		err = p.moveTo(ctx, api, folder)
 	}
 	if err == nil {
-		err = errors.Join(api.ReportMarker(ctx, name, id, false), Name(api, folder))
+		err = api.ReportMarker(ctx, name, id, false)
 	}
 	if err != nil {
 		return fmt.Errorf("%s is not marked; run the command again: %w", name, err)
 	}
-	say(fmt.Sprintf("%s is the storage of %s: %d files are there, and %d are missing and were declared bad", folder, name, all-len(missing), len(missing)))
+	say(fmt.Sprintf("%s is the storage of %s: %d files are there, and %d are missing and were declared bad", s.Location(), name, all-len(missing), len(missing)))
 	return nil
 }
 
-// checkMarkable returns the RSE with its future folder, or why the account cannot mark that.
-func checkMarkable(ctx context.Context, api *client.Client, name, folder string) (*Place, string, error) {
-	p, err := get(ctx, api, name)
-	if err != nil {
-		return nil, "", err
-	}
-	storages, err := api.MarkedStorages(ctx)
-	if err != nil {
-		return nil, "", err
-	}
-	if p.Folder == "" || !slices.ContainsFunc(storages, func(s client.MarkedStorage) bool { return s.RSE == name && s.MayReport }) {
-		return nil, "", refuse(conflict(), "%s cannot get a marker: that needs an administrator, a cluster at feature level 11, "+
-			"and an RSE that is open for writing and has a folder of its own", name)
-	}
-	if folder == "" {
-		folder = p.RealFolder()
-	}
+// checkMarkable refuses a folder that is missing, or overlaps with the storage of another RSE.
+func checkMarkable(ctx context.Context, api *client.Client, p *Place, folder string) error {
 	if _, err := stat(folder); err != nil {
-		return nil, "", fmt.Errorf("the folder of %s must exist: %w", name, err)
+		return fmt.Errorf("the folder of %s must exist: %w", p.Name, err)
 	}
 	all, err := All(ctx, api)
-	if err != nil {
-		return nil, "", err
+	owners, unknown := markerOwners(ctx, api)
+	if err = cmp.Or(err, unknown); err != nil {
+		return err
 	}
-	others, owners := slices.DeleteFunc(all, func(other Place) bool { return other.Name == name }), map[string]client.MarkedStorage{}
-	for _, s := range storages {
-		if s.RSE != name && s.Marker != "" {
-			owners[s.Marker] = s
-		}
-	}
+	others := slices.DeleteFunc(all, func(other Place) bool { return other.Name == p.Name })
+	maps.DeleteFunc(owners, func(_ string, s client.MarkedStorage) bool { return s.RSE == p.Name })
 	for i := range others {
 		if _, overlaps := others[i].compare(client.Protocol{Scheme: "file", Prefix: folder}); overlaps && folder != p.RealFolder() {
-			return nil, "", refuseOverlap(folder, others[i].Name)
+			return refuseOverlap(folder, others[i].Name)
 		}
 	}
-	return &p, folder, checkApart(others, owners, folder)
+	return checkApart(others, owners, folder)
 }
 
-func describeMissing(name, folder string, missing []client.DIDName, all int) string {
+func describeMissing(s *marker.Storage, missing []client.DIDName, all int) string {
 	return fmt.Sprintf("%s lacks %d of the %d files of %s, or has them with another size, such as %s",
-		folder, len(missing), all, name, filetree.Printable(missing[0].Scope+":"+missing[0].Name))
+		s.Location(), len(missing), all, s.RSE, filetree.Printable(missing[0].Scope+":"+missing[0].Name))
 }
 
-// findMissing returns the available replicas of an RSE that have no file of their size in a folder, and the number of all.
-func findMissing(ctx context.Context, api *client.Client, name, folder string) (missing []client.DIDName, all int, err error) {
+// findMissing returns the available replicas of an RSE that have no file of their size on its storage, and the number of all.
+func findMissing(ctx context.Context, api *client.Client, s *marker.Storage) (missing []client.DIDName, all int, err error) {
 	for after := ""; ; {
-		page, err := api.Reading(client.Reads{Level: client.Linearizable}).DumpReplicaPage(ctx, name, after, replicasAtOnce)
+		page, err := api.Reading(client.Reads{Level: client.Linearizable}).DumpReplicaPage(ctx, s.RSE, after, replicasAtOnce)
 		if err != nil {
 			return nil, 0, err
 		}
-		err = dump.EachLine("replicas at "+name, page, func(_ int, line []byte) error {
+		err = dump.EachLine("replicas at "+s.RSE, page, func(_ int, line []byte) error {
 			r, err := dump.ParseReplica(string(line))
 			if err != nil || r.State != "A" {
 				return err
 			}
 			all++
-			file := filepath.Join(folder, r.Path)
-			info, err := filetree.Ask(file, func() (fs.FileInfo, error) { return os.Stat(file) })
-			if errors.Is(err, fs.ErrNotExist) || err == nil && (info.IsDir() || uint64(info.Size()) != r.Bytes) {
+			file, err := s.Files.Find([]string{s.Root + strings.TrimLeft(r.Path, "/")})
+			if err != nil {
+				return err
+			}
+			info, err := filetree.Ask(s.Location(), func() (storage.Info, error) { return file.(storage.Stored).Stat(ctx) })
+			if errors.Is(err, storage.ErrMissing) || err == nil && uint64(info.Size) != r.Bytes {
 				missing, err = append(missing, client.DIDName{Scope: r.Scope, Name: r.Name}), nil
 			}
 			return err

@@ -1,8 +1,11 @@
-// Package marker reads and writes the file that identifies the storage of an RSE. Without that file, the storage is
-// away: its disk may be unmounted or replaced, so nothing may be written, deleted or declared lost there.
+// Package marker reads, writes and checks the file that identifies the storage of an RSE, in a folder or on a server.
+// Without that file, the storage is away: its disk may be unmounted or replaced, so nothing may be written, deleted or
+// declared lost there.
 package marker
 
 import (
+	"cmp"
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
@@ -11,14 +14,16 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"strings"
 	"syscall"
+
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
+	"github.com/dapple-catalogue/dapple/storage"
 )
 
 const (
 	// Path is the path of the marker below the prefix of an RSE. Every release skips the trash folder.
-	Path = ".dapple-trash/marker"
+	Path = storage.TrashFolder + "/marker"
 	// Attribute is the attribute of an RSE that has the id of its marker.
 	Attribute = "storage_marker"
 	// AwayAttribute is the attribute of an RSE that is recorded as away.
@@ -27,12 +32,88 @@ const (
 	idBytes = 16
 )
 
-// ErrAway is a storage without the marker of its RSE.
-var ErrAway = errors.New("the storage is away")
+var (
+	// ErrAway is the error for a storage without the marker of its RSE.
+	ErrAway = errors.New("the storage is away")
+	// ErrEmpty is the error for a storage that has no marker to go by, and shows none of the files that it should have.
+	ErrEmpty = errors.New("the disk may not be mounted")
+)
 
-// Parse returns the id in a marker file, or "" if the file is no marker.
-func Parse(r io.Reader) (string, error) {
-	start, err := io.ReadAll(io.LimitReader(r, 2*idBytes+1))
+// Storage is the storage of an RSE, as this process reaches it. If a local disk hangs, its methods hang too.
+type Storage struct {
+	RSE string
+	// Root is the PFN of the RSE's prefix, with a slash at its end.
+	Root string
+	// ID is the id of the marker that the catalogue has recorded, or "" if the RSE has no marker.
+	ID    string
+	Files *storage.Replicas
+	// HasFiles reports whether the catalogue has available replicas at the RSE. Only Check calls it.
+	HasFiles func() bool
+}
+
+// Check returns an error if the storage must not be used now, and reports whether it has seen the marker.
+// The error is ErrAway if the RSE has a marker and the storage lacks it.
+//
+// If the RSE has no marker, or a server hides it from this login, Check can only guess: the error is ErrEmpty if the
+// storage looks like an empty mount point. missing is the path of a file that should exist and was not found, or "".
+func (s *Storage) Check(ctx context.Context, missing string) (seen bool, err error) {
+	location := s.Location()
+	if s.ID != "" {
+		found, err := s.Read(ctx)
+		switch {
+		case err == nil && found == s.ID:
+			return true, nil
+		case err == nil:
+			return false, fmt.Errorf("%w: %s lacks the marker of %s: mount its disk; for a new disk or a deleted marker, run dapple rse mark %[3]s",
+				ErrAway, location, s.RSE)
+		case LocalPath(s.Root) != "" || !storage.IsRefused(err):
+			return false, fmt.Errorf("the marker of %s cannot be read: %w", s.RSE, err)
+		}
+	}
+	empty, err := s.Files.LooksEmpty(ctx, s.Root, missing)
+	if empty && (missing != "" || s.HasFiles()) {
+		err = fmt.Errorf("%w: %s is empty or lacks a folder, although the catalogue has files of %s there: mount its disk", ErrEmpty, location, s.RSE)
+	}
+	return false, err
+}
+
+// Location returns the folder or the URL of the storage, for messages.
+func (s *Storage) Location() string { return cmp.Or(LocalPath(s.Root), s.Root) }
+
+// LocalPath returns the path of a PFN on this host, or "" if it is not a file:// PFN.
+func LocalPath(pfn string) string {
+	rest, local := strings.CutPrefix(pfn, "file://")
+	if !local {
+		return ""
+	}
+	_, name, _ := strings.Cut(rest, "/")
+	return path.Clean("/" + name)
+}
+
+// Read returns the id of the marker on the storage, or "" if there is none. The error is ErrAway if the local folder
+// is missing or hangs.
+func (s *Storage) Read(ctx context.Context) (string, error) {
+	file, err := s.Files.Find([]string{s.Root + Path})
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", ErrAway, err)
+	}
+	return parse(file.Open(ctx, true))
+}
+
+// ReadFolder returns the id of the marker in any local folder, or "" if there is none.
+func ReadFolder(folder string) (string, error) { return parse(os.Open(path.Join(folder, Path))) }
+
+// parse takes the result of opening a marker, and returns the marker's id. It returns "" for a file that is missing
+// or is no marker.
+func parse(file io.ReadCloser, err error) (string, error) {
+	if errors.Is(err, storage.ErrMissing) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	start, err := io.ReadAll(io.LimitReader(file, 2*idBytes+1))
 	id, _, _ := strings.Cut(string(start), "\n")
 	if _, wrong := hex.DecodeString(id); err != nil || wrong != nil || len(id) != 2*idBytes {
 		return "", err
@@ -40,42 +121,58 @@ func Parse(r io.Reader) (string, error) {
 	return id, nil
 }
 
-// Read returns the id of the marker in a local folder, or "" if there is none.
-func Read(folder string) (string, error) {
-	file, err := os.Open(filepath.Join(folder, Path))
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
-		return "", nil
+// Ensure returns the id of the marker on the storage, and writes a marker if there is none. A marker that is there
+// stays, because another catalogue may rely on it.
+func (s *Storage) Ensure(ctx context.Context) (string, error) {
+	if id, err := s.Read(ctx); id != "" || err != nil {
+		return id, err
 	}
+	return s.write(ctx, func(context.Context) error { return storage.ErrExists })
+}
+
+// Replace writes a marker with a new id, and returns that id.
+func (s *Storage) Replace(ctx context.Context) (string, error) { return s.write(ctx, nil) }
+
+// write writes a marker with a new id, and reads it back. displace is storage.Content.Displace.
+func (s *Storage) write(ctx context.Context, displace func(context.Context) error) (string, error) {
+	file, err := s.Files.Find([]string{s.Root + Path})
 	if err != nil {
 		return "", err
 	}
-	defer file.Close()
-	return Parse(file)
-}
-
-// Check returns ErrAway unless the id that was found at a location is the one that the catalogue has for its RSE.
-func Check(rse, location, recorded, found string) error {
-	if found == recorded {
-		return nil
+	if folder := LocalPath(s.Root); folder != "" {
+		root, err := os.OpenRoot(folder)
+		if err != nil {
+			return "", err
+		}
+		defer func() { _ = root.Close() }() // Write syncs the file
+		if err := makeTrash(root); err != nil {
+			return "", err
+		}
+		// Every account must be able to read the marker, whatever the umask is. Some file systems have no modes.
+		defer func() { _ = root.Chmod(Path, 0o644) }()
 	}
-	state := "lacks the marker"
-	if found != "" {
-		state = "has another marker than that"
+	random := make([]byte, idBytes)
+	_, _ = rand.Read(random) // it never fails
+	id := hex.EncodeToString(random)
+	text := fmt.Sprintf("%s\nThis file identifies the storage of the RSE %s to Dapple. Do not delete or copy it.\n", id, s.RSE)
+	err = file.Write(ctx, storage.Content{
+		Size: int64(len(text)),
+		Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil },
+		Compare: func(r io.Reader) error {
+			return checksum.Check(r, checksum.Sums{Bytes: uint64(len(text))}, storage.ErrDamaged)
+		},
+		Progress: func(int64) error { return ctx.Err() },
+		Mine:     func(context.Context) bool { return ctx.Err() == nil },
+		Displace: displace,
+	})
+	if err != nil {
+		return "", err
 	}
-	return fmt.Errorf("%w: %s %s of %s: mount its disk; for a new disk or a deleted marker, run dapple rse mark %[4]s", ErrAway, location, state, rse)
-}
-
-// Ensure returns the id of the marker in a local folder, and writes a marker if there is none. A marker that is there
-// stays, because another catalogue may rely on it.
-func Ensure(folder, rse string) (string, error) {
-	if id, err := Read(folder); id != "" || err != nil {
-		return id, err
+	if found, err := s.Read(ctx); found != id {
+		return "", cmp.Or(err, errors.New("the storage does not return the marker that was written"))
 	}
-	return write(folder, rse, os.O_EXCL)
+	return id, nil
 }
-
-// Replace writes a marker with a new id into a local folder, and returns that id.
-func Replace(folder, rse string) (string, error) { return write(folder, rse, os.O_TRUNC) }
 
 // makeTrash creates a missing trash folder with the owner and the mode of its parent, so that a mover under another
 // account can use both.
@@ -84,38 +181,13 @@ func makeTrash(root *os.Root) error {
 	if err != nil {
 		return err
 	}
-	trash := path.Dir(Path)
-	if err = root.Mkdir(trash, parent.Mode().Perm()); errors.Is(err, fs.ErrExist) {
+	if err = root.Mkdir(storage.TrashFolder, parent.Mode().Perm()); errors.Is(err, fs.ErrExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	copyOwner(root, trash, parent)
-	_ = root.Chmod(trash, parent.Mode()) // some file systems have no modes
+	copyOwner(root, storage.TrashFolder, parent)
+	_ = root.Chmod(storage.TrashFolder, parent.Mode()) // some file systems have no modes
 	return nil
-}
-
-func write(folder, rse string, flag int) (string, error) {
-	root, err := os.OpenRoot(folder)
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = root.Close() }() // the file is synced by itself
-	if err := makeTrash(root); err != nil {
-		return "", err
-	}
-	file, err := root.OpenFile(Path, os.O_WRONLY|os.O_CREATE|flag, 0o644)
-	if err != nil {
-		return "", err
-	}
-	_ = file.Chmod(0o644) // whatever the umask is; some file systems have no modes
-	random := make([]byte, idBytes)
-	_, _ = rand.Read(random) // it never fails
-	id := hex.EncodeToString(random)
-	_, err = fmt.Fprintf(file, "%s\nThis file identifies the storage of the RSE %s to Dapple. Do not delete or copy it.\n", id, rse)
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil { // an empty file would block the next attempt
-		return "", errors.Join(err, root.Remove(Path))
-	}
-	return id, nil
 }

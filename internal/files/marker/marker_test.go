@@ -1,36 +1,84 @@
 package marker
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/net/webdav"
+
+	"github.com/dapple-catalogue/dapple/storage"
 )
 
-func TestMarkerStaysUntilItIsReplaced(t *testing.T) {
-	folder := t.TempDir()
-	found, err := Read(filepath.Join(folder, "missing"))
+func openStorage(t *testing.T, root string, folders ...string) *Storage {
+	t.Helper()
+	files, err := storage.OpenReplicas(folders, storage.WebAccess{})
 	require.NoError(t, err)
-	require.Empty(t, found)
-	_, err = Ensure(filepath.Join(folder, "missing"), "A")
+	t.Cleanup(files.Close)
+	return &Storage{RSE: "A", Root: root + "/", Files: files, HasFiles: func() bool { return true }}
+}
+
+// serve returns a storage on a WebDAV server, which refuses to send the marker while hides is set.
+func serve(t *testing.T, folder string, hides *atomic.Bool) *Storage {
+	dav := &webdav.Handler{FileSystem: webdav.Dir(folder), LockSystem: webdav.NewMemLS()}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if hides.Load() && r.URL.Path == "/"+Path {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		dav.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	return openStorage(t, server.URL)
+}
+
+func TestMarkerStaysUntilItIsReplaced(t *testing.T) {
+	ctx, local, served := t.Context(), t.TempDir(), t.TempDir()
+	_, err := openStorage(t, "file://localhost"+local+"/missing", local).Ensure(ctx)
 	require.ErrorIs(t, err, os.ErrNotExist)
 
-	first, err := Ensure(folder, "A")
-	require.NoError(t, err)
-	again, err := Ensure(folder, "B")
-	require.NoError(t, err)
-	require.NoError(t, Check("A", folder, first, again))
+	for folder, s := range map[string]*Storage{local: openStorage(t, "file://localhost"+local, local), served: serve(t, served, new(atomic.Bool))} {
+		_, err := s.Check(ctx, "lab/f")
+		require.ErrorIs(t, err, ErrEmpty)
+		s.ID, err = s.Ensure(ctx)
+		require.NoError(t, err)
+		again, err := s.Ensure(ctx)
+		require.NoError(t, err)
+		require.Equal(t, s.ID, again)
+		seen, err := s.Check(ctx, "lab/f")
+		require.NoError(t, err)
+		require.True(t, seen)
 
-	second, err := Replace(folder, "A")
-	require.NoError(t, err)
-	found, err = Read(folder)
-	require.NoError(t, err)
-	require.Equal(t, second, found)
-	require.ErrorContains(t, Check("A", folder, first, found), "has another marker")
+		second, err := s.Replace(ctx)
+		require.NoError(t, err)
+		found, err := ReadFolder(folder)
+		require.NoError(t, err)
+		require.Equal(t, second, found)
+		_, err = s.Check(ctx, "")
+		require.ErrorIs(t, err, ErrAway)
 
-	require.NoError(t, os.WriteFile(filepath.Join(folder, Path), []byte("<html>Please log in to see this page</html>"), 0o644))
-	found, err = Read(folder)
+		s.ID = second
+		require.NoError(t, os.WriteFile(filepath.Join(folder, Path), []byte("<html>Please log in to see this page</html>"), 0o644))
+		_, err = s.Check(ctx, "")
+		require.ErrorIs(t, err, ErrAway)
+	}
+}
+
+// A token may allow only a subfolder of the RSE.
+func TestHiddenMarkerIsNeitherSeenNorMissing(t *testing.T) {
+	var hides atomic.Bool
+	s := serve(t, t.TempDir(), &hides)
+	var err error
+	s.ID, err = s.Ensure(t.Context())
 	require.NoError(t, err)
-	require.ErrorIs(t, Check("A", folder, second, found), ErrAway)
+	hides.Store(true)
+	seen, err := s.Check(t.Context(), "")
+	require.NoError(t, err)
+	require.False(t, seen)
+	_, err = s.Check(t.Context(), "lab/f")
+	require.ErrorIs(t, err, ErrEmpty)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 )
 
 // target is the RSE of a folder.
@@ -100,8 +101,10 @@ func (r *run) findRSE(ctx context.Context, name string, say func(string)) ([]loc
 		return nil, err
 	}
 	if r.locate(all); r.root != "" {
-		_, err := r.place.CheckMarker(ctx, r.api)
-		return all, err
+		if err := r.place.CheckMounted(ctx, r.api); !errors.Is(err, marker.ErrEmpty) { // else the scan lists the missing files
+			return all, err
+		}
+		return all, nil
 	}
 	moved, err := locations.Recognize(ctx, r.api, all, name, r.folder)
 	if err != nil || moved == nil {

@@ -208,6 +208,10 @@ func (u *upload) whyUnusable(ctx context.Context, rse string, p *client.Protocol
 	case strings.HasPrefix(p.Scheme, "s3") && !storage.HasKeys():
 		return "there are no keys for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
 	case p.Scheme != "file":
+		if err := locations.CheckServer(ctx, u.api, rse, pfnAt(p, ""), u.replicas); err != nil {
+			u.passedOver = append(u.passedOver, err)
+			return err.Error()
+		}
 		return ""
 	}
 	place := locations.InFolder(rse, p.Prefix)

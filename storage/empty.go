@@ -1,0 +1,51 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"strings"
+)
+
+// LooksEmpty reports whether a storage looks like an empty mount point. root is the PFN of its top folder, with a
+// slash at its end. If expected is the path of a file below root, the first folder of that path must exist too.
+// A server is asked only for that folder. LooksEmpty returns false for a storage that it cannot or may not ask.
+func (r *Replicas) LooksEmpty(ctx context.Context, root, expected string) (bool, error) {
+	top, _, below := strings.Cut(strings.TrimLeft(expected, "/"), "/")
+	if !below {
+		top = ""
+	}
+	file, _ := r.Find([]string{root + path.Join(top, "any")})
+	switch file := file.(type) {
+	case *folderReplica:
+		if folder := path.Dir(file.name); top != "" && folder != "." {
+			_, err := file.root.Stat(folder)
+			return errors.Is(err, fs.ErrNotExist), ignoreMissing(err)
+		}
+		return isEmpty(file.root, path.Dir(file.name)), nil
+	case *webReplica:
+		if expected == "" {
+			return false, nil
+		}
+		there, err := file.exists(ctx, parentOf(file.url))
+		if IsRefused(err) { // a server may refuse to show a folder that exists
+			return false, nil
+		}
+		return !there && err == nil, err
+	}
+	return false, nil
+}
+
+// isEmpty reports whether a folder is missing or has no entries.
+func isEmpty(root *os.Root, name string) bool {
+	folder, err := root.Open(name)
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	defer folder.Close()
+	_, err = folder.Readdirnames(1)
+	return errors.Is(err, io.EOF)
+}

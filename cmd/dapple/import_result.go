@@ -13,6 +13,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/dapple-catalogue/dapple/importer"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
 // shownFiles is the number of files that --dry-run shows; it reads them all.
@@ -52,7 +53,7 @@ func (r *imported) warn(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.Warnings = append(r.Warnings, strings.TrimPrefix(text, "warning: "))
-	fmt.Fprintln(r.stderr, oneLine(text))
+	fmt.Fprintln(r.stderr, filetree.Printable(oneLine(text)))
 }
 
 func (r *imported) refuse(one importer.Refusal) {
@@ -60,7 +61,7 @@ func (r *imported) refuse(one importer.Refusal) {
 	defer r.mu.Unlock()
 	if len(r.Refusals) < shownRefusals {
 		r.Refusals = append(r.Refusals, refusal{one.Source, one.Line, one.Item, one.Err.Error()})
-		fmt.Fprintln(r.stderr, oneLine(one.String()))
+		fmt.Fprintln(r.stderr, filetree.Printable(oneLine(one.String())))
 	}
 }
 

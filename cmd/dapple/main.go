@@ -19,6 +19,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/trashcmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/verifycmd"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 
 	"github.com/alecthomas/kong"
 )
@@ -121,7 +122,11 @@ func runCommand(ctx context.Context, parsed *kong.Context, stderr io.Writer) int
 		if !coded && ctx.Err() != nil && errors.Is(err, context.Canceled) {
 			err = errors.New("interrupted") // which request that ended is of no interest
 		}
-		fmt.Fprintln(stderr, "dapple:", err)
+		lines := strings.Split(err.Error(), "\n")
+		for i, line := range lines { // they may have names that other accounts have chosen
+			lines[i] = filetree.Printable(line)
+		}
+		fmt.Fprintln(stderr, "dapple:", strings.Join(lines, "\n"))
 		if coded && exit.ExitCode() == cli.ExitLogin && selectsByOwner(parsed) {
 			fmt.Fprintln(stderr, "--account is who asks; to select what belongs to an account, use --owner")
 		}

@@ -212,7 +212,7 @@ var imports = map[string][]string{
 		"cmd/dapple/internal/flagvalue", "cmd/dapple/internal/spool", "internal/text/units",
 		"internal/cmdline/storageflags", "cmd/dapple/internal/copycmd",
 		"internal/cmdline/storageflags",
-		"cmd/dapple/internal/addcmd", "cmd/dapple/internal/keeping", "cmd/dapple/internal/verifycmd",
+		"cmd/dapple/internal/addcmd", "cmd/dapple/internal/keeping", "cmd/dapple/internal/verifycmd", "internal/files/filetree",
 	},
 
 	"internal/cmdline/storageflags": {"storage"},
@@ -235,7 +235,7 @@ var imports = map[string][]string{
 		"internal/files/marker", "cmd/dapple/internal/keeping", "cli", "client", "cmd/dapple/internal/findings", "internal/text/units", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool",
 	},
 	"cmd/dapple/internal/verifycmd": {
-		"cli", "client", "mover", "storage", "cmd/dapple/internal/findings", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool", "internal/cmdline/storageflags",
+		"cli", "client", "mover", "storage", "cmd/dapple/internal/findings", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool", "internal/cmdline/storageflags", "internal/files/filetree",
 	},
 
 	"cluster/internal/boltcheck":  {},

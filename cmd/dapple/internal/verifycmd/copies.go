@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 	"github.com/dapple-catalogue/dapple/mover"
 )
 
@@ -110,7 +111,7 @@ func (r *run) hasOldNodes(ctx context.Context) bool {
 
 // advise says what the run could not do, and what to do about its findings.
 func (r *run) advise(ctx context.Context, s *cli.Streams, result *summary) {
-	wait := "dapple rule wait " + locations.Quote(r.did.Scope+":"+r.did.Name)
+	wait := "dapple rule wait " + filetree.Printable(locations.Quote(r.did.Scope+":"+r.did.Name))
 	if left := r.right.Load() - result.Recorded; left > 0 {
 		why := []string{"that needs an administrator or a mover of the RSE, in a cluster whose nodes are all upgraded"}
 		if r.hasOldNodes(ctx) {

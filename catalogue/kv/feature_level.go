@@ -28,8 +28,8 @@ const (
 	//   - scopes whose names are paths, and the path algorithm {name}.
 	Level10 = 10
 	// Level11 is the level of release 0.4.0. It brings:
-	//   - the setting pause-deletions;
-	//   - rules that an admin imports with their locks;
+	//   - the setting pause-deletions, rules that an admin imports with their locks, and checksums that an admin corrects;
+	//   - fewer accounts that add checksums, vouch_for_replicas that lifts borrowing and shares, unread replicas as used space, restores that need room;
 	//   - imported files that count as changed only from their import on, and none at RSEs with hashed paths;
 	//   - attachments that return whether the dataset or the trashed file is restored first;
 	//   - a purge that keeps the last copy of a wanted file, and that also follows MaxSpaceAvailable;

@@ -12,6 +12,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"syscall"
+	"time"
 )
 
 // folderReplica is a Replica on this host.
@@ -92,8 +94,12 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 		r.removeParts()
 	}
 	part := path.Join(folder, c.partName(r.name))
-	return replaceFile(r.root, part, 0o644, func(w io.Writer) error {
+	mode, modified := c.attributes()
+	return replaceFile(r.root, part, mode, func(w io.Writer) error {
 		_, err := Copy(w, source)
+		if err == nil && !modified.IsZero() {
+			_ = r.root.Chtimes(part, time.Time{}, modified) // a file system without times fails no copy
+		}
 		return err
 	}, func() error {
 		if ctx.Err() != nil && !c.Mine(context.WithoutCancel(ctx)) { // the disk may have hung for days
@@ -110,10 +116,28 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 	})
 }
 
+// attributes returns the mode of a copy in a folder, and its modification time or the zero time. A copy is as private as
+// an original on this host, and has its time. A time in the future would make damage to the copy look like an edit.
+func (c *Content) attributes() (mode fs.FileMode, modified time.Time) {
+	mode, original := 0o644, c.Original
+	if from, local := c.From.(*folderReplica); local {
+		if original, _ = from.root.Stat(from.name); original == nil { // it was opened just now, and may be private
+			return 0o600, modified
+		}
+	}
+	if original == nil {
+		return mode, modified
+	}
+	if original.ModTime().Before(time.Now()) {
+		modified = original.ModTime()
+	}
+	return mode & (original.Mode() | 0o600), modified
+}
+
 // replaceFile writes a file to the disk. It has the name part until it is complete, so that nothing reads half of
 // it. When it is on the disk, rename gives it its name. After an error, the part is deleted.
 func replaceFile(root *os.Root, part string, mode fs.FileMode, write func(io.Writer) error, rename func() error) error {
-	file, err := root.OpenFile(part, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
+	file, err := root.OpenFile(part, os.O_CREATE|os.O_EXCL|os.O_WRONLY|syscall.O_NONBLOCK, mode) // see openFolder
 	if err != nil {
 		return err
 	}

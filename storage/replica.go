@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/url"
 	"path"
 	"strings"
@@ -68,6 +69,8 @@ type Content struct {
 	Adler32 string // "" if it is not known
 	// From is the source replica.
 	From Replica
+	// Original describes the source if that is a file of this host, but no replica.
+	Original fs.FileInfo
 	// Open may be called several times.
 	Open func() (io.ReadCloser, error)
 	// Progress is told how many more bytes a direct copy has. It returns an error if the copy is to end.

@@ -31,6 +31,14 @@ func TestLeavingWithFilesTimesAndChecksums(t *testing.T) {
 	l.prints("rse add DISK2 backup")
 	l.prints("rule add lab:all 1 DISK2")
 	require.Contains(t, l.prints("mover --once --named-folders"), fmt.Sprint(len(files), " copied"))
+	l.prints("rse add DISK3 third")
+	l.prints("put data/.hidden put:all --rse DISK3")
+	for _, copied := range []string{"backup/lab/.hidden", "third/put/.hidden"} {
+		info, err = os.Stat(copied)
+		require.NoError(t, err)
+		require.Equal(t, measured, info.ModTime().UTC(), copied)
+		require.Equal(t, os.FileMode(0o600), info.Mode(), copied)
+	}
 
 	list := l.printsArgs("did", "files", "lab:all", "--md5sum")
 	require.Equal(t, len(files), strings.Count(list, "\n"))

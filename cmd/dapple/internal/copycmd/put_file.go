@@ -96,9 +96,13 @@ func (u *upload) write(ctx context.Context, f *localFile) error {
 	if f.stored {
 		return nil
 	}
-	err := u.storages.use(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watchdog.Watchdog) error {
+	original, err := filetree.Await(ctx, f.path, func() (os.FileInfo, error) { return os.Stat(f.path) })
+	if f.unwritten = err != nil; f.unwritten {
+		return err
+	}
+	err = u.storages.use(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watchdog.Watchdog) error {
 		err := f.at.Write(ctx, storage.Content{
-			Size: int64(f.Bytes), Adler32: f.Adler32, Resumable: true, Writer: u.writer,
+			Size: int64(f.Bytes), Adler32: f.Adler32, Resumable: true, Writer: u.writer, Original: original,
 			Open: func() (io.ReadCloser, error) { return u.openChecked(ctx, f, w) },
 			Progress: func(int64) error {
 				w.Step()

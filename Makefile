@@ -17,23 +17,30 @@ demo: ## build bin/dapple quickly, and run a cluster of three nodes with example
 	. scripts/go-env && GOGC=400 go build $(ONE_THREAD) -o bin/dapple ./cmd/dapple
 	bin/dapple dev --demo $(DEMO)
 
-# Many tests wait, so twice as many packages as processors run at a time. The packages that wait longest start first.
+# Many tests wait, so several packages per processor run at a time. The packages that wait longest start first.
 # Collecting garbage less often saves processor time in the compiler and in the tests.
-GO_TEST = . scripts/go-env && GOGC=400 GOMEMLIMIT=2GiB go test $(ONE_THREAD) -p $$((2 * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
+PER_PROCESSOR = $(if $(DAPPLE_LONG),2,3)
+GO_TEST = . scripts/go-env && GOGC=400 GOMEMLIMIT=2GiB go test $(ONE_THREAD) -p $$(($(PER_PROCESSOR) * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
 UNIT_PACKAGES = ./cluster ./cmd/dapple ./fsm ./test/conformance ./test/house $$(go list ./... | grep -v /dapple/test/)
 OTHER_PACKAGES = ./test/system $$(go list ./test/... | grep -vE '/test/(conformance|house)$$')
 # Go's own linker is faster than the C compiler's, but links Pebble's C code only on some systems.
 QUICK_LINK = $(if $(filter Linux-x86_64,$(shell uname -s)-$(shell uname -m)),-ldflags='-w -linkmode=internal')
 FAILOVER_TEST = '^TestKillLeader$$'
+# Without DAPPLE_LONG, make test leaves out the slowest tests. It also keeps temporary files in memory, if 4 GiB are free
+# there and programs may run from there, because syncs to a disk cost a third of the tests' processor time.
+ifndef DAPPLE_LONG
+SKIP_SLOW = -skip "^($$(paste -s -d '|' test/slow-tests.txt))\$$"
+IN_MEMORY = $(shell findmnt -n -b -o AVAIL,OPTIONS /dev/shm 2>/dev/null | awk '$$1 >= 4 * 2^30 && !/noexec/ { print "export TMPDIR=/dev/shm;"; exit }')
+endif
 
 test: ## run the unit tests, the recorded API stories, and a real cluster that loses its leader (TEST has more flags)
 	@$(MAKE) --no-print-directory -k -j2 test-unit test-failover
 
 test-unit:
-	$(GO_TEST) $(QUICK_LINK) $(TEST) $(UNIT_PACKAGES)
+	$(IN_MEMORY) $(GO_TEST) $(QUICK_LINK) $(SKIP_SLOW) $(TEST) $(UNIT_PACKAGES)
 
 test-failover:
-	$(GO_TEST) -run $(FAILOVER_TEST) ./test/system
+	$(IN_MEMORY) $(GO_TEST) -run $(FAILOVER_TEST) ./test/system
 
 test-rest: ## run the tests that make test leaves out: whole clusters under faults, releases, the browser, the manual
 	$(GO_TEST) $(TEST) -skip $(FAILOVER_TEST) $(OTHER_PACKAGES)

@@ -1,6 +1,7 @@
 package house
 
 import (
+	"io/fs"
 	"maps"
 	"os"
 	"path"
@@ -103,5 +104,27 @@ func TestFoldersStaySmall(t *testing.T) {
 		entries, err := os.ReadDir("../../" + folder)
 		require.NoError(t, err)
 		require.LessOrEqual(t, len(entries), limit, "entries of %s", folder)
+	}
+}
+
+// make test skips the slow tests by name in all packages, so a name must belong to exactly one test.
+func TestSlowTestsExistOnce(t *testing.T) {
+	declared := map[string]int{}
+	declaration := regexp.MustCompile(`(?m)^func (Test\w+)\(`)
+	root := os.DirFS("../..")
+	require.NoError(t, fs.WalkDir(root, ".", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(name, "_test.go") {
+			return err
+		}
+		source, err := fs.ReadFile(root, name)
+		for _, match := range declaration.FindAllSubmatch(source, -1) {
+			declared[string(match[1])]++
+		}
+		return err
+	}))
+	list, err := fs.ReadFile(root, "test/slow-tests.txt")
+	require.NoError(t, err)
+	for name := range strings.FieldsSeq(string(list)) {
+		require.Equal(t, 1, declared[name], "tests named %s, which test/slow-tests.txt lists", name)
 	}
 }

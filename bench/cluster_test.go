@@ -134,3 +134,14 @@ func TestExistsNeedsDapple(t *testing.T) {
 	_, err := Run(t.Context(), server.config("exists"))
 	require.ErrorContains(t, err, "Dapple's own")
 }
+
+func TestFilesUsedUpDuringTheWarmup(t *testing.T) {
+	cluster := testcluster.Start(t, 1)
+	for _, name := range []string{"delete", "rules"} {
+		_, err := Run(t.Context(), Config{
+			Targets: cluster.URLs(), User: testcluster.User, Password: testcluster.Password, Workload: name,
+			Clients: 2, Files: 20, Batch: 10, Warmup: time.Minute, Duration: time.Minute,
+		})
+		require.ErrorContains(t, err, name+" used up its 20 files during the warm-up")
+	}
+}

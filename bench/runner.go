@@ -44,6 +44,9 @@ func Run(ctx context.Context, cfg Config) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
+	if result.Seconds == 0 && int(p.used.Load())*p.Batch > p.Files {
+		return Report{}, fmt.Errorf("%s used up its %d files during the warm-up, so nothing was measured: raise --files, or lower --warmup", p.Workload, p.Files)
+	}
 	report := p.newReport(result)
 	report.Steps = steps
 	return report, nil

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -11,10 +12,10 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 )
 
-const (
-	clusterSize      = 3
-	deletedPerSecond = 30000 // at most: when no file is left the measurement ends early
-)
+const clusterSize = 3
+
+// usedPerSecond is an upper bound of the files that a workload uses up.
+var usedPerSecond = map[string]float64{"delete": 400_000, "rules": 20_000}
 
 // dapple is what this project makes.
 func dapple(binary string) system {
@@ -34,11 +35,12 @@ func dapple(binary string) system {
 			case "list-binary":
 				return measureBinaryList(ctx, n, w, d)
 			}
-			cfg := bench.Config{Clients: w.clients, Duration: d, Warmup: warmup}
-			if w.name == "delete" {
-				cfg.Files = int((d + warmup).Seconds() * deletedPerSecond)
+			files := int((d + warmup).Seconds() * usedPerSecond[w.name])
+			result, err := runBench(ctx, n, w, bench.Config{Clients: w.clients, Duration: d, Warmup: warmup, Files: files})
+			if err == nil && files > 0 && result.Seconds < 0.9*d.Seconds() {
+				err = fmt.Errorf("%s used up its %d files after %.1f s of %s: raise usedPerSecond", w.name, files, result.Seconds, d)
 			}
-			return runBench(ctx, n, w, cfg)
+			return result, err
 		},
 	}
 }

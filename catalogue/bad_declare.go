@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -189,9 +190,22 @@ func declareBad(edits *ReplicaEdits, t *badTarget, declaration did.BadReplica, f
 	return "", nil
 }
 
-// Declare stores a declaration about a replica. It does not change the state, but the replica is no longer verified.
+// report stores that a client calls a replica suspicious, and whether that client is a stranger to the replica.
+func (e *ReplicaEdits) report(r EditedReplica, declaration did.BadReplica) error {
+	asks, err := kv.Reached(e.v, kv.Level11)
+	if asks {
+		var vouches bool
+		vouches, err = custody.MayVouch(e.v, declaration.Account, r.rse, r.ref, r.file.d)
+		declaration.ByStranger = !vouches
+	}
+	e.Declare(r, declaration)
+	return err
+}
+
+// Declare stores a declaration about a replica. It does not change the state. Unless the declaration is a stranger's
+// report, the replica is no longer verified.
 func (e *ReplicaEdits) Declare(r EditedReplica, declaration did.BadReplica) {
-	if r.Replica.Verified != 0 {
+	if r.Replica.Verified != 0 && !declaration.ByStranger {
 		r.Replica.Verified = 0
 		e.store(r)
 	}

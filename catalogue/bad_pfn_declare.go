@@ -124,8 +124,7 @@ func declarePFN(edits *ReplicaEdits, m did.PFNMatch, declaration did.BadReplica)
 		_, err := declareBad(edits, &badTarget{rse: m.RSE, scope: m.Scope, name: m.Name}, declaration, false)
 		return true, err
 	case command.BadStateSuspicious:
-		edits.Declare(r, declaration)
-		return true, nil
+		return true, edits.report(r, declaration)
 	case command.BadStateLost:
 		if r.File().Lost {
 			edits.Declare(r, declaration)

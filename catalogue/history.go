@@ -88,7 +88,11 @@ func forgetDeclarations(tx changes.Tx, at kv.Stamp, added int) error {
 		if err != nil || r.Updated >= before || r.State == command.BadStateBad || r.State == command.BadStateTemporarilyUnavailable {
 			return err
 		}
-		if r.ProvesDamage() {
+		keepsFindings, err := kv.Reached(tx, kv.Level11)
+		if err != nil {
+			return err
+		}
+		if r.ProvesDamage() || keepsFindings && r.IsFinding() {
 			if still, err := isDamaged(tx, at, k, &looks); err != nil || still {
 				return err
 			}

@@ -43,7 +43,9 @@ func DeclareSuspicious(tx changes.Tx, at kv.Stamp, c *command.DeclareSuspicious)
 			answer.add(t.rse.Name, t.unknown())
 			continue
 		}
-		edits.Declare(r, did.BadReplica{State: command.BadStateSuspicious, Account: account.ID, Reason: c.Reason})
+		if err := edits.report(r, did.BadReplica{State: command.BadStateSuspicious, Account: account.ID, Reason: c.Reason}); err != nil {
+			return nil, err
+		}
 	}
 	return declared(tx, edits, &answer)
 }

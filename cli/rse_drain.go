@@ -301,7 +301,6 @@ type drainTargets struct {
 	// rules are those that have copies at the RSE.
 	rules    []client.Rule
 	left     map[string]string   // those that are moving, by successor
-	readable map[string]bool     // by RSE
 	writable map[string]bool     // by RSE
 	selected map[string][]string // names of RSEs, by expression
 }
@@ -316,7 +315,7 @@ func (d *drain) readTargets(ctx context.Context) error {
 		return err
 	}
 	d.drainTargets = drainTargets{
-		api: d.api, rules: rules, left: map[string]string{}, readable: map[string]bool{}, writable: map[string]bool{}, selected: map[string][]string{},
+		api: d.api, rules: rules, left: map[string]string{}, writable: map[string]bool{}, selected: map[string][]string{},
 	}
 	for i := range rules {
 		if rules[i].ChildID != nil {
@@ -327,7 +326,7 @@ func (d *drain) readTargets(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		d.readable[r.RSE], d.writable[r.RSE] = r.Readable, r.Writable
+		d.writable[r.RSE] = r.Writable
 	}
 	return nil
 }

@@ -19,6 +19,8 @@ type Declaration struct {
 	// Details.
 	Account string  `json:"account,omitempty"`
 	Reason  *string `json:"reason,omitempty"`
+	// Verdict is the one on the replica now. It is set only if the query has Open.
+	Verdict Verdict `json:"verdict,omitempty"`
 }
 
 // DeclarationQuery selects the declarations to list.
@@ -33,6 +35,9 @@ type DeclarationQuery struct {
 	Since time.Time
 	// Details requests the account and reason of each declaration. Rucio does not support it.
 	Details bool
+	// Open selects the declarations about replicas that are now suspect or changed, without the reports of strangers.
+	// Nodes of 0.3.0 and earlier ignore it, and set no Verdict.
+	Open bool
 }
 
 // ListDeclarations lists declarations about replicas, including replicas that have since been
@@ -51,6 +56,9 @@ func (c *Client) ListDeclarations(ctx context.Context, q DeclarationQuery) iter.
 	}
 	if q.Details {
 		query.Set("long", "true")
+	}
+	if q.Open {
+		query.Set("open", "true")
 	}
 	return lines[Declaration](ctx, c, request{method: http.MethodGet, path: "/replicas/bad/states", query: query})
 }

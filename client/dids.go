@@ -107,16 +107,20 @@ func (c *Client) CountDID(ctx context.Context, did DIDName) (DID, error) {
 	return d, c.call(ctx, request{method: http.MethodGet, path: path("dids", did.Scope, did.Name), query: query}, &d)
 }
 
-// Completeness says whether every file of a DID has an available replica.
+// Completeness says whether every file of a DID has a good copy.
 type Completeness struct {
 	// Files is the number of files that were examined. In a container, a file counts once for each of its datasets.
 	Files uint64 `json:"files"`
-	// Missing is the number of these files that have no available replica, and are in no archive that has one.
+	// Missing is the number of these files that have neither a good nor a suspect copy, of their own or in an archive.
 	Missing uint64 `json:"missing"`
-	// Suspect is the number of files whose available replicas are all suspicious or changed.
+	// Suspect is the number of files whose best copy is suspicious or changed.
 	Suspect uint64 `json:"suspect"`
-	// SuspectReplicas is the number of available replicas that are suspicious or changed.
+	// SuspectReplicas is the number of available replicas that are suspicious, changed, away or closed for reading.
 	SuspectReplicas uint64 `json:"suspect_replicas"`
+	// CompleteAt is the number of RSEs that have a good copy of every file. Nodes of 0.3.0 do not count them.
+	CompleteAt uint64 `json:"complete_at"`
+	// Lost is one of the lost files that have left the DID's datasets, as SCOPE:NAME, or "". They count as Missing.
+	Lost string `json:"lost,omitempty"`
 	// Partial is set if the DID has more files than the node examines.
 	Partial bool `json:"partial"`
 }
@@ -131,6 +135,10 @@ func (c Completeness) String() string {
 		verb = "has"
 	}
 	switch {
+	case c.Complete() && c.SuspectReplicas == 1:
+		return "yes, but 1 replica is suspicious, changed or out of reach"
+	case c.Complete() && c.SuspectReplicas > 1:
+		return fmt.Sprintf("yes, but %d replicas are suspicious, changed or out of reach", c.SuspectReplicas)
 	case c.Complete():
 		return "yes"
 	case c.Missing == 0 && c.Suspect > 0:

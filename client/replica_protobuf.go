@@ -49,6 +49,9 @@ func (r *replicaReader) next(f *Replicas) error {
 	if r.query.Versions {
 		f.Versions = map[string]uint64{}
 	}
+	if r.query.Verdicts {
+		f.Verdicts = map[string]Verdict{}
+	}
 	if r.query.Parents {
 		f.Parents = []string{}
 	}
@@ -81,7 +84,7 @@ func (r *replicaReader) file(f *Replicas) error {
 }
 
 func (f *Replicas) addReplica(all fields) error {
-	var rse, state string
+	var rse, state, verdict string
 	var version uint64
 	for all.next() {
 		switch all.number {
@@ -91,9 +94,14 @@ func (f *Replicas) addReplica(all fields) error {
 			state = all.text
 		case 3:
 			version = all.value
+		case 5:
+			verdict = all.text
 		}
 	}
 	f.States[rse] = state
+	if verdict != "" && f.Verdicts != nil {
+		f.Verdicts[rse] = Verdict(verdict)
+	}
 	if version != 0 && f.Versions != nil {
 		f.Versions[rse] = version
 	}

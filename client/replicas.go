@@ -134,6 +134,8 @@ type ReplicaQuery struct {
 	Domain    string    `json:"domain,omitempty"` // wan, lan or all
 	Sort      string    `json:"sort,omitempty"`   // geoip, distance or random
 	Versions  bool      `json:"versions,omitempty"`
+	// Verdicts adds the verdict on each replica.
+	Verdicts bool `json:"verdicts,omitempty"`
 	// IgnoreAvailability also lists replicas at RSEs that are closed for reading.
 	IgnoreAvailability bool `json:"ignore_availability,omitempty"`
 	// Parents also lists the collections above each file, at any level.
@@ -158,6 +160,20 @@ type PFN struct {
 	Priority int    `json:"priority"`
 }
 
+// Verdict says whether a replica is a good copy, or else why it is not. Later versions may add verdicts.
+type Verdict string
+
+// The verdicts, which docs/reference/good-copies.md defines.
+const (
+	VerdictGood        Verdict = "good"
+	VerdictUnvouched   Verdict = "unvouched"
+	VerdictUnavailable Verdict = "unavailable"
+	VerdictChanged     Verdict = "changed"
+	VerdictClosed      Verdict = "closed"
+	VerdictAway        Verdict = "away"
+	VerdictSuspect     Verdict = "suspect"
+)
+
 // Replicas is a file with its replicas.
 type Replicas struct {
 	Scope string `json:"scope"`
@@ -171,6 +187,8 @@ type Replicas struct {
 	States  map[string]string   `json:"states"`
 	// Versions are the versions by RSE, if the query requested them.
 	Versions map[string]uint64 `json:"versions"`
+	// Verdicts are the verdicts by RSE, if the query requested them. Nodes of 0.3.0 and earlier send none.
+	Verdicts map[string]Verdict `json:"verdicts,omitempty"`
 	// Parents are the collections above the file as SCOPE:NAME, if the query requested them.
 	Parents []string `json:"parents"`
 }

@@ -33,7 +33,19 @@ const (
 	ReasonReported = "reported "
 	// ReasonMissing is for a storage check, which has found no file.
 	ReasonMissing = "missing from the storage"
+	// ReasonVerify is for dapple verify, which has found the file damaged, missing or unreadable.
+	ReasonVerify = "found by dapple verify: "
+	// ReasonReadOnce is for a mover that has found the file damaged, and has no proof yet.
+	ReasonReadOnce = "read by a mover: "
+	// ReasonNotFound is for a mover that has found no file.
+	ReasonNotFound = "a mover does not find the file"
 )
+
+// IsFindingReason reports whether a report with this reason comes from a tool that has tried to read the whole file.
+func IsFindingReason(reason string) bool {
+	return strings.HasPrefix(reason, ReasonVerify) || strings.HasPrefix(reason, ReasonReadOnce) ||
+		strings.HasPrefix(reason, ReasonReadTwice) || strings.HasPrefix(reason, ReasonNotFound)
+}
 
 // IsAutomaticReason reports whether a declaration with this reason comes from a tool instead of a person.
 func IsAutomaticReason(reason string) bool {

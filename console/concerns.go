@@ -71,10 +71,14 @@ func (o *overview) pausedDeletions() []concern {
 
 // badReplicas returns a concern per RSE that has bad replicas.
 func (o *overview) badReplicas() (found []concern) {
+	list := "bad?state=BAD&rse="
+	if o.hasSuspects {
+		list = "bad?rse="
+	}
 	for _, rse := range limitConcerns(o, o.Bad) {
 		found = append(found, concern{
 			Tone: toneNow, Label: formatCount(rse.Value) + " bad", Where: rse.RSE, Text: "has bad replicas",
-			Path: Root + "bad?state=BAD&rse=" + url.QueryEscape(rse.RSE), Link: "Show files",
+			Path: Root + list + url.QueryEscape(rse.RSE), Link: "Show files",
 		})
 	}
 	return found

@@ -138,16 +138,6 @@ const countedFiles = 20_000
 // shownParents is the maximum number of parent collections that the page of a DID shows.
 const shownParents = 20
 
-// Complete counts the RSEs that have all of a dataset.
-func (d didPage) Complete() (n int) {
-	for _, r := range d.Datasets {
-		if r.Files > 0 && r.Files == r.Length {
-			n++
-		}
-	}
-	return n
-}
-
 // Located counts the RSEs that have at least one file of a dataset.
 func (d didPage) Located() (n int) {
 	for _, r := range d.Datasets {

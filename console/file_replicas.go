@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // replicaList holds a file's replicas in all states, the most urgent first.
@@ -14,16 +16,13 @@ type replicaList struct {
 	Replicas []replica
 	// Gone are the latest declarations about copies that no longer exist.
 	Gone []badReplica
+	// Good is the number of RSEs that have a good copy.
+	Good int
 }
 
-// Readable counts the copies that can be read.
-func (l replicaList) Readable() (n int) {
-	for _, r := range l.Replicas {
-		if r.Readable {
-			n++
-		}
-	}
-	return n
+// Readable reports whether the API offers any of the copies to clients.
+func (l replicaList) Readable() bool {
+	return slices.ContainsFunc(l.Replicas, func(r replica) bool { return r.Readable })
 }
 
 // replica is a copy of a file.
@@ -61,6 +60,7 @@ type listedReplicas struct {
 	Updated map[string]string `json:"updated_at"`
 	// Versions holds the revision of each replica's last change, by RSE.
 	Versions map[string]uint64
+	Verdicts map[string]client.Verdict
 }
 
 // readReplicas lists a file's own replicas in all states, and its readable copies in archives.
@@ -73,9 +73,14 @@ func (p *page) readReplicas(scope, name string) (l replicaList, err error) {
 	if err != nil {
 		return l, err
 	}
-	readable, err := p.listReplicas(map[string]any{"dids": file, "domain": "wan"}, false)
+	readable, err := p.listReplicas(map[string]any{"dids": file, "domain": "wan", "verdicts": true}, false)
 	if err != nil {
 		return l, err
+	}
+	for _, verdict := range readable.Verdicts {
+		if verdict == client.VerdictGood {
+			l.Good++
+		}
 	}
 	p.markNotCopied(own)
 	for rse, state := range own.States {

@@ -18,8 +18,10 @@ type overview struct {
 	Cluster *client.ClusterStatus
 	Metrics metrics
 	Stuck   []rule
-	// Bad counts the bad replicas by RSE, the most first.
-	Bad []rseValue
+	// Bad counts the bad, suspect and changed replicas by RSE, the most first. Uncounted is set if that timed out, and
+	// hasSuspects if some of them are not declared bad.
+	Bad                    []rseValue
+	Uncounted, hasSuspects bool
 	// Backup is the time of the last backup, and Certificate the earliest expiry of the node's
 	// certificates. Each is zero if there is none. For users who are not admins, only scheduled backups
 	// count.
@@ -118,6 +120,8 @@ func (o overview) Title() string {
 		return fmt.Sprintf("%d or more things need attention", len(o.Concerns))
 	case len(o.Concerns) > 0:
 		return formatPlural(len(o.Concerns), "thing needs attention", "things need attention")
+	case o.Uncounted:
+		return "There was no time to count the bad replicas"
 	case o.Welcome():
 		return "Welcome to Dapple"
 	}
@@ -135,12 +139,14 @@ func (o overview) StuckRules() string {
 	return strconv.Itoa(len(o.Stuck))
 }
 
-// countBad counts the replicas in the state BAD, or the open declarations if there are more of these. A bad replica
-// whose new copy is queued has the state COPYING.
-func (o *overview) countBad(p *page) error {
-	var declared []badReplica
-	_, err := p.withTimeout(searchTime, func() (err error) {
-		declared, _, err = readList[badReplica](p, "/replicas/bad/states", url.Values{"state": {"B"}, "page_size": {"1000"}})
+// countBad counts the replicas that are bad, suspect or changed. For the bad ones, it takes the open declarations if
+// there are more of these, because a bad replica whose new copy is queued has the state COPYING.
+func (o *overview) countBad(p *page) (err error) {
+	var declared, reported []badReplica
+	o.Uncounted, err = p.withTimeout(searchTime, func() (err error) {
+		if declared, _, err = readList[badReplica](p, "/replicas/bad/states", url.Values{"state": {"B"}, "page_size": {"1000"}}); err == nil {
+			reported, _, err = readList[badReplica](p, "/replicas/bad/states", url.Values{"state": {"S"}, "open": {"true"}, "page_size": {"1000"}})
+		}
 		return err
 	})
 	counts := map[string]float64{}
@@ -149,6 +155,10 @@ func (o *overview) countBad(p *page) error {
 	}
 	for _, rse := range o.Metrics.byRSE("dapple_catalogue_replicas", "state", "BAD") {
 		counts[rse.RSE] = max(counts[rse.RSE], rse.Value)
+	}
+	for _, r := range slices.CompactFunc(reported, func(a, b badReplica) bool { return a.RSE == b.RSE && a.Scope == b.Scope && a.Name == b.Name }) {
+		counts[r.RSE]++
+		o.hasSuspects = true
 	}
 	for rse, n := range counts {
 		o.Bad = append(o.Bad, rseValue{rse, n})

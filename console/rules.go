@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // rule is a replication rule.
@@ -287,6 +289,8 @@ type rulePage struct {
 	Why []stuckCopy
 	// Obstacles explain why copies are waiting although no mover has tried them.
 	Obstacles []string
+	// Completeness is that of the rule's DID. It is set if the rule is OK, which says nothing about damage.
+	Completeness *client.Completeness
 }
 
 // analysis explains why copies of a rule are missing.
@@ -338,6 +342,11 @@ func showRule(p *page) (err error) {
 		page.Why, page.Obstacles = slices.CompactFunc(found.Transfers, func(a, b stuckCopy) bool {
 			return a.Reason == b.Reason && a.Help == b.Help
 		}), found.Obstacles
+	}
+	if page.State == "OK" {
+		if page.Completeness, err = p.readCompleteness(page.Scope, page.Name); err != nil {
+			return err
+		}
 	}
 	page.shownCopies, err = p.readLocks(&page.rule)
 	return p.renderUnless(err, "rule", page)

@@ -31,6 +31,9 @@ func listBad(req *edge.Request) {
 	if err == nil && req.Query("long") != "" {
 		long, err = req.QueryBool("long")
 	}
+	if err == nil && req.Query("open") != "" {
+		filter.Open, err = req.QueryBool("open")
+	}
 	if err != nil {
 		req.Fail(err)
 		return
@@ -71,6 +74,9 @@ func listBad(req *edge.Request) {
 func appendBadRow(b []byte, r *query.BadRow) []byte {
 	b = rucio.AppendReplicaName(b, r.Scope, r.Name, r.RSE)
 	b = rucio.AppendJSONString(append(b, `, "state": `...), r.State.String())
+	if r.Verdict != "" {
+		b = rucio.AppendJSONString(append(b, `, "verdict": `...), string(r.Verdict))
+	}
 	b = rucio.AppendJSONTime(append(b, `, "created_at": `...), r.Created)
 	return rucio.AppendJSONTime(append(b, `, "updated_at": `...), r.Updated)
 }

@@ -17,6 +17,7 @@ paths:
         - {name: older_than, in: query, schema: {type: string}}
         - {name: limit, in: query, schema: {type: string}}
         - {name: list_pfns, in: query, schema: {type: string}}
+        - {name: open, in: query, schema: {type: string}, description: 'If true, lists only declarations about replicas that are now suspect or changed, each with that `verdict`. Reports of strangers are left out.'}
         - {name: long, in: query, schema: {type: string}, description: 'If true, adds the account, the reason and the expiry of each declaration.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}

@@ -70,7 +70,7 @@ func listDatasetReplicas(req *edge.Request) {
 // examinedFiles bounds the cost of showCompleteness.
 const examinedFiles = 100_000
 
-// showCompleteness counts the files of a DID that have no available replica.
+// showCompleteness counts the files of a DID that have no good copy.
 func showCompleteness(req *edge.Request) {
 	of := did.FullName{Scope: req.Query("scope"), Name: req.Query("name")}
 	if of.Scope == "" || of.Name == "" {
@@ -79,7 +79,13 @@ func showCompleteness(req *edge.Request) {
 	}
 	req.ReadJSON(func(v state.View) (any, error) {
 		c, err := query.CountMissing(v, of, examinedFiles)
-		return map[string]any{"files": c.Files, "missing": c.Missing, "suspect": c.Suspect, "suspect_replicas": c.SuspectReplicas, "partial": c.Partial}, err
+		answer := map[string]any{
+			"files": c.Files, "missing": c.Missing, "suspect": c.Suspect, "suspect_replicas": c.SuspectReplicas, "partial": c.Partial, "complete_at": c.CompleteAt,
+		}
+		if c.Lost.Name != "" {
+			answer["lost"] = c.Lost.String()
+		}
+		return answer, err
 	})
 }
 

@@ -2,7 +2,7 @@ paths:
   /completeness:
     get:
       tags: [dids]
-      summary: Count the files that have no available replica, for a dataset, a container or a single file.
+      summary: Count the files that have no good copy, for a dataset, a container or a single file.
       parameters:
         - {name: scope, in: query, required: true, schema: {type: string}}
         - {name: name, in: query, required: true, schema: {type: string}}
@@ -21,9 +21,11 @@ paths:
                 required: [files, missing, suspect, suspect_replicas, partial]
                 properties:
                   files: {type: integer, description: The number of files that were examined.}
-                  missing: {type: integer, description: 'The number of files that have no available replica and are in no archive that has one.'}
-                  suspect: {type: integer, description: The number of files whose available replicas are all suspicious or changed.}
-                  suspect_replicas: {type: integer, description: The number of available replicas that are suspicious or changed.}
+                  missing: {type: integer, description: 'The number of files that have neither a good nor a suspect copy, of their own or in an archive. It includes lost files that have left the datasets.'}
+                  suspect: {type: integer, description: The number of files whose best copy is suspect or changed.}
+                  suspect_replicas: {type: integer, description: 'The number of available replicas that are suspect, changed, away or closed for reading.'}
+                  complete_at: {type: integer, description: The number of RSEs that have a good copy of every file.}
+                  lost: {type: string, description: 'One of the lost files that have left the datasets, as `scope:name`, if there are any.'}
                   partial: {type: boolean, description: 'Whether the counts are incomplete, because the node follows at most 100,000 attachments.'}
                 additionalProperties: false
         '400': {$ref: '#/components/responses/BadRequest'}

@@ -142,20 +142,12 @@ func (l *existenceLines) appendDetails(b []byte, file did.FullName, replicas []d
 
 // isGood reports whether the deletion of another replica may rely on a replica.
 func (l *existenceLines) isGood(file did.FullName, r *did.Replica) (bool, error) {
-	if !r.IsSource() {
-		return false, nil
-	}
 	scope, _, err := l.scopes.Find(l.details, file.Scope)
 	if err != nil {
 		return false, err
 	}
-	_, now, err := kv.Clock(l.details)
-	if err != nil {
-		return false, err
-	}
-	const looks = 100 // a replica with more declarations than that is not good
-	copies := did.CopySearch{View: l.details, Now: now, Trusts: did.Unsuspected, Looks: looks}
-	return copies.IsGood(kv.Ref{Scope: scope, Name: file.Name}, r)
+	verdict, err := did.VerdictOn(l.details, kv.Ref{Scope: scope, Name: file.Name}, r)
+	return verdict == did.Good && !r.Adopted, err
 }
 
 // tombstoneText formats a tombstone's time with microseconds, or returns nil if there is no tombstone.

@@ -160,6 +160,7 @@ func (l *replicaListing) readBody(body *rucio.Fields, limit int, scopes rucio.Pa
 		AllStates:          body.FlexibleBool("all_states", false),
 		ResolveArchives:    body.FlexibleBool("resolve_archives", true),
 		ResolveParents:     body.FlexibleBool("resolve_parents", false),
+		Verdicts:           body.FlexibleBool("verdicts", false),
 	}
 	l.versions, l.times = body.FlexibleBool("versions", false), body.FlexibleBool("times", false)
 	l.client, err = geo.ReadClient(body.Object)

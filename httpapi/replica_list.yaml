@@ -119,6 +119,7 @@ components:
         resolve_archives: {type: [boolean, 'null'], description: Also lists the replicas of archives that contain the files.}
         resolve_parents: {type: [boolean, 'null'], description: Adds the collections above each file.}
         versions: {type: [boolean, 'null'], description: Adds the versions of the replicas.}
+        verdicts: {type: [boolean, 'null'], description: Adds whether each replica is a good copy.}
         times: {type: [boolean, 'null'], description: Adds the time of each replica's last change.}
         updated_after:
           type: [string, number, boolean, object, array, 'null']
@@ -168,6 +169,10 @@ components:
           type: object
           additionalProperties: {type: integer}
           description: The version at each RSE, if the request asked for `versions`.
+        verdicts:
+          type: object
+          additionalProperties: {type: string, enum: [good, unvouched, unavailable, changed, closed, away, suspect]}
+          description: Whether the replica at each RSE is a good copy, or else why not, if the request asked for `verdicts`.
         updated_at:
           type: object
           additionalProperties: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}

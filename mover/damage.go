@@ -135,7 +135,7 @@ func (m *Mover) examine(ctx context.Context, f *storedFile, batch *verifiedBatch
 	case failed != nil || claimed[f.RSE]: // a stranger's word is no reason to act
 		return errors.Join(err, failed)
 	case errors.Is(err, storage.ErrMissing):
-		return errors.Join(err, m.doubt(ctx, f, "a mover does not find the file"))
+		return errors.Join(err, m.doubt(ctx, f, command.ReasonNotFound))
 	}
 	return m.judge(ctx, f, replica, err)
 }
@@ -154,7 +154,7 @@ func (m *Mover) judge(ctx context.Context, f *storedFile, replica storage.Replic
 			err = m.prove(ctx, f, replica, wrong)
 		}
 		if err != nil {
-			err = errors.Join(err, m.doubt(ctx, f, "read by a mover: "+difference(wrong)))
+			err = errors.Join(err, m.doubt(ctx, f, command.ReasonReadOnce+difference(wrong)))
 		}
 	}
 	if err == nil { // a person may have edited the file during the proof

@@ -16,6 +16,7 @@ func TestEveryDeclaringToolIsKnown(t *testing.T) {
 	known := map[string]string{
 		"catalogue/damage/search.go":           "TestSuspiciousReplicasAreDeclared checks its reason",
 		"mover/damage.go":                      "TestDamageIsMended checks its reason",
+		"mover/verify_repair.go":               "it gives command.ReasonReadTwice, and TestNoAllClearWhileAFindingStays has a catalogued folder",
 		"storagecheck/act.go":                  "only dapple check calls it",
 		"cmd/dapple/check.go":                  "TestDumpAndCheck checks its reason",
 		"internal/cmdline/locations/remark.go": "it gives command.ReasonMissing, as dapple check does",

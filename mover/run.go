@@ -209,6 +209,7 @@ func (m *Mover) work(outer context.Context, stop func()) error {
 	}
 	if m.cfg.Copy {
 		group.Go(func() error { return m.copyAll(ctx) })
+		group.Go(func() error { m.watchFindings(ctx); return nil })
 	}
 	if m.cfg.Delete {
 		group.Go(func() error { return m.newQueue(m.leaseDeletions, nil, m.cfg.Client.ReportDeletions).run(ctx) })

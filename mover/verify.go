@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"iter"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/storage"
@@ -27,6 +29,8 @@ const (
 	Changed    Result = "changed"
 	Missing    Result = "missing"
 	Unreadable Result = "unreadable"
+	// Away is a copy on a storage that lacks its marker.
+	Away Result = "away"
 )
 
 // Verification says what Verify reads, and takes its results.
@@ -55,7 +59,7 @@ func (m *Mover) Verify(ctx context.Context, v Verification) (recorded int64, err
 	var count atomic.Int64
 	copies := make(chan storedFile)
 	for range m.cfg.Parallel {
-		group.Go(func() error { return (&verifier{m, v, map[string]*verifiedBatch{}, &count}).run(ctx, copies) })
+		group.Go(func() error { return m.newVerifier(v, &count).run(ctx, copies) })
 	}
 	group.Go(func() error {
 		defer close(copies)
@@ -85,6 +89,11 @@ type verifier struct {
 	recorded *atomic.Int64
 }
 
+// newVerifier returns a verifier that adds to recorded how many copies the catalogue has recorded as verified.
+func (m *Mover) newVerifier(v Verification, recorded *atomic.Int64) *verifier {
+	return &verifier{m, v, map[string]*verifiedBatch{}, recorded}
+}
+
 func (v *verifier) run(ctx context.Context, copies <-chan storedFile) error {
 	for f := range copies {
 		if err := v.record(ctx, f.Bytes > largeFile); err != nil {
@@ -98,6 +107,9 @@ func (v *verifier) run(ctx context.Context, copies <-chan storedFile) error {
 			if now, err := v.stored(ctx, f.RSE, []client.DIDName{f.name()}); err == nil && len(now) == 0 {
 				continue
 			}
+		}
+		if errors.Is(cause, marker.ErrAway) {
+			result = Away
 		}
 		v.Found(f.name(), f.RSE, result, cause)
 	}
@@ -148,9 +160,12 @@ func (v *verifier) verify(ctx context.Context, f *storedFile) (Result, error) {
 	case errors.Is(err, errChanged):
 		return Changed, err
 	case errors.Is(err, errDisputed):
+		v.reportFinding(ctx, f, "its replicas differ")
 		return Damaged, err
 	case errors.Is(err, storage.ErrMissing), errors.Is(err, storage.ErrDamaged):
 		return v.explain(ctx, f, replica, err)
+	case storage.InFolder(replica) && !errors.Is(err, fs.ErrPermission): // the fault is the disk's, and not this user's
+		v.reportFinding(ctx, f, "it cannot be read")
 	}
 	return Unreadable, err
 }
@@ -184,10 +199,21 @@ func (v *verifier) explain(ctx context.Context, f *storedFile, replica storage.R
 			return Changed, fmt.Errorf("it was modified after its registration, and %s", how)
 		}
 	}
-	if v.Records(f.RSE) { // also if its whole folder is missing, so that its dataset is not shown as complete
-		_ = v.doubt(ctx, f, "found by dapple verify: "+how) // the user gets the finding in any case
-	}
+	v.reportFinding(ctx, f, how) // also if its whole folder is missing, so that its dataset is not shown as complete
 	return result, errors.New(how)
+}
+
+// reportFinding makes a replica suspect, unless the catalogue has the same finding already. It ignores a failure,
+// because the user gets the finding in any case.
+func (v *verifier) reportFinding(ctx context.Context, f *storedFile, how string) {
+	if !v.Records(f.RSE) {
+		return
+	}
+	reason := f.declaration(command.ReasonVerify + how).Reason
+	known, _ := collect(v.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: f.RSE, File: f.name(), Open: true, Details: true}))
+	if last := len(known) - 1; last < 0 || known[last].Verdict == "" || known[last].Reason == nil || *known[last].Reason != reason {
+		_ = v.doubt(ctx, f, reason)
+	}
 }
 
 func (v *verifier) isChanged(ctx context.Context, f *storedFile, replica storage.Replica, how string) bool {

@@ -118,7 +118,7 @@ func (s *suspect) decideDeclaration(v kv.View, element *rse.RSE, now int64) (*co
 		return nil, err
 	}
 	i, found := file.Replica(element.ID)
-	if !found || file.Replicas[i].State != command.StateAvailable || file.Replicas[i].Changed || file.Replicas[i].Verified != 0 {
+	if !found || file.Replicas[i].State != command.StateAvailable || file.Replicas[i].Changed {
 		return nil, nil
 	}
 	looks := math.MaxInt
@@ -156,7 +156,8 @@ func countReports(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now in
 		if err != nil {
 			return 0, err
 		}
-		if d.Created < file.Replicas[i].Created || d.State == command.BadStateSuspicious && strangers[d.Account] {
+		refuted := file.Replicas[i].Verified != 0 && d.Created <= file.Replicas[i].Verified
+		if refuted || d.Created < file.Replicas[i].Created || d.State == command.BadStateSuspicious && strangers[d.Account] {
 			continue
 		}
 		if counted.Count(&d.BadReplica, now); counted.Reports == 0 { // this declaration has expired, or cancels the earlier reports

@@ -62,6 +62,9 @@ func Detach(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, d *DID, events int
 	if err != nil {
 		return fmt.Errorf("parent of %d:%s: %w", child.Scope, child.Name, err)
 	}
+	if err := rememberLost(tx, at, parent, child, d); err != nil {
+		return err
+	}
 	DeleteParent(tx, child, d, parent)
 	revision := DeleteAttachment(tx, at, parent, child, d.Type)
 	p.UncountChild(d)

@@ -20,13 +20,24 @@ type BadReplica struct {
 	Bytes   uint64
 	// These are log times in microseconds. Expires is the end of an unavailability, or 0 for never.
 	Created, Updated, Expires int64
+	// ByStranger is set for a report of an account that may not vouch for the replica, since kv.Level11. Such a
+	// report does not change the verdict on the replica.
+	ByStranger bool
 }
 
-const badFormat = 1
+const (
+	badFormat = 1
+	// badFormatStranger is the format of a declaration with ByStranger. It has the same fields.
+	badFormatStranger = 2
+)
 
 // AppendBadReplica appends the record of a declaration, which ParseBadReplica reads.
 func AppendBadReplica(b []byte, r *BadReplica) []byte {
-	b = append(b, badFormat, byte(r.State))
+	format := byte(badFormat)
+	if r.ByStranger {
+		format = badFormatStranger
+	}
+	b = append(b, format, byte(r.State))
 	b = binary.AppendUvarint(b, uint64(r.Account))
 	b = binary.AppendUvarint(b, r.Bytes)
 	b = binary.AppendVarint(b, r.Created)
@@ -37,10 +48,11 @@ func AppendBadReplica(b []byte, r *BadReplica) []byte {
 
 // ParseBadReplica decodes the record of a declaration about a replica.
 func ParseBadReplica(b []byte) (BadReplica, error) {
-	d := kv.NewRecordReader(b, badFormat)
+	d := kv.NewRecordReader(b, badFormatStranger)
 	r := BadReplica{State: command.BadState(d.Byte()), Account: d.Uint32(), Bytes: d.Uvarint(), Created: d.Varint()}
 	r.Updated = r.Created + d.Varint()
 	r.Expires, r.Reason = d.Varint(), d.Text()
+	r.ByStranger = len(b) > 0 && b[0] == badFormatStranger
 	return r, d.Done()
 }
 

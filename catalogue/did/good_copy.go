@@ -1,6 +1,7 @@
 package did
 
 import (
+	"math"
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -8,10 +9,29 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
+// Verdict says whether a replica is a good copy, or else why it is not.
+type Verdict string
+
+// The verdicts, as the API names them.
+const (
+	Good Verdict = "good"
+	// Unvouched is a replica that only a stranger has registered. It counts neither for nor against its file.
+	Unvouched Verdict = "unvouched"
+	// Unavailable is a replica in any state but AVAILABLE.
+	Unavailable Verdict = "unavailable"
+	// Changed is a replica whose file was modified after it arrived.
+	Changed Verdict = "changed"
+	// Closed is a replica at an RSE that is closed for reading, and Away one whose storage lacks its marker.
+	Closed Verdict = "closed"
+	Away   Verdict = "away"
+	// Suspect is a replica that was found damaged or missing, or was reported lately, and was not verified since.
+	Suspect Verdict = "suspect"
+)
+
 // CopySearch finds out whether files have other copies to rely on: available, vouched for, at an RSE that can be read, and trusted.
 type CopySearch struct {
 	View kv.View
-	// Now is the log time in microseconds.
+	// Now is the log time in microseconds. If it is 0, it is read from the View for the first copy that has reports.
 	Now int64
 	// Trusts reports whether what was said about a copy leaves it trusted. It is not asked about copies without reports.
 	Trusts func(s *Suspicion) bool
@@ -21,8 +41,14 @@ type CopySearch struct {
 	Adopted bool
 }
 
-// Unsuspected trusts copies that no client has reported lately, and that no mover has found damaged.
-func Unsuspected(s *Suspicion) bool { return s.Reports == 0 && !s.Damaged }
+// VerdictOn returns the verdict on a replica for a read. It examines any number of declarations, so that strangers
+// cannot outnumber the others, and it accepts an adopted replica. Apply must use a CopySearch, whose work is limited.
+func VerdictOn(v kv.View, ref kv.Ref, r *Replica) (Verdict, error) {
+	return (&CopySearch{View: v, Trusts: Unsuspected, Looks: math.MaxInt, Adopted: true}).judge(ref, r)
+}
+
+// Unsuspected trusts copies that only strangers have reported lately, and that no mover has found damaged.
+func Unsuspected(s *Suspicion) bool { return s.Reports == s.ByStrangers && !s.Damaged }
 
 // HasOther reports whether a file has such a copy at another RSE. An adopted replica can rely on another adopted one.
 func (c *CopySearch) HasOther(ref kv.Ref, file *DID, but uint32) (bool, error) {
@@ -35,33 +61,55 @@ func (c *CopySearch) HasOther(ref kv.Ref, file *DID, but uint32) (bool, error) {
 		if r.RSE == but || !r.IsSource() {
 			continue
 		}
-		if good, err := c.isGood(ref, r); err != nil || good || c.Looks <= 0 {
+		if good, err := c.IsGood(ref, r); err != nil || good || c.Looks <= 0 {
 			return good, err
 		}
 	}
 	return false, nil
 }
 
-func (c *CopySearch) isGood(ref kv.Ref, r *Replica) (bool, error) {
+// IsGood reports whether the verdict on a replica is Good.
+func (c *CopySearch) IsGood(ref kv.Ref, r *Replica) (bool, error) {
+	verdict, err := c.judge(ref, r)
+	return err == nil && verdict == Good, err
+}
+
+// judge returns the verdict on a replica of a file. It is the only definition of a good copy: deletions, replica
+// lists, commands and the console all use it.
+func (c *CopySearch) judge(ref kv.Ref, r *Replica) (Verdict, error) {
 	c.Looks--
 	element, err := rse.SharedByID(c.View, r.RSE)
-	if err != nil || !element.AvailableRead || r.Changed || r.Claimant != 0 || r.Adopted && !c.Adopted {
-		return false, err
-	}
-	if element.IsAway() {
+	awaited := !r.IsPresent() && len(r.Locks) > 0 // a rule waits for this copy, even if a stranger has registered it
+	switch {
+	case err != nil:
+		return "", err
+	case r.Claimant != 0 && !awaited, r.Adopted && !c.Adopted:
+		return Unvouched, nil
+	case r.State != command.StateAvailable:
+		return Unavailable, nil
+	case r.Changed:
+		return Changed, nil
+	case !element.AvailableRead:
+		return Closed, nil
+	case element.IsAway():
 		if counts, err := kv.Reached(c.View, kv.Level11); err != nil || counts {
-			return false, err
+			return Away, err
 		}
 	}
-	if r.Verified != 0 { // after the last report
-		return true, nil
+	if r.Verified != 0 { // after the last report that counts
+		return Good, nil
 	}
 	reported, err := kv.HasPrefix(c.View, kv.AppendRef0(BadStatePrefix(byte(command.BadStateSuspicious), r.RSE), ref))
-	if err != nil || !reported {
-		return err == nil, err
+	if reported && c.Now == 0 {
+		_, c.Now, err = kv.Clock(c.View)
 	}
-	suspicion, err := SuspicionOf(c.View, ref, r, c.Now, &c.Looks)
-	return err == nil && c.Looks > 0 && c.Trusts(&suspicion), err
+	if err != nil || !reported {
+		return Good, err
+	}
+	if suspicion, err := SuspicionOf(c.View, ref, r, c.Now, &c.Looks); err != nil || c.Looks <= 0 || !c.Trusts(&suspicion) {
+		return Suspect, err
+	}
+	return Good, nil
 }
 
 // CheckDeletable returns CodeReplicaLocked if rules need a replica that a client wants to have deleted: they lock it or, since
@@ -84,7 +132,7 @@ func (d *DID) CheckDeletable(v kv.View, now int64, ref kv.Ref, element *rse.RSE,
 	isGood := func(r *Replica) (bool, error) {
 		const looks = 100 // for each copy of many files: reports about one do not hide that the next one is good
 		copies := CopySearch{View: v, Now: now, Trusts: Unsuspected, Looks: looks}
-		return copies.isGood(ref, r)
+		return copies.IsGood(ref, r)
 	}
 	if good, err := isGood(&d.Replicas[i]); err != nil || !good {
 		return err

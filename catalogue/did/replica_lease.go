@@ -141,6 +141,3 @@ func (d *DID) checkNotHeld(element uint32, now int64, name FullName, rse string)
 	return command.Errorf(command.CodeReplicaLocked, "Replica %s on RSE %s must stay while a mover deletes another replica of the file. "+
 		"Wait until it has reported, at most until %s.", name, rse, time.UnixMicro(until).UTC().Format(time.RFC3339))
 }
-
-// IsGood reports whether an available replica is a copy to rely on.
-func (c *CopySearch) IsGood(ref kv.Ref, r *Replica) (bool, error) { return c.isGood(ref, r) }

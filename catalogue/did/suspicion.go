@@ -33,23 +33,36 @@ type Suspicion struct {
 	Last    string
 	// Damaged is set if a mover has read the file and found it damaged. That does not expire, as reports do.
 	Damaged bool
+	// ByStrangers is the number of the Reports that strangers have made.
+	ByStrangers uint64
+	// found is set if one of the declarations is a finding. Since kv.Level11, SuspicionOf then sets Damaged.
+	found bool
 }
 
 // Count adds the next declaration about the replica.
 func (s *Suspicion) Count(d *BadReplica, now int64) {
 	s.Damaged = d.State == command.BadStateSuspicious && (s.Damaged || d.ProvesDamage())
+	s.found = d.State == command.BadStateSuspicious && (s.found || d.IsFinding())
 	switch {
 	case d.State != command.BadStateSuspicious:
-		s.Reports = 0
+		s.Reports, s.ByStrangers = 0, 0
 	case d.Created >= now-reportsCount.Microseconds():
 		s.Reports++
 		s.Last = d.Reason
+		if d.ByStranger {
+			s.ByStrangers++
+		}
 	}
 }
 
 // ProvesDamage reports whether a mover has read the replica and found it damaged, but no other copy could be read.
 func (r *BadReplica) ProvesDamage() bool {
 	return r.State == command.BadStateSuspicious && strings.HasPrefix(r.Reason, OnlyCopy)
+}
+
+// IsFinding reports whether a mover or dapple verify has read the replica, and has found it damaged or missing.
+func (r *BadReplica) IsFinding() bool {
+	return r.State == command.BadStateSuspicious && !r.ByStranger && command.IsFindingReason(r.Reason)
 }
 
 // SuspicionOf counts the declarations about a replica since it exists, and takes them off the looks. It ends when none are left.
@@ -64,7 +77,10 @@ func SuspicionOf(v kv.View, ref kv.Ref, r *Replica, now int64, looks *int) (s Su
 			s.Count(&d.BadReplica, now)
 		}
 	}
-	return s, nil
+	if s.found && !s.Damaged { // waiting does not repair a file
+		s.Damaged, err = kv.Reached(v, kv.Level11)
+	}
+	return s, err
 }
 
 // WrittenAt returns the log time at which the file of a replica arrived: when it was registered, uploaded or

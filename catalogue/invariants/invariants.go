@@ -75,6 +75,7 @@ func Check(v kv.View) error {
 		{kv.TableExpiry, c.checkExpiry},
 		{kv.TableUpload, c.checkUpload},
 		{kv.TableBadSince, c.checkBadSince},
+		{kv.TableLostChild, c.checkLostChild},
 		{kv.TableClaimed, c.checkClaimed},
 		{kv.TableClaims, c.checkAccountClaims},
 		{kv.TableEnd, c.checkExpiryIndex},

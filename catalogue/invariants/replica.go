@@ -117,6 +117,12 @@ func (c *invariants) checkBadSince(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
+// checkLostChild checks only the form of an entry, because the entry may outlive its dataset and its file.
+func (c *invariants) checkLostChild(key, value []byte) {
+	_, file := mustGet2(kv.ParseRef0(key))
+	require(len(value) == 8, "the lost file %q has no time", mustGet(kv.ParseRef(file)).Name)
+}
+
 // parseTimeKey parses a key that consists of a time and a DID.
 func parseTimeKey(key []byte) (at uint64, ref kv.Ref) {
 	at, rest := mustGet2(kv.ParseNumber(key))

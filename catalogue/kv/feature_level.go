@@ -31,6 +31,8 @@ const (
 	//   - the setting pause-deletions, rules that an admin imports with their locks, and checksums that an admin corrects;
 	//   - fewer accounts that add checksums, vouch_for_replicas that lifts borrowing and shares, unread replicas as used space, restores that need room;
 	//   - imported files that count as changed only from their import on, and none at RSEs with hashed paths;
+	//   - reports of strangers that leave a copy good, and findings of movers that do not expire;
+	//   - datasets that remember their lost files;
 	//   - attachments that return whether the dataset or the trashed file is restored first;
 	//   - a purge that keeps the last copy of a wanted file, and that also follows MaxSpaceAvailable;
 	//   - trashed files that keep their paths, and the refusal of replicas and quarantined files in a trash;

@@ -77,6 +77,7 @@ const (
 	TableQuarantine byte = 0x45 // rse id(4) path -> quarantine record
 	TableExpiry     byte = 0x46 // time(8) rse id(4) scope id(4) name -> nothing
 	TableUpload     byte = 0x49 // time(8) rse id(4) scope id(4) name -> account id(4); when an upload is looked after, since kv.Level9
+	TableLostChild  byte = 0x4a // dataset: scope id(4) name 0, file: scope id(4) name -> time(8) at which the lost file left, since kv.Level11
 	TableBadSince   byte = 0x47 // time(8) scope id(4) name -> nothing; files without any good copy, since kv.Level9
 
 	TableChange byte = 0x50 // revision(8) of a command's last event -> record of its events

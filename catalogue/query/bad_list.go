@@ -23,6 +23,8 @@ type BadFilter struct {
 	RSE, Scope, Name string
 	// YoungerThan and OlderThan limit the log time of the declaration in microseconds, inclusively. 0 is no limit.
 	YoungerThan, OlderThan int64
+	// Open selects the declarations of accounts that are no strangers, about replicas that are now suspect or changed.
+	Open bool
 }
 
 func (f *BadFilter) matches(r *did.BadReplica) bool {
@@ -34,6 +36,8 @@ type BadRow struct {
 	did.BadReplica
 	Scope, Name string
 	RSE         *rse.RSE
+	// Verdict is that on the replica, if the filter has Open.
+	Verdict did.Verdict
 }
 
 // BadReplicas returns the selected declarations in ascending order of RSE number, file and revision.
@@ -69,12 +73,31 @@ func BadReplicas(v kv.View, filter BadFilter) iter.Seq2[*BadRow, error] {
 			if err != nil {
 				return err
 			}
-			if !yield(&BadRow{BadReplica: d.BadReplica, Scope: name.Scope, Name: name.Name, RSE: rse}) {
+			row := &BadRow{BadReplica: d.BadReplica, Scope: name.Scope, Name: name.Name, RSE: rse}
+			if filter.Open {
+				if row.Verdict, err = judgeDeclared(v, &d); err != nil {
+					return err
+				}
+			}
+			if (!filter.Open || row.Verdict == did.Suspect || row.Verdict == did.Changed) && !yield(row) {
 				return nil
 			}
 		}
 		return nil
 	})
+}
+
+// judgeDeclared returns the verdict on the replica of a declaration. It returns "" if the declaration is a stranger's,
+// or is about a replica that no longer exists.
+func judgeDeclared(v kv.View, d *did.Declaration) (did.Verdict, error) {
+	file, found, err := did.Load(v, d.Ref)
+	if err != nil || !found || d.ByStranger {
+		return "", err
+	}
+	if i, found := file.Replica(d.RSE); found && d.Created >= file.Replicas[i].Created {
+		return did.VerdictOn(v, d.Ref, &file.Replicas[i])
+	}
+	return "", nil
 }
 
 // declarationsIn returns the declarations in a state, or in all if it is 0, at an RSE, or at all if it is nil.

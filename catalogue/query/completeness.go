@@ -8,29 +8,58 @@ import (
 
 // Completeness counts the files below a DID. In a container, a file counts once for each of its datasets.
 type Completeness struct {
-	// Missing counts the Files that have no available replica and are in no archive that has one.
+	// Missing counts the Files that have neither a good nor a suspect copy, of their own or in an archive. Both numbers
+	// include the lost files that have left the datasets.
 	Files, Missing uint64
-	// SuspectReplicas counts the available replicas that are suspicious or changed, and Suspect the Files that have no others.
+	// SuspectReplicas counts the available replicas that are not good, except those of strangers. Suspect counts the
+	// Files whose best copy is suspect or changed.
 	Suspect, SuspectReplicas uint64
+	// CompleteAt is the number of RSEs that have a good copy of each of the Files.
+	CompleteAt uint64
+	// Lost is the first of the lost files, or the zero value.
+	Lost did.FullName
 	// Partial is set if not all files were examined.
 	Partial bool
 }
 
-// CountMissing counts the files below a DID, and those that lack a sound replica. It follows at most most
-// attachments, and sets Partial if there are more.
+// CountMissing counts the files below a DID, and those that lack a good copy. It follows at most most
+// attachments, and sets Partial if there are more. It then still looks for lost files, in the datasets that it has reached.
 func CountMissing(v kv.View, of did.FullName, most int) (Completeness, error) {
 	ref, d, err := did.Find(v, of.Scope, of.Name)
 	if err != nil {
 		return Completeness{}, err
 	}
-	c := missingCount{v: v, left: most, reported: map[uint32]bool{}}
+	c := missingCount{v: v, left: most, goodAt: map[uint32]uint64{}}
 	if d.Type == command.TypeFile {
 		err = c.addFile(ref)
-		return c.Completeness, err
+	} else {
+		err = c.addCollection(ref)
 	}
+	for _, files := range c.goodAt {
+		if files == c.Files && !c.Partial {
+			c.CompleteAt++
+		}
+	}
+	return c.Completeness, err
+}
+
+type missingCount struct {
+	Completeness
+	v    kv.View
+	left int
+	d    did.DID
+	// goodAt counts the good copies by RSE.
+	goodAt map[uint32]uint64
+}
+
+// addCollection counts the files of a collection, and of all collections below it.
+func (c *missingCount) addCollection(ref kv.Ref) (err error) {
 	seen := map[kv.Ref]bool{ref: true}
-	for open := []kv.Ref{ref}; len(open) > 0 && err == nil && !c.Partial; open = open[1:] {
-		err = did.ScanChildRefs(v, open[0], func(child kv.Ref, t command.DIDType) (bool, error) {
+	for open := []kv.Ref{ref}; len(open) > 0 && err == nil; open = open[1:] {
+		if err = c.addLostFiles(open[0]); err != nil || c.Partial {
+			continue
+		}
+		err = did.ScanChildRefs(c.v, open[0], func(child kv.Ref, t command.DIDType) (bool, error) {
 			switch {
 			case !c.spendStep():
 				return false, nil
@@ -42,16 +71,19 @@ func CountMissing(v kv.View, of did.FullName, most int) (Completeness, error) {
 			return true, nil
 		})
 	}
-	return c.Completeness, err
+	return err
 }
 
-type missingCount struct {
-	Completeness
-	v    kv.View
-	left int
-	d    did.DID
-	// reported caches whether an RSE has any suspicious replica.
-	reported map[uint32]bool
+// addLostFiles counts the lost files that have left a dataset. After the limit, it counts only the first one.
+func (c *missingCount) addLostFiles(dataset kv.Ref) error {
+	return did.ScanLostChildren(c.v, dataset, func(file kv.Ref) (more bool, err error) {
+		c.Files++
+		c.Missing++
+		if c.Lost.Name == "" {
+			c.Lost, err = did.NameOf(c.v, kv.ScopeNames{}, file)
+		}
+		return c.spendStep(), err
+	})
 }
 
 // spendStep counts one attachment against the limit, and reports whether it may be followed.
@@ -71,13 +103,13 @@ const (
 )
 
 func (c *missingCount) addFile(file kv.Ref) error {
-	best, suspects, err := c.examineFile(file)
+	best, suspects, err := c.examineFile(file, c.goodAt)
 	if err == nil && best != fileSound && c.d.Constituent {
 		err = did.ScanArchiveRefs(c.v, file, func(archive kv.Ref) (bool, error) {
 			if !c.spendStep() {
 				return false, nil
 			}
-			other, _, failure := c.examineFile(archive)
+			other, _, failure := c.examineFile(archive, map[uint32]uint64{})
 			best = max(best, other)
 			return best != fileSound, failure
 		})
@@ -97,36 +129,21 @@ func (c *missingCount) addFile(file kv.Ref) error {
 	return err
 }
 
-func (c *missingCount) examineFile(file kv.Ref) (best soundness, suspects uint64, err error) {
+// examineFile judges the replicas of a file, and adds the good ones to goodAt.
+func (c *missingCount) examineFile(file kv.Ref, goodAt map[uint32]uint64) (best soundness, suspects uint64, err error) {
 	found, err := did.LoadInto(c.v, file, &c.d)
 	for i := 0; found && err == nil && i < len(c.d.Replicas); i++ {
-		r := &c.d.Replicas[i]
-		if r.State != command.StateAvailable {
-			continue
-		}
-		var suspect bool
-		if suspect, err = c.isSuspect(file, r); suspect {
-			best, suspects = max(best, fileSuspect), suspects+1
-		} else {
+		var verdict did.Verdict
+		switch verdict, err = did.VerdictOn(c.v, file, &c.d.Replicas[i]); verdict {
+		case did.Good:
 			best = fileSound
+			goodAt[c.d.Replicas[i].RSE]++
+		case did.Suspect, did.Changed:
+			best, suspects = max(best, fileSuspect), suspects+1
+		case did.Away, did.Closed:
+			suspects++
+		case did.Unavailable, did.Unvouched:
 		}
 	}
 	return best, suspects, err
-}
-
-// isSuspect reports whether a replica was found changed or reported as suspicious, and was not verified since.
-// Reports of any age count, because waiting does not repair a file.
-func (c *missingCount) isSuspect(file kv.Ref, r *did.Replica) (suspect bool, err error) {
-	if r.Changed || r.Verified != 0 {
-		return r.Changed, nil
-	}
-	if _, known := c.reported[r.RSE]; !known {
-		c.reported[r.RSE], err = kv.HasPrefix(c.v, did.BadStatePrefix(byte(command.BadStateSuspicious), r.RSE))
-	}
-	if err != nil || !c.reported[r.RSE] {
-		return false, err
-	}
-	looks := 100 // a replica with more declarations than that is suspect
-	suspicion, err := did.SuspicionOf(c.v, file, r, 0, &looks)
-	return looks <= 0 || !did.Unsuspected(&suspicion), err
 }

@@ -36,6 +36,8 @@ type ReplicaQuery struct {
 	ResolveArchives bool
 	// ResolveParents adds the collections above each file.
 	ResolveParents bool
+	// Verdicts adds the verdict on each replica.
+	Verdicts bool
 }
 
 // ListedFile is a file with its replicas. It and its slices are valid until the next step.
@@ -72,6 +74,8 @@ func (f *ListedFile) Ref() ListedRef { return f.ref }
 type ListedReplica struct {
 	RSE   *rse.RSE
 	State command.ReplicaState
+	// Verdict is "" unless the query asks for verdicts.
+	Verdict did.Verdict
 	// Version is the revision that last changed the file's own replica, or 0 if only an archive has one.
 	Version uint64
 	// Updated is the log time of that change in microseconds, and Written the result of did.Replica.WrittenAt.
@@ -348,7 +352,11 @@ func (l *ReplicaList) addReplicas(d *did.DID, ref kv.Ref) error {
 		if rse == nil {
 			continue
 		}
-		l.row.Replicas = append(l.row.Replicas, ListedReplica{rse.rse, r.State, r.Revision, r.Updated, r.WrittenAt()})
+		verdict, err := l.judgeReplica(ref, r)
+		if err != nil {
+			return err
+		}
+		l.row.Replicas = append(l.row.Replicas, ListedReplica{rse.rse, r.State, verdict, r.Revision, r.Updated, r.WrittenAt()})
 		path := l.pathOf(rse, r)
 		for j := range rse.protocols {
 			p := &rse.protocols[j]
@@ -380,7 +388,11 @@ func (l *ReplicaList) addArchiveReplicas(file kv.Ref) error {
 			if rse == nil {
 				continue
 			}
-			l.addState(rse.rse, r.State)
+			verdict, err := l.judgeReplica(archive, r)
+			if err != nil {
+				return false, err
+			}
+			l.addState(rse.rse, r.State, verdict)
 			for _, p := range rse.archives() {
 				pfn := ListedPFN{
 					PFN: withQuery(p.pfns.PFN(&l.texts, l.pathOf(rse, r)), "xrdcl.unzip", file.Name), RSE: rse.rse, Host: p.host,
@@ -396,15 +408,23 @@ func (l *ReplicaList) addArchiveReplicas(file kv.Ref) error {
 	})
 }
 
-// addState records the state of an archive's replica. It overrides the state of the file's own replica at that RSE.
-func (l *ReplicaList) addState(rse *rse.RSE, state command.ReplicaState) {
+// judgeReplica returns the verdict on a replica of a file, or "" if the query does not ask for verdicts.
+func (l *ReplicaList) judgeReplica(file kv.Ref, r *did.Replica) (did.Verdict, error) {
+	if !l.q.Verdicts {
+		return "", nil
+	}
+	return did.VerdictOn(l.v, file, r)
+}
+
+// addState records the state and verdict of an archive's replica. They override those of the file's own replica at that RSE.
+func (l *ReplicaList) addState(rse *rse.RSE, state command.ReplicaState, verdict did.Verdict) {
 	for i := range l.row.Replicas {
 		if l.row.Replicas[i].RSE == rse {
-			l.row.Replicas[i].State = state
+			l.row.Replicas[i].State, l.row.Replicas[i].Verdict = state, verdict
 			return
 		}
 	}
-	l.row.Replicas = append(l.row.Replicas, ListedReplica{RSE: rse, State: state})
+	l.row.Replicas = append(l.row.Replicas, ListedReplica{RSE: rse, State: state, Verdict: verdict})
 }
 
 func withQuery(pfn, key, value string) string {

@@ -110,7 +110,11 @@ func (m *moverCmd) move(ctx context.Context, v *service, log *slog.Logger, catal
 		checks.Wait()
 	}()
 	m.watch(v, work, ended)
-	return m.conclude(ctx, v, catalogue, newMoverSummary(work, &totals), err)
+	summary := newMoverSummary(work, &totals)
+	if m.Once && m.Copy && err == nil {
+		err = summary.countLeft(ctx, catalogue, work, m.RSEs)
+	}
+	return m.conclude(v, summary, err)
 }
 
 // allowNamedFolders adds the folders of --named-folders to those of --folder. It leaves out paths that no RSE has any more.
@@ -169,10 +173,13 @@ type moverSummary struct {
 	Failed   int64 `json:"failed"`
 	Declared int64 `json:"declared"`
 	// Waiting is the number of copies to the mover's RSEs that no mover has started, at the end of --once.
-	Waiting uint64              `json:"waiting"`
-	Trash   mover.TrashProgress `json:"trash"`
-	Scrub   mover.Findings      `json:"scrub"`
-	Check   struct {
+	Waiting uint64 `json:"waiting"`
+	// Retrying is the number of copies there that have failed, and NotGood that of the suspect or changed replicas.
+	Retrying uint64              `json:"retrying"`
+	NotGood  int                 `json:"not_good"`
+	Trash    mover.TrashProgress `json:"trash"`
+	Scrub    mover.Findings      `json:"scrub"`
+	Check    struct {
 		RSEs   int64 `json:"rses"`
 		Failed int64 `json:"failed"`
 		Lost   int64 `json:"lost"`
@@ -188,16 +195,21 @@ func newMoverSummary(work *mover.Mover, checks *checkTotals) *moverSummary {
 	return s
 }
 
-// conclude prints the summary, and returns the error with which the command ends.
-func (m *moverCmd) conclude(ctx context.Context, v *service, c *client.Client, s *moverSummary, err error) error {
-	if m.Once && m.Copy && err == nil {
-		for at, failed := range c.ReportTransfers(ctx, m.RSEs) {
-			if failed != nil { // the count is only a hint
-				break
-			}
-			s.Waiting += at.Waiting
+// countLeft counts the copies that are still missing or not good at the RSEs of an expression.
+func (s *moverSummary) countLeft(ctx context.Context, c *client.Client, work *mover.Mover, rses string) error {
+	for at, failed := range c.ReportTransfers(ctx, rses) {
+		if failed != nil { // an earlier version does not tell
+			break
 		}
+		s.Waiting, s.Retrying = s.Waiting+at.Waiting, s.Retrying+at.Failed
 	}
+	reports, err := work.OpenReports(ctx)
+	s.NotGood = len(reports)
+	return err
+}
+
+// conclude prints the summary, and returns the error with which the command ends.
+func (m *moverCmd) conclude(v *service, s *moverSummary, err error) error {
 	if m.JSON {
 		encoder := json.NewEncoder(v.out)
 		encoder.SetIndent("", "  ")
@@ -222,6 +234,11 @@ func (m *moverCmd) conclude(ctx context.Context, v *service, c *client.Client, s
 		return fmt.Errorf("%d storage checks failed; the log says why", s.Check.Failed)
 	case m.Strict && s.Scrub.Unfinished+s.Scrub.Unreached > 0:
 		return fmt.Errorf("%d RSEs were not read to the end; select those to read with --rses", s.Scrub.Unfinished+s.Scrub.Unreached)
+	case m.Scrub+m.Check > 0 && !m.Strict: // the findings of a scrub or a check fail only with --fail-on-findings
+	case s.Retrying > 0:
+		return fmt.Errorf("%d copies are still missing, because they have failed before; they are tried again later, and dapple rule wait says why", s.Retrying)
+	case s.NotGood > 0:
+		return cli.WithCode(exitFindings, fmt.Errorf("%d copies are damaged, changed or missing, and stay so; dapple replica list-bad --state SUSPICIOUS names them", s.NotGood))
 	}
 	return nil
 }

@@ -53,13 +53,13 @@ func TestVerifyNamesWhatIsWrong(t *testing.T) {
 	require.Equal(t, before, l.disk(l.top))
 
 	l.prints("replica bad DISK2 lab:rotten --reason rot")
-	l.prints("rule wait lab:all")
+	l.fails(cli.ExitFailure, "3 of 12 copies are not good", "rule wait lab:all") // those in the catalogued folder
 	l.prints("verify lab:rotten")
 
 	require.NoError(t, os.Rename("backup", "away"))
 	code, out, _ := l.run("verify lab:right")
 	require.Equal(t, exitFindings, code)
-	require.Contains(t, out, "unreadable: lab:right at DISK2: the folder "+l.top+"/backup of DISK2 is missing")
+	require.Contains(t, out, "away: DISK2: the folder "+l.top+"/backup of DISK2 is missing")
 	l.prints("verify lab:right --rses DATA")
 	l.prints("rse update DATA --no-read")
 	_, found := l.report(exitFindings, "verify lab:right --rses DATA")
@@ -139,14 +139,22 @@ func TestFilesWithoutACopyAreMissed(t *testing.T) {
 	require.Equal(t, []string{"unreadable lab:packed"}, found)
 	require.Subset(t, numbers, map[string]any{"files": 4.0, "read": 3.0})
 
+	l.prints("did detach lab:all lab:packed")
+	l.prints("did add lab:other lab:good")
+	l.prints("did add lab:top lab:all --type container")
+	l.prints("cluster setting lost-grace=0s")
 	l.prints("replica bad DATA lab:lost --reason gone")
-	l.prints("did detach lab:all lab:lost lab:packed") // as after the grace time
+	require.Eventually(t, func() bool { return len(l.names("lab:all")) == 2 }, time.Minute, 50*time.Millisecond)
+	l.fails(exitFindings, "lab:lost is lost", "verify lab:top")
+	require.Contains(t, l.prints("did show lab:all --complete"), "no: 1 of 3 files has no available replica")
 	l.fails(cli.ExitFailure, "lab:lost is lost", "get lab:all copy")
 	require.Equal(t, map[string]string{"good": "1", "archive.zip": "4"}, l.disk("copy"))
 	l.fails(exitFindings, "lab:lost is lost", "verify lab:all")
-	for _, words := range []string{"get lab:all copy --ignore-lost", "verify lab:all --ignore-lost", "get lab:good copy", "verify lab:good"} {
+	for _, words := range []string{"get lab:all copy --ignore-lost", "verify lab:all --ignore-lost", "get lab:other copy", "verify lab:other", "get lab:good copy", "verify lab:good"} {
 		l.prints(words)
 	}
+	l.prints("replica state DATA lab:lost AVAILABLE")
+	l.prints("verify lab:all")
 }
 
 func TestWaitCopiesNoEditThatKeepsTheAdler32(t *testing.T) {

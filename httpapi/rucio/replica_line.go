@@ -78,6 +78,14 @@ func (e *ReplicaEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 		b = AppendJSONString(append(b, ": "...), r.State.String())
 	}
 	b = append(b, '}')
+	if len(f.Replicas) > 0 && f.Replicas[0].Verdict != "" {
+		b = append(b, `, "verdicts": {`...)
+		for i := range f.Replicas {
+			b = AppendJSONString(AppendComma(b, i), f.Replicas[i].RSE.Name)
+			b = AppendJSONString(append(b, ": "...), string(f.Replicas[i].Verdict))
+		}
+		b = append(b, '}')
+	}
 	if e.versions {
 		b = appendPerReplica(append(b, `, "versions": {`...), f, func(b []byte, r *query.ListedReplica) []byte {
 			return strconv.AppendUint(b, r.Version, 10)

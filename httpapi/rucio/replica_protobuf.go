@@ -9,7 +9,7 @@ import (
 // The numbers of the fields in the messages of docs/reference/replicas.proto.
 const (
 	fileScope, fileName, fileBytes, fileAdler32, fileMD5, fileReplica, filePFN, fileParent = 1, 2, 3, 4, 5, 6, 7, 8
-	replicaRSE, replicaState, replicaVersion, replicaUpdated                               = 1, 2, 3, 4
+	replicaRSE, replicaState, replicaVersion, replicaUpdated, replicaVerdict               = 1, 2, 3, 4, 5
 	pfnURL, pfnRSE, pfnDomain, pfnPriority, pfnExtract                                     = 1, 2, 3, 4, 5
 )
 
@@ -53,6 +53,7 @@ func (e *ProtobufEncoder) encodeReplica(r *query.ListedReplica) []byte {
 	if e.Times && r.Version != 0 {
 		e.part = appendNumber(e.part, replicaUpdated, uint64(max(r.Updated, 0)))
 	}
+	e.part = appendText(e.part, replicaVerdict, string(r.Verdict))
 	return e.part
 }
 

@@ -24,9 +24,9 @@ func (w *waiter) missing() string {
 
 // again returns the command that goes on waiting, with more folders.
 func (w *waiter) again(folders ...string) string {
-	r := &w.open[0]
+	r := &w.rules[0]
 	what := r.ID
-	if len(w.open) > 1 {
+	if len(w.rules) > 1 {
 		what = locations.Quote(r.Scope + ":" + r.Name)
 	}
 	return "dapple rule wait " + what + folderFlags(slices.Concat(w.Folders, folders))

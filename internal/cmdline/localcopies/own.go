@@ -32,7 +32,8 @@ type host struct {
 	failed []client.DIDName
 }
 
-func (w *waiter) survey(ctx context.Context) (err error) {
+// surveyFolders finds out which of the named folders can be used. The catalogue learns which have gone or come back.
+func (w *waiter) surveyFolders(ctx context.Context) (err error) {
 	if w.named, err = locations.Named(w.Client); err != nil {
 		return err
 	}
@@ -65,7 +66,7 @@ func (w *waiter) survey(ctx context.Context) (err error) {
 func (h *host) isNamed(p *locations.Place) bool { return p.IsWithin(h.named) }
 
 func (w *waiter) findOwn(ctx context.Context) error {
-	for _, r := range w.open {
+	for _, r := range w.rules {
 		for rse, err := range w.Client.ListRSEs(ctx, r.RSEExpression) {
 			if err != nil && !errors.Is(err, client.ErrNoRSE) {
 				return err

@@ -133,7 +133,7 @@ func (r *Restore) Wait(ctx context.Context) error {
 		return nil
 	}
 	w := &waiter{Config: r.Config}
-	if err := w.survey(ctx); err != nil {
+	if err := w.surveyFolders(ctx); err != nil {
 		return err
 	}
 	rses, told := r.waitingRSEs(), false

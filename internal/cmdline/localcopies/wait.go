@@ -1,8 +1,8 @@
 // Package localcopies waits for rules. It makes their copies in the local folders that the user has named, and says
 // what is missing if the other copies do not come.
 //
-// Start with wait.go. own.go makes copies, and advice.go explains why the others wait. restore.go does the same for
-// files that come back from the trash.
+// Start with wait.go. own.go makes copies, advice.go explains why the others wait, and good.go checks the result.
+// restore.go waits for files that come back from the trash.
 package localcopies
 
 import (
@@ -77,47 +77,32 @@ func SameRule(ctx context.Context, api *client.Client, did client.DIDName, wante
 	return nil, refusal
 }
 
-// Wait returns when all rules are OK, or with an *Unfinished. It returns the rules as it saw them last.
+// Wait returns when all rules are OK and, without Config.OnlyOwn, all their copies are good. It returns an *Unfinished
+// if that needs a person. It returns the rules as it saw them last.
 func Wait(ctx context.Context, cfg Config, ids []string) ([]client.Rule, error) {
 	cfg.Patience = cmp.Or(cfg.Patience, 30*time.Second)
 	w := &waiter{Config: cfg, ids: ids, told: map[[2]string]bool{}}
 	w.status.Store(&status{})
 	w.line = progress.Show(cfg.Err, func() string { return w.status.Load().String() })
 	defer w.line.Stop()
-	if err := w.read(ctx); err != nil {
+	if err := w.readRules(ctx); err != nil || len(w.open) == 0 && w.OnlyOwn {
 		return w.rules, err
 	}
-	if len(w.open) == 0 {
-		return w.rules, w.checkPresent(ctx)
-	}
-	if err := w.survey(ctx); err != nil {
+	if err := w.surveyFolders(ctx); err != nil {
 		return w.rules, err
+	}
+	if len(w.open) == 0 && w.checkGood(ctx) == nil {
+		return w.rules, nil
 	}
 	for _, r := range w.open {
 		if r.State == "STUCK" { // the cause may be gone; an account that may not retry learns the cause below
 			_ = w.Client.UpdateRule(ctx, r.ID, client.RuleUpdate{Boost: true})
 		}
 	}
-	if err := w.wait(ctx); err != nil {
+	if err := w.waitForRules(ctx); err != nil || w.OnlyOwn {
 		return w.rules, err
 	}
-	return w.rules, w.checkPresent(ctx)
-}
-
-// checkPresent returns an error if one of the rules counts a copy on a storage that is away.
-func (w *waiter) checkPresent(ctx context.Context) error {
-	away, err := locations.Away(ctx, w.Client)
-	for i := 0; i < len(w.ids) && len(away) > 0; i++ {
-		for lock, err := range w.Client.LocksOf(ctx, w.ids[i]) {
-			if err != nil {
-				return err
-			}
-			if cause := away[lock.RSE]; cause != nil {
-				return fmt.Errorf("the copies at %s do not count: %w", lock.RSE, cause)
-			}
-		}
-	}
-	return err
+	return w.rules, w.checkGood(ctx)
 }
 
 type waiter struct {
@@ -135,11 +120,12 @@ type waiter struct {
 	told map[[2]string]bool
 }
 
-func (w *waiter) wait(ctx context.Context) error {
+// waitForRules makes and repairs copies, and waits for those of movers, until all rules are OK.
+func (w *waiter) waitForRules(ctx context.Context) error {
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
 		failure, err := w.copyOwn(ctx)
 		if err == nil {
-			err = w.read(ctx)
+			err = w.readRules(ctx)
 		}
 		if err != nil || len(w.open) == 0 {
 			return err
@@ -155,8 +141,8 @@ func (w *waiter) wait(ctx context.Context) error {
 	}
 }
 
-// read gets the rules again.
-func (w *waiter) read(ctx context.Context) error {
+// readRules gets the rules from the nodes, and updates the progress.
+func (w *waiter) readRules(ctx context.Context) error {
 	var rules, open []client.Rule
 	now := status{}
 	for _, id := range w.ids {

@@ -102,33 +102,21 @@ func CheckNotAway(ctx context.Context, api *client.Client, rse string, servers S
 				return err
 			}
 		}
-		return checkPresent(ctx, api, &s, true)
+		return checkPresent(ctx, api, &s)
 	}
 	return err
 }
 
-// Away returns the cause for each RSE that is recorded as away, or whose folder the user has named and lacks its marker.
-func Away(ctx context.Context, api *client.Client) (map[string]error, error) {
-	owners, err := markerOwners(ctx, api)
-	away := map[string]error{}
-	for _, s := range owners {
-		if err := checkPresent(ctx, api, &s, s.Away); err != nil {
-			away[s.RSE] = err
-		}
-	}
-	return away, err
-}
-
-// checkPresent checks the folder of an RSE with a marker if the user has named it or, with unnamed, if it exists.
+// checkPresent checks the folder of an RSE with a marker if the user has named it, or if it exists.
 // Otherwise it returns an error if the RSE is recorded as away.
-func checkPresent(ctx context.Context, api *client.Client, s *client.MarkedStorage, unnamed bool) error {
+func checkPresent(ctx context.Context, api *client.Client, s *client.MarkedStorage) error {
 	named, err := Named(api)
 	if err != nil {
 		return err
 	}
 	if i := slices.IndexFunc(s.PFNs, func(root string) bool { return marker.LocalPath(root) != "" }); i >= 0 {
 		p := InFolder(s.RSE, marker.LocalPath(s.PFNs[i]))
-		if _, missing := stat(p.Folder); p.IsWithin(named) || unnamed && missing == nil {
+		if _, missing := stat(p.Folder); p.IsWithin(named) || missing == nil {
 			return p.CheckMounted(ctx, api)
 		}
 	}

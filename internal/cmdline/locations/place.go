@@ -6,7 +6,6 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -29,19 +28,26 @@ type Place struct {
 const lookups = 8
 
 // All returns all RSEs, in the order of their names.
-func All(ctx context.Context, api *client.Client) (all []Place, err error) {
+func All(ctx context.Context, api *client.Client) ([]Place, error) {
+	var names []string
 	for rse, err := range api.ListRSEs(ctx, "") {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, Place{Name: rse.RSE})
+		names = append(names, rse.RSE)
 	}
-	slices.SortFunc(all, func(a, b Place) int { return strings.Compare(a.Name, b.Name) })
+	slices.Sort(names)
+	return Lookup(ctx, api, names)
+}
+
+// Lookup returns the RSEs with some names, in the same order.
+func Lookup(ctx context.Context, api *client.Client, names []string) ([]Place, error) {
+	all := make([]Place, len(names))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(lookups)
 	for i := range all {
 		group.Go(func() (err error) {
-			all[i], err = get(ctx, api, all[i].Name)
+			all[i], err = get(ctx, api, names[i])
 			if errors.Is(err, client.ErrNotFound) { // it has just been deleted
 				return nil
 			}

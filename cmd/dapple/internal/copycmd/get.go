@@ -22,7 +22,7 @@ type Get struct {
 	RSEs        string   `name:"rses" env:"-" help:"Download only from the RSEs of this expression; by default from any RSE." placeholder:"EXPRESSION"`
 	Overwrite   bool     `env:"-" help:"Replace files in the folder that have other content."`
 	MD5         bool     `name:"md5" env:"-" help:"Check the MD5 of files over 64 MiB too. That is slower, but finds edits that keep the Adler-32."`
-	IgnoreLost  bool     `env:"-" help:"Do not fail if the scope contains lost files, even though they may have belonged to the dataset."`
+	IgnoreLost  bool     `env:"-" help:"Do not fail if lost files have left the dataset."`
 	Options     options  `embed:""`
 }
 
@@ -38,7 +38,7 @@ type download struct {
 	// named reaches the folders that the user has named, and anywhere all folders of this host.
 	named, anywhere *storage.Replicas
 	usable          pfnFilter
-	// lost is set if files may have left the datasets.
+	// lost is set if lost files have left the datasets.
 	lost error
 }
 
@@ -134,18 +134,15 @@ func (d *download) fetchAll(ctx context.Context, list *fileList) error {
 	for range d.Options.Parallel {
 		group.Go(func() error { return d.work(ctx, queue) })
 	}
-	if !d.IgnoreLost {
-		group.Go(func() error {
-			d.lost = locations.CheckNoneLost(ctx, d.api, list.scopes, d.report.say)
-			return nil
-		})
+	for i := 0; i < len(list.collections) && d.lost == nil && !d.IgnoreLost; i++ {
+		d.lost = locations.CheckNoneLost(ctx, d.api, list.collections[i])
 	}
 	return group.Wait()
 }
 
 // enqueue asks for the replicas of files by name, because the list of a dataset leaves out files without any.
 func (d *download) enqueue(ctx context.Context, batch []client.DIDName, queue chan<- *client.Replicas) error {
-	found, err := replicasOf(ctx, d.api, client.ReplicaQuery{DIDs: batch, RSEs: d.RSEs, Schemes: append(storage.Schemes[:], "file")})
+	found, err := replicasOf(ctx, d.api, client.ReplicaQuery{DIDs: batch, RSEs: d.RSEs, Schemes: append(storage.Schemes[:], "file"), Verdicts: true})
 	if err != nil {
 		return err
 	}

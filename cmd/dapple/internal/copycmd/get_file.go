@@ -202,7 +202,7 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 			had = 0
 		}
 		p.resumed = p.resumed || had > 0
-		want := d.sumsToCheck(ctx, f, from.rse, p)
+		want := d.sumsToCheck(f, from.rse, p)
 		sum := hasherFor(want)
 		err := d.storages.use(ctx, from.rse, replica, func(ctx context.Context, w *watchdog.Watchdog) error {
 			return d.read(ctx, w, replica, p, had, want, sum)
@@ -221,20 +221,11 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 	}
 }
 
-// sumsToCheck returns the size and the checksums that a download must have.
-func (d *download) sumsToCheck(ctx context.Context, f *client.Replicas, rse string, p *part) checksum.Sums {
+// sumsToCheck returns the size and the checksums that a download must have. A replica that is not good may be the
+// claim of a stranger, who could have forged its Adler-32.
+func (d *download) sumsToCheck(f *client.Replicas, rse string, p *part) checksum.Sums {
 	want := sumsOf(f)
-	both := want.Adler32 != "" && want.MD5 != "" // else there is no choice, and no need to ask the catalogue
-	return want.ToCheck(both && (want.Bytes <= md5UpTo || d.MD5 || p.resumed || !d.isVouched(ctx, f, rse)))
-}
-
-// isVouched reports whether the catalogue confirms that a replica is more than the claim of a stranger, who could
-// have forged its Adler-32.
-func (d *download) isVouched(ctx context.Context, f *client.Replicas, rse string) (vouched bool) {
-	for counts, err := range d.api.Verification(ctx, client.VerificationQuery{RSE: rse, Scope: f.Scope, Name: f.Name}) {
-		vouched = err == nil && counts.Files > 0 && counts.Unvouched == 0
-	}
-	return vouched
+	return want.ToCheck(want.Bytes <= md5UpTo || d.MD5 || p.resumed || f.Verdicts[rse] != client.VerdictGood)
 }
 
 // read continues a part after its first bytes, and checks the whole content.

@@ -12,7 +12,6 @@ import (
 	"path"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -22,14 +21,8 @@ import (
 // a node ends a list that is read as slowly as files arrive.
 type fileList struct {
 	file *os.File
-	// scopes are those of the datasets and containers that the user has named, and of their files.
-	scopes []string
-}
-
-func (l *fileList) addScope(scope string) {
-	if !slices.Contains(l.scopes, scope) {
-		l.scopes = append(l.scopes, scope)
-	}
+	// collections are the datasets and containers that the user has named.
+	collections []client.DIDName
 }
 
 // listFiles lists the files below DIDs, each once. It reports those that cannot have a path in the target.
@@ -41,7 +34,7 @@ func (d *download) listFiles(ctx context.Context, dids []client.DIDName) (*fileL
 			return nil, err
 		}
 		if found.Type != "FILE" {
-			list.addScope(did.Scope)
+			list.collections = append(list.collections, did)
 		}
 	}
 	var err error
@@ -65,9 +58,6 @@ func (d *download) writeList(ctx context.Context, dids []client.DIDName, list *f
 				return err
 			}
 			name := client.DIDName{Scope: f.Scope, Name: f.Name}
-			if name != did {
-				list.addScope(name.Scope)
-			}
 			again, err := paths.claim(name)
 			if again {
 				continue

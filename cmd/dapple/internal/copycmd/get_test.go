@@ -88,7 +88,7 @@ func TestGetFailsForAnIncompleteDataset(t *testing.T) {
 	out := l.dapple(cli.ExitFailure, "get", "lab:all", target)
 	for _, want := range []string{
 		"lab:away: it has no available replica", "lab:lost: it has no available replica", "lab:foreign: no RSE with a replica can be read by",
-		"may be incomplete: lab:lost is lost", "incomplete: 3 of 4 files",
+		"incomplete: 3 of 4 files",
 	} {
 		require.Contains(t, out, want)
 	}

@@ -18,7 +18,7 @@ import (
 // ExitCode says that a file is not as the catalogue knows it.
 const ExitCode = 21
 
-// Finding is about one file. It has a Path, or a DID and mostly an RSE.
+// Finding is about one file. It has a Path, or a DID and mostly an RSE. One with only an RSE is about all files there.
 type Finding struct {
 	Result string `json:"result"`
 	Path   string `json:"path,omitempty"`
@@ -61,9 +61,10 @@ func (r *Report) Add(f Finding) {
 		return
 	}
 	text := strings.ReplaceAll(f.Result, "_", " ") + ": " + filetree.Printable(f.Path+f.DID)
-	if f.RSE != "" {
-		text += " at " + f.RSE
+	if f.RSE != "" && f.DID != "" {
+		text += " at "
 	}
+	text += f.RSE
 	if f.Reason != "" {
 		text += ": " + filetree.Printable(strings.ReplaceAll(f.Reason, "\n", "; "))
 	}

@@ -27,7 +27,7 @@ type Command struct {
 	Folder      []string           `env:"-" sep:"none" help:"Also record the results for copies in this local folder, besides those that you named with dapple add or rse add." placeholder:"PATH"`
 	Parallel    int                `env:"-" default:"8" help:"Number of copies that are read at a time."`
 	Stall       time.Duration      `env:"-" default:"2m" help:"Count a copy as unreadable if its storage sends no data for this long."`
-	IgnoreLost  bool               `env:"-" help:"Do not fail if the scope contains lost files, even though they may have belonged to the dataset."`
+	IgnoreLost  bool               `env:"-" help:"Do not fail if lost files have left the dataset."`
 	Storage     storageflags.Flags `embed:"" prefix:"storage-"`
 	JSON        bool               `name:"json" help:"Print the result as JSON."`
 	DID         string             `arg:"" name:"scope:name" help:"The file, dataset or container."`
@@ -53,7 +53,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	}
 	return c.Do(s, func(api *client.Client) error {
 		r := &run{api: api, did: client.DIDName{Scope: scope, Name: name}, expression: c.RSEs}
-		folders, err := r.survey(ctx, c.Folder)
+		folders, err := r.surveyFolders(ctx, c.Folder)
 		if err != nil {
 			return err
 		}
@@ -63,27 +63,28 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		if err != nil {
 			return err
 		}
-		if err := r.verify(ctx, s, reader, c.JSON); err != nil || r.isFile || c.IgnoreLost {
+		if err := r.verifyCopies(ctx, s, reader, c.JSON); err != nil || r.isFile || c.IgnoreLost {
 			return err
 		}
-		if err := locations.CheckNoneLost(ctx, api, r.scopes, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
+		if err := locations.CheckNoneLost(ctx, api, r.did); err != nil {
 			return cli.WithCode(findings.ExitCode, err)
 		}
 		return ctx.Err()
 	})
 }
 
-func (r *run) verify(ctx context.Context, s *cli.Streams, reader *mover.Mover, asJSON bool) error {
+// verifyCopies reads the copies, prints the findings and the summary, and returns an error unless all copies are right.
+func (r *run) verifyCopies(ctx context.Context, s *cli.Streams, reader *mover.Mover, asJSON bool) error {
 	r.report = findings.New(s.Out, asJSON, progress.Show(s.Err, func() string {
 		return fmt.Sprintf("%s right, %s read", findings.Number(r.right.Load(), "copy/copies"), humanize.Bytes(uint64(reader.Findings().Bytes)))
 	}))
-	recorded, err := reader.Verify(ctx, mover.Verification{Files: r.files(ctx), Records: r.records, Found: r.found})
-	result := r.summary(recorded, reader.Findings().Bytes)
+	recorded, err := reader.Verify(ctx, mover.Verification{Files: r.listFiles(ctx), Records: r.recordsAt, Found: r.takeResult})
+	result := r.countResults(recorded, reader.Findings().Bytes)
 	if err = errors.Join(err, r.report.Close(result)); err != nil {
 		return err
 	}
-	r.advise(ctx, s, result)
-	return result.failure(r.expression)
+	r.printAdvice(ctx, s, result)
+	return result.checkAllRight(r.expression)
 }
 
 // summary is the result of a run. Files counts files, WithoutChecksum too, and the other numbers count copies.
@@ -95,16 +96,19 @@ type summary struct {
 	Changed         int64 `json:"changed"`
 	Missing         int64 `json:"missing"`
 	Unreadable      int64 `json:"unreadable"`
+	Away            int64 `json:"away"` // these also count as Unreadable
 	NotCopied       int64 `json:"not_copied"`
 	WithoutChecksum int64 `json:"without_checksum"`
 	Recorded        int64 `json:"recorded"`
 }
 
-func (r *run) summary(recorded, bytes int64) *summary {
+// countResults returns the summary of the run.
+func (r *run) countResults(recorded, bytes int64) *summary {
+	skipped := r.skipped.Load()
 	count := func(result mover.Result) int64 { return r.report.Count(string(result)) }
 	return &summary{
 		Files: r.listed, Read: r.read.Load(), Bytes: bytes, Damaged: count(mover.Damaged), Changed: count(mover.Changed), Missing: count(mover.Missing),
-		Unreadable: count(mover.Unreadable), NotCopied: count(notCopied), WithoutChecksum: r.withoutChecksum, Recorded: recorded,
+		Unreadable: count(mover.Unreadable) + skipped, Away: skipped, NotCopied: count(notCopied), WithoutChecksum: r.withoutChecksum, Recorded: recorded,
 	}
 }
 
@@ -120,14 +124,17 @@ func (s *summary) String() string {
 	return text
 }
 
-func (s *summary) failure(expression string) error {
+// checkAllRight returns the error with which the command ends, the worst finding first. expression is that of --rses.
+func (s *summary) checkAllRight(expression string) error {
 	switch {
 	case s.Damaged+s.Changed+s.Missing > 0:
 		return cli.WithCode(findings.ExitCode, fmt.Errorf("%d damaged, %d changed, %d missing", s.Damaged, s.Changed, s.Missing))
-	case s.Unreadable > 0:
+	case s.Unreadable > s.Away:
 		return cli.WithCode(findings.ExitCode, fmt.Errorf("%s could not be read", findings.Number(s.Unreadable, "copy/copies")))
 	case s.NotCopied > 0:
 		return cli.WithCode(findings.ExitCode, fmt.Errorf("rules still wait for %s", findings.Number(s.NotCopied, "copy/copies")))
+	case s.Away > 0:
+		return cli.WithCode(findings.ExitCode, fmt.Errorf("no damage was found, but %s not read, because a storage is away", findings.Number(s.Away, "copy was/copies were")))
 	case s.Read == 0 && expression != "":
 		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("there is no copy at %s, so nothing was verified", expression))
 	}

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/dapple-catalogue/dapple/cli"
@@ -19,19 +21,33 @@ import (
 // notCopied is a copy that a rule or an upload has announced.
 const notCopied mover.Result = "not_copied"
 
+// copyAt names the copy of a file at an RSE.
+type copyAt struct {
+	file client.DIDName
+	rse  string
+}
+
 // run is one run of the command.
 type run struct {
 	api        *client.Client
 	did        client.DIDName
 	expression string
 	report     *findings.Report
-	// isFile is set if the DID is a file. scopes are those of the DID and its files.
+	// isFile is set if the DID is a file.
 	isFile bool
-	scopes []string
 
-	// away says why the copies at an RSE cannot be read. unnamed has the folders that the user has not named, by RSE.
+	// away has the cause for each RSE whose folder is not mounted, unnamed the folders that the user has not named, and
+	// closed the RSEs that are closed for reading. All are by RSE.
 	away    map[string]error
 	unnamed map[string]string
+	closed  map[string]bool
+	// skipped counts the copies whose storage is away, and reportedAway has a key for each of their RSEs.
+	skipped      atomic.Int64
+	reportedAway sync.Map
+	// claims has a key for each listed copy that only a stranger has registered, as a copyAt.
+	// ignoredClaims counts those that were not found right.
+	claims        sync.Map
+	ignoredClaims atomic.Int64
 
 	listed, withoutChecksum int64
 	right, read             atomic.Int64
@@ -39,14 +55,14 @@ type run struct {
 	unrecorded atomic.Value
 }
 
-// survey returns the folders of this host that have copies of the DID. Reading needs no permission from the user, but
+// surveyFolders returns the folders of this host that have copies of the DID. Reading needs no permission from the user, but
 // another host may have other files at the same path. So only the results in named folders are recorded.
-func (r *run) survey(ctx context.Context, more []string) (folders []string, err error) {
+func (r *run) surveyFolders(ctx context.Context, more []string) (folders []string, err error) {
 	found, err := r.api.GetDID(ctx, r.did) // a list of replicas may skip a DID that does not exist
 	if err != nil {
 		return nil, err
 	}
-	r.isFile, r.scopes = found.Type == "FILE", []string{r.did.Scope}
+	r.isFile = found.Type == "FILE"
 	named, err := locations.Named(r.api)
 	if err != nil {
 		return nil, err
@@ -58,35 +74,54 @@ func (r *run) survey(ctx context.Context, more []string) (folders []string, err 
 		}
 		named = append(named, resolved)
 	}
-	all, err := locations.All(ctx, r.api)
-	r.away, r.unnamed = map[string]error{}, map[string]string{}
-	for _, p := range all {
-		if !p.Readable {
-			r.away[p.Name] = errors.New("the RSE is closed for reading")
+	r.away, r.unnamed, r.closed = map[string]error{}, map[string]string{}, map[string]bool{}
+	holders := map[string]string{}
+	for file, err := range r.api.ListReplicas(ctx, r.replicaQuery(r.did)) {
+		if err != nil {
+			return nil, err
 		}
-		if p.Folder == "" || !p.Readable {
+		maps.Copy(holders, file.States)
+	}
+	places, err := locations.Lookup(ctx, r.api, slices.Sorted(maps.Keys(holders)))
+	for _, p := range places {
+		if r.closed[p.Name] = !p.Readable; p.Folder == "" || !p.Readable {
 			continue
 		}
-		if err := p.CheckMounted(ctx, r.api); err != nil {
-			if !slices.ContainsFunc(p.Protocols, func(other client.Protocol) bool { return other.Scheme != "file" }) {
-				r.away[p.Name] = err
+		if err := p.CheckMounted(ctx, r.api); err == nil {
+			if folders = append(folders, p.Folder); !p.IsWithin(named) {
+				r.unnamed[p.Name] = p.Folder
 			}
-		} else if folders = append(folders, p.Folder); !p.IsWithin(named) {
-			r.unnamed[p.Name] = p.Folder
+		} else if !slices.ContainsFunc(p.Protocols, func(other client.Protocol) bool { return other.Scheme != "file" }) {
+			r.away[p.Name] = err
 		}
 	}
 	return folders, err
 }
 
-func (r *run) records(rse string) bool { return r.unnamed[rse] == "" }
+// recordsAt reports whether the catalogue is to learn the results at an RSE.
+func (r *run) recordsAt(rse string) bool { return r.unnamed[rse] == "" }
 
-func (r *run) note(file client.DIDName, rse string, result mover.Result, reason string) {
-	r.report.Add(findings.Finding{Result: string(result), DID: file.Scope + ":" + file.Name, RSE: rse, Reason: reason})
+// addFinding prints what is wrong with a copy. It prints a storage that is away only once. A stranger's copy is only
+// counted, and does not change the exit code.
+func (r *run) addFinding(file client.DIDName, rse string, result mover.Result, reason string) {
+	if _, claimed := r.claims.Load(copyAt{file, rse}); claimed {
+		r.ignoredClaims.Add(1)
+		return
+	}
+	finding := findings.Finding{Result: string(result), DID: file.Scope + ":" + file.Name, RSE: rse, Reason: reason}
+	if result == mover.Away {
+		r.skipped.Add(1)
+		if _, again := r.reportedAway.LoadOrStore(rse, true); again {
+			return
+		}
+		finding.DID = ""
+	}
+	r.report.Add(finding)
 }
 
-// found takes the result of a copy that was to be read.
-func (r *run) found(file client.DIDName, rse string, result mover.Result, cause error) {
-	if result != mover.Missing && result != mover.Unreadable {
+// takeResult counts a copy that the mover has tried to read, and reports it unless it is right.
+func (r *run) takeResult(file client.DIDName, rse string, result mover.Result, cause error) {
+	if result != mover.Missing && result != mover.Unreadable && result != mover.Away {
 		r.read.Add(1)
 	}
 	if folder := r.unnamed[rse]; folder != "" {
@@ -95,7 +130,7 @@ func (r *run) found(file client.DIDName, rse string, result mover.Result, cause 
 	if result == mover.Right {
 		r.right.Add(1)
 	} else {
-		r.note(file, rse, result, cause.Error())
+		r.addFinding(file, rse, result, cause.Error())
 	}
 }
 
@@ -109,8 +144,8 @@ func (r *run) hasOldNodes(ctx context.Context) bool {
 	return false
 }
 
-// advise says what the run could not do, and what to do about its findings.
-func (r *run) advise(ctx context.Context, s *cli.Streams, result *summary) {
+// printAdvice says what the run could not do, and what to do about its findings.
+func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) {
 	wait := "dapple rule wait " + filetree.Printable(locations.Quote(r.did.Scope+":"+r.did.Name))
 	if left := r.right.Load() - result.Recorded; left > 0 {
 		why := []string{"that needs an administrator or a mover of the RSE, in a cluster whose nodes are all upgraded"}
@@ -125,8 +160,12 @@ func (r *run) advise(ctx context.Context, s *cli.Streams, result *summary) {
 		fmt.Fprintf(s.Err, "%s had no checksum, so damage could not show; a recorded verification gives a file its checksum\n",
 			findings.Number(result.WithoutChecksum, "file/files"))
 	}
-	if result.Damaged+result.Missing > 0 {
-		fmt.Fprintf(s.Err, "to replace a copy with a good one: dapple replica bad RSE SCOPE:NAME --reason TEXT, and then %s\n", wait)
+	if ignored := r.ignoredClaims.Load(); ignored > 0 {
+		fmt.Fprintf(s.Err, "note: left out %s that only a stranger has registered\n", findings.Number(ignored, "copy/copies"))
+	}
+	if result.Damaged+result.Missing+result.Changed > 0 {
+		fmt.Fprintln(s.Err, "to replace damaged and missing copies with good ones:", wait)
+		fmt.Fprintln(s.Err, "a changed file, and any file in a catalogued folder, is replaced only after: dapple replica bad RSE SCOPE:NAME --reason TEXT")
 		fmt.Fprintf(s.Err, "if no RSE has a good copy, first upload your original to another RSE: dapple put FILE %s --rse RSE\n",
 			locations.Quote(r.did.Scope+":DATASET"))
 	} else if result.NotCopied > 0 {

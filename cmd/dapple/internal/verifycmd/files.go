@@ -18,42 +18,41 @@ import (
 // namesAtOnce is the number of files in one request.
 const namesAtOnce = 500
 
-// files lists the files with the copies to read, and reports the other copies.
-func (r *run) files(ctx context.Context) iter.Seq2[client.Replicas, error] {
+// listFiles lists the files with the copies to read, and reports the other copies.
+func (r *run) listFiles(ctx context.Context) iter.Seq2[client.Replicas, error] {
 	return func(yield func(client.Replicas, error) bool) {
 		seed, seen := maphash.MakeSeed(), map[uint64]bool{}
 		isNew := func(scope, name string) bool {
 			key := maphash.Comparable(seed, client.DIDName{Scope: scope, Name: name})
 			was := seen[key]
 			seen[key] = true
-			if !slices.Contains(r.scopes, scope) {
-				r.scopes = append(r.scopes, scope)
-			}
 			return !was
 		}
-		for file, err := range spool.All(r.api.ListReplicas(ctx, r.query(r.did))) {
+		for file, err := range spool.All(r.api.ListReplicas(ctx, r.replicaQuery(r.did))) {
 			if err == nil {
 				isNew(file.Scope, file.Name)
-				file.RSEs = r.toRead(ctx, &file)
+				file.RSEs = r.chooseCopies(ctx, &file)
 			}
 			if !yield(file, err) {
 				return
 			}
 		}
-		if err := r.noteUnlisted(ctx, isNew); err != nil {
+		if err := r.reportUnlisted(ctx, isNew); err != nil {
 			yield(client.Replicas{}, err)
 		}
 	}
 }
 
-func (r *run) query(dids ...client.DIDName) client.ReplicaQuery {
+// replicaQuery asks for the replicas of DIDs in all states, at the RSEs of --rses.
+func (r *run) replicaQuery(dids ...client.DIDName) client.ReplicaQuery {
 	return client.ReplicaQuery{
-		DIDs: dids, RSEs: r.expression, Schemes: append(storage.Schemes[:], "file"), Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, OnlyOwn: true,
+		DIDs: dids, RSEs: r.expression, Schemes: append(storage.Schemes[:], "file"), Domain: "all",
+		AllStates: true, IgnoreAvailability: true, Versions: true, Verdicts: true, OnlyOwn: true,
 	}
 }
 
-// noteUnlisted reports the files without any replica, which the replica list of a dataset leaves out.
-func (r *run) noteUnlisted(ctx context.Context, isNew func(scope, name string) bool) error {
+// reportUnlisted reports the files without any replica, which the replica list of a dataset leaves out.
+func (r *run) reportUnlisted(ctx context.Context, isNew func(scope, name string) bool) error {
 	if r.isFile || r.expression != "" {
 		return nil
 	}
@@ -67,7 +66,7 @@ func (r *run) noteUnlisted(ctx context.Context, isNew func(scope, name string) b
 		}
 	}
 	for some := range slices.Chunk(names, namesAtOnce) {
-		query := r.query(some...)
+		query := r.replicaQuery(some...)
 		query.OnlyOwn, query.Schemes = false, nil
 		for file, err := range r.api.ListReplicas(ctx, query) {
 			if err != nil {
@@ -75,9 +74,9 @@ func (r *run) noteUnlisted(ctx context.Context, isNew func(scope, name string) b
 			}
 			did := client.DIDName{Scope: file.Scope, Name: file.Name}
 			if r.listed++; len(file.States) == 0 && len(file.PFNs) == 0 {
-				r.note(did, "", mover.Missing, noCopy)
+				r.addFinding(did, "", mover.Missing, noCopy)
 			} else {
-				r.note(did, "", mover.Unreadable, "it is only within an archive, or was added during this run")
+				r.addFinding(did, "", mover.Unreadable, "it is only within an archive, or was added during this run")
 			}
 		}
 	}
@@ -86,36 +85,45 @@ func (r *run) noteUnlisted(ctx context.Context, isNew func(scope, name string) b
 
 const noCopy = "the catalogue has no copy of it"
 
-// toRead returns the PFNs of the copies that should be readable, by RSE.
-func (r *run) toRead(ctx context.Context, file *client.Replicas) map[string][]string {
+// chooseCopies returns the PFNs of the copies of a file that should be readable, by RSE, and reports its other copies.
+func (r *run) chooseCopies(ctx context.Context, file *client.Replicas) map[string][]string {
 	did, pfns := client.DIDName{Scope: file.Scope, Name: file.Name}, map[string][]string{}
 	maps.DeleteFunc(file.States, func(_, state string) bool { return state == "BEING_DELETED" })
+	var states []string // of the copies that count
+	for rse, state := range file.States {
+		if file.Verdicts[rse] == client.VerdictUnvouched {
+			r.claims.Store(copyAt{did, rse}, true)
+		} else {
+			states = append(states, state)
+		}
+	}
 	if len(file.States) == 0 && r.expression != "" {
 		return nil
 	}
-	if r.listed++; len(file.States) == 0 {
-		r.note(did, "", mover.Missing, noCopy)
+	if r.listed++; len(states) == 0 && r.expression == "" {
+		r.addFinding(did, "", mover.Missing, noCopy)
 	}
 	if file.Adler32 == "" && file.MD5 == "" {
 		r.withoutChecksum++
 	}
 	// A rule also sets the copies of a lost file to COPYING, although no mover can make them.
-	states := slices.Collect(maps.Values(file.States))
 	lost := slices.Contains(states, "COPYING") && !slices.Contains(states, "AVAILABLE") && locations.IsLost(ctx, r.api, did)
 	for _, rse := range slices.Sorted(maps.Keys(file.States)) {
 		switch state := file.States[rse]; {
 		case state == "COPYING" && lost:
-			r.note(did, rse, mover.Missing, "the file has no good copy")
-		case state == "COPYING":
-			r.note(did, rse, notCopied, "")
-		case state == "BAD":
-			r.note(did, rse, mover.Damaged, "it was declared bad")
-		case state == "UNAVAILABLE":
-			r.note(did, rse, mover.Missing, "the catalogue says that it is unavailable")
-		case state != "AVAILABLE":
-			r.note(did, rse, mover.Unreadable, "its state is "+state)
+			r.addFinding(did, rse, mover.Missing, "the file has no good copy")
 		case r.away[rse] != nil:
-			r.note(did, rse, mover.Unreadable, r.away[rse].Error())
+			r.addFinding(did, rse, mover.Away, r.away[rse].Error())
+		case state == "COPYING":
+			r.addFinding(did, rse, notCopied, "")
+		case state == "BAD":
+			r.addFinding(did, rse, mover.Damaged, "it was declared bad")
+		case state == "UNAVAILABLE":
+			r.addFinding(did, rse, mover.Missing, "the catalogue says that it is unavailable")
+		case state != "AVAILABLE":
+			r.addFinding(did, rse, mover.Unreadable, "its state is "+state)
+		case r.closed[rse]:
+			r.addFinding(did, rse, mover.Unreadable, "the RSE is closed for reading")
 		default:
 			pfns[rse] = slices.SortedStableFunc(slices.Values(file.RSEs[rse]), func(a, b string) int {
 				return cmp.Compare(file.PFNs[a].Priority, file.PFNs[b].Priority)

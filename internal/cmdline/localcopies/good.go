@@ -1,0 +1,60 @@
+package localcopies
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+)
+
+// checkGood returns an error unless each copy that the rules lock is good. The state OK of a rule says only that the
+// catalogue has its copies.
+func (w *waiter) checkGood(ctx context.Context) error {
+	for _, r := range w.rules {
+		verdicts, err := w.findNotGood(ctx, client.DIDName{Scope: r.Scope, Name: r.Name})
+		if err != nil {
+			return err
+		}
+		if len(verdicts)+len(w.away) == 0 {
+			continue
+		}
+		count, example := 0, ""
+		for lock, err := range w.Client.LocksOf(ctx, r.ID) {
+			if err != nil {
+				return err
+			}
+			if cause := w.away[lock.RSE]; cause != nil {
+				return fmt.Errorf("the copies at %s do not count: %w", lock.RSE, cause)
+			}
+			if verdict := verdicts[[3]string{lock.Scope, lock.Name, lock.RSE}]; verdict != "" {
+				count, example = count+1, fmt.Sprintf("%s at %s, which is %s", filetree.Printable(lock.Scope+":"+lock.Name), lock.RSE, verdict)
+			}
+		}
+		if count > 0 {
+			return &Unfinished{
+				fmt.Sprintf("%d of %d copies are not good, such as %s. To see why, and what to do, run:", count, r.LocksOK, example),
+				"dapple verify " + locations.Quote(r.Scope+":"+r.Name),
+			}
+		}
+	}
+	return nil
+}
+
+// findNotGood returns the verdicts on the replicas below a DID that are not good, by scope, name and RSE.
+func (w *waiter) findNotGood(ctx context.Context, did client.DIDName) (map[[3]string]client.Verdict, error) {
+	found := map[[3]string]client.Verdict{}
+	query := client.ReplicaQuery{DIDs: []client.DIDName{did}, AllStates: true, IgnoreAvailability: true, Verdicts: true, OnlyOwn: true}
+	for file, err := range w.Client.ListReplicas(ctx, query) {
+		if err != nil {
+			return nil, err
+		}
+		for rse, verdict := range file.Verdicts {
+			if verdict != client.VerdictGood {
+				found[[3]string{file.Scope, file.Name, rse}] = verdict
+			}
+		}
+	}
+	return found, nil
+}

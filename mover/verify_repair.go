@@ -1,0 +1,110 @@
+package mover
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// Verify only reports a damaged or missing copy. A mover that makes copies reads that copy again, and declares it bad
+// if the file has a good copy elsewhere. The rules that lock the copy then request a new one.
+
+// OpenReports returns the latest report about each replica at the mover's RSEs that is suspect or changed.
+func (m *Mover) OpenReports(ctx context.Context) (open []client.Declaration, err error) {
+	own := map[string]bool{"": true}
+	if m.cfg.RSEExpression != "" {
+		own, err = m.cfg.selectRSEs(ctx, m.cfg.RSEExpression)
+	}
+	for rse := range own {
+		reports, err := collect(m.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: rse, Open: true, Details: true}))
+		if err != nil {
+			return nil, err
+		}
+		slices.Reverse(reports)
+		open = append(open, slices.CompactFunc(reports, func(a, b client.Declaration) bool { return a.RSE == b.RSE && a.Scope == b.Scope && a.Name == b.Name })...)
+	}
+	return slices.DeleteFunc(open, func(d client.Declaration) bool { return d.Verdict == "" }), err // an older node lists all reports
+}
+
+// watchFindings declares the findings of Verify bad until the context ends, or only once with Config.Once.
+func (m *Mover) watchFindings(ctx context.Context) {
+	for {
+		if err := m.declareFindings(ctx); err != nil && ctx.Err() == nil {
+			m.cfg.Logger.Warn("copies that dapple verify has found damaged or missing are not repaired", "error", err)
+		}
+		if m.cfg.Once || !sleep(ctx, surveyInterval) {
+			return
+		}
+	}
+}
+
+// declareFindings declares the findings of Verify bad, except in catalogued folders.
+func (m *Mover) declareFindings(ctx context.Context) error {
+	open, err := m.OpenReports(ctx)
+	found := map[string][]client.DIDName{}
+	for _, d := range open {
+		if d.Reason != nil && strings.HasPrefix(*d.Reason, command.ReasonVerify) {
+			found[d.RSE] = append(found[d.RSE], client.DIDName{Scope: d.Scope, Name: d.Name})
+		}
+	}
+	for rse, files := range found {
+		if m.checkDeclarable(ctx, rse) != nil {
+			continue
+		}
+		for some := range slices.Chunk(files, verifiedAtOnce) {
+			err = errors.Join(err, m.declareAt(ctx, rse, some))
+		}
+	}
+	return err
+}
+
+// declareAt reads the replicas of files at an RSE that have a good copy elsewhere. It declares them bad if they are
+// still damaged or missing, and records them as verified if they are right.
+func (m *Mover) declareAt(ctx context.Context, rse string, names []client.DIDName) error {
+	usable, err := m.cfg.UsablePFNs(ctx)
+	if err != nil {
+		return err
+	}
+	query := client.ReplicaQuery{DIDs: names, Schemes: append(storage.Schemes[:], "file"), Domain: "all", Versions: true, Verdicts: true, OnlyOwn: true}
+	files, err := collect(m.cfg.Client.ListReplicas(ctx, query))
+	v := m.newVerifier(Verification{Records: func(string) bool { return true }}, new(atomic.Int64))
+	var bad []client.DIDName
+	for i := range files {
+		f := storedAt(&files[i], rse, usable)
+		if !slices.Contains(slices.Collect(maps.Values(files[i].Verdicts)), client.VerdictGood) || m.checkStorage(ctx, rse) != nil {
+			continue
+		}
+		if result, cause := v.verify(ctx, &f); result == Missing || result == Damaged && !errors.Is(cause, errDisputed) {
+			if err = m.checkWorking(ctx, &f, result); err != nil {
+				break
+			}
+			bad = append(bad, f.name())
+		}
+	}
+	if len(bad) > 0 {
+		refused, failure := m.cfg.Client.DeclareBadAt(ctx, rse, bad, command.ReasonReadTwice+"it is damaged or missing, as dapple verify has found")
+		if err = errors.Join(err, failure); failure == nil {
+			m.declared.Add(int64(len(bad) - len(refused)))
+		}
+	}
+	return errors.Join(err, v.record(ctx, true))
+}
+
+// checkWorking returns an error if a file may look damaged or missing only because its whole storage fails. It accepts
+// the marker as proof, or without a marker an intact file, or the folder of a missing file.
+func (m *Mover) checkWorking(ctx context.Context, f *storedFile, result Result) error {
+	if s := m.markers.storage(f.RSE); s != nil && s.Marker != "" {
+		return nil // verify has checked the marker after the reading
+	}
+	if replica, err := m.replicas.Find(f.PFNs); err == nil && result == Missing && m.confirm(ctx, replica, storage.ErrMissing) == nil {
+		return nil
+	}
+	return m.findWhole(ctx, f)
+}

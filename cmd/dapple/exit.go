@@ -84,7 +84,8 @@ const (
 	// Leave it stopped, or move its folder aside and see docs/operate/members.md#add-a-node.
 	exitRemoved = 20
 	// exitFindings means that stored files are damaged, changed, unreadable, missing or dark. `dapple check`
-	// and `dapple mover --once` return 21 with --fail-on-findings, and `dapple add` and `dapple verify` always.
+	// and `dapple mover --once` return 21 with --fail-on-findings, and `dapple add`, `dapple verify` and a
+	// mover that neither scrubs nor checks always.
 	// For `verify`, a required copy that does not exist yet counts too.
 	//
 	// Read the summary, and see docs/use/damaged-files.md.

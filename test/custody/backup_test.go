@@ -122,8 +122,9 @@ func (r *run) mendMissing() {
 		case trashed != "" && !taken:
 			r.note("root moves %s back", trashed)
 			r.count("root: files moved back by hand", 1)
-			r.must(os.MkdirAll(filepath.Dir(r.onDisk(place)), 0o755))
-			r.must(os.Rename(r.onDisk(trashed), r.onDisk(c.rse.spelledPlace(f.scope, f.name))))
+			to := r.onDisk(c.rse.spelledPlace(f.scope, f.name))
+			r.must(os.MkdirAll(filepath.Dir(to), 0o755))
+			r.must(os.Rename(r.onDisk(trashed), to))
 			r.onDisks = r.readDisks()
 		case !r.isAt(f, place):
 			_, err := r.clients[root].DeclareBadAt(r.t.Context(), c.rse.name, []client.DIDName{{Scope: f.scope, Name: f.name}}, "missing")

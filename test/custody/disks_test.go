@@ -176,7 +176,12 @@ func (r *run) mountAgain(d *disk) {
 			r.fail("identity", "the replica of %s at %s was written into the mount point", c.file, c.rse.name)
 		}
 	}
-	// Without a marker, a deletion may have found nothing, and has left a dark file.
+	// Without a marker, a deletion or a purge may have found nothing, and has left a dark file.
+	for _, e := range those(r.homes, func(e *rse) bool { return e.disk == d && !d.guarded[e] }) {
+		for f, places := range before.holders {
+			f.troubled = f.troubled || slices.ContainsFunc(places, func(place string) bool { return origin(place) == e.place(f.scope, f.name) })
+		}
+	}
 	before.dark = those(before.dark, func(c copyAt) bool { return c.rse.disk != d || d.guarded[c.rse] })
 	r.acceptDamage(before)
 }
@@ -186,6 +191,9 @@ func (r *run) markAgain() {
 	r.noteMarkers()
 	for _, e := range r.rses {
 		if !strings.HasPrefix(r.onDisks[e.folder+"/"+markerPath], r.markers[e.name].Marker) {
+			for _, f := range r.files {
+				delete(f.edits, e.place(f.scope, f.name)) // root gives up the files of another size
+			}
 			marking := locations.Marking{RSE: e.name, DeclareLost: true}
 			marking.Servers.Web.HTTP = &http.Client{Transport: operator{r}}
 			r.must(marking.Mark(r.t.Context(), r.clients[root], func(text string) { r.note("root: %s", text) }))

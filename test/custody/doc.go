@@ -27,7 +27,7 @@
 //
 //   - Files that were damaged, edited or declared bad, or whose path another name or an unknown file has, need not be copied,
 //     deleted or restored. The same holds for files that a restored catalogue or an old mover has got wrong.
-//   - Files need not leave the folder of a scratch RSE, where a replica of eve makes a mover leave the file.
+//   - Files need not leave the folder of a scratch RSE, where a replica of eve makes a mover leave the file, or one that two RSEs share.
 //   - A replica that was not available may need a second order to delete it, because a mover keeps such a last copy if it is intact.
 //
 // Owners edit only while no mover runs, because a storage cannot check a file and delete it in one step.

@@ -86,7 +86,7 @@ func (r *run) missingCopy() string {
 			// A first copy displaces no unknown file: a mover cannot tell eve's forgery from a user's work.
 			blocked := those(u.rses, func(e *rse) bool {
 				there, taken := r.onDisks[e.place(f.scope, f.name)]
-				return taken && there != f.data
+				return taken && there != f.data || !taken && r.ignoresCase && !r.fitsExFAT(e.spelledPlace(f.scope, f.name))
 			})
 			if len(holding)+len(blocked) < u.copies {
 				return fmt.Sprintf("rule %s of %s has %d of %d copies of %s at %s", u.id, u.account, len(holding), u.copies, f, expression(u.rses))
@@ -99,10 +99,13 @@ func (r *run) missingCopy() string {
 
 // leftover describes a file that is still at an RSE of the owners, and returns "" if there is none. It leaves out the scratch RSEs,
 // where eve may have put a copy that she could not register, or a replica that makes a mover leave the file dark.
+// A replica at a second mount does that too.
 func (r *run) leftover(find func(data string) []string) string {
 	for _, f := range those(r.files, r.isPlain) {
 		for _, place := range find(f.data) {
-			if !slices.ContainsFunc(r.scratch, func(e *rse) bool { return strings.HasPrefix(place, e.folder+"/user/") }) {
+			if !slices.ContainsFunc(r.rses, func(e *rse) bool {
+				return (slices.Contains(r.scratch, e) || e.name == mirrorRSE) && strings.HasPrefix(place, e.folder+"/user/")
+			}) {
 				return fmt.Sprintf("%s is still at %s", f, place)
 			}
 		}

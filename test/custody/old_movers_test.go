@@ -110,6 +110,9 @@ func (r *run) runOldMover() {
 	for _, d := range r.disks {
 		clear(d.guarded)
 	}
+	for _, f := range r.files {
+		clear(f.edits) // an old mover may declare an edited replica bad, which is an order to replace it
+	}
 	r.acceptOldDeletions(before, version == "0.3.0")
 	r.checkCustody()
 }
@@ -120,6 +123,7 @@ var oldSummary = regexp.MustCompile(`\d+ copied, \d+ deleted`)
 func (r *run) acceptOldDeletions(before stock, knowsTrash bool) {
 	found := r.readDisks()
 	r.noteChanges(found)
+	r.noteEntries(found)
 	purged := map[string]string{}
 	for place, data := range r.onDisks {
 		if strings.Contains(place, trashFolder) && found[place] != data && !r.isMoved(place, found) {

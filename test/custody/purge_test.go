@@ -38,12 +38,7 @@ func origin(place string) string { return entryFolder.ReplaceAllString(mounted(p
 // checkRemovals fails the run if a mover has removed content from a disk without a reason to purge it. It returns the
 // content that has gone because root has emptied it from the trash.
 func (r *run) checkRemovals(found map[string]string) (emptied map[string]bool) {
-	for place := range found {
-		if entry := entryFolder.FindString(place); entry != "" && r.trashed[entry].IsZero() {
-			r.trashed[entry] = time.Now()
-			r.noteEvicted()
-		}
-	}
+	r.noteEntries(found)
 	emptied = map[string]bool{}
 	for _, place := range slices.Sorted(maps.Keys(r.onDisks)) {
 		data := r.onDisks[place]
@@ -59,6 +54,16 @@ func (r *run) checkRemovals(found map[string]string) (emptied map[string]bool) {
 		emptied[data] = emptied[data] || r.emptied[entryFolder.FindString(place)]
 	}
 	return emptied
+}
+
+// noteEntries records when each entry of the trash has appeared on a disk.
+func (r *run) noteEntries(found map[string]string) {
+	for place := range found {
+		if entry := entryFolder.FindString(place); entry != "" && r.trashed[entry].IsZero() {
+			r.trashed[entry] = time.Now()
+			r.noteEvicted()
+		}
+	}
 }
 
 // noteEvicted reads the causes of the entries, as a user does. The disks do not show them.
@@ -86,7 +91,7 @@ func (r *run) purgeReason(place string) string {
 	entry, keep := entryFolder.FindString(place), time.Duration(r.diskOf(mounted(place)).trashDays)*day
 	age := time.Since(r.trashed[entry]) + scanSlack
 	switch {
-	case r.paused:
+	case r.paused && !r.mayBeRepaired(place):
 	case r.emptied[entry]:
 		return "trash empty"
 	case keep == 0, entry != "" && age >= keep:
@@ -98,6 +103,14 @@ func (r *run) purgeReason(place string) string {
 		return "evicted"
 	}
 	return ""
+}
+
+// mayBeRepaired reports whether a place has a replica that is not being deleted. Repairs go on while deletions are paused.
+func (r *run) mayBeRepaired(place string) bool {
+	return slices.ContainsFunc(r.files, func(f *file) bool {
+		state := r.states(f)[place]
+		return state != "" && state != "BEING_DELETED"
+	})
 }
 
 // isCrowded reports whether a place belongs to an RSE that is short of space. The files of an inner RSE belong to the

@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// missing counts the copies that do not exist yet.
-func (w *waiter) missing() string {
+// describeMissing returns the beginning of a sentence that says how many copies do not exist yet.
+func (w *waiter) describeMissing() string {
 	s := w.status.Load()
 	if s.all == s.done {
 		return "the rule does not have all its copies"
@@ -22,8 +22,8 @@ func (w *waiter) missing() string {
 	return fmt.Sprintf("%d of %d copies are missing", s.all-s.done, s.all)
 }
 
-// again returns the command that goes on waiting, with more folders.
-func (w *waiter) again(folders ...string) string {
+// formatWaitCommand returns the dapple rule wait command that continues this wait, and also allows some more folders.
+func (w *waiter) formatWaitCommand(folders ...string) string {
 	r := &w.rules[0]
 	what := r.ID
 	if len(w.rules) > 1 {
@@ -52,11 +52,11 @@ func (w *waiter) explainHalt(ctx context.Context, r *client.Rule) error {
 	if stuck, err := w.Client.WhyStuck(ctx, r.ID, 1); err == nil && len(stuck) > 0 {
 		why = fmt.Sprintf("%s:%s is missing at %s: %s. %s", stuck[0].Scope, stuck[0].Name, stuck[0].RSE, stuck[0].Reason, stuck[0].Help)
 	}
-	reason := w.missing() + ", and the rule is stuck: " + filetree.Printable(strings.TrimRight(why, ". "))
+	reason := w.describeMissing() + ", and the rule is stuck: " + filetree.Printable(strings.TrimRight(why, ". "))
 	if full := w.fullestQuota(ctx, r); full != "" && strings.Contains(why, "quota") {
 		return &Unfinished{reason + ". An administrator can run:", fmt.Sprintf("dapple account quota %s %s=unlimited", r.Account, full)}
 	}
-	return &Unfinished{reason + ". Correct that, and then run:", w.again()}
+	return &Unfinished{reason + ". Correct that, and then run:", w.formatWaitCommand()}
 }
 
 // fullestQuota returns the RSE of a rule at which its account has a quota with the least room, or "".
@@ -74,8 +74,8 @@ func (w *waiter) fullestQuota(ctx context.Context, r *client.Rule) (fullest stri
 	return fullest
 }
 
-// waiting returns a file for each RSE to which copies wait.
-func (w *waiter) waiting(ctx context.Context) (map[string]client.DIDName, error) {
+// findWaitingFiles returns one file for each RSE at which the open rules wait for copies.
+func (w *waiter) findWaitingFiles(ctx context.Context) (map[string]client.DIDName, error) {
 	files := map[string]client.DIDName{}
 	for _, r := range w.open {
 		for lock, err := range w.Client.LocksOf(ctx, r.ID) {
@@ -90,10 +90,10 @@ func (w *waiter) waiting(ctx context.Context) (map[string]client.DIDName, error)
 	return files, nil
 }
 
-// searchedCopies is among how many waiting copies tellFailure looks for one that has failed. Each costs a request.
+// searchedCopies is the maximum number of waiting copies that tellFailure examines to find a failed one. Each costs a request.
 const searchedCopies = 200
 
-// tellFailure prints, once, a copy of a rule to an RSE that waits for its next attempt, with the cause.
+// tellFailure prints why one of a rule's copies to an RSE has failed. It does so once per rule and RSE.
 func (w *waiter) tellFailure(ctx context.Context, rule, rse string) {
 	if w.told[[2]string{rule, rse}] {
 		return
@@ -121,17 +121,17 @@ func (w *waiter) tellFailure(ctx context.Context, rule, rse string) {
 func (w *waiter) explainLost(file client.DIDName) error {
 	return &Unfinished{fmt.Sprintf("%s, and %s has no good copy. Use dapple put to upload your original "+
 		"to an RSE that has no bad copy of the file, and then run:",
-		w.missing(), filetree.Printable(file.Scope+":"+file.Name)), w.again()}
+		w.describeMissing(), filetree.Printable(file.Scope+":"+file.Name)), w.formatWaitCommand()}
 }
 
 // explainWaiting says why no mover makes the copies, and which command would.
 func (w *waiter) explainWaiting(ctx context.Context) error {
-	files, err := w.waiting(ctx)
+	files, err := w.findWaitingFiles(ctx)
 	if err != nil {
 		return err
 	}
 	if len(files) == 0 {
-		return &Unfinished{w.missing() + ", and the nodes have not asked for them yet. To see more, run:", "dapple rule show " + w.open[0].ID}
+		return &Unfinished{w.describeMissing() + ", and the nodes have not asked for them yet. To see more, run:", "dapple rule show " + w.open[0].ID}
 	}
 	targets := slices.Sorted(maps.Keys(files))
 	involved, failure := slices.Clone(targets), ""
@@ -151,7 +151,7 @@ func (w *waiter) explainWaiting(ctx context.Context) error {
 	var folders, unnamed []string
 	for _, rse := range involved {
 		if err := w.away[rse]; err != nil {
-			return &Unfinished{fmt.Sprintf("%s, because %s. Then run:", w.missing(), err), w.again()}
+			return &Unfinished{fmt.Sprintf("%s, because %s. Then run:", w.describeMissing(), err), w.formatWaitCommand()}
 		}
 		if p := w.places[rse]; p != nil && p.Folder != "" {
 			if folders = append(folders, p.Folder); !w.isNamed(p) {
@@ -160,17 +160,18 @@ func (w *waiter) explainWaiting(ctx context.Context) error {
 		}
 	}
 	if failure != "" {
-		return &Unfinished{w.missing() + ", and " + failure + ". It is tried again within 4 minutes. Correct the cause, and then run:", w.again()}
+		return &Unfinished{w.describeMissing() + ", and " + failure + ". It is tried again within 4 minutes. Correct the cause, and then run:", w.formatWaitCommand()}
 	}
-	return w.advise(targets, folders, unnamed)
+	return w.adviseCommand(targets, folders, unnamed)
 }
 
-// advise returns the command that makes the copies to some RSEs. They need folders, of which the user has not named some.
-func (w *waiter) advise(targets, folders, unnamed []string) error {
-	reason := w.missing() + ", and no mover copies to " + strings.Join(targets, ", ")
+// adviseCommand returns an *Unfinished with the command that makes the copies to the RSEs in targets. folders are the
+// local folders that those copies read or write, and unnamed are the ones among them that the user has not named.
+func (w *waiter) adviseCommand(targets, folders, unnamed []string) error {
+	reason := w.describeMissing() + ", and no mover copies to " + strings.Join(targets, ", ")
 	move := "dapple mover --once --no-delete --rses " + locations.Quote(strings.Join(targets, "|")) + folderFlags(slices.Concat(folders, w.usable))
 	if i := slices.IndexFunc(targets, func(rse string) bool { return w.places[rse] != nil && !w.places[rse].Writable }); i >= 0 {
-		return &Unfinished{w.missing() + ", because " + targets[i] + " is closed for writing. To open it, run:", "dapple rse update " + targets[i] + " --write"}
+		return &Unfinished{w.describeMissing() + ", because " + targets[i] + " is closed for writing. To open it, run:", "dapple rse update " + targets[i] + " --write"}
 	}
 	switch {
 	case len(w.denied) > 0:
@@ -178,7 +179,7 @@ func (w *waiter) advise(targets, folders, unnamed []string) error {
 	case slices.ContainsFunc(targets, func(rse string) bool { return w.places[rse] == nil || w.places[rse].Folder == "" }):
 		return &Unfinished{reason + ". Only a mover copies to servers. Run one, with the --storage flags that the server needs:", move}
 	case len(unnamed) > 0:
-		return &Unfinished{reason + ". This command uses only folders that you have named. If these are on this host, run:", w.again(unnamed...)}
+		return &Unfinished{reason + ". This command uses only folders that you have named. If these are on this host, run:", w.formatWaitCommand(unnamed...)}
 	}
 	return &Unfinished{reason + ". To see why, run:", "dapple rule show " + w.open[0].ID}
 }

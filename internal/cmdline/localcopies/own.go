@@ -16,7 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/mover"
 )
 
-// lease is short, so that a command that is killed and run again soon gets its copies back.
+// lease is the time for which this command leases a job. It is short,
+// so that a command that is killed and run again soon gets its copies back.
 const lease = 15 * time.Second
 
 // host describes the folders and RSEs that this command can use on this host.
@@ -60,12 +61,13 @@ func (w *waiter) surveyFolders(ctx context.Context) (err error) {
 			w.usable = append(w.usable, p.Folder)
 		}
 	}
-	return w.findOwn(ctx)
+	return w.findOwnRSEs(ctx)
 }
 
 func (h *host) isNamed(p *locations.Place) bool { return p.IsWithin(h.named) }
 
-func (w *waiter) findOwn(ctx context.Context) error {
+// findOwnRSEs sets own to the RSEs of the rules whose folders this command can use.
+func (w *waiter) findOwnRSEs(ctx context.Context) error {
 	for _, r := range w.rules {
 		for rse, err := range w.Client.ListRSEs(ctx, r.RSEExpression) {
 			if err != nil && !errors.Is(err, client.ErrNoRSE) {
@@ -79,8 +81,8 @@ func (w *waiter) findOwn(ctx context.Context) error {
 	return nil
 }
 
-// copyOwn makes the copies that are ready. It returns the cause of the first one that fails.
-func (w *waiter) copyOwn(ctx context.Context) (failure string, err error) {
+// makeOwnCopies runs a mover once for the RSEs in own. It returns the cause of the first copy that fails, or "".
+func (w *waiter) makeOwnCopies(ctx context.Context) (failure string, err error) {
 	if len(w.own) == 0 {
 		return "", nil
 	}
@@ -133,10 +135,11 @@ func (f *failures) Enabled(_ context.Context, level slog.Level) bool { return le
 func (f *failures) WithGroup(string) slog.Handler { return f }
 
 func (f *failures) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return &failures{attrs: slices.Concat(f.attrs, attrs), top: f.root()}
+	return &failures{attrs: slices.Concat(f.attrs, attrs), top: f.findRoot()}
 }
 
-func (f *failures) root() *failures {
+// findRoot returns the handler from which this one was derived, which collects the failures.
+func (f *failures) findRoot() *failures {
 	if f.top != nil {
 		return f.top
 	}
@@ -150,7 +153,7 @@ func (f *failures) Handle(_ context.Context, r slog.Record) error {
 		values[a.Key] = filetree.Printable(strings.ReplaceAll(a.Value.String(), "\n", "; "))
 		return true
 	})
-	top := f.root()
+	top := f.findRoot()
 	top.mu.Lock()
 	defer top.mu.Unlock()
 	if len(top.files) == shownFailures {

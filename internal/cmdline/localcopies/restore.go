@@ -78,7 +78,7 @@ func LatestEntries(found []client.TrashEntry, isChosen func(*client.TrashEntry) 
 	return kept
 }
 
-func (r *Restore) fail(e *client.TrashEntry, err error) {
+func (r *Restore) reportFailure(e *client.TrashEntry, err error) {
 	message := err.Error()
 	if answered := (*client.Error)(nil); errors.As(err, &answered) && answered.Message != "" {
 		message = answered.Message
@@ -90,15 +90,16 @@ func (r *Restore) fail(e *client.TrashEntry, err error) {
 // Request asks for the restore of entries. An entry that is refused does not stop the others.
 func (r *Restore) Request(ctx context.Context, entries []client.TrashEntry) error {
 	for some := range slices.Chunk(entries, client.MaxTrashIDs) {
-		if err := r.request(ctx, some); err != nil {
+		if err := r.requestBatch(ctx, some); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// request asks for each half after a refusal, because the node accepts all entries or none.
-func (r *Restore) request(ctx context.Context, entries []client.TrashEntry) error {
+// requestBatch asks for the restore of entries in one request. A node accepts all entries or none, so after a
+// refusal, requestBatch asks for each half separately.
+func (r *Restore) requestBatch(ctx context.Context, entries []client.TrashEntry) error {
 	ids := make([]uint64, len(entries))
 	for i := range entries {
 		ids[i] = entries[i].ID
@@ -113,12 +114,12 @@ func (r *Restore) request(ctx context.Context, entries []client.TrashEntry) erro
 	case !errors.Is(err, client.ErrConflict) && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrDenied):
 		return err
 	case len(entries) == 1:
-		r.fail(&entries[0], err)
+		r.reportFailure(&entries[0], err)
 	default:
-		if err := r.request(ctx, entries[:len(entries)/2]); err != nil {
+		if err := r.requestBatch(ctx, entries[:len(entries)/2]); err != nil {
 			return err
 		}
-		return r.request(ctx, entries[len(entries)/2:])
+		return r.requestBatch(ctx, entries[len(entries)/2:])
 	}
 	return nil
 }
@@ -141,7 +142,7 @@ func (r *Restore) Wait(ctx context.Context) error {
 		if err := w.restoreOwn(ctx, rses); err != nil {
 			return err
 		}
-		if err := r.update(ctx, rses); err != nil {
+		if err := r.updateStates(ctx, rses); err != nil {
 			return err
 		}
 		if rses = r.waitingRSEs(); len(rses) == 0 {
@@ -169,8 +170,8 @@ func (r *Restore) waitingRSEs() []string {
 	return slices.Sorted(maps.Keys(rses))
 }
 
-// update compares the accepted entries with those that are left in the trash of some RSEs.
-func (r *Restore) update(ctx context.Context, rses []string) error {
+// updateStates compares the accepted entries with those that are left in the trash of some RSEs.
+func (r *Restore) updateStates(ctx context.Context, rses []string) error {
 	left := map[uint64]client.TrashEntry{}
 	for _, rse := range rses {
 		for e, err := range r.Client.ListTrash(ctx, client.TrashQuery{RSEExpression: rse}) {
@@ -188,7 +189,7 @@ func (r *Restore) update(ctx context.Context, rses []string) error {
 			e.State = stateRestored
 		case now.State != client.TrashRestoring:
 			*e = now
-			r.fail(e, errors.New(cmp.Or(e.Error, "its state is "+e.State)))
+			r.reportFailure(e, errors.New(cmp.Or(e.Error, "its state is "+e.State)))
 		}
 	}
 	return nil

@@ -105,6 +105,7 @@ func Wait(ctx context.Context, cfg Config, ids []string) ([]client.Rule, error) 
 	return w.rules, w.checkGood(ctx)
 }
 
+// waiter holds the state of one call of Wait.
 type waiter struct {
 	Config
 	ids  []string
@@ -123,14 +124,14 @@ type waiter struct {
 // waitForRules makes and repairs copies, and waits for those of movers, until all rules are OK.
 func (w *waiter) waitForRules(ctx context.Context) error {
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
-		failure, err := w.copyOwn(ctx)
+		failure, err := w.makeOwnCopies(ctx)
 		if err == nil {
 			err = w.readRules(ctx)
 		}
 		if err != nil || len(w.open) == 0 {
 			return err
 		}
-		if err := w.judge(ctx, failure); err != nil {
+		if err := w.checkWorthWaiting(ctx, failure); err != nil {
 			return err
 		}
 		select {
@@ -165,8 +166,8 @@ func (w *waiter) readRules(ctx context.Context) error {
 	return nil
 }
 
-// judge returns an error if waiting longer would not help. failure is the first of the last round's own copies that failed.
-func (w *waiter) judge(ctx context.Context, failure string) error {
+// checkWorthWaiting returns an error if waiting longer would not help. failure is the result of makeOwnCopies.
+func (w *waiter) checkWorthWaiting(ctx context.Context, failure string) error {
 	if !slices.ContainsFunc(w.open, canGoOn) {
 		return w.explainHalt(ctx, &w.open[0])
 	}
@@ -174,18 +175,18 @@ func (w *waiter) judge(ctx context.Context, failure string) error {
 		if locations.IsLost(ctx, w.Client, w.failed[0]) {
 			return w.explainLost(w.failed[0])
 		}
-		return &Unfinished{w.missing() + ", because " + failure + ". Correct that, and then run:", w.again()}
+		return &Unfinished{w.describeMissing() + ", because " + failure + ". Correct that, and then run:", w.formatWaitCommand()}
 	}
-	note, err := w.activity(ctx)
+	note, err := w.describeActivity(ctx)
 	if err != nil {
 		return err
 	}
 	if note != "" {
 		w.moved = time.Now()
-		w.note(note)
+		w.showNote(note)
 		return nil
 	}
-	w.note("waiting for a mover")
+	w.showNote("waiting for a mover")
 	idle, waits := time.Since(w.moved), slices.ContainsFunc(w.open, func(r client.Rule) bool { return r.LocksReplicating > 0 })
 	if waits && w.OnlyOwn || idle >= w.Patience || idle >= w.Patience/10 && (len(w.away) > 0 || w.hasNoMover(ctx)) { // a mover may just be starting
 		return w.explainWaiting(ctx)
@@ -198,8 +199,8 @@ func canGoOn(r client.Rule) bool {
 	return r.State == "REPLICATING" || r.State == "INJECT" || r.State == "STUCK" && r.LocksReplicating > 0
 }
 
-// activity says which copies to the RSEs of the rules are under way, or returns "".
-func (w *waiter) activity(ctx context.Context) (note string, err error) {
+// describeActivity says which copies to the RSEs of the rules are under way, or returns "".
+func (w *waiter) describeActivity(ctx context.Context) (note string, err error) {
 	for _, r := range w.open {
 		for at, err := range w.Client.ReportTransfers(ctx, r.RSEExpression) {
 			own := slices.Contains(w.own, at.RSE)
@@ -219,6 +220,7 @@ func (w *waiter) activity(ctx context.Context) (note string, err error) {
 	return note, nil
 }
 
+// hasNoMover reports whether the nodes know why no mover takes the copies of an open rule.
 func (w *waiter) hasNoMover(ctx context.Context) bool {
 	return slices.ContainsFunc(w.open, func(r client.Rule) bool {
 		obstacles, _ := w.Client.RuleObstacles(ctx, r.ID) // without them, Patience ends the wait
@@ -226,7 +228,8 @@ func (w *waiter) hasNoMover(ctx context.Context) bool {
 	})
 }
 
-func (w *waiter) note(text string) {
+// showNote sets the text at the end of the progress line.
+func (w *waiter) showNote(text string) {
 	now := *w.status.Load()
 	now.note = text
 	w.status.Store(&now)

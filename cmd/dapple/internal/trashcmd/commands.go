@@ -31,7 +31,7 @@ type listCmd struct {
 func (c *listCmd) Run(ctx context.Context, s *cli.Streams) error {
 	c.IfEmpty("the trash has no such files")
 	return c.Do(s, func(api *client.Client) error {
-		return printEntries(s, &c.Format, c.Selection.entries(ctx, api, false))
+		return printEntries(s, &c.Format, c.Selection.listEntries(ctx, api, false))
 	})
 }
 
@@ -63,8 +63,8 @@ func idsOf(entries []client.TrashEntry) []uint64 {
 	return ids
 }
 
-// files writes a number of files.
-func files(n int) string {
+// formatFiles returns a number of files as text, such as "1 file".
+func formatFiles(n int) string {
 	if n == 1 {
 		return "1 file"
 	}

@@ -25,7 +25,7 @@ type emptyCmd struct {
 // Run lists the files, and after a confirmation lets movers destroy exactly those.
 func (c *emptyCmd) Run(ctx context.Context, s *cli.Streams) error {
 	return c.Do(s, func(api *client.Client) error {
-		found, err := c.Selection.collect(ctx, api, c.All)
+		found, err := c.Selection.collectEntries(ctx, api, c.All)
 		if err != nil {
 			return err
 		}
@@ -40,24 +40,24 @@ func (c *emptyCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err := printEntries(s, &c.Format, cli.Each(found)); err != nil || len(found) == 0 {
 			return err
 		}
-		if err := c.confirm(ctx, s, summary(found)); err != nil {
+		if err := c.askConfirmation(ctx, s, describeEntries(found)); err != nil {
 			return err
 		}
 		done := 0
 		for some := range slices.Chunk(found, client.MaxTrashIDs) {
 			if err := api.EmptyTrash(ctx, idsOf(some)); err != nil && done > 0 {
-				return fmt.Errorf("movers will destroy only the first %s: %w", files(done), err)
+				return fmt.Errorf("movers will destroy only the first %s: %w", formatFiles(done), err)
 			} else if err != nil {
 				return err
 			}
 			done += len(some)
 		}
-		_, err = fmt.Fprintf(s.Err, "movers will destroy %s\n", summary(found))
+		_, err = fmt.Fprintf(s.Err, "movers will destroy %s\n", describeEntries(found))
 		return err
 	})
 }
 
-func (c *emptyCmd) confirm(ctx context.Context, s *cli.Streams, what string) error {
+func (c *emptyCmd) askConfirmation(ctx context.Context, s *cli.Streams, what string) error {
 	if c.Yes {
 		return nil
 	}
@@ -76,8 +76,8 @@ func (c *emptyCmd) confirm(ctx context.Context, s *cli.Streams, what string) err
 // shownRSEs is the maximum number of RSEs that a summary names.
 const shownRSEs = 5
 
-// summary says how much the entries are, and where.
-func summary(entries []client.TrashEntry) string {
+// describeEntries returns the number, the size and the RSEs of the entries, for a message.
+func describeEntries(entries []client.TrashEntry) string {
 	bytes, rses := uint64(0), map[string]bool{}
 	for i := range entries {
 		bytes, rses[entries[i].RSE] = bytes+entries[i].Bytes, true
@@ -86,5 +86,5 @@ func summary(entries []client.TrashEntry) string {
 	if len(rses) <= shownRSEs {
 		where = strings.Join(slices.Sorted(maps.Keys(rses)), ", ")
 	}
-	return fmt.Sprintf("%s (%s) at %s", files(len(entries)), humanize.Bytes(bytes), where)
+	return fmt.Sprintf("%s (%s) at %s", formatFiles(len(entries)), humanize.Bytes(bytes), where)
 }

@@ -22,7 +22,7 @@ type restoreCmd struct {
 // Run asks for the restores, and prints their entries. An entry that is refused does not stop the others.
 func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 	return c.Do(s, func(api *client.Client) error {
-		found, err := c.Selection.collect(ctx, api, c.All)
+		found, err := c.Selection.collectEntries(ctx, api, c.All)
 		if err != nil {
 			return err
 		}
@@ -39,8 +39,8 @@ func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 			err = cmp.Or(err, printEntries(s, &c.Format, cli.Each(r.Accepted)))
 		}
 		if err == nil && r.Failed > 0 {
-			err = fmt.Errorf("%s cannot be restored, the first because: %w", files(r.Failed), r.First)
+			err = fmt.Errorf("%s cannot be restored, the first because: %w", formatFiles(r.Failed), r.First)
 		}
-		return cli.Done(s, err, outcome, files(len(r.Accepted)))
+		return cli.Done(s, err, outcome, formatFiles(len(r.Accepted)))
 	})
 }

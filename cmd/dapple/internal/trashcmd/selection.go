@@ -59,8 +59,8 @@ func (s *selection) isEverything() bool {
 	return s.RSE == "" && s.Since == 0 && s.By == "" && s.Rule == "" && len(s.Files) == 0
 }
 
-// query returns the narrowest query that has the entries of all targets.
-func (s *selection) query(targets []target) client.TrashQuery {
+// buildQuery returns the narrowest query that has the entries of all targets.
+func (s *selection) buildQuery(targets []target) client.TrashQuery {
 	q := client.TrashQuery{RSEExpression: s.RSE}
 	if len(targets) > 0 && !slices.ContainsFunc(targets, func(t target) bool { return t.scope != targets[0].scope }) {
 		q.Scope = targets[0].scope
@@ -77,23 +77,23 @@ func (s *selection) passesFlags(e *client.TrashEntry, now time.Time) bool {
 		(s.By == "" || e.DeletedBy == s.By) && strings.HasPrefix(e.RuleID, s.Rule)
 }
 
-// entries lists the selected entries. With each set, it ends with an error if an argument matches none.
-func (s *selection) entries(ctx context.Context, api *client.Client, each bool) iter.Seq2[client.TrashEntry, error] {
+// listEntries lists the selected entries. If mustMatch is set, it ends with an error if an argument matches no entry.
+func (s *selection) listEntries(ctx context.Context, api *client.Client, mustMatch bool) iter.Seq2[client.TrashEntry, error] {
 	return func(yield func(client.TrashEntry, error) bool) {
-		if err := s.visit(ctx, api, each, func(e client.TrashEntry) bool { return yield(e, nil) }); err != nil {
+		if err := s.visitEntries(ctx, api, mustMatch, func(e client.TrashEntry) bool { return yield(e, nil) }); err != nil {
 			yield(client.TrashEntry{}, err)
 		}
 	}
 }
 
-func (s *selection) visit(ctx context.Context, api *client.Client, each bool, visit func(client.TrashEntry) bool) (err error) {
+func (s *selection) visitEntries(ctx context.Context, api *client.Client, mustMatch bool, visit func(client.TrashEntry) bool) (err error) {
 	targets, matched, now := make([]target, len(s.Files)), make([]bool, len(s.Files)), time.Now()
 	for i, text := range s.Files {
 		if targets[i], err = parseTarget(text); err != nil {
 			return err
 		}
 	}
-	for e, err := range api.ListTrash(ctx, s.query(targets)) {
+	for e, err := range api.ListTrash(ctx, s.buildQuery(targets)) {
 		if err != nil {
 			return explainOldNode(ctx, api, err)
 		}
@@ -110,13 +110,13 @@ func (s *selection) visit(ctx context.Context, api *client.Client, each bool, vi
 			return nil
 		}
 	}
-	if i := slices.Index(matched, false); each && i >= 0 {
+	if i := slices.Index(matched, false); mustMatch && i >= 0 {
 		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("the trash has no entry for %s that you may see; nothing was changed", s.Files[i]))
 	}
 	return nil
 }
 
-// explainOldNode tells a node that has no trash from a scope that does not exist.
+// explainOldNode replaces a "not found" error with advice if the cause is a node whose version has no trash.
 func explainOldNode(ctx context.Context, api *client.Client, err error) error {
 	if errors.Is(err, client.ErrNotFound) {
 		if _, other := api.TrashUsages(ctx); errors.Is(other, client.ErrNotFound) {
@@ -126,12 +126,13 @@ func explainOldNode(ctx context.Context, api *client.Client, err error) error {
 	return err
 }
 
-// collect returns the selected entries for a change. all is the flag that allows a selection of everything.
-func (s *selection) collect(ctx context.Context, api *client.Client, all bool) (found []client.TrashEntry, err error) {
+// collectEntries returns the entries that restore or empty is to change. all is the flag --all, which an empty
+// selection needs.
+func (s *selection) collectEntries(ctx context.Context, api *client.Client, all bool) (found []client.TrashEntry, err error) {
 	if s.isEverything() != all {
 		return nil, usageError("either select entries, by name or with --rse, --since, --by or --rule, or give --all")
 	}
-	for e, err := range s.entries(ctx, api, true) {
+	for e, err := range s.listEntries(ctx, api, true) {
 		if err != nil {
 			return nil, err
 		}

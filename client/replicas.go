@@ -163,15 +163,11 @@ type PFN struct {
 // Verdict says whether a replica is a good copy, or else why it is not. Later versions may add verdicts.
 type Verdict string
 
-// The verdicts, which docs/reference/good-copies.md defines.
+// VerdictGood is a copy to rely on, and VerdictUnvouched one that only a stranger has registered. All other verdicts
+// say what is wrong with a replica: see docs/reference/good-copies.md.
 const (
-	VerdictGood        Verdict = "good"
-	VerdictUnvouched   Verdict = "unvouched"
-	VerdictUnavailable Verdict = "unavailable"
-	VerdictChanged     Verdict = "changed"
-	VerdictClosed      Verdict = "closed"
-	VerdictAway        Verdict = "away"
-	VerdictSuspect     Verdict = "suspect"
+	VerdictGood      Verdict = "good"
+	VerdictUnvouched Verdict = "unvouched"
 )
 
 // Replicas is a file with its replicas.

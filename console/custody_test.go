@@ -63,7 +63,7 @@ func TestTrash(t *testing.T) {
 func TestPagesShowWhenReplicasWereVerified(t *testing.T) {
 	base, root := newCatalogue(t)
 	ctx := t.Context()
-	require.NoError(t, root.SetRSEAttribute(ctx, "DISK", "lfn2pfn_algorithm", "identity")) // nobody edits hashed paths
+	require.NoError(t, root.SetRSEAttribute(ctx, "DISK", "lfn2pfn_algorithm", "identity")) // people do not edit hashed paths
 	require.NoError(t, root.AddReplicas(ctx, "DISK", []client.NewFile{
 		{Scope: "s", Name: "read", Bytes: 1, Adler32: "00000001"}, {Scope: "s", Name: "edited", Bytes: 1, Adler32: "00000001"}, {Scope: "s", Name: "bare", Bytes: 1},
 	}))

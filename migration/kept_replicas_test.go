@@ -90,7 +90,7 @@ func TestPinsWhereTheKeptCopyIsNotGood(t *testing.T) {
 
 func TestChangedReplicaIsNoGoodCopy(t *testing.T) {
 	s := newSwitched(t, func(s switched) {
-		require.NoError(s, s.tables.SetRSEAttribute(s.Context(), "TAPE", "lfn2pfn_algorithm", "identity")) // nobody edits hashed paths
+		require.NoError(s, s.tables.SetRSEAttribute(s.Context(), "TAPE", "lfn2pfn_algorithm", "identity")) // people do not edit hashed paths
 		s.storeOld("DISK", obsoleteTombstone, "edited")
 		s.storeOld("TAPE", "", "edited")
 	}).from(func(r *http.Request) (*http.Response, error) {

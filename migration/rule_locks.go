@@ -3,6 +3,7 @@ package migration
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"maps"
@@ -32,7 +33,7 @@ type lockStates map[client.DIDName]map[string]string
 func (r *ruleCopier) readLocks(id string, list iter.Seq2[client.Lock, error]) (lockStates, error) {
 	locks := lockStates{}
 	for lock, err := range list {
-		if isUnknown(err) { // the rule or its DID is gone
+		if errors.Is(err, client.ErrNotFound) { // the rule or its DID is gone
 			break
 		} else if err != nil {
 			return nil, err

@@ -16,7 +16,7 @@ import (
 )
 
 // Rot keeps the modification time of a file, and an edit moves it. So a file that was modified after it was
-// registered or copied is changed, not damaged: it holds a person's work, and nothing may replace it. Nobody edits
+// registered or copied is changed, not damaged: it holds a person's work, and nothing may replace it. People edit no
 // files at an RSE with hashed paths, so an overwritten file is damaged there.
 
 // errChanged is such a file.

@@ -7,7 +7,7 @@ import (
 )
 
 // EditsCountFrom returns the log time after which a modification of a stored file is taken for a person's edit, since
-// kv.Level11. It returns 0 at an RSE with hashed paths, where nobody edits files. written is Replica.WrittenAt.
+// kv.Level11. It returns 0 at an RSE with hashed paths, where people edit no files. written is Replica.WrittenAt.
 //
 // Below kv.Level11, an import stored the file's creation date in place of its arrival. Unlike a log time, such a date has
 // whole seconds, or is older than the RSE. Then upgraded, the result of kv.Level11Time, stands for the arrival.

@@ -109,7 +109,7 @@ class Trip:
             if replica.in_use and replica.did not in moved and now.get(replica.location or "") != stored.get(replica.location or ""):
                 yield f"{replica.item}: Rucio used this file, and a mover has deleted it"
         a, b, c = self.world.disks
-        for name, rse, wanted in (("cached", a, False), ("purged", b, False), ("cached-second-copy", b, False), ("lost", a, True), ("suspended", c, False),
+        for name, rse, wanted in (("cached", a, False), ("purged", b, False), ("cached-second-copy", b, False), ("lost", a, True), ("suspended", c, True),
                                   ("waiting", b, False), ("replicating", b, True), ("approved-in-rucio", b, True),
                                   ("approved-in-cluster", b, True), ("rule-moved", b, True), ("new-copied", c, True),
                                   ("purged-second-copy", b, False), ("cached-last", a, True), ("cached-kept", a, True),

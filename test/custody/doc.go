@@ -19,7 +19,7 @@
 // damage is still unnoticed. That excuse ends when the catalogue is told, or stops calling the replica available. For a lost disk
 // with a marker, it ends after an hour. Both checks exempt an old mover's own deletions, but not what it takes from the trash.
 //
-// A file is wanted while a rule locks it, or while it has a replica that no rule has taken over and nobody has given up. After the
+// A file is wanted while a rule locks it, or while it has a replica that no rule has taken over and no order has given up. After the
 // restore of a backup, the rules of the backup count, and those that root adds again. Eve's uploads and dark files are not copies
 // that a purge must keep.
 //

@@ -1,13 +1,16 @@
 package custody
 
 import (
+	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"syscall"
 	"testing"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testservers"
+	"github.com/dapple-catalogue/dapple/test/compat"
 )
 
 // TestMain runs the tests again in namespaces of their own, so that their mounts and processes end with them.
@@ -15,6 +18,14 @@ func TestMain(m *testing.M) {
 	if canMount = testservers.Isolated(); canMount {
 		remount = func(at string) error { return syscall.Mount("", at, "", syscall.MS_REMOUNT, "") }
 		os.Exit(m.Run())
+	}
+	if flag.Parse(); !testing.Short() { // a build may download modules, and the namespaces have no network
+		for _, commit := range releases {
+			if _, _, err := compat.Release(context.Background(), commit); err != nil {
+				fmt.Println(err)
+				os.Exit(1)
+			}
+		}
 	}
 	switch err := testservers.Isolate(); {
 	case errors.Is(err, testservers.ErrNoNamespaces):

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/mover"
 )
 
 // diskActions change which disk is at which path.
@@ -18,6 +19,7 @@ var diskActions = []action{
 	{2, (*run).swapDisks},
 	{2, (*run).loseDisk},
 	{1, (*run).addSecondMount},
+	{3, (*run).loseNewCopy},
 }
 
 // markerPath is the path of a marker below the folder of its RSE.
@@ -108,11 +110,14 @@ func (r *run) addSecondMount() {
 
 // loseDisk destroys a disk for good. It leaves an empty disk, or no folder at all.
 func (r *run) loseDisk() {
-	r.skip(time.Second) // movers and uploads end
-	d, empty := pick(r, r.removableDisks()...), r.oneIn(2)
-	if d == nil {
-		return
+	if d := pick(r, r.removableDisks()...); d != nil {
+		r.destroy(d)
 	}
+}
+
+func (r *run) destroy(d *disk) {
+	r.skip(time.Second) // movers and uploads end
+	empty := r.oneIn(2)
 	r.scan()
 	r.noteMarkers()
 	r.note("the disk %s dies (an empty one takes its place: %t)", d.name, empty)
@@ -131,6 +136,52 @@ func (r *run) loseDisk() {
 			}
 		}
 	}
+}
+
+// loseNewCopy has an owner move a file to another RSE. The new copy is lost before or after the old ones are deleted, and then
+// their time in the trash passes. Single steps would rarely add up to this, the case in which a purge must keep a file.
+func (r *run) loseNewCopy() {
+	f, e := r.pickFile(those(r.wanted(), r.isPlain)), pick(r, r.targets...)
+	if f == nil || r.isUploading(f) || !slices.Contains(r.removableDisks(), e.disk) {
+		return
+	}
+	r.moveAndLose(f, e, r.oneIn(2), r.oneIn(2))
+}
+
+// moveAndLose is loseNewCopy for a given file and RSE. The whole disk dies, or else root finds the one file missing.
+func (r *run) moveAndLose(f *file, e *rse, early, wholeDisk bool) {
+	work := func() {
+		r.startMover(mover.Config{Copy: true, Delete: true, Greedy: true})
+		r.finishMovers()
+	}
+	old, place := those(r.rules, func(u *rule) bool { return u.file == f }), e.place(f.scope, f.name)
+	r.addRuleFor(&rule{account: f.owner, file: f, rses: []*rse{e}, copies: 1})
+	if work(); !slices.Contains(r.listed(f), place) || r.onDisks[place] != f.data {
+		return
+	}
+	r.count("storage: new copies lost", 1)
+	for _, u := range those(old, func(u *rule) bool { return !slices.Equal(u.rses, []*rse{e}) }) {
+		r.endGivenRule(u)
+	}
+	r.wait()
+	for _, other := range those(r.homes, func(other *rse) bool { return other != e && f.pins[other] }) {
+		r.orderDeletion(f, other)
+	}
+	if !early {
+		work()
+	}
+	if wholeDisk {
+		r.destroy(e.disk)
+	} else if r.onDisks[place] == f.data {
+		r.removeCopy(f, place)
+		r.declareCopyBad(f, e)
+	}
+	r.skip(2 * time.Hour)
+	work()
+	for range 1 + r.disks[0].trashDays/4 {
+		r.skip(4 * day)
+	}
+	work()
 }
 
 // mend ends the faults of all disks.

@@ -37,7 +37,10 @@ func (r *run) declareBad() {
 	if f == nil {
 		return
 	}
-	e := r.whereIs(f)
+	r.declareCopyBad(f, r.whereIs(f))
+}
+
+func (r *run) declareCopyBad(f *file, e *rse) {
 	if r.send(root, "POST /replicas/bad/dids", object{"rse": e.name, "dids": []object{f.did()}, "reason": "a user says so", "expires_at": nil}, nil) {
 		delete(f.edits, e.place(f.scope, f.name))
 		f.troubled = true
@@ -88,7 +91,10 @@ func (r *run) deleteReplica() {
 	if f == nil {
 		return
 	}
-	e := r.whereIs(f)
+	r.orderDeletion(f, r.whereIs(f))
+}
+
+func (r *run) orderDeletion(f *file, e *rse) {
 	if r.send(root, "POST /replicas/tombstone", object{"replicas": []object{{"scope": f.scope, "name": f.name, "rse": e.name}}}, nil) {
 		delete(f.pins, e)
 		r.release(f, root, e)
@@ -147,6 +153,10 @@ func (r *run) vanish() {
 	if f == nil {
 		return
 	}
+	r.removeCopy(f, place)
+}
+
+func (r *run) removeCopy(f *file, place string) {
 	r.note("the storage loses %s", place)
 	r.must(os.Remove(r.onDisk(place)))
 	delete(r.onDisks, place)

@@ -209,7 +209,13 @@ func (r *run) isStuckStranger(u *rule) bool {
 
 // endRule has root end a rule, because its account asks for it.
 func (r *run) endRule() {
-	if u := r.pickRule(); u != nil && r.send(root, "PUT /rules/{}", object{"options": object{"lifetime": 0}}, nil, u.id) {
+	if u := r.pickRule(); u != nil {
+		r.endGivenRule(u)
+	}
+}
+
+func (r *run) endGivenRule(u *rule) {
+	if r.send(root, "PUT /rules/{}", object{"options": object{"lifetime": 0}}, nil, u.id) {
 		r.forget(u)
 		r.review()
 	}

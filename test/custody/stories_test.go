@@ -106,3 +106,18 @@ func TestDiskThatIgnoresCaseGetsNoCopyInAFolderOfAnotherSpelling(t *testing.T) {
 		}
 	})
 }
+
+func TestPurgeKeepsTheOldCopyIfTheNewOneIsLost(t *testing.T) {
+	for name, wholeDisk := range map[string]bool{"with its disk": true, "alone": false} {
+		t.Run(name, func(t *testing.T) {
+			playStory(t, false, func(r *run, a, b *rse) {
+				f := r.put(a, "f", "content")
+				r.put(b, "other", "gives the disk a marker")
+				r.moveAndLose(f, b, false, wholeDisk)
+				if holders := r.holders("content"); len(holders) != 1 || !strings.Contains(holders[0], trashFolder) {
+					r.fail("loss", "the trash should have the only copy of %s, which is at %v", f, holders)
+				}
+			})
+		})
+	}
+}

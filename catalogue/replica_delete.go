@@ -56,7 +56,12 @@ func planDeletion(v kv.View, at kv.Stamp, c *command.DeleteReplicas) (*rse.RSE, 
 	if err != nil {
 		return nil, nil, err
 	}
-	if !element.AvailableDelete {
+	// In a folder that was catalogued in place, the switch protects the stored files, which this command does not touch.
+	level11, err := kv.Reached(v, kv.Level11)
+	if err != nil {
+		return nil, nil, err
+	}
+	if inPlace, _ := element.Attribute("in_place"); !element.AvailableDelete && (inPlace != "true" || !level11) {
 		if err = checkBlocked(v, at, element, c.IgnoreAvailability, "%s is temporary unavailable for deleting"); err != nil {
 			return nil, nil, err
 		}

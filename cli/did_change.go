@@ -3,9 +3,12 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/removal"
 )
 
 type didAddCmd struct {
@@ -80,41 +83,63 @@ func (r *didReopenCmd) Run(ctx context.Context, s *Streams) error {
 
 type didDeleteCmd struct {
 	Session `embed:""`
-	After   Duration  `env:"-" help:"Delete them after this time instead of now." placeholder:"7d"`
-	DIDs    []didName `arg:"" name:"scope:name" help:"The datasets and containers, or lost files without a replica."`
+	After   Duration  `env:"-" help:"Delete datasets and containers after this time instead of now." placeholder:"7d"`
+	DIDs    []didName `arg:"" name:"scope:name" help:"The files, datasets and containers."`
 }
 
-// Run lets the lifetimes end. That removes the name of a lost file without a replica. It refuses other files: the end
-// of one would only detach it from its datasets.
+// Run removes the files, and lets the lifetimes of the collections end. That also removes the name of a lost file without
+// a replica. The lifetime of any other file would only detach it from its datasets.
 func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
+		var files, ending []didName
 		for _, name := range d.DIDs {
 			found, err := api.GetDID(ctx, client.DIDName(name))
-			if err != nil {
-				return err
+			if err == nil {
+				err = checkUnlocked(ctx, api, name)
 			}
-			if err := checkUnlocked(ctx, api, name); err != nil {
-				return err
+			gone := false
+			if err == nil && found.Type == "FILE" {
+				gone, err = isGone(ctx, api, client.DIDName(name))
 			}
-			if found.Type != "FILE" {
-				continue
-			}
-			if gone, err := isGone(ctx, api, client.DIDName(name)); err != nil {
+			switch {
+			case err != nil:
 				return err
-			} else if !gone {
-				return usageError("%s is a file: delete its replicas with dapple replica delete, or detach it with dapple did detach", name)
+			case found.Type != "FILE", gone:
+				ending = append(ending, name)
+			case d.After > 0:
+				return usageError("%s is a file, and --after is for datasets and containers", name)
+			case !slices.Contains(files, name):
+				files = append(files, name)
 			}
 		}
-		for _, name := range d.DIDs {
+		if err := deleteFiles(ctx, s, api, files); err != nil || len(ending) == 0 {
+			return err
+		}
+		for _, name := range ending {
 			if err := api.SetLifetime(ctx, client.DIDName(name), (*time.Duration)(&d.After)); err != nil {
 				return fmt.Errorf("%s: %w", name, explain(err))
 			}
 		}
 		if d.After > 0 {
-			return s.done(nil, "%s will be deleted after %s", named(d.DIDs), time.Duration(d.After))
+			return s.done(nil, "%s will be deleted after %s", named(ending), time.Duration(d.After))
 		}
-		return s.done(nil, "deleted %s; dapple did restore brings datasets and containers back", named(d.DIDs))
+		return s.done(nil, "deleted %s; dapple did restore brings datasets and containers back", named(ending))
 	})
+}
+
+func deleteFiles(ctx context.Context, s *Streams, api *client.Client, files []didName) error {
+	if len(files) == 0 {
+		return nil
+	}
+	plan, err := removal.Host{API: api, Err: s.Err}.Prepare(ctx, clientNames(files))
+	if err != nil {
+		return err
+	}
+	left, err := plan.Remove(ctx)
+	if len(left) > 0 {
+		fmt.Fprintln(s.Err, "a name stays in use until a mover has moved its copies to the trash, at", strings.Join(left, ", "))
+	}
+	return s.done(err, "deleted %s; originals in catalogued folders stay, and dapple trash restore brings other copies back", named(files))
 }
 
 // isGone reports whether a file is lost and has no replica in any state.

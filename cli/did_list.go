@@ -22,7 +22,7 @@ type didCmd struct {
 	Detach    didDetachCmd    `cmd:"" help:"Detach DIDs from a dataset or container."`
 	Close     didCloseCmd     `cmd:"" help:"Close a dataset or container: nothing more can be attached."`
 	Reopen    didReopenCmd    `cmd:"" help:"Open a closed dataset or container again."`
-	Delete    didDeleteCmd    `cmd:"" help:"Delete datasets and containers with their rules. Movers then delete the replicas that only these rules kept."`
+	Delete    didDeleteCmd    `cmd:"" help:"Delete files, or datasets and containers with their rules. Copies that no other rule keeps go to the trash."`
 	Restore   didRestoreCmd   `cmd:"" help:"Restore deleted or expired datasets and containers with their files, and name the rules to add again."`
 }
 

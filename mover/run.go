@@ -25,6 +25,8 @@ type Config struct {
 	Copy, Delete bool
 	// Restore moves files back from the trash. Copy, Delete and Quarantined include that.
 	Restore bool
+	// KeepTrash lets a mover that deletes replicas purge no entry of the trash, so that a person can still restore each.
+	KeepTrash bool
 	// RSEExpression selects the RSEs that the mover writes to and deletes from, "" for all.
 	RSEExpression string
 	// Quarantined is the time that files must spend in quarantine before the mover deletes them, or 0 to keep them.

@@ -61,7 +61,7 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 		client.Lease
 		Purge     bool  `json:"purge"`
 		MoverTime int64 `json:"mover_time"`
-	}{w.lease(ctx, limit, except), w.cfg.Delete || w.cfg.Quarantined > 0, now.UnixMicro()}
+	}{w.lease(ctx, limit, except), !w.cfg.KeepTrash && (w.cfg.Delete || w.cfg.Quarantined > 0), now.UnixMicro()}
 	body.Greedy, body.Seconds = false, int(length.Seconds())
 	err := call(ctx, w.cfg.Client.WithKey(uuid.NewString()), "trash/lease", body, &leased)
 	if refused(err) { // the mover's other work ends it if the reason concerns that too

@@ -263,7 +263,6 @@ func TestDIDsAndReplicas(t *testing.T) {
 	var line struct{ States map[string]string }
 	require.NoError(t, json.Unmarshal([]byte(u.prints("replica list s:f2 --all-states --json")), &line))
 	require.Equal(t, map[string]string{"DISK": "BAD"}, line.States)
-	u.fails(cli.ExitUsage, "s:f2 is a file", "did delete s:f2")
 	u.prints("replica delete DISK s:f2")
 	require.Equal(t, "s:f1\ns:f2\n", u.prints("did list s --type file --where availability=LOST -o {{.scope}}:{{.name}}"))
 	u.fails(cli.ExitConflict, "known with", "replica add DISK s:f2 7")
@@ -276,7 +275,7 @@ func TestDIDsAndReplicas(t *testing.T) {
 	require.Contains(t, warning, "no scope is called nope")
 	require.Empty(t, u.prints("did list s:nothing -o {{.name}}"))
 	u.fails(cli.ExitNotFound, "s:f1 has no metadata key none", "did meta s:f1 --delete none")
-	u.fails(cli.ExitUsage, "s:f1 is a file", "did delete s:f1")
+	u.fails(cli.ExitUsage, "s:f1 is a file", "did delete s:f1 --after 1d")
 	u.prints("did delete s:d")
 	u.fails(cli.ExitNotFound, "s:d", "did show s:d")
 	u.prints("did restore s:d")

@@ -189,7 +189,7 @@ var imports = map[string][]string{
 	"storagecheck": {"internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff"},
 
-	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/storageflags", "internal/version"},
+	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/removal", "internal/cmdline/storageflags", "internal/version"},
 	"cli/operate": {"internal/files/textfile", "cli", "client", "internal/text/units"},
 
 	"cmd/dapple/internal/flagvalue": {"internal/text/units"},
@@ -201,7 +201,8 @@ var imports = map[string][]string{
 	"importer/internal/mirror":      {"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "client", "command"},
 
 	"cli/internal/columns":         {},
-	"cmd/dapple/internal/trashcmd": {"cli", "client", "internal/cmdline/localcopies"},
+	"cmd/dapple/internal/trashcmd": {"cli", "client", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/removal", "internal/cmdline/storageflags"},
+	"internal/cmdline/removal":     {"client", "mover", "internal/cmdline/locations"},
 	"cli/internal/undo":            {"client", "internal/cmdline/localcopies", "internal/files/filetree"},
 	"console/internal/nametext":    {},
 
@@ -232,6 +233,7 @@ var imports = map[string][]string{
 	"cmd/dapple/internal/findings": {"internal/files/filetree", "internal/cmdline/progress"},
 	"cmd/dapple/internal/keeping":  {"client", "importer", "internal/cmdline/locations"},
 	"cmd/dapple/internal/addcmd": {
+		"mover", "internal/cmdline/removal", "internal/cmdline/storageflags",
 		"internal/files/marker", "cmd/dapple/internal/keeping", "cli", "client", "cmd/dapple/internal/findings", "internal/text/units", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool",
 	},
 	"cmd/dapple/internal/verifycmd": {

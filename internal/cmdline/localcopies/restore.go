@@ -31,9 +31,11 @@ func (f *RestoreFlags) Validate() error {
 	return nil
 }
 
-// Restore brings files back from the trash. Of its Config, it uses Client, Folders and Err.
+// Restore brings files back from the trash. Of its Config, it uses neither OnlyOwn nor Patience.
 type Restore struct {
 	Config
+	// AtServers lets Wait itself restore the files on storage servers too.
+	AtServers bool
 	// Accepted are the entries whose restore the catalogue has accepted.
 	Accepted []client.TrashEntry
 	// Failed is the number of entries that were refused or have failed, and First is the cause for the first one.
@@ -139,7 +141,7 @@ func (r *Restore) Wait(ctx context.Context) error {
 	}
 	rses, told := r.waitingRSEs(), false
 	for pause := 100 * time.Millisecond; ; pause = min(2*pause, 5*time.Second) {
-		if err := w.restoreOwn(ctx, rses); err != nil {
+		if err := w.restoreOwn(ctx, rses, r.AtServers); err != nil {
 			return err
 		}
 		if err := r.updateStates(ctx, rses); err != nil {
@@ -197,16 +199,16 @@ func (r *Restore) updateStates(ctx context.Context, rses []string) error {
 
 // restoreOwn restores the files at those of some RSEs whose folders this command may use. The entries keep
 // the causes of failures, so the mover needs no log.
-func (w *waiter) restoreOwn(ctx context.Context, rses []string) error {
+func (w *waiter) restoreOwn(ctx context.Context, rses []string, atServers bool) error {
 	own := slices.DeleteFunc(slices.Clone(rses), func(rse string) bool {
-		return w.places[rse] == nil || !slices.Contains(w.usable, w.places[rse].Folder)
+		return w.places[rse] == nil || !slices.Contains(w.usable, w.places[rse].Folder) && (!atServers || w.places[rse].Folder != "")
 	})
 	if len(own) == 0 {
 		return nil
 	}
 	m, err := mover.New(mover.Config{
 		Client: w.Client, Restore: true, Once: true, Lease: lease, RSEExpression: strings.Join(own, "|"),
-		Folders: w.usable, OnlyToFolders: true, Logger: slog.New(slog.DiscardHandler),
+		Folders: w.usable, OnlyToFolders: true, Web: w.Web, Hosts: w.Hosts, Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		return err

@@ -1,7 +1,7 @@
 // Package addcmd has the command that catalogues a folder in place.
 //
 // Start with command.go. target.go finds or creates the RSE, scan.go and unfinished.go decide which files to read,
-// and register.go sends them to the catalogue.
+// and register.go sends them to the catalogue. accept.go and verdict.go handle the files that are changed or missing.
 package addcmd
 
 import (
@@ -20,22 +20,27 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/progress"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
 // Command is `dapple add`.
 type Command struct {
 	cli.Session `embed:""`
-	RSE         string        `name:"rse" env:"-" help:"Name for the folder's new RSE; by default the folder's name in capitals." placeholder:"NAME"`
-	Prefix      string        `env:"-" help:"Folder to put before the names of new files, such as 2026/run1." placeholder:"PATH"`
-	Exclude     []string      `env:"-" sep:"none" help:"Leave out new files and folders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files such as .DS_Store are always left out." placeholder:"PATTERN"`
-	MinAge      time.Duration `env:"-" help:"Leave new files for a later run if they were modified within this time." placeholder:"10m"`
-	DryRun      bool          `env:"-" help:"List the files that would be added or left out, and change nothing."`
-	Parallel    int           `env:"-" default:"8" help:"Number of files that are read at a time."`
-	Stall       time.Duration `env:"-" default:"2m" help:"Fail if the disk does not respond for this long."`
-	JSON        bool          `name:"json" help:"Print the result as JSON."`
-	Folder      string        `arg:"" help:"Local folder. Its files stay where they are."`
-	Dataset     string        `arg:"" name:"scope:dataset" help:"Dataset that gets the files. It and its scope are created if they are missing."`
+	RSE         string             `name:"rse" env:"-" help:"Name for the folder's new RSE; by default the folder's name in capitals." placeholder:"NAME"`
+	Prefix      string             `env:"-" help:"Folder to put before the names of new files, such as 2026/run1." placeholder:"PATH"`
+	Exclude     []string           `env:"-" sep:"none" help:"Leave out new files and folders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files such as .DS_Store are always left out." placeholder:"PATTERN"`
+	MinAge      time.Duration      `env:"-" help:"Leave new files for a later run if they were modified within this time." placeholder:"10m"`
+	DryRun      bool               `env:"-" help:"List the files that would be added or left out, and change nothing."`
+	Accept      bool               `env:"-" help:"Take the folder as the truth: register changed files again, move their old copies to the trash, and forget the replicas of missing files. The command reads the other copies, shows its plan, and asks."`
+	Yes         bool               `env:"-" help:"With --accept, do not ask."`
+	Storage     storageflags.Flags `embed:"" prefix:"storage-"`
+	Parallel    int                `env:"-" default:"8" help:"Number of files that are read at a time."`
+	Stall       time.Duration      `env:"-" default:"2m" help:"Fail if the disk does not respond for this long."`
+	JSON        bool               `name:"json" help:"Print the result as JSON."`
+	Folder      string             `arg:"" help:"Local folder. Its files stay where they are."`
+	Dataset     string             `arg:"" name:"scope:dataset" help:"Dataset that gets the files. It and its scope are created if they are missing."`
+	Paths       []string           `arg:"" optional:"" name:"path" help:"With --accept, the only files to accept, even if they have no other good copy. The paths are relative to the folder."`
 }
 
 // mostParallel keeps the open files below the usual limit.
@@ -55,6 +60,11 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		r.api = api
 		if err := r.prepare(ctx, c.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return err
+		}
+		if c.Accept {
+			if err := c.accept(ctx, s, r); err != nil {
+				return err
+			}
 		}
 		r.report = findings.New(s.Out, c.JSON, progress.Show(s.Err, r.status))
 		err := filetree.Guard(ctx, c.Stall, r.run)
@@ -82,6 +92,9 @@ func (c *Command) check() (*run, client.Protocol, error) {
 	}
 	if c.Parallel < 1 || c.Parallel > mostParallel {
 		return nil, none, usageError("--parallel must be from 1 to %d", mostParallel)
+	}
+	if !c.Accept && (c.Yes || len(c.Paths) > 0) {
+		return nil, none, usageError("--yes and further paths go with --accept")
 	}
 	if c.MinAge < 0 {
 		return nil, none, usageError("--min-age must not be negative")
@@ -188,7 +201,7 @@ func (s *summary) failure() error {
 	case s.NotAdded > 0:
 		return fmt.Errorf("%s could not be added; correct the causes, and run the command again", findings.Number(s.NotAdded, "file or folder/files or folders"))
 	case s.Changed+s.Missing > 0:
-		return cli.WithCode(findings.ExitCode, errors.New("some files are changed or missing; the catalogue keeps them as they were registered"))
+		return cli.WithCode(findings.ExitCode, errors.New("some files are changed or missing; the catalogue keeps them as they were registered, until you run the command with --accept"))
 	}
 	return nil
 }

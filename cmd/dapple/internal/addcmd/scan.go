@@ -37,7 +37,12 @@ type run struct {
 	target
 	report *findings.Report
 	stamps *stamps
+	// differences is set while the run only looks for the files that --accept is about.
+	differences *differences
+	counts
+}
 
+type counts struct {
 	added, unchanged, excluded, read, bytesAdded, bytesRead atomic.Int64
 	// unprefixed counts the known files whose names lack the prefix.
 	unprefixed atomic.Int64
@@ -234,7 +239,9 @@ func (r *run) knownInHalves(ctx context.Context, paths []string) (map[string]fil
 }
 
 func (r *run) found(result, path, reason string) {
-	r.report.Add(findings.Finding{Result: result, Path: path, Reason: reason})
+	if r.differences == nil || result == notAdded { // otherwise the second pass reports it
+		r.report.Add(findings.Finding{Result: result, Path: path, Reason: reason})
+	}
 }
 
 // examine returns a file with its checksums if it is to be registered or attached. Otherwise it reports or counts the file.
@@ -255,7 +262,7 @@ func (r *run) examine(ctx context.Context, f *file) (one readFile, wanted bool) 
 	return readFile{*f, content}, same
 }
 
-// readNew reads a file that the catalogue does not have, if it is finished. A dry run takes only its size.
+// readNew reads a file that the catalogue does not have, if it is finished. A dry run only opens it.
 func (r *run) readNew(ctx context.Context, path string) (content filetree.File, ok bool) {
 	local := r.local(path)
 	info, err := filetree.Await(ctx, local, func() (fs.FileInfo, error) { return os.Lstat(local) })
@@ -266,6 +273,11 @@ func (r *run) readNew(ctx context.Context, path string) (content filetree.File, 
 		}
 		if content.Bytes = uint64(info.Size()); !r.dryRun {
 			content, err = r.hash(ctx, path)
+		} else {
+			var opened *os.File
+			if opened, err = filetree.Await(ctx, local, func() (*os.File, error) { return os.Open(local) }); err == nil {
+				err = opened.Close()
+			}
 		}
 	}
 	switch {
@@ -286,6 +298,7 @@ func (r *run) compare(ctx context.Context, f *file) (content filetree.File, same
 	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR):
 		if f.Available { // otherwise it is a copy that has not arrived
 			r.found(missing, f.Path, "")
+			r.differences.add(f, missing)
 		}
 	case err != nil:
 		r.found(notAdded, f.Path, filetree.Cause(err).Error())
@@ -311,7 +324,9 @@ func (r *run) compare(ctx context.Context, f *file) (content filetree.File, same
 
 // differs reports a file whose content is not what the catalogue has for its path.
 func (r *run) differs(f *file, how string) {
-	if f.Awaited {
+	if r.differences != nil {
+		r.differences.add(f, changed)
+	} else if f.Awaited {
 		r.found(notAdded, f.Path, fmt.Sprintf("a copy of %s:%s, which differs, is to get this path; to keep your file, rename it", f.DID.Scope, f.DID.Name))
 	} else {
 		r.found(changed, f.Path, how)

@@ -5,16 +5,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/removal"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/storageflags"
 )
 
 type restoreCmd struct {
 	cli.Session `embed:""`
 	cli.Format  `embed:""`
 	All         bool                     `env:"-" help:"Restore everything that you may see in the trash."`
+	Replace     bool                     `env:"-" help:"If another file has the name, move its copies to the trash, and restore into its datasets. This undoes dapple add --accept, and includes --wait."`
+	Storage     storageflags.Flags       `embed:"" prefix:"storage-"`
 	Waiting     localcopies.RestoreFlags `embed:""`
 	Selection   selection                `embed:""`
 }
@@ -30,10 +36,15 @@ func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return cli.WithCode(cli.ExitNotFound, errors.New("the trash has no such files"))
 		}
 		r := localcopies.Restore{Config: localcopies.Config{Client: api, Folders: c.Waiting.Folder, Err: s.Err}}
-		err = r.Request(ctx, localcopies.LatestEntries(found, c.Selection.namesID))
-		outcome := "a mover of the RSE will bring back %s; add --wait to wait for it"
-		if err == nil && c.Waiting.Wait {
-			outcome, err = "restored %s; rules that have ended are not restored", r.Wait(ctx)
+		found = localcopies.LatestEntries(found, c.Selection.namesID)
+		outcome := "restored %s; rules that have ended are not restored"
+		switch {
+		case c.Replace:
+			outcome, err = "restored %s; catalogued folders keep their files until you run dapple get --overwrite", c.replace(ctx, s, &r, found)
+		case c.Waiting.Wait:
+			err = restoreNow(ctx, &r, found)
+		default:
+			outcome, err = "a mover of the RSE will bring back %s; add --wait to wait for it", r.Request(ctx, found)
 		}
 		if len(r.Accepted) > 0 {
 			err = cmp.Or(err, printEntries(s, &c.Format, cli.Each(r.Accepted)))
@@ -43,4 +54,45 @@ func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		return cli.Done(s, err, outcome, formatFiles(len(r.Accepted)))
 	})
+}
+
+func restoreNow(ctx context.Context, r *localcopies.Restore, entries []client.TrashEntry) error {
+	if err := r.Request(ctx, entries); err != nil {
+		return err
+	}
+	return r.Wait(ctx)
+}
+
+// replace restores entries in the place of the files that have taken their names. It replaces only a file whose MD5
+// differs from that of an entry, so that an entry without a known content displaces nothing.
+func (c *restoreCmd) replace(ctx context.Context, s *cli.Streams, r *localcopies.Restore, entries []client.TrashEntry) error {
+	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
+	if err != nil {
+		return cli.WithCode(cli.ExitUsage, err)
+	}
+	r.Web, r.Hosts, r.AtServers = web, c.Storage.Hosts, true
+	var successors []client.DIDName
+	host, rses := removal.Host{API: r.Client, Servers: locations.Servers{Web: web, Hosts: r.Hosts}, Err: s.Err}, map[string]bool{}
+	for _, e := range entries {
+		if !e.Replica || e.MD5 == "" {
+			continue
+		}
+		name := client.DIDName{Scope: e.Scope, Name: e.Name}
+		if now, err := r.Client.GetDID(ctx, name); err != nil && !errors.Is(err, client.ErrNotFound) {
+			return err
+		} else if now.MD5 != nil && *now.MD5 != e.MD5 && !slices.Contains(successors, name) {
+			successors = append(successors, name)
+		}
+		rses[e.RSE] = true
+	}
+	for rse := range rses {
+		if err := locations.CheckNotAway(ctx, r.Client, rse, host.Servers); err != nil {
+			return removal.Refusal("%v", err)
+		}
+	}
+	plan, err := host.PrepareReplacement(ctx, successors)
+	if err != nil {
+		return err
+	}
+	return plan.Replace(ctx, func(ctx context.Context) error { return restoreNow(ctx, r, entries) })
 }

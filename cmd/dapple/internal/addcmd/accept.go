@@ -1,0 +1,145 @@
+package addcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/progress"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/removal"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+)
+
+// acceptance is the work of --accept. It comes before the ordinary run, which adds the new files and reports the
+// differences that are left.
+type acceptance struct {
+	*run
+	host removal.Host
+	// named is set if the user has named the files, and so has agreed to the loss of last copies.
+	named bool
+	// replaced are changed files. freed are missing files that have another good copy, and dropped those that have none.
+	replaced       []readFile
+	freed, dropped []client.DIDName
+	// wantsHere says for each rule that was examined whether it may lock files in the folder.
+	wantsHere map[string]bool
+}
+
+func (a *acceptance) say(format string, args ...any) {
+	fmt.Fprintln(a.host.Err, filetree.Printable(fmt.Sprintf(format, args...)))
+}
+
+// accept shows what it would do about the changed and missing files, asks, and does it.
+func (c *Command) accept(ctx context.Context, s *cli.Streams, r *run) error {
+	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
+	if err != nil {
+		return usageError("%w", err)
+	}
+	a := &acceptance{run: r, host: removal.Host{API: r.api, Servers: locations.Servers{Web: web, Hosts: c.Storage.Hosts}, Err: s.Err}, named: len(c.Paths) > 0, wantsHere: map[string]bool{}}
+	found := &differences{all: map[client.DIDName]*difference{}}
+	line := progress.Show(s.Err, r.status)
+	r.differences, r.dryRun, r.report = found, true, findings.New(s.Err, false, line)
+	err = filetree.Guard(ctx, c.Stall, r.run)
+	line.Stop()
+	newFiles := r.added.Load()
+	r.differences, r.dryRun, r.counts = nil, c.DryRun, counts{}
+	if err == nil && r.report.Count(notAdded) > 0 {
+		err = removal.Refusal("a part of the folder cannot be read")
+	}
+	if err == nil {
+		err = found.keepOnly(r.below, c.Paths)
+	}
+	if err == nil {
+		err = a.judgeAll(ctx, found.all, c.Stall)
+	}
+	if err != nil || len(a.replaced)+len(a.freed)+len(a.dropped) == 0 {
+		return err
+	}
+	a.say("plan: %d to replace, %d to forget at %s, %d to remove from the catalogue, %d to add", len(a.replaced), len(a.freed), a.place.Name, len(a.dropped), newFiles)
+	return a.carryOut(ctx, func() error { return c.confirm(ctx, s) })
+}
+
+func (c *Command) confirm(ctx context.Context, s *cli.Streams) error {
+	if c.Yes || c.DryRun {
+		return nil
+	}
+	answer, err := cli.Ask(ctx, s, "Is the folder right, and wholly mounted? Type yes: ")
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil:
+		return usageError("nothing was changed: to carry out this plan without a terminal, add --yes")
+	case answer != "yes":
+		return errors.New("nothing was changed")
+	}
+	return nil
+}
+
+// carryOut changes nothing unless the catalogue would allow all steps, and the user confirms them.
+func (a *acceptance) carryOut(ctx context.Context, confirm func() error) error {
+	names, words := make([]client.DIDName, len(a.replaced)), make([]string, len(a.replaced))
+	for i, f := range a.replaced {
+		names[i], words[i] = f.DID, locations.Quote(f.DID.Scope+":"+f.DID.Name)
+	}
+	replacement, err := a.host.PrepareReplacement(ctx, names)
+	if err != nil {
+		return err
+	}
+	dropping, err := a.host.Prepare(ctx, a.dropped)
+	if err == nil {
+		err = confirm()
+	}
+	if err != nil || a.dryRun {
+		return err
+	}
+	if err := removal.DropRecords(ctx, a.api, map[string][]client.DIDName{a.place.Name: a.freed}); err != nil {
+		return err
+	}
+	if _, err := dropping.Remove(ctx); err != nil || len(names) == 0 {
+		return err
+	}
+	described, err := keeping.Descriptions(ctx, a.api, names)
+	if err == nil {
+		err = replacement.Replace(ctx, func(ctx context.Context) error { return a.registerAgain(context.WithoutCancel(ctx), described) })
+	}
+	if len(words) > namesInAdvice {
+		words = []string{locations.Quote(a.dataset.Scope + ":*"), "--since DURATION"}
+	}
+	a.say("to get the old content back: dapple trash restore --replace %s", strings.Join(words, " "))
+	return err
+}
+
+// namesInAdvice is the maximum number of files that the advice for an undo names.
+const namesInAdvice = 20
+
+// registerAgain registers the new content of the replaced files, with the metadata of the old content.
+func (a *acceptance) registerAgain(ctx context.Context, described map[client.DIDName]keeping.Description) error {
+	for batch := range slices.Chunk(a.replaced, removal.Batch) {
+		var metadata []client.DIDMetadata
+		for i := range batch {
+			f := &batch[i]
+			if !f.content.Unchanged(ctx, a.local(f.Path)) { // else the edit would look like damage
+				if again, err := filetree.Read(ctx, a.local(f.Path), nil); err == nil {
+					f.content = again
+				}
+			}
+			if meta := described[f.DID].Meta; len(meta) > 0 {
+				metadata = append(metadata, client.DIDMetadata{Scope: f.DID.Scope, Name: f.DID.Name, Meta: meta})
+			}
+		}
+		err := a.register(ctx, batch)
+		if err == nil && len(metadata) > 0 {
+			err = a.api.SetMetadataOfMany(ctx, metadata)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

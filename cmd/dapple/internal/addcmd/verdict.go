@@ -1,0 +1,223 @@
+package addcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/removal"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/mover"
+)
+
+// difference is a known file that the folder lacks, or has with other content.
+type difference struct {
+	file
+	isMissing bool
+	// isEdited is set if the file was modified after its registration. Otherwise its other content is damage.
+	isEdited bool
+	// rightAt are the other RSEs whose copies were read, and have the catalogue's content.
+	rightAt []string
+	// wrongAt is an RSE whose copy has other content, which movers would refuse to move to the trash.
+	wrongAt string
+}
+
+// differences collects them from several goroutines. A nil value collects nothing.
+type differences struct {
+	mu  sync.Mutex
+	all map[client.DIDName]*difference
+}
+
+func (d *differences) add(f *file, result string) {
+	if d != nil && f.Available {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.all[f.DID] = &difference{file: *f, isMissing: result == missing}
+	}
+}
+
+// keepOnly drops the files that the user has not named, if any are named. below is the folder's path at the RSE.
+func (d *differences) keepOnly(below string, paths []string) error {
+	named := map[string]bool{}
+	for _, one := range paths {
+		named[below+path.Clean(one)] = true
+	}
+	for did, f := range d.all {
+		if len(paths) > 0 && !named[f.Path] {
+			delete(d.all, did)
+		}
+		delete(named, f.Path)
+	}
+	for one := range named {
+		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("nothing was changed, because %q is no changed or missing file of the folder", one))
+	}
+	return nil
+}
+
+// judgeAll reads all copies of the files, and decides about each file.
+func (a *acceptance) judgeAll(ctx context.Context, all map[client.DIDName]*difference, stall time.Duration) error {
+	names := slices.SortedFunc(maps.Keys(all), func(x, y client.DIDName) int { return strings.Compare(all[x].Path, all[y].Path) })
+	known, err := a.host.Locate(ctx, names)
+	if err == nil {
+		err = a.readCopies(ctx, known, all, stall)
+	}
+	if err != nil {
+		return err
+	}
+	for some := range slices.Chunk(names, removal.Batch) {
+		held, err := keeping.Replicas(ctx, a.api, some)
+		for i := 0; i < len(some) && err == nil; i++ {
+			if f := all[some[i]]; f.isMissing {
+				err = a.judgeMissing(ctx, f, held[f.DID][a.place.Name].Locked)
+			} else {
+				err = a.judgeChanged(ctx, f, known)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readCopies returns an error if one of the copies is away or cannot be read.
+func (a *acceptance) readCopies(ctx context.Context, known *removal.Plan, all map[client.DIDName]*difference, stall time.Duration) error {
+	var (
+		mu     sync.Mutex
+		unread error
+	)
+	found := func(did client.DIDName, rse string, result mover.Result, cause error) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch f := all[did]; {
+		case result == mover.Unreadable:
+			unread = cmp.Or(unread, removal.Refusal("the copy of %s at %s cannot be read: %v", f.Path, rse, cmp.Or(known.Unreached[rse], cause)))
+		case rse == a.place.Name:
+			f.isEdited = result == mover.Changed
+		case result == mover.Right:
+			f.rightAt = append(f.rightAt, rse)
+		case result != mover.Missing:
+			f.wrongAt = rse
+		}
+	}
+	for _, f := range known.Files {
+		for rse, state := range f.States {
+			if state == "TEMPORARY_UNAVAILABLE" {
+				found(removal.NameOf(&f), rse, mover.Unreadable, fmt.Errorf("its state is %s", state))
+			}
+			if state != "AVAILABLE" || rse == a.place.Name && all[removal.NameOf(&f)].isMissing {
+				delete(f.RSEs, rse)
+			}
+		}
+	}
+	reader, err := mover.New(mover.Config{
+		Client: a.api, OtherWork: true, Parallel: a.parallel, Stall: stall, Folders: append(known.Folders, a.folder),
+		Hosts: a.host.Hosts, Web: a.host.Web, Logger: slog.New(slog.DiscardHandler),
+	})
+	if err == nil && unread == nil {
+		_, err = reader.Verify(ctx, mover.Verification{Files: cli.Each(known.Files), Records: func(string) bool { return false }, Found: found})
+	}
+	return cmp.Or(err, unread)
+}
+
+const lastCopy = "to accept that, name the file after the dataset"
+
+func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *removal.Plan) error {
+	local := a.local(f.Path)
+	info, err := os.Lstat(local)
+	if err != nil {
+		return err
+	}
+	kept := slices.DeleteFunc(slices.Sorted(slices.Values(f.rightAt)), func(rse string) bool { return !known.HasTrash[rse] })
+	switch unfinished := a.unfinished.why(local, info); {
+	case !f.isEdited:
+		a.say("leave %s: it is damaged, because it differs although it was not modified after its registration", f.Path)
+	case unfinished != "":
+		a.say("leave %s: %s", f.Path, unfinished)
+	case f.wrongAt != "":
+		a.say("leave %s: its copy at %s differs too; first give that up with dapple replica bad", f.Path, f.wrongAt)
+	case len(kept) == 0 && !a.named:
+		a.say("leave %s: no trash would have its old content; %s", f.Path, lastCopy)
+	default:
+		content, err := filetree.Read(ctx, local, nil)
+		if err != nil {
+			return removal.Refusal("%s cannot be read: %v", f.Path, filetree.Cause(err))
+		}
+		a.replaced = append(a.replaced, readFile{file{Path: f.Path, DID: f.DID}, content})
+		a.say("replace %s: its old content stays in the trash of %s", f.Path, cmp.Or(strings.Join(kept, ", "), "no RSE"))
+	}
+	return nil
+}
+
+func (a *acceptance) judgeMissing(ctx context.Context, f *difference, locked bool) (err error) {
+	if locked && len(f.rightAt) > 0 {
+		if locked, err = a.adviseMove(ctx, f.DID); err != nil {
+			return err
+		}
+	}
+	switch {
+	case len(f.rightAt) == 0 && !a.named:
+		a.say("leave %s: it has no other good copy; %s", f.Path, lastCopy)
+	case len(f.rightAt) == 0:
+		a.dropped = append(a.dropped, f.DID)
+		a.say("remove %s from the catalogue: it has no other good copy", f.Path)
+	case locked:
+		a.say("leave %s: a rule would copy it back; to give up all its copies, use dapple did delete", f.Path)
+	default:
+		a.freed = append(a.freed, f.DID)
+		a.say("forget %s at %s: it stays at %s", f.Path, a.place.Name, strings.Join(slices.Sorted(slices.Values(f.rightAt)), ", "))
+	}
+	return nil
+}
+
+// adviseMove reports whether a rule wants a file in the folder, and prints once for each such rule how to end that.
+func (a *acceptance) adviseMove(ctx context.Context, did client.DIDName) (wanted bool, _ error) {
+	for rule, err := range a.api.RulesKeeping(ctx, did) {
+		if err != nil {
+			return false, err
+		}
+		if _, known := a.wantsHere[rule.ID]; !known {
+			if a.wantsHere[rule.ID], err = a.adviseRule(ctx, &rule); err != nil {
+				return false, err
+			}
+		}
+		wanted = wanted || a.wantsHere[rule.ID]
+	}
+	return wanted, nil
+}
+
+func (a *acceptance) adviseRule(ctx context.Context, rule *client.Rule) (wantsHere bool, _ error) {
+	others := 0
+	for rse, err := range a.api.ListRSEs(ctx, rule.RSEExpression) {
+		if err != nil {
+			return false, err
+		}
+		if others++; rse.RSE == a.place.Name {
+			wantsHere, others = true, others-1
+		}
+	}
+	end, err := time.Parse(time.RFC1123, *cmp.Or(rule.ExpiresAt, new("")))
+	switch move := "dapple rule move " + rule.ID; {
+	case !wantsHere, err == nil && time.Until(end) < time.Minute && rule.ChildID == nil: // the nodes are about to end such a rule
+		return false, nil
+	case rule.ChildID != nil:
+		a.say("to keep the files only elsewhere, first run: dapple rule wait %s", *rule.ChildID)
+	case others < rule.Copies:
+		a.say("to keep the files only elsewhere, have %d other RSEs, and run: %s %s", rule.Copies, move, locations.Quote(`*\`+a.place.Name))
+	default:
+		a.say("to keep the files only elsewhere, first run: %s %s", move, locations.Quote("("+rule.RSEExpression+`)\`+a.place.Name))
+	}
+	return true, nil
+}

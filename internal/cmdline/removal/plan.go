@@ -1,0 +1,203 @@
+// Package removal takes files out of the catalogue, and their stored copies to the trash. Files in a folder that was
+// catalogued in place are originals: they only lose their records.
+//
+// plan.go finds what a removal would touch, and refuses it before anything is changed. removal.go carries it out.
+package removal
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+)
+
+// Batch is the maximum number of files in one request.
+const Batch = 500
+
+// Host is what a command can reach from this host.
+type Host struct {
+	API *client.Client
+	locations.Servers
+	// Err gets the cause of each deletion that fails.
+	Err io.Writer
+}
+
+// Plan is the removal of some files.
+type Plan struct {
+	Host
+	// Files are listed with all their replicas, in any state.
+	Files []client.Replicas
+	// Folders are the usable folders of the files' RSEs, and Unreached says for each other folder why it is not usable, by RSE.
+	Folders   []string
+	Unreached map[string]error
+	// HasTrash has the RSEs whose copies would stay in a trash.
+	HasTrash map[string]bool
+
+	places map[string]*locations.Place
+	// copies has the files by RSE, except at the RSEs of originals. members has them by dataset.
+	copies, originals map[string][]client.DIDName
+	members           map[client.DIDName][]client.DIDName
+	// rules are those on the files themselves, and closed is one of the datasets that is closed, or "".
+	rules  []client.Rule
+	closed string
+}
+
+// NameOf returns the DID of a listed file.
+func NameOf(f *client.Replicas) client.DIDName { return client.DIDName{Scope: f.Scope, Name: f.Name} }
+
+// Refusal returns an error that has the exit code of a conflict.
+func Refusal(format string, args ...any) error {
+	return refuse(&client.Error{Status: http.StatusConflict}, fmt.Sprintf(format, args...))
+}
+
+// refuse wraps an error once, so that the command line prints only its message.
+func refuse(kind *client.Error, cause string) error {
+	kind.Message = "nothing was changed, because " + cause
+	return fmt.Errorf("%w", kind)
+}
+
+// Locate returns a plan that knows only the replicas of some files, and which of them this host can reach.
+func (h Host) Locate(ctx context.Context, files []client.DIDName) (*Plan, error) {
+	p := &Plan{Host: h, Unreached: map[string]error{}, HasTrash: map[string]bool{}, places: map[string]*locations.Place{}}
+	p.copies, p.originals = map[string][]client.DIDName{}, map[string][]client.DIDName{}
+	for some := range slices.Chunk(files, Batch) {
+		query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, OnlyOwn: true}
+		for f, err := range h.API.ListReplicas(ctx, query) {
+			if err != nil {
+				return nil, err
+			}
+			p.Files = append(p.Files, f)
+			for rse := range f.States {
+				p.copies[rse] = append(p.copies[rse], NameOf(&f))
+			}
+		}
+	}
+	return p, p.surveyRSEs(ctx)
+}
+
+func (p *Plan) surveyRSEs(ctx context.Context) error {
+	named, err := locations.Named(p.API)
+	if err != nil {
+		return err
+	}
+	all, err := locations.All(ctx, p.API)
+	for _, place := range slices.DeleteFunc(all, func(place locations.Place) bool { return p.copies[place.Name] == nil }) {
+		rse := place.Name
+		attributes, err := p.API.RSEAttributes(ctx, rse)
+		if err != nil {
+			return err
+		}
+		if p.places[rse] = &place; attributes[locations.InPlace] == true {
+			p.originals[rse] = p.copies[rse]
+			delete(p.copies, rse)
+		} else if usage, err := p.API.TrashUsageAt(ctx, rse); err == nil && usage != nil {
+			p.HasTrash[rse] = usage.Days > 0
+		}
+		if place.Folder == "" {
+			continue
+		}
+		if err := place.CheckMounted(ctx, p.API); err != nil {
+			p.Unreached[rse] = err
+		} else if place.IsWithin(named) {
+			p.Folders = append(p.Folders, place.Folder)
+		} else {
+			p.Unreached[rse] = fmt.Errorf("you have not named the folder of %s: run dapple rse add %[1]s %s", rse, locations.Quote(place.Folder))
+		}
+	}
+	return err
+}
+
+// Prepare returns the plan for Remove, or an error if the catalogue would refuse one of its steps.
+func (h Host) Prepare(ctx context.Context, files []client.DIDName) (*Plan, error) {
+	p, err := h.Locate(ctx, files)
+	if err != nil {
+		return nil, err
+	}
+	p.members = map[client.DIDName][]client.DIDName{}
+	for i := range p.Files {
+		file := NameOf(&p.Files[i])
+		for dataset, err := range client.Lines[client.DIDName](ctx, h.API, []string{"dids", file.Scope, file.Name, "parents"}, nil, nil) {
+			if err != nil {
+				return nil, err
+			}
+			p.members[dataset] = append(p.members[dataset], file)
+		}
+		for rule, err := range h.API.RulesOf(ctx, file) {
+			if err != nil {
+				return nil, err
+			}
+			if p.rules = append(p.rules, rule); rule.Locked {
+				return nil, Refusal("%s:%s has a locked rule. To unlock it: dapple rule update %s --no-locked", file.Scope, file.Name, rule.ID)
+			}
+		}
+	}
+	return p, p.check(ctx)
+}
+
+func (p *Plan) check(ctx context.Context) error {
+	var needs [][]string // actions with their objects
+	for rse := range p.originals {
+		needs = append(needs, []string{"delete_replicas", rse})
+	}
+	for rse := range p.copies {
+		if !p.places[rse].Deletable {
+			return Refusal("movers may not delete the copies at %s. To allow that: dapple rse update %[1]s --delete", rse)
+		}
+	}
+	if len(p.copies) > 0 {
+		needs = append(needs, []string{"set_tombstone"})
+	}
+	for name := range p.members {
+		text := name.Scope + ":" + name.Name
+		switch dataset, err := p.API.GetDID(ctx, name); {
+		case err != nil:
+			return err
+		case dataset.Monotonic:
+			return Refusal("%s is monotonic, so no file can leave it", text)
+		case !dataset.Open:
+			p.closed = text
+		}
+		needs = append(needs, []string{"detach_dids", text})
+	}
+	me, err := p.API.Whoami(ctx)
+	if err != nil {
+		return err
+	}
+	for _, need := range needs {
+		if may, err := p.API.May(ctx, me.Account, need[0], need[1:]...); err != nil {
+			return err
+		} else if !may.Allowed {
+			return refuse(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, "your account lacks the permission "+need[0])
+		}
+	}
+	return nil
+}
+
+// PrepareReplacement returns the plan for Replace. It also refuses what would keep the names of the files in use, or
+// their successors out of their datasets and rules.
+func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*Plan, error) {
+	p, err := h.Prepare(ctx, files)
+	if err != nil {
+		return nil, err
+	}
+	for rse, err := range p.Unreached {
+		if p.copies[rse] != nil {
+			return nil, Refusal("%v", err)
+		}
+	}
+	paused, err := h.API.DeletionsPaused(ctx)
+	switch {
+	case paused && len(p.copies) > 0:
+		return nil, Refusal("%s", client.DeletionsPausedHelp)
+	case p.closed != "":
+		return nil, Refusal("%s is closed. To open it: dapple did reopen %s", p.closed, locations.Quote(p.closed))
+	case len(p.rules) > 0:
+		return nil, Refusal("%s:%s has a rule of its own, which would end with it. Give the rule to a dataset, and end this one: "+
+			"dapple rule update %s --lifetime 1s", p.rules[0].Scope, p.rules[0].Name, p.rules[0].ID)
+	}
+	return p, err
+}

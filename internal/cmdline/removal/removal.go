@@ -1,0 +1,179 @@
+package removal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/mover"
+)
+
+const (
+	// patience is the maximum time to wait for rules to release a file, or for another mover to finish a deletion.
+	patience = 2 * time.Minute
+	// pause is the interval at which the wait asks again.
+	pause = 200 * time.Millisecond
+)
+
+// Remove carries out a plan of Prepare. It moves the copies in usable folders to the trash itself, and returns the RSEs
+// whose copies are left to movers. After a failure, the same files can be removed again.
+func (p *Plan) Remove(ctx context.Context) (left []string, err error) {
+	local := slices.DeleteFunc(slices.Sorted(maps.Keys(p.copies)), func(rse string) bool { return !slices.Contains(p.Folders, p.places[rse].Folder) })
+	if err := p.release(ctx); err != nil {
+		return nil, err
+	}
+	if err := DropRecords(ctx, p.API, p.originals); err != nil {
+		return nil, err
+	}
+	if err := p.markObsolete(ctx, p.copies); err != nil {
+		return nil, err
+	}
+	if _, err := p.runMover(ctx, local); err != nil {
+		return nil, err
+	}
+	left, err = p.findCopies(ctx)
+	for i := 0; i < len(p.Files) && err == nil && len(left) == 0; i++ {
+		if file := NameOf(&p.Files[i]); locations.IsLost(ctx, p.API, file) { // only the end of its lifetime frees such a name
+			err = p.API.SetLifetime(ctx, file, new(time.Duration))
+		}
+	}
+	return left, err
+}
+
+// Replace carries out a plan of PrepareReplacement. It calls register when the names of the files are free. Then it puts
+// the files that have these names into the datasets: the new files, or after a failure the old ones.
+func (p *Plan) Replace(ctx context.Context, register func(context.Context) error) error {
+	err := p.release(ctx)
+	if err == nil { // an original without a tombstone would keep the last good copy
+		err = errors.Join(p.markObsolete(ctx, p.originals), p.markObsolete(ctx, p.copies))
+	}
+	if err == nil {
+		err = p.trashAll(ctx)
+	}
+	whole := context.WithoutCancel(ctx) // an interrupt must not leave files without their datasets
+	if err == nil {                     // the originals go last, so that a failed run leaves the files known
+		err = DropRecords(whole, p.API, p.originals)
+	}
+	if err == nil {
+		err = register(ctx)
+	}
+	return errors.Join(err, inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error { return p.attach(whole, dataset, files) }))
+}
+
+// attach leaves out files that do not exist, and names them in its error.
+func (p *Plan) attach(ctx context.Context, dataset client.DIDName, files []client.DIDName) error {
+	err := p.API.AttachMany(ctx, []client.Attachment{{Scope: dataset.Scope, Name: dataset.Name, Children: files}}, true)
+	if half := len(files) / 2; errors.Is(err, client.ErrNotFound) && half > 0 {
+		return errors.Join(p.attach(ctx, dataset, files[:half]), p.attach(ctx, dataset, files[half:]))
+	}
+	if err != nil {
+		return fmt.Errorf("%s:%s lacks files that it had: %w", dataset.Scope, dataset.Name, err)
+	}
+	return nil
+}
+
+// inBatches calls do for all files, also after a failure.
+func inBatches[K comparable](all map[K][]client.DIDName, do func(K, []client.DIDName) error) (err error) {
+	for key, files := range all {
+		for some := range slices.Chunk(files, Batch) {
+			err = errors.Join(err, do(key, some))
+		}
+	}
+	return err
+}
+
+// release ends the rules of the files, and detaches the files, so that no rule locks them.
+func (p *Plan) release(ctx context.Context) error {
+	for i := range p.rules {
+		if err := p.API.UpdateRule(ctx, p.rules[i].ID, client.RuleUpdate{Lifetime: new(time.Second)}); err != nil {
+			return err
+		}
+	}
+	return inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error { return p.API.Detach(ctx, dataset, files) })
+}
+
+// whenUnlocked repeats a request while the nodes have not released the locks on its replicas.
+func whenUnlocked(request func() error) error {
+	for began := time.Now(); ; time.Sleep(pause) {
+		err, answer := request(), (*client.Error)(nil)
+		if !errors.As(err, &answer) || answer.Class != "ReplicaIsLocked" || time.Since(began) > patience {
+			return err
+		}
+	}
+}
+
+// DropRecords deletes the replicas of files, which are given by RSE, from the catalogue. It touches no stored file.
+func DropRecords(ctx context.Context, api *client.Client, files map[string][]client.DIDName) error {
+	return inBatches(files, func(rse string, some []client.DIDName) error {
+		return whenUnlocked(func() error { return api.DeleteReplicas(ctx, rse, some) })
+	})
+}
+
+func (p *Plan) markObsolete(ctx context.Context, files map[string][]client.DIDName) error {
+	return inBatches(files, func(rse string, some []client.DIDName) error {
+		replicas := make([]map[string]string, len(some))
+		for i, file := range some {
+			replicas[i] = map[string]string{"rse": rse, "scope": file.Scope, "name": file.Name}
+		}
+		return whenUnlocked(func() error {
+			return p.API.Call(ctx, http.MethodPost, []string{"replicas", "tombstone"}, map[string]any{"replicas": replicas}, nil)
+		})
+	})
+}
+
+// runMover moves the obsolete copies at some RSEs to the trash, and reports whether that has failed for one of them.
+func (p *Plan) runMover(ctx context.Context, rses []string) (failed bool, _ error) {
+	if len(rses) == 0 {
+		return false, nil
+	}
+	m, err := mover.New(mover.Config{
+		Client: p.API, Delete: true, KeepTrash: true, Once: true, RSEExpression: strings.Join(rses, "|"),
+		Folders: p.Folders, Web: p.Web, Hosts: p.Hosts, Logger: slog.New(slog.NewTextHandler(p.Err, &slog.HandlerOptions{Level: slog.LevelWarn})),
+	})
+	if err != nil {
+		return false, err
+	}
+	err = errors.Join(m.Run(ctx), ctx.Err())
+	return m.Progress().Failed > 0, err
+}
+
+// findCopies returns the RSEs that still have copies of the files.
+func (p *Plan) findCopies(ctx context.Context) ([]string, error) {
+	found := map[string]bool{}
+	err := inBatches(p.copies, func(rse string, some []client.DIDName) error {
+		for f, err := range p.API.ListReplicas(ctx, client.ReplicaQuery{DIDs: some, AllStates: true, IgnoreAvailability: true, OnlyOwn: true}) {
+			if err != nil {
+				return err
+			}
+			if f.States[rse] != "" {
+				found[rse] = true
+			}
+		}
+		return nil
+	})
+	return slices.Sorted(maps.Keys(found)), err
+}
+
+// trashAll returns when all copies of the files have left the catalogue.
+func (p *Plan) trashAll(ctx context.Context) error {
+	for left, began := slices.Sorted(maps.Keys(p.copies)), time.Now(); ; time.Sleep(pause) {
+		failed, err := p.runMover(ctx, left)
+		if err == nil {
+			left, err = p.findCopies(ctx)
+		}
+		if err != nil || len(left) == 0 {
+			return err
+		}
+		if failed || time.Since(began) > patience {
+			return fmt.Errorf("old copies at %s have not moved to the trash: correct the cause, and run the command again in 10 minutes", strings.Join(left, ", "))
+		}
+	}
+}

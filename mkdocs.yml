@@ -36,6 +36,7 @@ nav:
       - Upload and download: use/upload-and-download.md
       - Rules: use/rules.md
       - Subscriptions: use/subscriptions.md
+      - When files change: use/when-files-change.md
       - Damaged files: use/damaged-files.md
       - Trash: use/trash.md
       - API: use/api.md

@@ -35,9 +35,15 @@ func sessions(t *testing.T, page string) []line {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join("../..", page))
 	require.NoError(t, err)
-	var lines []line
+	lines := parseSessions(string(b))
+	require.NotEmpty(t, lines, "the sessions of %s", page)
+	return lines
+}
+
+// parseSessions returns the commands of the console sessions in some Markdown.
+func parseSessions(markdown string) (lines []line) {
 	inside := false
-	for text := range strings.Lines(string(b)) {
+	for text := range strings.Lines(markdown) {
 		text = strings.TrimSuffix(text, "\n")
 		switch {
 		case strings.HasPrefix(text, "```"):
@@ -48,7 +54,6 @@ func sessions(t *testing.T, page string) []line {
 			lines[len(lines)-1].want += text + "\n"
 		}
 	}
-	require.NotEmpty(t, lines, "the sessions of %s", page)
 	return lines
 }
 

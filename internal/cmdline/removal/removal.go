@@ -150,7 +150,7 @@ func (p *Plan) findCopies(ctx context.Context) ([]string, error) {
 	found := map[string]bool{}
 	err := inBatches(p.copies, func(rse string, some []client.DIDName) error {
 		for f, err := range p.API.ListReplicas(ctx, client.ReplicaQuery{DIDs: some, AllStates: true, IgnoreAvailability: true, OnlyOwn: true}) {
-			if err != nil {
+			if err != nil && !errors.Is(err, client.ErrNotFound) { // which says that all files are gone
 				return err
 			}
 			if f.States[rse] != "" {

@@ -183,6 +183,9 @@ func declareBad(edits *ReplicaEdits, t *badTarget, declaration did.BadReplica, f
 	if r.Replica.HasReaper(edits.at.Time) {
 		return beingDeleted, nil
 	}
+	if err := edits.checkMayLose(r); err != nil {
+		return "", err
+	}
 	if !known {
 		edits.Declare(r, declaration)
 	}

@@ -113,6 +113,9 @@ func checkState(edits *ReplicaEdits, r EditedReplica, name did.FullName, state c
 	if state == command.StateBeingDeleted {
 		return r.file.d.CheckDeletable(edits.v, edits.at.Time, r.ref, r.rse, name)
 	}
+	if state == command.StateBad {
+		return edits.checkMayLose(r)
+	}
 	if !r.mayBecome(state) {
 		return command.Errorf(command.CodeStateForbidden, "State %s for replica %s on %s cannot be updated", state, name, r.rse.Name)
 	}

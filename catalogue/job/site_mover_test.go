@@ -82,6 +82,23 @@ func TestSiteMoverHasNoPowerElsewhere(t *testing.T) {
 	}
 }
 
+func TestSiteMoverDoesNotLoseAnUnfinishedUpload(t *testing.T) {
+	s := newStore(t)
+	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "HERE", Files: []*command.NewFile{
+		{Scope: "s", Name: "a", Bytes: 10, State: uint32(command.StateCopying)},
+	}})
+	s.want("a", 3)
+	for _, element := range []string{"HERE", "THERE"} {
+		s.actAsMoverOf(element)
+		denied(s, catalogue.DeclareBad, &command.DeclareBad{ByDids: true, Reason: "x", Replicas: []*command.ReplicaAt{{Scope: "s", Name: "a", Rse: element}}})
+		denied(s, catalogue.UpdateReplicaStates, &command.UpdateReplicaStates{
+			Rse: element, Files: []*command.ReplicaChange{{Scope: "s", Name: "a", State: uint32(command.StateBad)}},
+		})
+		s.issuer = "root"
+	}
+	require.Empty(t, s.declareBad("HERE"))
+}
+
 func TestAccountWithoutRSEIsNoMover(t *testing.T) {
 	s := newStore(t, "a")
 	s.issuer = "joe"

@@ -38,6 +38,7 @@ const (
 	//   - a purge that keeps the last copy of a wanted file, and that also follows MaxSpaceAvailable;
 	//   - trashed files that keep their paths, and the refusal of replicas and quarantined files in a trash;
 	//   - the markers of storages, and copies that are not good while their storage is away;
+	//   - the refusal that a site's mover declares a replica bad whose file has not arrived yet;
 	//   - copies that are made again if their RSE has changed its address meanwhile;
 	//   - trash entries that name no rule if the file was detached and then evicted.
 	Level11 = 11

@@ -1,0 +1,26 @@
+package catalogue
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// checkMayLose refuses that a site's mover makes a replica bad if its file has never arrived anywhere, since
+// kv.Level11. The file would count as lost, which ends its upload at any RSE.
+func (e *ReplicaEdits) checkMayLose(r EditedReplica) error {
+	if d := r.file.d; r.Replica.IsPresent() || d.HasGoodCopy() || d.Lost || d.BadSince != 0 {
+		return nil
+	}
+	if reached, err := kv.Reached(e.v, kv.Level11); err != nil || !reached {
+		return err
+	}
+	if moves, err := account.May(e.v, e.at.Issuer, account.ActionMove, r.rse); err != nil || !moves {
+		return err
+	}
+	if may, err := account.May(e.v, e.at.Issuer, account.ActionDeclareBad, r.rse); err != nil || may {
+		return err
+	}
+	return command.Errorf(command.CodeAccessDenied, "Account %s can not declare the replica of %s at %s bad: the file has not arrived yet. ",
+		e.at.Issuer, r.ref.Name, r.rse.Name)
+}

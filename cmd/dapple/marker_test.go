@@ -3,11 +3,13 @@
 package main
 
 import (
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/net/webdav"
 
 	"github.com/dapple-catalogue/dapple/cli"
 )
@@ -100,4 +102,14 @@ func TestMarkCountsATruncatedFileAsMissing(t *testing.T) {
 	l.expect("rse mark DATA --declare-lost", 0, "1 files are there, and 1 are missing")
 	l.run("mover --once --folder data --folder backup")
 	require.Equal(t, "edited", l.disk("data")["a"])
+}
+
+func TestFolderThatAServerServesIsNoSecondCopy(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"a": "one"})
+	l.expect("rse add DISK disk", 0, "")
+	l.expect("put data lab:all --rse DISK", 0, "")
+	server := httptest.NewServer(&webdav.Handler{FileSystem: webdav.Dir(filepath.Join(l.top, "disk")), LockSystem: webdav.NewMemLS()})
+	t.Cleanup(server.Close)
+	l.expect("rse add NAS "+server.URL, 0, "")
+	l.expect("put data lab:all --rse NAS", exitFailure, "overlaps with the RSE DISK")
 }

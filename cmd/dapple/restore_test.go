@@ -227,3 +227,18 @@ func TestUndoneRuleDeletionForgetsThePurge(t *testing.T) {
 		require.Equal(t, purges, l.prints("rule show -o {{.purge_replicas}} "+id), flags)
 	}
 }
+
+func TestDeletedRSELeavesItsTrashOnTheDiskAndSaysSo(t *testing.T) {
+	l := newTwoCopies(t)
+	before := l.stored("a")
+	l.prints("did delete lab:all")
+	l.prints(moveAll + " --greedy")
+	l.expect("rse delete A", 0, "3 deleted files stay in the folder .dapple-trash")
+	trashed := map[string]string{}
+	for path, content := range l.disk("a") {
+		if parts := strings.SplitN(path, "/", 3); len(parts) == 3 { // the trash, the entry, and the file's own path
+			trashed[parts[2]] = content
+		}
+	}
+	require.Equal(t, before, trashed)
+}

@@ -59,9 +59,21 @@ func (p *Place) CheckMounted(ctx context.Context, api *client.Client) error {
 	return err
 }
 
-// CheckServer is CheckMounted for the storage of an RSE on a server. root is the PFN of the RSE's prefix.
+// CheckServer is CheckMounted for the storage of an RSE on a server. root is the PFN of the RSE's prefix. If the RSE has
+// neither a marker nor files yet, CheckServer also refuses a storage that has the marker of another RSE.
 func CheckServer(ctx context.Context, api *client.Client, rse, root string, files *storage.Replicas) error {
-	return checkStorage(ctx, api, &marker.Storage{RSE: rse, Root: strings.TrimSuffix(root, "/") + "/", Files: files}, true)
+	s := &marker.Storage{RSE: rse, Root: strings.TrimSuffix(root, "/") + "/", Files: files}
+	if err := checkStorage(ctx, api, s, true); err != nil || s.ID != "" {
+		return err
+	}
+	owners, _ := markerOwners(ctx, api) // the caller's next request shows what is wrong with the nodes
+	if has, err := (&Place{Name: rse}).HasFiles(ctx, api); err != nil || has || len(owners) == 0 {
+		return err
+	}
+	if id, _ := filetree.Ask(s.Root, func() (string, error) { return s.Read(ctx) }); owners[id].RSE != "" && owners[id].RSE != rse {
+		return refuseOverlap(s.Root, owners[id].RSE)
+	}
+	return nil
 }
 
 // checkStorage checks a storage against the marker that the catalogue has for its RSE. With record, it reports a change.
